@@ -2,10 +2,11 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
+import { createClient } from '../../streams/kv.js'
+import { httpTransport } from '../../streams/node.js'
 import { checkLinearizability, keyValueModel, seeded } from '../../streams/testing.js'
 import { freePortBase, killAll } from '../e2e/processes.js'
 import { Clients, type KvOperation } from './clients.js'
-import { ask } from './http.js'
 import { flagsOf, type Report, type RunOptions } from './run.js'
 import { Servers } from './servers.js'
 
@@ -168,21 +169,25 @@ const killSome = async (servers: Servers, { seed, killEveryMs }: ShardedRunOptio
   }
 }
 
-const probeEveryMs = 50
+const probeEveryMs = 10
 
-/** Writes to a shard at one machine after another, and waits for no answer, until `signal` aborts. */
+/** Writes to a shard through `createClient`, one put after another, until `signal` aborts. */
 const longestWithoutWrite = async (servers: Servers, prefix: string, signal: AbortSignal): Promise<number> => {
+  const transport = httpTransport()
   let [writtenAt, longest] = [performance.now(), 0]
-  const note = (): void => {
-    longest = Math.max(longest, performance.now() - writtenAt)
-    writtenAt = performance.now()
-  }
-  for (let n = 0; !signal.aborted; n++) {
+  while (!signal.aborted) {
     const { ids } = servers
-    void ask(servers.urlOf(ids[n % ids.length]!), 'PUT', `/v1/kv/${prefix}probe`, '').then(({ _tag }) => _tag === 'Done' && note())
-    await pause(probeEveryMs)
+    const client = createClient({ transport, endpoints: ids.map((id) => servers.urlOf(id)), timeoutMs: settledMs })
+    // A program gets the new addresses when a machine is replaced.
+    while (!signal.aborted && servers.ids.join() === ids.join()) {
+      await client.put(`${prefix}probe`, '')
+      longest = Math.max(longest, performance.now() - writtenAt)
+      writtenAt = performance.now()
+      await pause(probeEveryMs)
+    }
+    client.close()
   }
-  note()
+  transport.close()
   return Math.round(longest)
 }
 

@@ -98,7 +98,11 @@ describe('a sharded store over HTTP', () => {
     const id = machines.find((one) => groups.every(({ leader }) => leader !== one))!
     const server = await revive(id)
     const asked = fetch(`${peers[id]}/v1/kv/${key}`, { method: 'PUT', body: 'hi' })
-    await fetch(`${peers[id]}/healthz`)
+    // Our own client goes on to the next machine.
+    for (const group of ['', '/groups/2']) {
+      const batch = { method: 'POST', headers: { 'content-type': 'application/octet-stream' }, signal: AbortSignal.timeout(2_000) }
+      expect((await fetch(`${peers[id]}${group}/v1/batch`, batch)).status).toBe(421)
+    }
     server.start()
     expect((await asked).status).toBe(200)
   }, 15_000)

@@ -29,7 +29,7 @@ export interface PeersOverHttpOptions {
  * Reaches servers of former releases, which do not know `raft.ask`: over HTTP, with the token of the client. README.md
  * says when this folder can be deleted.
  */
-export const peersOverHttp = ({ server: { id, raft }, connector, book }: PeersOverHttpOptions): Peers => {
+export const peersOverHttp = ({ server: { id, raft }, connector, book }: PeersOverHttpOptions): Omit<Peers, 'isLate'> => {
   const send = sender(connector, maxAnswerBytes)
   /** Null for any other server: it can be asked as soon as its run is known here. */
   const urlOf = (to: string): string | null => {

@@ -37,8 +37,8 @@ export interface ClientTuning {
   /** The time after which a server without an answer is given up, and another one asked. Default 2,000. */
   readonly attemptTimeoutMs: number
   /**
-   * The wait before another try, drawn between half and all of a bound. The bound doubles from `min` to `max`. Default
-   * 20 to 1,000.
+   * The wait before another try, drawn between half and all of a bound. The bound grows from `min` to `max`: by a
+   * quarter when no server leads, and to its double when one is busy. Default 20 to 1,000.
    */
   readonly backoffMs: { readonly min: number; readonly max: number }
   /** The most operations under way; others wait. Default 1,024, which is also the most that a session allows. */

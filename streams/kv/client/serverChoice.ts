@@ -2,23 +2,26 @@ import { BehaviorSubject } from 'rxjs'
 import type { ClientOptions, ClientTuning } from './options.js'
 import type { Standing } from './verdict.js'
 
-/**
- * The number of hints that a client follows without a pause. Two servers may each take the other for the leader;
- * without this bound the client would ask them in a tight loop.
- */
-const maxHops = 2
+/** The most servers that are asked without a pause because others have named them. */
+const maxHints = 16
 
 /**
- * Chooses the server to ask: the client takes one server for the leader until a report says otherwise. Each report
- * answers how many milliseconds to wait before the next try. A report about a server that is no longer asked changes
- * nothing.
+ * The factors by which a pause is longer than the one before. An election is over soon, and the client should be late
+ * by a small part of its duration. A busy server needs relief.
+ */
+const growth = { withoutLeader: 1.25, busy: 2 }
+
+/**
+ * Chooses the server to ask: the client takes one server for the leader until a report says otherwise. Then it looks
+ * for the leader in rounds, and asks each server once in a round. Each report answers how many milliseconds to wait
+ * before the next try. A report about a server that is no longer asked changes nothing.
  */
 export class ServerChoice {
   readonly target$: BehaviorSubject<string>
-  private hops = 0
-  /** The failures since the last answer, and the pauses among them. */
-  private failures = 0
-  private pauses = 0
+  /** The servers that were asked in vain in this round. */
+  private readonly asked = new Set<string>()
+  /** The limit of the last pause; 0 if there was none since the last answer. */
+  private boundMs = 0
 
   constructor(
     private readonly endpoints: ReadonlyArray<string>,
@@ -36,45 +39,41 @@ export class ServerChoice {
       case 'Leads':
         return this.answered()
       case 'DoesNotLead':
-        return this.misdirected(by, standing.leader)
+        return this.failed(by, standing.leader)
       case 'Busy':
-        return this.backoffMs()
+        return this.backoffMs(growth.busy)
       case 'Fails':
         return this.failed(by)
     }
   }
 
   answered(): number {
-    this.hops = 0
-    this.failures = 0
-    this.pauses = 0
-    return 0
+    if (this.asked.size > 0) this.asked.clear()
+    return (this.boundMs = 0)
   }
 
-  private misdirected(by: string, leader: string | null): number {
+  /** Next is the leader that `by` has named, or the endpoint after it. Others may still name a leader that has died. */
+  failed(by: string, leader: string | null = null): number {
+    const { asked, endpoints } = this
     if (by !== this.target) return 0
-    if (leader === null || leader === by || this.hops === maxHops) return this.failed(by)
-    this.hops++
-    this.target$.next(leader)
-    return 0
+    asked.add(by)
+    const place = endpoints.indexOf(by) + 1
+    const isNamed = leader !== null && leader !== by && asked.size < endpoints.length + maxHints
+    const order = [...(isNamed ? [leader] : []), ...endpoints.slice(place), ...endpoints.slice(0, place)]
+    const next = order.find((server) => !asked.has(server))
+    this.target$.next(next ?? order[0]!)
+    if (next !== undefined) return 0
+    asked.clear()
+    return this.backoffMs(growth.withoutLeader)
   }
 
-  /** The next server is asked at once, until each has failed once. */
-  failed(by: string): number {
-    if (by !== this.target) return 0
-    this.hops = 0
-    const place = this.endpoints.indexOf(by)
-    this.target$.next(this.endpoints[(place + 1) % this.endpoints.length]!)
-    return ++this.failures < this.endpoints.length ? 0 : this.backoffMs()
-  }
-
-  private backoffMs(): number {
+  private backoffMs(factor: number): number {
     const {
       backoffMs: { min, max },
       random,
     } = this.tuning
-    const boundMs = Math.min(max, min * 2 ** Math.min(this.pauses++, 30))
-    return Math.ceil(boundMs / 2 + (random() * boundMs) / 2)
+    this.boundMs = Math.min(max, Math.max(min, this.boundMs * factor))
+    return Math.ceil((this.boundMs * (1 + random())) / 2)
   }
 }
 

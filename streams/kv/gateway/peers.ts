@@ -1,8 +1,9 @@
 import { either } from 'fp-ts'
-import { defaultIfEmpty, EMPTY, expand, map, mergeMap, type Observable, type SchedulerLike, take } from 'rxjs'
+import { defaultIfEmpty, EMPTY, expand, map, mergeMap, type Observable, type SchedulerLike } from 'rxjs'
 import type { AuthRefusal } from '../../../src/kv/auth/commands.js'
 import { isOnClock, type KvRequest } from '../../../src/kv/command.js'
 import { encodeRequest } from '../../../src/kv/requestCodec.js'
+import { present } from '../../rx/present.js'
 import type { Membership } from '../../server/membershipRequest.js'
 import type { TransferEvent } from '../../sinks/leadershipTransfer.js'
 import { decodeReplies } from '../batchCodec.js'
@@ -29,6 +30,8 @@ export type TransferEnd = Exclude<TransferEvent, { readonly _tag: 'Started' }> |
  * never fails, and unsubscribing undoes nothing.
  */
 export interface Peers {
+  /** True if this server would answer too late. Then `execute` lets the leader answer. */
+  isLate(): boolean
   /** Brings a request to the server that leads. Emits the reply, which is `Indeterminate` if the answer was lost. */
   execute(leader: string, request: KvRequest, token: string | null): Observable<KvReply> | null
   /** Emits the stages of the change. Completes before the last one if an answer was lost. */
@@ -42,7 +45,9 @@ export interface PeersOptions {
   readonly server: Pick<KvServer, 'id' | 'submit' | 'raft'>
   readonly scheduler: SchedulerLike
   /** The way to servers of former releases. */
-  readonly former?: Peers
+  readonly former?: Omit<Peers, 'isLate'>
+  /** While this is true, the leader answers. Left out: requests wait until this server has rebuilt its store. */
+  readonly isRebuilding?: () => boolean
 }
 
 /** While a write to the disk takes longer than this, this server would answer too late. */
@@ -53,21 +58,19 @@ let changes = 0
 
 /**
  * Reaches the other servers over the connections of the log. A follower proposes a write itself, and answers when it
- * has applied it (docs/decisions/0041). While its disk is slow, and for what needs the leader itself, it asks the
- * leader.
+ * has applied it (docs/decisions/0041). While its disk is slow or its store is rebuilt, and for what needs the leader
+ * itself, it asks the leader.
  */
-export const peersOf = ({ server, scheduler, former }: PeersOptions): Peers => {
+export const peersOf = ({ server, scheduler, former, isRebuilding = () => false }: PeersOptions): Peers => {
   const { raft } = server
   const ask = (to: string, question: Question): Observable<Uint8Array> | null => raft.ask(to, encodeQuestion(question))
-  const isDiskSlow = (): boolean => {
-    let askedAt = Number.POSITIVE_INFINITY
-    raft.state$.pipe(take(1)).subscribe(({ writeProgress }) => (askedAt = writeProgress.pending[0]?.askedAt ?? askedAt))
-    return scheduler.now() - askedAt > slowMs
-  }
+  const isDiskSlow = (): boolean => scheduler.now() - (present(raft.state$)?.writeProgress.pending[0]?.askedAt ?? Infinity) > slowMs
+  const isLate = (): boolean => isRebuilding() || isDiskSlow()
   return {
+    isLate,
     execute: (leader, request, token) => {
       const needsLeader = isOnClock(request.command)
-      const answer$ = needsLeader || isDiskSlow() ? ask(leader, { _tag: 'Execute', request: encodeRequest(request) }) : null
+      const answer$ = needsLeader || isLate() ? ask(leader, { _tag: 'Execute', request: encodeRequest(request) }) : null
       if (answer$ !== null) return answer$.pipe(map(replyIn), defaultIfEmpty(indeterminate))
       return needsLeader ? (former?.execute(leader, request, token) ?? null) : server.submit(request, { forwards: true })
     },

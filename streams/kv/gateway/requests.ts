@@ -8,7 +8,7 @@ import type { GatewayRequest } from './request.js'
 
 export interface RequestsOptions {
   readonly server: Pick<KvServer, 'id' | 'submit'> & { readonly raft: { readonly leader$: Observable<string | null> } }
-  readonly peers: Pick<Peers, 'execute'>
+  readonly peers: Pick<Peers, 'execute' | 'isLate'>
   readonly scheduler: SchedulerLike
   /** How long a request may wait for a leader. */
   readonly leaderWaitMs: number
@@ -97,13 +97,18 @@ export class Requests {
     const leader = this.knownLeader
     const { request, token, consistency = 'linearizable' } = one.request
     const isStale = one.isQuery && consistency === 'stale'
-    const isForHere = isStale || (leader !== null && (leader === server.id || one.isQuery))
+    const isForHere = isStale || (leader !== null && (leader === server.id || this.isReadHere(one)))
     one.asked = isForHere ? server.id : leader
     const there$ = isForHere || leader === null ? null : peers.execute(leader, request, token)
     const reply$ = isForHere ? server.submit(request, { consistency }) : there$
     one.isWaiting = reply$ === null
     if (there$ !== null) this.forwardedCount++
     if (reply$ !== null) one.attempt = reply$.subscribe((reply) => this.conclude(one, reply))
+  }
+
+  /** A follower reads by itself, unless it is late. It always reads a range, which may be too long for a message. */
+  private isReadHere({ isQuery, request: { request } }: Pending): boolean {
+    return isQuery && (request.command._tag === 'Range' || !this.options.peers.isLate())
   }
 
   private conclude(one: Pending, reply: KvReply): void {
@@ -129,7 +134,8 @@ export class Requests {
    */
   private isOvertaken(one: Pending): boolean {
     const leader = this.knownLeader
-    if (leader === null || one.asked === leader || one.isQuery || !one.isRepeatable) return false
+    if (leader === null || one.asked === leader || !one.isRepeatable) return false
+    if (one.isQuery && one.asked === this.options.server.id) return false
     one.attempt.unsubscribe()
     one.lostAnswer()
     return true

@@ -68,9 +68,8 @@ export const groupsHandler = (main: Face, groups: ShardedServer, connector: Conn
     if (server !== undefined && !(planned && isOutside(server, planned) && ofGroups.test(url))) return at(server).handle(req, res)
     const leader = planned?.leader ?? null
     const origin = leader === null ? null : context.book.urlOf(leader)
-    if (planned === undefined) return reply(context, res, noSuchPath)
-    // Our own clients ask the leader by themselves. Others would not know what to do.
-    if (origin === null || url.startsWith('/v1/batch') || req.headers[passedHeader] !== undefined)
+    if (planned === undefined && !isOfOwnClient(url)) return reply(context, res, noSuchPath)
+    if (origin === null || isOfOwnClient(url) || req.headers[passedHeader] !== undefined)
       return reply(context, res, misdirected({ _tag: 'NotLeader', leader }, context.book))
     passOn(context, connector, { req, res, leader, to: groupEndpoint(origin, group) })
   }
@@ -89,10 +88,15 @@ export const groupsHandler = (main: Face, groups: ShardedServer, connector: Conn
   }
 }
 
-/** False for requests about this machine, and for those that name a group which it has. */
+/**
+ * Our own client asks the leader by itself, and rather the next machine than wait. Others would not know what to do.
+ */
+const isOfOwnClient = (url: string): boolean => url.startsWith('/v1/batch')
+
+/** False for requests about this machine, for those that name a group which it has, and for our own client. */
 const needsMap = (url: string, groups: ShardedServer): boolean => {
-  const { group } = targetOf(url, null)
-  return group !== null && (ofGroups.test(url) || groups.server(group) === undefined)
+  const { group, url: within } = targetOf(url, null)
+  return group !== null && !isOfOwnClient(within) && (ofGroups.test(url) || groups.server(group) === undefined)
 }
 
 /** True for a replica that joins or leaves its group, and hears no leader. A request would wait there in vain. */

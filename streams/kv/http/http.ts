@@ -21,6 +21,7 @@ import { type Handle, pipelined } from '../../http/pipelining.js'
 import { failUnlessListening, unusable } from '../../http/listenError.js'
 import { type KvHttpOptions, type TunedHttp, tunedHttp } from './options.js'
 import { peersOf } from '../gateway/peers.js'
+import { rebuilding } from '../gateway/rebuilding.js'
 import { peersOverHttp } from '../../former/peers/peersOverHttp.js'
 import { machineMembers } from './machineMembers.js'
 import { machineUsers } from './machineUsers.js'
@@ -149,7 +150,7 @@ const contextOf = ({ connector, isCertified }: Ends<Server>, options: TunedHttp)
     access: new Access(),
     users: storeUsers(options),
     isCertified,
-    gateway: gateway({ ...options, peers: peersOf({ ...options, former }) }),
+    gateway: gateway({ ...options, peers: peersOf({ ...options, former, isRebuilding: rebuilding(options.server) }) }),
     buffered: { bytes: 0 },
     answerBudget: byteBudget(options.maxAnswerBytes),
     changeTexts: oncePerTurn(options.scheduler),

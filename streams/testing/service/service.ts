@@ -3,6 +3,7 @@ import type { KvResult } from '../../../src/kv/result.js'
 import { commandVersion } from '../../../src/kv/versions.js'
 import { gateway } from '../../kv/gateway/gateway.js'
 import { peersOf } from '../../kv/gateway/peers.js'
+import { rebuilding } from '../../kv/gateway/rebuilding.js'
 import { kvServerOver } from '../../kv/server/kvServer.js'
 import { bytes, type Codec } from '../../wire/codec.js'
 import { sameBytes } from '../checkers/logMatching.js'
@@ -57,7 +58,7 @@ const serve = ({ options, snapshotEvery: everyEntries, applier, gate }: Host, ne
     raft,
     start: () => {
       const clock = options.scheduler
-      const peers = peersOf({ server, scheduler: clock })
+      const peers = peersOf({ server, scheduler: clock, isRebuilding: rebuilding(server) })
       const door = { server, gate, clock, gateway: gateway({ server, peers, scheduler: clock, ...waits, ...bounds }) }
       raft.stopped$.subscribe(() => door.gateway.stop())
       server.start()

@@ -1,20 +1,24 @@
 import { describe, expect, it } from '@jest/globals'
-import type { Caller, KvRequest } from '../../../src/kv/command.js'
+import { delay } from 'rxjs'
+import { anonymous, type Caller, type KvRequest } from '../../../src/kv/command.js'
 import { key } from '../../../src/kv/key.js'
 import { readKey } from '../../../src/kv/query.js'
 import { type Gateway, gateway } from '../../../streams/kv/gateway/gateway.js'
 import { peersOf } from '../../../streams/kv/gateway/peers.js'
+import { rebuilding } from '../../../streams/kv/gateway/rebuilding.js'
+import type { KvState } from '../../../streams/kv/server/state.js'
+import { kvStateMachine } from '../../../streams/kv/server/stateMachine.js'
 import { bytes, ids, record, text, virtualCluster } from '../cluster.js'
 
 /** Three servers in virtual time, with a gateway before each. */
-const gatewayCluster = (seed: number) => {
+const gatewayCluster = (seed: number, optionsOf?: Parameters<typeof virtualCluster>[3]) => {
   const gateways = new Map<string, Gateway>()
-  const cluster = virtualCluster(seed)
+  const cluster = virtualCluster(seed, {}, undefined, optionsOf)
   const { scheduler } = cluster
   const options = { scheduler, leaderWaitMs: 4_000, maxRequests: 1_000, maxWatches: 10, maxWatchBehind: 10, watchHeartbeatMs: 1_000 }
   const open = (id: string): void => {
     const server = cluster.server(id)
-    gateways.set(id, gateway({ ...options, server, peers: peersOf({ server, scheduler }) }))
+    gateways.set(id, gateway({ ...options, server, peers: peersOf({ server, scheduler, isRebuilding: rebuilding(server) }) }))
   }
   ids.forEach(open)
   return {
@@ -49,6 +53,37 @@ describe('gateways before a cluster, without any protocol between them', () => {
     const others = ids.filter((id) => id !== leader)
     expect(others.map((id) => cluster.gatewayOf(id).counts().forwarded)).toEqual([1, 1])
     expect(cluster.gatewayOf(leader).counts().forwarded).toBe(0)
+  })
+
+  it('let the leader answer while a server rebuilds its store, and no longer', () => {
+    let slow = ''
+    const state: KvState = (options) => {
+      const parts = kvStateMachine(options)
+      const stateMachine: typeof parts.stateMachine = (apply$, snapshot) =>
+        parts.stateMachine(apply$.pipe(delay(3_000, options.scheduler)), snapshot)
+      return { ...parts, stateMachine }
+    }
+    const cluster = gatewayCluster(1, (id) => (id === slow ? { state } : {}))
+    const get = { caller: anonymous, command: { _tag: 'Get', key: key('log'), revision: null } } as const
+    cluster.run(2_000)
+    const leader = cluster.leader().id
+    for (let i = 0; i < 200; i++) cluster.execute(leader, append('a', anonymous))
+    cluster.run(500)
+    slow = ids.find((id) => id !== leader)!
+    cluster.crash(slow)
+    cluster.restart(slow)
+    const written = cluster.execute(slow, append('b', anonymous))
+    cluster.run(300)
+    const read = cluster.execute(slow, get)
+    cluster.run(20)
+    expect(written.values).toMatchObject([{ result: { _tag: 'Written' } }])
+    expect(read.values).toMatchObject([{ result: { kv: { value: bytes(`${'a '.repeat(200)}b `) } } }])
+
+    cluster.run(4_000)
+    const { forwarded } = cluster.gatewayOf(slow).counts()
+    const later = cluster.execute(slow, get)
+    cluster.run(20)
+    expect([later.values, cluster.gatewayOf(slow).counts().forwarded]).toEqual([read.values, forwarded])
   })
 
   it.each([1, 2, 3, 4, 5])('do each write once, through changes of leader (seed %d)', (seed) => {

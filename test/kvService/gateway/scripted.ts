@@ -84,6 +84,7 @@ export const scripted = (options: Partial<GatewayOptions> = {}) => {
         }),
     },
     peers: {
+      isLate: () => false,
       execute: (leader) => (leader === 'n4' ? null : attempt<KvReply>(leader)),
       transfer: (leader, to) => (leader === 'n4' ? null : attempt<TransferEnd>(`${leader} to ${to}`)),
       changeMembers: () => null,
