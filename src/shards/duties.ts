@@ -112,3 +112,10 @@ export const successor = (map: ShardMap, group: number, leader: string): string 
   const one = groupIn(map, group)
   return one === undefined || one.preferredLeader === leader || !isComplete(one) ? null : one.preferredLeader
 }
+
+/** The voters that stay in a group, for a leader that leaves it. The one that should lead comes first. */
+export const heirs = (map: ShardMap, group: number, { voters }: Members): ReadonlyArray<string> => {
+  const { wanted = [], preferredLeader } = groupIn(map, group) ?? {}
+  const staying = voters.filter((machine) => wanted.includes(machine))
+  return [...staying.filter((machine) => machine === preferredLeader), ...staying.filter((machine) => machine !== preferredLeader)]
+}

@@ -22,7 +22,7 @@ import type { GiveUp } from '../../src/kv/shardCommands.js'
 import { versionOf } from '../../src/kv/versions.js'
 import type { Simple } from '../../src/raft/state/configuration.js'
 import type { Server } from '../../src/raft/state/server.js'
-import { givenBy, type Members, membersChange, successor } from '../../src/shards/duties.js'
+import { givenBy, heirs, type Members, membersChange, successor } from '../../src/shards/duties.js'
 import { groupIn, type NewMachine, type ShardMap } from '../../src/shards/map.js'
 import { type Report, reported } from '../../src/shards/reports.js'
 import { replyIn } from '../kv/gateway/peers.js'
@@ -98,7 +98,15 @@ export const leading = ({ group, server, map$, memberOf, report, scheduler }: Le
     const users = group === rootGroup ? null : usersFor(shards, server.store().auth)
     if (users !== null) return raft.propose(users)
     const change = membersChange(shards, group, members)
-    if (change !== null) return raft.changeMembership({ ...change, add: change.add.map(memberOf) })
+    if (change !== null) {
+      // A leader that removes itself cannot answer its last writes, and the newest replica may follow it. So it hands
+      // over first, if it can.
+      const others = change.remove.includes(raft.id) ? heirs(shards, group, members) : []
+      return concat(
+        ...others.map(handOver),
+        defer(() => raft.changeMembership({ ...change, add: change.add.map(memberOf) })),
+      )
+    }
     const to = successor(shards, group, raft.id)
     const given = givenBy(shards, group)
     if (to === null && given.length === 0) return null

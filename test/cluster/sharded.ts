@@ -174,19 +174,25 @@ const probeEveryMs = 10
 /** Writes to a shard through `createClient`, one put after another, until `signal` aborts. */
 const longestWithoutWrite = async (servers: Servers, prefix: string, signal: AbortSignal): Promise<number> => {
   const transport = httpTransport()
-  let [writtenAt, longest] = [performance.now(), 0]
-  while (!signal.aborted) {
+  let [writtenAt, longest] = [Infinity, 0]
+  let newest = 0
+  /** After a change of the machines another client gets their addresses. It takes over when it has its sessions. */
+  const write = async (number: number): Promise<void> => {
     const { ids } = servers
     const client = createClient({ transport, endpoints: ids.map((id) => servers.urlOf(id)), timeoutMs: settledMs })
-    // A program gets the new addresses when a machine is replaced.
-    while (!signal.aborted && servers.ids.join() === ids.join()) {
+    let next: Promise<void> | undefined
+    while (!signal.aborted && newest <= number) {
       await client.put(`${prefix}probe`, '')
       longest = Math.max(longest, performance.now() - writtenAt)
       writtenAt = performance.now()
+      newest = Math.max(newest, number)
+      if (servers.ids.join() !== ids.join()) next ??= write(number + 1)
       await pause(probeEveryMs)
     }
     client.close()
+    await next
   }
+  await write(0)
   transport.close()
   return Math.round(longest)
 }

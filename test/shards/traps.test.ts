@@ -71,6 +71,29 @@ describe('sharded stores in trouble', () => {
     expect(leaderOf(2)).toBe(preferredLeader)
   })
 
+  it.each([false, true])(
+    'the replica that leads is moved: it hands over first, and answers each write (one other is down: %s)',
+    (isOneDown) => {
+      const { server, run, group, leaderOf, crash } = begun('/a/')
+      const from = leaderOf(2)!
+      const to = five.find((id) => !group(2).wanted.includes(id))!
+      const staying = group(2).wanted.filter((id) => id !== from)
+      if (isOneDown) crash(staying.shift()!)
+      const leaving = server(from).server(2)!
+      const tags = new Set<string>()
+      server(to).move({ group: 2, from, to })
+      for (let ms = 0; ms < 5_000 && leaderOf(2) === from; ms++) {
+        leaving.submit({ caller: anonymous, command: put('/a/1') }).subscribe(({ _tag }) => tags.add(_tag))
+        run(1)
+      }
+      run(20)
+      expect(staying).toContain(leaderOf(2))
+      run(5_000)
+      expect([...tags].sort()).toEqual(['NotLeader', 'Written'])
+      expect(server(from).server(2)).toBeUndefined()
+    },
+  )
+
   describe('a machine is asked to leave, and is cut off while its replicas go', () => {
     const endAfter = (cutMs: number): unknown => {
       const { server, run, network } = begun('/a/')
