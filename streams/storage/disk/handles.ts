@@ -72,13 +72,13 @@ export class Handles extends Calls {
    * Fills `target` with the bytes from `position` on, by default from the start of the file. It reads block by block,
    * and emits after each one how many bytes are there.
    */
-  read(fd: number, target: Uint8Array, position = 0): Observable<number> {
+  read(fd: number, target: Uint8Array, position = 0, blockBytes = readBlockBytes): Observable<number> {
     return of(0).pipe(
       expand((from) =>
         from === target.length
           ? EMPTY
           : this.call<number>((fs, done) =>
-              fs.read(fd, target, from, Math.min(readBlockBytes, target.length - from), position + from, done),
+              fs.read(fd, target, from, Math.min(blockBytes, target.length - from), position + from, done),
             ).pipe(concatMap((read) => (read > 0 ? of(from + read) : ioError('it became shorter while it was read')))),
       ),
     )

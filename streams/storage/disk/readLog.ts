@@ -90,6 +90,11 @@ interface ReadSegment {
 }
 
 /**
+ * Some thousand short entries. Node accepts one connection a turn, so long turns keep the clients of a machine waiting.
+ */
+const replayBytes = 128 << 10
+
+/**
  * Reads block by block, so that other work gets a turn between two blocks. `durable` is null if another segment
  * follows.
  */
@@ -103,7 +108,7 @@ const readSegment = (
   handles.openDurable(path, constants.O_RDWR).pipe(
     mergeMap((fd) => sizeOf(handles, fd).pipe(map((size) => ({ fd, bytes: Buffer.allocUnsafeSlow(size) })))),
     mergeMap(({ fd, bytes }) =>
-      handles.read(fd, bytes).pipe(
+      handles.read(fd, bytes, 0, replayBytes).pipe(
         mergeScan((progress, filled) => orCorrupt(path, replay(bytes.subarray(0, filled), progress, keep)), start, 1),
         last(),
         mergeMap((progress) => orCorrupt(path, judge(bytes, progress, durable)).pipe(map((ending) => ({ fd, bytes, progress, ending })))),
