@@ -71,8 +71,9 @@ export interface WatchMessage {
  */
 export interface Transport {
   /**
-   * Each request is encoded by `encodeRequest`. With the consistency `stale`, a server also answers reads if it does
-   * not lead. A transport may ignore that: the client then asks one server after another until it finds the leader.
+   * Each request is encoded by `encodeRequest`. A client that only wants to know the leader sends none. With the
+   * consistency `stale`, a server also answers reads if it does not lead. A transport may ignore that: the client then
+   * asks one server after another until it finds the leader.
    */
   send(endpoint: string, requests: ReadonlyArray<Uint8Array>, how?: ReadOptions): ObservableInput<Delivery>
   /**

@@ -1,9 +1,10 @@
-import { catchError, from, interval, map, merge, type Observable, of, Subscription, take, timer } from 'rxjs'
+import { interval, type Observable, of, Subscription, timer } from 'rxjs'
 import * as either from '../../../src/either.js'
 import type { KvCommand } from '../../../src/kv/command.js'
 import type { HistoryId } from '../../../src/kv/ids.js'
 import type { Part } from '../../../src/kv/part.js'
 import type { Delivery } from '../transport.js'
+import { attempt } from './attempt.js'
 import { Operation } from './operation.js'
 import type { ClientOptions, ClientTuning } from './options.js'
 import { closed, historyEnded, indeterminate, type Outcome, overloaded, refused } from './outcome.js'
@@ -27,6 +28,8 @@ const sweepMs = 50
 export class Operations {
   /** The history of the first session. Sessions and revisions that this client knows mean nothing in another one. */
   history: HistoryId | null = null
+  /** Retries of all operations so far. */
+  retries = 0
   private readonly choice: ServerChoice
   private readonly queue: Queue
   private readonly living = new Subscription()
@@ -37,7 +40,6 @@ export class Operations {
   private hasHistoryEnded = false
   private inFlight = 0
   private batches = 0
-  private retryCount = 0
   private isPaused = false
   private lastFailure: string | null = null
   private turn: Subscription | undefined
@@ -56,20 +58,14 @@ export class Operations {
     return this.choice.target$
   }
 
-  /** Retries of all operations so far. */
-  get retries(): number {
-    return this.retryCount
-  }
-
   /** Carries out a command, at once and only once. Replays the outcome. */
   execute(command: KvCommand, timeoutMs: number): Observable<Outcome> {
     const { maxQueued } = this.options
     if (this.living.closed) return of(closed)
     if (this.hasHistoryEnded) return of(historyEnded)
     if (this.queue.length >= maxQueued) return of(overloaded(maxQueued))
-    const operation = this.begin(command, timeoutMs)
-    this.queue.push(operation)
-    this.schedule()
+    const operation = this.made(command, timeoutMs)
+    this.adopt(operation)
     return operation.outcome$
   }
 
@@ -81,11 +77,8 @@ export class Operations {
     this.open.clear()
   }
 
-  private begin(command: KvCommand, timeoutMs: number): Operation {
-    const { scheduler } = this.options
-    const operation = new Operation(command, timeoutMs, scheduler.now() + timeoutMs)
-    this.watchOver(operation)
-    return operation
+  private made(command: KvCommand, timeoutMs: number): Operation {
+    return new Operation(command, timeoutMs, this.options.scheduler.now() + timeoutMs)
   }
 
   private watchOver(operation: Operation): void {
@@ -104,7 +97,7 @@ export class Operations {
     other.adopt(operation)
   }
 
-  /** Takes an operation that came to another group first. */
+  /** Takes a new operation, or one that came to another group first. */
   private adopt(operation: Operation): void {
     this.watchOver(operation)
     this.queue.push(operation)
@@ -162,7 +155,7 @@ export class Operations {
     if ((isFirst && this.inFlight >= this.options.maxInFlight) || !this.hasPlace(operation)) return false
     operation.attempts++
     if (isFirst) this.inFlight++
-    else this.retryCount++
+    else this.retries++
     return true
   }
 
@@ -175,7 +168,8 @@ export class Operations {
   }
 
   private register(): Operation {
-    const operation = this.begin({ _tag: 'Register' }, this.options.timeoutMs)
+    const operation = this.made({ _tag: 'Register' }, this.options.timeoutMs)
+    this.watchOver(operation)
     this.inFlight++
     operation.attempts++
     operation.outcome$.subscribe((outcome) => {
@@ -188,7 +182,6 @@ export class Operations {
   }
 
   private send(operations: ReadonlyArray<Operation>): void {
-    const { transport, scheduler, attemptTimeoutMs } = this.options
     const to = this.choice.target
     const batch: Operation[] = []
     const requests: Uint8Array[] = []
@@ -203,12 +196,9 @@ export class Operations {
     }
     if (batch.length === 0) return
     this.batches++
-    const late = `${to} did not answer within ${attemptTimeoutMs} ms`
-    const delivery$ = merge(
-      from(transport.send(to, requests)).pipe(catchError((error: unknown) => of(lost(String(error))))),
-      timer(attemptTimeoutMs, scheduler).pipe(map(() => lost(late))),
-    ).pipe(take(1))
-    this.living.add(delivery$.subscribe((delivery) => this.onDelivery(to, batch, delivery)))
+    // Another server may name a former leader for long. So an operation is given up early only once.
+    const mayGiveUp = batch.every((operation) => operation.isRepeatable() && !operation.isInDoubt)
+    this.living.add(attempt(this.options, to, requests, mayGiveUp).subscribe((delivery) => this.onDelivery(to, batch, delivery)))
   }
 
   private onDelivery(to: string, batch: ReadonlyArray<Operation>, delivery: Delivery): void {
@@ -263,5 +253,3 @@ export class Operations {
     if (!operation.hasEnded && operation !== this.registration) this.queue.pushAgain(operation)
   }
 }
-
-const lost = (message: string): Delivery => ({ _tag: 'Lost', message })

@@ -34,7 +34,10 @@ export interface ClientOptions extends Partial<ClientTuning> {
 export interface ClientTuning {
   /** The time limit for an operation. Default 10,000. */
   readonly timeoutMs: number
-  /** The time after which a server without an answer is given up, and another one asked. Default 2,000. */
+  /**
+   * The time after which a server without an answer is given up, and another one asked. It is given up sooner if
+   * another server names a new leader. Default 2,000.
+   */
   readonly attemptTimeoutMs: number
   /**
    * The wait before another try, drawn between half and all of a bound. The bound grows from `min` to `max`: by a

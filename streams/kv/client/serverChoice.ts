@@ -5,11 +5,10 @@ import type { Standing } from './verdict.js'
 /** The most servers that are asked without a pause because others have named them. */
 const maxHints = 16
 
-/**
- * The factors by which a pause is longer than the one before. An election is over soon, and the client should be late
- * by a small part of its duration. A busy server needs relief.
- */
-const growth = { withoutLeader: 1.25, busy: 2 }
+/** Pauses grow slowly without a leader. So the client is late by only a small part of the time of an election. */
+const growthWithoutLeader = 1.25
+/** A busy server needs relief. */
+const growthWhileBusy = 2
 
 /**
  * Chooses the server to ask: the client takes one server for the leader until a report says otherwise. Then it looks
@@ -41,14 +40,14 @@ export class ServerChoice {
       case 'DoesNotLead':
         return this.failed(by, standing.leader)
       case 'Busy':
-        return this.backoffMs(growth.busy)
+        return this.backoffMs(growthWhileBusy)
       case 'Fails':
         return this.failed(by)
     }
   }
 
   answered(): number {
-    if (this.asked.size > 0) this.asked.clear()
+    this.asked.clear()
     return (this.boundMs = 0)
   }
 
@@ -58,13 +57,13 @@ export class ServerChoice {
     if (by !== this.target) return 0
     asked.add(by)
     const place = endpoints.indexOf(by) + 1
-    const isNamed = leader !== null && leader !== by && asked.size < endpoints.length + maxHints
+    const isNamed = leader !== null && asked.size < endpoints.length + maxHints
     const order = [...(isNamed ? [leader] : []), ...endpoints.slice(place), ...endpoints.slice(0, place)]
     const next = order.find((server) => !asked.has(server))
     this.target$.next(next ?? order[0]!)
     if (next !== undefined) return 0
     asked.clear()
-    return this.backoffMs(growth.withoutLeader)
+    return this.backoffMs(growthWithoutLeader)
   }
 
   private backoffMs(factor: number): number {
