@@ -9,6 +9,12 @@ export const unsendable = (message: Message): NetworkError | null => {
   return message._tag === 'AppendEntries' && message.entries.length > maxEntriesPerMessage ? tooMany(message) : null
 }
 
+/**
+ * True for a message that is only dropped if it is too long. Raft does not need it, and a client may have chosen its
+ * length.
+ */
+export const isDispensable = ({ _tag }: Message): boolean => _tag === 'Ask' || _tag === 'Answer'
+
 /** A frame to `peer` that would be refused there, which ends the network. */
 export const tooLong = (peer: NodeId, length: number, maxFrameBytes: number): NetworkError => ({
   _tag: 'NetworkFailed',

@@ -63,8 +63,8 @@ export interface Raft<C = Uint8Array, R = unknown> {
   changeMembership(change: Membership): MembershipStory
   /**
    * Asks another member something over the connections of the log; its option `answer` answers. Emits the answer once.
-   * Completes without one if it was probably lost, and waits for a member that says nothing. Null if that member, or
-   * this one, has no such option or is of an older release.
+   * Completes without one if it was probably lost. It waits for a member that says nothing, and if the question or the
+   * answer is too long for the network. Null if that member, or this one, has no such option or is of an older release.
    */
   ask(to: string, question: Uint8Array): Observable<Uint8Array> | null
   /**

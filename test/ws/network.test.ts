@@ -6,7 +6,7 @@ import { type AddressInfo, createServer as createTcpServer, type Socket } from '
 import { filter, firstValueFrom, from, NEVER, ReplaySubject, Subject, Subscription, take, toArray } from 'rxjs'
 import { WebSocket, WebSocketServer } from 'ws'
 import { certify, newAuthority } from '../../cli/certificates/certificate.js'
-import { nodeId } from '../../src/raft/ids.js'
+import { messageSeq, nodeId } from '../../src/raft/ids.js'
 import type { Message } from '../../src/raft/messages.js'
 import { type NetworkEvent, unknownUser } from '../../streams/network/network.js'
 import { knownIncarnation } from '../../streams/network/tcp/options.js'
@@ -241,6 +241,14 @@ describe('bounds', () => {
     const n1 = await start('n1', { maxFrameBytes: 5 })
     n1.message$.next(numbered(nodeId('n1'), nodeId('n2'), 1))
     await expect(firstValueFrom(n1.event$)).rejects.toMatchObject({ _tag: 'NetworkFailed', peer: 'n2' })
+  })
+
+  it('an answer beside Raft that is too long is only dropped', async () => {
+    const n2 = await start('n2', { maxFrameBytes: 5_000 })
+    const n1 = await start('n1', { maxFrameBytes: 5_000, peers: { n2: n2.url } })
+    const { from, to, term } = numbered(nodeId('n1'), nodeId('n2'), 1)
+    n1.message$.next({ _tag: 'Answer', from, to, term, re: messageSeq(1), data: new Uint8Array(5_000) })
+    expect((await exchange(n1, n2)).message._tag).not.toBe('Answer')
   })
 
   it('a connection that could not be accepted is told, and the next one is accepted', async () => {

@@ -3,7 +3,7 @@ import type { Address } from '../../../src/raft/state/address.js'
 import type { Message } from '../../../src/raft/messages.js'
 import { messageByteLength } from '../../wire/message.js'
 import { type Network, type NetworkError, type NetworkEvent, unknownUser } from '../network.js'
-import { tooLong, unsendable } from '../unsendable.js'
+import { isDispensable, tooLong, unsendable } from '../unsendable.js'
 import { callingAll } from './caller.js'
 import type { Counts } from './counts.js'
 import { messageFrameLength } from './frame.js'
@@ -40,7 +40,7 @@ export class Port {
         const seat = session.join(group, user, subscriber)
         const send = (message: Message): void => {
           const wrong = refusalOf(message, options)
-          if (wrong !== null) return subscriber.error(wrong)
+          if (wrong !== null) return isDispensable(message) ? counts.dropped(message.to) : subscriber.error(wrong)
           if (outboxes.to(message.to, seat.directories.named(message.to))?.offer(message, group) === true) return
           counts.dropped(message.to)
           seat.lostTo(message.to)

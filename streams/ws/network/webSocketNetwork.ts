@@ -1,9 +1,9 @@
-import { concatMap, defer, from, isObservable, merge, type Observable, of, tap, throwError } from 'rxjs'
+import { concatMap, defer, EMPTY, from, isObservable, merge, type Observable, of, tap, throwError } from 'rxjs'
 import type { Message } from '../../../src/raft/messages.js'
 import { type Network, type NetworkEvent, unknownUser } from '../../network/network.js'
 import { messagePortNetwork } from '../../network/port/messagePortNetwork.js'
 import { knownIncarnation } from '../../network/tcp/options.js'
-import { tooLong } from '../../network/unsendable.js'
+import { isDispensable, tooLong } from '../../network/unsendable.js'
 import { messageByteLength } from '../../wire/message.js'
 import { accepting } from './accepting.js'
 import { callingAll } from './calling.js'
@@ -37,7 +37,8 @@ export const webSocketNetwork = (options: WebSocketNetworkOptions): Network => {
 
   const ifShort = (message: Message): Observable<Message> => {
     const length = messageByteLength(message)
-    return length > maxFrameBytes ? throwError((): unknown => tooLong(message.to, length, maxFrameBytes)) : of(message)
+    if (length <= maxFrameBytes) return of(message)
+    return isDispensable(message) ? EMPTY : throwError((): unknown => tooLong(message.to, length, maxFrameBytes))
   }
 
   return (message$, user = unknownUser) =>

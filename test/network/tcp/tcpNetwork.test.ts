@@ -179,6 +179,15 @@ describe('a message that is longer than a frame may be', () => {
       message: expect.stringContaining('raise that on every server'),
     })
   })
+
+  it('is only dropped if it is a question or an answer beside Raft', async () => {
+    const [n1, n2] = await pair()
+    const long = { from: nodeId('n1'), to: nodeId('n2'), term: term(1), data: new Uint8Array(16 << 20) }
+    n1.send({ ...long, _tag: 'Ask', seq: messageSeq(1) })
+    n1.send({ ...long, _tag: 'Answer', re: messageSeq(1) })
+    n1.send(append(2, 1))
+    expect(await n2.received(1)).toEqual([2])
+  })
 })
 
 describe('a term that no frame can hold', () => {
