@@ -12,12 +12,13 @@ const begun = (session: boolean) => {
   const cluster = virtualCluster()
   cluster.run(2_000)
   const first = cluster.leader().id
-  const faults = { isSilent: false, slowMs: 0, named: null as string | null }
+  const faults = { isSilent: false, slowMs: 0, named: null as string | null, throwsIfEmpty: false }
   const sent: [string, number][] = []
   const transport: Transport = {
     ...cluster.transport,
     send: (to, requests) => {
       sent.push([to, requests.length])
+      if (faults.throwsIfEmpty && requests.length === 0) throw new Error('no requests')
       if (faults.isSilent && to === first) return NEVER
       const leader = last(cluster.server(to).raft.leader$) ?? null
       if (leader !== to) return of<Delivery>({ _tag: 'Misdirected', leader: faults.named ?? leader }).pipe(delay(1, cluster.scheduler))
@@ -65,6 +66,14 @@ describe('a client whose leader says nothing', () => {
     run(3_000)
     expect(written.values).toMatchObject([{ _tag: 'Done' }])
     expect(sent.filter(([, requests]) => requests > 0)).toHaveLength(2)
+  })
+
+  it('works with a transport that throws at an empty batch', () => {
+    const { run, faults, write } = begun(true)
+    Object.assign(faults, { slowMs: 1_500, throwsIfEmpty: true })
+    const written = write()
+    run(2_000)
+    expect(written.values).toMatchObject([{ _tag: 'Done' }])
   })
 
   it('gets the answer of a slow leader although the others name a former one all the time', () => {

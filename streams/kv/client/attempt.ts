@@ -1,4 +1,4 @@
-import { catchError, filter, from, interval, map, merge, mergeMap, type Observable, of, take } from 'rxjs'
+import { catchError, defer, filter, interval, map, merge, mergeMap, type Observable, of, take } from 'rxjs'
 import type { Delivery } from '../transport.js'
 import type { ClientOptions, ClientTuning } from './options.js'
 
@@ -22,7 +22,7 @@ export const attempt = (
   mayGiveUp: boolean,
 ): Observable<Delivery> => {
   const send = (endpoint: string, batch: typeof requests): Observable<Delivery> =>
-    from(transport.send(endpoint, batch)).pipe(catchError((error: unknown) => of(lost(String(error)))))
+    defer(() => transport.send(endpoint, batch)).pipe(catchError((error: unknown) => of(lost(String(error)))))
   const others = endpoints.filter((endpoint) => mayGiveUp && endpoint !== to)
   const late$ = interval(attemptTimeoutMs / periods, scheduler).pipe(
     mergeMap((n) => (n === periods - 1 ? [null] : others.length ? send(others[n % others.length]!, []) : [])),

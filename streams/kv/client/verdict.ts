@@ -36,7 +36,7 @@ const again: Verdict = { _tag: 'Again' }
 
 /** What a delivery means for a batch of `count` operations. */
 export const judge = (count: number, delivery: Delivery): Judged => {
-  const all = (verdict: Verdict): ReadonlyArray<Verdict> => new Array<Verdict>(count).fill(verdict)
+  const all = (verdict: Verdict): ReadonlyArray<Verdict> => Array<Verdict>(count).fill(verdict)
   switch (delivery._tag) {
     case 'Answered':
       if (delivery.replies.length === count) return judgeReplies(delivery.replies)

@@ -88,9 +88,7 @@ export const groupsHandler = (main: Face, groups: ShardedServer, connector: Conn
   }
 }
 
-/**
- * Our own client asks the leader by itself, and rather the next machine than wait. Others would not know what to do.
- */
+/** Our own client finds the leader by itself, so it need not wait here. Others would not know what to do. */
 const isOfOwnClient = (url: string): boolean => url.startsWith('/v1/batch')
 
 /** False for requests about this machine, for those that name a group which it has, and for our own client. */
