@@ -8,7 +8,7 @@ import { groupIn, type MapUsers, type ReplicaStage, type ShardGroup, type ShardM
 export type Report =
   /** This machine, which knows the map of `epoch`, has a replica and will keep it. */
   | { readonly _tag: 'Ready'; readonly group: number; readonly machine: string; readonly epoch: number }
-  /** The leader of `term` has committed these members at `index` of the group's log. */
+  /** The leader of `term` has committed these members at `index` of the group's log, and knows the map of `epoch`. */
   | {
       readonly _tag: 'Settled'
       readonly group: number
@@ -16,6 +16,7 @@ export type Report =
       readonly term: number
       readonly index: number
       readonly members: ReadonlyArray<string>
+      readonly epoch: number
     }
   /** The parent has given up the keys. */
   | { readonly _tag: 'Given'; readonly group: number }
@@ -57,16 +58,21 @@ const groupAfter = (group: ShardGroup, report: Exclude<Report, { _tag: 'Users' }
   }
 }
 
-/** A replica that is neither wanted nor a member is forgotten. Its machine then deletes it. */
-const settled = (group: ShardGroup, { leader, term, index, members }: Extract<Report, { _tag: 'Settled' }>): ShardGroup | null => {
+/**
+ * A replica that is neither wanted nor a member is forgotten. Its machine then deletes it, so no leader may add it any
+ * more. It stays if this leader may still want it. A later leader reads the map first, because a new term is news.
+ */
+const settled = (group: ShardGroup, { leader, term, index, members, epoch }: Extract<Report, { _tag: 'Settled' }>): ShardGroup | null => {
   const { wanted, replicas } = group
-  const others = Object.keys(replicas).filter((machine) => wanted.includes(machine) && !members.includes(machine))
+  const mayBeAdded = (machine: string): boolean => wanted.includes(machine) || (replicas[machine] === 'Ready' && epoch < group.wantedAt)
+  const others = Object.keys(replicas).filter((machine) => mayBeAdded(machine) && !members.includes(machine))
   const next = Object.fromEntries<ReplicaStage>([
     ...members.map((machine) => [machine, 'Member'] as const),
     ...others.map((machine) => [machine, 'Ready'] as const),
   ])
   const isSame =
     leader === group.leader &&
+    term === group.toldAt.term &&
     Object.keys(next).length === Object.keys(replicas).length &&
     Object.keys(next).every((machine) => next[machine] === replicas[machine])
   return isSame ? null : { ...group, leader, replicas: next, toldAt: { term, index } }

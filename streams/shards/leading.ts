@@ -62,7 +62,7 @@ export const leading = ({ group, server, map$, memberOf, report, scheduler }: Le
   const slowly = (step$: Observable<unknown>): Observable<unknown> => concat(step$, timer(retryMs, scheduler))
 
   const news = (shards: ShardMap, { currentTerm: term, log }: Server, { voters: members }: Members): ReadonlyArray<Report> => {
-    const settled: Report = { _tag: 'Settled', group, leader: raft.id, term, index: log.configurationIndex, members }
+    const settled: Report = { _tag: 'Settled', group, leader: raft.id, term, index: log.configurationIndex, members, epoch: shards.epoch }
     const { historyId, auth } = server.store()
     const held: ReadonlyArray<Report> = historyId === null ? [] : [{ _tag: 'Held', group }]
     const users: Report = group === rootGroup ? usersOf(auth) : { _tag: 'UsersTaken', group, edition: editionOf(auth) }

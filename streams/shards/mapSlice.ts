@@ -14,7 +14,15 @@ const newMachine = t.intersection([t.type({ id: t.string }), t.partial({ peerAdd
 
 const aReport: t.Type<Report> = t.union([
   t.type({ _tag: t.literal('Ready'), group: t.number, machine: t.string, epoch: t.number }),
-  t.type({ _tag: t.literal('Settled'), group: t.number, leader: t.string, term: t.number, index: t.number, members: names }),
+  t.type({
+    _tag: t.literal('Settled'),
+    group: t.number,
+    leader: t.string,
+    term: t.number,
+    index: t.number,
+    members: names,
+    epoch: t.number,
+  }),
   t.type({ _tag: t.literal('Given'), group: t.number }),
   t.type({ _tag: t.literal('Held'), group: t.number }),
   t.type({ _tag: t.literal('Users'), group: t.literal(rootGroup), edition: t.number, request: t.string }),

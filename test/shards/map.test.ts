@@ -61,7 +61,7 @@ describe('the actions of operators', () => {
 
   it('a group gives keys away only once it has its own', () => {
     const report = (map: ShardMap, ...reports: ReadonlyArray<Report>): ShardMap => reports.reduce(reported, map)
-    const settled = { _tag: 'Settled', leader: 'n1', term: 1, index: 1, members: ['n1', 'n2', 'n3'] } as const
+    const settled = { _tag: 'Settled', leader: 'n1', term: 1, index: 1, members: ['n1', 'n2', 'n3'], epoch: 9 } as const
     const divided = after(
       three,
       (map) => divide(map, key('/a/')),
@@ -71,6 +71,19 @@ describe('the actions of operators', () => {
     expect([givenBy(complete, 0), givenBy(complete, 2)]).toMatchObject([[{ group: 2 }], []])
     expect(givenBy(report(complete, { _tag: 'Given', group: 2 }), 2)).toEqual([])
     expect(givenBy(report(complete, { _tag: 'Given', group: 2 }, { _tag: 'Held', group: 2 }), 2)).toMatchObject([{ group: 3 }])
+  })
+
+  it('a replica that is no longer wanted stays while a leader may add it, and each new term is told', () => {
+    const four = after(three, (map) => join(map, { id: 'n4' }))
+    const { wanted } = four.groups[0]!
+    const [from, to] = [wanted[0]!, ['n1', 'n2', 'n3', 'n4'].find((id) => !wanted.includes(id))!]
+    const settled = { _tag: 'Settled', group: 0, leader: from, term: 1, index: 1, members: wanted } as const
+    const moving = after(reported(four, { ...settled, epoch: four.epoch }), (map) => move(map, { group: 0, from, to }))
+    const ready = reported(moving, { _tag: 'Ready', group: 0, machine: to, epoch: moving.epoch })
+    const givenUp = after(ready, (map) => move(map, { group: 0, from: to, to: from }))
+    const stages = [ready, givenUp].map(({ epoch }) => reported(givenUp, { ...settled, epoch }).groups[0]!.replicas[to])
+    expect(stages).toEqual(['Ready', undefined])
+    expect([1, 3].map((term) => reported(ready, { ...settled, term, epoch: ready.epoch }) !== ready)).toEqual([false, true])
   })
 
   it('a move changes one group, and the next join may undo it', () => {

@@ -9,6 +9,7 @@ import { type Report, reported } from '../../src/shards/reports.js'
 /** The log of a group, as far as the map cares. A member is a machine and its disk: a new disk is another member. */
 interface Log {
   index: number
+  led?: { readonly by: string; readonly term: number }
   members: ReadonlyArray<{ readonly machine: string; readonly disk: number }>
   /** The groups to which it gave keys. */
   readonly given: Set<number>
@@ -108,16 +109,21 @@ export class Model {
 
   private lead(map: ShardMap, group: number, log: Log, leader: string): void {
     const voters = log.members.map(({ machine }) => machine)
-    const change = membersChange(map, group, { voters, learners: [] })
+    if (log.led?.by !== leader) log.led = { by: leader, term: (log.led?.term ?? 0) + 1 }
+    const settled: Report = { _tag: 'Settled', group, leader, term: log.led.term, index: log.index, members: voters, epoch: map.epoch }
+    // As in leading.ts, a leader with news tells them, and changes no members until its own map has them.
+    const hasNews = reported(map, settled) !== map
+    if (hasNews) this.report(settled)
+    if (hasNews) this.learn(leader, Infinity)
+    const change = membersChange(this.maps[this.seen.get(leader)!]!, group, { voters, learners: [] })
     const added = (change?.add ?? []).map((machine) => ({ machine, disk: this.disks.get(machine)!.get(group) }))
     // Who has no disk never catches up, and then nothing changes.
     if (change !== null && added.every(({ disk }) => disk !== undefined)) {
       log.index++
       log.members = [...log.members.filter(({ machine }) => !change.remove.includes(machine)), ...(added as Log['members'])]
-      if (log.members.length < Math.min(voters.length, groupIn(map, group)!.wanted.length))
+      if (log.members.length < Math.min(voters.length, groupIn(this.maps[this.seen.get(leader)!]!, group)!.wanted.length))
         this.say('copies', `group ${group} has ${log.members.length} members left of ${voters.length}`)
     }
-    this.report({ _tag: 'Settled', group, leader, term: 1, index: log.index, members: log.members.map(({ machine }) => machine) })
     for (const { group: to } of givenBy(map, group)) {
       log.given.add(to)
       this.report({ _tag: 'Given', group: to })
