@@ -15,14 +15,14 @@ const make = (): StateMachineTrial<Sql> => {
     machine: sqlite(file),
     atEachWrite: (crash) => {
       const former = writes.map((name) => [name, fs[name]] as const)
-      let isCopying = false
+      let isWatching = true
       const copy = (): void => {
-        if (isCopying) return
-        isCopying = true
+        if (!isWatching) return
+        isWatching = false
         folders.push(folder())
         for (const name of fs.readdirSync(folders[0]!)) fs.cpSync(join(folders[0]!, name), join(folders.at(-1)!, name), { recursive: true })
         crash(sqlite(join(folders.at(-1)!, 'db')))
-        isCopying = false
+        isWatching = true
       }
       for (const [name, write] of former) {
         Object.assign(fs, {
@@ -32,7 +32,11 @@ const make = (): StateMachineTrial<Sql> => {
           },
         })
       }
-      return () => Object.assign(fs, Object.fromEntries(former))
+      return () => {
+        // A module that Node has loaded meanwhile, as that of `cpSync`, keeps our functions for all later test files.
+        isWatching = false
+        Object.assign(fs, Object.fromEntries(former))
+      }
     },
     end: () => Promise.all(folders.map((each) => fs.promises.rm(each, { recursive: true }))),
   }
