@@ -6,12 +6,12 @@ import { frameOf, frameType } from './frame.js'
 
 /*
  * The greeting tells of the server of group 0, as every version reads it. Version 5 tells of the other groups with a
- * frame for each, before the first message of the group.
+ * frame for each, before the first message of the group. It tells of group 0 too, if its server comes or leaves later.
  */
 
 const Announcement = t.readonly(
   t.type({
-    group: t.refinement(t.number, (n) => Number.isSafeInteger(n) && n > 0 && n < 2 ** 32, 'Group'),
+    group: t.refinement(t.number, (n) => Number.isSafeInteger(n) && n >= 0 && n < 2 ** 32, 'Group'),
     /** The name of the replica: that of the data directory, unless the group was removed from there before. */
     incarnation: Incarnation,
     /** Settings that must be the same on all servers of the group. */

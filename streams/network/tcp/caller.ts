@@ -4,7 +4,7 @@ import { defer, filter, finalize, Observable, race, repeat, type Subscriber, Sub
 import { type Address, isSameAddress } from '../../../src/raft/state/address.js'
 import type { NodeId } from '../../../src/raft/ids.js'
 import { eachEntry } from '../../rx/eachEntry.js'
-import type { NetworkEvent } from '../network.js'
+import type { NetworkEvent, NetworkUser } from '../network.js'
 import { Backoff } from './backoff.js'
 import type { PeerCounts } from './counts.js'
 import { unnamed } from './dataDirectories.js'
@@ -66,6 +66,8 @@ class Call {
   private trouble: string
   /** The servers of the peer, once it has welcomed us. */
   private servers: PeerServers | null = null
+  /** The server of group 0 that our hello has described. */
+  private greetedFor: NetworkUser | null = null
   private openedAt = 0
   private hungUp = false
 
@@ -146,6 +148,7 @@ class Call {
   private greet(): void {
     const { peer, session, socket, sockets } = this
     const unproven = sockets.objection(socket, peer)
+    this.greetedFor = session.first
     if (unproven === null) return void socket.write(helloFrame(session.greetingTo(peer)))
     this.backoff.exhaust()
     this.subscriber.next(session.object(peer, unproven))
@@ -191,7 +194,7 @@ class Call {
     if (wrong !== null) return this.refuse(wrong)
     directories.reached(peer, incarnation)
     life.add(session.contradicted(peer, incarnation).subscribe((objection) => this.refuse(objection)))
-    const followed$ = directories.followed(peer, incarnation, () => this.servers?.run ?? run)
+    const followed$ = directories.followed(peer, incarnation, () => (this.servers ?? { run }).run)
     life.add(followed$.subscribe(() => this.lost(`${peer} was started again`)))
     life.add(directories.superseded(peer, incarnation).subscribe((objection) => subscriber.next(session.object(peer, objection))))
     if (welcome.right.named === false) subscriber.next(session.object(peer, unnamed(settings.id, peer)))
@@ -204,7 +207,7 @@ class Call {
     counts.trouble = null
     session.counts.changed$.next()
     life.add(session.silence(socket, welcome.right).subscribe(() => this.lost(`${place} was silent for ${settings.idleTimeoutMs} ms`)))
-    life.add(session.announcing(socket, welcome.right))
+    life.add(session.announcing(socket, welcome.right, this.greetedFor))
     if (!knowsGroups(welcome.right)) counts.dropped += this.outbox.onlyFirst()
     life.add(sendFrom(this.outbox, socket, counts, settings.scheduler))
     // The peer answers over our call if it has no address for us.

@@ -135,7 +135,7 @@ class Conversation {
     this.connections.admit(this.accepted, hello.right)
     life.add(session.silence(socket, hello.right).subscribe(() => socket.destroy()))
     life.add(session.contradicted(from, incarnation).subscribe(({ code, reason }) => this.refuse(code, reason)))
-    life.add(directories.followed(from, incarnation, () => this.servers?.run ?? run).subscribe(() => socket.destroy()))
+    life.add(directories.followed(from, incarnation, () => (this.servers ?? { run }).run).subscribe(() => socket.destroy()))
     life.add(directories.superseded(from, incarnation).subscribe((objection) => subscriber.next(session.object(from, objection))))
     this.answerOver(hello.right)
     session.callNow$.next(from)

@@ -12,7 +12,7 @@ import { writtenIn } from './signOfLife.js'
 
 interface PeerServer {
   readonly incarnation: Incarnation
-  /** Null for group 0, whose constants the greeting has compared. */
+  /** Null for the server of the greeting, whose constants are compared there. */
   readonly constants: SharedConstants | null
   run: Run | null
   /** The server here with which it was compared last, and how their constants differ. */

@@ -33,7 +33,8 @@ export class TcpSession {
   private readonly seats = new Map<number, Seat>()
   /** Emits when a configuration has changed, and when a group has joined or left. */
   private readonly changed$ = new BehaviorSubject(null)
-  private readonly joined$ = new Subject<Seat>()
+  /** Emits a seat of which the open connections must be told. */
+  private readonly news$ = new Subject<Seat>()
   private firstRun: number | undefined
   /** What group 0 knows of data directories, and of servers that run from a copy. The core knows it for the others. */
   readonly directories: DataDirectories
@@ -47,23 +48,29 @@ export class TcpSession {
     this.addresses$ = this.changed$.pipe(map(() => this.addresses))
   }
 
-  /**
-   * The server `user` of a group joins, until its seat is left. The greeting tells of group 0. So if its server comes
-   * later than others, all connections are made anew.
-   */
+  /** The server `user` of a group joins, until its seat is left. */
   join(group: number, user: NetworkUser, listener: Listener): Seat {
-    const isLate = group === 0 && this.isUsed
     const seat = this.seatAt(group)
     seat.take(user, listener)
-    if (group !== 0) this.joined$.next(seat)
-    else this.settings = { ...this.settings, first: user.constants ?? {} }
-    if (isLate) for (const socket of this.sockets) socket.destroy()
+    if (group === 0) this.settings = { ...this.settings, first: user.constants ?? {} }
+    this.news$.next(seat)
     return seat
   }
 
+  /**
+   * The others end a connection when they hear of a later run of group 0 than its own. So they are told that this run
+   * is over, before another one can begin.
+   */
   leave(seat: Seat): void {
     seat.leave()
-    if (seat.group === 0) this.settings = { ...this.settings, first: null }
+    if (seat.group !== 0) return
+    this.settings = { ...this.settings, first: null }
+    if (this.isUsed) this.news$.next(seat)
+  }
+
+  /** The server of group 0, which a greeting describes. */
+  get first(): NetworkUser | null {
+    return this.seatOf(0)?.user ?? null
   }
 
   private seatAt(group: number): Seat {
@@ -128,19 +135,24 @@ export class TcpSession {
 
   /** The greeting of this machine to `to`. */
   greetingTo(to: NodeId, named?: boolean): Greeting {
-    const run = this.seatOf(0)?.user.run?.()
+    const run = this.first?.run?.()
     this.firstRun ??= run?.number
     return greetingTo(to, this.settings, { named, run, since: this.firstRun })
   }
 
-  /** Tells the other end of each group that is here or joins, while the result is subscribed to. */
-  announcing(socket: Socket, greeting: Greeting): Subscription {
-    const announce = ({ group, user: { incarnation, constants = {}, run } }: Seat): void => {
-      if (group === 0 || !knowsGroups(greeting)) return
-      socket.write(announcementFrame({ group, incarnation: incarnation ?? this.settings.incarnation, constants, run: run?.() }))
+  /**
+   * Tells the other end of each group that is here or joins, while the result is subscribed to. Our greeting has told
+   * of `greetedFor`. Version 4 learns of another server of group 0 only from a new connection.
+   */
+  announcing(socket: Socket, greeting: Greeting, greetedFor = this.first): Subscription {
+    const announce = ({ group, isTaken, user: { incarnation, constants = {}, run } }: Seat): void => {
+      const server = { group, incarnation: incarnation ?? this.settings.incarnation, constants, run: isTaken ? run?.() : undefined }
+      if (knowsGroups(greeting)) socket.write(announcementFrame(server))
+      else if (group === 0 && isTaken) socket.destroy()
     }
-    this.taken.forEach(announce)
-    return this.joined$.subscribe(announce)
+    if (this.first !== greetedFor) announce(this.seatAt(0))
+    for (const seat of this.taken) if (seat.group !== 0) announce(seat)
+    return this.news$.subscribe(announce)
   }
 
   /** The address at which `peer` is called now; null if none is known. */

@@ -1,7 +1,10 @@
+import { once } from 'node:events'
+import { type AddressInfo, createServer, type Socket } from 'node:net'
 import { afterEach, describe, expect, it } from '@jest/globals'
-import { from, lastValueFrom, of, ReplaySubject, Subject, type Subscription } from 'rxjs'
+import { BehaviorSubject, from, lastValueFrom, of, ReplaySubject, Subject, type Subscription } from 'rxjs'
 import { type Incarnation, nodeId } from '../../../src/raft/ids.js'
 import { votersOnly } from '../../../src/raft/state/configuration.js'
+import type { LastRun } from '../../../src/raft/state/runs.js'
 import type { Message } from '../../../src/raft/messages.js'
 import type { NetworkEvent, NetworkUser } from '../../../streams/network/network.js'
 import { frameType } from '../../../streams/network/tcp/frame.js'
@@ -11,6 +14,7 @@ import {
   connected,
   greeting,
   hello,
+  host,
   incarnationOf,
   jsonFrame,
   messageFrame,
@@ -18,6 +22,7 @@ import {
   nowhere,
   type Peer,
   call,
+  raw,
   start,
   vote,
 } from './cluster.js'
@@ -63,23 +68,90 @@ const pairOfMachines = async () => {
 const heard = ({ events }: { readonly events: ReadonlyArray<NetworkEvent> }) =>
   events.flatMap((event) => (event._tag === 'Received' && 're' in event.message ? [event.message.re] : []))
 
-describe('several groups on one port', () => {
-  it('a process has not ended because its server of group 0 comes back with a later run', async () => {
+describe('the server of group 0 comes back to a machine', () => {
+  const inRun = (number: number): NetworkUser => ({
+    ...member,
+    run: () => ({ ...run, number, nonce: `${number}`.repeat(32), found: run.written }),
+  })
+
+  it('and is heard with its later run, while the other groups keep their connections', async () => {
+    const lastRuns$ = new BehaviorSubject<ReadonlyArray<LastRun>>([])
+    const peers = { n2: nowhere }
+    const n1 = await start('n1', peers)
+    const n2 = await start('n2', { n1: n1.address }, {}, inRun(1))
+    const [here, there] = [join(n1, 7), join(n2, 7)]
+    n1.stop()
+    const root = join(n1, 0, { ...member, lastRuns$ })
+    root.event$.subscribe((event) => event._tag === 'RunHeard' && lastRuns$.next([event.heard]))
+    peers.n2 = n2.address
+    await Promise.all([n1, n2].map(connected))
+    n2.stop()
+    for (const number of [2, 3]) {
+      await new Promise((resolve) => setTimeout(resolve, 50))
+      const back = join(n2, 0, inRun(number))
+      for (const one of [back, there]) one.send(vote('n2', 'n1', number))
+      here.send(vote('n1', 'n2', number))
+      await until(() => [root, here, there].every((one) => heard(one).at(-1) === number))
+      expect(root.events.findLast(({ _tag }) => _tag === 'Received')).toMatchObject({ run: { number } })
+      back.leave()
+    }
+    expect([...here.events, ...there.events].filter(({ _tag }) => _tag !== 'Received')).toEqual([])
+  })
+
+  it('and the process has not ended for those who call it anew', async () => {
+    const n1 = await start('n1', {}, {}, inRun(1))
+    join(n1, 7)
+    const welcome = () => {
+      const n2 = call(n1.address)
+      n2.write(hello(greeting))
+      return n2.json(frameType.welcome)
+    }
+    await welcome()
+    n1.stop()
+    join(n1, 0, inRun(2))
+    expect(await welcome()).toMatchObject({ run: { number: 2 }, since: 1 })
+  })
+
+  it('between a hello and its welcome', async () => {
+    const port = createServer().listen(0, host)
+    await once(port, 'listening')
+    const called = once(port, 'connection') as Promise<[Socket]>
+    const n1 = await start('n1', { n2: { host, port: (port.address() as AddressInfo).port } }, {}, inRun(1))
+    const n2 = raw((await called)[0])
+    port.close()
+    await n2.frame(frameType.hello)
+    join(n1, 7)
+    n1.stop()
+    join(n1, 0, inRun(2))
+    n2.write(jsonFrame(frameType.welcome, greeting))
+    expect(await n2.json(frameType.group)).toMatchObject({ group: 0, run: { number: 2 } })
+  })
+
+  it('with other constants, and is not heard', async () => {
     const [n1, n2] = await pairOfMachines()
     const [here, there] = [join(n1, 7), join(n2, 7)]
     n2.stop()
-    for (const number of [1, 2]) {
-      const root = join(n2, 0, { ...member, run: () => ({ ...run, number, nonce: `${number}`.repeat(32), found: run.written }) })
-      await until(() => {
-        here.send(vote('n1', 'n2', number))
-        there.send(vote('n2', 'n1', number))
-        return [here, there].every((one) => heard(one).at(-1) === number)
-      })
-      root.leave()
-    }
-    expect(here.events.filter(({ _tag }) => _tag === 'Ended')).toEqual([])
+    join(n2, 0, { ...member, constants: { maxClockDrift: 0.1 } }).send(vote('n2', 'n1', 1))
+    there.send(vote('n2', 'n1', 70))
+    expect(await n1.event('Rejected')).toMatchObject({ reason: expect.stringMatching(/^group 0: .*maxClockDrift/) })
+    await until(() => heard(here).length > 0)
+    expect(heard(n1)).toEqual([])
   })
 
+  it('and a server of version 4 is greeted anew', async () => {
+    const n1 = await start('n1', {}, {}, inRun(1))
+    join(n1, 7)
+    const n2 = call(n1.address)
+    n2.write(hello({ ...greeting, rxraft: 4 }))
+    await n2.frame(frameType.welcome)
+    n1.stop()
+    join(n1, 0, inRun(2))
+    await n2.closed
+    expect(n2.frames.map(({ type }) => type)).toEqual([frameType.welcome])
+  })
+})
+
+describe('several groups on one port', () => {
   it('hear their own messages, whenever they joined', async () => {
     const [n1, n2] = await pairOfMachines()
     const [here, there] = [join(n1, 7), join(n2, 7)]
