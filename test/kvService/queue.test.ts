@@ -1,4 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
+import { asyncScheduler } from 'rxjs'
 import { key } from '../../src/kv/key.js'
 import { Operation } from '../../streams/kv/client/operation.js'
 import { Queue } from '../../streams/kv/client/queue.js'
@@ -6,7 +7,7 @@ import { closed } from '../../streams/kv/client/outcome.js'
 
 /** An operation of about so many bytes. */
 const put = (name: string, bytes = 64): Operation =>
-  new Operation({ _tag: 'Put', key: key(name), value: new Uint8Array(bytes - 64), prevKv: false }, 1_000, 1_000)
+  new Operation({ _tag: 'Put', key: key(name), value: new Uint8Array(bytes - 64), prevKv: false }, 1_000, { scheduler: asyncScheduler })
 
 const queueOf = (...operations: ReadonlyArray<Operation>): Queue => {
   const queue = new Queue({ maxBatch: 4, maxBatchBytes: 300 })

@@ -12,13 +12,14 @@ const begun = (session: boolean) => {
   const cluster = virtualCluster()
   cluster.run(2_000)
   const first = cluster.leader().id
-  const faults = { isSilent: false, slowMs: 0, named: null as string | null, throwsIfEmpty: false }
+  const faults = { isSilent: false, slowMs: 0, named: null as string | null, resets: 0, throwsIfEmpty: false }
   const sent: [string, number][] = []
   const transport: Transport = {
     ...cluster.transport,
     send: (to, requests) => {
       sent.push([to, requests.length])
       if (faults.throwsIfEmpty && requests.length === 0) throw new Error('no requests')
+      if (faults.resets-- > 0) return of<Delivery>({ _tag: 'Lost', message: 'the connection was reset' })
       if (faults.isSilent && to === first) return NEVER
       const leader = last(cluster.server(to).raft.leader$) ?? null
       if (leader !== to) return of<Delivery>({ _tag: 'Misdirected', leader: faults.named ?? leader }).pipe(delay(1, cluster.scheduler))
@@ -41,6 +42,15 @@ describe('a client whose leader says nothing', () => {
   it('goes on soon after the election, and writes once', () => {
     const { run, vanish, write, log } = begun(true)
     vanish()
+    const written = write()
+    run(1_000)
+    expect([written.values, log()]).toMatchObject([[{ _tag: 'Done' }], 'aa'])
+  })
+
+  it('does so too with a write whose connection was reset before', () => {
+    const { run, faults, vanish, write, log } = begun(true)
+    vanish()
+    faults.resets = 1
     const written = write()
     run(1_000)
     expect([written.values, log()]).toMatchObject([[{ _tag: 'Done' }], 'aa'])

@@ -3,6 +3,7 @@ import * as either from '../../../src/either.js'
 import { anonymous, isRead, type KvCommand } from '../../../src/kv/command.js'
 import type { HistoryId } from '../../../src/kv/ids.js'
 import { encodeRequest } from '../../../src/kv/requestCodec.js'
+import type { ClientTuning } from './options.js'
 import { type ClientFailure, closed, indeterminate, malformed, type Outcome, unavailable } from './outcome.js'
 import type { Ticket } from './session.js'
 
@@ -11,20 +12,24 @@ export class Operation {
   readonly outcome$ = new AsyncSubject<Outcome>()
   readonly reads: boolean
   readonly bytes: number
+  readonly deadline: number
   /** Null for reads, without a session, and before its first attempt. */
   ticket: Ticket | null = null
   /** True while it is in a batch without an answer. */
   isAway = false
   /** True if an earlier attempt may have arrived. */
   isInDoubt = false
+  /** True if the client has stopped waiting for an earlier attempt. */
+  wasLate = false
   attempts = 0
   hasEnded = false
 
   constructor(
     readonly command: KvCommand,
     readonly timeoutMs: number,
-    readonly deadline: number,
+    { scheduler }: Pick<ClientTuning, 'scheduler'>,
   ) {
+    this.deadline = scheduler.now() + timeoutMs
     this.reads = isRead(command)
     this.bytes = bytesOf(command)
   }

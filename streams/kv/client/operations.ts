@@ -30,7 +30,7 @@ export class Operations {
   history: HistoryId | null = null
   /** Retries of all operations so far. */
   retries = 0
-  private readonly choice: ServerChoice
+  readonly choice: ServerChoice
   private readonly queue: Queue
   private readonly living = new Subscription()
   /** Operations without an outcome. */
@@ -54,17 +54,13 @@ export class Operations {
     this.queue = new Queue(options)
   }
 
-  get target$(): Observable<string> {
-    return this.choice.target$
-  }
-
   /** Carries out a command, at once and only once. Replays the outcome. */
   execute(command: KvCommand, timeoutMs: number): Observable<Outcome> {
     const { maxQueued } = this.options
     if (this.living.closed) return of(closed)
     if (this.hasHistoryEnded) return of(historyEnded)
     if (this.queue.length >= maxQueued) return of(overloaded(maxQueued))
-    const operation = this.made(command, timeoutMs)
+    const operation = new Operation(command, timeoutMs, this.options)
     this.adopt(operation)
     return operation.outcome$
   }
@@ -73,12 +69,7 @@ export class Operations {
     this.living.unsubscribe()
     this.turn?.unsubscribe()
     this.sweeping?.unsubscribe()
-    for (const operation of this.open) operation.end(operation.outcomeAt('close', null))
-    this.open.clear()
-  }
-
-  private made(command: KvCommand, timeoutMs: number): Operation {
-    return new Operation(command, timeoutMs, this.options.scheduler.now() + timeoutMs)
+    for (const operation of this.open) this.end(operation, operation.outcomeAt('close', null))
   }
 
   private watchOver(operation: Operation): void {
@@ -168,7 +159,7 @@ export class Operations {
   }
 
   private register(): Operation {
-    const operation = this.made({ _tag: 'Register' }, this.options.timeoutMs)
+    const operation = new Operation({ _tag: 'Register' }, this.options.timeoutMs, this.options)
     this.watchOver(operation)
     this.inFlight++
     operation.attempts++
@@ -196,9 +187,7 @@ export class Operations {
     }
     if (batch.length === 0) return
     this.batches++
-    // Another server may name a former leader for long. So an operation is given up early only once.
-    const mayGiveUp = batch.every((operation) => operation.isRepeatable() && !operation.isInDoubt)
-    this.living.add(attempt(this.options, to, requests, mayGiveUp).subscribe((delivery) => this.onDelivery(to, batch, delivery)))
+    this.living.add(attempt(this.options, to, requests, batch).subscribe((delivery) => this.onDelivery(to, batch, delivery)))
   }
 
   private onDelivery(to: string, batch: ReadonlyArray<Operation>, delivery: Delivery): void {

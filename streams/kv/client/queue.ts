@@ -7,11 +7,9 @@ export class Queue {
   private readonly again = new Fifo<Operation>()
   private readonly first = new Fifo<Operation>()
   private maxBatch: number
-  private readonly maxBatchBytes: number
 
-  constructor({ maxBatch, maxBatchBytes }: Pick<ClientTuning, 'maxBatch' | 'maxBatchBytes'>) {
-    this.maxBatch = maxBatch
-    this.maxBatchBytes = maxBatchBytes
+  constructor(private readonly tuning: Pick<ClientTuning, 'maxBatch' | 'maxBatchBytes'>) {
+    this.maxBatch = tuning.maxBatch
   }
 
   /** Operations that wait for their first attempt. */
@@ -42,7 +40,7 @@ export class Queue {
       if (operation === undefined) break
       if (!operation.hasEnded) {
         bytes += operation.bytes
-        if (batch.length > 0 && bytes > this.maxBatchBytes) break
+        if (batch.length > 0 && bytes > this.tuning.maxBatchBytes) break
         if (!admit(operation)) break
         batch.push(operation)
       }

@@ -34,16 +34,8 @@ export class ServerChoice {
   }
 
   report(by: string, standing: Exclude<Standing, { readonly _tag: 'TakesLess' }>): number {
-    switch (standing._tag) {
-      case 'Leads':
-        return this.answered()
-      case 'DoesNotLead':
-        return this.failed(by, standing.leader)
-      case 'Busy':
-        return this.backoffMs(growthWhileBusy)
-      case 'Fails':
-        return this.failed(by)
-    }
+    if (standing._tag === 'Leads') return this.answered()
+    return standing._tag === 'Busy' ? this.backoffMs(growthWhileBusy) : this.leave(by, standing.leader)
   }
 
   answered(): number {
@@ -51,8 +43,8 @@ export class ServerChoice {
     return (this.boundMs = 0)
   }
 
-  /** Next is the leader that `by` has named, or the endpoint after it. Others may still name a leader that has died. */
-  failed(by: string, leader: string | null = null): number {
+  /** Goes on from `by` to the leader that it has named, or to the next endpoint. A named leader may have died. */
+  leave(by: string, leader: string | null = null): number {
     const { asked, endpoints } = this
     if (by !== this.target) return 0
     asked.add(by)

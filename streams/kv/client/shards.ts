@@ -20,6 +20,8 @@ import { present, resuming } from './watch.js'
  * shards has the root alone.
  */
 export class Shards {
+  /** The server that is taken for the leader of group 0. */
+  readonly target$: Observable<string>
   private readonly groups = new Map<number, Operations>()
   private parts: ReadonlyArray<Part> = []
   private readonly leases = new ShardLeases({
@@ -32,11 +34,7 @@ export class Shards {
     private readonly options: ClientOptions & ClientTuning,
     private readonly others: Shards | null = null,
   ) {
-    this.at(rootGroup)
-  }
-
-  get target$(): Observable<string> {
-    return this.at(rootGroup).target$
+    this.target$ = this.at(rootGroup).choice.target$
   }
 
   get retries(): number {

@@ -23,7 +23,7 @@ export type Standing =
   | { readonly _tag: 'Leads' }
   | { readonly _tag: 'DoesNotLead'; readonly leader: string | null; readonly why: string }
   | { readonly _tag: 'Busy'; readonly why: string }
-  | { readonly _tag: 'Fails'; readonly why: string }
+  | { readonly _tag: 'Fails'; readonly leader?: never; readonly why: string }
   /** It refuses batches of this size. */
   | { readonly _tag: 'TakesLess' }
 

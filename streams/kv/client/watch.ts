@@ -60,7 +60,7 @@ export const resuming = (options: ResumingOptions, prefix: Key, fromRevision: Re
       const resume = (): void => {
         connection.unsubscribe()
         cutOff()
-        subscriber.add(timer(choice.failed(endpoint), scheduler).subscribe(connect))
+        subscriber.add(timer(choice.leave(endpoint), scheduler).subscribe(connect))
       }
       const notIdle = (): void => {
         idle?.unsubscribe()
