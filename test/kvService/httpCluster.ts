@@ -46,7 +46,7 @@ export const listen = (options: KvHttpOptions, living: Subscription): Promise<Kv
 /** Its disk seems to have been writing for long, so a follower has the leader carry out writes. */
 const withSlowDisk = (server: KvServer): KvServer => {
   const pending = [{ askedAt: Number.MIN_SAFE_INTEGER }]
-  const state$ = server.raft.state$.pipe(map(() => ({ writeProgress: { pending } })))
+  const state$ = server.raft.state$.pipe(map((state) => ({ ...state, writeProgress: { ...state.writeProgress, pending } })))
   return { ...server, raft: { ...server.raft, state$: state$ as never } }
 }
 
@@ -58,6 +58,11 @@ const amongFormer = (server: KvServer): KvServer => {
   return { ...server, raft: { ...server.raft, ask, state$: state$ as never } }
 }
 
+/** Its store seems to be far behind its log. */
+const rebuilding = (server: KvServer): KvServer => ({ ...server, store: () => ({ ...server.store(), appliedIndex: -1_000 as never }) })
+
+const seemings = { HaveSlowDisks: withSlowDisk, BeOfFormerReleases: amongFormer, Rebuild: rebuilding }
+
 /** Three servers in memory, on the real clock. Each has an HTTP server on loopback. */
 export const httpCluster = async (
   httpOptions: Partial<KvHttpOptions> = {},
@@ -67,7 +72,7 @@ export const httpCluster = async (
     ...serverOptions
   }: Partial<KvServerOptions> & {
     readonly running?: ReadonlyArray<string>
-    readonly seemsTo?: 'HaveSlowDisks' | 'BeOfFormerReleases' | null
+    readonly seemsTo?: keyof typeof seemings | null
   } = {},
 ) => {
   const network = memoryNetwork()
@@ -80,7 +85,7 @@ export const httpCluster = async (
     server.start()
     living.add(() => server.kill())
     servers.set(id, server)
-    const seen = seemsTo === null ? server : seemsTo === 'HaveSlowDisks' ? withSlowDisk(server) : amongFormer(server)
+    const seen = seemsTo === null ? server : seemings[seemsTo](server)
     const face = await listen({ server: seen, port: 0, peers, ...httpOptions }, living)
     listening.set(id, face)
     peers[id] = face.url

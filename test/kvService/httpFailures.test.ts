@@ -362,3 +362,17 @@ const untilMetric = async (cluster: HttpCluster, id: string, line: string): Prom
 
 const batchOf = (value: string): Uint8Array =>
   encodeRequests([encodeRequest({ caller: anonymous, command: { _tag: 'Put', key: key('a'), value: Buffer.from(value), prevKv: false } })])
+
+describe('a follower that would answer late lets the leader answer a get', () => {
+  it.each([
+    { seemsTo: null, passedOn: 0 },
+    { seemsTo: 'HaveSlowDisks', passedOn: 1 },
+    { seemsTo: 'Rebuild', passedOn: 1 },
+  ] as const)('seems to: $seemsTo', async ({ seemsTo, passedOn }) => {
+    const cluster = await started({}, { seemsTo })
+    const { leader, follower } = await followerOf(cluster)
+    await cluster.ask(leader, put)
+    expect((await cluster.ask(follower, { path: put.path })).text).toBe('v')
+    expect((await cluster.ask(follower, { path: '/metrics' })).text).toMatch(new RegExp(`http_passed_on_total\\S* ${passedOn}$`, 'm'))
+  })
+})

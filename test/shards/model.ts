@@ -161,8 +161,20 @@ export const anAction: fc.Arbitrary<(map: ShardMap) => Acted> = fc.oneof(
   fc.record({ group: fc.integer({ min: 0, max: 4 }), to: machine }).map((to) => (map: ShardMap) => move(map, to)),
   fc.constantFrom('/a/', '/b/', '/a/b/', '/c/').map((prefix) => (map: ShardMap) => divide(map, key(prefix))),
 )
+
+/** An operator takes back the first move that is under way. */
+const giveUp = (map: ShardMap): Acted => {
+  const [back] = map.groups.flatMap(({ group, wanted, replicas }) => {
+    const from = wanted.find((one) => replicas[one] === 'Ready')
+    const to = Object.keys(replicas).find((one) => !wanted.includes(one))
+    return from === undefined || to === undefined ? [] : [{ group, from, to }]
+  })
+  return back === undefined ? either.right(map) : move(map, back)
+}
+
 const anEvent: fc.Arbitrary<(model: Model) => void> = fc.oneof(
   { weight: 2, arbitrary: anAction.map((act) => (model: Model) => model.act(act)) },
+  { weight: 1, arbitrary: fc.constant((model: Model) => model.act(giveUp)) },
   { weight: 4, arbitrary: fc.tuple(machine, fc.integer({ min: 1, max: 5 })).map((to) => (model: Model) => model.learn(...to)) },
   { weight: 8, arbitrary: machine.map((one) => (model: Model) => model.work(one)) },
   { weight: 1, arbitrary: fc.nat().map((which) => (model: Model) => model.repeat(which)) },

@@ -148,6 +148,19 @@ describe('opening a disk', () => {
     })
   })
 
+  it('reads a long log in short turns, so that the machine can answer its clients meanwhile', async () => {
+    const directory = await dataDirectory()
+    const entries = Array.from({ length: 20_000 }, () => command(1, 'a'.repeat(20)))
+    await withDisk(directory, (disk) => done(disk.write([persist({ hardState: hardState(1, 'n1'), entries })])))
+    const lengths: number[] = []
+    const read: typeof hasty.read = (fd, target, offset, length, position, then) => {
+      lengths.push(length)
+      hasty.read(fd, target, offset, length, position, then)
+    }
+    expect((await found(directory, { fileSystem: { ...hasty, read } })).log.lastIndex).toBe(20_000)
+    expect(Math.max(...lengths)).toBe(128 << 10)
+  })
+
   it('does nothing before it is subscribed to, and can be done again and again', async () => {
     const directory = await dataDirectory()
     const storage = diskStorage(directory, { fileSystem: hasty })

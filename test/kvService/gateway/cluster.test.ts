@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import { delay } from 'rxjs'
+import { delayWhen, timer } from 'rxjs'
 import { anonymous, type Caller, type KvRequest } from '../../../src/kv/command.js'
 import { key } from '../../../src/kv/key.js'
 import { readKey } from '../../../src/kv/query.js'
@@ -55,29 +55,45 @@ describe('gateways before a cluster, without any protocol between them', () => {
     expect(cluster.gatewayOf(leader).counts().forwarded).toBe(0)
   })
 
-  it('let the leader answer while a server rebuilds its store, and no longer', () => {
+  it.each([
+    { from: 'its log', everyEntries: 1_000 },
+    { from: 'the snapshot of the leader', everyEntries: 150 },
+  ])('let the leader answer while a server rebuilds its store from $from, and no longer', ({ from, everyEntries }) => {
+    let lateMs = 0
     let slow = ''
-    const state: KvState = (options) => {
-      const parts = kvStateMachine(options)
-      const stateMachine: typeof parts.stateMachine = (apply$, snapshot) =>
-        parts.stateMachine(apply$.pipe(delay(3_000, options.scheduler)), snapshot)
-      return { ...parts, stateMachine }
-    }
-    const cluster = gatewayCluster(1, (id) => (id === slow ? { state } : {}))
+    const stateOf =
+      (id: string): KvState =>
+      (options) => {
+        const parts = kvStateMachine(options)
+        const late = () => timer(id === slow ? lateMs : 0, options.scheduler)
+        return { ...parts, stateMachine: (apply$, snapshot) => parts.stateMachine(apply$.pipe(delayWhen(late)), snapshot) }
+      }
+    const cluster = gatewayCluster(1, (id) => ({ state: stateOf(id), snapshots: { everyEntries } }))
     const get = { caller: anonymous, command: { _tag: 'Get', key: key('log'), revision: null } } as const
     cluster.run(2_000)
     const leader = cluster.leader().id
-    for (let i = 0; i < 200; i++) cluster.execute(leader, append('a', anonymous))
-    cluster.run(500)
     slow = ids.find((id) => id !== leader)!
-    cluster.crash(slow)
-    cluster.restart(slow)
+    cluster.execute(slow, get)
+    cluster.run(20)
+    if (from !== 'its log') cluster.network.isolate(slow)
+    for (const count of [160, 120]) {
+      for (let i = 0; i < count; i++) cluster.execute(leader, append('a', anonymous))
+      cluster.run(1_000)
+    }
+    lateMs = 3_000
+    if (from === 'its log') {
+      cluster.crash(slow)
+      cluster.restart(slow)
+    } else {
+      cluster.network.heal()
+      cluster.run(300)
+    }
     const written = cluster.execute(slow, append('b', anonymous))
     cluster.run(300)
     const read = cluster.execute(slow, get)
     cluster.run(20)
     expect(written.values).toMatchObject([{ result: { _tag: 'Written' } }])
-    expect(read.values).toMatchObject([{ result: { kv: { value: bytes(`${'a '.repeat(200)}b `) } } }])
+    expect(read.values).toMatchObject([{ result: { kv: { value: bytes(`${'a '.repeat(280)}b `) } } }])
 
     cluster.run(4_000)
     const { forwarded } = cluster.gatewayOf(slow).counts()

@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import { type AddressInfo, createServer, type Socket } from 'node:net'
 import { afterEach, describe, expect, it } from '@jest/globals'
-import { BehaviorSubject, from, lastValueFrom, of, ReplaySubject, Subject, type Subscription } from 'rxjs'
+import { BehaviorSubject, firstValueFrom, from, lastValueFrom, of, ReplaySubject, skip, Subject, type Subscription } from 'rxjs'
 import { type Incarnation, nodeId } from '../../../src/raft/ids.js'
 import { votersOnly } from '../../../src/raft/state/configuration.js'
 import type { LastRun } from '../../../src/raft/state/runs.js'
@@ -98,7 +98,7 @@ describe('the server of group 0 comes back to a machine', () => {
     expect([...here.events, ...there.events].filter(({ _tag }) => _tag !== 'Received')).toEqual([])
   })
 
-  it('and the process has not ended for those who call it anew', async () => {
+  it('and its greeting names the first run', async () => {
     const n1 = await start('n1', {}, {}, inRun(1))
     join(n1, 7)
     const welcome = () => {
@@ -110,6 +110,23 @@ describe('the server of group 0 comes back to a machine', () => {
     n1.stop()
     join(n1, 0, inRun(2))
     expect(await welcome()).toMatchObject({ run: { number: 2 }, since: 1 })
+  })
+
+  it('and the process has not ended for those who hear of the later run', async () => {
+    const port = createServer().listen(0, host)
+    await once(port, 'listening')
+    const called$ = new ReplaySubject<Socket>()
+    port.on('connection', (socket) => called$.next(socket))
+    const n1 = await start('n1', { n2: { host, port: (port.address() as AddressInfo).port } })
+    for (const number of [1, 2]) {
+      const n2 = raw(await firstValueFrom(called$.pipe(skip(number - 1))))
+      n2.write(jsonFrame(frameType.welcome, { ...greeting, run: inRun(number).run!(), since: 1 }))
+      n2.write(messageFrame(vote('n2', 'n1', number)))
+      await n1.received(number)
+      if (number === 1) n2.socket.destroy()
+    }
+    port.close()
+    expect(n1.events.filter(({ _tag }) => _tag === 'Ended')).toEqual([])
   })
 
   it('between a hello and its welcome', async () => {
