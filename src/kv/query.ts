@@ -38,13 +38,9 @@ export function* readingRange(versions: Versions, query: Range, maxBytes = Infin
   if (refusal !== null) return refusal
   const keys = stateFor(versions, revision, range)
   const { kvs, more } = yield* selecting(keys, query, maxBytes)
-  return {
-    _tag: 'Ranged',
-    revision: headRevision(versions),
-    kvs,
-    more,
-    count: query.count ? yield* countingIn(keys, range) : null,
-  }
+  const isWhole = !more && query.select === undefined
+  const count = !query.count ? null : isWhole ? kvs.length : yield* countingIn(keys, range)
+  return { _tag: 'Ranged', revision: headRevision(versions), kvs, more, count }
 }
 
 /**

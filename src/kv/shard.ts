@@ -14,7 +14,7 @@ export const partsIn = ({ given }: Shard, range: KeyRange): ReadonlyArray<Part> 
  */
 export const elsewhere = (
   own: Shard,
-  { command, anyKey }: Pick<KvRequest, 'command' | 'anyKey'>,
+  { command, anyKey }: Pick<KvRequest, 'command'> & { readonly anyKey?: true | undefined },
 ): Extract<KvResult, { _tag: 'WrongShard' | 'CrossShard' }> | null => {
   if (!isDivided(own)) return null
   if (command._tag === 'ChangeAuth') return own.prefix === '' ? null : { _tag: 'WrongShard', ...root }

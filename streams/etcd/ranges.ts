@@ -37,8 +37,8 @@ const selectionOf = (request: RangeRequest): Selection | undefined => {
     minCreateRevision: minOf(request.minCreateRevision),
     maxCreateRevision: maxOf(request.maxCreateRevision),
   }
-  const { sortBy, descending: isDescending, ...bounds } = selection
-  return sortBy === 'key' && !isDescending && Object.values(bounds).every((bound) => bound === null) ? undefined : selection
+  const bound = selection.minModRevision ?? selection.maxModRevision ?? selection.minCreateRevision ?? selection.maxCreateRevision
+  return selection.sortBy === 'key' && !selection.descending && bound === null ? undefined : selection
 }
 
 const isFiltered = ({ minModRevision, maxModRevision, minCreateRevision, maxCreateRevision }: RangeRequest): boolean =>

@@ -16,6 +16,9 @@ import { Outgoing } from './outgoing.js'
 import { areTrailers, requestHeaders } from './request.js'
 import { Stream } from './stream.js'
 
+/** After so many streams, the open ones move to a new map. */
+const streamsPerMap = 256
+
 export interface ConnectionOptions {
   /** Takes each request as soon as its headers are there. */
   readonly onStream: (stream: Stream) => void
@@ -64,7 +67,7 @@ export class Connection {
   private readonly out: Outgoing
   private readonly incoming = new Incoming(maxHeaderBytes, (type, flag, id, payload) => this.onFrame(type, flag, id, payload))
   private readonly headers = new HeaderReader(maxHeaderBytes)
-  private readonly streams = new Map<number, Stream>()
+  private streams = new Map<number, Stream>()
   private lastStream = 0
   private hasSettings = false
   private isClosing = false
@@ -178,6 +181,8 @@ export class Connection {
     const isFull = this.isClosing || this.streams.size >= this.options.maxStreams
     if (isFull || headers === null) return this.reset(id, isFull ? errorCodes.refusedStream : errorCodes.protocol)
     const one = new Stream(id, headers, isLast, this.out, (it) => this.onClosed(it))
+    // A map that lives long keeps streams from being collected (docs/performance.md, "What keeps it fast").
+    if (id % (2 * streamsPerMap) === 1) this.streams = new Map(this.streams)
     this.streams.set(id, one)
     this.options.onStream(one)
     if (isLast) this.resetIfWrong(one, one.receive(nothing, 0, true))

@@ -25,7 +25,7 @@ const sweepMs = 100
  * that may have been done is tried again only if the store would not do it twice.
  */
 export class Requests {
-  private readonly pending = new Set<Pending>()
+  private pending = new Set<Pending>()
   private readonly living = new Subscription()
   private knownLeader: string | null = null
   private forwardedCount = 0
@@ -85,6 +85,8 @@ export class Requests {
 
   private sweep(): void {
     const now = this.options.scheduler.now()
+    // A set that lives long keeps requests from being collected (docs/performance.md, "What keeps it fast").
+    this.pending = new Set(this.pending)
     for (const one of this.pending) {
       const outcome = this.hasStopped && one.isWaiting ? one.withoutLeaderAt(now) : one.outcomeAt(now)
       if (outcome !== null) this.end(one, outcome)

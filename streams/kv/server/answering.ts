@@ -119,11 +119,11 @@ export const answering = (
 }
 
 /** Why a read gets no answer from the store; null if it does. */
-const refusalOf = ({ query, history, user, hasRoom, ...how }: PendingRead, state: Store): KvReply | null => {
+const refusalOf = ({ query, history, user, hasRoom, anyKey }: PendingRead, state: Store): KvReply | null => {
   if (!hasRoom()) return { _tag: 'Overloaded', limit: 'maxBatchReplyBytes' }
   if (isOther(state, history)) return { _tag: 'OtherHistory' }
   const reason = refusalFor(state, userNow(state.auth, user), query)
-  return reason === null ? elsewhere(state.shard, { ...how, command: query }) : { _tag: 'AuthRefused', reason }
+  return reason === null ? elsewhere(state.shard, { command: query, anyKey }) : { _tag: 'AuthRefused', reason }
 }
 
 function* rangeOf(state: Store, query: Range, maxKeys: number, maxBytes: number): InSlices<KvResult> {
