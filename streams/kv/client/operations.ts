@@ -34,7 +34,7 @@ export class Operations {
   private readonly queue: Queue
   private readonly living = new Subscription()
   /** Operations without an outcome. */
-  private readonly open = new Set<Operation>()
+  private open = new Set<Operation>()
   private session: Session | null = null
   private registration: Operation | null = null
   private hasHistoryEnded = false
@@ -81,8 +81,7 @@ export class Operations {
   private handOver(operation: Operation, part: Part): void {
     const other = this.elsewhere(part)
     if (other === this) return this.end(operation, refused({ ...part, _tag: 'WrongShard' }))
-    if (operation.hasEnded) return
-    this.open.delete(operation)
+    if (!this.open.delete(operation)) return
     this.inFlight--
     operation.beginAnew()
     other.adopt(operation)
@@ -96,8 +95,7 @@ export class Operations {
   }
 
   private end(operation: Operation, outcome: Outcome): void {
-    if (operation.hasEnded) return
-    this.open.delete(operation)
+    if (!this.open.delete(operation)) return
     if (operation.attempts > 0) this.inFlight--
     if (operation === this.registration) this.registration = null
     operation.end(outcome)
@@ -105,6 +103,8 @@ export class Operations {
   }
 
   private sweep(): void {
+    // A set that lives long keeps operations from being collected (docs/performance.md, "What keeps it fast").
+    this.open = new Set(this.open)
     const now = this.options.scheduler.now()
     for (const operation of this.open) {
       if (operation.deadline <= now) this.end(operation, operation.outcomeAt('deadline', this.lastFailure))
