@@ -44,12 +44,14 @@ const warmUpPuts = 20_000
 /** The same groups run in each measurement. Their heartbeats are rare, so that these do not hide a difference. */
 const quiet = ['--heartbeat-ms', '1000', '--election-timeout-ms', '3000-6000']
 
-/** Microseconds, by the number of shards that get puts. No shard has two in flight, so none makes a batch. */
+/** Microseconds, by the number of shards that get puts. */
 export interface PutTimes {
-  /** Each shard has a put in flight all the time. */
+  /** Each shard has one put in flight all the time. */
   readonly allBusy: Readonly<Record<number, number>>
   /** One put is in flight, and the shards take turns. */
   readonly inTurn: Readonly<Record<number, number>>
+  /** As many puts are in flight as there are shards in all. Those of one shard make batches. */
+  readonly divided: Readonly<Record<number, number>>
 }
 
 /** The processor time of a put, for three processes of `rxraft serve` together. */
@@ -77,7 +79,11 @@ export const usPerPut = (counts: ReadonlyArray<number>): Promise<PutTimes> => {
         return Object.fromEntries(Array.from(times, ([count, all]) => [count, Math.round(median(all))]))
       }
       await put(prefixes.length, prefixes.length, warmUpPuts)
-      const times = { allBusy: await byCount((shards) => put(shards, shards)), inTurn: await byCount((shards) => put(shards, 1)) }
+      const times = {
+        allBusy: await byCount((shards) => put(shards, shards)),
+        inTurn: await byCount((shards) => put(shards, 1)),
+        divided: await byCount((shards) => put(shards, prefixes.length, 4 * putsEach)),
+      }
       client.close()
       transport.close()
       return times
