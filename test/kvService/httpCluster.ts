@@ -46,7 +46,7 @@ export const listen = (options: KvHttpOptions, living: Subscription): Promise<Kv
 /** Its disk seems to have been writing for long, so a follower has the leader carry out writes. */
 const withSlowDisk = (server: KvServer): KvServer => {
   const pending = [{ askedAt: Number.MIN_SAFE_INTEGER }]
-  const state$ = server.raft.state$.pipe(map((state) => ({ ...state, writeProgress: { ...state.writeProgress, pending } })))
+  const state$ = server.raft.state$.pipe(map((state) => ({ ...state, writeProgress: { pending } })))
   return { ...server, raft: { ...server.raft, state$: state$ as never } }
 }
 
@@ -59,7 +59,10 @@ const amongFormer = (server: KvServer): KvServer => {
 }
 
 /** Its store seems to be far behind its log. */
-const rebuilding = (server: KvServer): KvServer => ({ ...server, store: () => ({ ...server.store(), appliedIndex: -1_000 as never }) })
+const rebuilding = (server: KvServer): KvServer => {
+  const state$ = server.raft.state$.pipe(map((state) => ({ ...state, commitIndex: state.commitIndex + 1_000 })))
+  return { ...server, raft: { ...server.raft, state$: state$ as never } }
+}
 
 const seemings = { HaveSlowDisks: withSlowDisk, BeOfFormerReleases: amongFormer, Rebuild: rebuilding }
 

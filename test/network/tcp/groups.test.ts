@@ -115,7 +115,7 @@ describe('the server of group 0 comes back to a machine', () => {
   it('and the process has not ended for those who hear of the later run', async () => {
     const port = createServer().listen(0, host)
     await once(port, 'listening')
-    const called$ = new ReplaySubject<Socket>()
+    const called$ = new ReplaySubject<Socket>(2)
     port.on('connection', (socket) => called$.next(socket))
     const n1 = await start('n1', { n2: { host, port: (port.address() as AddressInfo).port } })
     for (const number of [1, 2]) {
