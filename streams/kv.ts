@@ -34,4 +34,5 @@ export { fetchTransport, type FetchTransportOptions } from './kv/client/http/fet
 export type { KvState, KvStateOptions, KvStateParts } from './kv/server/state.js'
 export { type KvStateMachine, kvStateMachine, type KvStateMachineOptions } from './kv/server/stateMachine.js'
 export type { Delivery, Transport, WatchEvent, WatchMessage } from './kv/transport.js'
-export { type Changes, type WatchEnd, WatchError, type WatchOptions, watchStore } from './kv/server/watch.js'
+export { type Changes, type WatchOptions, watchStore } from './kv/server/watch.js'
+export { type WatchEnd, WatchError } from './kv/watchError.js'

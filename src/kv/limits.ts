@@ -45,7 +45,10 @@ export interface KvLimits {
   readonly maxLeases: number
 }
 
-const MiB = 1024 * 1024
+const MiB = 1 << 20
+
+/** A client keeps to this, because it does not know the limits of its store. */
+export const defaultMaxUnanswered = 1024
 
 /**
  * For a limit that never applies.
@@ -69,7 +72,7 @@ export const defaultLimits: KvLimits = {
   maxHistoryRevisions: 100_000,
   maxHistoryBytes: 64 * MiB,
   maxSessions: 10_000,
-  maxUnanswered: 1024,
+  maxUnanswered: defaultMaxUnanswered,
   maxIdempotencyKeys: 100_000,
   maxIdempotencyKeyBytes: 128,
   maxAnswerBytes: 64 * MiB,

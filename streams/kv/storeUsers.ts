@@ -24,7 +24,7 @@ import type { KeyRange } from '../../src/kv/key.js'
 import { refusalMessage } from '../../src/kv/result.js'
 import type { Store } from '../../src/kv/store.js'
 import { wallNowOf } from '../time/clock.js'
-import { WatchError } from './server/watch.js'
+import { WatchError } from './watchError.js'
 import { editionIn, userOf } from './tokens.js'
 
 /** Where users and roles are replicated: the store of a group, or the map of a sharded store. */

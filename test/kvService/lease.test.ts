@@ -3,7 +3,7 @@ import { of, throwError } from 'rxjs'
 import { leaseId, revision } from '../../src/kv/ids.js'
 import { key } from '../../src/kv/key.js'
 import { headOf } from '../../streams/kv/client/line.js'
-import { WatchError } from '../../streams/kv/server/watch.js'
+import { WatchError } from '../../streams/kv/watchError.js'
 import { bytes, record, text, virtualCluster } from './cluster.js'
 
 /** A cluster whose client holds a lease with one key. */

@@ -7,7 +7,8 @@ import { everything, key, withPrefix } from '../../src/kv/key.js'
 import { encodeRequest } from '../../src/kv/requestCodec.js'
 import { emptyStore } from '../../src/kv/store.js'
 import { VirtualScheduler } from '../../streams/time/heapScheduler.js'
-import { type Changes, WatchError, type WatchOptions, watchStore } from '../../streams/kv/server/watch.js'
+import { type Changes, type WatchOptions, watchStore } from '../../streams/kv/server/watch.js'
+import { WatchError } from '../../streams/kv/watchError.js'
 import { bytes, dice, ids, record, text, type VirtualCluster, virtualCluster } from './cluster.js'
 
 /** A store in virtual time, with writes and watches. */

@@ -7,7 +7,7 @@ import { bytesOfKey, type Key, keyOfBytes, single, withPrefix } from '../../../s
 import type { KeyValue } from '../../../src/kv/keyValue.js'
 import { type Answer, allPages } from '../../kv/client/asking.js'
 import { headOf, type LineOptions, type Place, placeIn, standing } from '../../kv/client/line.js'
-import { WatchError } from '../../kv/server/watch.js'
+import { WatchError } from '../../kv/watchError.js'
 import { leaseOf } from '../commands.js'
 import { carryOut, type EtcdContext, headerAt } from '../context.js'
 import { type Call, type Method, streaming, unary } from '../grpc.js'

@@ -23,7 +23,7 @@ import { leaseId, nextRevision, type Revision } from '../../../src/kv/ids.js'
 import { type Key, key, single } from '../../../src/kv/key.js'
 import type { KeyValue } from '../../../src/kv/keyValue.js'
 import type { KvAnswer } from '../../../src/kv/result.js'
-import { WatchError } from '../server/watch.js'
+import { WatchError } from '../watchError.js'
 import type { WatchMessage } from '../transport.js'
 import type { HeldLease } from './lease.js'
 

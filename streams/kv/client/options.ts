@@ -1,5 +1,5 @@
 import type { SchedulerLike } from 'rxjs'
-import { defaultLimits } from '../../../src/kv/limits.js'
+import { defaultMaxUnanswered } from '../../../src/kv/limits.js'
 import { check, flag, fn, having, list, scheduler, span, text, whole } from '../../options/checks.js'
 import { withDefaults } from '../../options/given.js'
 import { InvalidOption } from '../../options/invalidOption.js'
@@ -74,7 +74,7 @@ const defaults: ClientTuning = {
   timeoutMs: 10_000,
   attemptTimeoutMs: 2_000,
   backoffMs: { min: 20, max: 1_000 },
-  maxInFlight: defaultLimits.maxUnanswered,
+  maxInFlight: defaultMaxUnanswered,
   maxQueued: 65_536,
   maxBatch: 256,
   maxBatchBytes: 1 << 20,

@@ -1,5 +1,5 @@
 import type { Caller } from '../../../src/kv/command.js'
-import { defaultLimits } from '../../../src/kv/limits.js'
+import { defaultMaxUnanswered } from '../../../src/kv/limits.js'
 import { type Serial, serial, type SessionId } from '../../../src/kv/ids.js'
 
 /** A place in a session. The store applies a command with this serial once, however often it arrives. */
@@ -21,7 +21,7 @@ export class Session {
 
   /** The next serial. Null while a serial that is too far back has no answer: the store would refuse the next one. */
   take(): Ticket | null {
-    if (this.next >= this.firstUnanswered + defaultLimits.maxUnanswered) return null
+    if (this.next >= this.firstUnanswered + defaultMaxUnanswered) return null
     const taken = this.next++
     this.unanswered.add(taken)
     return { session: this, serial: serial(taken) }

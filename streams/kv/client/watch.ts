@@ -3,7 +3,7 @@ import { type HistoryId, nextRevision, type Revision, revision } from '../../../
 import type { Key } from '../../../src/kv/key.js'
 import type { WatchMessage } from '../transport.js'
 import type { ClientOptions, ClientTuning } from './options.js'
-import { WatchError } from '../server/watch.js'
+import { WatchError } from '../watchError.js'
 import { ClientError } from './outcome.js'
 import { inAnyOrder, ServerChoice } from './serverChoice.js'
 

@@ -1,6 +1,6 @@
 import { HistoryId, type Revision, revision } from '../../../../src/kv/ids.js'
 import type { Key } from '../../../../src/kv/key.js'
-import { WatchError } from '../../server/watch.js'
+import { WatchError } from '../../watchError.js'
 import type { WatchMessage } from '../../transport.js'
 import { denialIn } from '../../json/problem.js'
 import { encodePiece, naturalIn } from '../../../http/path.js'
