@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, it } from '@jest/globals'
 import { connect } from 'node:net'
-import { Subscription } from 'rxjs'
+import { filter, firstValueFrom, Subscription } from 'rxjs'
 import { anonymous } from '../../src/kv/command.js'
 import { key } from '../../src/kv/key.js'
 import { encodeRequest } from '../../src/kv/requestCodec.js'
@@ -10,6 +10,7 @@ import { tunedHttp } from '../../streams/kv/http/options.js'
 import { createKvServer } from '../../streams/kv/server/kvServer.js'
 import { memoryNetwork } from '../../streams/network/memory/memoryNetwork.js'
 import { memoryStorage } from '../../streams/storage/memory/memoryStorage.js'
+import { VirtualScheduler } from '../../streams/time/heapScheduler.js'
 import { ask, errorOf, httpCluster, type HttpCluster, listen } from './httpCluster.js'
 
 let cleanUp: (() => void)[] = []
@@ -41,6 +42,21 @@ describe('503: no leader was found in time, and nothing was done', () => {
     expect([health.status, errorOf(health).tag]).toEqual([503, 'NoLeader'])
     const batch = await cluster.ask('n1', { method: 'POST', path: '/v1/batch', body: new Uint8Array([0]) })
     expect([batch.status, batch.headers['rxraft-leader']]).toEqual([421, undefined])
+  })
+
+  it('a batch waits for the end of an election, and the winner reads it', async () => {
+    // The clock of the HTTP servers stands still, so the election may take as long as it needs.
+    const cluster = await started({ scheduler: new VirtualScheduler() })
+    await cluster.leader()
+    const servers = [...cluster.servers.values()]
+    for (const { id } of servers) cluster.network.isolate(id)
+    await Promise.all(servers.map(({ raft }) => firstValueFrom(raft.leader$.pipe(filter((leader) => leader === null)))))
+    const asked = servers.map(({ id }) => cluster.ask(id, { method: 'POST', path: '/v1/batch', body: batchOf('v') }))
+    await Promise.all(servers.map(({ id }) => cluster.ask(id, { path: '/healthz' })))
+    cluster.network.heal()
+    const answers = await Promise.all(asked)
+    const winner = cluster.urlOf(servers[answers.findIndex(({ status }) => status === 200)]!.id)
+    expect(answers.flatMap(({ status, headers }) => (status === 421 ? [headers['rxraft-leader']] : []))).toEqual([winner, winner])
   })
 
   it('a server is not ready before its store has a history, nor if it is cut off while it still knows a leader', async () => {

@@ -1,8 +1,9 @@
 import type { either } from 'fp-ts'
-import { defer, map, type Observable, of, timeout } from 'rxjs'
+import { concat, defer, map, mergeMap, type Observable, of, timeout } from 'rxjs'
 import type { ReadOptions } from '../../sinks/reads.js'
 import type { KvServer } from '../server/kvServer.js'
 import type { KvReply } from '../reply.js'
+import { election } from './election.js'
 import { type ChangeOutcome, type ChangeRequest, Members, type MembersOptions, type MembersOutcome } from './members.js'
 import { type GatewayOutcome, type Indeterminate, indeterminate, type NotLeader } from './outcome.js'
 import type { Peers } from './peers.js'
@@ -43,8 +44,11 @@ export interface Gateway {
   changeMembers(request: ChangeRequest): Observable<ChangeOutcome>
   /** The figures of a server. Null if it cannot be asked now. */
   readonly figures: Peers['figures']
-  /** Why this server takes no batch now; null if it does. */
-  notLeader(how?: ReadOptions): NotLeader | null
+  /**
+   * Emits why this server takes no batch; null if it does. During an election it waits a little for the result, so that
+   * a client need not ask one server after another.
+   */
+  notLeader(how?: ReadOptions): Observable<NotLeader | null>
   /** The id of the leader, as far as this server knows. */
   leader(): string | null
   counts(): { readonly requests: number; readonly forwarded: number; readonly watches: number }
@@ -58,8 +62,12 @@ export const gateway = (options: GatewayOptions): Gateway => {
   const watches = new Watches(options)
   const members = new Members(options, () => requests.leader)
 
-  const notLeader = ({ consistency }: ReadOptions = {}): NotLeader | null =>
-    requests.leader === server.id || consistency === 'stale' ? null : { _tag: 'NotLeader', leader: requests.leader }
+  const refusal = (): NotLeader | null => (requests.leader === server.id ? null : { _tag: 'NotLeader', leader: requests.leader })
+  const afterElection$ = concat(
+    election(server.raft.state$, scheduler),
+    defer(() => of(refusal())),
+  )
+  const notLeader: Gateway['notLeader'] = (how) => (how?.consistency === 'stale' || refusal() === null ? of(null) : afterElection$)
   const carryOut: Gateway['batch'] = (batch, timeoutMs, how) =>
     server.submitAll(batch, how).pipe(
       map((replies): BatchOutcome => ({ _tag: 'Replied', replies })),
@@ -69,10 +77,7 @@ export const gateway = (options: GatewayOptions): Gateway => {
   return {
     execute: (request) => requests.execute(request),
     batch: (batch, timeoutMs, how) =>
-      defer(() => {
-        const refusal = notLeader(how)
-        return refusal === null ? carryOut(batch, timeoutMs, how) : of(refusal)
-      }),
+      defer(() => notLeader(how)).pipe(mergeMap((refused) => (refused === null ? carryOut(batch, timeoutMs, how) : of(refused)))),
     transfer: (request) => defer(() => transferThrough(options.peers, request, requests.leader)),
     watch: (request) => watches.watch(request),
     members: (timeoutMs) => members.list(timeoutMs),

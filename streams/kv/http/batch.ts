@@ -33,9 +33,6 @@ export const onBatch: Route['answer'] = ({ context, req, res, query }) => {
   )
   if (either.isLeft(asked)) return answer(badRequest(asked.left))
   const how = { consistency: asked.right }
-  // A batch may be long: refuse it before it is read.
-  const notLeader = gateway.notLeader(how)
-  if (notLeader !== null) return answer(misdirected(notLeader, context.book))
 
   const run = (body: Buffer): void => {
     const requests = decodeRequests(body, maxBatch)
@@ -53,7 +50,12 @@ export const onBatch: Route['answer'] = ({ context, req, res, query }) => {
       .subscribe(answer)
     res.on('close', () => waiting.unsubscribe())
   }
-  readBody(req, res, { maxBytes, maxBufferedBytes, buffered }, run, answer)
+  // A batch may be long: refuse it before it is read.
+  const deciding = gateway.notLeader(how).subscribe((notLeader) => {
+    if (notLeader === null) readBody(req, res, { maxBytes, maxBufferedBytes, buffered }, run, answer)
+    else answer(misdirected(notLeader, context.book))
+  })
+  if (!deciding.closed) res.on('close', () => deciding.unsubscribe())
 }
 
 const badBatch = ({ at, reason }: BadBytes): HttpAnswer =>

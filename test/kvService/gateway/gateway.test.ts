@@ -310,7 +310,7 @@ describe('a batch', () => {
     const { gateway, leader$ } = scripted()
     leader$.next(leader)
     expect(record(gateway.batch([], 500)).values).toEqual([{ _tag: 'NotLeader', leader }])
-    expect(gateway.notLeader()).toEqual({ _tag: 'NotLeader', leader })
+    expect(record(gateway.notLeader()).values).toEqual([{ _tag: 'NotLeader', leader }])
   })
 
   it('is unknown if it was not answered in time', () => {
