@@ -5,12 +5,14 @@ import type { Change } from '../../src/kv/keyValue.js'
 import { partsIn } from '../../src/kv/shard.js'
 import { check, scheduler as isScheduler, whole } from '../options/checks.js'
 import { withDefaults } from '../options/given.js'
+import { present } from '../rx/present.js'
 import type { ReadOptions } from '../sinks/reads.js'
 import { defaultClock } from '../server/options.js'
 import type { KvServer } from './server/kvServer.js'
 import type { KvReply } from './reply.js'
 import type { Delivery, Transport, WatchEvent, WatchMessage } from './transport.js'
-import { type Changes, WatchError } from './server/watch.js'
+import type { Changes } from './server/watch.js'
+import { WatchError } from './watchError.js'
 
 /**
  * The options of `memoryTransport`.
@@ -44,7 +46,10 @@ export const memoryTransport = (
 
   const send = (id: string, requests: ReadonlyArray<Uint8Array>, how?: ReadOptions): Observable<Delivery> => {
     const server = find(id)
-    return server === undefined ? of({ _tag: 'NeverSent', message: absent(id) }) : server.submitAll(requests, how).pipe(map(deliveryOf))
+    if (server === undefined) return of({ _tag: 'NeverSent', message: absent(id) })
+    // No reply to an empty batch could tell who leads.
+    const leader = requests.length === 0 ? present(server.raft.leader$) : id
+    return leader === id ? server.submitAll(requests, how).pipe(map(deliveryOf)) : of({ _tag: 'Misdirected', leader })
   }
 
   const watch = (id: string, prefix: Key, fromRevision: Revision | null): Observable<WatchMessage> => {

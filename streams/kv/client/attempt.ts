@@ -1,34 +1,39 @@
-import { catchError, defer, filter, interval, map, merge, mergeMap, type Observable, of, take } from 'rxjs'
+import { catchError, defer, exhaustMap, filter, map, merge, mergeMap, type Observable, of, take, timer } from 'rxjs'
 import type { Delivery } from '../transport.js'
 import type { Operation } from './operation.js'
 import type { ClientOptions, ClientTuning } from './options.js'
-
-/** An attempt has so many periods. Between two of them, another server is asked for the leader. */
-const periods = 8
+import type { ServerChoice } from './serverChoice.js'
 
 /**
- * Sends requests to a server, and emits their fate. A machine that has lost power or hangs says nothing. So while the
- * answer is late, one server after another gets an empty batch. If it names another leader, the wait ends. A server
- * may name a former leader for long, so an operation that was late once waits for the whole attempt.
+ * Sends requests to the chosen server, and emits their fate. A machine that has lost power or hangs says nothing, and
+ * one that starts says little. So while the answer is late, the other servers get empty batches. If one of them knows a
+ * better server, the wait ends. It may be wrong for long, so an operation that was late once waits for the whole
+ * attempt.
  *
  *   n1        a-------------   no answer
- *   n2        ----?---------   "n1 leads"
- *   n3        --------?-----   "n2 leads"
+ *   n2        ----?---?-----   "n1 leads", and then "n3 leads"
  *   delivery  --------(x|)     lost
  */
 export const attempt = (
   { transport, endpoints, scheduler, attemptTimeoutMs }: ClientOptions & ClientTuning,
-  to: string,
+  choice: ServerChoice,
   requests: ReadonlyArray<Uint8Array>,
   operations: ReadonlyArray<Operation>,
 ): Observable<Delivery> => {
+  const to = choice.target
+  // A server that is only a guess gets less time than one that has answered as the leader.
+  const periodMs = attemptTimeoutMs / (choice.isSearching ? 32 : 8)
   const send = (endpoint: string, batch: typeof requests): Observable<Delivery> =>
     defer(() => transport.send(endpoint, batch)).pipe(catchError((error: unknown) => of(lost(String(error)))))
   const mayGiveUp = operations.every((operation) => operation.isRepeatable() && !operation.wasLate)
   const others = endpoints.filter((endpoint) => mayGiveUp && endpoint !== to)
-  const late$ = interval(attemptTimeoutMs / periods, scheduler).pipe(
-    mergeMap((n) => (n === periods - 1 ? [null] : others.length ? send(others[n % others.length]!, []) : [])),
-    filter((said) => said === null || (said._tag === 'Misdirected' && (said.leader ?? to) !== to)),
+  const knowsBetter = (other: string): Observable<unknown> =>
+    timer(0, periodMs, scheduler).pipe(
+      exhaustMap(() => send(other, [])),
+      filter((said) => choice.hear(other, said, to)),
+    )
+  const late$ = timer(periodMs, scheduler).pipe(
+    mergeMap(() => merge(timer(attemptTimeoutMs - periodMs, scheduler), ...others.map(knowsBetter))),
     map(() => {
       for (const operation of operations) operation.wasLate = true
       return lost(`${to} did not answer in time`)

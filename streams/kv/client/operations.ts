@@ -187,7 +187,7 @@ export class Operations {
     }
     if (batch.length === 0) return
     this.batches++
-    this.living.add(attempt(this.options, to, requests, batch).subscribe((delivery) => this.onDelivery(to, batch, delivery)))
+    this.living.add(attempt(this.options, this.choice, requests, batch).subscribe((delivery) => this.onDelivery(to, batch, delivery)))
   }
 
   private onDelivery(to: string, batch: ReadonlyArray<Operation>, delivery: Delivery): void {

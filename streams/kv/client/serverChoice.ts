@@ -1,4 +1,5 @@
 import { BehaviorSubject } from 'rxjs'
+import type { Delivery } from '../transport.js'
 import type { ClientOptions, ClientTuning } from './options.js'
 import type { Standing } from './verdict.js'
 
@@ -17,6 +18,8 @@ const growthWhileBusy = 2
  */
 export class ServerChoice {
   readonly target$: BehaviorSubject<string>
+  /** True from the time that it leaves a server until one answers as the leader. */
+  isSearching = false
   /** The servers that were asked in vain in this round. */
   private readonly asked = new Set<string>()
   /** The limit of the last pause; 0 if there was none since the last answer. */
@@ -39,14 +42,30 @@ export class ServerChoice {
   }
 
   answered(): number {
+    this.isSearching = false
     this.asked.clear()
     return (this.boundMs = 0)
+  }
+
+  /**
+   * What `by` has said to an empty batch, while the client waits for `silent`. True if it knows a better server, which
+   * is the target then. A server that was asked in vain counts only by its own word, because others may name a former
+   * leader. Outside a search that word does not count: `by` may be another address of `silent`.
+   */
+  hear(by: string, said: Delivery, silent: string): boolean {
+    const named = said._tag === 'Misdirected' && !this.asked.has(said.leader!) ? said.leader : null
+    const leader = said._tag === 'Answered' && this.isSearching ? by : named
+    if (leader === null || leader === silent) return false
+    this.asked.delete(leader)
+    this.leave(silent, leader)
+    return true
   }
 
   /** Goes on from `by` to the leader that it has named, or to the next endpoint. A named leader may have died. */
   leave(by: string, leader: string | null = null): number {
     const { asked, endpoints } = this
     if (by !== this.target) return 0
+    this.isSearching = true
     asked.add(by)
     const place = endpoints.indexOf(by) + 1
     const isNamed = leader !== null && asked.size < endpoints.length + maxHints
