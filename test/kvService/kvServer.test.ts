@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import { map, Subject } from 'rxjs'
+import { map, pairwise, range, Subject } from 'rxjs'
 import { anonymous, type Caller, type KvCommand } from '../../src/kv/command.js'
 import { leaseId, revision, serial, type SessionId } from '../../src/kv/ids.js'
 import { key } from '../../src/kv/key.js'
@@ -39,6 +39,23 @@ describe('the state machine', () => {
     scheduler.runUntil(0)
     expect(answers.map(({ index }) => index)).toEqual([2, 3, 4])
     expect(stores).toEqual([1, 3, 4])
+  })
+
+  it('begins with short slices, because its code is not compiled yet, and ends with long ones', () => {
+    const scheduler = new VirtualScheduler()
+    const { stateMachine, store$ } = kvStateMachine({ scheduler })
+    const command = encodeRequest({ caller: anonymous, command: put('a') })
+    const apply$ = range(1, 40_000).pipe(map((index): ApplyMsg => ({ index: logIndex(index), term: term(1), command })))
+    const slices = record(
+      store$.pipe(
+        pairwise(),
+        map(([before, after]) => after.appliedIndex - before.appliedIndex),
+      ),
+    )
+    record(stateMachine(apply$, null) as Subject<Applied<KvResult>>)
+    scheduler.runUntil(0)
+    expect([slices.values[0], slices.values.at(-2), store$.value.appliedIndex]).toEqual([32, 512, 40_000])
+    expect(Math.max(...slices.values.slice(0, 100))).toBeLessThan(160)
   })
 
   it('answers for bytes that are not a command, and goes on', () => {

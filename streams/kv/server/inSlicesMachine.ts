@@ -34,6 +34,12 @@ export interface InSlicesMachine<S, R> {
 }
 
 /**
+ * The length of a slice after so many commands. Code is several times slower until the engine has compiled it. A new
+ * replica applies its whole log with such code, and each message of the other groups here waits for a slice.
+ */
+const warmedUp = (commands: number): number => 32 + Math.floor(commands / 64)
+
+/**
  * Applies the commands of one turn in the next, in slices. Other work runs between two slices. Commands wait while a
  * snapshot is being read.
  *
@@ -57,6 +63,7 @@ export const inSlicesMachine = <S extends { readonly appliedIndex: number }, R>(
       const waiting: ApplyMsg[] = []
       /** The commands that are being applied. */
       let given: ReadonlyArray<ApplyMsg> = []
+      let commands = 0
       let work: ReturnType<typeof applying> | null = null
       let turn: Subscription | undefined
 
@@ -66,7 +73,9 @@ export const inSlicesMachine = <S extends { readonly appliedIndex: number }, R>(
         try {
           if (work === null) {
             for (const { index } of removeUpTo(waiting, covered)) subscriber.next({ index, result: hadBefore as R })
-            work = applying(store$.value, (given = waiting.splice(0, maxAppliesPerSlice)))
+            given = waiting.splice(0, Math.min(maxAppliesPerSlice, warmedUp(commands)))
+            commands += given.length
+            work = applying(store$.value, given)
           }
           did = work.next()
         } catch (error) {
