@@ -42,6 +42,7 @@ import { type Machine, machineIn } from './machine.js'
 import { removal } from './removal.js'
 import { keepHeapSmall, stateIn } from './state.js'
 import { userFile } from './users.js'
+import { withoutShards } from './withoutShards.js'
 import type { ServerTuning } from './tuning.js'
 import type { Told } from '../view/reduce.js'
 
@@ -190,6 +191,7 @@ const serve = (setup: Setup, machine: Machine, network: TcpNetwork, { trouble$, 
   const urls = Object.entries(forClients.peers).flatMap(([id, url]) => (id === self.id ? [] : [url]))
   const noted$ = merge(
     setup.disableAuth === true ? disablingAuth(server) : EMPTY,
+    groups === null ? withoutShards(self.id, network) : EMPTY,
     urls.length > 0 ? removal(server.raft, { endpoints: urls, ...clientTls }) : EMPTY,
   )
   return merge(up$, failed$, noted$.pipe(tap(onTrouble), ignoreElements()), writingAddresses(server.raft, peers)).pipe(

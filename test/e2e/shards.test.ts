@@ -51,3 +51,23 @@ it('five machines with shards: they move while it serves, and come back after a 
   expect((await third.kill('SIGTERM')).code).toBe(0)
   await rm(cwd, { recursive: true })
 }, 120_000)
+
+it('a new machine without --shards says what it lacks, and joins when it has them', async () => {
+  const cwd = await mkdtemp(join(tmpdir(), 'rxraft-shards-'))
+  const base = await freePortBase(2)
+  const placeOf = (n: number): string => `n${n}=127.0.0.1:${base + 100 + n}/${base + n}`
+  const serve = (n: number, ...flags: ReadonlyArray<string>): Running =>
+    start(['serve', '--id', `n${n}`, '--peers', placeOf(n), '--data', `n${n}`, ...flags], { cwd })
+  await run(['init', '--id', 'n1', '--peers', placeOf(1), '--cluster', 'shop', '--data', 'n1'], { cwd })
+  await run(['init', '--join', '--id', 'n2', '--cluster', 'shop', '--data', 'n2'], { cwd })
+  await serve(1, '--shards', '/users/').says(/group 2: serves its keys/)
+
+  const plain = serve(2)
+  const joining = run(['shards', 'join', placeOf(2), '--endpoints', `127.0.0.1:${base + 1}`], { cwd })
+  await plain.says(/The other servers have shards, and n2 cannot keep any: start it again with their --shards\./)
+  await plain.kill('SIGTERM')
+  serve(2, '--shards', '/users/')
+  expect(await joining).toMatchObject({ code: 0, stdout: expect.stringMatching(/group 2: n2 is a member\n(.*\n)*done\n$/) })
+  await killAll()
+  await rm(cwd, { recursive: true })
+}, 60_000)
