@@ -18,6 +18,8 @@ export interface ClientsOptions {
   readonly protocol?: Protocol
   /** The beginnings of the keys, in turns. Default: none. */
   readonly prefixes?: ReadonlyArray<string>
+  /** The most operations a second, of all clients together. Default: as many as the servers answer. */
+  readonly rate?: number | undefined
 }
 
 /** The mean number of clients that use a key at the same time. More would make the check slow. */
@@ -68,10 +70,13 @@ export class Clients {
   }
 
   private async run(client: number): Promise<void> {
+    const { random, clients, rate } = this.options
     while (!this.isOver) {
-      const isRead = this.options.random() < 0.55
-      const isDone = await (isRead ? this.read(client, this.key()) : this.write(client, this.key()))
+      // The turns differ in length, so that the clients do not ask in step.
+      const turn = rate === undefined ? null : pause(((0.5 + random()) * 1_000 * clients) / rate)
+      const isDone = await (random() < 0.55 ? this.read(client, this.key()) : this.write(client, this.key()))
       if (!isDone) await pause(20)
+      await turn
     }
   }
 

@@ -17,6 +17,7 @@ interface Asked {
   readonly protocol: 'http' | 'etcd'
   readonly shards: number
   readonly minutes: number
+  readonly rate?: number
   readonly keep?: true
 }
 const asked = tool('cluster', 'Real processes under load, which are killed and replaced. Exits with 1 if something is wrong.')
@@ -29,6 +30,7 @@ const asked = tool('cluster', 'Real processes under load, which are killed and r
   .addOption(new Option('--protocol <NAME>', 'what the clients speak').choices(['http', 'etcd']).default('http'))
   .option('--shards <N>', 'so many shards on five machines, which are drained and replaced', count, 1)
   .option('--minutes <N>', 'with --shards: end after so long', count, 10)
+  .option('--rate <N>', 'with --shards: at most so many operations a second, and no pause may be longer than an election', count)
   .option('--keep', 'with --shards: keep the data directories, for `rxraft incident`')
   .parse()
   .opts<Asked>()

@@ -1,5 +1,5 @@
 import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { cpus, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { createClient } from '../../streams/kv.js'
@@ -13,16 +13,28 @@ import { Servers } from './servers.js'
 export interface ShardedRunOptions extends Pick<RunOptions, 'seed' | 'clients' | 'killEveryMs' | 'electionTimeoutMs' | 'state' | 'tell'> {
   readonly shards: number
   readonly minutes: number
+  /**
+   * The most operations a second, of all clients together. With it the run leaves the cores time to spare, as the
+   * election timeouts need it, and no shard may pause for longer than an election.
+   */
+  readonly rate?: number
   /** The data directories stay. */
   readonly keep?: true
 }
 
 export interface ShardedReport extends Pick<Report, 'operations' | 'unknown' | 'repeated' | 'rounds' | 'kills' | 'seconds' | 'violations'> {
+  /** For how much of the run the cores were busy. */
+  readonly busyPercent: number
   /** The longest time in which a shard acknowledged no write, by the beginning of its keys. */
   readonly longestWithoutWriteMs: Readonly<Record<string, number>>
   /** The same for the operations of the clients. It is longer if all of them wait at a machine that is starting. */
   readonly longestPauseMs: Readonly<Record<string, number>>
 }
+
+/** The waits after a put that measures pauses, and after the moves of a machine. Both are much of the load. */
+const paces = { flatOut: { probeMs: 10, restMs: 0 }, withRate: { probeMs: 50, restMs: 5_000 } }
+
+const idleMs = (): number => cpus().reduce((sum, { times }, _, all) => sum + times.idle / all.length, 0)
 
 /** The time limit for replicas to be where they should be. */
 const settledMs = 120_000
@@ -34,7 +46,8 @@ const settledMs = 120_000
 export const runSharded = async (options: ShardedRunOptions): Promise<ShardedReport> => {
   const { shards, minutes, seed, tell } = options
   const directory = await mkdtemp(join(tmpdir(), 'rxraft-shards-'))
-  const begunAt = performance.now()
+  const { probeMs, restMs } = options.rate === undefined ? paces.flatOut : paces.withRate
+  const [begunAt, idleBeforeMs] = [performance.now(), idleMs()]
   const elapsedMs = (): number => performance.now() - begunAt
   try {
     const boundaries = Array.from({ length: shards - 1 }, (_, i) => `${String.fromCharCode(97 + i)}-`)
@@ -44,10 +57,12 @@ export const runSharded = async (options: ShardedRunOptions): Promise<ShardedRep
     await settled(servers, shards)
     const random = seeded(seed)
     const places = () => ({ all: servers.ids.map((id) => servers.urlOf(id)), leader: null })
-    const clients = new Clients({ clients: options.clients, random, places, prefixes: ['', ...boundaries] })
+    const clients = new Clients({ clients: options.clients, rate: options.rate, random, places, prefixes: ['', ...boundaries] })
     const over = new AbortController()
     const killing = killSome(servers, options, over.signal)
-    const probing = ['', ...boundaries].map(async (prefix) => [prefix, await longestWithoutWrite(servers, prefix, over.signal)] as const)
+    const probing = ['', ...boundaries].map(
+      async (prefix) => [prefix, await longestWithoutWrite(servers, prefix, probeMs, over.signal)] as const,
+    )
     let rounds = 0
     let stoppedAt = Infinity
     try {
@@ -55,6 +70,7 @@ export const runSharded = async (options: ShardedRunOptions): Promise<ShardedRep
         last = await (rounds % 2 === 0 ? drainOne(servers, last, random) : replaceOne(servers, last))
         await settled(servers, shards)
         tell(`${clients.history.length} operations, ${rounds + 1} moves of all replicas of a machine, on ${servers.ids.join(' ')}`)
+        await pause(restMs)
       }
     } finally {
       clients.stop()
@@ -65,6 +81,7 @@ export const runSharded = async (options: ShardedRunOptions): Promise<ShardedRep
     await clients.end()
     const { history, counts } = clients
     const whileAsked = history.filter((operation) => (operation.return ?? Infinity) < stoppedAt)
+    const longestWithoutWriteMs = Object.fromEntries(await Promise.all(probing))
     const verdict = checkLinearizability(history, keyValueModel)
     return {
       operations: history.filter((operation) => operation.return !== null).length,
@@ -73,12 +90,14 @@ export const runSharded = async (options: ShardedRunOptions): Promise<ShardedRep
       rounds,
       kills,
       seconds: Math.round(elapsedMs() / 1_000),
-      longestWithoutWriteMs: Object.fromEntries(await Promise.all(probing)),
+      busyPercent: Math.round(100 - (100 * (idleMs() - idleBeforeMs)) / elapsedMs()),
+      longestWithoutWriteMs,
       longestPauseMs: Object.fromEntries(['', ...boundaries].map((prefix) => [prefix, longestPauseOf(whileAsked, prefix, boundaries)])),
       violations: [
         ...servers.failures,
         ...(verdict._tag === 'Illegal' ? [verdict.text] : []),
         ...(verdict._tag === 'Unknown' ? [`${verdict.partition} could not be checked within ${verdict.limit}`] : []),
+        ...longPauses(longestWithoutWriteMs, options),
       ],
     }
   } finally {
@@ -86,6 +105,13 @@ export const runSharded = async (options: ShardedRunOptions): Promise<ShardedRep
     if (options.keep) tell(`the data directories are in ${directory}`)
     else await rm(directory, { recursive: true, force: true })
   }
+}
+
+/** Clients without a rate overload the cores. Then requests queue up, and no timeout of Raft limits their wait. */
+const longPauses = (longestMs: ShardedReport['longestWithoutWriteMs'], { rate, electionTimeoutMs }: ShardedRunOptions): string[] => {
+  const limitMs = rate === undefined ? Infinity : Number(electionTimeoutMs.split('-').at(-1))
+  const long = Object.entries(longestMs).filter(([, ms]) => ms > limitMs)
+  return long.map(([prefix, ms]) => `the shard "${prefix}" took no write for ${ms} ms, and an election timeout is at most ${limitMs}`)
 }
 
 /** All replicas leave a machine, and it gets others. `last` is the number of the newest machine. */
@@ -169,10 +195,8 @@ const killSome = async (servers: Servers, { seed, killEveryMs }: ShardedRunOptio
   }
 }
 
-const probeEveryMs = 10
-
 /** Writes to a shard through `createClient`, one put after another, until `signal` aborts. */
-const longestWithoutWrite = async (servers: Servers, prefix: string, signal: AbortSignal): Promise<number> => {
+const longestWithoutWrite = async (servers: Servers, prefix: string, everyMs: number, signal: AbortSignal): Promise<number> => {
   const transport = httpTransport()
   let [writtenAt, longest] = [Infinity, 0]
   let newest = 0
@@ -187,7 +211,7 @@ const longestWithoutWrite = async (servers: Servers, prefix: string, signal: Abo
       writtenAt = performance.now()
       newest = Math.max(newest, number)
       if (servers.ids.join() !== ids.join()) next ??= write(number + 1)
-      await pause(probeEveryMs)
+      await pause(everyMs)
     }
     client.close()
     await next
