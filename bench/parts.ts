@@ -87,7 +87,8 @@ export const parts = {
   },
   shards: async () => {
     const puts = await usPerPut([1, 4, 16, 64])
-    table('shards: three processes with disks; processor time of a put, by the number of busy shards', puts.allBusy, 'µs')
+    table('shards: three processes with disks; processor time of a put, by the number of busy shards', puts.fullLoad, 'µs')
+    table('  with one put in flight for each shard, and not 64', puts.allBusy, 'µs')
     table('  with one put in flight, by the number of shards that take turns', puts.inTurn, 'µs')
     table('  with 64 puts in flight, by the number of shards among which they are divided', puts.divided, 'µs')
     return puts

@@ -38,14 +38,18 @@ export const sumsAt = async (metrics: ReadonlyArray<string>): Promise<(name: str
   return (name) => texts.reduce((sum, text) => sum + Number(new RegExp(`^${name}\\S* (.*)$`, 'm').exec(text)?.[1]), 0)
 }
 
-const rounds = 5
+const fewRounds = 5
 const putsEach = 960
 const warmUpPuts = 20_000
+/** The load of a shard in `machines`. Collections of the heap fall into some rounds, so there are more of them. */
+const full = { inFlight: 64, puts: 12_288, rounds: 15 }
 /** The same groups run in each measurement. Their heartbeats are rare, so that these do not hide a difference. */
 const quiet = ['--heartbeat-ms', '1000', '--election-timeout-ms', '3000-6000']
 
 /** Microseconds, by the number of shards that get puts. */
 export interface PutTimes {
+  /** Each shard has 64 puts in flight all the time. */
+  readonly fullLoad: Readonly<Record<number, number>>
   /** Each shard has one put in flight all the time. */
   readonly allBusy: Readonly<Record<number, number>>
   /** One put is in flight, and the shards take turns. */
@@ -62,7 +66,7 @@ export const usPerPut = (counts: ReadonlyArray<number>): Promise<PutTimes> => {
     async ({ urls }) => {
       await settledShards(urls, prefixes)
       const transport = httpTransport()
-      const client = createClient({ transport, endpoints: [...urls.values()] })
+      const client = createClient({ transport, endpoints: [...urls.values()], attemptTimeoutMs: 20_000, timeoutMs: 60_000 })
       const metrics = [...urls.values()].map((url) => `${url}/groups/0/metrics`)
       const cpuSeconds = async (): Promise<number> => (await sumsAt(metrics))('process_cpu_seconds_total')
       const put = async (shards: number, inFlight: number, puts = putsEach): Promise<number> => {
@@ -73,7 +77,7 @@ export const usPerPut = (counts: ReadonlyArray<number>): Promise<PutTimes> => {
         await Promise.all(Array.from({ length: inFlight }, (_, first) => one(first)))
         return (1e6 * ((await cpuSeconds()) - before)) / puts
       }
-      const byCount = async (measure: (shards: number) => Promise<number>): Promise<Record<number, number>> => {
+      const byCount = async (measure: (shards: number) => Promise<number>, rounds = fewRounds): Promise<Record<number, number>> => {
         const times = new Map(counts.map((count): [number, number[]] => [count, []]))
         for (let round = 0; round < rounds; round++) for (const [count, all] of times) all.push(await measure(count))
         return Object.fromEntries(Array.from(times, ([count, all]) => [count, Math.round(median(all))]))
@@ -83,6 +87,7 @@ export const usPerPut = (counts: ReadonlyArray<number>): Promise<PutTimes> => {
         allBusy: await byCount((shards) => put(shards, shards)),
         inTurn: await byCount((shards) => put(shards, 1)),
         divided: await byCount((shards) => put(shards, prefixes.length, 4 * putsEach)),
+        fullLoad: await byCount((shards) => put(shards, shards * full.inFlight, full.puts), full.rounds),
       }
       client.close()
       transport.close()
