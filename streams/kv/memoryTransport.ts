@@ -48,8 +48,8 @@ export const memoryTransport = (
     const server = find(id)
     if (server === undefined) return of({ _tag: 'NeverSent', message: absent(id) })
     // No reply to an empty batch could tell who leads.
-    const leader = requests.length === 0 ? present(server.raft.leader$) : id
-    return leader === id ? server.submitAll(requests, how).pipe(map(deliveryOf)) : of({ _tag: 'Misdirected', leader })
+    const leader = requests.length === 0 ? present(server.raft.leader$) : server.id
+    return leader === server.id ? server.submitAll(requests, how).pipe(map(deliveryOf)) : of({ _tag: 'Misdirected', leader })
   }
 
   const watch = (id: string, prefix: Key, fromRevision: Revision | null): Observable<WatchMessage> => {

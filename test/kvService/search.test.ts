@@ -3,6 +3,7 @@ import { defer, delay, map, NEVER, of, timer } from 'rxjs'
 import { revision } from '../../src/kv/ids.js'
 import { key } from '../../src/kv/key.js'
 import { createClient } from '../../streams/kv/client/createClient.js'
+import { memoryTransport } from '../../streams/kv/memoryTransport.js'
 import type { Delivery, Transport } from '../../streams/kv/transport.js'
 import { VirtualScheduler } from '../../streams/time/heapScheduler.js'
 import { ids, record, virtualCluster } from './cluster.js'
@@ -79,11 +80,12 @@ it('a client stays with a slow leader that has a second address among the endpoi
   expect([got.values, batches]).toMatchObject([done, ['a']])
 })
 
-it('an empty batch of memoryTransport tells who leads', () => {
+it('an empty batch of memoryTransport tells who leads, also at the endpoint of a group', () => {
   const cluster = virtualCluster()
   cluster.run(2_000)
   const leader = cluster.leader().id
-  const said = ids.map((id) => record(defer(() => cluster.transport.send(id, []))))
+  const transport = memoryTransport((endpoint) => cluster.server(endpoint.split('/')[0]!), { scheduler: cluster.scheduler })
+  const said = ids.map((id) => record(defer(() => transport.send(`${id}/groups/2`, []))))
   cluster.run(10)
   const expected = ids.map((id) => [id === leader ? { _tag: 'Answered', replies: [] } : { _tag: 'Misdirected', leader }])
   expect(said.map(({ values }) => values)).toEqual(expected)

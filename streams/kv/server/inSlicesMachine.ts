@@ -34,10 +34,18 @@ export interface InSlicesMachine<S, R> {
 }
 
 /**
- * The length of a slice after so many commands. Code is several times slower until the engine has compiled it. A new
- * replica applies its whole log with such code, and each message of the other groups here waits for a slice.
+ * Takes one slice after another from the commands that wait. The slices begin short, and grow to `most`. Code is slow
+ * until the engine has compiled it, a new replica applies its whole log with such code, and each message of the other
+ * groups here waits for a slice.
  */
-const warmedUp = (commands: number): number => 32 + Math.floor(commands / 64)
+const growingSlices = (most: number): ((waiting: ApplyMsg[]) => ReadonlyArray<ApplyMsg>) => {
+  let taken = 0
+  return (waiting) => {
+    const slice = waiting.splice(0, Math.min(most, 32 + Math.floor(taken / 64)))
+    taken += slice.length
+    return slice
+  }
+}
 
 /**
  * Applies the commands of one turn in the next, in slices. Other work runs between two slices. Commands wait while a
@@ -51,6 +59,7 @@ export const inSlicesMachine = <S extends { readonly appliedIndex: number }, R>(
   options: InSlicesMachineOptions<S, R>,
 ): InSlicesMachine<S, R> => {
   const { applying, write, read, scheduler, maxAppliesPerSlice } = options
+  const sliceOf = growingSlices(maxAppliesPerSlice)
   const store$ = new BehaviorSubject(options.initial)
   /** The last index in a snapshot. */
   let covered = 0
@@ -63,7 +72,6 @@ export const inSlicesMachine = <S extends { readonly appliedIndex: number }, R>(
       const waiting: ApplyMsg[] = []
       /** The commands that are being applied. */
       let given: ReadonlyArray<ApplyMsg> = []
-      let commands = 0
       let work: ReturnType<typeof applying> | null = null
       let turn: Subscription | undefined
 
@@ -73,9 +81,7 @@ export const inSlicesMachine = <S extends { readonly appliedIndex: number }, R>(
         try {
           if (work === null) {
             for (const { index } of removeUpTo(waiting, covered)) subscriber.next({ index, result: hadBefore as R })
-            given = waiting.splice(0, Math.min(maxAppliesPerSlice, warmedUp(commands)))
-            commands += given.length
-            work = applying(store$.value, given)
+            work = applying(store$.value, (given = sliceOf(waiting)))
           }
           did = work.next()
         } catch (error) {
