@@ -95,6 +95,12 @@ describe('the story of a server', () => {
     ])
   })
 
+  it('does not blame the others if a leader has removed itself', () => {
+    const log = logFrom({ ...base, configuration: votersOnly(['n2', 'n3'].map(nodeId)) })
+    const [leading, removed] = [n3(0), new Follower(null)].map((role) => ({ ...at(3, role), log }))
+    expect(told(leading!, removed!).at(-1)).toEqual(['leads no more: it is no voter now'])
+  })
+
   it('names a leader once in its term, whatever its follower asks it', () => {
     const n2 = nodeId('n2')
     const states = [new Follower(null), new Follower(n2), new Follower(n2, nodeId('n3')), new Follower(n2)].map((role) => at(3, role))

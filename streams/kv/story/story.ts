@@ -1,5 +1,5 @@
 import type { NodeId } from '../../../src/raft/ids.js'
-import { anonymousVoters } from '../../../src/raft/state/configuration.js'
+import { anonymousVoters, isVoter } from '../../../src/raft/state/configuration.js'
 import type { Log } from '../../../src/raft/state/log.js'
 import type { Progress } from '../../../src/raft/state/progress.js'
 import type { Leader } from '../../../src/raft/state/role.js'
@@ -73,7 +73,16 @@ const question = ({ configuration }: Server['log'], incarnation: Server['incarna
     : `asks for the votes of all members: the first leader needs ${needed.join(', ')}`
 }
 
-const elections = (before: Server, { role, currentTerm, log, incarnation }: Server): ReadonlyArray<Tale> => {
+/** Why a leader has stepped down. */
+const abdication = (before: Server, after: Server): Tale => {
+  if (before.currentTerm !== after.currentTerm) return { mood: 'Bad', text: `leads no more: it saw term ${after.currentTerm}` }
+  return isVoter(after.log.configuration, after)
+    ? { mood: 'Bad', text: 'leads no more: no majority answers' }
+    : { mood: 'Plain', text: 'leads no more: it is no voter now' }
+}
+
+const elections = (before: Server, after: Server): ReadonlyArray<Tale> => {
+  const { role, currentTerm, log, incarnation } = after
   switch (role._tag) {
     case 'PreCandidate':
       return before.role._tag === 'PreCandidate' ? nothing : [{ mood: 'Plain', text: `hears no leader, and ${question(log, incarnation)}` }]
@@ -84,13 +93,7 @@ const elections = (before: Server, { role, currentTerm, log, incarnation }: Serv
     case 'Leader':
       return [{ mood: 'Good', text: `won term ${currentTerm}, and leads with ${held(log)}` }]
     case 'Follower':
-      if (before.role._tag === 'Leader')
-        return [
-          {
-            mood: 'Bad',
-            text: before.currentTerm === currentTerm ? 'leads no more: no majority answers' : `leads no more: it saw term ${currentTerm}`,
-          },
-        ]
+      if (before.role._tag === 'Leader') return [abdication(before, after)]
       // Its role changes also when it asks the leader about a read.
       return role.leader === null || (before.currentTerm === currentTerm && leaderOf(before) === role.leader)
         ? nothing
