@@ -48,9 +48,9 @@ export class ServerChoice {
   }
 
   /**
-   * What `by` has said to an empty batch, while the client waits for `silent`. True if it knows a better server, which
-   * is the target then. A server that was asked in vain counts only by its own word, because others may name a former
-   * leader. Outside a search that word does not count: `by` may be another address of `silent`.
+   * Takes the answer of `by` to an empty batch, while the client waits for `silent`. True if the client should give up
+   * `silent` for a better server. A server that was asked in vain must say itself that it leads, because others may
+   * name a former leader. That counts only during a search: `by` may be another address of `silent`.
    */
   hear(by: string, said: Delivery, silent: string): boolean {
     const named = said._tag === 'Misdirected' && !this.asked.has(said.leader!) ? said.leader : null
