@@ -170,7 +170,7 @@ const handle = (server: ServerDraft, message: Message, incarnation: Incarnation 
     case 'RequestVoteReply':
       return receiveRequestVoteReply(server, message, incarnation, at)
     case 'PreVote':
-      return receivePreVote(server, message, at)
+      return receivePreVote(server, message, incarnation, at)
     case 'PreVoteReply':
       return receivePreVoteReply(server, message, incarnation, at)
     case 'AppendEntries':

@@ -1,5 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import type { RaftEvent } from '../../src/raft/event.js'
+import { logIndex, type NodeId, nodeId } from '../../src/raft/ids.js'
 import { checkedStep } from '../../src/raft/invariants.js'
 import type { Message } from '../../src/raft/messages.js'
 import type { Server } from '../../src/raft/state/server.js'
@@ -24,7 +25,7 @@ import { proposed, requestVote, requestVoteReply } from './servers.js'
 /* A leader whose process has ended is replaced at once (docs/elections.md). n1 follows n2. */
 
 const settings = { preVote: true, checkQuorum: true }
-const ended: RaftEvent = { _tag: 'Ended', peer: n2 }
+const ended = { _tag: 'Ended', peer: n2 } as const
 const following = (given: Given = {}): Server =>
   after(follower({ T: 1, ...given, settings: { ...settings, ...given.settings } }), received(appendEntries({ term: 1 })))
 const granted = received(preVoteReply({ from: n3, term: 2, voteGranted: true }))
@@ -82,11 +83,55 @@ describe('a follower whose leader’s process has ended', () => {
   })
 
   it('does nothing for another server, as a leader, or without pre-votes', () => {
-    for (const server of [following(), leader({ settings }), following({ settings: { preVote: false } })])
+    const leading = leader()
+    for (const server of [
+      following(),
+      { ...leading, settings: { ...leading.settings, ...settings } },
+      following({ settings: { preVote: false } }),
+    ])
       expect(on(server, { _tag: 'Ended', peer: server.role._tag === 'Follower' && server.settings.preVote ? n3 : n2 })).toEqual({
         server,
         effects: [],
       })
+  })
+})
+
+describe('a follower without a leader', () => {
+  const asks = (server: Server, peer: NodeId): boolean => sent(on(server, { _tag: 'Ended', peer })).length > 0
+
+  it('asks at once if the process of its candidate ends', () => {
+    const voted = after(following(), received(requestVote({ from: n3, term: 2, transfer: true })))
+    expect([asks(voted, n3), asks(voted, n2)]).toEqual([true, false])
+  })
+
+  it('asks at once if it has not voted, and the process of any voter ends', () => {
+    const undecided = follower({ T: 2, settings })
+    expect([asks(undecided, n3), asks(undecided, n2), asks(undecided, nodeId('n9'))]).toEqual([true, true, false])
+  })
+})
+
+describe('a follower that has not applied much of its log', () => {
+  const log = Array<number>(1_025).fill(1)
+  const behind = after(
+    following({ log }),
+    received(appendEntries({ term: 1, seq: 2, prevLogIndex: 1_025, prevLogTerm: 1, leaderCommit: 1_025 })),
+  )
+  const waiting = on(behind, ended)
+  const again: RaftEvent = { _tag: 'ElectionTimedOut', generation: waiting.server.counters.electionTimer }
+
+  it('lets the others ask, and agrees to them', () => {
+    expect(waiting.effects).toMatchObject([{ _tag: 'ArmElectionTimer', soon: true }])
+    const equal = received(preVote({ from: n3, term: 2, lastLogIndex: 1_025, lastLogTerm: 1 }))
+    expect(sent(on(waiting.server, equal))).toMatchObject([{ voteGranted: true }])
+  })
+
+  it('asks when it has caught up, or after two of the longest election timeouts', () => {
+    expect(sent(on(waiting.server, { _tag: 'Applied', index: logIndex(1) }, again))).toHaveLength(2)
+    expect([sent(at(1_199, waiting.server, again)).length, sent(at(1_200, waiting.server, again)).length]).toEqual([0, 2])
+  })
+
+  it('lets them ask also after an election timeout', () => {
+    expect(at(400, behind, { _tag: 'ElectionTimedOut', generation: behind.counters.electionTimer }).effects).toMatchObject([{ soon: true }])
   })
 })
 
@@ -95,7 +140,7 @@ describe('a voter', () => {
 
   it('agrees only if it knows too that the leader’s process has ended, and then votes', () => {
     expect(wouldVote(on(following(), question))).toMatchObject({ voteGranted: false })
-    expect(wouldVote(on(following(), ended, question))).toMatchObject({ voteGranted: true })
+    expect(wouldVote(on(following(), { ...ended, waits: true }, question))).toMatchObject({ voteGranted: true })
     const vote = received(requestVote({ from: n3, term: 2 }))
     expect(sent(on(following(), vote))).toMatchObject([{ voteGranted: false }])
     expect(sent(on(following(), ended, vote))).toMatchObject([{ voteGranted: true }])
@@ -121,8 +166,26 @@ describe('a voter', () => {
     expect(arms(on(voted, received(preVoteReply({ from: n3, term: 2 }))))).toEqual([])
   })
 
-  it('goes on asking if the logs are equal and its name comes first, because the other one gives up', () => {
-    expect(after(following(), ended, question, granted)).toMatchObject({ currentTerm: 2, role: { _tag: 'Candidate' } })
+  it('refuses and stands if it asks too, the logs are equal and its name comes first', () => {
+    const step = on(following(), ended, question)
+    expect(wouldVote(step)).toMatchObject({ voteGranted: false, term: 2 })
+    expect(step.server).toMatchObject({ currentTerm: 2, role: { _tag: 'Candidate' } })
+  })
+
+  it('asks again soon if that one is not enough, because its own question may be lost', () => {
+    const step = on(following({ of: 5 }), ended, question)
+    expect([wouldVote(step), arms(step), step.server.currentTerm]).toMatchObject([{ voteGranted: false }, [{ soon: true }], 1])
+  })
+
+  it('does not insist on its name after the longest election timeout, or against a later term', () => {
+    const asking = after(following(), ended)
+    expect(wouldVote(at(600, asking, question))).toMatchObject({ voteGranted: true })
+    expect(wouldVote(on(asking, received(preVote({ from: n3, term: 3 }))))).toMatchObject({ voteGranted: true })
+  })
+
+  it('does not stick to a leader that asks for votes itself', () => {
+    expect(wouldVote(on(following(), received(preVote({ from: n2, term: 3 }))))).toMatchObject({ voteGranted: true })
+    expect(sent(on(following(), received(requestVote({ from: n2, term: 3 }))))).toMatchObject([{ voteGranted: true }])
   })
 
   it('refuses while its own vote is on its way to the disk, because its requests follow', () => {

@@ -8,10 +8,15 @@ import { VirtualScheduler } from '../../streams/time/heapScheduler.js'
 import { dice, last } from '../kvService/cluster.js'
 
 /** Machines of a sharded store, in virtual time. Their disks survive `crash`. */
-export const machinesOf = (ids: ReadonlyArray<string>, options: Partial<ShardedServerOptions> = {}, seed = 1) => {
+export const machinesOf = (
+  ids: ReadonlyArray<string>,
+  options: Partial<ShardedServerOptions> = {},
+  seed = 1,
+  { writeMs = 0, tellsEnds = false } = {},
+) => {
   const scheduler = new VirtualScheduler()
   const random = dice(seed)
-  const network = memoryNetwork({ scheduler, random, delayMs: { min: 1, max: 3 } })
+  const network = memoryNetwork({ scheduler, random, delayMs: { min: 1, max: 3 }, tellsEnds })
   const disks = new Map<string, ReturnType<typeof memoryStorage>>()
   const servers = new Map<string, ShardedServer>()
 
@@ -23,7 +28,7 @@ export const machinesOf = (ids: ReadonlyArray<string>, options: Partial<ShardedS
       incarnation: `${++made}`.padStart(32, '0'),
       scheduler,
       get writeMs() {
-        return slowDisks.has(id) ? 5_000 : 0
+        return slowDisks.has(id) ? 5_000 : writeMs
       },
     })
   /** `built` gets the machine before it starts. */

@@ -1,13 +1,14 @@
 import type { Decisions } from '../decision.js'
 import type { RaftEvent } from '../event.js'
-import { maxTerm } from '../ids.js'
+import { maxTerm, type NodeId } from '../ids.js'
 import { Follower } from '../state/role.js'
-import { leaderOf, type ServerDraft } from '../state/server.js'
+import type { ServerDraft } from '../state/server.js'
 import { standForElection } from './candidates.js'
 import { isElectable } from './membership.js'
-import { askForPreVotes } from './preVote.js'
+import { askForPreVotes, withdrawQuestion } from './preVote.js'
 import { armElectionTimer, armSoon } from './shared.js'
 import { isDiskStalled } from './stalledDisk.js'
+import { rivals } from './votes.js'
 
 /** "If election timeout elapses: start new election", for followers and candidates (§5.2). */
 export const electionTimedOut = (server: ServerDraft, generation: number, at: number): Decisions => {
@@ -28,10 +29,22 @@ export const leaderEnded = (
   { peer, waits }: Extract<RaftEvent, { readonly _tag: 'Ended' }>,
   at: number,
 ): Decisions => {
-  if (leaderOf(server) !== peer || !server.settings.preVote) return []
+  if (!waitsFor(server, peer) || !server.settings.preVote) return []
   server.counters = server.counters.with({ leaderEndedAt: at })
+  withdrawQuestion(server)
   if (!mayStand(server, at)) return []
   return waits === true ? [armSoon(server)] : askForPreVotes(server, at)
+}
+
+/**
+ * A follower waits for its leader. In a term without one, it waits for the candidate that got its vote. If it has only
+ * heard of that term, any voter may be the candidate.
+ */
+const waitsFor = (server: ServerDraft, peer: NodeId): boolean => {
+  const { role, votedFor } = server
+  if (role._tag !== 'Follower') return false
+  const awaited = role.leader ?? votedFor
+  return awaited === null ? rivals(server).includes(peer) : awaited === peer
 }
 
 /** The leader is silent. So a server that cannot stand stops waiting for its answers too. */

@@ -5,7 +5,7 @@ import { type Incarnation, maxTermLead, term } from '../ids.js'
 import type { Message } from '../messages.js'
 import { isQuorum } from '../quorum.js'
 import { isCopy, lastRunOf, type Run } from '../state/runs.js'
-import { leads, type ServerDraft } from '../state/server.js'
+import { leaderOf, leads, type ServerDraft } from '../state/server.js'
 import { observeTerm } from './allServers.js'
 import { answers, hearsLeader } from './checkQuorum.js'
 import { answerPreVote } from './preVote.js'
@@ -55,11 +55,13 @@ const otherHistory: Guard = ({ role, currentTerm }, message) =>
 /**
  * Leader stickiness, thesis §4.2.3: "if a server receives a RequestVote request within the minimum election timeout of
  * hearing from a current leader, it does not update its term or grant its vote." The rule does not apply if the leader
- * itself told the candidate to stand (§3.10). The question before an election is refused in the same way (§9.6).
+ * itself told the candidate to stand (§3.10), or is the candidate: then it has stepped down. The question before an
+ * election is refused in the same way (§9.6).
  */
 const sticksToLeader: Guard = (server, message, _incarnation, _run, at) => {
   const { _tag } = message
   if ((_tag !== 'RequestVote' && _tag !== 'PreVote') || message.term <= server.currentTerm || !hearsLeader(server, at)) return null
+  if (message.from === leaderOf(server)) return null
   if (_tag === 'PreVote') return [answerPreVote(server, message, false)]
   return server.settings.checkQuorum && !message.transfer ? [answerVote(server, message, false)] : null
 }

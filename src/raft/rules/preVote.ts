@@ -24,13 +24,23 @@ import { isElected, isUpToDate, rivals } from './votes.js'
 export const askForPreVotes = (server: ServerDraft, at: number): Decisions => {
   const { role } = server
   const isSure = lacksLeader(server, at)
-  // It promised the leader a lease, and would vote for itself.
-  if (isSure && hearsLeader(server, at)) return [armSoon(server)]
+  // If it still hears the leader, it has promised a lease, and must not vote for itself.
+  if ((isSure && hearsLeader(server, at)) || letsOthersAskFirst(server, at)) return [armSoon(server)]
   server.role = (isSure && role._tag === 'Follower' ? role : new PreCandidate()).withVotes([])
   const counted = countPreVote(server, { id: server.id, incarnation: server.incarnation })
   if (counted.length > 0) return counted
   return [armElectionTimer(server), ...rivals(server).map((to): Decision => ({ _tag: 'Send', message: preVote(server, to), after: null }))]
 }
+
+/** A state machine applies so many entries in about the time of an election. */
+const maxUnapplied = 1_024
+
+/**
+ * A server that has just started or joined has the log long before it has applied it. As the leader it could answer no
+ * client until then. So it asks only when it has caught up, or when the others have had time for two attempts.
+ */
+const letsOthersAskFirst = ({ commitIndex, lastApplied, counters, settings }: ServerDraft, at: number): boolean =>
+  commitIndex - lastApplied > maxUnapplied && at - (counters.heardLeaderAt ?? -Infinity) < 2 * settings.electionTimeoutMs.max
 
 const preVote = (server: ServerDraft, to: NodeId): PreVote => ({
   _tag: 'PreVote',
@@ -47,16 +57,28 @@ const preVote = (server: ServerDraft, to: NodeId): PreVote => ({
  * True if this server would grant that vote. It has not entered the term in question, so its vote there is free. If it
  * heard its leader, guards.ts has refused already.
  */
-export const receivePreVote = (server: ServerDraft, rpc: PreVote, at: number): Decisions => {
+export const receivePreVote = (server: ServerDraft, rpc: PreVote, incarnation: Incarnation | null, at: number): Decisions => {
   const { role, log, currentTerm } = server
   const wouldVote = rpc.term > currentTerm && isUpToDate(log, rpc) && !isDiskStalled(server, at) && !isAboutToAsk(server, at)
+  if (wouldVote && goesFirst(server, rpc, at)) {
+    // The question shows that its sender would vote for an equal log.
+    const counted = countPreVote(server, { id: rpc.from, incarnation })
+    return [...(counted.length > 0 ? counted : [armSoon(server)]), answerPreVote(server, rpc, false)]
+  }
   const answer = answerPreVote(server, rpc, wouldVote)
   if (!wouldVote || role._tag !== 'Follower' || role.votes === undefined) return [answer]
-  // Two that ask at the same moment would both stand, and share the votes. So it gives up its own question for now.
-  // With equal logs each agrees to the other, and both would give up. Then the first one by name goes on.
-  const goesOn = rpc.lastLogTerm === log.lastTerm && rpc.lastLogIndex === log.lastIndex && server.id < rpc.from
-  if (!goesOn) withdrawQuestion(server)
+  withdrawQuestion(server)
   return [armSoon(server), answer]
+}
+
+/**
+ * Two that ask at the same moment with equal logs would agree to each other, and both would stand and share the votes.
+ * The next attempt is only milliseconds away, so it would go the same way. Therefore the first one by name refuses.
+ */
+const goesFirst = (server: ServerDraft, rpc: PreVote, at: number): boolean => {
+  const { id, log, currentTerm } = server
+  const isEqual = rpc.term === nextTerm(currentTerm) && rpc.lastLogTerm === log.lastTerm && rpc.lastLogIndex === log.lastIndex
+  return isEqual && id < rpc.from && asks(server) && lacksLeader(server, at)
 }
 
 /** A follower that asks, and then supports another server, must not stand against it when its own answers come. */
@@ -96,8 +118,9 @@ export const receivePreVoteReply = (
 }
 
 /** A follower that has voted, and asks no more, leaves its candidate the time of an election. */
-const mayAskAgain = ({ role, votedFor }: ServerDraft): boolean =>
-  role._tag === 'PreCandidate' || (role._tag === 'Follower' && (role.votes !== undefined || votedFor === null))
+const mayAskAgain = (server: ServerDraft): boolean => asks(server) || (server.role._tag === 'Follower' && server.votedFor === null)
+
+const asks = ({ role }: ServerDraft): boolean => role._tag === 'PreCandidate' || (role._tag === 'Follower' && role.votes !== undefined)
 
 const countPreVote = (server: ServerDraft, vote: Member): Decisions => {
   const { role, counters } = server

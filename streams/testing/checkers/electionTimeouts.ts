@@ -14,7 +14,8 @@ import { Moved } from './moved.js'
 
 /**
  * Liveness: no server stands for election too soon. A server that voted, or that heard its leader, waits at least the
- * shortest election timeout. Only if the leader's process has ended it need not wait, until it hears a leader again.
+ * shortest election timeout. Only if the process of its leader or candidate has ended it need not wait, until it hears
+ * a leader again.
  *
  * @example
  * server.inspect$.pipe(checking(electionTimeouts)).subscribe(({ message }) => alarm(message))
@@ -30,8 +31,8 @@ export const electionTimeouts: CheckOf = () => {
       const { at, event, before, after } = step
       const { id, settings } = after
       const since = began.get(id)
-      if (beginsTimer(step)) began.set(id, at)
-      if (event._tag === 'Ended' && before.role._tag === 'Follower' && before.role.leader === event.peer) lackLeader.add(id)
+      if (beginsTimer(step) && !putsOff(step)) began.set(id, at)
+      if (event._tag === 'Ended' && mayWaitFor(before, event.peer)) lackLeader.add(id)
       if (event._tag === 'Started' || hearsLeader(step)) lackLeader.delete(id)
       if (lackLeader.has(id)) return null
       const { min } = settings.electionTimeoutMs
@@ -40,6 +41,14 @@ export const electionTimeouts: CheckOf = () => {
     },
   }
 }
+
+/** True if the timeout has elapsed, and the server lets others ask first. It may stand at any time after that. */
+const putsOff = ({ event, effects }: Inspection): boolean =>
+  event._tag === 'ElectionTimedOut' && effects.some((it) => it._tag === 'ArmElectionTimer' && it.soon === true)
+
+/** False if this server knows that another one than `peer` leads, or has voted for another one. */
+const mayWaitFor = ({ role, votedFor }: Server, peer: NodeId): boolean =>
+  role._tag === 'Follower' && (role.leader ?? votedFor ?? peer) === peer
 
 /** The steps that a server may make after its longest timeout, at different times. A pause delays timers. */
 const stepsAllowed = 3

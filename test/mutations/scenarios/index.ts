@@ -22,6 +22,7 @@ import { simulator } from './simulator.js'
 import { store } from './store.js'
 import { stranger } from './stranger.js'
 import { streams } from './streams.js'
+import { successors } from './successors.js'
 import { sweeps } from './sweeps.js'
 import { twoHistories } from './twoHistories.js'
 
@@ -38,6 +39,7 @@ export const scenarios: ReadonlyArray<Scenario> = [
   leases,
   ended,
   lateAnswers,
+  successors,
   shortLife,
   disk,
   byHand,

@@ -6,10 +6,16 @@ import { hearsLeader, lacksLeader } from './thesis.js'
 
 /* Who stands for election, and when (§5.2; thesis §3.10, §9.6). */
 
-/** Not in the paper: a follower need not wait for its timeout if it knows that its leader's process has ended. */
+/**
+ * Not in the paper: a follower need not wait for its timeout if it knows that the process has ended for which it waits.
+ * That is its leader, or else its candidate, or else any voter.
+ */
 export const leaderEnded = (server: ModelServer, line: TraceLine, { peer }: TraceEventOf<'Ended'>): Done => {
-  if (server.role !== 'Follower' || server.heardLeader !== peer || !server.settings.preVote) return done()
+  const awaited = server.heardLeader ?? server.votedFor
+  const waits = awaited === null ? voterLists(server.log).flat().includes(peer) : awaited === peer
+  if (server.role !== 'Follower' || !waits || !server.settings.preVote) return done()
   server.leaderEndedAt = line.at
+  server.preVotes = null
   return electionTimedOut(server, line)
 }
 
@@ -61,6 +67,7 @@ const stand = (server: ModelServer, isToldToStand = false): Done => {
   server.isToldToStand = isToldToStand
   server.currentTerm++
   server.votedFor = server.id
+  server.heardLeader = null
   server.role = 'Candidate'
   server.votes = new Map()
   return done(['Timeout'])

@@ -6,6 +6,7 @@ import { type Done, done, keyOf, type Model, type ModelServer } from './model.js
 import { learnDisk, membershipRequested } from './membership.js'
 import { must, Unexplained } from './must.js'
 import { propose } from './forwarding.js'
+import { isWanted, preVote } from './preVote.js'
 import { opened, readRequested } from './reads.js'
 import { appendEntries, appendEntriesReply, requestVote, requestVoteReply } from './rpcs.js'
 import { isOfCopy, learnRun } from './runs.js'
@@ -19,7 +20,7 @@ import {
   snapshotTaken,
 } from './snapshots.js'
 import { thesisSettings } from './settings.js'
-import { heartbeatDue, isOfNextTerm, isWanted, preVote, stuck } from './thesis.js'
+import { heartbeatDue, isOfNextTerm, stuck } from './thesis.js'
 import { versionsRaised } from './versions.js'
 
 /* "Rules for Servers" (Figure 2), applied to the event of a line. A rule changes the model and returns what it did. */
@@ -141,12 +142,16 @@ const written = (model: Model, server: ModelServer, seq: number, line: TraceLine
  * Such a message has no effect, except that a server without a leader raises its term part of the way to an absurd one.
  */
 const followed = (server: ModelServer, { after }: TraceLine): Done => {
-  if (after.currentTerm === server.currentTerm + 2 ** 32) {
-    server.currentTerm = after.currentTerm
-    server.votedFor = null
-    server.role = 'Follower'
-  }
+  if (after.currentTerm === server.currentTerm + 2 ** 32) followIn(server, after.currentTerm)
   return done()
+}
+
+const followIn = (server: ModelServer, term: number): void => {
+  server.currentTerm = term
+  server.votedFor = null
+  server.role = 'Follower'
+  server.heardLeader = null
+  server.preVotes = null
 }
 
 /**
@@ -167,16 +172,12 @@ const received = (model: Model, server: ModelServer, line: TraceLine, event: Tra
   const run = event.run ?? null
   if (isOfCopy(server, message.from, incarnation, run)) return done()
   if (!isBelieved(server, message, incarnation)) return followed(server, line)
-  const refusal = stuck(server, message, line.at)
+  const refusal = stuck(server, message, line)
   if (refusal !== null) return refusal
   learnRun(server, message.from, incarnation, run)
   // "If RPC request or response contains term T > currentTerm: set currentTerm = T, convert to follower (§5.1)."
   const newer = message.term > server.currentTerm && !isOfNextTerm(message)
-  if (newer) {
-    server.currentTerm = message.term
-    server.votedFor = null
-    server.role = 'Follower'
-  }
+  if (newer) followIn(server, message.term)
   if ('re' in message) learnDisk(server, message.from, incarnation)
   const { actions, change, reply } = handled(model, server, message, incarnation, line)
   return done(newer ? ['UpdateTerm', ...actions] : actions, change, reply)
@@ -187,7 +188,7 @@ const handled = (model: Model, server: ModelServer, message: TraceMessage, incar
     case 'RequestVote':
       return requestVote(server, message)
     case 'PreVote':
-      return preVote(server, message, line.at)
+      return preVote(server, message, incarnation, line.at)
     case 'PreVoteReply': {
       if (message.term < server.currentTerm) return done(['DropStaleResponse'])
       return isWanted(server, message) ? preVoted(server, message.from, incarnation) : done()

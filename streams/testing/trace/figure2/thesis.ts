@@ -1,12 +1,11 @@
-import type { TraceLine, TraceMessage, TraceMessageOf } from '../line.js'
-import { remembers } from './disk.js'
-import { isMajority, lastIndex, lastTerm, voterLists } from './log.js'
+import type { TraceLine, TraceMessage } from '../line.js'
+import { isMajority, voterLists } from './log.js'
 import { type Done, done, type ModelServer } from './model.js'
 import { must } from './must.js'
 
 /*
- * The parts of Ongaro's thesis that are not in Figure 2: pre-vote (§9.6), the leader that steps down when no quorum
- * answers (§6.2), and the servers that stick to a leader that they hear (§4.2.3).
+ * The parts of Ongaro's thesis that are not in Figure 2: the leader that steps down when no quorum answers (§6.2), and
+ * the servers that stick to a leader that they hear (§4.2.3).
  */
 
 /** The last time at which the leader had heard a majority of each list of voters. */
@@ -26,9 +25,14 @@ export const hearsLeader = (server: ModelServer, at: number): boolean => {
 export const lacksLeader = ({ leaderEndedAt, settings }: ModelServer, at: number): boolean =>
   leaderEndedAt !== null && at - leaderEndedAt < settings.max
 
-/** The refusal of a server that keeps to its leader; null if it does not. */
-export const stuck = (server: ModelServer, message: TraceMessage, at: number): Done | null => {
+/**
+ * The refusal of a server that keeps to its leader; null if it does not. A leader that asks for votes has stepped down,
+ * and the trace says whether its follower concludes that.
+ */
+export const stuck = (server: ModelServer, message: TraceMessage, line: TraceLine): Done | null => {
+  const { at, after } = line
   if (message._tag !== 'RequestVote' && message._tag !== 'PreVote') return null
+  if (message.from === server.heardLeader && (agrees(line) || after.currentTerm > server.currentTerm)) return null
   if (message.term <= server.currentTerm || !hearsLeader(server, at)) return null
   if (message._tag === 'RequestVote' && (message.transfer || !server.settings.checkQuorum)) return null
   return done([], null, {
@@ -41,35 +45,16 @@ export const stuck = (server: ModelServer, message: TraceMessage, at: number): D
   })
 }
 
+/** True if the server says in this line that it would vote. */
+const agrees = ({ send }: TraceLine): boolean => send.some(({ message }) => message._tag === 'PreVoteReply' && message.voteGranted)
+
 /** A message about a term that its sender has not entered. */
 export const isOfNextTerm = (message: TraceMessage): boolean =>
   message._tag === 'PreVote' || (message._tag === 'PreVoteReply' && message.voteGranted)
 
 /** True if its disk hangs: the oldest write takes too long. */
-const isStalled = ({ disk, settings }: ModelServer, at: number): boolean =>
+export const isStalled = ({ disk, settings }: ModelServer, at: number): boolean =>
   disk.pending.some(({ askedAt }) => at - askedAt > settings.diskStallMs)
-
-export const preVote = (server: ModelServer, rpc: TraceMessageOf<'PreVote'>, at: number): Done => {
-  const { id, currentTerm, log } = server
-  const upToDate = rpc.lastLogTerm > lastTerm(log) || (rpc.lastLogTerm === lastTerm(log) && rpc.lastLogIndex >= lastIndex(log))
-  const isVoting = server.role === 'Candidate' && !remembers(server.disk, currentTerm, id) && lacksLeader(server, at)
-  const voteGranted = rpc.term > currentTerm && upToDate && !isStalled(server, at) && !isVoting
-  // A follower that asks in the place of its leader gives up its own question. Of two with equal logs, the first by
-  // name does not.
-  const isFirst = rpc.lastLogTerm === lastTerm(log) && rpc.lastLogIndex === lastIndex(log) && id < rpc.from
-  if (voteGranted && server.role === 'Follower' && !isFirst) server.preVotes = null
-  const term = voteGranted ? rpc.term : currentTerm
-  return done([], null, { _tag: 'PreVoteReply', from: id, to: rpc.from, re: rpc.seq, term, voteGranted })
-}
-
-/** True if it is one of the answers that an asking server waits for. */
-export const isWanted = (
-  { role, currentTerm, preVotes, leaderEndedAt }: ModelServer,
-  { term, voteGranted }: TraceMessageOf<'PreVoteReply'>,
-): boolean => {
-  const isAsking = role === 'PreCandidate' || (role === 'Follower' && preVotes !== null && leaderEndedAt !== null)
-  return isAsking && voteGranted && term === currentTerm + 1
-}
 
 /** A heartbeat is due: a leader sends none if no quorum has answered for the longest election timeout. */
 export const heartbeatDue = (server: ModelServer, { at, after, send }: TraceLine): void => {
