@@ -51,6 +51,23 @@ describe('a client that looks for the leader', () => {
     expect([got.values, batches]).toMatchObject([done, ['a', 'b', 'c', 'b']])
   })
 
+  it('leaves a machine that is starting each time that it comes there', () => {
+    const machines: Record<string, Conduct> = { a: { names: null }, b: 'Silent', c: { names: 'dead' } }
+    const { got, run, batches } = searching(machines)
+    machines['dead'] = 'Dead'
+    run(100)
+    expect(batches.filter((to) => to === 'b')).toHaveLength(2)
+    machines['a'] = 0
+    run(70)
+    expect(got.values).toMatchObject(done)
+  })
+
+  it('does not go back and forth between two addresses of a slow leader', () => {
+    const { got, run, batches } = searching({ a: 'Dead', b: 500, alias: 500 })
+    run(640)
+    expect([got.values, batches]).toMatchObject([done, ['a', 'b', 'alias', 'b']])
+  })
+
   it('stays with a slow leader although a machine names the dead one', () => {
     const { got, run, batches } = searching({ a: 'Dead', b: 500, c: { names: 'a' } })
     run(510)

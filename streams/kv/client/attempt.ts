@@ -7,8 +7,8 @@ import type { ServerChoice } from './serverChoice.js'
 /**
  * Sends requests to the chosen server, and emits their fate. A machine that has lost power or hangs says nothing, and
  * one that starts says little. So while the answer is late, the other servers get empty batches. If one of them knows a
- * better server, the wait ends. It may be wrong for long, so an operation that was late once waits for the whole
- * attempt.
+ * better server, the wait ends. It may be wrong for long. So an operation leaves a server a second time only for one
+ * that says itself that it leads, and that it has not left too.
  *
  *   n1        a-------------   no answer
  *   n2        ----?---?-----   "n1 leads", and then "n3 leads"
@@ -25,17 +25,18 @@ export const attempt = (
   const periodMs = attemptTimeoutMs / (choice.isSearching ? 32 : 8)
   const send = (endpoint: string, batch: typeof requests): Observable<Delivery> =>
     defer(() => transport.send(endpoint, batch)).pipe(catchError((error: unknown) => of(lost(String(error)))))
-  const mayGiveUp = operations.every((operation) => operation.isRepeatable() && !operation.wasLate)
+  const mayGiveUp = operations.every((operation) => operation.isRepeatable())
   const others = endpoints.filter((endpoint) => mayGiveUp && endpoint !== to)
+  const wasLeft = (server: string): boolean => operations.some(({ lateAt }) => lateAt?.has(server))
   const knowsBetter = (other: string): Observable<unknown> =>
     timer(0, periodMs, scheduler).pipe(
       exhaustMap(() => send(other, [])),
-      filter((said) => choice.hear(other, said, to)),
+      filter((said) => (!wasLeft(to) || (said._tag === 'Answered' && !wasLeft(other))) && choice.hear(other, said, to)),
     )
   const late$ = timer(periodMs, scheduler).pipe(
     mergeMap(() => merge(timer(attemptTimeoutMs - periodMs, scheduler), ...others.map(knowsBetter))),
     map(() => {
-      for (const operation of operations) operation.wasLate = true
+      for (const operation of operations) (operation.lateAt ??= new Set()).add(to)
       return lost(`${to} did not answer in time`)
     }),
   )

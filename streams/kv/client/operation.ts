@@ -19,8 +19,8 @@ export class Operation {
   isAway = false
   /** True if an earlier attempt may have arrived. */
   isInDoubt = false
-  /** True if the client has stopped waiting for an earlier attempt. */
-  wasLate = false
+  /** The servers at which the client has stopped waiting for an earlier attempt. */
+  lateAt: Set<string> | undefined
   attempts = 0
   hasEnded = false
 
