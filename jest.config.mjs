@@ -11,7 +11,12 @@ const shared = {
   transform: {
     '^.+\\.ts$': [
       '@swc/jest',
-      { swcrc: false, sourceMaps: 'inline', module: { type: 'es6' }, jsc: { target: 'es2022', parser: { syntax: 'typescript' } } },
+      {
+        swcrc: false,
+        sourceMaps: 'inline',
+        module: { type: 'es6' },
+        jsc: { target: 'es2022', parser: { syntax: 'typescript' }, transform: { useDefineForClassFields: false } },
+      },
     ],
   },
 }

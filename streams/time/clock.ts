@@ -166,4 +166,4 @@ export const wallNowOf = (scheduler: SchedulerLike & { readonly wallNow?: () => 
   typeof scheduler.wallNow === 'function' ? () => scheduler.wallNow!() : () => scheduler.now()
 
 /** When this process started, in milliseconds since 1970. */
-export const processStartedAtMs = performance.timeOrigin
+export const processStartedAtMs = (): number => performance.timeOrigin

@@ -87,7 +87,7 @@ const processFamilies = (): ReadonlyArray<MetricFamily> => {
   const { rss, heapUsed } = process.memoryUsage()
   return [
     counter('process_cpu_seconds_total', 'CPU time of this process.', (user + system) / 1e6),
-    gauge('process_start_time_seconds', 'Start time of this process, in seconds since 1970.', processStartedAtMs / 1_000),
+    gauge('process_start_time_seconds', 'Start time of this process, in seconds since 1970.', processStartedAtMs() / 1_000),
     gauge('process_resident_memory_bytes', 'Resident memory of this process.', rss),
     gauge('nodejs_heap_size_used_bytes', 'Used JavaScript heap.', heapUsed),
   ]
