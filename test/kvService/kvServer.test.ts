@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import { map, pairwise, range, Subject } from 'rxjs'
+import { from, map, pairwise, Subject } from 'rxjs'
 import { anonymous, type Caller, type KvCommand } from '../../src/kv/command.js'
 import { leaseId, revision, serial, type SessionId } from '../../src/kv/ids.js'
 import { key } from '../../src/kv/key.js'
@@ -41,21 +41,31 @@ describe('the state machine', () => {
     expect(stores).toEqual([1, 3, 4])
   })
 
-  it('begins with short slices, because its code is not compiled yet, and ends with long ones', () => {
-    const scheduler = new VirtualScheduler()
+  it('takes as many commands for a slice as it applies in a few milliseconds', () => {
+    let [wallMs, commandMs] = [0, 0]
+    const scheduler = Object.assign(new VirtualScheduler(), { wallNow: () => wallMs })
     const { stateMachine, store$ } = kvStateMachine({ scheduler })
     const command = encodeRequest({ caller: anonymous, command: put('a') })
-    const apply$ = range(1, 40_000).pipe(map((index): ApplyMsg => ({ index: logIndex(index), term: term(1), command })))
+    const apply$ = new Subject<ApplyMsg>()
     const slices = record(
       store$.pipe(
         pairwise(),
         map(([before, after]) => after.appliedIndex - before.appliedIndex),
       ),
     )
-    record(stateMachine(apply$, null) as Subject<Applied<KvResult>>)
-    scheduler.runUntil(0)
-    expect([slices.values[0], slices.values.at(-2), store$.value.appliedIndex]).toEqual([32, 512, 40_000])
-    expect(Math.max(...slices.values.slice(0, 100))).toBeLessThan(160)
+    from(stateMachine(apply$, null)).subscribe(() => (wallMs += commandMs))
+    /** The first slice of a long log, and the longest of the last ones. */
+    const lengthsAt = (ms: number) => {
+      const [begin, applied] = [slices.values.length, store$.value.appliedIndex]
+      commandMs = ms
+      for (let i = 1; i <= 6_000; i++) apply$.next({ index: logIndex(applied + i), term: term(1), command })
+      scheduler.runUntil(0)
+      return [slices.values[begin], Math.max(...slices.values.slice(-5))]
+    }
+    expect(lengthsAt(0)).toEqual([32, 512])
+    expect(lengthsAt(0.05)[1]).toBeLessThanOrEqual(8 / 0.05 + 32)
+    expect(lengthsAt(1)[1]).toBe(32)
+    expect(lengthsAt(0)).toEqual([32, 512])
   })
 
   it('answers for bytes that are not a command, and goes on', () => {

@@ -1,5 +1,6 @@
 import { BehaviorSubject, EMPTY, Observable, type SchedulerLike, type Subscription, tap } from 'rxjs'
 import { type Applied, type ApplyMsg, hadBefore, type Snapshot, type StateMachine } from '../../stateMachine/stateMachine.js'
+import { wallNowOf } from '../../time/clock.js'
 
 /** A state machine whose state is an immutable value: how it goes on, and how it becomes a snapshot. */
 export interface InSlicesMachineOptions<S, R> {
@@ -33,19 +34,15 @@ export interface InSlicesMachine<S, R> {
   readonly isRestoring: () => boolean
 }
 
+const shortest = 32
+const maxSliceMs = 8
+
 /**
- * Takes one slice after another from the commands that wait. The slices begin short, and grow to `most`. Code is slow
- * until the engine has compiled it, a new replica applies its whole log with such code, and each message of the other
- * groups here waits for a slice.
+ * The length of the next slice, after one that took `tookMs`. Each message of this process waits for a slice of each
+ * group that applies its log. And a command takes many times as long while its code is not compiled yet, or while the
+ * process waits for a core.
  */
-const growingSlices = (most: number): ((waiting: ApplyMsg[]) => ReadonlyArray<ApplyMsg>) => {
-  let taken = 0
-  return (waiting) => {
-    const slice = waiting.splice(0, Math.min(most, 32 + Math.floor(taken / 64)))
-    taken += slice.length
-    return slice
-  }
-}
+const nextLength = (length: number, tookMs: number): number => (tookMs > maxSliceMs ? Math.max(shortest, length >> 1) : length + shortest)
 
 /**
  * Applies the commands of one turn in the next, in slices. Other work runs between two slices. Commands wait while a
@@ -59,7 +56,9 @@ export const inSlicesMachine = <S extends { readonly appliedIndex: number }, R>(
   options: InSlicesMachineOptions<S, R>,
 ): InSlicesMachine<S, R> => {
   const { applying, write, read, scheduler, maxAppliesPerSlice } = options
-  const sliceOf = growingSlices(maxAppliesPerSlice)
+  // The other time of a scheduler stands still during a slice.
+  const now = wallNowOf(scheduler)
+  let length = Math.min(maxAppliesPerSlice, shortest)
   const store$ = new BehaviorSubject(options.initial)
   /** The last index in a snapshot. */
   let covered = 0
@@ -77,11 +76,13 @@ export const inSlicesMachine = <S extends { readonly appliedIndex: number }, R>(
 
       const slice = (): void => {
         turn = undefined
+        const begunAt = now()
         let did: IteratorResult<unknown, AppliedAll<S, R>>
         try {
           if (work === null) {
             for (const { index } of removeUpTo(waiting, covered)) subscriber.next({ index, result: hadBefore as R })
-            work = applying(store$.value, (given = sliceOf(waiting)))
+            given = waiting.splice(0, length)
+            work = applying(store$.value, given)
           }
           did = work.next()
         } catch (error) {
@@ -92,6 +93,7 @@ export const inSlicesMachine = <S extends { readonly appliedIndex: number }, R>(
           work = null
           store$.next(store)
           given.forEach(({ index }, i) => subscriber.next({ index, result: results[i]! }))
+          length = Math.min(maxAppliesPerSlice, nextLength(length, now() - begunAt))
         }
         schedule()
       }
