@@ -2,8 +2,8 @@ import { catchError, defer, EMPTY, Observable, type ObservableInput, type Subscr
 import type { Answer, Ask } from '../../src/raft/askMessages.js'
 import { type MessageSeq, messageSeq, type NodeId } from '../../src/raft/ids.js'
 import type { Message } from '../../src/raft/messages.js'
-import { incarnationOf } from '../../src/raft/state/configuration.js'
-import { lastRunOf } from '../../src/raft/state/runs.js'
+import { incarnationOf, type Member, memberOf } from '../../src/raft/state/configuration.js'
+import { lastRunOf, type Run } from '../../src/raft/state/runs.js'
 import type { Server } from '../../src/raft/state/server.js'
 import type { Beside } from '../loop/raft.js'
 import type { NetworkEvent } from '../network/network.js'
@@ -35,6 +35,8 @@ export class Asks implements Beside {
   /** Questions and answers to send. */
   readonly message$ = new Hot<Message>()
   private readonly waiting = new Map<MessageSeq, Waiting>()
+  /** The runs of learners whose data directory the configuration does not name yet. The core keeps none of these. */
+  private readonly unnamed = new WeakMap<Member, Run | null | undefined>()
   private asked = 0
   private last = 0
 
@@ -49,7 +51,7 @@ export class Asks implements Beside {
     const now = server()
     if (now === null) return null
     if (to === id) return this.answerTo(data)
-    if (!answers(now, to)) return null
+    if (!this.answers(now, to)) return null
     return new Observable((subscriber) => {
       // A former process of this server may have asked too, so the numbers go on from its own.
       this.last = Math.max(this.last, now.counters.messages) + 1
@@ -66,11 +68,28 @@ export class Asks implements Beside {
       for (const { to, subscriber } of [...this.waiting.values()]) if (to === event.peer) subscriber.complete()
     if (event._tag !== 'Received') return false
     const { message, incarnation = null } = event
+    if (message._tag === 'AppendEntriesReply') this.hear(message.from, event.run)
     if (message._tag === 'Answer') this.answered(message)
     else if (message._tag === 'Ask') {
       if (isMember(this.options.server(), message.from, incarnation)) this.answer(message)
     } else return false
     return true
+  }
+
+  private hear(from: NodeId, run: Run | null | undefined): void {
+    const server = this.options.server()
+    const member = server && memberOf(server.log.configuration, from)
+    if (member?.incarnation === null) this.unnamed.set(member, run)
+  }
+
+  /**
+   * True if the last run of the member says that it answers. Storages without incarnations have no runs to tell: then
+   * all servers count as this build.
+   */
+  private answers({ incarnation, log, lastRuns }: Server, to: NodeId): boolean {
+    const member = memberOf(log.configuration, to)
+    const run = member && (lastRunOf(lastRuns, to, member.incarnation) ?? this.unnamed.get(member))
+    return incarnation === null || run?.answers === true
   }
 
   private answered({ from: sender, re, data }: Answer): void {
@@ -96,13 +115,6 @@ export class Asks implements Beside {
     )
   }
 }
-
-/**
- * True if the last run of the member says that it answers. Storages without incarnations have no runs to tell: then all
- * servers count as this build.
- */
-const answers = ({ incarnation, log, lastRuns }: Server, to: NodeId): boolean =>
-  incarnation === null || lastRunOf(lastRuns, to, incarnationOf(log.configuration, to) ?? null)?.answers === true
 
 /** Only members may ask, each from its own data directory, as with proposals. */
 const isMember = (server: Server | null, id: NodeId, incarnation: string | null): boolean => {

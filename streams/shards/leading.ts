@@ -1,18 +1,4 @@
-import {
-  concat,
-  defer,
-  distinctUntilChanged,
-  EMPTY,
-  filter,
-  map,
-  merge,
-  mergeMap,
-  type Observable,
-  type SchedulerLike,
-  skip,
-  timeout,
-  timer,
-} from 'rxjs'
+import { concat, distinctUntilChanged, EMPTY, filter, map, merge, mergeMap, type Observable, type SchedulerLike, skip, timer } from 'rxjs'
 import { editionOf } from '../../src/kv/auth/state.js'
 import { anonymous } from '../../src/kv/command.js'
 import { hasKeysWith } from '../../src/kv/giveUp.js'
@@ -25,14 +11,11 @@ import type { Server } from '../../src/raft/state/server.js'
 import { givenBy, heirs, type Members, membersChange, successor } from '../../src/shards/duties.js'
 import { groupIn, type NewMachine, type ShardMap } from '../../src/shards/map.js'
 import { type Report, reported } from '../../src/shards/reports.js'
-import { replyIn } from '../kv/gateway/peers.js'
-import { readOfNothing } from '../kv/gateway/request.js'
-import { encodeQuestion } from '../kv/question.js'
-import { isFailure } from '../kv/reply.js'
 import { inSlices } from '../kv/server/inSlices.js'
 import type { KvServer } from '../kv/server/kvServer.js'
 import { whileLeading } from '../kv/server/leaderWork.js'
 import { present } from '../rx/present.js'
+import { moving } from './moving.js'
 import { stepwise } from './stepwise.js'
 import { usersFor, usersOf } from './users.js'
 
@@ -51,14 +34,13 @@ export interface LeadingOptions {
 /** After a step that may not succeed for long, such as giving up keys while there are some. */
 const retryMs = 1_000
 
-const aRead = encodeQuestion({ _tag: 'Execute', request: encodeRequest({ caller: anonymous, command: readOfNothing }) })
-
 /**
  * The leader of a group follows the map: it tells the members, takes the users, changes the members, hands over, and
  * gives keys to new groups. One step ends before the next begins. Emits nothing.
  */
 export const leading = ({ group, server, map$, memberOf, report, scheduler }: LeadingOptions): Observable<never> => {
   const { raft } = server
+  const { handOver, changeMembers } = moving({ server, memberOf, scheduler })
   const slowly = (step$: Observable<unknown>): Observable<unknown> => concat(step$, timer(retryMs, scheduler))
 
   const news = (shards: ShardMap, { currentTerm: term, log }: Server, { voters: members }: Members): ReadonlyArray<Report> => {
@@ -77,17 +59,6 @@ export const leading = ({ group, server, map$, memberOf, report, scheduler }: Le
       mergeMap(() => report({ _tag: 'Given', group: command.group })),
     )
 
-  /**
-   * Writes wait during a transfer, and then until the new leader has applied its log. A machine that answers a
-   * linearizable read is there, and has applied it.
-   */
-  const handOver = (to: string): Observable<unknown> =>
-    defer(() => raft.ask(to, aRead) ?? EMPTY).pipe(
-      timeout({ first: retryMs, scheduler, with: () => EMPTY }),
-      filter((answer) => !isFailure(replyIn(answer))),
-      mergeMap(() => raft.transferLeadership(to)),
-    )
-
   const next = (): Observable<unknown> | null => {
     const [shards, state] = [present(map$), present(raft.state$)]
     const configuration = state && settledIn(state)
@@ -98,15 +69,7 @@ export const leading = ({ group, server, map$, memberOf, report, scheduler }: Le
     const users = group === rootGroup ? null : usersFor(shards, server.store().auth)
     if (users !== null) return raft.propose(users)
     const change = membersChange(shards, group, members)
-    if (change !== null) {
-      // A leader that removes itself cannot answer its last writes, and the newest replica may follow it. So it hands
-      // over first, if it can.
-      const others = change.remove.includes(raft.id) ? heirs(shards, group, members) : []
-      return concat(
-        ...others.map(handOver),
-        defer(() => raft.changeMembership({ ...change, add: change.add.map(memberOf) })),
-      )
-    }
+    if (change !== null) return changeMembers(change, heirs(shards, group, members), changed$)
     const to = successor(shards, group, raft.id)
     const given = givenBy(shards, group)
     if (to === null && given.length === 0) return null

@@ -31,15 +31,16 @@ export const machinesOf = (
         return slowDisks.has(id) ? 5_000 : writeMs
       },
     })
-  /** `built` gets the machine before it starts. */
+  /** `built` gets the machine before it starts. `own` are options for this machine alone. */
   const start = (
     id: string,
     machines: ReadonlyArray<string> = ids,
     built: (server: ShardedServer) => unknown = () => undefined,
+    own: Partial<ShardedServerOptions> = {},
   ): ShardedServer => {
     if (!disks.has(id)) disks.set(id, diskOf(id, machines))
     const host = createHost({ id, network: network.host(id), storage: disks.get(id)! })
-    const server = createShardedServer({ host, machines, scheduler, random, ...options })
+    const server = createShardedServer({ host, machines, scheduler, random, ...options, ...own })
     servers.set(id, server)
     built(server)
     server.start()
