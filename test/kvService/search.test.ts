@@ -74,6 +74,28 @@ describe('a client that looks for the leader', () => {
     expect([got.values, batches]).toMatchObject([done, ['a', 'b']])
   })
 
+  it('does so in a later round too', () => {
+    const machines: Record<string, Conduct> = { a: 'Dead', b: { names: null }, c: { names: 'b' } }
+    const { got, run, batches } = searching(machines)
+    run(4)
+    Object.assign(machines, { b: 500, c: { names: 'a' } })
+    run(530)
+    expect([got.values, batches]).toMatchObject([done, ['a', 'b', 'c', 'b']])
+  })
+
+  it('gets the answer of a slow leader although a machine names another server each time', () => {
+    const machines: Record<string, Conduct> = { a: 'Dead', b: 500, c: { names: 'x' }, x: 'Dead' }
+    let names = 0
+    const naming = (): Conduct => {
+      machines[`x${++names}`] = { names: 'b' }
+      return { names: `x${names}` }
+    }
+    const { got, run } = searching(machines)
+    Object.defineProperty(machines, 'c', { get: naming })
+    run(700)
+    expect(got.values).toMatchObject(done)
+  })
+
   it('has one question under way to each server, however long they are silent', () => {
     const { run, questions } = searching({ a: 'Dead', b: 'Silent', c: 'Silent', d: 'Silent' })
     run(1_900)

@@ -22,6 +22,8 @@ export class ServerChoice {
   isSearching = false
   /** The servers that were asked in vain in this round. */
   private readonly asked = new Set<string>()
+  /** The servers that have failed in this search. A machine with an old map still names them. */
+  private readonly failed = new Set<string>()
   /** The limit of the last pause; 0 if there was none since the last answer. */
   private boundMs = 0
 
@@ -38,22 +40,25 @@ export class ServerChoice {
 
   report(by: string, standing: Exclude<Standing, { readonly _tag: 'TakesLess' }>): number {
     if (standing._tag === 'Leads') return this.answered()
+    if (standing._tag === 'Fails') this.failed.add(by)
     return standing._tag === 'Busy' ? this.backoffMs(growthWhileBusy) : this.leave(by, standing.leader)
   }
 
   answered(): number {
     this.isSearching = false
     this.asked.clear()
+    this.failed.clear()
     return (this.boundMs = 0)
   }
 
   /**
    * Takes the answer of `by` to an empty batch, while the client waits for `silent`. True if the client should give up
-   * `silent` for a better server. A server that was asked in vain must say itself that it leads, because others may
-   * name a former leader. That counts only during a search: `by` may be another address of `silent`.
+   * `silent` for a better server. A server that has failed, or was asked in vain in this round, must say itself that it
+   * leads, because others may name a former leader. That counts only during a search: `by` may be another address of
+   * `silent`.
    */
   hear(by: string, said: Delivery, silent: string): boolean {
-    const named = said._tag === 'Misdirected' && !this.asked.has(said.leader!) ? said.leader : null
+    const named = said._tag === 'Misdirected' && !this.asked.has(said.leader!) && !this.failed.has(said.leader!) ? said.leader : null
     const leader = said._tag === 'Answered' && this.isSearching ? by : named
     if (leader === null || leader === silent) return false
     this.asked.delete(leader)
