@@ -71,7 +71,7 @@ export const moving = ({ server, memberOf, scheduler }: MovingOptions): Moving =
       timeout({ first: maxApplyingMs, scheduler, with: () => of(null) }),
     )
 
-  /** Emits when these learners could serve. A group that waits for its keys has nothing to apply, and answers no read. */
+  /** Emits when these learners could serve. A group that waits for its keys has little log, and answers no read. */
   const allApplied = (ids: ReadonlyArray<string>): Observable<unknown> =>
     ids.length === 0 || server.store().historyId === null ? of(null) : forkJoin(ids.map(applied))
 
@@ -80,15 +80,9 @@ export const moving = ({ server, memberOf, scheduler }: MovingOptions): Moving =
     // A leader that removes itself cannot answer its last writes. So it hands over first, if it can.
     const handOvers = remove.includes(raft.id) ? heirs.map(handOver) : []
     // The replica that leaves can serve. If the leader dies, the one in its place may have to.
-    return allApplied(promote).pipe(
-      takeUntil(changed$.pipe(auditTime(answerMs, scheduler))),
-      mergeMap(() =>
-        concat(
-          ...handOvers,
-          defer(() => raft.changeMembership({ promote, remove })),
-        ),
-      ),
-    )
+    const ready$ = allApplied(promote).pipe(takeUntil(changed$.pipe(auditTime(answerMs, scheduler))))
+    const change$ = defer(() => raft.changeMembership({ promote, remove }))
+    return ready$.pipe(mergeMap(() => concat(...handOvers, change$)))
   }
 
   return { handOver, changeMembers }

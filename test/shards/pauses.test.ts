@@ -1,4 +1,5 @@
 import { expect, it } from '@jest/globals'
+import { distinct, mergeMap } from 'rxjs'
 import { key } from '../../src/kv/key.js'
 import { createClient } from '../../streams/kv/client/createClient.js'
 import { defaultTuning } from '../../streams/server/options.js'
@@ -25,18 +26,16 @@ const longestPauseMs = (seed: number): number => {
     crash(id)
     scheduler.schedule(() => void start(id, five, watch), below(700))
   }
-  const watch = ({ servers$ }: ShardedServer): void => {
-    const watched = new WeakSet()
-    servers$.subscribe((replicas) => {
-      for (const { raft } of replicas.values()) {
-        if (watched.has(raft)) continue
-        watched.add(raft)
-        raft.inspect$.subscribe(({ event: { _tag } }) => {
-          if ((_tag === 'TransferRequested' || _tag === 'MembershipRequested') && --stepsToKill === 0) scheduler.schedule(kill, below(60))
-        })
-      }
-    })
-  }
+  const watch = ({ servers$ }: ShardedServer): void =>
+    void servers$
+      .pipe(
+        mergeMap((replicas) => replicas.values()),
+        distinct(),
+        mergeMap(({ raft }) => raft.inspect$),
+      )
+      .subscribe(({ event: { _tag } }) => {
+        if ((_tag === 'TransferRequested' || _tag === 'MembershipRequested') && --stepsToKill === 0) scheduler.schedule(kill, below(60))
+      })
   const write = (prefix: string): void => {
     const client = createClient({ transport: shardedTransport((id) => servers.get(id), { scheduler }), endpoints: five, scheduler, random })
     const put = (): void => {

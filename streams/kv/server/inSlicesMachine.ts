@@ -1,6 +1,6 @@
 import { BehaviorSubject, EMPTY, Observable, type SchedulerLike, type Subscription, tap } from 'rxjs'
 import { type Applied, type ApplyMsg, hadBefore, type Snapshot, type StateMachine } from '../../stateMachine/stateMachine.js'
-import { wallNowOf } from '../../time/clock.js'
+import { Slices } from './slices.js'
 
 /** A state machine whose state is an immutable value: how it goes on, and how it becomes a snapshot. */
 export interface InSlicesMachineOptions<S, R> {
@@ -34,16 +34,6 @@ export interface InSlicesMachine<S, R> {
   readonly isRestoring: () => boolean
 }
 
-const shortest = 32
-const maxSliceMs = 8
-
-/**
- * The length of the next slice, after one that took `tookMs`. Each message of this process waits for a slice of each
- * group that applies its log. And a command takes many times as long while its code is not compiled yet, or while the
- * process waits for a core.
- */
-const nextLength = (length: number, tookMs: number): number => (tookMs > maxSliceMs ? Math.max(shortest, length >> 1) : length + shortest)
-
 /**
  * Applies the commands of one turn in the next, in slices. Other work runs between two slices. Commands wait while a
  * snapshot is being read.
@@ -56,9 +46,7 @@ export const inSlicesMachine = <S extends { readonly appliedIndex: number }, R>(
   options: InSlicesMachineOptions<S, R>,
 ): InSlicesMachine<S, R> => {
   const { applying, write, read, scheduler, maxAppliesPerSlice } = options
-  // The other time of a scheduler stands still during a slice.
-  const now = wallNowOf(scheduler)
-  let length = Math.min(maxAppliesPerSlice, shortest)
+  const slices = new Slices(scheduler, maxAppliesPerSlice)
   const store$ = new BehaviorSubject(options.initial)
   /** The last index in a snapshot. */
   let covered = 0
@@ -76,13 +64,11 @@ export const inSlicesMachine = <S extends { readonly appliedIndex: number }, R>(
 
       const slice = (): void => {
         turn = undefined
-        const begunAt = now()
         let did: IteratorResult<unknown, AppliedAll<S, R>>
         try {
           if (work === null) {
             for (const { index } of removeUpTo(waiting, covered)) subscriber.next({ index, result: hadBefore as R })
-            given = waiting.splice(0, length)
-            work = applying(store$.value, given)
+            work = applying(store$.value, (given = slices.begin(waiting)))
           }
           did = work.next()
         } catch (error) {
@@ -93,7 +79,7 @@ export const inSlicesMachine = <S extends { readonly appliedIndex: number }, R>(
           work = null
           store$.next(store)
           given.forEach(({ index }, i) => subscriber.next({ index, result: results[i]! }))
-          length = Math.min(maxAppliesPerSlice, nextLength(length, now() - begunAt))
+          slices.end()
         }
         schedule()
       }
@@ -113,12 +99,10 @@ export const inSlicesMachine = <S extends { readonly appliedIndex: number }, R>(
         restoring = true
         subscriber.add(read(snapshot).subscribe({ next: begin, error: (error: unknown) => subscriber.error(error) }))
       }
-      subscriber.add(
-        apply$.subscribe((msg) => {
-          waiting.push(msg)
-          schedule()
-        }),
-      )
+      return apply$.subscribe((msg) => {
+        waiting.push(msg)
+        schedule()
+      })
     })
 
   const take = (): Observable<Snapshot> => {

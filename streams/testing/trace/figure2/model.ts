@@ -31,7 +31,7 @@ export interface ModelServer {
   preVotes: ReadonlyMap<string, string | null> | null
   /** When it last heard a leader, and as a leader each follower; at its election: all of them. */
   heardLeaderAt: number | null
-  /** The leader that it heard in this term; then the time at which the network told that this leader's process has ended. */
+  /** The leader that it heard in this term; then the time at which the process ended for which it waited. */
   heardLeader: string | null
   leaderEndedAt: number | null
   heardAt: ReadonlyMap<string, number>
