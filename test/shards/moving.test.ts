@@ -16,7 +16,10 @@ const movingToSlow = (entries: number) => {
   const [slow, other] = ids.filter((id) => !wanted.includes(id)) as [string, string]
   const leader = server(leaderOf(0)!)
   const from = wanted.find((id) => id !== leader.id)!
-  const lazy: SchedulerLike = { now: () => scheduler.now(), schedule: (work, ms = 0, state) => scheduler.schedule(work, ms || 5, state!) }
+  const lazy = {
+    now: () => scheduler.now(),
+    schedule: (work: never, ms = 0, state?: unknown) => scheduler.schedule(work, ms || 5, state),
+  } as SchedulerLike
   crash(slow)
   start(slow, ids, undefined, { scheduler: lazy, maxApplying: 1 })
   const command = { _tag: 'Put', key: key('a'), value: Uint8Array.of(1), prevKv: false } as const
