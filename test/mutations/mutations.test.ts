@@ -22,6 +22,12 @@ const undeclared = (text: string): ReadonlyArray<string> => {
   return linter.verify(text, config, 'a.ts').map(({ message }) => message)
 }
 
+const known = new Map<string, ReadonlyArray<string>>()
+const undeclaredIn = (file: string): ReadonlyArray<string> => {
+  if (!known.has(file)) known.set(file, undeclared(read(file)))
+  return known.get(file)!
+}
+
 describe('a patch', () => {
   const change = { file: 'a.ts', find: 'a < b', replace: 'a <= b' }
 
@@ -46,7 +52,7 @@ describe('a patch', () => {
       texts.set(it.file, after)
     }
     expect(texts.size).toBeGreaterThan(0)
-    for (const [file, text] of texts) for (const name of undeclared(text)) expect(undeclared(read(file))).toContain(name)
+    for (const [file, text] of texts) for (const name of undeclared(text)) expect(undeclaredIn(file)).toContain(name)
   })
 
   it.each(table)('names its origin: $name', ({ name, mutation }) => {
