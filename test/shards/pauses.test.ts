@@ -67,8 +67,9 @@ const longestPauseMs = (seed: number): number => {
   return longestMs
 }
 
+// Few seeds fail if a follower without a leader ignores the end of a process. Seed 5 does.
 // More: SEEDS=$(seq -s, 100) npm run jest -- test/shards/pauses.test.ts
-const seeds = (process.env['SEEDS'] ?? '1').split(',').map(Number)
+const seeds = (process.env['SEEDS'] ?? '5').split(',').map(Number)
 
 it.each(seeds)('no write waits for an election timeout while replicas move and machines are killed: seed %p', (seed) => {
   expect(longestPauseMs(seed)).toBeLessThan(defaultTuning.electionTimeoutMs.min)
