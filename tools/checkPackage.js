@@ -165,11 +165,6 @@ const using = {
     expectNames(await run('node', 'page.cjs'))
   },
   ...frameworks(root, consumer, run),
-  'Chromium runs that page, and its simulation of a seed is the history that Node’s is': async () => {
-    const browser = chromium()
-    if (browser === undefined && process.env.CI === undefined) return { leftOut: 'there is none here; on Debian: apt-get install chromium' }
-    expectNames(await inChromium(browser ?? 'chromium', join(consumer, 'dist/page.js')))
-  },
   'a browser’s bundle of rxraft/node fails, and names the module of Node': async () => {
     write('server.js', "export * from 'rxraft/node'\n")
     const failure = await failureOf(() => bundle('server.js'))
@@ -180,6 +175,15 @@ const using = {
     await run(command, '--help')
     const told = await run(command, 'sim', '--seeds', '2', '--for-ms', '2000')
     if (!told.includes('no violation')) throw new Error(told)
+  },
+}
+
+/** The conformance suites in it have time limits, and a browser that starts needs both cores. */
+const alone = {
+  'Chromium runs the page of Vite, and its simulation of a seed is the history that Node’s is': async () => {
+    const browser = chromium()
+    if (browser === undefined && process.env.CI === undefined) return { leftOut: 'there is none here; on Debian: apt-get install chromium' }
+    expectNames(await inChromium(browser ?? 'chromium', join(consumer, 'dist/page.js')))
   },
 }
 
@@ -199,6 +203,7 @@ try {
   const rows = await Promise.allSettled([inTurn(compiling), inTurn(using)])
   const failed = rows.filter(({ status }) => status === 'rejected')
   if (failed.length > 0) throw new Error(failed.map(({ reason }) => textOf(reason)).join('\n'))
+  await inTurn(alone)
 } catch (error) {
   console.error(textOf(error))
   process.exitCode = 1
