@@ -18,6 +18,7 @@ interface Asked {
   readonly shards: number
   readonly minutes: number
   readonly rate?: number
+  readonly snapshotEntries: number
   readonly keep?: true
 }
 const asked = tool('cluster', 'Real processes under load, which are killed and replaced. Exits with 1 if something is wrong.')
@@ -31,6 +32,7 @@ const asked = tool('cluster', 'Real processes under load, which are killed and r
   .option('--shards <N>', 'so many shards on five machines, which are drained and replaced', count, 1)
   .option('--minutes <N>', 'with --shards: end after so long', count, 10)
   .option('--rate <N>', 'with --shards: at most so many operations a second, and no pause may be longer than an election', count)
+  .option('--snapshot-entries <N>', 'with --shards: as of `rxraft serve`', count, 1_000)
   .option('--keep', 'with --shards: keep the data directories, for `rxraft incident`')
   .parse()
   .opts<Asked>()

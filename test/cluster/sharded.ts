@@ -18,6 +18,8 @@ export interface ShardedRunOptions extends Pick<RunOptions, 'seed' | 'clients' |
    * election timeouts need it, and no shard may pause for longer than an election.
    */
   readonly rate?: number
+  /** As of `rxraft serve`. With its default no snapshot is taken in ten minutes, and so no move sends one. */
+  readonly snapshotEntries: number
   /** The data directories stay. */
   readonly keep?: true
 }
@@ -51,7 +53,7 @@ export const runSharded = async (options: ShardedRunOptions): Promise<ShardedRep
   const elapsedMs = (): number => performance.now() - begunAt
   try {
     const boundaries = Array.from({ length: shards - 1 }, (_, i) => `${String.fromCharCode(97 + i)}-`)
-    const flags = [...flagsOf(options), '--shards', boundaries.join()]
+    const flags = [...flagsOf(options), '--shards', boundaries.join(), '--snapshot-entries', `${options.snapshotEntries}`]
     const servers = new Servers(directory, await freePortBase(99), () => flags)
     await servers.found(['n1', 'n2', 'n3', 'n4', 'n5'])
     await settled(servers, shards)

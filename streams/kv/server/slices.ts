@@ -2,7 +2,7 @@ import type { SchedulerLike } from 'rxjs'
 import { wallNowOf } from '../../time/clock.js'
 
 const shortest = 32
-const maxSliceMs = 8
+const tooSlowMs = 8
 
 /**
  * Cuts waiting commands into slices that take a few milliseconds each. Each message of this process waits for a slice
@@ -31,6 +31,6 @@ export class Slices {
 
   /** That slice is applied. Its time decides the length of the next one. */
   end(): void {
-    this.length = this.now() - this.begunAt > maxSliceMs ? Math.max(shortest, this.length >> 1) : this.length + shortest
+    this.length = this.now() - this.begunAt > tooSlowMs ? Math.max(shortest, this.length >> 1) : this.length + shortest
   }
 }
