@@ -97,8 +97,8 @@ export const encodeSnapshot = (store: Store): Uint8Array => {
 }
 
 /**
- * The same bytes in pieces of some 64 KiB. A store never changes, so you may wait as long as you like between two
- * pieces.
+ * The same bytes in pieces of up to 256 records or some 64 KiB. A store never changes, so you may wait as long as you
+ * like between two pieces.
  *
  * @example
  * let bytes = 0

@@ -15,6 +15,24 @@ import type { Store } from './store.js'
 import { pagesOf } from './tree.js'
 
 const pieceBytes = 64 * 1024
+/** Thousands of small records fit into those bytes, and would take longer than a heartbeat on a busy machine. */
+const pieceRecords = 256
+
+/** Writes one piece after another. */
+class PieceWriter extends Writer {
+  private records = 0
+
+  /** Counts a record that was written. */
+  isFull(): boolean {
+    return ++this.records >= pieceRecords || this.length >= pieceBytes
+  }
+
+  override take(): Uint8Array {
+    this.records = 0
+    return super.take()
+  }
+}
+
 /** What a revision does with a key. */
 export const changeCodes = { delete: 0, put: 1, leasedPut: 2 } as const
 export const leftCodec = naturalOrNull<number>()
@@ -30,7 +48,7 @@ export function* snapshotBody(store: Store): Generator<Uint8Array, void> {
   const hasLeases = store.leases.isUsed || isUsed(store.auth) || isDivided(store.shard) || store.areLimitsSet
   const leases = store.leases.leases.inOrderOfUse()
 
-  const writer = new Writer()
+  const writer = new PieceWriter()
   writer.number(appliedIndex)
   writer.number(store.revision)
   writer.number(compactRevision)
@@ -39,7 +57,7 @@ export function* snapshotBody(store: Store): Generator<Uint8Array, void> {
   for (const page of pagesOf(base, everything)) {
     for (const kv of page) {
       keyValueCodec.write(writer, kv)
-      if (writer.length >= pieceBytes) yield writer.take()
+      if (writer.isFull()) yield writer.take()
     }
     if ((left -= page.length) === 0) break
     // A page may take long and have few keys.
@@ -51,7 +69,7 @@ export function* snapshotBody(store: Store): Generator<Uint8Array, void> {
     for (const page of pages) {
       for (const write of page) {
         writeChange(writer, write)
-        if (writer.length >= pieceBytes) yield writer.take()
+        if (writer.isFull()) yield writer.take()
       }
       if (page.length < count) yield writer.take()
     }
@@ -68,7 +86,7 @@ const writeChange = (writer: Writer, { key, kv }: Write): void => {
   if (kv !== null) writer.bytes(kv.value)
 }
 
-function* writeLeases(writer: Writer, leases: ReturnType<LeaseTable['leases']['inOrderOfUse']>): Generator<Uint8Array, void> {
+function* writeLeases(writer: PieceWriter, leases: ReturnType<LeaseTable['leases']['inOrderOfUse']>): Generator<Uint8Array, void> {
   writer.number(leases.size)
   for (const [id, { usedAt: grantedAt, value }] of leases.entries) {
     const { ttlMs, leftMs } = value
@@ -76,7 +94,7 @@ function* writeLeases(writer: Writer, leases: ReturnType<LeaseTable['leases']['i
     writer.number(grantedAt)
     writer.number(ttlMs)
     leftCodec.write(writer, leftMs)
-    if (writer.length >= pieceBytes) yield writer.take()
+    if (writer.isFull()) yield writer.take()
   }
 }
 
@@ -86,7 +104,7 @@ const clientsInOrder = ({ sessions, answers, idempotencyKeys }: Clients) => ({
   idempotencyKeys: idempotencyKeys.inOrderOfUse(),
 })
 
-function* writeClients(writer: Writer, clients: ReturnType<typeof clientsInOrder>): Generator<Uint8Array, void> {
+function* writeClients(writer: PieceWriter, clients: ReturnType<typeof clientsInOrder>): Generator<Uint8Array, void> {
   const { sessions, answers, idempotencyKeys } = clients
   const writeAnswer = ({ hash, result }: RememberedAnswer): void => {
     writer.word(hash)
@@ -103,14 +121,15 @@ function* writeClients(writer: Writer, clients: ReturnType<typeof clientsInOrder
       if (call.session !== session) break
       writer.number(call.serial)
       writeAnswer(answer)
-      if (writer.length >= pieceBytes) yield writer.take()
+      if (writer.isFull()) yield writer.take()
     }
+    if (writer.isFull()) yield writer.take()
   }
   writer.number(idempotencyKeys.size)
   for (const [name, { usedAt, value }] of idempotencyKeys.entries) {
     writer.key(name)
     writer.number(usedAt)
     writeAnswer(value)
-    if (writer.length >= pieceBytes) yield writer.take()
+    if (writer.isFull()) yield writer.take()
   }
 }

@@ -160,6 +160,22 @@ describe('a snapshot', () => {
     expect(digest(right(step.value))).toBe(digest(right(decodeSnapshot(wanted))))
   })
 
+  it.each<readonly [string, (i: number) => Parameters<typeof encodeRequest>[0]]>([
+    ['revisions', () => ({ caller: anonymous, command: { _tag: 'Put', key: key('k'), value: new Uint8Array(0), prevKv: false } })],
+    ['sessions', () => ({ caller: anonymous, command: { _tag: 'Register' } })],
+    [
+      'idempotency keys',
+      (i) => ({
+        caller: { _tag: 'Once', idempotencyKey: key(`${i}`) },
+        command: { _tag: 'Delete', range: everything, prevKv: false },
+      }),
+    ],
+  ])('has few small records in a piece, so that none takes long: %s', (_, request) => {
+    const log = Array.from({ length: 2_560 }, (_, i) => ({ index: i + 1, command: encodeRequest(request(i)) }))
+    const lengths = [...snapshotPieces(applyAll(emptyStore(), log).store)].map(({ length }) => length)
+    expect(lengths.filter((length) => length >= 256)).toHaveLength(10)
+  })
+
   it('digests tell different stores apart', () => {
     const digests = new Set(
       ['a', 'b', 'c'].map((k) =>

@@ -7,7 +7,7 @@ import { logIndex } from '../../../src/raft/ids.js'
 import { type Snapshot, stateMachineFailed } from '../../stateMachine/stateMachine.js'
 import { inSlices } from './inSlices.js'
 
-/** The pieces of 64 KiB that are joined before other work gets a turn. */
+/** The pieces that are joined before other work gets a turn. */
 const piecesPerSlice = 16
 
 /**
