@@ -143,10 +143,13 @@ it('the way out of a full quota is that of etcd: compact, defrag, disarm', async
   const full = 'etcdserver: mvcc: database space exceeded'
   while ((await write()) !== full);
   expect(await disarm()).toBe(full)
+  // The alarm ends by itself. So only a call that comes before there is room is sure to find it.
+  const early = disarm()
   const compact = { revision: server.store().revision, physical: true }
   await answer(client, '/etcdserverpb.KV/Compact', [compactionRequest, headerResponse], compact)
   await answer(client, '/etcdserverpb.Maintenance/Defragment', [maintenance.empty, headerResponse], {})
-  expect(await disarm()).toMatchObject({ alarms: [{ memberId: idOf('n1'), alarm: 1 }] })
+  expect(await disarm()).toMatchObject({ header: {} })
   expect(await write()).toMatchObject({ header: {} })
+  expect(await early).toMatchObject({ alarms: [{ memberId: idOf('n1'), alarm: 1 }] })
   living.unsubscribe()
 })
