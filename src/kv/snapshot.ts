@@ -132,7 +132,7 @@ export const decodeSnapshot = (bytes: Uint8Array, limits: Partial<KvLimits> = {}
   atOnce(snapshotReading(bytes, limits))
 
 /**
- * `decodeSnapshot` in slices of some thousand records. Other work can run between two slices. The last one returns the
+ * `decodeSnapshot` in slices of some hundred records. Other work can run between two slices. The last one returns the
  * store.
  *
  * @example

@@ -12,8 +12,8 @@ import { changeCodes, leftCodec } from './snapshotWriting.js'
 import { addRevision, change, type Draft, emptyDraft } from './store.js'
 import { deleteOf, putOf } from './write.js'
 
-const recordsPerSlice = 1024
-const bytesPerSlice = 4 << 20
+const recordsPerSlice = 256
+const bytesPerSlice = 1 << 20
 
 /** What was read so far. Between two slices a base may take the place of what the draft has in memory. */
 export interface SnapshotSlice {

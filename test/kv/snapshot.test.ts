@@ -170,10 +170,11 @@ describe('a snapshot', () => {
         command: { _tag: 'Delete', range: everything, prevKv: false },
       }),
     ],
-  ])('has few small records in a piece, so that none takes long: %s', (_, request) => {
+  ])('has few small records in a piece or a slice, so that none takes long: %s', (_, request) => {
     const log = Array.from({ length: 2_560 }, (_, i) => ({ index: i + 1, command: encodeRequest(request(i)) }))
-    const lengths = [...snapshotPieces(applyAll(emptyStore(), log).store)].map(({ length }) => length)
-    expect(lengths.filter((length) => length >= 256)).toHaveLength(10)
+    const pieces = [...snapshotPieces(applyAll(emptyStore(), log).store)]
+    expect(pieces.filter(({ length }) => length >= 256)).toHaveLength(10)
+    expect([...snapshotReading(Buffer.concat(pieces))].length).toBeGreaterThan(10)
   })
 
   it('digests tell different stores apart', () => {

@@ -14,9 +14,12 @@ import type { SnapshotFile } from './snapshotFile.js'
 import { tablesOf } from './tables.js'
 import type { WrittenStore } from './writtenStore.js'
 
+/** A transaction for each slice would write the same pages again and again. */
+const slicesPerWrite = 4
+
 /**
- * Reads a snapshot into an empty database, and gives its store. Only a slice of it is in memory at a time. `onProgress`
- * hears how much was read, from 0 to 1.
+ * Reads a snapshot into an empty database, and gives its store. Only a few slices of it are in memory at a time.
+ * `onProgress` hears how much was read, from 0 to 1.
  */
 export const fill = async (
   written: WrittenStore,
@@ -29,9 +32,12 @@ export const fill = async (
   const reading = readStore(snapshot, version.right, limits)
   let base: Base | null = null
   let slice = reading.next()
-  for (; slice.done !== true; slice = reading.next()) {
-    base = await writeSlice(written, slice.value, base)
-    putUnder(slice.value.draft, base)
+  for (let n = 1; slice.done !== true; slice = reading.next(), n++) {
+    const beginsHistory = base === null && slice.value.hasAllKeys
+    if (beginsHistory || n % slicesPerWrite === 0) {
+      base = await writeSlice(written, slice.value, base)
+      putUnder(slice.value.draft, base)
+    }
     onProgress(snapshot.progress)
     await nextTurn()
   }

@@ -8,7 +8,7 @@ import { encodeRecord, readRecord, type Sums } from './record.js'
 import { before, type Versions } from './versions.js'
 
 /** So many changes are encoded at once: a few milliseconds of work. */
-const changesPerSlice = 1_024
+const changesPerSlice = 256
 /** A transaction ends after so many changes or bytes. The more it has, the more of them share a page of the file. */
 const changesPerWrite = 8_192
 const bytesPerWrite = 16 << 20

@@ -36,7 +36,7 @@ function* encoding(store: Store): Generator<void, Uint8Array> {
 }
 
 /**
- * The store in a snapshot, read some thousand records a turn. It may have later commands than the snapshot says: a
+ * The store in a snapshot, read some hundred records a turn. It may have later commands than the snapshot says: a
  * leader whose state is on disk sends it as it is. Fails with a `StateMachineError` that says what is wrong.
  */
 export const storeOf = ({ data }: Snapshot, limits: Partial<KvLimits>, scheduler: SchedulerLike): Observable<Store> =>
