@@ -6,6 +6,7 @@
  */
 // A server.
 export { createRaft, type Raft } from './server/createRaft.js'
+export { LogCompacted } from './server/applyFrom.js'
 export type { Answering } from './server/asks.js'
 export { leaderAmong } from './server/leaderAmong.js'
 export type { Durations } from './server/durations.js'

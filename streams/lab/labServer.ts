@@ -8,10 +8,11 @@ import { raft } from '../loop/raft.js'
 import type { Inspection } from '../loop/run.js'
 import type { Sink } from '../loop/sink.js'
 import type { Rejected } from '../network/network.js'
+import { byteArray, whole } from '../options/checks.js'
 import { reasonOf, type StopReason } from '../server/stopReason.js'
 import type { AppliedSink } from '../sinks/applied.js'
 import type { ApplyMsg as Command } from '../stateMachine/stateMachine.js'
-import type { Codec } from '../wire/codec.js'
+import { type Codec, commandBytes } from '../wire/codec.js'
 import type { ApplyMsg } from './applyMsg.js'
 import type { RequestResponse } from './requestResponse.js'
 import type { Rf } from './rf.js'
@@ -79,7 +80,7 @@ export class LabServer<C> implements Rf<C> {
     if (!this.running || this.server.role._tag !== 'Leader') return refused
     this.proposed = []
     // The step happens within the call, even if other work is under way.
-    this.client$.next({ _tag: 'Proposed', request: 0, commands: [this.codec.encode(command)] })
+    this.client$.next({ _tag: 'Proposed', request: 0, commands: [commandBytes(this.codec, command)] })
     for (const effect of this.proposed) {
       if (effect._tag === 'Appended') return { index: effect.firstIndex, term: effect.term, isLeader: true }
     }
@@ -91,6 +92,8 @@ export class LabServer<C> implements Rf<C> {
   }
 
   readonly snapshot: Rf<C>['snapshot'] = (index, snapshot) => {
+    whole(0)('index', index)
+    byteArray('snapshot', snapshot)
     this.client$.next({ _tag: 'SnapshotTaken', index: logIndex(index), data: snapshot })
   }
 

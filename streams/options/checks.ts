@@ -1,4 +1,5 @@
 import { InvalidOption } from './invalidOption.js'
+import { isBytes } from './kind.js'
 
 /** Throws `InvalidOption` if the value of the option `name` cannot work. */
 export type Check = (name: string, value: unknown) => void
@@ -51,6 +52,7 @@ export const probability: Check = must('a number from 0 to 1', (value) => typeof
 export const flag: Check = must('true or false', (value) => typeof value === 'boolean')
 export const text: Check = must('a text', (value) => typeof value === 'string')
 export const fn: Check = must('a function', (value) => typeof value === 'function')
+export const byteArray: Check = must('a Uint8Array', isBytes)
 export const record: Check = must('an object', (value) => isObject(value) && !Array.isArray(value))
 
 /** The address of a WebSocket. */

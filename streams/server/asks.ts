@@ -1,4 +1,4 @@
-import { catchError, defer, EMPTY, Observable, type ObservableInput, type Subscriber, take } from 'rxjs'
+import { catchError, defer, EMPTY, filter, Observable, type ObservableInput, type Subscriber, take } from 'rxjs'
 import type { Answer, Ask } from '../../src/raft/askMessages.js'
 import { type MessageSeq, messageSeq, type NodeId } from '../../src/raft/ids.js'
 import type { Message } from '../../src/raft/messages.js'
@@ -7,10 +7,12 @@ import { lastRunOf, type Run } from '../../src/raft/state/runs.js'
 import type { Server } from '../../src/raft/state/server.js'
 import type { Beside } from '../loop/raft.js'
 import type { NetworkEvent } from '../network/network.js'
+import { isBytes } from '../options/kind.js'
 import { Hot } from '../rx/hotInternals.js'
 
 /**
- * Answers what another member asks with `raft.ask`. Emits the answer once; nothing if there is none.
+ * Answers what another member asks with `raft.ask`. Emits the answer once; nothing if there is none. An error, or a
+ * value that is no `Uint8Array`, counts as no answer.
  *
  * @example
  * createRaft({ id: 'n1', network, storage, answer: (question) => of(question) }) // says what it hears
@@ -111,6 +113,7 @@ export class Asks implements Beside {
   private answerTo(question: Uint8Array): Observable<Uint8Array> {
     return defer(() => this.options.answer(question)).pipe(
       take(1),
+      filter(isBytes),
       catchError(() => EMPTY),
     )
   }

@@ -15,12 +15,13 @@ import { proposals, type ProposalsOptions } from '../sinks/proposals.js'
 import { reads } from '../sinks/reads.js'
 import { snapshotPolicy } from '../sinks/snapshotPolicy.js'
 import { transfers } from '../sinks/transfer.js'
-import { bytes, type Codec } from '../wire/codec.js'
+import { bytes, type Codec, commandBytes } from '../wire/codec.js'
 import { asking } from './asking.js'
 import { Asks } from './asks.js'
 import { closing } from './closing.js'
 import { Lifecycle, type LoopStorage } from './lifecycle.js'
 import { Observed } from './observed.js'
+import { byteArray } from '../options/checks.js'
 import { InvalidOption } from '../options/invalidOption.js'
 import { leasing } from './leasing.js'
 import { membershipRequest } from './membershipRequest.js'
@@ -32,6 +33,9 @@ import { views } from './views.js'
 export type { Raft } from './raftServer.js'
 export type { StopReason } from './stopReason.js'
 
+/** What `createRaft` is to the compiler if its commands are no bytes, and it has no codec. */
+type NeedsCodec = 'Commands that are no Uint8Array need the option codec, such as utf8 or json().'
+
 /**
  * Makes a Raft server (§5). It opens and sends nothing before `start()`. Throws `InvalidOption` if an option cannot
  * work.
@@ -42,9 +46,26 @@ export type { StopReason } from './stopReason.js'
  * const servers = cluster.map((id) => createRaft({ id, network: network.join(id), storage: memoryStorage(cluster), codec: utf8 }))
  * for (const server of servers) server.start()
  */
-export const createRaft = <C = Uint8Array, R = undefined>(options: RaftOptions<C, R>): Raft<C, R> => {
+export function createRaft<C = Uint8Array, R = undefined>(options: RaftOptions<C, R> & { readonly codec: Codec<C> }): Raft<C, R>
+/**
+ * Makes a Raft server (§5) whose commands are bytes. Commands of another type need the option `codec`.
+ *
+ * @example
+ * createRaft({ id: 'n1', network, storage }).propose(Uint8Array.of(1, 2, 3))
+ */
+export function createRaft<C = Uint8Array, R = undefined>(
+  options: RaftOptions<C, R> & { readonly codec?: undefined },
+): [C] extends [Uint8Array] ? Raft<C, R> : Uint8Array extends C ? Raft<C, R> : NeedsCodec
+/**
+ * Makes a Raft server (§5) of options whose type does not say if they have a codec. `propose` checks each command.
+ *
+ * @example
+ * const make = <C, R>(options: RaftOptions<C, R>): Raft<C, R> => createRaft(options)
+ */
+export function createRaft<C = Uint8Array, R = undefined>(options: RaftOptions<C, R>): Raft<C, R>
+export function createRaft<C, R>(options: RaftOptions<C, R>): Raft<C, R> | NeedsCodec {
   const { network, snapshots, step = immerStep, scheduler = defaultClock, random = Math.random } = options
-  const codec = options.codec ?? (bytes as unknown as Codec<C>)
+  const codec = options.codec ?? (bytes as unknown as Codec<C>) // `commandBytes` checks each command.
   const tuning = tuned(options)
   checkParts(options)
   const id = checkedId(options.id)
@@ -98,9 +119,12 @@ export const createRaft = <C = Uint8Array, R = undefined>(options: RaftOptions<C
     id,
     start: () => lifecycle.start(),
     kill: () => lifecycle.kill(),
-    ask: (to, question) => asks?.ask(checkedId(to, 'to'), question) ?? null,
+    ask: (to, question) => {
+      byteArray('question', question)
+      return asks?.ask(checkedId(to, 'to'), new Uint8Array(question)) ?? null
+    },
     transferLeadership: (to) => ask.transfer(to === undefined ? null : checkedId(to, 'to')),
-    propose: (command) => ask.propose(codec.encode(command)),
+    propose: (command) => ask.propose(commandBytes(codec, command)),
     ...ask.reads,
     changeMembership: (request) => ask.changeMembership(membershipRequest(request)),
     snapshot: snapshots === undefined ? takesNone : (index, data) => policy.offer(index, data),

@@ -54,6 +54,9 @@ export interface Membership {
 /** The same request with checked names. Throws `InvalidOption`. */
 export const membershipRequest = (membership: Membership): MembershipRequest => {
   if (typeof membership !== 'object' || (membership as unknown) === null) throw new InvalidOption('membership', 'must be an object')
+  const names = Object.keys(membership).filter((name) => name !== 'force')
+  if (Array.isArray(membership) || (names.length > 0 && !names.some((name) => lists.includes(name))))
+    throw new InvalidOption('membership', `must have one of ${lists.join(', ')}`)
   const { force = false } = membership
   if (typeof (force as unknown) !== 'boolean') throw new InvalidOption('membership.force', 'must be true or false')
   return {
@@ -65,6 +68,8 @@ export const membershipRequest = (membership: Membership): MembershipRequest => 
     ...(force && { force }),
   }
 }
+
+const lists = ['add', 'promote', 'demote', 'remove', 'move']
 
 const listOf = <A>(name: string, list: ReadonlyArray<A> | undefined): ReadonlyArray<A> => {
   if (list === undefined) return []

@@ -117,7 +117,7 @@ export interface RaftOptions<C = Uint8Array, R = unknown> extends Partial<Tuning
    * createRaft({ id: 'n1', network, storage, lost: ['n3'] })
    */
   readonly lost?: ReadonlyArray<string>
-  /** Default: commands are `Uint8Array`s. */
+  /** Default: commands are `Uint8Array`s, and `propose` throws for anything else. */
   readonly codec?: Codec<C>
   /** Default: the real clock. With a `VirtualScheduler`, time moves only when you move it. */
   readonly scheduler?: SchedulerLike
@@ -192,6 +192,8 @@ export const defaultClock: SchedulerLike = realClock
 export const checkParts = <C, R>(options: RaftOptions<C, R>): void => {
   const { network, storage, group, answer, stateMachine, snapshots, lost, codec, scheduler, random, step } = options
   check({ network, storage, group, answer, stateMachine, snapshots, lost, codec, scheduler, random, step }, parts)
+  optional(fn)('snapshots.take', snapshots?.take)
+  optional(fn)('snapshots.check', snapshots?.check)
   const unfit = lost?.find((name) => !isNodeId(name) || name === options.id)
   if (unfit !== undefined) throw new InvalidOption('lost', `must name other servers, not ${JSON.stringify(unfit)}`)
 }

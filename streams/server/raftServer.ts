@@ -19,7 +19,7 @@ import type { StopReason } from './stopReason.js'
 
 /**
  * A server of a cluster. `createRaft` makes it. It runs from `start()` to `close()` or `kill()`. Subscribing to its
- * streams only watches. The streams never fail: they complete when the server stops, and `stopped$` says why.
+ * streams only watches. They complete when the server stops, and `stopped$` says why. Only `applyFrom` can fail.
  *
  * @example
  * server.start()
@@ -42,7 +42,7 @@ export interface Raft<C = Uint8Array, R = unknown> {
   /**
    * Proposes a command, at once and only once. `Proposal` tells its story. Only the leader accepts it; other servers
    * refuse it and name the leader. With `forwardProposals` a follower sends it to the leader, and tells the result of
-   * its own state machine.
+   * its own state machine. Throws if the codec cannot encode the command. Bytes are copied, so you may use them again.
    */
   propose(command: C): Proposal<R>
   /**
@@ -96,8 +96,8 @@ export interface Raft<C = Uint8Array, R = unknown> {
   /** Every command as the state machine gets it, from now on (hot). Use `applyFrom` for earlier ones. */
   readonly apply$: IterableObservable<ApplyMsg<C>>
   /**
-   * Every command from `index` on that the log still holds, then `apply$`, without a gap. Begins later if the log
-   * begins later.
+   * Every command from `index` on: those in the log, then `apply$`, without a gap. Fails with `LogCompacted` if a
+   * snapshot has replaced the next one, at once or later. Throws `InvalidOption` if `index` is no whole number.
    */
   applyFrom(index: number): IterableObservable<ApplyMsg<C>>
   /**

@@ -1,14 +1,13 @@
-import { filter, map, Observable, type SchedulerLike, takeUntil, timer } from 'rxjs'
-import { after, type LogIndex, logIndex } from '../../src/raft/ids.js'
+import { filter, map, type Observable, type SchedulerLike, takeUntil, timer } from 'rxjs'
 import { stateMachineVersionOf } from '../../src/raft/state/configuration.js'
-import { leaderOf, type Server } from '../../src/raft/state/server.js'
+import { leaderOf } from '../../src/raft/state/server.js'
 import { changesOf } from '../rx/hotInternals.js'
 import { IterableObservable } from '../rx/iterable.js'
 import type { AppliedSink } from '../sinks/applied.js'
 import type { ProposalsSink } from '../sinks/proposals.js'
 import type { ReadsSink } from '../sinks/reads.js'
-import type { ApplyMsg } from '../stateMachine/stateMachine.js'
 import type { Codec } from '../wire/codec.js'
+import { applyFrom } from './applyFrom.js'
 import type { Lifecycle } from './lifecycle.js'
 import { metricsOf } from './metrics.js'
 import type { Observed } from './observed.js'
@@ -49,7 +48,7 @@ export const views = <C>(options: ViewsOptions<C>): Views<C> => {
       state$.pipe(changesOf(({ log, commitIndex }) => stateMachineVersionOf(log.configurationAt(commitIndex)))),
     ),
     apply$: iterable(machine.apply$),
-    applyFrom: (index) => iterable(applyFrom(logIndex(index), options)),
+    applyFrom: (index) => iterable(applyFrom(index, { state$, machine, codec: options.codec })),
     restore$: iterable(machine.restore$),
     rejected$: iterable(rejected$),
     metrics$: iterable(metrics(options)),
@@ -59,23 +58,6 @@ export const views = <C>(options: ViewsOptions<C>): Views<C> => {
 }
 
 const iterable = <T>(stream$: Observable<T>): IterableObservable<T> => new IterableObservable(stream$)
-
-/** The commands that the log still holds, then the next ones. */
-const applyFrom = <C>(first: LogIndex, { observed: { state$ }, machine, codec }: ViewsOptions<C>): Observable<ApplyMsg<C>> =>
-  new Observable((subscriber) => {
-    const server = state$.value
-    if (server !== null) for (const msg of given(first, machine.givenIndex(), server, codec)) subscriber.next(msg)
-    return machine.apply$.pipe(filter(({ index }) => index >= first)).subscribe(subscriber)
-  })
-
-const given = <C>(first: LogIndex, last: LogIndex, { log }: Server, codec: Codec<C>): ReadonlyArray<ApplyMsg<C>> => {
-  const msgs: ApplyMsg<C>[] = []
-  for (let index = logIndex(Math.max(first, log.base.index + 1)); index <= last; index = after(index)) {
-    const entry = log.at(index)
-    if (entry?.kind === 'command') msgs.push({ index, term: entry.term, command: codec.decode(entry.command) })
-  }
-  return msgs
-}
 
 const metrics = <C>({ observed, scheduler, metricsMs, clients, readers, lifecycle }: ViewsOptions<C>) =>
   timer(0, metricsMs, scheduler).pipe(

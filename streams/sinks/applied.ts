@@ -12,10 +12,19 @@ import {
 import type { RaftEvent } from '../../src/raft/event.js'
 import { type LogIndex, logIndex, type SnapshotRef, type Term } from '../../src/raft/ids.js'
 import { type Sink, sinkOf } from '../loop/sink.js'
+import { kindOf } from '../options/kind.js'
 import { Hot } from '../rx/hotInternals.js'
 import type { StorageError } from '../storage/storage.js'
 import { ApplyQueue } from './applyQueue.js'
-import { type ApplyMsg, hadBefore, saysWhy, type Snapshot, type StateMachine, stateMachineFailed } from '../stateMachine/stateMachine.js'
+import {
+  type Applied,
+  type ApplyMsg,
+  hadBefore,
+  saysWhy,
+  type Snapshot,
+  type StateMachine,
+  stateMachineFailed,
+} from '../stateMachine/stateMachine.js'
 
 /**
  * The state machine and what it needs.
@@ -233,7 +242,10 @@ class Applying<C, R> {
     if (snapshot !== null) this.tellRestored(snapshot)
     this.apply$ = new Hot<ApplyMsg<C>>()
     this.machine = defer(() => (stateMachine === null ? NEVER : stateMachine(this.apply$, snapshot))).subscribe({
-      next: ({ index, result }) => this.answer(index, result),
+      next: (answer: Applied<R> | undefined) => {
+        if (typeof answer?.index === 'number') this.answer(answer.index, answer.result)
+        else this.fail(`The state machine emitted ${kindOf(answer)} without an index: emit { index, result } for each command.`)
+      },
       error: (error: unknown) => {
         if (saysWhy(error)) this.subscriber.error(error)
         else this.fail('The state machine failed; what it threw is the cause.', error)

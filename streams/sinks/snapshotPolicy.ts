@@ -1,10 +1,11 @@
 import { defer, EMPTY, Observable, type ObservableInput, type SchedulerLike, type Subscriber, type Subscription, take } from 'rxjs'
-import { after, type LogIndex, logIndex, maxIndex, minIndex, type SnapshotRef } from '../../src/raft/ids.js'
+import { after, LogIndex, logIndex, maxIndex, minIndex, type SnapshotRef } from '../../src/raft/ids.js'
 import type { RaftEvent } from '../../src/raft/event.js'
 import { isSilent } from '../../src/raft/rules/checkQuorum.js'
 import type { Server } from '../../src/raft/state/server.js'
 import { type Snapshot, stateMachineFailed } from '../stateMachine/stateMachine.js'
-import { whole } from '../options/checks.js'
+import { byteArray, whole } from '../options/checks.js'
+import { isBytes, kindOf } from '../options/kind.js'
 import { type Sink, sinkOf } from '../loop/sink.js'
 import { present } from '../rx/present.js'
 
@@ -27,7 +28,7 @@ export interface SnapshotOptions {
    * Makes a snapshot of the state machine: emits one `Snapshot`. It is called with the index of the last command that
    * was answered, and the snapshot is of that command or of a later one that the state machine has received. If `take`
    * fails, or if the snapshot is of a command that was not received yet, the server stops. Without `take`, only
-   * `snapshot()` takes snapshots.
+   * `snapshot()` takes snapshots. Up to 16 MiB of `data` are copied; longer data must not be changed afterwards.
    */
   readonly take?: (lastApplied: LogIndex) => ObservableInput<Snapshot>
   /**
@@ -125,6 +126,9 @@ export const snapshotPolicy = (options: SnapshotPolicyOptions): SnapshotPolicy =
 /** A whole state of so many bytes does not stay in the storage of a server whose state machine has it too. */
 const bulkyBytes = 16 << 20
 
+/** A snapshot is stored later, so it is copied. A copy of a longer one would delay heartbeats. */
+const copiedBytes = 16 << 20
+
 /** Trailing snapshots are cheap, and a start reads the whole log. So by default they come four times as often. */
 const trailingPart = 1 / 4
 
@@ -164,12 +168,13 @@ class Policy {
   )
 
   offer(index: number, data: Uint8Array): SnapshotAnswer {
+    byteArray('data', data)
     const { server, out } = this
     if (server === null || out === null || !Number.isSafeInteger(index) || index > server.applyingIndex) return { _tag: 'NotGiven' }
     if (index <= server.log.base.index) return { _tag: 'NotNewer' }
     if (server.snapshots.restoring !== null) return { _tag: 'NotGiven' }
     if (server.snapshots.taking !== null) return { _tag: 'Busy' }
-    out.next({ _tag: 'SnapshotTaken', index: logIndex(index), data })
+    out.next({ _tag: 'SnapshotTaken', index: logIndex(index), data: data.length > copiedBytes ? data : new Uint8Array(data) })
     return { _tag: 'Taking' }
   }
 
@@ -268,7 +273,12 @@ class Policy {
     this.taking = defer(() => takeSnapshot(lastApplied))
       .pipe(take(1))
       .subscribe({
-        next: ({ index, data }) => {
+        next: (snapshot: Partial<Snapshot> | undefined) => {
+          const { index, data } = snapshot ?? {}
+          if (!LogIndex.is(index) || !isBytes(data))
+            return this.fail(
+              `\`take\` must emit { index, data } with a whole number and a Uint8Array, not ${kindOf(index)} and ${kindOf(data)}.`,
+            )
           const upTo = options.isTrailing === true && this.server !== null ? minIndex(index, this.forgettable(this.server)) : index
           if (this.offer(upTo, data)._tag === 'NotGiven')
             this.fail(

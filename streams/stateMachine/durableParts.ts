@@ -11,10 +11,11 @@ import {
   type SchedulerLike,
   type Subscription,
 } from 'rxjs'
-import { type LogIndex, logIndex, type SnapshotRef } from '../../src/raft/ids.js'
+import { LogIndex, logIndex, type SnapshotRef } from '../../src/raft/ids.js'
+import { kindOf } from '../options/kind.js'
 import { recoveredTerm } from '../storage/recoveredTerm.js'
 import type { OpenStorage, Storage } from '../storage/storage.js'
-import type { DurableStateMachine, OpenStateMachine } from './durableStateMachine.js'
+import type { AppliedCommand, DurableStateMachine, OpenStateMachine } from './durableStateMachine.js'
 import { keptElsewhere, KeptSnapshots } from './keptSnapshots.js'
 import { type Applied, type ApplyMsg, hadBefore, type Snapshot, type StateMachine, stateMachineFailed } from './stateMachine.js'
 
@@ -42,6 +43,7 @@ export const durableParts = <C, R>(storage: Storage, machine: DurableStateMachin
       mergeMap((opened) =>
         from(machine.open(opened.path)).pipe(
           map((itsState) => {
+            checkApplied(itsState.applied())
             state = itsState
             snapshots = new KeptSnapshots(opened.snapshots, opened.recovered, () => state.read())
             return withSnapshots(opened, snapshots, () => itsState.sizeBytes?.() ?? 0)
@@ -66,6 +68,14 @@ export const durableParts = <C, R>(storage: Storage, machine: DurableStateMachin
     take: (lastApplied) => takeOf(state, lastApplied),
     readSnapshot,
   }
+}
+
+/** Without its index a state would get all commands a second time. */
+const checkApplied = (applied: Partial<AppliedCommand> | null | undefined): void => {
+  if (applied !== null && applied !== undefined && !LogIndex.is(applied.index))
+    throw stateMachineFailed(
+      `The state machine's \`applied\` must return null or { index, term }, not ${kindOf(applied)} without such an index.`,
+    )
 }
 
 /** Makes the snapshot of a state that is on disk by itself. */
@@ -123,6 +133,7 @@ const applying = <C, R>(
           next: (all) => (results = all),
           error: (error: unknown) => subscriber.error(error),
           complete: () => {
+            if (!Array.isArray(results as unknown)) return subscriber.error(noArray(results))
             if (results.length !== commands.length) return subscriber.error(notEachAnswered(commands.length, results.length))
             busy = false
             for (const [i, { index }] of commands.entries()) subscriber.next({ index, result: results[i]! })
@@ -152,6 +163,9 @@ const otherHistory = (index: LogIndex): unknown =>
   stateMachineFailed(
     `The state has another command ${index} than the log: it belongs to another cluster. Put back the files of this server's state machine.`,
   )
+
+const noArray = (results: unknown): unknown =>
+  stateMachineFailed(`The state machine's \`apply\` must emit an array with a result for each command, not ${kindOf(results)}.`)
 
 const notEachAnswered = (commands: number, results: number): unknown =>
   stateMachineFailed(`The state machine gave ${results} results for ${commands} commands: it must give one for each.`)

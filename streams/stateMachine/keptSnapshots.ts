@@ -2,8 +2,10 @@ import { concat, defer, EMPTY, from, lastValueFrom, map, mergeMap, type Observab
 import type { StoreSnapshot } from '../../src/raft/effect.js'
 import { type SnapshotRef, snapshotRef } from '../../src/raft/ids.js'
 import type { StoredSnapshot } from '../../src/raft/state/snapshots.js'
+import { isBytes, kindOf } from '../options/kind.js'
 import type { OpenStorage, SnapshotStorage } from '../storage/storage.js'
 import type { Pieces } from './durableStateMachine.js'
+import { stateMachineFailed } from './stateMachine.js'
 
 /** A snapshot with these bytes says that the state machine has the state on its own disk. */
 export const keptElsewhere = new TextEncoder().encode('rxraft: the state machine keeps this state')
@@ -94,7 +96,11 @@ export class KeptSnapshots implements SnapshotStorage {
         })
         offset += data.length
       }
-      for await (const piece of this.state()) await store(piece, false)
+      for await (const piece of this.state()) {
+        if (!isBytes(piece))
+          throw stateMachineFailed(`The pieces of the state machine's \`read\` must be Uint8Arrays, not ${kindOf(piece)}.`)
+        await store(piece, false)
+      }
       await store(new Uint8Array(0), true)
       this.copied.set(of, { ref, size: offset })
     }

@@ -186,7 +186,7 @@ describe('a server after a restart', () => {
     write(again, run, 'x')
     expect(told).toEqual(['restore 5 abcd', 'apply 6 e', 'apply 7 f', 'apply 9 x'])
     expect(machine.state()).toBe('abcdefx')
-    expect(seen(again.applyFrom(1), ({ index }) => index)).toEqual([6, 7, 9])
+    expect(seen(again.applyFrom(6), ({ index }) => index)).toEqual([6, 7, 9])
   })
 
   it('without the option stops and explains it', () => {

@@ -1,12 +1,13 @@
 import * as t from 'io-ts'
 import { spread } from '../../../src/shards/spread.js'
-import { utf8 } from '../../wire/codec.js'
 
 /** `NShards` of the lab. */
 export const shardCount = 10
 
+const encoder = new TextEncoder()
+
 /** `key2shard` of the lab: the first byte of the key, modulo the number of shards. */
-export const shardOf = (key: string): number => (utf8.encode(key)[0] ?? 0) % shardCount
+export const shardOf = (key: string): number => (encoder.encode(key)[0] ?? 0) % shardCount
 
 /**
  * Which group has which shard. Groups have numbers from 1 on; a shard of group 0 has none.

@@ -1,4 +1,4 @@
-import { Subscription } from 'rxjs'
+import { LogCompacted } from '../../server/applyFrom.js'
 import { WatchInOrder } from '../checkers/watchInOrder.js'
 import type { SimulationContext } from './context.js'
 import { oneOf } from './dice.js'
@@ -9,7 +9,6 @@ const retryMs = 20
 /** Follows the applied commands at one server. When that server stops, it goes on at another. */
 export class Watcher {
   private readonly watch: WatchInOrder
-  private following: Subscription | undefined
 
   /** `candidates` are the servers that it can follow now. */
   constructor(
@@ -22,23 +21,27 @@ export class Watcher {
   }
 
   private follow(): void {
-    const { observer } = this.context
-    this.following?.unsubscribe()
     const candidates = this.candidates()
     if (candidates.length === 0) return this.later()
-    const { raft, id } = oneOf(this.die, candidates)
-    const base = observer.checks.record.servers.get(id)?.now.log.base.index ?? 0
-    this.watch.skip(base)
-    this.following = new Subscription()
-    this.following.add(raft!.restore$.subscribe(({ index }) => this.watch.skip(index)))
-    const followed = raft!.applyFrom(this.watch.next).subscribe({
+    this.followAt(oneOf(this.die, candidates))
+  }
+
+  /** It skips only the commands that the stream says it cannot give. */
+  private followAt(server: SimulatedServer): void {
+    const { observer } = this.context
+    const { raft, id } = server
+    raft!.applyFrom(this.watch.next).subscribe({
       next: ({ index }) => {
         const wrong = this.watch.see(index)
         if (wrong !== null) observer.fail(this.watch.name, `at ${id}: ${wrong}`)
       },
+      error: (error: unknown) => {
+        if (!(error instanceof LogCompacted)) return observer.fail(this.watch.name, `at ${id}: ${String(error)}`)
+        this.watch.skip(error.snapshotIndex)
+        this.followAt(server)
+      },
       complete: () => observer.attempt(() => this.later()),
     })
-    this.following.add(followed)
   }
 
   private later(): void {

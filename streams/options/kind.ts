@@ -1,0 +1,12 @@
+/** The class of a value as JavaScript names it: `Map`, `Uint8Array`. It also knows values of another realm. */
+export const classOf = (value: unknown): string => Object.prototype.toString.call(value).slice(8, -1)
+
+/** True for a `Uint8Array`, and so for a `Buffer`. */
+export const isBytes = (value: unknown): value is Uint8Array => value instanceof Uint8Array || classOf(value) === 'Uint8Array'
+
+/** Says what kind of value this is, without its contents: `a string`, `a Promise`, `undefined`. */
+export const kindOf = (value: unknown): string => {
+  if (value === undefined || value === null) return String(value)
+  const name = typeof value === 'object' ? classOf(value) : typeof value
+  return `${/^[AEIO]/i.test(name) ? 'an' : 'a'} ${name}`
+}
