@@ -176,9 +176,10 @@ const rules: ReadonlyArray<Rule> = [
     caught: ['streams/sinks/heartbeat.ts', "import { asyncScheduler } from 'rxjs'"],
   },
   {
-    sentence: 'the library writes nothing to the console and never ends the process',
+    sentence: 'the library writes to the console only through `warn`, and never ends the process',
     folders: ['src', 'streams'],
-    offends: words(isNamed(/^(console|process\.(exit|exitCode|abort|kill))$/)),
+    offends: (source) =>
+      words(isNamed(source.path === 'streams/warn.ts' ? /^process\b/ : /^(console|process\.(exit|exitCode|abort|kill))$/))(source),
     caught: ['streams/loop/raft.ts', 'process.exit(1)'],
   },
   {

@@ -16,7 +16,7 @@ const maxDepth = 100
  * The first part of `value` that is neither JSON nor a `Uint8Array`; null if there is none. A copy of such a part would
  * be another value, so a restored server would differ from the others.
  *
- * @param sound frozen objects that are known to be plain; those that are found plain join them
+ * @param sound objects that are known to be plain
  */
 export const flawOf = (value: unknown, path: string, sound: WeakSet<object> = new WeakSet(), depth = 0): Flaw | null => {
   if (value === null || typeof value === 'string' || typeof value === 'boolean') return null
@@ -24,9 +24,7 @@ export const flawOf = (value: unknown, path: string, sound: WeakSet<object> = ne
   if (typeof value !== 'object') return { path, what: typeof value === 'undefined' ? 'undefined' : `a ${typeof value}` }
   if (isBytes(value) || sound.has(value)) return null
   if (depth === maxDepth) return { path, what: `nested deeper than ${maxDepth} levels, or contains itself` }
-  const flaw = Array.isArray(value) ? flawOfArray(value, path, sound, depth) : flawOfObject(value, path, sound, depth)
-  if (flaw === null && Object.isFrozen(value)) sound.add(value)
-  return flaw
+  return Array.isArray(value) ? flawOfArray(value, path, sound, depth) : flawOfObject(value, path, sound, depth)
 }
 
 /** True for a `Uint8Array`, also one of another window or process. */

@@ -1,9 +1,10 @@
-import { merge, type Observable, type Subscription, takeUntil } from 'rxjs'
+import { merge, type Observable, type Subscription, takeUntil, timer } from 'rxjs'
 import type { StoreCommand } from '../../src/store/entry.js'
 import { inSlicesMachine } from '../kv/server/inSlicesMachine.js'
 import { createRaft } from '../server/createRaft.js'
 import { defaultTuning } from '../server/options.js'
 import type { Raft, StopReason } from '../server/createRaft.js'
+import { warn } from '../warn.js'
 import { carrier } from './carry.js'
 import type { Dispatched } from './dispatch.js'
 import { type StoreOptions, tunedStore } from './options.js'
@@ -58,7 +59,7 @@ export interface Store<S> extends Views<S> {
 export const createStore = <Slices extends Readonly<Record<string, AnySlice>>>(options: StoreOptions<Slices>): Store<StateOf<Slices>> =>
   storeOver(createRaft, options)
 
-/** How long a command waits for `start()`. */
+/** A command that has waited so long for `start()` causes a warning, and waits on. */
 const startWaitMs = 10_000
 
 /** The same over a Raft server that `makeRaft` makes, such as one whose state machine is slow. */
@@ -91,14 +92,17 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
   raft.stopped$.subscribe((reason) => outbox.stop('message' in reason ? reason.message : undefined))
   const views = viewsOf({ store$, stopped$: raft.stopped$, outbox, reducing, maxHistory })
   let keeping: Subscription | undefined
-  const awaitStart = (): void => {
-    if (keeping === undefined) outbox.refuse(() => ({ _tag: 'NotStarted' }))
-  }
+  let warning: Subscription | undefined
+  const warnOfStart = (): Subscription =>
+    timer(startWaitMs, scheduler)
+      .pipe(takeUntil(raft.stopped$))
+      .subscribe(() => warn(`A command waits at ${raft.id}, and that store was never started: call \`start()\`.`))
   const store: Store<StateOf<Slices>> = {
     id: raft.id,
     raft,
     stopped$: raft.stopped$,
     start: () => {
+      warning?.unsubscribe()
       raft.start()
       const work = upkeep({ raft, replica: () => store$.value, reducing, version, scheduler, sessionTtlMs })
       keeping ??= merge(outbox.run$, work).pipe(takeUntil(raft.stopped$)).subscribe()
@@ -106,7 +110,7 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
     close: () => raft.close(),
     kill: () => raft.kill(),
     dispatch: (command) => {
-      if (keeping === undefined) scheduler.schedule(awaitStart, startWaitMs)
+      if (keeping === undefined) warning ??= warnOfStart()
       return outbox.add(command)
     },
     ...(views as Views<StateOf<Slices>>),

@@ -111,6 +111,7 @@ export interface DevTools<S> extends Unsubscribable {
  * view$.subscribe(({ counter }) => console.log(counter)) // draw this in the place of `state$`
  */
 export const devTools = <S extends object>(store: Store<S> | ConnectedStore<S>, options: DevToolsOptions = {}): DevTools<S> => {
+  having('getState', 'select')('store', store)
   const installed = (globalThis as { readonly __REDUX_DEVTOOLS_EXTENSION__?: DevToolsExtension }).__REDUX_DEVTOOLS_EXTENSION__
   const defaults = { name: 'id' in store ? store.id : 'page', maxAge: 50, extension: installed }
   const { name, maxAge, extension } = withDefaults(defaults, options)

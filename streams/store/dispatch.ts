@@ -6,7 +6,7 @@ import { type Stopped, stoppedSentence } from '../sinks/stopped.js'
  *
  *  - `Reduced`: it is committed, and the state of this server has it. `index` is its place in the log;
  *  - `Threw`: it is committed, and its reducer threw the same on every server. The state is as it was;
- *  - `Overloaded`, `NotInForce`, `Refused`, `NotStarted`, `Stopped`: it was not proposed;
+ *  - `Overloaded`, `NotInForce`, `Refused`, `Stopped`: it was not proposed;
  *  - `Indeterminate`: its session was lost, or this server or page stopped, before the end was known. It may be
  * reduced.
  *
@@ -29,7 +29,7 @@ export type DispatchFailure =
   /** Only for pages: the code of their server does not take this command. */
   | { readonly _tag: 'Refused'; readonly message: string }
   | { readonly _tag: 'Indeterminate' }
-  /** It has waited ten seconds for `start()`. */
+  /** No command ends so: it waits for `start()`. Programs may still name this case. */
   | { readonly _tag: 'NotStarted' }
   /** `message` says why, unless the server was told to stop. */
   | (Stopped & { readonly message?: string })

@@ -1,6 +1,6 @@
 import type { Draft } from 'immer'
 import * as t from 'io-ts'
-import { record } from '../options/checks.js'
+import { fn, record } from '../options/checks.js'
 import { InvalidOption } from '../options/invalidOption.js'
 import { InvalidCommand } from './reducing.js'
 import { type AnyReducer, reducer, type Reducer, type Slice, slice } from './slice.js'
@@ -56,6 +56,9 @@ export const fromSlice = <S, Actions extends { readonly [Name in keyof Actions]:
   { name, getInitialState, caseReducers, actions }: ReduxSlice<S, Actions>,
   { codecs = {} }: FromSliceOptions = {},
 ): Slice<S, { readonly [Name in keyof Actions]: Reducer<Draft<S>, unknown, Parameters<Actions[Name]>> }> => {
+  fn('getInitialState', getInitialState)
+  record('caseReducers', caseReducers)
+  record('actions', actions)
   record('codecs', codecs)
   const unknownCodec = Object.keys(codecs).find((one) => !Object.hasOwn(caseReducers, one))
   if (unknownCodec !== undefined) throw new InvalidOption(`codecs.${unknownCodec}`, `the slice ${name} has no such reducer`)
@@ -64,6 +67,7 @@ export const fromSlice = <S, Actions extends { readonly [Name in keyof Actions]:
     if (typeof reduce !== 'function')
       throw new InvalidOption(type, 'is a thunk, and a reducer cannot wait: do that work first, and dispatch its result')
     const action = (actions as unknown as Readonly<Record<string, (...args: unknown[]) => Action>>)[key]!
+    fn(`actions.${key}`, action)
     return [
       key,
       reducer(codecs[key] ?? t.unknown, (draft: unknown, payload) => (reduce as CaseReducer)(draft, { type, payload }), {

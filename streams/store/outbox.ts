@@ -148,7 +148,7 @@ export class Outbox<R extends { readonly version: number }> {
   }
 
   /** Ends the commands for which there is a reason. */
-  refuse(reasonFor: (item: Pending) => DispatchFailure | null): void {
+  private refuse(reasonFor: (item: Pending) => DispatchFailure | null): void {
     const refused = this.pending.flatMap((item) => {
       const reason = reasonFor(item)
       return reason === null ? [] : [{ item, reason }]

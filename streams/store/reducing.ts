@@ -1,6 +1,7 @@
 import { enablePatches, freeze, Immer, type Patch } from 'immer'
 import type { StoreCommand } from '../../src/store/entry.js'
 import { type Flaw, flawOf, isBytes } from '../../src/store/plain.js'
+import { asRestored, exactPatches, trust } from './alike.js'
 import { textOf, valueOf } from './text.js'
 import { InvalidOption } from '../options/invalidOption.js'
 import { explain } from '../options/explain.js'
@@ -69,6 +70,8 @@ export class Reducing {
   checked(given: StoreCommand): { readonly text: string; readonly command: StoreCommand } {
     if (typeof given === 'function')
       throw new InvalidCommand('a function', 'thunks cannot be replicated: call it yourself, and dispatch its result')
+    if (typeof (given as Partial<StoreCommand> | null | undefined)?.type !== 'string')
+      throw new InvalidCommand('no command', 'it has no `type`: make it with a function of a slice')
     const { type, payload } = given
     const known = this.reducerOf(type)
     if (known === undefined) throw new InvalidCommand(type, 'no slice of this store has such a reducer')
@@ -93,15 +96,12 @@ export class Reducing {
       if (decoded._tag === 'Left') return failed(explain(decoded.left))
       const before = state[name]
       const reduced = (draft: unknown): unknown => recipe(draft, decoded.right, { version })
-      const [next, patches] = isBytes(before) ? bytesWithPatches(before, reduced) : immer.produceWithPatches(before, reduced)
-      const flaw = this.flawOf(next, name)
+      const [next, made] = isBytes(before) ? bytesWithPatches(before, reduced) : immer.produceWithPatches(before, reduced)
+      const flaw = this.flawOf(next, name, before)
       if (flaw !== null) return failed(sentenceOf(flaw))
       if (next === before) return { state, patches: [], problem: null }
-      return {
-        state: Object.freeze({ ...state, [name]: next }),
-        patches: patches.map((patch) => ({ ...patch, path: [name, ...patch.path] })),
-        problem: null,
-      }
+      const patches = exactPatches(before, next, made, this.sound).map((patch) => ({ ...patch, path: [name, ...patch.path] }))
+      return { state: Object.freeze({ ...state, [name]: asRestored(next, this.sound) }), patches, problem: null }
     } catch (error) {
       return failed(error instanceof Error ? error.message : String(error))
     }
@@ -129,8 +129,9 @@ export class Reducing {
     return immer.applyPatches(state, patches)
   }
 
-  /** What cannot be replicated in a state, or in a part of it. */
-  flawOf(state: unknown, path: string): Flaw | null {
+  /** What cannot be replicated in a state, or in a part of it, that was made from `before`. */
+  flawOf(state: unknown, path: string, before: unknown): Flaw | null {
+    trust(before, this.sound)
     return flawOf(state, path, this.sound)
   }
 }
@@ -141,7 +142,7 @@ const bytesWithPatches = (before: Uint8Array, reduced: (bytes: Uint8Array) => un
   return [next, [{ op: 'replace', path: [], value: next }]]
 }
 
-/** A frozen copy, as a restored server would have it. */
+/** A frozen copy, as it would come out of the log. */
 export const frozen = <T>(value: T): T => freeze(valueOf(textOf(value)) as T, true)
 
 const definitionIn = (name: string, slice: AnySlice): SliceDefinition<unknown> => {

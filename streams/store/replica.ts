@@ -191,14 +191,17 @@ const migrated = (rules: Rules, { version, state }: Draft, raised: { version: nu
   checkVersion(rules, raised.version)
   const migrate = (from: State, to: number): State => {
     try {
-      return rules.migrations[to]?.(from) ?? from
+      const next: unknown = rules.migrations[to]?.(from) ?? from
+      // The parts of a promise or of an array are no slices: all of the state would be lost.
+      if (Object.prototype.toString.call(next) !== '[object Object]') throw new TypeError('A migration must return the next state.')
+      return next as State
     } catch (cause) {
       throw new CannotApply(`The migration to version ${to} failed: mend it, and start this server again. Nothing is lost.`, { cause })
     }
   }
   const steps = Array.from({ length: raised.version - version }, (_, i) => version + 1 + i)
   const next = { ...raised.initial, ...steps.reduce(migrate, state) }
-  const flaw = rules.reducing.flawOf(next, 'state')
+  const flaw = rules.reducing.flawOf(next, 'state', state)
   if (flaw !== null) throw new CannotApply(`After the migration to version ${raised.version}, ${flaw.path} is ${flaw.what}: mend it.`)
   return frozen(next)
 }

@@ -2,7 +2,7 @@ import type { Draft } from 'immer'
 import type * as t from 'io-ts'
 import { flawOf } from '../../src/store/plain.js'
 import type { StoreCommand } from '../../src/store/entry.js'
-import { fn, record, text, whole } from '../options/checks.js'
+import { fn, having, record, text, whole } from '../options/checks.js'
 import { InvalidOption } from '../options/invalidOption.js'
 
 /**
@@ -77,9 +77,15 @@ export const reducer = <A, Args extends ReadonlyArray<unknown> = [payload: A], D
   recipe: Recipe<D, A>,
   { prepare, since = 1 }: ReducerOptions<A, Args> = {},
 ): Reducer<D, A, Args> => {
+  checkReducer('', { codec, recipe })
   if (prepare !== undefined) fn('prepare', prepare)
   whole()('since', since)
   return { codec, recipe, prepare: prepare ?? null, since }
+}
+
+const checkReducer = (path: string, { codec, recipe }: { readonly codec?: unknown; readonly recipe?: unknown }): void => {
+  having('is', 'decode', 'encode')(`${path}codec`, codec)
+  fn(`${path}recipe`, recipe)
 }
 
 /** The key of a slice's definition. Its other keys are the names of reducers. */
@@ -161,6 +167,7 @@ export const slice = <S, R extends { readonly [Name in keyof R]: ReducerOf<Draft
   text('name', name)
   if (!/^[^/$]+$/.test(name)) throw new InvalidOption('name', `must have letters, and neither / nor $, not ${JSON.stringify(name)}`)
   record('reducers', reducers)
+  for (const [key, one] of Object.entries<object>(reducers)) checkReducer(`reducers.${key}.`, { ...one })
   const flaw = flawOf(initial, 'initial')
   if (flaw !== null) throw new InvalidOption('initial', `${flaw.path} is ${flaw.what}: a state has JSON values and Uint8Arrays`)
   const commands = Object.entries(reducers as unknown as Readonly<Record<string, AnyReducer>>).map(([reducerName, { prepare }]) => [

@@ -1,3 +1,4 @@
+import { freeze } from 'immer'
 import * as t from 'io-ts'
 import { defer, map, type Observable, of, type SchedulerLike } from 'rxjs'
 import * as either from '../../src/either.js'
@@ -8,7 +9,6 @@ import { partsOf, valueOf } from './text.js'
 import { inSlices } from '../kv/server/inSlices.js'
 import type { Snapshot } from '../stateMachine/stateMachine.js'
 import { utf8 } from '../wire/codec.js'
-import { frozen } from './reducing.js'
 import { type BatchAnswer, CannotApply, checkVersion, emptyClients, type Replica, replaced, type Rules } from './replica.js'
 
 const Answer = t.type({ serial: t.number, hash: t.number, index: t.number, problems: t.array(t.union([t.string, t.null])) })
@@ -54,7 +54,7 @@ export const replicaOf = ({ index, data }: Snapshot, rules: Rules): Observable<R
       throw new CannotApply(`The snapshot of index ${index} holds no store: take it from another server.`)
     const { appliedIndex, version, sessions, pagesKey = null } = decoded.right
     checkVersion(rules, version)
-    const state = frozen(decoded.right.state)
+    const state = freeze(decoded.right.state, true)
     const clients = emptyClients()
     for (const { id, usedAt, firstUnanswered, answers } of sessions) {
       const session = sessionId(id)

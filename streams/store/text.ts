@@ -3,24 +3,39 @@ import { base64Of, bytesOfBase64 } from '../wire/base64.js'
 
 /*
  * Values as JSON. A `Uint8Array` is `{ "$bytes": "AQI=" }`, in base64. A key of a user that begins with `$` gets one
- * more `$`, so that the two cannot be mixed up.
+ * more `$`, so that the two cannot be mixed up. Only a reducer can put a `Buffer` into a state. That one has
+ * `"$buffer": true` too, which older releases ignore.
  */
 
 const bytesKey = '$bytes'
+const bufferKey = '$buffer'
 
-/** The JSON of a plain value. */
-export const textOf = (value: unknown): string => JSON.stringify(value, replace)
+/** Browsers have none. */
+const NodeBuffer = Reflect.get(globalThis, 'Buffer') as { isBuffer(value: unknown): boolean; alloc(size: number): Uint8Array } | undefined
 
-/** The value in the JSON of `textOf`. */
+/** The same bytes in memory of their own. A `Buffer` stays one, and any other kind becomes a `Uint8Array`. */
+export const copyOfBytes = (bytes: Uint8Array, isBuffer = NodeBuffer?.isBuffer(bytes)): Uint8Array => {
+  const copy = (isBuffer === true ? NodeBuffer?.alloc(bytes.length) : undefined) ?? new Uint8Array(bytes.length)
+  copy.set(bytes)
+  return copy
+}
+
+/** The JSON of a plain value. All bytes in it come back as a `Uint8Array`. */
+export const textOf = (value: unknown): string => JSON.stringify(value, replaceAll)
+
+/** The JSON of a state, or of a part of it. A `Buffer` in it comes back as one. */
+export const stateTextOf = (value: unknown): string => JSON.stringify(value, replaceInState)
+
+/** The value in the JSON of `textOf` or `stateTextOf`. */
 export const valueOf = (text: string): unknown => JSON.parse(text, text.includes('"$') ? revive : undefined) as unknown
 
 /**
- * The same text as that of `textOf`, in short pieces: one for each part at most `depth` levels below. So a large value
+ * The same text as that of `write`, in short pieces: one for each part at most `depth` levels below. So a large value
  * can be written slowly.
  */
-export function* piecesOf(value: unknown, depth = 3): Generator<string, void> {
+export function* piecesOf(value: unknown, depth = 3, write = stateTextOf): Generator<string, void> {
   if (depth === 0 || typeof value !== 'object' || value === null || isBytes(value)) {
-    yield textOf(value)
+    yield write(value)
     return
   }
   let separator = ''
@@ -28,7 +43,7 @@ export function* piecesOf(value: unknown, depth = 3): Generator<string, void> {
     yield '['
     for (const item of value as ReadonlyArray<unknown>) {
       yield separator
-      yield* piecesOf(item, depth - 1)
+      yield* piecesOf(item, depth - 1, write)
       separator = ','
     }
     yield ']'
@@ -37,7 +52,7 @@ export function* piecesOf(value: unknown, depth = 3): Generator<string, void> {
   yield '{'
   for (const [key, item] of Object.entries(value)) {
     yield `${separator}${JSON.stringify(escaped(key))}:`
-    yield* piecesOf(item, depth - 1)
+    yield* piecesOf(item, depth - 1, write)
     separator = ','
   }
   yield '}'
@@ -46,7 +61,7 @@ export function* piecesOf(value: unknown, depth = 3): Generator<string, void> {
 /** The characters that are written before other work gets a turn. */
 const charactersPerPart = 1 << 16
 
-/** The text of `textOf` in parts. It yields after each part; so `inSlices` can write a large value slowly. */
+/** The text of `stateTextOf` in parts. It yields after each part; so `inSlices` can write a large value slowly. */
 export function* partsOf(value: unknown, depth: number): Generator<void, ReadonlyArray<string>> {
   const parts: string[] = []
   let part = ''
@@ -63,17 +78,23 @@ export function* partsOf(value: unknown, depth: number): Generator<void, Readonl
 const escaped = (key: string): string => (key.startsWith('$') ? `$${key}` : key)
 
 /** JSON has asked the `toJSON` of a value already, which a `Buffer` has. So look at the value itself. */
-function replace(this: Readonly<Record<string, unknown>>, key: string, given: unknown): unknown {
-  const value = this[key]
-  if (isBytes(value)) return { [bytesKey]: base64Of(value) }
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) return given
-  const keys = Object.keys(value)
-  return keys.some((name) => name.startsWith('$')) ? renamed(value, escaped) : value
-}
+const replacer = (keepsBuffers: boolean) =>
+  function (this: Readonly<Record<string, unknown>>, key: string, given: unknown): unknown {
+    const value = this[key]
+    if (isBytes(value)) return { [bytesKey]: base64Of(value), ...(keepsBuffers && NodeBuffer?.isBuffer(value) && { [bufferKey]: true }) }
+    if (typeof value !== 'object' || value === null || Array.isArray(value)) return given
+    const keys = Object.keys(value)
+    return keys.some((name) => name.startsWith('$')) ? renamed(value, escaped) : value
+  }
+const replaceAll = replacer(false)
+const replaceInState = replacer(true)
 
 const revive = (_: string, value: unknown): unknown => {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return value
-  if (bytesKey in value) return bytesOfBase64(String(value[bytesKey]))
+  if (bytesKey in value) {
+    const bytes = bytesOfBase64(String(value[bytesKey]))
+    return bufferKey in value ? copyOfBytes(bytes, true) : bytes
+  }
   return Object.keys(value).some((name) => name.startsWith('$')) ? renamed(value, (key) => key.replace(/^\$/, '')) : value
 }
 

@@ -9,7 +9,7 @@ import type { Store } from '../store/createStore.js'
 import { closeCodes } from '../store/page/messages.js'
 import { partsOfStore, type StoreParts } from '../store/parts.js'
 import type { StoreChange } from '../store/replica.js'
-import { textOf } from '../store/text.js'
+import { stateTextOf, textOf } from '../store/text.js'
 import { type ServeStoreOptions, type TunedServeStore, tunedServeStore } from './options.js'
 import { Page } from './page.js'
 import { Ring } from './ring.js'
@@ -128,6 +128,6 @@ const remember = (ring: Ring, changes: ReadonlyArray<StoreChange>): void => {
     while (changes[end]?.index === index) end++
     const patches = changes.slice(begin, end).flatMap((change) => change.patches)
     if (command === null) ring.restart()
-    else ring.add({ index, term: term! }, textOf({ place: { index, term }, batch: { session, serial }, patches }))
+    else ring.add({ index, term: term! }, stateTextOf({ place: { index, term }, batch: { session, serial }, patches }))
   }
 }

@@ -42,3 +42,8 @@ it('reducers that use their draft and payload only are found sound, also if they
 it('a command that cannot be dispatched is refused', () => {
   expect(() => checkSlices({ counter }, [counter.added(NaN)])).toThrow('counter/added: payload is NaN')
 })
+
+it('does not pass if it has checked nothing', () => {
+  expect(() => checkSlices({ counter }, [])).toThrow('nothing would be checked')
+  expect(checkSlices({ notes }, [notes.chosen(7)])).toMatchObject([{ at: 0, message: expect.stringContaining('no state was compared') }])
+})

@@ -1,4 +1,4 @@
-import { describe, expect, it } from '@jest/globals'
+import { describe, expect, it, jest } from '@jest/globals'
 import { applyPatches } from 'immer'
 import { map, merge } from 'rxjs'
 import { refuse } from '../../streams/storage/refuse.js'
@@ -149,13 +149,24 @@ describe('a session', () => {
     expect(counter.added()).toEqual({ type: 'counter/added' })
   })
 
-  it('says when `start()` or the bootstrap was forgotten', () => {
+  it('waits for a late `start()`, and warns once', () => {
+    const warned = jest.spyOn(console, 'warn').mockImplementation(() => undefined)
     const cluster = storeCluster(slices)
-    const idle = record(cluster.make('n1').dispatch(counter.added(1)))
+    const late = cluster.make('n1')
+    const ends = [1, 2].map((n) => record(late.dispatch(counter.added(n))))
     cluster.run(9_999)
-    expect(idle.values).toEqual([])
-    cluster.run(1)
-    expect(idle.values).toEqual([{ _tag: 'NotStarted' }])
+    expect(warned.mock.calls).toEqual([])
+    cluster.run(60_000)
+    expect(warned.mock.calls).toEqual([['rxraft: A command waits at n1, and that store was never started: call `start()`.']])
+    warned.mockRestore()
+    late.start()
+    cluster.start('n2')
+    cluster.run(3_000)
+    expect(ends.flatMap(({ values }) => values)).toMatchObject([{ _tag: 'Reduced' }, { _tag: 'Reduced' }])
+  })
+
+  it('says when the bootstrap was forgotten', () => {
+    const cluster = storeCluster(slices)
     const message = 'There is no data yet: make it with `bootstrap`.'
     const store = cluster.start('n2', { storage: { open: () => refuse({ _tag: 'NotBootstrapped', message }) } })
     expect(record(store.stopped$).values).toEqual([{ _tag: 'NotBootstrapped', message }])

@@ -1,5 +1,6 @@
+import { freeze } from 'immer'
 import type { SessionId } from '../../../src/kv/ids.js'
-import { frozen, type Reducing, type State } from '../reducing.js'
+import type { Reducing, State } from '../reducing.js'
 import { valueOf } from '../text.js'
 import type { BatchName, Change, Place, ServerMessage } from './messages.js'
 
@@ -29,7 +30,7 @@ export const notYet = (initial: State): Followed => ({
 export const restored = (
   { history, appliedIndex, version, place, reduced }: Extract<ServerMessage, { readonly _tag: 'Snapshot' }>,
   text: string,
-): Followed => ({ history, appliedIndex, version, place, reduced, state: frozen(valueOf(text)) as State })
+): Followed => ({ history, appliedIndex, version, place, reduced, state: freeze(valueOf(text), true) as State })
 
 /** After some changes, which become one new state. */
 export const changed = (before: Followed, changes: ReadonlyArray<Change>, reducing: Reducing, session: number | null): Followed => {

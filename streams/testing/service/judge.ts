@@ -1,9 +1,9 @@
-import type { Txn } from '../../../src/kv/command.js'
+import type { KvCommand, Txn } from '../../../src/kv/command.js'
 import type { Key } from '../../../src/kv/key.js'
 import type { KeyValue } from '../../../src/kv/keyValue.js'
 import type { KvAnswer } from '../../../src/kv/result.js'
 import { HeardOf } from '../checkers/heardOf.js'
-import { textOf, tokenIn, type ServiceOperation } from './operation.js'
+import { keysIn, textOf, tokenIn, type ServiceOperation } from './operation.js'
 import type { Truth } from './truth.js'
 
 /**
@@ -30,16 +30,24 @@ export class Judge {
   }
 
   private compare({ key, token, command }: ServiceOperation, answer: KvAnswer): string | null {
+    const { revision } = answer
+    if (!(answersTo[command._tag] ?? []).includes(answer._tag)) return 'that is no answer to this command'
     switch (answer._tag) {
       case 'TxnDone':
         return command._tag === 'Txn' ? this.compareParts(command, answer) : 'it was no transaction'
       case 'Got':
       case 'Conflict':
-        return this.compareKey(key, answer.kv, answer.revision)
-      case 'Ranged':
-        return answer.kvs.map((kv) => this.compareKey(kv.key, kv, answer.revision)).find((wrong) => wrong !== null) ?? null
+        return this.compareKey(key, answer.kv, revision)
+      case 'Ranged': {
+        // A key that is left out must not be there.
+        const asked = [...(command._tag === 'Range' ? keysIn(command.range) : []), ...answer.kvs.map((kv) => kv.key)]
+        const wrong = asked.map((one) => this.compareKey(one, answer.kvs.find((kv) => kv.key === one) ?? null, revision))
+        return wrong.find((what) => what !== null) ?? null
+      }
+      case 'Deleted':
+        return this.compareKey(key, null, revision)
       case 'Written':
-        return this.compareWritten(key, token, answer.revision)
+        return this.compareWritten(key, token, revision)
       default:
         return null
     }
@@ -57,7 +65,7 @@ export class Judge {
       const answer = answers[i]
       if (part._tag === 'Put') return this.compareWritten(part.key, tokenIn(part.value), revision)
       if (part._tag === 'Delete') return this.compareKey(part.range.start, null, revision)
-      return part._tag === 'Get' && answer?._tag === 'Got' ? this.compareKey(part.key, answer.kv, revision) : null
+      return part._tag === 'Get' && answer?._tag === 'Got' ? this.compareKey(part.key, answer.kv, revision) : `part ${i} has no answer`
     })
     return wrong.find((what) => what !== null) ?? null
   }
@@ -67,6 +75,16 @@ export class Judge {
     const isSame = told?.modRevision === right?.modRevision && told?.version === right?.version && textOf(told) === textOf(right)
     return isSame ? null : `it says that ${key} is ${textOf(told)}, and the log says ${textOf(right)}`
   }
+}
+
+const answersTo: Partial<Readonly<Record<KvCommand['_tag'], ReadonlyArray<KvAnswer['_tag']>>>> = {
+  Get: ['Got'],
+  Range: ['Ranged'],
+  Put: ['Written'],
+  Append: ['Written'],
+  CompareAndSet: ['Written', 'Conflict'],
+  Delete: ['Deleted'],
+  Txn: ['TxnDone'],
 }
 
 type TxnDone = Extract<KvAnswer, { readonly _tag: 'TxnDone' }>

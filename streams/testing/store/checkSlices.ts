@@ -1,6 +1,9 @@
+import { freeze } from 'immer'
 import type { StoreCommand } from '../../../src/store/entry.js'
-import { textOf } from '../../store/text.js'
-import { frozen, type Reduced, Reducing, type State } from '../../store/reducing.js'
+import { InvalidOption } from '../../options/invalidOption.js'
+import { whole } from '../../options/checks.js'
+import { stateTextOf, valueOf } from '../../store/text.js'
+import { type Reduced, Reducing, type State } from '../../store/reducing.js'
 import type { AnySlice } from '../../store/slice.js'
 import { realClock } from '../../time/clock.js'
 
@@ -21,7 +24,8 @@ export interface SliceFlaw {
  * Finds reducers that would make the servers of a store differ. It reduces the commands twice: on a server that has
  * reduced all of them, and later on one that was restored from a snapshot before each. A reducer that reads a clock,
  * dice, a variable or the identity of an object gives two states. So does one that writes into a `Uint8Array`. Throws
- * `InvalidCommand` for a command that cannot be dispatched.
+ * `InvalidCommand` for a command that cannot be dispatched, and `InvalidOption` if there is none. If every reducer
+ * throws, nothing was checked, and that is a flaw too.
  *
  * @example
  * import { reducer, slice } from 'rxraft/store'
@@ -35,17 +39,19 @@ export const checkSlices = (
   commands: ReadonlyArray<StoreCommand>,
   { version = 1 } = {},
 ): ReadonlyArray<SliceFlaw> => {
+  whole()('version', version)
+  if (commands.length === 0) throw new InvalidOption('commands', 'is empty, so nothing would be checked: give some for each reducer')
   const reducing = new Reducing(slices)
   const checked = commands.map((command) => reducing.checked(command).command)
   const found: SliceFlaw[] = []
-  const steps: { readonly before: State; readonly after: string }[] = []
+  const steps: { readonly before: State; readonly after: string; readonly problem: string | null }[] = []
   let state = reducing.initial
   checked.forEach((command, at) => {
-    const before = frozen(state)
+    const before = freeze(valueOf(stateTextOf(state)) as State, true)
     const reduced = reducing.reduce(state, command, version)
-    if (textOf(state) !== textOf(before))
+    if (stateTextOf(state) !== stateTextOf(before))
       found.push({ at, command, message: 'changes the state before it: copy a Uint8Array, and change the copy' })
-    steps.push({ before, after: endOf(reduced) })
+    steps.push({ before, after: endOf(reduced), problem: reduced.problem })
     state = reduced.state
   })
   letTimePass()
@@ -54,10 +60,12 @@ export const checkSlices = (
     if (endOf(reducing.reduce(before, command, version)) !== after)
       found.push({ at, command, message: 'gives another state the second time: a reducer may use its draft and its payload only' })
   })
+  if (found.length === 0 && steps.every(({ problem }) => problem !== null))
+    found.push({ at: 0, command: checked[0]!, message: `throws, as all others do, so no state was compared: ${steps[0]!.problem}` })
   return found.sort((a, b) => a.at - b.at)
 }
 
-const endOf = ({ state, problem }: Reduced): string => textOf({ state, problem })
+const endOf = ({ state, problem }: Reduced): string => stateTextOf({ state, problem })
 
 /** A reducer that reads a clock must read another time. */
 const letTimePass = (): void => {

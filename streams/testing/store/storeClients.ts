@@ -95,12 +95,13 @@ export class StoreClients implements SimulatedClients {
     }
     const right = textOf(truth.state)
     const { servers } = context.observer.checks.record
-    for (const { id, running } of machines()) {
-      // A server that is no member any more may be behind.
-      if (running === null || servers.get(id)?.now.lastApplied !== committed.last) continue
+    const name = 'in the end all servers have the same state'
+    // A server that is no member any more may be behind.
+    const current = machines().filter(({ id, running }) => running !== null && servers.get(id)?.now.lastApplied === committed.last)
+    if (current.length === 0) return { name, message: `no server has applied entry ${committed.last}, so no state can be compared` }
+    for (const { id } of current) {
       const state = textOf(stores.get(id)!.getState())
-      if (state !== right)
-        return { name: 'in the end all servers have the same state', message: `${id} has ${state}, and the log gives ${right}` }
+      if (state !== right) return { name, message: `${id} has ${state}, and the log gives ${right}` }
     }
     return null
   }
