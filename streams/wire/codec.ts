@@ -1,5 +1,5 @@
 import { isBytes, kindOf } from '../options/kind.js'
-import { jsonLossIn } from './jsonLoss.js'
+import { jsonOf } from './json.js'
 
 /**
  * Turns commands into bytes and back. Every server of a cluster must use the same codec. `decode` gets what the
@@ -53,14 +53,7 @@ export const utf8: Codec<string> = {
  * createRaft({ id: 'n1', network, storage, codec: json<{ add: number }>() })
  */
 export const json = <C>(): Codec<C> => ({
-  encode: (value) => {
-    const text = JSON.stringify(value) as string | undefined
-    // JSON has no text for such a value, so no server could ever decode it.
-    if (text === undefined) throw new TypeError(`${String(value)} has no JSON: propose a value that has.`)
-    const loss = jsonLossIn(value)
-    if (loss !== null) throw new TypeError(`value${loss}, which JSON does not give back: convert it, or use a codec of your own.`)
-    return encoder.encode(text)
-  },
+  encode: (value) => encoder.encode(jsonOf(value)),
   decode: (command) => JSON.parse(decoder.decode(command)) as C,
 })
 

@@ -1,9 +1,10 @@
 import { describe, expect, it } from '@jest/globals'
-import { defer, EMPTY, NEVER, of, repeat, tap, timer } from 'rxjs'
+import * as t from 'io-ts'
+import { defer, EMPTY, firstValueFrom, NEVER, of, repeat, tap, timer } from 'rxjs'
 import type { KvCommand } from '../../src/kv/command.js'
 import { revision } from '../../src/kv/ids.js'
 import { key, single } from '../../src/kv/key.js'
-import { type ClientError, createClient } from '../../streams/kv.js'
+import { type ClientError, createClient, json, valuesOf, when } from '../../streams/kv.js'
 import type { Delivery, Transport } from '../../streams/kv/transport.js'
 import { VirtualScheduler } from '../../streams/time/heapScheduler.js'
 import { bytes, ids, last, record, text, virtualCluster } from './cluster.js'
@@ -273,6 +274,42 @@ describe('how an operation ends', () => {
       [{ _tag: 'Refused', refusal: { _tag: 'Malformed' } }],
       [{ _tag: 'Refused', refusal: { _tag: 'KeyEmpty' } }],
     ])
+  })
+
+  it('keys and values that would arrive changed are refused', async () => {
+    const client = createClient({ transport: silent, endpoints: ['a'], timeoutMs: 1 })
+    const text = { ...put('a'), value: 'text' } as never
+    const calls = [
+      client.put('a', ['x'] as never),
+      client.append('a', Uint16Array.of(300) as never),
+      client.compareAndSet('a', null as never, { revision: 1 }),
+      client.put('a', 'half a pair \ud800'),
+      client.deleteRange([] as never),
+      client
+        .txn()
+        .if(when.value('a', '=', ['x'] as never))
+        .commit(),
+      firstValueFrom(client.campaign('a', ['x'] as never)),
+    ].map((call) => call.catch((error: unknown) => (error as ClientError).reason))
+    const own = [text, { _tag: 'Txn', compares: [], success: [], failure: [text] } as const].map((one) =>
+      firstValueFrom(client.execute(one)),
+    )
+    for (const outcome of await Promise.all([...calls, ...own])) expect(outcome).toMatchObject({ refusal: { _tag: 'Malformed' } })
+    await expect(client.put('a', 'b', '00000000000000ff' as never)).rejects.toThrow('options: must be an object')
+    await expect(valuesOf(client, json(t.number)).put('a', Number.NaN)).rejects.toThrow('value is NaN')
+    client.close()
+  })
+
+  it('a value is what it was at the call', () => {
+    const cluster = virtualCluster(1)
+    cluster.run(1_000)
+    const client = cluster.client()
+    const reused = bytes('1')
+    void client.put('a', reused)
+    client.execute({ ...put('b'), value: reused } as KvCommand)
+    reused.fill(0)
+    cluster.run(1_000)
+    expect(['a', 'b'].map((name) => text(cluster.leader().store().keys.get(key(name))!.value))).toEqual(['1', '1'])
   })
 
   it('a promise rejects with the facts that are known', async () => {

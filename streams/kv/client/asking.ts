@@ -4,7 +4,7 @@ import type { KvCommand } from '../../../src/kv/command.js'
 import type { Revision } from '../../../src/kv/ids.js'
 import { key as asKey, type KeyRange, withPrefix } from '../../../src/kv/key.js'
 import type { KvAnswer } from '../../../src/kv/result.js'
-import { oneOf, optional, whole } from '../../options/checks.js'
+import { oneOf, optional, record, whole } from '../../options/checks.js'
 import { rangeCommand, type RangeOptions } from '../rangeOptions.js'
 import * as commands from './commands.js'
 import type { Consistency, Core } from './core.js'
@@ -45,7 +45,9 @@ export interface Question<A, C extends KvCommand = KvCommand> {
 }
 
 /** How long a call may take. Throws `InvalidOption`. */
-export const timeoutOf = ({ timeoutMs }: CallOptions, defaultMs: number): number => {
+export const timeoutOf = (options: CallOptions, defaultMs: number): number => {
+  record('options', options) // `put(key, value, lease)` must not write a key that stays for ever.
+  const { timeoutMs } = options
   if (timeoutMs === undefined) return defaultMs
   whole()('timeoutMs', timeoutMs)
   return timeoutMs

@@ -1,5 +1,4 @@
 import { AsyncSubject, defer, lastValueFrom, map, mergeMap, type Observable, takeUntil } from 'rxjs'
-import * as either from '../../../src/either.js'
 import { isQuery } from '../../../src/kv/command.js'
 import { revision } from '../../../src/kv/ids.js'
 import type { KeyRange } from '../../../src/kv/key.js'
@@ -84,7 +83,7 @@ export const clientOf = (core: Core, shared: Shared): Client => {
         defer(() => inRange(prefix, (range) => pages(range, { timeoutMs }))).pipe(mergeMap(({ kvs }) => kvs.map(itemOf))),
       )
     },
-    execute: (command, given = {}) => beginWith(either.right(command), given),
+    execute: (command, given = {}) => beginWith(commands.checked(command), given),
     watch: (prefix, { fromRevision, timeoutMs } = {}) => {
       optional(whole(0))('fromRevision', fromRevision)
       optional(whole())('timeoutMs', timeoutMs)

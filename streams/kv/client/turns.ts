@@ -4,10 +4,10 @@ import { type Key, withPrefix } from '../../../src/kv/key.js'
 import { whole } from '../../options/checks.js'
 import { IterableObservable } from '../../rx/iterable.js'
 import { WatchError } from '../watchError.js'
-import { bytesOfValue, textOfKey } from '../text.js'
+import { textOfKey } from '../text.js'
 import { answerIn, type Asking, type CallOptions, timeoutOf } from './asking.js'
 import type { Client, LockOptions } from './client.js'
-import { keyIn } from './commands.js'
+import { keyIn, valueIn } from './commands.js'
 import type { Core } from './core.js'
 import { itemOrNull } from './items.js'
 import { leasing, type LeasingOptions } from './lease.js'
@@ -31,7 +31,10 @@ export const turnsOf = (
   const line = (name: string, value: string | Uint8Array, { ttlMs = 10_000, ...given }: LockOptions = {}): IterableObservable<Held> => {
     const lease$ = client().lease({ ttlMs, ...given })
     const execute: LineOptions['execute'] = (command) => client().execute(command, given).pipe(map(answerIn))
-    const place$ = named(name, (key) => standing({ ...reached(given), lease$, execute, name: key, value: bytesOfValue(value) }))
+    const bytes = valueIn(value)
+    const place$ = either.isLeft(bytes)
+      ? throwError(() => new ClientError(bytes.left))
+      : named(name, (key) => standing({ ...reached(given), lease$, execute, name: key, value: bytes.right }))
     return new IterableObservable(
       place$.pipe(
         map(({ key, token }) => ({ key: textOfKey(key), token })),

@@ -1,5 +1,6 @@
 import { map } from 'rxjs'
 import { IterableObservable } from '../../rx/iterable.js'
+import { jsonOf } from '../../wire/json.js'
 import type { RangeOptions } from '../rangeOptions.js'
 import type { CallOptions, KvReadOptions } from './asking.js'
 import type { Client } from './client.js'
@@ -47,7 +48,7 @@ interface Type<A> {
  * await users.put('ada', { name: 'Ada', born: 1815 })
  */
 export const json = <A>(type: Type<A>): ValueCodec<A> => ({
-  encode: (value) => JSON.stringify(type.encode(value)),
+  encode: (value) => jsonOf(type.encode(value)),
   decode: (bytes) => {
     const decoded = type.decode(JSON.parse(utf8.decode(bytes)))
     if (decoded._tag === 'Left') throw new TypeError(`it is no ${type.name}`)

@@ -3,8 +3,7 @@ import type { Compare, Relation } from '../../../src/kv/compare.js'
 import type { LeaseId } from '../../../src/kv/ids.js'
 import { type KeyRange, single } from '../../../src/kv/key.js'
 import { oneOf, whole } from '../../options/checks.js'
-import { bytesOfValue } from '../text.js'
-import { keyIn, leaseIn } from './commands.js'
+import { keyIn, leaseIn, valueIn } from './commands.js'
 import type { ClientFailure } from './outcome.js'
 
 /**
@@ -51,8 +50,11 @@ export const when = {
   /** There is no such key. */
   missing: (key: string): KvCondition => version(key, '=', 0),
   /** Compares bytes, one by one. */
-  value: (key: string, relation: Relation, value: string | Uint8Array): KvCondition =>
-    onKey(key, relation, (range) => ({ _tag: 'Value', range, relation, operand: bytesOfValue(value) })),
+  value: (key: string, relation: Relation, value: string | Uint8Array): KvCondition => ({
+    compare: either.chain((operand: Uint8Array) => onKey(key, relation, (range) => ({ _tag: 'Value', range, relation, operand })).compare)(
+      valueIn(value),
+    ),
+  }),
   /** 1 for a new key; each write adds 1. */
   version,
   /** The revision that made this version: `modRevision` of an item. */

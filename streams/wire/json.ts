@@ -1,10 +1,19 @@
 import { classOf, kindOf } from '../options/kind.js'
 
+/** The JSON of a value. Throws a `TypeError` if it has none, or if a part of its contents would be lost. */
+export const jsonOf = (value: unknown): string => {
+  const text = JSON.stringify(value) as string | undefined
+  if (text === undefined) throw new TypeError(`${String(value)} has no JSON: propose a value that has.`)
+  const loss = jsonLossIn(value)
+  if (loss !== null) throw new TypeError(`value${loss}, which JSON does not give back: convert it, or use a codec of your own.`)
+  return text
+}
+
 /**
  * The first part of a value whose contents JSON loses, such as `.price is NaN`; null if there is none. A value with
  * `toJSON` counts as what that returns. The value must have no cycle.
  */
-export const jsonLossIn = (given: unknown): string | null => {
+const jsonLossIn = (given: unknown): string | null => {
   const value = hasToJson(given) ? given.toJSON() : given
   if (typeof value === 'number') return Number.isFinite(value) ? null : ` is ${value}`
   if (value === null) return classOf(given) === 'Date' ? ' is an invalid Date' : null
