@@ -4,6 +4,7 @@ import type { RaftEvent, RequestId } from '../../src/raft/event.js'
 import { after, logIndex } from '../../src/raft/ids.js'
 import { leaderOf, type Server } from '../../src/raft/state/server.js'
 import { type Sink, sinkOf } from '../loop/sink.js'
+import { byteArray } from '../options/checks.js'
 import type { Result } from './applied.js'
 import { EarlyResults } from './earlyResults.js'
 import { Proposal, type ProposalEvent, type ProposalFailure } from './proposal.js'
@@ -121,6 +122,7 @@ class Clients<R> {
   )
 
   propose(command: Uint8Array): Proposal<R> {
+    byteArray('command', command)
     const { maxCommandBytes, maxProposals } = this.options
     const proposal = new Proposal<R>(command)
     this.pending++

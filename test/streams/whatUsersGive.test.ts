@@ -1,5 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import { map, NEVER, of } from 'rxjs'
+import { nodeId, votersOnly } from '../../streams/core.js'
 import { createRaft, json, LogCompacted, memoryNetwork, memoryStorage, type Raft, type RaftOptions } from '../../streams/index.js'
 import type { StateMachine } from '../../streams/index.js'
 import { labNetwork, make, memoryPersister } from '../../streams/lab.js'
@@ -159,4 +160,8 @@ describe('applyFrom', () => {
   it.each([Number.NaN, -1, 1.5, '5', undefined, Infinity])('refuses the index %p', (index) => {
     expect(() => alone().server.applyFrom(index as number)).toThrow('index: must be a whole number')
   })
+})
+
+it.each(['n1', votersOnly([nodeId('N 1')])])('the founders of a cluster are checked: %j', (founders) => {
+  expect(() => memoryStorage(founders as never)).toThrow('cluster: must be an array of names')
 })

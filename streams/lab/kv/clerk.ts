@@ -1,5 +1,6 @@
 import * as t from 'io-ts'
 import { map, type Observable } from 'rxjs'
+import { check, text } from '../../options/checks.js'
 import type { PeerEnd } from '../requestResponse.js'
 import { GroupEnd } from '../service/groupEnd.js'
 import type { Reply } from '../service/messages.js'
@@ -25,8 +26,11 @@ export interface Clerk {
 /** A clerk with a session of its own, that asks by `ask`. */
 export const clerkOf = (random: () => number, ask: (request: KvRequest) => Observable<Reply<string>>): Clerk => {
   const session = new Session(random)
-  const call = (op: KvRequest['op'], key: string, value: string): Observable<string> =>
-    session.call((stamp) => ask({ op, key, value, ...stamp }).pipe(map((reply) => reply.value ?? '')))
+  const call = (op: KvRequest['op'], key: string, value: string): Observable<string> => {
+    // No server answers another request, and the clerk would ask for ever.
+    check({ key, value }, { key: text, value: text })
+    return session.call((stamp) => ask({ op, key, value, ...stamp }).pipe(map((reply) => reply.value ?? '')))
+  }
   return {
     get: (key) => call('Get', key, ''),
     put: (key, value) => call('Put', key, value),
