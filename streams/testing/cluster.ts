@@ -9,6 +9,7 @@ import { printEffect, printEvent, printMessage } from '../../src/raft/print.js'
 import { type Recovered, restart, type Server } from '../../src/raft/state/server.js'
 import { figure2Settings, type Settings } from '../../src/raft/settings.js'
 import type { Step } from '../../src/raft/step.js'
+import { whole } from '../options/checks.js'
 import { type DiskRecord, emptyDisk, isOnDisk, recordsOf, written } from './disk.js'
 import { HandNetwork } from './handNetwork.js'
 import { discard, down, type HandServer } from './handServer.js'
@@ -58,6 +59,7 @@ export class ClusterByHand {
   private now = 0
 
   constructor({ size, settings = {}, namedDisks = false, step = checkedStep }: ClusterOptions) {
+    whole()('size', size)
     this.namedDisks = namedDisks
     this.step = step
     this.settings = { ...figure2Settings, ...settings }
@@ -139,6 +141,7 @@ export class ClusterByHand {
 
   /** Cuts all links between the two groups. Messages under way on them are lost. */
   cut(some: ReadonlyArray<NodeId>, others: ReadonlyArray<NodeId>): void {
+    for (const id of [...some, ...others]) this.at(id)
     this.network.cut(some, others)
   }
 

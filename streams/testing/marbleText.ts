@@ -1,4 +1,5 @@
 import type { ObservableNotification } from 'rxjs'
+import { classOf } from '../options/kind.js'
 
 interface Moment {
   readonly frame: number
@@ -68,6 +69,7 @@ const plain = (_key: string, value: unknown): unknown => {
       return String(value)
     case 'object':
       if (value === null || Array.isArray(value)) return value
+      if (classOf(value) === 'RegExp') return RegExp.prototype.toString.call(value)
       if (value instanceof Error) return { name: value.name, message: value.message }
       if (Symbol.iterator in value) return [...(value as Iterable<unknown>)]
       return Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)))

@@ -1,5 +1,6 @@
 import { type RunHelpers, TestScheduler } from 'rxjs/testing'
 import { type Frames, rowsOf } from './marbleText.js'
+import { synchronous } from './synchronous.js'
 
 /**
  * The helpers of a marble test: those of RxJS, and `scheduler`, for every option of that name.
@@ -15,7 +16,7 @@ export interface MarbleHelpers extends RunHelpers {
 
 /**
  * Runs a marble test at once. If the two sides differ, it throws an `Error` that shows both as rows of marbles. It
- * compares values as text, so two values of the same shape are equal.
+ * compares values as text, so two values of the same shape are equal. `run` must not be async.
  *
  * @example
  * inVirtualTime(({ scheduler, expectObservable }) => expectObservable(timer(3, scheduler)).toBe('---(a|)', { a: 0 }))
@@ -27,7 +28,7 @@ export const inVirtualTime = (run: (helpers: MarbleHelpers) => void): void => {
       throw new Error(`The streams differ:\n  expected  ${rows.expected}\n  actual    ${rows.actual}${rows.where}`)
     }
   })
-  scheduler.run((helpers) => run({ ...helpers, scheduler }))
+  scheduler.run((helpers) => synchronous('run', run)({ ...helpers, scheduler }))
 }
 
 /**

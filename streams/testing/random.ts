@@ -1,3 +1,5 @@
+import { InvalidOption } from '../options/invalidOption.js'
+
 /**
  * Dice for a test or a simulation: uniform in [0, 1). The same seed gives the same numbers on every platform, because
  * it uses only 32-bit integers and one exact division. A seed is a whole number from 0 to 2⁵³ − 1. Neighbouring seeds
@@ -10,6 +12,7 @@
  * const network = memoryNetwork({ scheduler, random, delayMs: { min: 5, max: 10 } })
  */
 export const seeded = (seed: number): (() => number) => {
+  if (Number.isNaN(Number(seed))) throw new InvalidOption('seed', `must be a number, not ${seed}`)
   let a = seed >>> 0
   let b = (seed / 2 ** 32) >>> 0
   let c = 0

@@ -1,6 +1,7 @@
 import type { InvariantViolation } from '../../src/raft/error.js'
 import { checkedStep } from '../../src/raft/invariants.js'
 import { figure2Settings, type Settings } from '../../src/raft/settings.js'
+import { checkSpelling } from '../options/misspelt.js'
 import { checkBounds, defaultBounds, type SearchBounds } from './search/bounds.js'
 import { explore, type SearchProgress } from './search/explore.js'
 import { retell } from './search/retell.js'
@@ -88,6 +89,8 @@ export function* searching({
   longTurns = false,
   ...given
 }: SearchOptions = {}): Generator<SearchProgress, SearchResult, undefined> {
+  checkSpelling(given, [...Object.keys(defaultBounds), 'settings', 'step', 'symmetry', 'longTurns'])
+  checkSpelling(settings, Object.keys(figure2Settings))
   const bounds = { ...defaultBounds, ...given }
   checkBounds(bounds)
   const options = {

@@ -1,4 +1,6 @@
 import type { NodeId } from '../../../src/raft/ids.js'
+import { classOf } from '../../options/kind.js'
+import { synchronous } from '../synchronous.js'
 import { Window } from './window.js'
 
 /**
@@ -14,15 +16,36 @@ export interface Answer<R> {
   readonly result: R
 }
 
-/** Compares objects by their contents, at any depth, and bytes by their values. */
+/** Compares objects by their contents, at any depth: also bytes, a `Map`, a `Set`, a `Date` and an `Error`. */
 export const sameValue = (a: unknown, b: unknown): boolean => {
   if (Object.is(a, b)) return true
   if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return false
+  if (classOf(a) !== classOf(b) || !sameValue(contentsOf(a), contentsOf(b))) return false
   const [keys, others] = [Object.keys(a), Object.keys(b)]
   return (
     keys.length === others.length &&
     keys.every((key) => key in b && sameValue((a as Record<string, unknown>)[key], (b as Record<string, unknown>)[key]))
   )
+}
+
+/** What an object holds beside its fields. The order of a `Map` counts, because a client can see it. */
+const contentsOf = (value: object): unknown => {
+  switch (classOf(value)) {
+    case 'Map':
+    case 'Set':
+      return [...(value as Iterable<unknown>)]
+    case 'Date':
+      return Number(value)
+    case 'Error':
+    case 'RegExp':
+      return (value as Error | RegExp).toString()
+    case 'ArrayBuffer':
+      return new Uint8Array(value as ArrayBuffer)
+    case 'Promise':
+      return Symbol('unknown yet')
+    default:
+      return null
+  }
 }
 
 /**
@@ -34,7 +57,11 @@ export class SameAnswers<R> {
   readonly name = 'state machines are in the same state at the same applied index (§2)'
   private readonly first = new Window<{ readonly result: R; readonly id: NodeId }>()
 
-  constructor(private readonly same: (a: R, b: R) => boolean = sameValue) {}
+  readonly same: (a: R, b: R) => boolean
+
+  constructor(same: (a: R, b: R) => boolean = sameValue) {
+    this.same = synchronous('same', same)
+  }
 
   see({ id, index, result }: Answer<R>): string | null {
     const first = this.first.at(index)

@@ -1,5 +1,6 @@
 import { Observable, type OperatorFunction } from 'rxjs'
 import type { Inspection } from '../../loop/run.js'
+import { InvalidOption } from '../../options/invalidOption.js'
 import { movedBy } from './moved.js'
 import { ClusterRecord } from './record.js'
 
@@ -62,6 +63,9 @@ export class Checks {
 
   constructor(checks: ReadonlyArray<CheckOf>) {
     this.checks = checks.map((check) => check(this.record))
+    // A check without it would never be asked.
+    for (const { name, moved } of this.checks)
+      if ((moved | 0) === 0) throw new InvalidOption('moved', `of the check "${name}" must have a bit of Moved`)
   }
 
   /** Looks at one step. Null if nothing is wrong. */
@@ -90,6 +94,7 @@ export const checking =
   (...checks: ReadonlyArray<CheckOf>): OperatorFunction<Inspection, Violation> =>
   (step$) =>
     new Observable((subscriber) => {
+      if (checks.length === 0) throw new InvalidOption('checks', 'must name at least one check, or use checked()')
       const all = new Checks(checks)
       return step$.subscribe({
         next: (step) => {

@@ -2,6 +2,7 @@ import type { NodeId } from '../../../src/raft/ids.js'
 import { isDiskStalled } from '../../../src/raft/rules/stalledDisk.js'
 import type { Server } from '../../../src/raft/state/server.js'
 import type { Inspection } from '../../loop/run.js'
+import { checkLimits } from '../limit.js'
 import type { Check, CheckOf } from './checker.js'
 import { votesIn } from './majority.js'
 import { Moved } from './moved.js'
@@ -72,6 +73,7 @@ export const standsInTime = (longestMs: (id: NodeId) => number): CheckOf => {
         const { id, role } = after
         if (role._tag === 'Leader') return null // Its timer begins when it steps down.
         const timer = timers.get(id)
+        if (timer === undefined) checkLimits({ longestMs: longestMs(id) })
         // A server without a vote waits for a leader, however long (§6). A server with a hanging disk does so too.
         const waits = !mustStand(after) || isDiskStalled(after, at)
         if (timer === undefined || beginsTimer(step) || waits) timers.set(id, { began: at, last: at, late: 0 })

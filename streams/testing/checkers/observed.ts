@@ -76,7 +76,7 @@ export interface ToldTheTruthOptions<R> {
 export const toldTheTruth = <R>({ same = sameValue, effectiveIndex }: ToldTheTruthOptions<R> = {}): SeenCheckOf<R> => {
   return ({ committed }) => {
     const answers = new SameAnswers(same)
-    const view = new ClientView(answers, committed, same)
+    const view = new ClientView(answers, committed, answers.same)
     return {
       name: view.name,
       see: (seen) => {

@@ -1,4 +1,5 @@
 import { defaultTuning } from '../../server/options.js'
+import { checkLimits } from '../limit.js'
 import type { NodeId } from '../../../src/raft/ids.js'
 import type { Server } from '../../../src/raft/state/server.js'
 import { isMajority, isSameMember, takesPartIn } from './majority.js'
@@ -44,6 +45,7 @@ export const recovers = ({
   appliedMs = 40 * timeoutMs,
   servedMs = 50 * timeoutMs,
 }: Recovery = {}): SeenCheckOf => {
+  checkLimits({ leaderMs, appliedMs, servedMs: servedMs ?? 0 })
   return (record) => {
     const down = new Set<NodeId>()
     let healed = { at: 0, committed: 0 }

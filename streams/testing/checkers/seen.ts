@@ -3,6 +3,7 @@ import type { NodeId } from '../../../src/raft/ids.js'
 import type { Applied, StateMachine } from '../../stateMachine/stateMachine.js'
 import type { Raft, StopReason } from '../../server/createRaft.js'
 import type { Inspection } from '../../loop/run.js'
+import { InvalidOption } from '../../options/invalidOption.js'
 import type { Answer } from './answers.js'
 import { Checks, type CheckOf, type Violation } from './checker.js'
 import type { Acknowledged } from './clientView.js'
@@ -62,6 +63,8 @@ export const observing =
       let at = 0
       return seen$.subscribe({
         next: (seen) => {
+          if (!tags.includes(seen._tag))
+            return subscriber.error(new InvalidOption('seen', `must have one of the tags ${tags.join(', ')}: use seenOf`))
           at = Math.max(at, timeOf(seen) ?? at)
           const violation = seen._tag === 'Stepped' ? ofSteps.see(seen.step) : null
           if (violation !== null) subscriber.next(violation)
@@ -74,6 +77,8 @@ export const observing =
         complete: () => subscriber.complete(),
       })
     })
+
+const tags: ReadonlyArray<Seen['_tag']> = ['Stepped', 'Stopped', 'Answered', 'Acknowledged', 'Watched', 'WatchedFrom', 'Healed']
 
 const timeOf = <R>(seen: Seen<R>): number | null => {
   switch (seen._tag) {

@@ -149,7 +149,7 @@ export const everyStateMachine: Readonly<Record<string, Test>> = {
     same(count, commands.length, 'the number of commands after a replacement that failed')
   },
 
-  'a crash at any write leaves the state of some command, with all that was synced': async (subject) => {
+  'if the trial has `atEachWrite`: a crash at any write leaves the state of some command, with all that was synced': async (subject) => {
     const { machine, commands, atEachWrite } = subject
     if (atEachWrite === undefined) return
     const story = await storyOf(subject)

@@ -1,3 +1,7 @@
+import { withDefaults } from '../../options/given.js'
+import { InvalidOption } from '../../options/invalidOption.js'
+import { kindOf } from '../../options/kind.js'
+import { checkLimits } from '../limit.js'
 import type { Model } from './model.js'
 import { checkTimes, type Operation } from './operation.js'
 import { printHistory } from './print.js'
@@ -43,7 +47,7 @@ const defaultLimits: SearchLimits = { maxStates: 2_000_000, maxSteps: 20_000_000
  *
  * Each partition is searched by itself, within `limits`. The search for a small part of an illegal history may take ten
  * times as many steps as the search that found it illegal. Throws an `Error` if an operation returns before it is
- * called.
+ * called, or if a read returns `undefined`. An empty history is `Legal`, with 0 `operations`.
  *
  * @example
  * const { _tag } = checkLinearizability(
@@ -60,11 +64,15 @@ export const checkLinearizability = <State, Input, Output>(
   model: Model<State, Input, Output>,
   limits: Partial<SearchLimits> = {},
 ): Verdict<Input, Output> => {
-  const bounds = { ...defaultLimits, ...limits }
+  const bounds = withDefaults(defaultLimits, limits)
+  checkLimits({ maxStates: bounds.maxStates, maxSteps: bounds.maxSteps })
   const partitions = new Map<string, Operation<Input, Output>[]>()
   for (const operation of history) {
     checkTimes(operation)
+    checkOutput(operation, model)
     const key = model.partition(operation)
+    if (typeof key === 'object' && (key as unknown) !== null)
+      throw new InvalidOption('model.partition', `must return a string, not ${kindOf(key)}`)
     const partition = partitions.get(key)
     if (partition === undefined) partitions.set(key, [operation])
     else partition.push(operation)
@@ -78,6 +86,12 @@ export const checkLinearizability = <State, Input, Output>(
     if (outcome.limit !== null) unknown ??= { _tag: 'Unknown', partition, limit: outcome.limit, value: bounds[outcome.limit] }
   }
   return unknown ?? { _tag: 'Legal', operations: history.length, states }
+}
+
+/** To a model, `undefined` is any answer. So a read that returned it would always be legal. */
+const checkOutput = <State, Input, Output>(operation: Operation<Input, Output>, model: Model<State, Input, Output>): void => {
+  if (operation.return !== null && operation.output === undefined && model.onlyReads?.(operation.input, operation.output) === true)
+    throw new Error(`a read of client ${operation.client} returns at ${operation.return} without an output: write null for "no value"`)
 }
 
 const illegal = <State, Input, Output>(

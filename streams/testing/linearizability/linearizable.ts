@@ -1,4 +1,5 @@
 import { map, type OperatorFunction, take, toArray } from 'rxjs'
+import { checkLimits } from '../limit.js'
 import { checkLinearizability, type Verdict } from './check.js'
 import type { Model } from './model.js'
 import type { Operation } from './operation.js'
@@ -30,12 +31,12 @@ export interface LinearizableOptions extends Partial<SearchLimits> {
  * const operation$ = from<Operation<KeyValueInput, KeyValueOutput>[]>([])
  * operation$.pipe(linearizable(keyValueModel)) // one verdict
  */
-export const linearizable =
-  <State, Input, Output>(
-    model: Model<State, Input, Output>,
-    { maxOperations = 10_000_000, ...limits }: LinearizableOptions = {},
-  ): OperatorFunction<Operation<Input, Output>, Verdict<Input, Output>> =>
-  (history$) =>
+export const linearizable = <State, Input, Output>(
+  model: Model<State, Input, Output>,
+  { maxOperations = 10_000_000, ...limits }: LinearizableOptions = {},
+): OperatorFunction<Operation<Input, Output>, Verdict<Input, Output>> => {
+  checkLimits({ maxOperations })
+  return (history$) =>
     history$.pipe(
       take(maxOperations + 1),
       toArray(),
@@ -45,3 +46,4 @@ export const linearizable =
           : checkLinearizability(history, model, limits),
       ),
     )
+}

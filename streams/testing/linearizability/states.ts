@@ -1,3 +1,5 @@
+import { InvalidOption } from '../../options/invalidOption.js'
+import { kindOf } from '../../options/kind.js'
 import type { Model } from './model.js'
 import type { Operation } from './operation.js'
 
@@ -28,6 +30,8 @@ export class States<State, Input, Output> {
   step(from: number, operation: number): ReadonlyArray<State> {
     this.steps++
     const { input, output } = this.operations[operation]!
-    return this.model.step(this.states[from]!, input, output)
+    const next = this.model.step(this.states[from]!, input, output)
+    if (Array.isArray(next as unknown)) return next
+    throw new InvalidOption('model.step', `must return an array of states, empty if the output is wrong, not ${kindOf(next)}`)
   }
 }

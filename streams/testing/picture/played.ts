@@ -2,7 +2,7 @@ import type { NodeId } from '../../../src/raft/ids.js'
 import type { Played } from '../scenario/check.js'
 import type { Happening } from '../scenario/happening.js'
 import { draw } from './draw.js'
-import { rulerOf } from '../scenario/row.js'
+import { rulerIn } from '../scenario/row.js'
 import { setupOf } from '../scenario/setup.js'
 
 const lastTerms = (id: NodeId, happenings: ReadonlyArray<Happening>): ReadonlyArray<number> => {
@@ -12,14 +12,15 @@ const lastTerms = (id: NodeId, happenings: ReadonlyArray<Happening>): ReadonlyAr
 
 /** The picture of a scenario. Its description is the story. */
 export const pictureOf = ({ scenario, happenings }: Played): string => {
-  const { servers, cuts } = setupOf(scenario)
+  const ruler = rulerIn(scenario.rows)
+  const { servers, cuts } = setupOf(scenario, ruler.lengthMs)
   return draw({
     title: scenario.title,
     description: scenario.story.replaceAll('\n', ' '),
     ids: servers.map(({ id }) => id),
     // The commands of a log that the servers begin with are digits, and are told beside the lanes.
     happenings: happenings.filter((h) => h._tag !== 'Applied' || !/\d/.test(h.command)),
-    ruler: rulerOf(scenario.rows.find(({ name }) => name === 'time')?.text ?? ''),
+    ruler,
     cuts,
     logs: servers.flatMap(({ id, log }) => (log === null ? [] : [{ id, before: log.terms, after: lastTerms(id, happenings) }])),
   })

@@ -4,7 +4,7 @@ import type { Happening } from './happening.js'
 import { Lists } from './lists.js'
 import { play } from './play.js'
 import { type Result, resultOf as clusterResult } from './results.js'
-import { momentsOf, type Moments, type Ruler, rulerIn, rulerText, rowText } from './row.js'
+import { extended, lengthOf, momentsOf, type Moments, type Ruler, rulerIn, rulerText, rowText } from './row.js'
 import { isGiven, setupOf } from './setup.js'
 import { type MarbleStreams, runStreams } from './streams.js'
 
@@ -43,10 +43,18 @@ interface Outcome {
   readonly resultOf: (row: Row) => Result | null
 }
 
-const clusterOutcome = (scenario: Scenario): Outcome => {
-  const happenings = play(setupOf(scenario))
+/** A run lasts as long as the ruler, or the longest of these rows. */
+const runMs = (ruler: Ruler, rows: ReadonlyArray<Row>): number => Math.max(ruler.lengthMs, ...rows.map(({ text }) => lengthOf(text)))
+
+const clusterOutcome = (scenario: Scenario, ruler: Ruler): Outcome => {
+  const timed = scenario.rows.filter((row) => !isGiven(row) && !row.name.endsWith(' log after'))
+  const lengthMs = runMs(ruler, timed)
+  const happenings = play(setupOf(scenario, lengthMs))
+  if (lengthMs === 0) throw new Error(noTime)
   return { happenings, resultOf: (row) => (isGiven(row) ? null : clusterResult(row.name, happenings)) }
 }
+
+const noTime = 'no time passes, so nothing is checked: write a row such as `time  40ms`'
 
 const streamsNamed = (text: string, operators: Operators): MarbleStreams => {
   const [name = ''] = text.split(' ')
@@ -54,8 +62,11 @@ const streamsNamed = (text: string, operators: Operators): MarbleStreams => {
   return operators[name]!
 }
 
-const streamOutcome = ({ rows }: Scenario, streams: MarbleStreams, lengthMs: number, lists: Lists): Outcome => {
-  const results = runStreams(rows, streams, { lengthMs, signs: lists.given })
+const streamOutcome = ({ rows }: Scenario, streams: MarbleStreams, ruler: Ruler, lists: Lists): Outcome => {
+  const timed = rows.filter(({ name }) => !['operator', 'time', 'where'].includes(name))
+  const results = runStreams(rows, streams, { lengthMs: runMs(ruler, timed), signs: lists.given })
+  if (!rows.some(({ name }) => results.has(name))) throw new Error(`no row is checked: write one of ${[...results.keys()].join(', ')}`)
+  if (runMs(ruler, timed) === 0) throw new Error(noTime)
   return { happenings: [], resultOf: ({ name }) => results.get(name) ?? null }
 }
 
@@ -68,18 +79,21 @@ const playScenario = (scenario: Scenario, operators: Operators): Played => {
     const operator = rows.find(({ name }) => name === 'operator')
     const { happenings, resultOf } =
       operator === undefined
-        ? clusterOutcome(scenario)
-        : streamOutcome(scenario, streamsNamed(operator.text, operators), ruler.lengthMs, lists)
+        ? clusterOutcome(scenario, ruler)
+        : streamOutcome(scenario, streamsNamed(operator.text, operators), ruler, lists)
     const differences: string[] = []
     const others = rows
       .filter((row) => row !== where)
       .map((row): Row => {
         if (row.name === 'time') return { ...row, text: rulerText(ruler) }
-        const actual = resultOf(row)
-        if (actual === null) return row
-        const difference = differenceOf(row, actual, ruler, lists)
+        const result = resultOf(row)
+        if (result === null) return row
+        // A row speaks of the time of the ruler, and of its own if that is longer.
+        const own = extended(ruler, lengthOf(row.text))
+        const actual = typeof result === 'string' ? result : new Map([...result].filter(([at]) => at < own.lengthMs))
+        const difference = differenceOf(row, actual, own, lists)
         if (difference !== null) differences.push(difference)
-        return { ...row, text: typeof actual === 'string' ? actual : rowText(ruler, actual, lists.letter) }
+        return { ...row, text: typeof actual === 'string' ? actual : rowText(own, actual, lists.letter) }
       })
     const head = `${title} (line ${line})`
     return {

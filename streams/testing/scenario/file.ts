@@ -32,7 +32,8 @@ export interface Scenario {
 
 const indent = '    '
 const heading = /^# (.+?)(?: \(([^()]*(?:§|Figure)[^()]*)\))?\s*$/
-const rowForm = /^ {4}(\S+(?: \S+)*)(?: {2,}(.*))?$/
+/** Every indented line with text is a row, so none is passed over. */
+const rowForm = /^(?: {4}|\t)\s*(\S+(?: \S+)*)(?:\s+(.*))?$/
 
 /** Reads a file. Text before the first heading belongs to no scenario. */
 export const scenariosIn = (text: string): ReadonlyArray<Scenario> => {

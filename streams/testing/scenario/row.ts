@@ -50,6 +50,15 @@ export const rulerIn = (rows: ReadonlyArray<{ readonly name: string; readonly te
   return lasting.map(({ text }) => rulerOf(text)).reduce((a, b) => (a.lengthMs >= b.lengthMs ? a : b), rulerOf(''))
 }
 
+/** The milliseconds that a row speaks of. */
+export const lengthOf = (text: string): number => partsOf(text).reduce((sum, { ms }) => sum + ms, 0)
+
+/** The same ruler with a column for each further millisecond up to `lengthMs`. */
+export const extended = (ruler: Ruler, lengthMs: number): Ruler =>
+  lengthMs <= ruler.lengthMs
+    ? ruler
+    : { parts: [...ruler.parts, { fromMs: ruler.lengthMs, ms: lengthMs - ruler.lengthMs, isWord: false }], lengthMs }
+
 /** Reads a row of signs. `-` is a millisecond without one. */
 export const momentsOf = (text: string): Moments =>
   new Map(

@@ -3,7 +3,7 @@ import { figure2Settings } from '../../../src/raft/settings.js'
 import { defaultTuning, type Tuning } from '../../server/options.js'
 import { count, settingsIn } from '../words.js'
 import type { Row, Scenario } from './file.js'
-import { momentsOf, rulerOf, type Span, spansOf } from './row.js'
+import { momentsOf, type Span, spansOf } from './row.js'
 
 /** A log as a disk holds it at the start: the term of each entry, and the server's term. */
 export interface FirstLog {
@@ -73,12 +73,13 @@ const forms = {
 export const isGiven = ({ name }: Row): boolean => Object.values(forms).some((form) => form.test(name))
 
 /** Reads the rows that are given. */
-export const setupOf = ({ rows }: Scenario): Setup => {
+export const setupOf = ({ rows }: Scenario, lengthMs: number): Setup => {
   const textOf = (name: string): string | undefined => rows.find((row) => row.name === name)?.text
   const [size, ...settings] = (textOf('cluster') ?? '').split(' ')
   const members = Array.from({ length: count(size) }, (_, i) => nodeId(`n${i + 1}`))
-  const named = rows.flatMap(({ name }) => name.match(/\bn\d+\b/g) ?? []).map(nodeId)
-  const ids = [...new Set([...members, ...named])].sort(byCodeUnit)
+  const others = rows.filter(({ name }) => / (add|runs|log before)\b/.test(name)).flatMap(serversIn)
+  const ids = [...new Set([...members, ...others])].sort(byCodeUnit)
+  for (const row of rows) checkRow(row, rows, ids)
   const every = textOf('snapshot every')
   const disks = textOf('disks')
   if (disks !== undefined && disks !== 'named') throw new Error(`disks ${disks}: write named, or leave the row out`)
@@ -107,8 +108,22 @@ export const setupOf = ({ rows }: Scenario): Setup => {
     cuts: rows.flatMap(cutIn),
     requests: rows.flatMap(requestsIn),
     snapshotEvery: every === undefined ? null : count(every),
-    lengthMs: rulerOf(textOf('time') ?? '').lengthMs,
+    lengthMs,
   }
+}
+
+const serversIn = ({ name }: Row): ReadonlyArray<NodeId> => (name.match(/\bn\d+\b/g) ?? []).map(nodeId)
+
+/** Throws for a row that would have no effect, or that would be true whatever happens. */
+const checkRow = (row: Row, rows: ReadonlyArray<Row>, ids: ReadonlyArray<NodeId>): void => {
+  const { name, text } = row
+  const unknown = serversIn(row).find((id) => !ids.includes(id))
+  if (unknown !== undefined)
+    throw new Error(`${name}: there is no server ${unknown}. A server outside the cluster needs a row such as \`${unknown} runs  ^\``)
+  if (/^(n\d+) → \1$/.test(name)) throw new Error(`${name}: a server sends nothing to itself`)
+  if (forms.request.test(name) && text === '') throw new Error(`${name}: write two spaces after the name, then when it is asked for`)
+  const countsOnce = forms.server.test(name) || forms.cluster.test(name)
+  if (countsOnce && rows.find((other) => other.name === name) !== row) throw new Error(`${name}: this row is there twice`)
 }
 
 const milliseconds = (text: string): number => {

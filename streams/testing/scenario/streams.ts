@@ -62,7 +62,9 @@ export const runStreams = (rows: ReadonlyArray<Row>, streams: MarbleStreams, { l
   const read = new Set(['operator', 'lives', 'time', 'where'])
   const text = (name: string): string | undefined => {
     read.add(name)
-    return rows.find((row) => row.name === name)?.text
+    const [row, second] = rows.filter((row) => row.name === name)
+    if (second !== undefined) throw new Error(`${name}: this row is there twice`)
+    return row?.text
   }
   const play = (name: string, to: Subject<unknown>): void => {
     for (const [at, letter] of momentsOf(text(name)!))
@@ -92,7 +94,8 @@ export const runStreams = (rows: ReadonlyArray<Row>, streams: MarbleStreams, { l
           }),
         ),
     })
-    const [{ fromMs, untilMs } = { fromMs: 0, untilMs: lengthMs }] = spansOf(text('lives') ?? '^')
+    const [{ fromMs, untilMs } = { fromMs: 0, untilMs: lengthMs }, again] = spansOf(text('lives') ?? '^')
+    if (again !== undefined) throw new Error('lives: the streams are subscribed to once, so write one ^')
     for (const [name, result$] of Object.entries(results$))
       subscribeFor(result$, { fromMs, untilMs: Math.min(untilMs, lengthMs) }, scheduler, told(watch(name), values))
     for (const begin of hots) begin() // After the subscriptions, as in RxJS.

@@ -1,6 +1,6 @@
 import type { NodeId } from '../../../src/raft/ids.js'
 import type { Applied } from '../../stateMachine/stateMachine.js'
-import { SameAnswers, sameValue } from '../checkers/answers.js'
+import { SameAnswers } from '../checkers/answers.js'
 import { type Acknowledged, ClientView } from '../checkers/clientView.js'
 import { sameBytes } from '../checkers/logMatching.js'
 import type { Committed } from '../checkers/record.js'
@@ -27,8 +27,8 @@ export class AnswerChecks {
     private readonly judged: Judged,
     private readonly committed: Window<Committed>,
   ) {
-    this.same = judged.same ?? sameValue
-    this.answers = new SameAnswers(this.same)
+    this.answers = new SameAnswers(judged.same)
+    this.same = this.answers.same
     this.view = new ClientView(this.answers, committed, this.same)
     this.model = judged.model?.() ?? null
   }

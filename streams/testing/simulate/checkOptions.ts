@@ -1,8 +1,10 @@
 import { InvalidOption } from '../../options/invalidOption.js'
+import { checkSpelling } from '../../options/misspelt.js'
 import { tuned } from '../../server/options.js'
 import { faultNames } from './faults/index.js'
 import type { SimulateOptions } from './options.js'
 import type { PlannedRound } from './plan.js'
+import type { Workload } from './workload.js'
 
 /**
  * A cluster of fewer than three servers survives no failure. The numbers of clients, and of those that replace clients
@@ -16,6 +18,8 @@ const bounds = {
   operationsPerSecond: { min: 0, max: 1_000_000, whole: false },
   clients: { min: 1, max: 10_000, whole: true },
 } as const
+
+const others = ['faults', 'checks', 'tuning', 'workload', 'disk', 'plan', 'history', 'linearizable', 'tell', 'inspect']
 
 type Bounded = keyof typeof bounds
 
@@ -41,6 +45,7 @@ const isPlan = (plan: NonNullable<SimulateOptions['plan']>): boolean =>
 export const checkOptions = (seed: number, options: SimulateOptions): void => {
   const { servers, groups, forMs, operationsPerSecond, clients, faults = {}, tuning = {}, plan } = options
   checkNumber('seed', seed)
+  checkSpelling(options, [...Object.keys(bounds), ...others])
   for (const [name, value] of Object.entries({ servers, groups, forMs, operationsPerSecond, clients }))
     if (value !== undefined) checkNumber(name as Bounded, value)
   for (const [name, weight] of Object.entries(faults)) {
@@ -50,12 +55,16 @@ export const checkOptions = (seed: number, options: SimulateOptions): void => {
   }
   if (plan !== undefined && !isPlan(plan))
     throw new InvalidOption('plan', 'must be the plan of a result: rounds with chaosMs and known faults')
-  tuned(tuning)
+  checkSpelling(tuning, Object.keys(tuned(tuning)))
 }
 
 /** Throws `InvalidOption` if a workload lacks what it must have. */
-export const checkWorkload = (workload: object): void => {
+export const checkWorkload = (workload: Pick<Workload<unknown, unknown>, 'linearizable' | 'operation'>): void => {
   for (const name of ['codec', 'stateMachine', 'command'])
     if (!(name in workload))
       throw new InvalidOption('workload', `must give an object with codec, stateMachine and command: ${name} is not there`)
+  checkSpelling(workload, ['reads', 'retries', 'model', 'operation', 'linearizable'])
+  const { linearizable, operation } = workload
+  if (linearizable !== undefined && operation === undefined)
+    throw new InvalidOption('workload', 'must have operation beside linearizable: without it there is no history to check')
 }

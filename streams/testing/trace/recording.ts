@@ -3,6 +3,7 @@ import type { RaftEvent } from '../../../src/raft/event.js'
 import { checkedStep } from '../../../src/raft/invariants.js'
 import type { Server } from '../../../src/raft/state/server.js'
 import type { Inspection } from '../../loop/run.js'
+import { checkLimits } from '../limit.js'
 import { stateIn } from '../../recorder/checkpoint.js'
 import { hashStep } from '../simulate/hashStep.js'
 import { TraceHash } from '../simulate/traceHash.js'
@@ -80,6 +81,7 @@ export interface ReplayDiffers {
  * server.inspect$.pipe(record()).subscribe((recording) => writeFileSync('n1.ndjson', toNdjson(recording)))
  */
 export const record = ({ maxSteps = 100_000 }: RecordOptions = {}): OperatorFunction<Inspection, Recording> => {
+  checkLimits({ maxSteps })
   return (step$) => step$.pipe(take(maxSteps), map(lineOf), toArray())
 }
 
