@@ -65,7 +65,17 @@ export const unknownUser: NetworkUser = { incarnation: null, configuration$: NEV
  *    counts only its own vote;
  *  - an error ends the server. Use it if the network cannot work at all, for example because its port is taken.
  */
-export type Network = (message$: Observable<Message>, user?: NetworkUser) => ObservableInput<NetworkEvent>
+export interface Network {
+  (message$: Observable<Message>, user?: NetworkUser): ObservableInput<NetworkEvent>
+  /**
+   * True if it carries the messages `Ask` and `Answer`. Left out: key/value servers prefer HTTP for their questions to
+   * each other, where they know the address.
+   */
+  readonly carriesAsk?: boolean
+}
+
+/** Marks a network that carries every kind of message. */
+export const carryingAsk = (network: Network): Network => Object.assign(network, { carriesAsk: true })
 
 /**
  * Why a network cannot be used, with a sentence that says what to do.

@@ -1,11 +1,12 @@
 import { type IncomingHttpHeaders, type OutgoingHttpHeaders, request as httpRequest } from 'node:http'
-import { filter, firstValueFrom, map, merge, Subscription } from 'rxjs'
+import { filter, firstValueFrom, identity, map, merge, Subscription } from 'rxjs'
 import { kvHttp, type KvListening } from '../../streams/kv/http/http.js'
 import type { KvHttpOptions } from '../../streams/kv/http/options.js'
 import { createKvServer, type KvServer, type KvServerOptions } from '../../streams/kv/server/kvServer.js'
 import { memoryNetwork } from '../../streams/network/memory/memoryNetwork.js'
 import { memoryStorage } from '../../streams/storage/memory/memoryStorage.js'
 import { ids } from './cluster.js'
+import type { Network } from '../../streams/network/network.js'
 
 export interface Answer {
   readonly status: number
@@ -72,10 +73,12 @@ export const httpCluster = async (
   {
     running = ids,
     seemsTo = null,
+    around = identity,
     ...serverOptions
   }: Partial<KvServerOptions> & {
     readonly running?: ReadonlyArray<string>
     readonly seemsTo?: keyof typeof seemings | null
+    readonly around?: (network: Network) => Network
   } = {},
 ) => {
   const network = memoryNetwork()
@@ -84,7 +87,7 @@ export const httpCluster = async (
   const servers = new Map<string, KvServer>()
   const listening = new Map<string, KvListening>()
   for (const id of running) {
-    const server = createKvServer({ ...serverOptions, id, network: network.join(id), storage: memoryStorage(ids) })
+    const server = createKvServer({ ...serverOptions, id, network: around(network.join(id)), storage: memoryStorage(ids) })
     server.start()
     living.add(() => server.kill())
     servers.set(id, server)

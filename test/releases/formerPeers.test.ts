@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { filter, firstValueFrom, lastValueFrom, type Observable, of, toArray } from 'rxjs'
+import { filter, firstValueFrom, lastValueFrom, NEVER, type Observable, of, tap, toArray } from 'rxjs'
 import { noMembers } from '../../src/raft/state/configuration.js'
 import { peersOverHttp } from '../../streams/former/peers/peersOverHttp.js'
 import { Connector } from '../../streams/http/connector.js'
@@ -60,7 +60,7 @@ describe('a follower among servers of a former release', () => {
 
 /** The other servers seem to answer there. */
 const peersOver = (url: string | null, run: object = {}) => {
-  const raft = { state$: of({ lastRuns: [{ id: 'n2', run }] }) as never }
+  const raft = { state$: of({ lastRuns: [{ id: 'n2', run }] }), readIndex: () => NEVER } as never
   return peersOverHttp({ server: { id: 'n1', raft }, connector: new Connector(), book: { urlOf: () => url } })
 }
 
@@ -100,5 +100,34 @@ describe('if a server of a former release gives no answer', () => {
     ['of this release', peersOver('http://127.0.0.1:1', { answers: true })],
   ])('a server %s is not asked so', (_, peers) => {
     expect([peers.changeMembers('n2', {}, by), peers.transfer('n2', null, by), peers.figures('n2', null)]).toEqual([null, null, null])
+  })
+})
+
+describe('servers behind a network that their user wrote', () => {
+  const renewing = async (prepare: (cluster: HttpCluster) => void = () => undefined) => {
+    const kinds = new Set<string>()
+    const own = await httpCluster(
+      {},
+      { around: (network) => (message$, user) => network(message$.pipe(tap(({ _tag }) => kinds.add(_tag))), user) },
+    )
+    const leading = await own.leader()
+    prepare(own)
+    const at = leading === 'n1' ? 'n2' : 'n1'
+    const path = '/v1/leases/00000000000000a1'
+    while ((await own.ask(at, { method: 'PUT', path: `${path}?ttlMs=60000` })).status === 503);
+    const { status } = await own.ask(at, { method: 'POST', path })
+    own.close()
+    return { status, hasAsked: kinds.has('Ask') }
+  }
+
+  it('send it no kind of message that came after bc0cd008', async () => {
+    expect(await renewing()).toEqual({ status: 200, hasAsked: false })
+  })
+
+  it.each([
+    ['do not know', (peers: Record<string, string>, id: string) => Reflect.deleteProperty(peers, id)],
+    ['cannot reach', (peers: Record<string, string>, id: string) => (peers[id] = peers[id]!.replace('127.0.0.1', '[::1]'))],
+  ])('ask over it if they %s the address of the leader', async (_, change) => {
+    expect(await renewing(({ peers }) => Object.keys(peers).forEach((id) => change(peers, id)))).toEqual({ status: 200, hasAsked: true })
   })
 })

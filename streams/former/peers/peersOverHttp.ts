@@ -1,7 +1,7 @@
 import type { IncomingMessage } from 'node:http'
 import { createInterface } from 'node:readline'
 import { either } from 'fp-ts'
-import { defaultIfEmpty, finalize, from, map, mergeMap, type Observable, of, take } from 'rxjs'
+import { defaultIfEmpty, finalize, from, map, mergeMap, type MonoTypeOperatorFunction, type Observable, of, tap } from 'rxjs'
 import { encodeRequest } from '../../../src/kv/requestCodec.js'
 import type { ClientBook } from '../../http/clientBook.js'
 import { type Connector, originOf } from '../../http/connector.js'
@@ -9,36 +9,44 @@ import { type Begun, begin, exchange } from '../../http/exchange.js'
 import { sender } from '../../kv/client/http/httpTransport.js'
 import { Figures } from '../../kv/dashboard/state.js'
 import { indeterminate } from '../../kv/gateway/outcome.js'
-import type { Peers, Refused, TransferEnd } from '../../kv/gateway/peers.js'
+import type { FormerPeers, Refused, TransferEnd } from '../../kv/gateway/peers.js'
 import { decodeJson } from '../../kv/question.js'
 import type { KvReply } from '../../kv/reply.js'
 import type { KvServer } from '../../kv/server/kvServer.js'
 import type { ToldStage } from '../../kv/toldStage.js'
 import type { Delivery } from '../../kv/transport.js'
+import { present } from '../../rx/present.js'
 
 const maxAnswerBytes = 64 << 20
 
 export interface PeersOverHttpOptions {
-  readonly server: Pick<KvServer, 'id'> & { readonly raft: Pick<KvServer['raft'], 'state$'> }
+  readonly server: Pick<KvServer, 'id' | 'carriesAsk'> & { readonly raft: Pick<KvServer['raft'], 'state$' | 'readIndex'> }
   readonly connector: Connector
   /** Where the other servers answer HTTP. */
   readonly book: Pick<ClientBook, 'urlOf'>
 }
 
 /**
- * Reaches servers of former releases, which do not know `raft.ask`: over HTTP, with the token of the client. README.md
- * says when this folder can be deleted.
+ * Reaches servers over HTTP, with the token of the client: those of former releases, which do not know `raft.ask`, and
+ * those behind a network that may not carry it. README.md says when this folder can be deleted.
  */
-export const peersOverHttp = ({ server: { id, raft }, connector, book }: PeersOverHttpOptions): Omit<Peers, 'isLate'> => {
+export const peersOverHttp = ({ server: { id, raft, carriesAsk = true }, connector, book }: PeersOverHttpOptions): FormerPeers => {
   const send = sender(connector, maxAnswerBytes)
+  /** A leader whose network answered when its HTTP did not. For the rest of its term it is asked over that network. */
+  let withoutHttp: { readonly id: string; readonly term: number | undefined } | null = null
+  const termNow = (): number | undefined => present(raft.state$)?.currentTerm
+  const onNeverSent = (leader: string): void => {
+    const term = termNow()
+    if (!carriesAsk) raft.readIndex().subscribe(({ _tag }) => _tag === 'Read' && (withoutHttp = { id: leader, term }))
+  }
   /** Null for any other server: it can be asked as soon as its run is known here. */
   const urlOf = (to: string): string | null => {
-    let isFormer = false
-    raft.state$.pipe(take(1)).subscribe(({ lastRuns }) => {
-      isFormer = lastRuns.some((last) => last.id === to && last.run.answers !== true)
-    })
-    return isFormer ? book.urlOf(to) : null
+    const isFormer = present(raft.state$)?.lastRuns.some((last) => last.id === to && last.run.answers !== true) === true
+    const mayLoseAsk = !carriesAsk && !(withoutHttp?.id === to && withoutHttp.term === termNow())
+    return to !== id && (isFormer || mayLoseAsk) ? book.urlOf(to) : null
   }
+  const noting = <T extends { readonly _tag: string }>(leader: string): MonoTypeOperatorFunction<T> =>
+    tap(({ _tag }) => _tag === 'NeverSent' && onNeverSent(leader))
   /** They do not pass on a request that has this header. Otherwise two servers could send it to and fro. */
   const headersOf = (token: string | null) => ({
     'rxraft-forwarded': id,
@@ -49,12 +57,18 @@ export const peersOverHttp = ({ server: { id, raft }, connector, book }: PeersOv
     const url = urlOf(to)
     return url === null
       ? null
-      : begin(connector, originOf(url), { method: 'POST', path, headers: headersOf(token), body: Buffer.from(body) })
+      : begin(connector, originOf(url), { method: 'POST', path, headers: headersOf(token), body: Buffer.from(body) }).pipe(noting(to))
   }
   return {
+    isWayTo: (to) => urlOf(to) !== null,
     execute: (leader, { user: _, ...request }, token) => {
       const url = urlOf(leader)
-      return url === null ? null : from(send(url, [encodeRequest(request)], { token })).pipe(map((delivery) => replyIn(delivery, token)))
+      return url === null
+        ? null
+        : from(send(url, [encodeRequest(request)], { token })).pipe(
+            noting(leader),
+            map((delivery) => replyIn(delivery, token)),
+          )
     },
     changeMembers: (leader, change, { token }) =>
       post(leader, '/v1/members', token, JSON.stringify(change))?.pipe(

@@ -41,11 +41,16 @@ export interface Peers {
   figures(server: string, token: string | null): Observable<Figures> | null
 }
 
+/** The way to servers that `raft.ask` may not reach. */
+export interface FormerPeers extends Omit<Peers, 'isLate'> {
+  /** True if that server is to be asked this way. */
+  isWayTo(server: string): boolean
+}
+
 export interface PeersOptions {
   readonly server: Pick<KvServer, 'id' | 'submit' | 'raft'>
   readonly scheduler: SchedulerLike
-  /** The way to servers of former releases. */
-  readonly former?: Omit<Peers, 'isLate'>
+  readonly former?: FormerPeers
   /** While this is true, the leader answers. Left out: requests wait until this server has rebuilt its store. */
   readonly isRebuilding?: () => boolean
 }
@@ -63,7 +68,8 @@ let changes = 0
  */
 export const peersOf = ({ server, scheduler, former, isRebuilding = () => false }: PeersOptions): Peers => {
   const { raft } = server
-  const ask = (to: string, question: Question): Observable<Uint8Array> | null => raft.ask(to, encodeQuestion(question))
+  const ask = (to: string, question: Question): Observable<Uint8Array> | null =>
+    former?.isWayTo(to) === true ? null : raft.ask(to, encodeQuestion(question))
   const isDiskSlow = (): boolean => scheduler.now() - (present(raft.state$)?.writeProgress.pending[0]?.askedAt ?? Infinity) > slowMs
   const isLate = (): boolean => isRebuilding() || isDiskSlow()
   return {

@@ -45,6 +45,8 @@ export interface KvServer {
   readonly group: number
   /** The Raft server that holds the log. */
   readonly raft: Raft<Uint8Array, KvResult>
+  /** False if its network does not say that it carries `Ask`. */
+  readonly carriesAsk?: boolean
   /** Opens the storage and joins the cluster. */
   start(): void
   /** Finishes the write under way, then closes the storage. */
@@ -156,6 +158,8 @@ export const kvServerOver = (
     id: raft.id,
     group: tuned.group ?? rootGroup,
     raft,
+    // The network of a host came after `Ask`.
+    carriesAsk: tuned.network.carriesAsk ?? tuned.group !== undefined,
     start: () => {
       raft.start()
       const work = { ...tuned, role$: raft.role$, store, propose }

@@ -1,6 +1,6 @@
 import { concatMap, defer, EMPTY, from, isObservable, merge, type Observable, of, tap, throwError } from 'rxjs'
 import type { Message } from '../../../src/raft/messages.js'
-import { type Network, type NetworkEvent, unknownUser } from '../../network/network.js'
+import { carryingAsk, type Network, type NetworkEvent, unknownUser } from '../../network/network.js'
 import { messagePortNetwork } from '../../network/port/messagePortNetwork.js'
 import { knownIncarnation } from '../../network/tcp/options.js'
 import { isDispensable, tooLong } from '../../network/unsendable.js'
@@ -41,7 +41,7 @@ export const webSocketNetwork = (options: WebSocketNetworkOptions): Network => {
     return isDispensable(message) ? EMPTY : throwError((): unknown => tooLong(message.to, length, maxFrameBytes))
   }
 
-  return (message$, user = unknownUser) =>
+  return carryingAsk((message$, user = unknownUser) =>
     defer((): Observable<NetworkEvent> => {
       const incarnation = knownIncarnation(settings, user)
       const connections = new Connections({ ...settings, incarnation, constants: user.constants ?? {} })
@@ -52,5 +52,6 @@ export const webSocketNetwork = (options: WebSocketNetworkOptions): Network => {
       )
       const urls$ = isObservable(peers) ? peers : of(peers)
       return merge(connections.rejected$, event$, accepting(connections), callingAll(urls$, connections))
-    })
+    }),
+  )
 }
