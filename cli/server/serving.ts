@@ -151,6 +151,7 @@ const serve = (setup: Setup, machine: Machine, network: TcpNetwork, { trouble$, 
     users: users === undefined ? null : userFile(users, onTrouble).pipe(shareReplay({ bufferSize: 1, refCount: true })),
     host: listen,
     hostNames,
+    onTrouble,
     tls: clientTls === null ? null : credentialFiles(clientTls, { onTrouble }),
     peers: Object.fromEntries(peers.map(({ id, host, httpPort: port }) => [id, urlAt({ host, port, isSecure: clientTls !== null })])),
   }

@@ -4,7 +4,7 @@ import type { RequestUser } from '../../src/kv/auth/commands.js'
 import { anonymous, isQuery, type KvCommand, type KvRequest } from '../../src/kv/command.js'
 import { isAnswer, type KvAnswer, type KvRefusal, type KvResult, refusalMessage } from '../../src/kv/result.js'
 import { versionOf } from '../../src/kv/versions.js'
-import { isVoter, membersOf } from '../../src/raft/state/configuration.js'
+import { isVoter, membersOf, noMembers } from '../../src/raft/state/configuration.js'
 import { type Access, type Right, rightsFor } from '../kv/access.js'
 import type { Gateway } from '../kv/gateway/gateway.js'
 import type { GatewayOutcome } from '../kv/gateway/outcome.js'
@@ -46,7 +46,7 @@ export const idOf = (name: string): bigint => createHash('sha256').update(name).
 
 /** True if this server gets the log, and does not vote. */
 export const isLearner = ({ server }: Pick<EtcdContext, 'server'>): boolean => {
-  const configuration = present(server.raft.configuration$)!
+  const configuration = present(server.raft.configuration$) ?? noMembers
   return membersOf(configuration).some((member) => member.id === server.id && !isVoter(configuration, member))
 }
 

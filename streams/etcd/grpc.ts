@@ -6,6 +6,7 @@ import { framed, MessageReader } from './framing.js'
 import type { Message } from './protobuf.js'
 import { AnswerRoom, requestRoom, type Rooms } from './room.js'
 import { other, Status } from './status.js'
+import type { ReportBug } from '../http/bugs.js'
 
 /**
  * gRPC on HTTP/2, as far as etcd's API needs it. A call is a stream of requests that becomes a stream of
@@ -107,6 +108,14 @@ export interface CallBounds {
   /** The most bytes of a request. */
   readonly maxRequestBytes: number
   readonly rooms: Rooms
+  readonly reportBug: ReportBug
+}
+
+/** The status with which an error ends its call. Any error but a `Status` is a bug. */
+export const statusOfError = (error: unknown, { reportBug }: Pick<CallBounds, 'reportBug'>): Status => {
+  if (error instanceof Status) return error
+  reportBug(error)
+  return other('Internal', String(error))
 }
 
 const beginning = headerBlock([
@@ -119,7 +128,8 @@ const trailersOf = ({ code, message }: Status): Uint8Array =>
   headerBlock([['grpc-status', `${code}`], ...(message === '' ? [] : [['grpc-message', escaped(message)] as const])])
 
 /** Answers a call with the method that its path names. */
-export const answerCall = (methods: Methods, { maxRequestBytes, rooms }: CallBounds, stream: Stream): void => {
+export const answerCall = (methods: Methods, bounds: CallBounds, stream: Stream): void => {
+  const { maxRequestBytes, rooms } = bounds
   const { headers } = stream
   const refusal = headers[':method'] !== 'POST' ? 405 : headers['content-type']?.startsWith('application/grpc') !== true ? 415 : null
   if (refusal !== null) return stream.respond(headerBlock([[':status', `${refusal}`]]), true)
@@ -166,14 +176,14 @@ export const answerCall = (methods: Methods, { maxRequestBytes, rooms }: CallBou
     },
   }
   answering.add(
-    method(requests.message$, call).subscribe({
+    defer(() => method(requests.message$, call)).subscribe({
       next: (response) => {
         begin()
         stream.write(framed(response))
         if (stream.waitingBytes === 0) answers.leave()
         else paused$?.next(true)
       },
-      error: (error: unknown) => end(trailersOf(error instanceof Status ? error : other('Internal', String(error)))),
+      error: (error: unknown) => end(trailersOf(statusOfError(error, bounds))),
       complete: () => end(success),
     }),
   )

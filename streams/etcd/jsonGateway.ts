@@ -3,14 +3,15 @@ import { processText } from '../kv/http/metrics.js'
 import { liveHeaders } from '../http/live.js'
 import { splitUrl } from '../http/path.js'
 import type { EtcdContext } from './context.js'
-import type { CallBounds, Codec, Methods } from './grpc.js'
+import { type CallBounds, type Codec, type Methods, statusOfError } from './grpc.js'
 import { healthAt } from './health.js'
 import { BadJson } from './json.js'
 import { objectsIn } from './objects.js'
 import { isStream, methodAt } from './routes.js'
 import { outlet } from './outlet.js'
-import { other, Status } from './status.js'
+import { other, type Status } from './status.js'
 import { apiVersion } from './version.js'
+import { subscribeFor } from '../http/requestScope.js'
 
 /**
  * What etcd answers over HTTP/1.1: `/version`, `/health`, the probes `/livez` and `/readyz`, `/metrics`, and its
@@ -25,8 +26,7 @@ export const answerHttp = (context: EtcdContext, methods: Methods, bounds: CallB
   if (path === '/version') return sendJson(res, 200, { etcdserver: apiVersion, etcdcluster: apiVersion, storage: apiVersion })
   // `etcdctl check datascale` reads how much memory the process has. The port for HTTP has all figures.
   if (health$ === null) return send(res, 200, plainText, processText())
-  const asking = health$.subscribe(({ isWell, text }) => send(res, isWell ? 200 : 503, plainText, text))
-  res.on('close', () => asking.unsubscribe())
+  subscribeFor(res, health$, ({ isWell, text }) => send(res, isWell ? 200 : 503, plainText, text))
 }
 
 const plainText = 'text/plain; charset=utf-8'
@@ -51,13 +51,8 @@ const json: Codec = {
   },
 }
 
-const answerMethod = (
-  methods: Methods,
-  path: string,
-  { maxRequestBytes, rooms }: CallBounds,
-  req: IncomingMessage,
-  res: ServerResponse,
-): void => {
+const answerMethod = (methods: Methods, path: string, bounds: CallBounds, req: IncomingMessage, res: ServerResponse): void => {
+  const { maxRequestBytes, rooms } = bounds
   const name = methodAt(path)
   if (name === null) return sendStatus(res, other('NotFound', 'Not Found'))
   if (req.method !== 'POST') return sendStatus(res, other('Unimplemented', 'Method Not Allowed'))
@@ -69,18 +64,19 @@ const answerMethod = (
     if (!res.headersSent) res.writeHead(200, { 'content-type': 'application/json', ...(isOne ? {} : liveHeaders) })
   }
   const { paused$, room: roomForAnswer } = answers
-  const answering = method(objectsIn(req, inJson(maxRequestBytes), rooms), {
+  const message$ = method(objectsIn(req, inJson(maxRequestBytes), rooms), {
     headers: req.headers,
     paused$,
     codec: json,
     room: roomForAnswer,
-  }).subscribe({
+  })
+  subscribeFor(res, message$, {
     next: (message) => {
       begin()
       answers.write(isOne ? message : Buffer.concat([before, message, after]))
     },
     error: (error: unknown) => {
-      const status = error instanceof Status ? error : other('Internal', String(error))
+      const status = statusOfError(error, bounds)
       if (!res.headersSent) return sendStatus(res, status)
       return answers.end(`${JSON.stringify({ error: bodyOf(status) })}\n`)
     },
@@ -89,7 +85,6 @@ const answerMethod = (
       answers.end()
     },
   })
-  res.on('close', () => answering.unsubscribe())
 }
 
 /** The length in JSON of a request with so many bytes: base64 makes four characters of three, and fields have names. */

@@ -33,6 +33,9 @@ import { maintenanceService } from './services/maintenance.js'
 import { electionService, lockService } from './services/turns.js'
 import { watchService } from './services/watch.js'
 import { failure, other } from './status.js'
+import { bugReporter } from '../http/bugs.js'
+import type { Handle } from '../http/pipelining.js'
+import { scoped } from '../http/requestScope.js'
 
 /**
  * A server of etcd's API that listens.
@@ -97,7 +100,7 @@ const listen = (
     methodsOfClients.set(client, its)
     return its
   }
-  const bounds = { ...options, rooms: roomsOf(options.maxBufferedBytes, options.scheduler) }
+  const bounds = { ...options, rooms: roomsOf(options.maxBufferedBytes, options.scheduler), reportBug: bugReporter(options.onTrouble) }
   const maxCalls = options.maxRequests + options.maxWatches
   let calls = 0
   boundConnections(server, { options, counted: { connections: 0, connectionsRefused: { ...noneRefused } } })
@@ -110,11 +113,12 @@ const listen = (
     },
     onStreamEnd: () => calls--,
   })
-  http.on('request', (req, res) => {
+  const handle: Handle = (req, res) => {
     const refusal = refusedBySender(req, { ...options, corsOrigins: [] }, book)
     if (refusal === null) answerHttp(context, methodsFor(req.socket), bounds, req, res)
     else res.writeHead(refusal.status, refusal.headers).end(refusal.body as string)
-  })
+  }
+  http.on('request', scoped(bounds.reportBug, handle))
   failUnlessListening(server, options, (error) => subscriber.error(error))
   const close = (): Observable<never> => {
     const closed$ = new AsyncSubject<never>()

@@ -6,6 +6,7 @@ import { checkUsers, type KvUser } from '../kv/access.js'
 import type { KvServer } from '../kv/server/kvServer.js'
 import { defaultClock } from '../server/options.js'
 import { checkCredentials, type Renewable } from '../tls/credentials.js'
+import { warn } from '../http/bugs.js'
 
 /**
  * The options of `kvEtcd`.
@@ -34,6 +35,7 @@ export interface KvEtcdOptions extends Partial<KvEtcdTuning> {
  *   maxRequestBytes: 1 << 20, maxBufferedBytes: 32 << 20, maxConnections: 1_024, maxConnectionsPerAddress: 256,
  *   maxRequests: 1_024, maxWatches: 1_000, maxCallsPerConnection: 100, progressMs: 5_000, hostNames: ['kv.example.org'],
  *   users: [{ name: 'grafana', token: 'f1a7c1e0b9d24d6e', may: ['read'] }], tokenTtlMs: 3_600_000, scheduler, random,
+ *   onTrouble: (trouble) => console.error(trouble),
  * }
  * kvEtcd({ server: kvServer, port: 7601, ...tuning }).subscribe()
  */
@@ -100,6 +102,8 @@ export interface KvEtcdTuning {
    * day.
    */
   readonly tokenTtlMs: number
+  /** Gets a sentence if a request fails because of a bug. The server goes on. Default: a warning of the process. */
+  readonly onTrouble: (trouble: string) => void
   readonly scheduler: SchedulerLike
   /** Uniform in [0, 1), for the ids of leases. Default `Math.random`. */
   readonly random: () => number
@@ -125,6 +129,7 @@ const defaults = {
   maxCallsPerConnection: 10_000,
   progressMs: 600_000,
   tokenTtlMs: 86_400_000,
+  onTrouble: warn,
 }
 
 /** The options with defaults. Throws `InvalidOption`. */
@@ -150,6 +155,7 @@ export const tunedEtcd = (options: KvEtcdOptions): TunedEtcd => {
     maxCallsPerConnection: whole(1, 2 ** 32 - 1),
     progressMs: whole(),
     tokenTtlMs: whole(),
+    onTrouble: fn,
     scheduler,
     random: fn,
   })

@@ -33,18 +33,14 @@ export const userOf = (context: WithUsers, call: Call, rights: ReadonlyArray<Rig
     const token = tokenIn(call)
     if (context.users.isReady(token)) return of(checkedUser(context, token, rights))
     return context.users.isKnown$.pipe(
-      mergeMap((isKnown) => {
-        // Users may be enabled, and this server was just started.
-        if (!isKnown) throw failure('NoLeader')
-        return userNow(context, call, rights)
+      mergeMap((isKnown) => (isKnown ? context.users.canCheck$(token) : of(false))),
+      map((canCheck) => {
+        // This server was just started, or is behind. Users may be enabled, and the token may be valid.
+        if (!canCheck) throw failure('NoLeader')
+        return checkedUser(context, token, rights)
       }),
     )
   })
-
-const userNow = (context: WithUsers, call: Call, rights: ReadonlyArray<Right>): Observable<RequestUser | undefined> => {
-  const token = tokenIn(call)
-  return context.users.ready$(token).pipe(map(() => checkedUser(context, token, rights)))
-}
 
 /** The refusal of an operator's user that has not all these rights. They count until users are enabled in the store. */
 export const refusalOfRights = (
@@ -84,8 +80,16 @@ export const allowed = (context: WithUsers, call: Call, needed: keyof typeof nee
   allowedBy(context, call, needs[needed].refusalOf, needs[needed].rights)
 
 /** Lets any user pass, by what this server knows. It waits for no leader, also right after a start. */
-export const allowedNow = (context: WithUsers, call: Call): Observable<void> =>
-  userNow(context, call, needs.anyUser.rights).pipe(map(checked(context, refusalOfUser)))
+export const allowedNow = (context: WithUsers, call: Call): Observable<void> => {
+  const token = tokenIn(call)
+  return context.users.canCheck$(token).pipe(
+    map((canCheck) => {
+      if (!canCheck && context.users.userOf(token) === 'InvalidToken') throw failure('NoLeader')
+      return checkedUser(context, token, needs.anyUser.rights)
+    }),
+    map(checked(context, refusalOfUser)),
+  )
+}
 
 /**
  * Like `allowed`, by what this server knows: for what it answers alone, also without a majority. A server that has

@@ -1,5 +1,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { type HttpAnswer, overloaded, problem } from './answer.js'
+import { guarded } from './requestScope.js'
 
 /** The number of bytes of bodies in memory. */
 export interface Buffered {
@@ -57,7 +58,7 @@ export const readBody = (
     if (buffered.bytes > maxBufferedBytes) return stop(overloaded('maxBufferedBytes'))
     chunks.push(chunk)
   }
-  const onEnd = (): void => done(chunks.length === 1 ? chunks[0]! : Buffer.concat(chunks, length))
+  const onEnd = (): void => guarded(res, () => done(chunks.length === 1 ? chunks[0]! : Buffer.concat(chunks, length)))
   req.on('data', onData).on('end', onEnd)
   res.on('close', () => {
     buffered.bytes -= length

@@ -1,6 +1,7 @@
 import type { ServerResponse } from 'node:http'
 import { type SchedulerLike, Subscription } from 'rxjs'
 import type { StallTimer } from './stallTimer.js'
+import { guarded } from './requestScope.js'
 
 /** Writes one slice a turn while the socket takes them. Then calls `ended`. */
 export const writeSlices = (
@@ -23,7 +24,7 @@ export const writeSlices = (
   const goOn = (): void => {
     client.end()
     turn.unsubscribe()
-    turn = scheduler.schedule(write)
+    turn = scheduler.schedule(() => guarded(res, write))
   }
   const stop = (): void => {
     turn.unsubscribe()

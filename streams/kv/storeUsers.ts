@@ -14,6 +14,7 @@ import {
   skip,
   take,
   takeUntil,
+  tap,
   timeout,
   timer,
 } from 'rxjs'
@@ -52,9 +53,9 @@ export interface StoreUsers {
   readonly known$: Observable<true>
   /** Emits once: true if `known$` has emitted, at once or in time. If it is false, allow nothing. */
   readonly isKnown$: Observable<boolean>
-  /** Emits once, when this server can check the token. Mostly that is at once. */
-  readonly ready$: (token: string | null) => Observable<unknown>
-  /** True if `isKnown$` and `ready$` would emit at once, and both say yes: then nothing needs to wait for them. */
+  /** Emits once: true when this server can check the token, which is mostly at once. False if it stays behind. */
+  readonly canCheck$: (token: string | null) => Observable<boolean>
+  /** True if `isKnown$` and `canCheck$` would emit at once, and both say yes: then nothing needs to wait for them. */
   readonly isReady: (token: string | null) => boolean
   /** The user of a token. Undefined: there is no token, or users are not enabled. */
   readonly userOf: (token: string | null) => RequestUser | 'InvalidToken' | undefined
@@ -76,30 +77,43 @@ export const storeUsers = ({ server, scheduler, leaderWaitMs }: StoreUsersOption
     shareReplay({ bufferSize: 1, refCount: true }),
   )
   let isKnown = false
-  const known$ = defer(() => server.raft.read$(() => true)).pipe(
+  const caughtUp$ = defer(() => server.raft.read$(() => true)).pipe(
     repeat({ delay: () => merge(timer(retryMs, scheduler), server.raft.leader$?.pipe(skip(1)) ?? []) }),
     first(({ _tag }) => _tag === 'Read'),
+  )
+  const known$ = caughtUp$.pipe(
     map((): true => (isKnown = true)),
     shareReplay({ bufferSize: 1, refCount: true }),
   )
-  const isApplied = (token: string | null): boolean => token === null || editionIn(token) <= editionOf(server.store().auth)
+  const userIn = (token: string): RequestUser | null => userOf(server.store(), token, wallNowOf(scheduler)())
+  const isApplied = (token: string | null): boolean => {
+    if (token === null) return true
+    const edition = editionIn(token)
+    return edition === null ? userIn(token) !== null : edition <= editionOf(server.store().auth)
+  }
+  const canCheck$ = (token: string | null): Observable<boolean> =>
+    isApplied(token)
+      ? of(true)
+      : defer(() => {
+          let isCaughtUp = false
+          const read$ = caughtUp$.pipe(
+            tap(() => (isCaughtUp = true)),
+            // A shard gets its users from group 0, so it may lack an edition though it has all of its own log.
+            filter(() => editionIn(token!) === null),
+          )
+          return merge(auth$.pipe(filter(() => isApplied(token))), read$).pipe(
+            map(() => true),
+            take(1),
+            timeout({ first: leaderWaitMs, scheduler, with: () => of(isCaughtUp) }),
+          )
+        })
   return {
     auth: () => server.store().auth,
     known$,
     isKnown$: merge(known$, timer(leaderWaitMs, scheduler).pipe(map(() => false))).pipe(take(1)),
     isReady: (token) => isKnown && isApplied(token),
-    ready$: (token) => {
-      if (isApplied(token)) return of(null)
-      return auth$.pipe(
-        filter(() => isApplied(token)),
-        take(1),
-        timeout({ first: leaderWaitMs, scheduler, with: () => of(null) }),
-      )
-    },
-    userOf: (token) =>
-      token === null || !server.store().auth.isEnabled
-        ? undefined
-        : (userOf(server.store(), token, wallNowOf(scheduler)()) ?? 'InvalidToken'),
+    canCheck$,
+    userOf: (token) => (token === null || !server.store().auth.isEnabled ? undefined : (userIn(token) ?? 'InvalidToken')),
     whileAllowed: (user, range, refusalOf = refusalToRead) => {
       const denied$ = auth$.pipe(
         map((auth) => {

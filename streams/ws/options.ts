@@ -5,6 +5,7 @@ import { check, fn, having, list, optional, scheduler, text, whole } from '../op
 import { withDefaults } from '../options/given.js'
 import { InvalidOption } from '../options/invalidOption.js'
 import { defaultClock } from '../server/options.js'
+import { warn } from '../http/bugs.js'
 
 /**
  * The options of `serveStore`: a port of its own, or a server of yours.
@@ -31,6 +32,7 @@ export interface ServeStoreOptions extends Partial<ServeStoreTuning> {
  *   host: '0.0.0.0', path: '/store', authenticate: (token) => token === 'f1a7c1e0b9d24d6e',
  *   hostNames: ['todos.example.org'], corsOrigins: ['https://app.example.org'], maxConnections: 100,
  *   maxMessageBytes: 1 << 16, maxBufferedBytes: 1 << 20, maxRingBytes: 4 << 20, heartbeatMs: 10_000, scheduler,
+ *   onTrouble: (trouble) => console.error(trouble),
  * }
  * serveStore(store, { port: 7501, ...tuning }).subscribe()
  */
@@ -61,6 +63,8 @@ export interface ServeStoreTuning {
   readonly maxRingBytes: number
   /** Between two signs of life. A page that gives none in that time is cut off. Default 10,000. */
   readonly heartbeatMs: number
+  /** Gets a sentence if a bug ends the connection of a page. The server goes on. Default: a warning of the process. */
+  readonly onTrouble: (trouble: string) => void
   readonly scheduler: SchedulerLike
 }
 
@@ -74,6 +78,7 @@ const defaults = {
   maxBufferedBytes: 1 << 20,
   maxRingBytes: 4 << 20,
   heartbeatMs: 10_000,
+  onTrouble: warn,
 }
 
 export type TunedServeStore = ReturnType<typeof tunedServeStore>
@@ -96,6 +101,7 @@ export const tunedServeStore = (options: ServeStoreOptions) => {
     maxBufferedBytes: whole(),
     maxRingBytes: whole(),
     heartbeatMs: whole(),
+    onTrouble: fn,
     scheduler,
   })
   return tuned

@@ -26,6 +26,7 @@ import type { TunedServeStore } from './options.js'
 import type { Ring } from './ring.js'
 import { historyOf, isProof, proofOf } from './signing.js'
 import type { StateText, StateTexts } from './stateTexts.js'
+import type { ReportBug } from '../http/bugs.js'
 
 /** What the pages of one server share. */
 export interface PagesContext {
@@ -33,6 +34,7 @@ export interface PagesContext {
   readonly options: TunedServeStore
   readonly ring: Ring
   readonly texts: StateTexts
+  readonly reportBug: ReportBug
 }
 
 type Hello = Extract<PageMessage, { readonly _tag: 'Hello' }>
@@ -50,6 +52,9 @@ const behindMs = 5_000
 
 /** How long the log may take to answer. Then the page is sent to another server, which may reach a majority. */
 const answerMs = 10_000
+
+/** The close code of RFC 6455, §7.4.1. */
+const internalError = 1011
 
 /** Before every change that a ring has. */
 const beforeAll = -1
@@ -79,7 +84,7 @@ export class Page {
     private readonly context: PagesContext,
   ) {
     const { heartbeatMs, scheduler } = context.options
-    socket.on('message', (data, isBinary) => this.receive(data, isBinary))
+    socket.on('message', (data, isBinary) => this.guarded(() => this.receive(data, isBinary)))
     socket.on('pong', () => (this.isAlive = true))
     socket.on('error', () => undefined) // `close` follows.
     socket.on('close', () => this.living.unsubscribe())
@@ -122,7 +127,7 @@ export class Page {
     this.taking = taking
     this.living.add(taking)
     taking.add(
-      this.context.texts.text$.subscribe((text) => {
+      this.subscribe(this.context.texts.text$, (text) => {
         this.position = text.position
         this.sending = [textOf(headerOf(text, this.session)), ...text.parts].values()
         this.pump()
@@ -154,6 +159,24 @@ export class Page {
     this.socket.close(code, reason)
   }
 
+  /** A bug ends this connection, and nothing else. The page connects again. */
+  private readonly fail = (error: unknown): void => {
+    this.context.reportBug(error)
+    this.end(internalError, 'The server failed at this page, and its log says why.')
+  }
+
+  private guarded(work: () => void): void {
+    try {
+      work()
+    } catch (error) {
+      this.fail(error)
+    }
+  }
+
+  private subscribe<T>(value$: Observable<T>, next: (value: T) => void): Subscription {
+    return value$.subscribe({ next: (value) => this.guarded(() => next(value)), error: this.fail })
+  }
+
   private receive(data: RawData, isBinary: boolean): void {
     if (this.isOver) return
     this.isAlive = true
@@ -175,7 +198,7 @@ export class Page {
         return EMPTY
       }),
     )
-    this.living.add(admitted$.subscribe((position) => this.admit(position)))
+    this.living.add(this.subscribe(admitted$, (position) => this.admit(position)))
   }
 
   /** Where the page goes on: after the changes that it has, if the ring knows them. */
@@ -229,7 +252,7 @@ export class Page {
       answered$.subscribe({
         next: ({ result, isUnsure }) => {
           this.isAsking = false
-          this.tell(result, isUnsure)
+          this.guarded(() => this.tell(result, isUnsure))
         },
         error: () => this.end(closeCodes.noMajority, 'This server reaches no majority: ask another one.'),
       }),

@@ -15,6 +15,7 @@ import { Page } from './page.js'
 import { Ring } from './ring.js'
 import { SocketServer } from './socketServer.js'
 import { StateTexts } from './stateTexts.js'
+import { bugReporter } from '../http/bugs.js'
 
 /**
  * Where pages can connect.
@@ -48,6 +49,7 @@ const listen = (store: StoreParts, options: TunedServeStore, subscriber: Subscri
   const living = new Subscription()
   const ring = new Ring(maxRingBytes)
   const texts = new StateTexts({ replica: () => store.replica$.value, ring, scheduler })
+  const reportBug = bugReporter(options.onTrouble)
   const pages = new Set<Page>()
   const own = options.server === undefined ? createServer((_, res) => res.writeHead(426).end('This port speaks WebSocket only.\n')) : null
   const server = own ?? options.server!
@@ -61,7 +63,7 @@ const listen = (store: StoreParts, options: TunedServeStore, subscriber: Subscri
     const objection = objectionTo(req, options, { urls: () => [] })
     if (objection !== null) return refuse(socket, closeCodes.pageRefused, objections[objection._tag])
     if (pages.size >= maxConnections) return refuse(socket, closeCodes.full, 'The server has maxConnections pages: come back later.')
-    const page = new Page(socket, { store, options, ring, texts })
+    const page = new Page(socket, { store, options, ring, texts, reportBug })
     pages.add(page)
     socket.on('close', () => pages.delete(page))
   })

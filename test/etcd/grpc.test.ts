@@ -37,8 +37,10 @@ const called = (method: Method, headers: Readonly<Record<string, string | undefi
     hold: () => undefined,
     reset: (code: number) => told.push(`reset ${code}`),
   }
-  answerCall(new Map([['/say', method]]), { maxRequestBytes: 40, rooms: roomsOf(4_000, asapScheduler) }, stream as unknown as Stream)
-  return { told, stream, listener: stream.listener }
+  const bugs: unknown[] = []
+  const bounds = { maxRequestBytes: 40, rooms: roomsOf(4_000, asapScheduler), reportBug: (bug: unknown) => void bugs.push(bug) }
+  answerCall(new Map([['/say', method]]), bounds, stream as unknown as Stream)
+  return { bugs, told, stream, listener: stream.listener }
 }
 
 const echo = streaming(word, word, (request$) => request$)

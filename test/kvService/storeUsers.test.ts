@@ -1,5 +1,5 @@
-import { afterAll, expect, it } from '@jest/globals'
-import { BehaviorSubject, filter, firstValueFrom, NEVER, Subscription, VirtualTimeScheduler } from 'rxjs'
+import { afterAll, describe, expect, it } from '@jest/globals'
+import { BehaviorSubject, filter, firstValueFrom, NEVER, type Observable, of, Subscription, VirtualTimeScheduler } from 'rxjs'
 import { noAuth } from '../../src/kv/auth/state.js'
 import { key } from '../../src/kv/key.js'
 import { createClient } from '../../streams/kv/client/createClient.js'
@@ -35,11 +35,28 @@ it('a server checks a token when it has the users of the one that gave it', () =
   const store$ = new BehaviorSubject({ auth: { ...noAuth, revision: 3 } })
   const server = { store: () => store$.value, store$, raft: { read$: () => NEVER } }
   const users = storeUsers({ server, scheduler: new VirtualTimeScheduler(), leaderWaitMs: 500 })
-  const ready = record(users.ready$('YQ.1.e7.9.signature'))
+  const ready = record(users.canCheck$('YQ.1.e7.9.signature'))
   store$.next({ ...store$.value })
   expect(ready.completed).toBe(false)
   store$.next({ auth: { ...noAuth, revision: 3, isEnabled: true } })
   expect(ready.completed).toBe(true)
+})
+
+describe.each([
+  ['this release', 'YQ.1.e7.9.signature'],
+  ['a former release', 'YQ.1.5004.9.signature'],
+])('a token of %s that a server does not know', (_, token) => {
+  const checking = (read$: Observable<{ readonly _tag: string }>) => {
+    const store$ = new BehaviorSubject({ auth: noAuth })
+    const scheduler = new VirtualTimeScheduler()
+    const users = storeUsers({ server: { store: () => store$.value, store$, raft: { read$: () => read$ } }, scheduler, leaderWaitMs: 500 })
+    const { values } = record(users.canCheck$(token))
+    scheduler.flush()
+    return values
+  }
+
+  it('cannot be checked while the server is behind', () => expect(checking(NEVER)).toEqual([false]))
+  it('can be checked when the server has applied the log', () => expect(checking(of({ _tag: 'Read' }))).toEqual([true]))
 })
 
 it('before that, HTTP gives no key, no change and no backup, and changes no members', async () => {
@@ -75,4 +92,6 @@ it('before that, HTTP gives no key, no change and no backup, and changes no memb
     expect([request.path, answer.status, errorOf(answer).tag]).toEqual([request.path, 503, 'NoLeader'])
   }
   expect((await ask(url, { path: '/v1/status' })).status).toBe(200)
+  const headers = { authorization: 'Bearer YQ.1.5004.9.signature' }
+  expect((await ask(url, { path: '/v1/status', headers })).status).toBe(200)
 })

@@ -5,6 +5,7 @@ import { type HttpAnswer, problem } from '../../http/answer.js'
 import { answerOfOther } from './outcome.js'
 import { reply } from '../../http/send.js'
 import type { Route } from './route.js'
+import { subscribeFor } from '../../http/requestScope.js'
 
 /**
  * Sends the store as it is at one revision, with every write that was acknowledged before. Writes go on meanwhile: the
@@ -22,7 +23,7 @@ export const onBackup: Route['answer'] = ({ context, res }) => {
   const answer$ = gateway
     .members(options.answerTimeoutMs)
     .pipe(map((outcome) => (outcome._tag === 'Listed' ? backupOf(options.server.store()) : answerOfOther(outcome))))
-  work.add(answer$.subscribe((answer) => reply(context, res, answer)))
+  subscribeFor(res, answer$, (answer) => reply(context, res, answer))
 }
 
 const backupOf = (store: Store): HttpAnswer => ({

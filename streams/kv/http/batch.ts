@@ -1,6 +1,5 @@
 import type { ServerResponse } from 'node:http'
 import { either } from 'fp-ts'
-import { map } from 'rxjs'
 import { absurd } from '../../../src/absurd.js'
 import type { BadBytes } from '../../../src/kv/bytes.js'
 import { inNameOf } from '../../../src/kv/requestCodec.js'
@@ -19,6 +18,7 @@ import { refusedInBatch, userIn } from './rights.js'
 import { reply } from '../../http/send.js'
 import type { Route } from './route.js'
 import { sliceBytes } from '../../http/slices.js'
+import { subscribeFor } from '../../http/requestScope.js'
 
 /**
  * Many commands in one request, for our own client. The client knows all servers. So a server that does not lead
@@ -40,22 +40,14 @@ export const onBatch: Route['answer'] = ({ context, req, res, query }) => {
     const refusal = refusedInBatch(context, req, requests.right)
     if (refusal !== null) return answer(refusal)
     const { user } = userIn(context, req)
-    const waiting = gateway
-      .batch(
-        requests.right.map((request) => inNameOf(request, user)),
-        answerTimeoutMs,
-        how,
-      )
-      .pipe(map((outcome) => answerOf(context, res, outcome)))
-      .subscribe(answer)
-    res.on('close', () => waiting.unsubscribe())
+    const named = requests.right.map((request) => inNameOf(request, user))
+    subscribeFor(res, gateway.batch(named, answerTimeoutMs, how), (outcome) => answer(answerOf(context, res, outcome)))
   }
   // A batch may be long: refuse it before it is read.
-  const deciding = gateway.notLeader(how).subscribe((notLeader) => {
+  subscribeFor(res, gateway.notLeader(how), (notLeader) => {
     if (notLeader === null) readBody(req, res, { maxBytes, maxBufferedBytes, buffered }, run, answer)
     else answer(misdirected(notLeader, context.book))
   })
-  if (!deciding.closed) res.on('close', () => deciding.unsubscribe())
 }
 
 const badBatch = ({ at, reason }: BadBytes): HttpAnswer =>

@@ -10,6 +10,7 @@ import { answerOf } from './outcome.js'
 import type { BadText } from '../../http/path.js'
 import { tokenIn, userIn } from './rights.js'
 import { reply } from '../../http/send.js'
+import { subscribeFor } from '../../http/requestScope.js'
 
 export const badRequest = (sentence: BadText): HttpAnswer => problem(400, 'BadRequest', sentence)
 
@@ -29,8 +30,7 @@ export const carryOut = (
   const { answerTimeoutMs: timeoutMs } = context.options
   const named = historyOf(req.headers)
   if (either.isLeft(named)) return reply(context, res, badRequest(named.left))
-  const waiting = context.gateway
-    .execute({ request: { ...named.right, ...userIn(context, req), caller, command }, token: tokenIn(req), consistency, timeoutMs })
-    .subscribe((outcome) => reply(context, res, answerOf(outcome, render)))
-  res.on('close', () => waiting.unsubscribe())
+  const request = { ...named.right, ...userIn(context, req), caller, command }
+  const outcome$ = context.gateway.execute({ request, token: tokenIn(req), consistency, timeoutMs })
+  subscribeFor(res, outcome$, (outcome) => reply(context, res, answerOf(outcome, render)))
 }

@@ -19,6 +19,7 @@ import { refusedByRights, tokenIn } from './rights.js'
 import type { Asked, Route } from './route.js'
 import { reply } from '../../http/send.js'
 import { stallTimer } from '../../http/stallTimer.js'
+import { subscribeFor } from '../../http/requestScope.js'
 
 /** The time between two looks at the members. Without a client that follows there are none. */
 const lookMs = 1_000
@@ -68,11 +69,8 @@ export const liveDashboard = (context: HttpContext): LiveDashboard => {
     }
     const end = (why: HttpAnswer): void => (res.headersSent ? void res.end() : reply(context, res, why))
     const complete = (): void => end(notRunning())
-    const following = looked$.pipe(takeUntil(context.closing$.pipe(filter((isClosing) => isClosing)))).subscribe({ next, complete })
-    res.on('close', () => {
-      followers.delete(req)
-      following.unsubscribe()
-    })
+    res.on('close', () => followers.delete(req))
+    subscribeFor(res, looked$.pipe(takeUntil(context.closing$.pipe(filter((isClosing) => isClosing)))), { next, complete })
   }
   return { collecting, follow }
 }

@@ -1,5 +1,5 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { map, mergeMap, of } from 'rxjs'
+import { map, mergeMap, type Observable, of } from 'rxjs'
 import { problem } from '../../http/answer.js'
 import { allowOrigin, preflightAnswer } from '../../http/cors.js'
 import { refusedBySender } from '../../http/hosts.js'
@@ -11,23 +11,31 @@ import { noLeader } from './refused.js'
 import { refusedByRights, tokenIn } from './rights.js'
 import type { Asked } from './route.js'
 import { routeOf } from './routes.js'
+import { subscribeFor } from '../../http/requestScope.js'
 
 /** Answers any request. Without `dashboard`, its paths are unknown. */
 export const handler =
   (context: HttpContext, dashboard: LiveDashboard | null) =>
   (req: IncomingMessage, res: ServerResponse): void => {
-    const { options, book, users } = context
+    const { options, book } = context
     const refusal = context.isCertified(req.socket) ? refusedBySender(req, options, book) : uncertified
     if (refusal !== null) return reply(context, res, refusal)
     allowOrigin(options.corsOrigins, req, res)
     const found = preflightAnswer(req) ?? routeOf(req.method ?? 'GET', req.url ?? '/')
     if ('status' in found) return reply(context, res, found)
     const asked = { context, dashboard, req, res, ...found }
-    const answering = (needsUsers(asked) ? users.isKnown$ : of(true))
-      .pipe(mergeMap((isKnown) => users.ready$(tokenIn(req)).pipe(map(() => isKnown))))
-      .subscribe((isKnown) => (isKnown ? answer(asked) : reply(context, res, noLeader(options.leaderWaitMs))))
-    res.on('close', () => answering.unsubscribe())
+    subscribeFor(res, canCheckUser(asked), (can) => (can ? answer(asked) : reply(context, res, noLeader(options.leaderWaitMs))))
   }
+
+/** Emits false if this server is too far behind to say who asks. A 401 would then make a client drop a valid token. */
+const canCheckUser = (asked: Asked): Observable<boolean> => {
+  const { context, req, route } = asked
+  const { users } = context
+  const canCheckToken$ = users.canCheck$(tokenIn(req))
+  if (needsUsers(asked)) return users.isKnown$.pipe(mergeMap((isKnown) => (isKnown ? canCheckToken$ : of(false))))
+  if (route.right !== null && route.isLocal !== true) return canCheckToken$
+  return canCheckToken$.pipe(map((can) => can || refusedByRights(context, req, route) === null))
+}
 
 const needsUsers = ({ route: { isLastCheck }, query }: Asked): boolean =>
   isLastCheck === 'stale' ? query.includes('consistency=') : isLastCheck === true

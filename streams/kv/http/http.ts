@@ -30,6 +30,8 @@ import { urlAt } from '../../http/connector.js'
 import type { KvServer } from '../server/kvServer.js'
 import type { ShardedServer } from '../../shards/shardedServer.js'
 import { type Face, groupsHandler } from './groups.js'
+import { bugReporter } from '../../http/bugs.js'
+import { scoped } from '../../http/requestScope.js'
 
 /**
  * An HTTP server that listens.
@@ -186,7 +188,7 @@ const serveOver = (server: Server, context: HttpContext, answer: Handle): void =
   boundConnections(server, context)
   // The connection is silent, even for the signs of life of a watch. So the client is gone.
   server.timeout = 2 * Math.max(keepAliveMs, requestTimeoutMs, answerTimeoutMs, watchHeartbeatMs)
-  const handle = pipelined(context, answer)
+  const handle = pipelined(context, scoped(bugReporter(context.options.onTrouble), answer))
   server.on('request', handle)
   server.on('checkContinue', handle) // `readBody` sends "continue" when it begins to read.
   server.on('clientError', (error: NodeJS.ErrnoException, socket) => refuseConnection(error, socket, context.options))

@@ -1,13 +1,14 @@
 import type { SchedulerLike } from 'rxjs'
 import { checkCredentials, type Renewable } from '../../tls/credentials.js'
 import type { HttpCredentials } from '../../http/credentials.js'
-import { check, flag, having, list, orNull, record, scheduler, text, whole } from '../../options/checks.js'
+import { check, flag, fn, having, list, orNull, record, scheduler, text, whole } from '../../options/checks.js'
 import { withDefaults } from '../../options/given.js'
 import { InvalidOption } from '../../options/invalidOption.js'
 import { defaultClock } from '../../server/options.js'
 import { checkUsers, type KvUser } from '../access.js'
 import type { ShardedServer } from '../../shards/shardedServer.js'
 import type { KvServer } from '../server/kvServer.js'
+import { warn } from '../../http/bugs.js'
 
 /**
  * The options of `kvHttp`.
@@ -37,6 +38,7 @@ export interface KvHttpOptions extends Partial<KvHttpTuning> {
  *   maxWatches: 100, maxWatchBehind: 1_000, maxWatchBytes: 16 << 20, watchStallMs: 10_000, watchHeartbeatMs: 5_000,
  *   maxConnections: 1_024, maxConnectionsPerAddress: 256, maxPipelined: 16,
  *   lingerMs: 2_000, headersTimeoutMs: 5_000, requestTimeoutMs: 30_000, keepAliveMs: 60_000,
+ *   onTrouble: (trouble) => console.error(trouble),
  * }
  * kvHttp({ server: kvServer, port: 7401, ...tuning }).subscribe()
  */
@@ -144,6 +146,8 @@ export interface KvHttpTuning {
   readonly requestTimeoutMs: number
   /** How long an idle connection is kept. Default 65,000. */
   readonly keepAliveMs: number
+  /** Gets a sentence if a request fails because of a bug. The server goes on. Default: a warning of the process. */
+  readonly onTrouble: (trouble: string) => void
   /** Default `realClock`. */
   readonly scheduler: SchedulerLike
 }
@@ -183,6 +187,7 @@ const defaults: KvHttpTuning = {
   headersTimeoutMs: 10_000,
   requestTimeoutMs: 60_000,
   keepAliveMs: 65_000,
+  onTrouble: warn,
   scheduler: defaultClock,
 }
 
@@ -226,6 +231,7 @@ export const tunedHttp = (options: KvHttpOptions): TunedHttp => {
     headersTimeoutMs: whole(),
     requestTimeoutMs: whole(),
     keepAliveMs: whole(),
+    onTrouble: fn,
     scheduler,
   })
   if (tuning.headersTimeoutMs > tuning.requestTimeoutMs)

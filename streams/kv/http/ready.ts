@@ -31,8 +31,11 @@ export const readyOf = ({ context }: Asked): Observable<HttpAnswer> => {
         ),
       )
   if (server.store().historyId === null) return of(notRunning())
+  // A probe has no token. The store refuses its read for that only after it has applied the log.
   const answer = (read: KvResult): HttpAnswer =>
-    isAnswer(read) ? json(200, { ok: true, leader: gateway.leader(), alarms: server.store().alarms }) : refused(read)
+    isAnswer(read) || read._tag === 'AuthRefused'
+      ? json(200, { ok: true, leader: gateway.leader(), alarms: server.store().alarms })
+      : refused(read)
   return gateway
     .execute({ request: { caller: anonymous, command: readOfNothing }, token: null, timeoutMs: readyWithinMs })
     .pipe(map((outcome) => answerOf(outcome, answer)))

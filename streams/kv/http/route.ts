@@ -4,6 +4,7 @@ import type { HttpAnswer } from '../../http/answer.js'
 import { reply } from '../../http/send.js'
 import type { Right } from '../access.js'
 import type { HttpContext } from './httpContext.js'
+import { subscribeFor } from '../../http/requestScope.js'
 
 /** A request, for the route that answers it. */
 export interface Asked {
@@ -30,6 +31,8 @@ export interface Route {
    * are enabled. `stale`: true for a request that names its consistency.
    */
   readonly isLastCheck?: true | 'stale'
+  /** True if this server answers from what it knows, also while it has no leader and cannot check a token. */
+  readonly isLocal?: true
   /** True for an answer that goes on while its client listens. It has no duration. */
   readonly isStream?: true
   readonly answer: (asked: Asked) => void
@@ -40,6 +43,5 @@ export const answerWith =
   (answerOf: (asked: Asked) => Observable<HttpAnswer>): Route['answer'] =>
   (asked) => {
     const { context, res } = asked
-    const waiting = answerOf(asked).subscribe((answer) => reply(context, res, answer))
-    res.on('close', () => waiting.unsubscribe())
+    subscribeFor(res, answerOf(asked), (answer) => reply(context, res, answer))
   }

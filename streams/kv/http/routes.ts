@@ -51,13 +51,13 @@ export const routes: ReadonlyArray<Route> = [
   { method: 'GET', path: '/v1/shards', right: 'read', isLastCheck: true, answer: answerWith(shardsNow) },
   { method: 'POST', path: '/v1/shards', right: 'operate', isLastCheck: true, answer: onRearrange },
 
-  { method: 'GET', path: '/v1/status', right: 'read', answer: answerWith(statusOf) },
-  { method: 'GET', path: '/v1/steps', right: 'operate', answer: onSteps },
-  { method: 'GET', path: '/metrics', right: 'read', answer: answerWith(metricsOf) },
+  { method: 'GET', path: '/v1/status', right: 'read', isLocal: true, answer: answerWith(statusOf) },
+  { method: 'GET', path: '/v1/steps', right: 'operate', isLocal: true, answer: onSteps },
+  { method: 'GET', path: '/metrics', right: 'read', isLocal: true, answer: answerWith(metricsOf) },
   { method: 'GET', path: '/healthz', right: null, answer: answerWith(healthOf) },
   { method: 'GET', path: '/readyz', right: null, answer: answerWith(readyOf) },
 
-  { method: 'GET', path: '/v1/dashboard', right: 'read', isStream: true, answer: onFollow },
+  { method: 'GET', path: '/v1/dashboard', right: 'read', isLocal: true, isStream: true, answer: onFollow },
   { method: 'GET', path: '/', right: null, answer: onPage('index.html') },
   { method: 'GET', path: '/main.js', right: null, answer: onPage('main.js') },
   { method: 'GET', path: '/main.css', right: null, answer: onPage('main.css') },

@@ -8,6 +8,7 @@ import { operatorIn } from './rights.js'
 import { parameters } from '../../http/path.js'
 import { reply } from '../../http/send.js'
 import type { Route } from './route.js'
+import { subscribeFor } from '../../http/requestScope.js'
 
 /* POST /v1/transfer: the leader hands over (thesis §3.10). */
 
@@ -17,10 +18,7 @@ export const onTransfer: Route['answer'] = ({ context, req, res, query }) => {
   if (either.isLeft(asked)) return refuse(asked.left)
   const { to = null } = asked.right
   if (to !== null && !NodeId.is(to)) return refuse('to is not the name of a server: it matches [a-z0-9][a-z0-9._-]{0,63}.')
-  const waiting = context.gateway
-    .transfer({ to, by: operatorIn(context, req) })
-    .subscribe((outcome) => reply(context, res, answerOf(outcome)))
-  res.on('close', () => waiting.unsubscribe())
+  subscribeFor(res, context.gateway.transfer({ to, by: operatorIn(context, req) }), (outcome) => reply(context, res, answerOf(outcome)))
 }
 
 const soon = { 'retry-after': '1' }

@@ -19,6 +19,7 @@ import { refusedToManage, userIn } from './rights.js'
 import { reply } from '../../http/send.js'
 import type { Asked, Route } from './route.js'
 import { changeIn, jsonOfRoles, jsonOfUsers, loginIn } from '../json/users.js'
+import { subscribeFor } from '../../http/requestScope.js'
 
 /* The users and roles in the store: their list, their changes, and the tokens that users get for their passwords. */
 
@@ -71,8 +72,7 @@ export const onChangeAuth: Route['answer'] = ({ context, req, res }) => {
     const carry = (hash: Uint8Array | null): void =>
       carryOut(context, req, res, { caller: anonymous, command: { _tag: 'ChangeAuth', change: change(hash) }, render: changeAnswer })
     if (password === null) return carry(null)
-    const hashing = hashOf(password).subscribe((hash) => (hash === null ? answer(busy) : carry(hash)))
-    res.on('close', () => hashing.unsubscribe())
+    subscribeFor(res, hashOf(password), (hash) => (hash === null ? answer(busy) : carry(hash)))
   }
   readBody(req, res, { maxBytes: options.maxBodyBytes, maxBufferedBytes: options.maxBufferedBytes, buffered }, run, answer)
 }
@@ -97,8 +97,7 @@ export const onLogIn: Route['answer'] = ({ context, req, res }) => {
       map((token) => (either.isLeft(token) ? withoutToken(token.left) : json(200, { token: token.right }))),
     )
     const answer$ = authNow(context).pipe(mergeMap((known) => (either.isLeft(known) ? of(known.left) : token$)))
-    const answering = answer$.subscribe((answer) => reply(context, res, answer))
-    res.on('close', () => answering.unsubscribe())
+    subscribeFor(res, answer$, (answer) => reply(context, res, answer))
   }
   const refuse = (answer: HttpAnswer): void => reply(context, res, answer)
   readBody(req, res, { maxBytes: options.maxBodyBytes, maxBufferedBytes: options.maxBufferedBytes, buffered }, run, refuse)

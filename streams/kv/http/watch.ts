@@ -15,6 +15,7 @@ import { userIn } from './rights.js'
 import { reply } from '../../http/send.js'
 import type { Route } from './route.js'
 import { naturalIn, parameters } from '../../http/path.js'
+import { subscribeFor } from '../../http/requestScope.js'
 
 /**
  * A watch as server-sent events. The client's socket is its only buffer: while it is full, the watch reads no further
@@ -54,23 +55,22 @@ export const onWatch: Route['answer'] = ({ context, req, res, query }) => {
     const isRunning = options.server.store().historyId !== null && !closing$.value
     reply(context, res, isRunning ? noLeader(leaderWaitMs) : notRunning())
   }
-  const watching = begin
+  const changes$ = begin
     .right(events.paused$)
     .pipe(
       users.whileAllowed(user, range),
       timeout({ first: leaderWaitMs, scheduler, with: () => EMPTY }),
       takeUntil(closing$.pipe(filter((isClosing) => isClosing))),
     )
-    .subscribe({
-      next: tell,
-      error: (error: unknown) => {
-        const reason = error instanceof WatchError ? error.reason : null
-        if (reason?._tag === 'Compacted') events.fail(reason)
-        else events.cut()
-      },
-      complete: () => (res.headersSent ? events.end() : notBegun()),
-    })
-  res.on('close', () => watching.unsubscribe())
+  subscribeFor(res, changes$, {
+    next: tell,
+    error: (error: unknown) => {
+      if (!(error instanceof WatchError)) throw error
+      if (error.reason._tag === 'Compacted') events.fail(error.reason)
+      else events.cut()
+    },
+    complete: () => (res.headersSent ? events.end() : notBegun()),
+  })
 }
 
 /** The first message of a watch tells from where it goes on. The revision belongs to the history in the headers. */

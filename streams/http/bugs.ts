@@ -1,0 +1,22 @@
+import { inspect } from 'node:util'
+
+/** Reports an error that nothing expected while a request was answered. */
+export type ReportBug = (error: unknown) => void
+
+/** The default of the option `onTrouble`. */
+export const warn = (trouble: string): void => process.emitWarning(trouble, 'RxraftWarning')
+
+const maxLength = 2_000
+
+/** Reports each bug as one line. A client that repeats its request does not fill the log. */
+export const bugReporter = (onTrouble: (trouble: string) => void): ReportBug => {
+  let last = ''
+  return (error) => {
+    // The message may quote the client, so control characters must not reach a terminal.
+    const text = inspect(error)
+      .slice(0, maxLength)
+      .replace(/[\p{Cc}\s]+/gu, ' ')
+    if (text !== last) onTrouble(`A request failed because of a bug, and the server goes on. Please report this: ${text}`)
+    last = text
+  }
+}
