@@ -56,7 +56,7 @@ export const described = {
     value: 'KEPT',
     help: 'keep old revisions for this time (30m; 1 is an hour), or this number of them (default: 0, keep all)',
   },
-  historyRevisions: { value: 'N', help: 'keep only N old revisions, and those of --history-ms' },
+  historyRevisions: { value: 'N', help: 'keep only N old revisions (0: none), and those of --history-ms' },
   historyMs: { value: 'MS', help: 'keep old revisions only for this time, and those of --history-revisions' },
 } as const satisfies Record<string, Described>
 

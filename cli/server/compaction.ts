@@ -19,17 +19,19 @@ const maxLooks = 10_000
 const everyMsFor = (keepMs: number): number =>
   keepMs === 0 ? maxEveryMs : Math.ceil(Math.max(keepMs / maxLooks, Math.min(keepMs / 10, maxEveryMs)))
 
-/** How much history the settings keep; null: all, until a client compacts. */
+/** About 300 years. A longer time keeps as much, and no timer could wait for a part of it. */
+const maxKeepMs = 1e13
+
+/** How much history the settings keep; null: all, until a client compacts. As in etcd, a retention of 0s is off. */
 export const compactionOf = (settings: Settings): either.Either<Outcome, CompactionPolicy | null> => {
-  const { autoCompactionMode: mode = 'periodic', autoCompactionRetention: retention = '0', historyRevisions, historyMs } = settings
-  const isCount = /^\d+$/.test(retention)
-  if (mode === 'revision' && !isCount)
+  const { autoCompactionMode: mode = 'periodic', autoCompactionRetention: retention = '0', historyRevisions, historyMs = 0 } = settings
+  const retentionMs = Math.min(Math.ceil(durationOf(retention)), maxKeepMs)
+  if (mode === 'revision' && retentionMs > 0 && !/^\d+$/.test(retention))
     return either.left(
       usage('Configuration', `--auto-compaction-retention is ${retention}: with --auto-compaction-mode revision, say how many revisions.`),
     )
-  const isOn = !isCount || Number(retention) > 0
-  if (!isOn && historyRevisions === undefined && historyMs === undefined) return either.right(null)
-  const keepRevisions = Math.max(historyRevisions ?? 0, isOn && mode === 'revision' ? Number(retention) : 0)
-  const keepMs = Math.max(historyMs ?? 0, isOn && mode === 'periodic' ? durationOf(retention) : 0)
-  return either.right({ keepRevisions, keepMs, everyMs: everyMsFor(keepMs) })
+  const keepRevisions = Math.max(historyRevisions ?? 0, mode === 'revision' && retentionMs > 0 ? Number(retention) : 0)
+  const keepMs = Math.max(historyMs, mode === 'periodic' ? retentionMs : 0)
+  const isOn = keepRevisions > 0 || keepMs > 0 || historyRevisions !== undefined
+  return either.right(isOn ? { keepRevisions, keepMs, everyMs: everyMsFor(keepMs) } : null)
 }

@@ -13,6 +13,11 @@ describe('how much history a server keeps', () => {
   it.each([
     { flags: [], policy: null },
     { flags: [retention('0')], policy: null },
+    ...['0s', '0h', '0ms', '0h0m', '0.0s', '00'].map((zero) => ({ flags: [retention(zero)], policy: null })),
+    { flags: [mode('revision'), retention('0')], policy: null },
+    { flags: [mode('revision'), retention('0s')], policy: null },
+    { flags: [retention('0.5ms')], policy: { keepRevisions: 0, keepMs: 1, everyMs: 1 } },
+    { flags: [retention('999999999999')], policy: { keepRevisions: 0, keepMs: 1e13, everyMs: 1e9 } },
     { flags: [retention('1')], policy: { keepRevisions: 0, keepMs: 3_600_000, everyMs: 60_000 } },
     { flags: [retention('1h30m')], policy: { keepRevisions: 0, keepMs: 5_400_000, everyMs: 60_000 } },
     { flags: [retention('5m')], policy: { keepRevisions: 0, keepMs: 300_000, everyMs: 30_000 } },
