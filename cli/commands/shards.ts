@@ -3,13 +3,14 @@ import type { Readable } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import { either } from 'fp-ts'
 import * as t from 'io-ts'
+import { isMachineName } from '../../src/shards/checks.js'
 import { standingOf } from '../../src/shards/standing.js'
 import type { ShardStep } from '../../src/shards/steps.js'
 import { Problem } from '../../streams/kv/json/problem.js'
 import { Shards } from '../../streams/kv/json/shards.js'
 import { asking, failed } from '../client/asking.js'
 import { decoded } from '../client/memberLines.js'
-import { peer, peerNotation } from '../config/peer.js'
+import { asMember, peer, peerNotation } from '../config/peer.js'
 import type { Command, CommandCall } from '../command.js'
 import { done, type Outcome, usage } from '../outcome.js'
 import { print } from '../print.js'
@@ -46,20 +47,19 @@ const needs: Readonly<Record<Action, string>> = {
 }
 
 const actionOf = (action: Action, name: string, { options: { to, from } }: CommandCall): either.Either<string, unknown> => {
-  if (action !== 'move')
-    return to === undefined && from === undefined
-      ? either.right({ [action]: action === 'join' ? newcomer(name) : name })
-      : either.left('--to and --from go with move')
+  if (action !== 'move') {
+    if (to !== undefined || from !== undefined) return either.left('--to and --from go with move')
+    return action === 'join' ? joining(name) : either.right({ [action]: name })
+  }
   if (!/^\d{1,10}$/.test(name) || typeof to !== 'string') return either.left(needs.move)
   return either.right({ move: { group: Number(name), to, ...(from !== undefined && { from }) } })
 }
 
 /** A name, or a name with its addresses. */
-const newcomer = (name: string): unknown => {
+const joining = (name: string): either.Either<string, unknown> => {
   const found = peer(name)
-  if (found === null) return name
-  const { id, host, peerPort, httpPort } = found
-  return { id, peerAddress: { host, port: peerPort }, clientAddress: { host, port: httpPort } }
+  if (found !== null) return either.right({ join: asMember(found) })
+  return isMachineName(name) ? either.right({ join: name }) : either.left(`${needs.join}, not ${JSON.stringify(name)}`)
 }
 
 const look = ({ settings }: CommandCall): Promise<Outcome> => {
@@ -70,17 +70,20 @@ const look = ({ settings }: CommandCall): Promise<Outcome> => {
   })
 }
 
+/** A prefix may have any character, and a terminal would obey some. */
+const printable = (text: string): string => text.replace(/\p{Cc}/gu, (c) => `\\x${c.charCodeAt(0).toString(16).padStart(2, '0')}`)
+
 const table = ({ machines, groups }: Shards): string => {
   const names = Object.keys(machines)
   const titles = names.map((name) => {
     const { isDrained, isLost } = machines[name]!
-    return isLost === true ? `${name} (lost)` : isDrained ? `${name} (drained)` : name
+    return `${printable(name)}${isLost === true ? ' (lost)' : isDrained ? ' (drained)' : ''}`
   })
   return columns([
     ['GROUP', 'KEYS', ...titles],
     ...groups.map((group) => [
       String(group.group),
-      `${group.prefix === '' ? 'all others' : group.prefix}${group.keys === 'Held' ? '' : ' (waits)'}`,
+      `${group.prefix === '' ? 'all others' : printable(group.prefix)}${group.keys === 'Held' ? '' : ' (waits)'}`,
       ...names.map((name) => standingOf(group, name) ?? ''),
     ]),
   ])

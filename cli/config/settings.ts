@@ -1,6 +1,7 @@
 import { either } from 'fp-ts'
 import * as t from 'io-ts'
 import { NodeId } from '../../src/raft/ids.js'
+import { maxPrefixBytes } from '../../src/shards/checks.js'
 import { hostName } from './hostName.js'
 import type { SettingName } from './names.js'
 import { peer, peerNotation } from './peer.js'
@@ -45,9 +46,12 @@ const endpoint = (text: string): string | null => {
   return place !== '' && URL.canParse(`${scheme}${place}`) ? text.replace(/\/$/, '') : null
 }
 
+/** Half of a surrogate pair has no UTF-8. */
+const isPrefix = (text: string): boolean => text !== '' && !/\p{Surrogate}/u.test(text) && Buffer.byteLength(text) <= maxPrefixBytes
+
 const shardPort = (text: string): { readonly prefix: string; readonly port: number } | null => {
   const [, prefix = '', port = ''] = /^(.+)=(\d{1,5})$/.exec(text) ?? []
-  return prefix !== '' && Number(port) >= 1 && Number(port) <= 65_535 ? { prefix, port: Number(port) } : null
+  return isPrefix(prefix) && Number(port) >= 1 && Number(port) <= 65_535 ? { prefix, port: Number(port) } : null
 }
 
 const origin = (text: string): string | null => {
@@ -106,7 +110,7 @@ export const codecs = {
   etcdShards: t.readonlyArray(parsed('the beginning of a key and a port: /registry/events/=2381', shardPort)),
   etcdProgressMs: duration,
   etcdRequestBytes: whole('a whole number of bytes from 1 to 4,000,000', 1, 4e6),
-  shards: t.readonlyArray(parsed('the beginning of a key', (text) => (text === '' ? null : text))),
+  shards: t.readonlyArray(parsed('the beginning of a key, from 1 to 4,096 bytes', (text) => (isPrefix(text) ? text : null))),
   lostAfterMs: whole('a whole number of milliseconds from 0 to 86,400,000', 0, 864e5),
   servers: whole('a whole number from 1 to 9', 1, 9),
   lost: t.readonlyArray(id),

@@ -1,6 +1,8 @@
 import type { GiveUp } from '../kv/shardCommands.js'
 import { rootGroup } from '../kv/part.js'
+import { isNodeId } from '../raft/ids.js'
 import { available } from './actions.js'
+import { isBinary } from './checks.js'
 import { groupIn, type ShardGroup, type ShardMap } from './map.js'
 
 /*
@@ -54,7 +56,7 @@ export const membersChange = (map: ShardMap, group: number, { voters, learners }
   if (one === undefined) return null
   const { wanted, replicas } = one
   const isMember = (machine: string): boolean => voters.includes(machine) || learners.includes(machine)
-  const add = wanted.filter((machine) => !isMember(machine) && replicas[machine] === 'Ready')
+  const add = wanted.filter((machine) => isNodeId(machine) && !isMember(machine) && replicas[machine] === 'Ready')
   const promote = wanted.filter((machine) => learners.includes(machine))
   const isComplete = wanted.every((machine) => isMember(machine) || add.includes(machine))
   const remove = [...(isComplete ? voters : []), ...learners].filter((machine) => !wanted.includes(machine))
@@ -69,7 +71,7 @@ export const givenBy = (map: ShardMap, group: number): ReadonlyArray<GiveUp> =>
   groupIn(map, group)?.keys !== 'Held'
     ? []
     : map.groups
-        .filter((one) => one.parent === group && one.keys === 'Wanted' && isComplete(one))
+        .filter((one) => one.parent === group && one.keys === 'Wanted' && isComplete(one) && isBinary(one.prefix))
         .map((one) => ({ _tag: 'GiveUp', prefix: one.prefix, group: one.group }))
 
 /**
@@ -94,7 +96,7 @@ export const mapMembersChange = (
   { voters, learners }: Members,
 ): (MembersChange & { readonly demote: ReadonlyArray<string> }) | null => {
   const all = [...new Set([...Object.keys(map.machines), ...map.groups.flatMap(({ replicas }) => Object.keys(replicas))])]
-  const isKnown = (machine: string): boolean => map.machines[machine]?.isNew !== true
+  const isKnown = (machine: string): boolean => isNodeId(machine) && map.machines[machine]?.isNew !== true
   const machines = all.filter(isKnown)
   const fit = available(map).filter(isKnown)
   const first = [...voters.filter((machine) => fit.includes(machine)), ...fit.filter((machine) => !voters.includes(machine))]

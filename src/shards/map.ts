@@ -119,6 +119,12 @@ export type KeysStage = 'Wanted' | 'Given' | 'Held'
  */
 export type ReplicaStage = 'Founder' | 'Ready' | 'Member'
 
+/** The addresses of a machine or a member, without its other fields. */
+export const addressesIn = ({ peerAddress: peers, clientAddress: clients }: Addresses): Addresses => ({
+  ...(peers && { peerAddress: { host: peers.host, port: peers.port } }),
+  ...(clients && { clientAddress: { host: clients.host, port: clients.port } }),
+})
+
 /** The map's own group. */
 export const mapGroup = 1
 

@@ -1,5 +1,5 @@
 import { NodeId } from '../../src/raft/ids.js'
-import { type Address, Port } from '../../src/raft/state/address.js'
+import { type Address, isAddress, Port } from '../../src/raft/state/address.js'
 import type { ServerToAdd } from '../server/membershipRequest.js'
 import { originOf, urlAt as originUrl } from '../http/connector.js'
 import { failure, other } from './status.js'
@@ -16,6 +16,7 @@ export const newcomerIn = (urls: ReadonlyArray<string>): Exclude<ServerToAdd, st
   if (urls.length !== 1 || !/^https?:/u.test(url) || !URL.canParse(url)) throw failure('BadPeerUrls')
   const { username: id, searchParams } = new URL(url)
   const { host, port } = originOf(url)
+  if (!isAddress({ host, port })) throw failure('BadPeerUrls')
   if (!NodeId.is(id)) throw other('InvalidArgument', 'name the new server in its URL, as in http://n4@10.0.0.4:7501?client=7401')
   const client = searchParams.get('client')
   if (client === null) return { id, peerAddress: { host, port } }

@@ -17,7 +17,7 @@ import { whileLeading } from '../kv/server/leaderWork.js'
 import { present } from '../rx/present.js'
 import { moving } from './moving.js'
 import { stepwise } from './stepwise.js'
-import { usersFor, usersOf } from './users.js'
+import { newerUsers, usersFor } from './users.js'
 
 export interface LeadingOptions {
   readonly group: number
@@ -28,6 +28,7 @@ export interface LeadingOptions {
   readonly memberOf: (id: string) => NewMachine
   /** Tells the map. Completes when it is known here. */
   readonly report: (report: Report) => Observable<unknown>
+  readonly maxCommandBytes: number
   readonly scheduler: SchedulerLike
 }
 
@@ -38,7 +39,7 @@ const retryMs = 1_000
  * The leader of a group follows the map: it tells the members, takes the users, changes the members, hands over, and
  * gives keys to new groups. One step ends before the next begins. Emits nothing.
  */
-export const leading = ({ group, server, map$, memberOf, report, scheduler }: LeadingOptions): Observable<never> => {
+export const leading = ({ group, server, map$, memberOf, report, maxCommandBytes, scheduler }: LeadingOptions): Observable<never> => {
   const { raft } = server
   const { handOver, changeMembers } = moving({ server, memberOf, scheduler })
   const slowly = (step$: Observable<unknown>): Observable<unknown> => concat(step$, timer(retryMs, scheduler))
@@ -47,8 +48,9 @@ export const leading = ({ group, server, map$, memberOf, report, scheduler }: Le
     const settled: Report = { _tag: 'Settled', group, leader: raft.id, term, index: log.configurationIndex, members, epoch: shards.epoch }
     const { historyId, auth } = server.store()
     const held: ReadonlyArray<Report> = historyId === null ? [] : [{ _tag: 'Held', group }]
-    const users: Report = group === rootGroup ? usersOf(auth) : { _tag: 'UsersTaken', group, edition: editionOf(auth) }
-    return [settled, ...held, users].filter((one) => reported(shards, one) !== shards)
+    const taken: ReadonlyArray<Report> = group === rootGroup ? [] : [{ _tag: 'UsersTaken', group, edition: editionOf(auth) }]
+    const users = newerUsers(shards, group, auth, maxCommandBytes)
+    return [settled, ...held, ...taken, ...(users === null ? [] : [users])].filter((one) => reported(shards, one) !== shards)
   }
 
   const give = (command: GiveUp): Observable<unknown> =>
@@ -66,7 +68,7 @@ export const leading = ({ group, server, map$, memberOf, report, scheduler }: Le
     const members = membersIn(configuration)
     const told = news(shards, state!, members)
     if (told.length > 0) return merge(...told.map(report))
-    const users = group === rootGroup ? null : usersFor(shards, server.store().auth)
+    const users = usersFor(shards, server.store().auth)
     if (users !== null) return raft.propose(users)
     const change = membersChange(shards, group, members)
     if (change !== null) return changeMembers(change, heirs(shards, group, members), changed$)

@@ -2,8 +2,9 @@ import { concatMap, defer, EMPTY, filter, ignoreElements, map, merge, mergeMap, 
 import { take, timeout } from 'rxjs'
 import { either } from 'fp-ts'
 import { type Acted, lose, regain } from '../../src/shards/actions.js'
+import { unfitMachine } from '../../src/shards/checks.js'
 import { mapMembersChange, type Members } from '../../src/shards/duties.js'
-import type { ShardMap } from '../../src/shards/map.js'
+import { addressesIn, type ShardMap } from '../../src/shards/map.js'
 import { whileLeading } from '../kv/server/leaderWork.js'
 import { present } from '../rx/present.js'
 import type { ServerToAdd } from '../server/membershipRequest.js'
@@ -34,6 +35,8 @@ export const mapLeading = ({ store, copies, lostAfterMs, scheduler }: MapLeading
     const { shards } = store.getState()
     const members = membersIn(configuration)
     if (shards.epoch === 0) return store.dispatch(mapSlice.begun({ machines: members.voters, copies }))
+    const unfit = unfitMachine(shards)
+    if (unfit !== undefined) return store.dispatch(mapSlice.left(unfit))
     const newcomer = Object.keys(shards.machines).find((id) => shards.machines[id]!.isNew === true && !isMember(members, id))
     if (newcomer !== undefined) return store.dispatch(mapSlice.admitted(newcomer))
     const change = mapMembersChange(shards, members)
@@ -58,7 +61,5 @@ const isNews = (acted: Acted, shards: ShardMap): boolean => either.isRight(acted
 
 const isMember = ({ voters, learners }: Members, id: string): boolean => voters.includes(id) || learners.includes(id)
 
-const serverOn = (id: string, { machines }: ShardMap): ServerToAdd => {
-  const { isDrained: _, isLost: __, isNew: ___, ...addresses } = machines[id] ?? { isDrained: false }
-  return { id, learner: true, ...addresses }
-}
+/** A machine as a new member of the map's group. */
+export const serverOn = (id: string, { machines }: ShardMap): ServerToAdd => ({ id, learner: true, ...addressesIn(machines[id] ?? {}) })

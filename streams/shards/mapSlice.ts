@@ -3,21 +3,28 @@ import * as t from 'io-ts'
 import * as either from '../../src/either.js'
 import type { Key } from '../../src/kv/key.js'
 import { rootGroup } from '../../src/kv/part.js'
+import { isNodeId } from '../../src/raft/ids.js'
 import { Address } from '../../src/raft/state/address.js'
 import { type Acted, admit, begin, divide, drain, join, leave, lose, move, regain } from '../../src/shards/actions.js'
+import { checkedSince, divideProblem, joinProblem, knownNameProblem, moveProblem, withoutUnfitGroups } from '../../src/shards/checks.js'
 import { noMap, type ShardMap } from '../../src/shards/map.js'
 import { type Report, reported } from '../../src/shards/reports.js'
+import type { State } from '../store/reducing.js'
 import { type Reducer, reducer, slice } from '../store/slice.js'
 
-const names = t.readonlyArray(t.string)
+/** Only machines themselves give these two, so every log has valid ones. */
+const name = t.refinement(t.string, (text): boolean => isNodeId(text), 'the name of a server')
+const copies = t.refinement(t.number, (n) => Number.isSafeInteger(n) && n > 0, 'a count')
+
+const names = t.readonlyArray(name)
 const newMachine = t.intersection([t.type({ id: t.string }), t.partial({ peerAddress: Address, clientAddress: Address })])
 
 const aReport: t.Type<Report> = t.union([
-  t.type({ _tag: t.literal('Ready'), group: t.number, machine: t.string, epoch: t.number }),
+  t.type({ _tag: t.literal('Ready'), group: t.number, machine: name, epoch: t.number }),
   t.type({
     _tag: t.literal('Settled'),
     group: t.number,
-    leader: t.string,
+    leader: name,
     term: t.number,
     index: t.number,
     members: names,
@@ -29,10 +36,19 @@ const aReport: t.Type<Report> = t.union([
   t.type({ _tag: t.literal('UsersTaken'), group: t.number, edition: t.number }),
 ])
 
-/** A refused action throws its sentence. Then the map stays as it is, and the caller gets the sentence. */
-const acting = <A>(codec: t.Type<A, unknown>, act: (map: ShardMap, payload: A) => Acted): Reducer<Draft<ShardMap>, A> =>
-  reducer<A, [payload: A], Draft<ShardMap>>(codec, (draft, payload) => {
-    const acted = act(original(draft) as ShardMap, payload)
+/**
+ * A refused action throws its sentence. Then the map stays as it is, and the caller gets the sentence. `problemOf`
+ * counts from `checkedSince` on: all servers must reduce an older log alike.
+ */
+const acting = <A>(
+  codec: t.Type<A, unknown>,
+  act: (map: ShardMap, payload: A) => Acted,
+  problemOf: (map: ShardMap, payload: A) => string | null = () => null,
+): Reducer<Draft<ShardMap>, A> =>
+  reducer<A, [payload: A], Draft<ShardMap>>(codec, (draft, payload, { version }) => {
+    const map = original(draft) as ShardMap
+    const problem = version >= checkedSince ? problemOf(map, payload) : null
+    const acted = problem === null ? act(map, payload) : either.left(problem)
     if (either.isLeft(acted)) throw new Error(acted.left)
     return acted.right as Draft<ShardMap>
   })
@@ -42,17 +58,24 @@ export const mapSlice = slice({
   name: 'shards',
   initial: noMap,
   reducers: {
-    begun: acting(t.type({ machines: names, copies: t.number }), begin),
-    joined: acting(newMachine, join),
-    left: acting(t.string, leave),
-    drained: acting(t.string, drain),
+    begun: acting(t.type({ machines: names, copies }), begin),
+    joined: acting(newMachine, join, joinProblem),
+    left: acting(t.string, leave, knownNameProblem),
+    drained: acting(t.string, drain, knownNameProblem),
     admitted: acting(t.string, admit),
     lost: acting(t.string, lose),
     regained: acting(t.string, regain),
-    moved: acting(t.intersection([t.type({ group: t.number, to: t.string }), t.partial({ from: t.string })]), move),
-    divided: acting(t.string, (map, prefix) => divide(map, prefix as Key)),
+    moved: acting(t.intersection([t.type({ group: t.number, to: t.string }), t.partial({ from: t.string })]), move, moveProblem),
+    divided: acting(t.string, (map, prefix) => divide(map, prefix as Key), divideProblem),
     /** Changes nothing. A machine whose map has it has all before it. */
     seen: acting(t.void, (map) => either.right(map)),
     reported: acting(aReport, (map, report) => either.right(reported(map, report))),
   },
 })
+
+/** The options of the store that has the map. */
+export const mapStore = {
+  slices: { shards: mapSlice },
+  version: checkedSince,
+  migrations: { [checkedSince]: (state: State): State => ({ shards: withoutUnfitGroups(state['shards'] as ShardMap) }) },
+}

@@ -3,7 +3,7 @@ import type { KvServerOptions } from '../kv/server/options.js'
 import { check, type Check, having, orNull, record, scheduler, whole } from '../options/checks.js'
 import type { Founders } from '../storage/hostStorage.js'
 import { withDefaults } from '../options/given.js'
-import { defaultClock } from '../server/options.js'
+import { defaultClock, defaultTuning } from '../server/options.js'
 
 /**
  * The options of `createShardedServer`. Those of the key/value servers count for each group.
@@ -25,7 +25,8 @@ export interface ShardedServerOptions extends Omit<KvServerOptions, 'id' | 'netw
   readonly copies?: number
   /**
    * How long a machine may be silent. Then its replicas are made anew on the others, if these are enough for all
-   * copies. When it answers again, it gets its part of the replicas. Null: never. Default 600,000: ten minutes.
+   * copies. When it answers again, it gets its part of the replicas. 0 or null: never. Default 600,000: ten minutes.
+   * A time below the longest election timeout counts as that.
    */
   readonly lostAfterMs?: number | null
 }
@@ -36,11 +37,16 @@ const founders: Check = (name, value) => {
 
 /** Fills in the defaults and checks the options; the servers check theirs. Throws `InvalidOption`. */
 export const tunedShardedServer = (options: ShardedServerOptions) => {
-  const tuned = withDefaults({ copies: 3, lostAfterMs: 600_000, scheduler: defaultClock }, options)
+  const tuned = withDefaults(
+    { copies: 3, lostAfterMs: 600_000, maxCommandBytes: defaultTuning.maxCommandBytes, scheduler: defaultClock },
+    options,
+  )
   const { host, machines, copies, lostAfterMs } = tuned
   check(
     { host, machines, copies, lostAfterMs, scheduler: tuned.scheduler },
-    { host: having('group', 'groups', 'remove'), machines: founders, copies: whole(), lostAfterMs: orNull(whole()), scheduler },
+    { host: having('group', 'groups', 'remove'), machines: founders, copies: whole(), lostAfterMs: orNull(whole(0)), scheduler },
   )
-  return tuned
+  // A machine that answers is silent between two heartbeats too.
+  const { max } = tuned.electionTimeoutMs ?? defaultTuning.electionTimeoutMs
+  return { ...tuned, lostAfterMs: lostAfterMs === null || lostAfterMs === 0 ? null : Math.max(lostAfterMs, max) }
 }

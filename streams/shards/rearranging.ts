@@ -1,12 +1,13 @@
 import { concatMap, EMPTY, filter, first, map, mergeMap, type Observable, pairwise, ReplaySubject, type SchedulerLike } from 'rxjs'
 import { startWith, switchMap, takeUntil, takeWhile, throwError, timer } from 'rxjs'
+import * as either from '../../src/either.js'
 import { isComplete } from '../../src/shards/duties.js'
 import { groupIn, type ShardMap } from '../../src/shards/map.js'
 import { type ShardStep, stepsBetween } from '../../src/shards/steps.js'
-import type { StoreCommand } from '../../src/store/entry.js'
 import { IterableObservable } from '../rx/iterable.js'
 import type { Store } from '../store/createStore.js'
 import { DispatchError } from '../store/dispatch.js'
+import type { MapAction } from './mapActions.js'
 
 /** The steps from each map to the next. */
 export const stepsOf = (map$: Observable<ShardMap>): Observable<ShardStep> =>
@@ -20,14 +21,17 @@ const forsakenMs = 5_000
 
 /**
  * Dispatches an action once, as soon as the map is known here. Its stream replays each step, and completes when the
- * groups that it changed are as they should be.
+ * groups that it changed are as they should be. An action that does not pass its check is `Refused` at once.
  */
 export const rearranging =
   (
     { dispatch, getState, state$, raft }: Pick<Store<{ readonly shards: ShardMap }>, 'dispatch' | 'getState' | 'state$' | 'raft'>,
     scheduler: SchedulerLike,
   ) =>
-  (command: StoreCommand): IterableObservable<ShardStep> => {
+  (action: MapAction): IterableObservable<ShardStep> => {
+    const command = action(getState().shards)
+    if (either.isLeft(command))
+      return new IterableObservable(throwError(() => new DispatchError({ _tag: 'Refused', message: command.left })))
     // An action has a few steps for each group.
     const step$ = new ReplaySubject<ShardStep>(Infinity)
     const steps = (before: ShardMap): Observable<ShardStep> => {
@@ -49,7 +53,7 @@ export const rearranging =
       .pipe(
         first(({ epoch }) => epoch > 0),
         concatMap((before) =>
-          dispatch(command).pipe(
+          dispatch(command.right).pipe(
             concatMap((event) => (event._tag === 'Reduced' ? steps(before) : throwError(() => new DispatchError(event)))),
           ),
         ),

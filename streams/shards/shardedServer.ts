@@ -1,22 +1,22 @@
-import { combineLatest, concat, defer, first, ignoreElements, merge, mergeMap, type Observable, Subscription, takeUntil } from 'rxjs'
-import { editionOf } from '../../src/kv/auth/state.js'
-import type { Key } from '../../src/kv/key.js'
+import { concat, defer, ignoreElements, merge, type Observable, Subscription, takeUntil } from 'rxjs'
 import { rootGroup } from '../../src/kv/part.js'
 import type { NodeId } from '../../src/raft/ids.js'
-import { memberOf as memberIn, type NewVoter, votersOnly } from '../../src/raft/state/configuration.js'
-import { areUsersTaken, keptBy } from '../../src/shards/duties.js'
-import { groupIn, mapGroup, type NewMachine, type ShardMap } from '../../src/shards/map.js'
+import { memberOf as memberIn, type NewVoter, type Simple, votersOnly } from '../../src/raft/state/configuration.js'
+import { keptBy } from '../../src/shards/duties.js'
+import { mapGroup, type NewMachine, type ShardMap } from '../../src/shards/map.js'
 import { type Report, reported } from '../../src/shards/reports.js'
 import type { ShardStep } from '../../src/shards/steps.js'
 import type { Group } from '../host/host.js'
-import { type KvServer, kvServerOver } from '../kv/server/kvServer.js'
+import type { KvServer } from '../kv/server/kvServer.js'
 import { IterableObservable } from '../rx/iterable.js'
 import { present } from '../rx/present.js'
-import { createRaft } from '../server/createRaft.js'
+import type { Founders } from '../storage/hostStorage.js'
 import { createStore, type Store } from '../store/createStore.js'
+import { rootServer, shardServer } from './groupServers.js'
 import { later, leading } from './leading.js'
+import { dividing, draining, joining, leaving, movingReplica } from './mapActions.js'
 import { mapLeading } from './mapLeading.js'
-import { mapSlice } from './mapSlice.js'
+import { mapSlice, mapStore } from './mapSlice.js'
 import { type ShardedServerOptions, tunedShardedServer } from './options.js'
 import { rearranging, stepsOf } from './rearranging.js'
 import { Replicas } from './replicas.js'
@@ -51,8 +51,8 @@ export interface ShardedServer {
   readonly servers$: IterableObservable<ReadonlyMap<number, KvServer>>
   /** The server of a group, if this machine has one. */
   server(group: number): KvServer | undefined
-  /** Gives the keys with a prefix a group of their own. It waits until no such key is there. */
-  divide(prefix: string): IterableObservable<ShardStep>
+  /** Gives the keys with a prefix a group of their own. It waits until no such key is there. Text counts as UTF-8. */
+  divide(prefix: string | Uint8Array): IterableObservable<ShardStep>
   /** A machine joins, or takes replicas again after `drain`. */
   join(machine: string | NewMachine): IterableObservable<ShardStep>
   /** Moves all replicas away from a machine. */
@@ -79,8 +79,8 @@ export interface ShardedServer {
  */
 export const createShardedServer = (options: ShardedServerOptions): ShardedServer => {
   const { host, machines, copies, lostAfterMs, ...tuned } = tunedShardedServer(options)
-  const { scheduler } = tuned
-  const store = createStore({ ...tuned, ...host.group(mapGroup, machines), slices: { shards: mapSlice } })
+  const { maxCommandBytes, scheduler } = tuned
+  const store = createStore({ ...tuned, ...host.group(mapGroup, foundersOfMap(machines)), ...mapStore })
   const map$ = store.select(({ shards }) => shards, Object.is)
   const shards = (): ShardMap => store.getState().shards
   const report = (news: Report): Observable<unknown> => store.dispatch(mapSlice.reported(news))
@@ -91,14 +91,11 @@ export const createShardedServer = (options: ShardedServerOptions): ShardedServe
   }
   const running = new Subscription()
 
-  const usersTaken = (edition: number): Observable<unknown> => map$.pipe(first((shards) => areUsersTaken(shards, edition)))
-  const serverOf = (group: number, parts: Group): KvServer => {
-    const prefix$ = defer(() => prefixOf(group, map$, server))
-    const server: KvServer = kvServerOver(createRaft, { ...tuned, ...parts }, group === rootGroup ? { usersTaken } : { prefix$ })
-    return server
-  }
+  const serverOf = (group: number, parts: Group): KvServer => (group === rootGroup ? rootServer : shardServer)({ ...tuned, ...parts }, map$)
   const onServer = (group: number, server: KvServer): void => {
-    running.add(leading({ group, server, map$, memberOf, report, scheduler }).pipe(takeUntil(server.raft.stopped$)).subscribe())
+    running.add(
+      leading({ group, server, map$, memberOf, report, maxCommandBytes, scheduler }).pipe(takeUntil(server.raft.stopped$)).subscribe(),
+    )
   }
   const replicas = new Replicas({ host, serverOf, onServer, founding: () => votersOnly([memberOf(host.id) as NewVoter]) })
 
@@ -140,20 +137,19 @@ export const createShardedServer = (options: ShardedServerOptions): ShardedServe
     steps$: new IterableObservable(stepsOf(map$)),
     servers$: new IterableObservable(replicas.servers$),
     server: (group) => replicas.servers$.value.get(group),
-    divide: (prefix) => act(mapSlice.divided(prefix as Key)),
-    join: (machine) => act(mapSlice.joined(typeof machine === 'string' ? { id: machine } : machine)),
-    drain: (machine) => act(mapSlice.drained(machine)),
-    leave: (machine) => act(mapSlice.left(machine)),
-    move: (replica) => act(mapSlice.moved(replica)),
+    divide: (prefix) => act(dividing(prefix)),
+    join: (machine) => act(joining(machine)),
+    drain: (machine) => act(draining(machine)),
+    leave: (machine) => act(leaving(machine)),
+    move: (replica) => act(movingReplica(replica)),
   }
 }
 
-/** Emits the keys of a group when its parent has given them up, and when the group has the users. */
-const prefixOf = (group: number, map$: Observable<ShardMap>, { store$ }: Pick<KvServer, 'store$'>): Observable<Key> =>
-  combineLatest([map$, store$]).pipe(
-    mergeMap(([shards, { auth }]) => {
-      const one = groupIn(shards, group)
-      const hasUsers = shards.users !== undefined && shards.users.edition <= editionOf(auth)
-      return one === undefined || one.keys === 'Wanted' || !hasUsers ? [] : [one.prefix]
-    }),
-  )
+/** The founders may be the configuration of group 0. The version of its commands says nothing about the map. */
+const foundersOfMap = (machines: Founders): Founders => {
+  if (!('_tag' in machines)) return machines
+  const unversioned = ({ stateMachineVersion: _, ...members }: Simple): Simple => members
+  return machines._tag === 'Simple'
+    ? unversioned(machines)
+    : { ...machines, old: unversioned(machines.old), new: unversioned(machines.new) }
+}

@@ -88,6 +88,27 @@ describe('a sharded store over HTTP', () => {
     expect([isValid, validate.errors]).toEqual([true, null])
   })
 
+  it.each<[string, string | Uint8Array<ArrayBuffer>, number, RegExp]>([
+    ['shards', '{"move":{"group":1e999,"to":"n1"}}', 409, /whole number/],
+    ['shards', '{"join":"n5=host:7501"}', 409, /cannot name a machine/],
+    ['shards', '{"join":{"id":"n5","clientAddress":{"host":"a:1","port":1}}}', 409, /is no host/],
+    ['shards', '{"divide":"\\ud800"}', 409, /surrogate/],
+    ['shards', Uint8Array.from(Buffer.from('{"divide":"/büro/"}', 'latin1')), 400, /UTF-8/],
+    ['shards', '{"drain":"n1","leave":"n2"}', 400, /one action/],
+    ['members', '{"add":["n5","constructor"]}', 409, /cannot name a machine/],
+    ['members', '{"move":[{"id":"n1","clientAddress":{"host":"[","port":1}}]}', 400, /is no host/],
+  ])('refuses a bad body for /v1/%s, and changes nothing: %s', async (path, body, status, says) => {
+    const { epoch } = await firstValueFrom(servers[0]!.map$)
+    const answer = await fetch(`${peers['n1']}/v1/${path}`, { method: 'POST', body })
+    expect([answer.status, await answer.text()]).toEqual([status, expect.stringMatching(says)])
+    expect(await firstValueFrom(servers[0]!.map$)).toMatchObject({ epoch })
+  })
+
+  it('does not propose what it does not know of a body', async () => {
+    const body = `{"join":{"id":"n1","note":${'['.repeat(1e5)}${']'.repeat(1e5)}}}`
+    expect(await (await fetch(`${peers['n1']}/v1/shards`, { method: 'POST', body })).text()).toMatch(/"done":true/)
+  })
+
   it('keeps every group complete', async () => {
     const map = await firstValueFrom(servers[0]!.map$)
     expect(map.groups.every(isComplete)).toBe(true)

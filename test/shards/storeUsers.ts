@@ -1,8 +1,11 @@
+import { changed } from '../../src/kv/auth/changes.js'
 import type { AuthChange, RequestUser } from '../../src/kv/auth/commands.js'
-import { root } from '../../src/kv/auth/state.js'
+import { type Auth, root } from '../../src/kv/auth/state.js'
 import { anonymous, type KvCommand } from '../../src/kv/command.js'
-import { key } from '../../src/kv/key.js'
+import { key, withPrefix } from '../../src/kv/key.js'
+import { encodeRequest } from '../../src/kv/requestCodec.js'
 import type { KvReply } from '../../streams/kv/reply.js'
+import type { ShardedServerOptions } from '../../streams/shards/options.js'
 import { record } from '../kvService/cluster.js'
 import { machinesOf } from './cluster.js'
 
@@ -22,9 +25,16 @@ export const enabling: ReadonlyArray<AuthChange> = [
   { _tag: 'EnableAuth', tokenKey: Uint8Array.of(7) },
 ]
 
+/** A right of the role `reader` for keys outside of all shards, with about twice so many bytes. */
+export const largeRight = (first: string, bytes: number): AuthChange => ({
+  _tag: 'GrantPermission',
+  role: reader,
+  permission: { range: withPrefix(key(first.padEnd(bytes, 'x'))), may: 'READ' },
+})
+
 /** Five machines with these shards. The leader of a group is asked, in the name of a user that it knows. */
-export const withShards = (prefixes: ReadonlyArray<string>, seed = 1) => {
-  const machines = machinesOf(five, {}, seed)
+export const withShards = (prefixes: ReadonlyArray<string>, seed = 1, options: Partial<ShardedServerOptions> = {}) => {
+  const machines = machinesOf(five, options, seed)
   const { run, server, leaderOf } = machines
   machines.startAll()
   run(3_000)
@@ -49,5 +59,12 @@ export const withShards = (prefixes: ReadonlyArray<string>, seed = 1) => {
     while (values.length === 0) run(1)
     return values[0]!
   }
-  return { ...machines, divide, asking, ask, change }
+  /** Gives a group other users by its log, as an earlier release or a recovery could leave them. */
+  const impose = (group: number, ...changes: ReadonlyArray<AuthChange>): void => {
+    const leader = server(leaderOf(group)!).server(group)!
+    const auth = changes.reduce((now, how) => changed(now, Infinity, how) as Auth, leader.store().auth)
+    leader.raft.propose(encodeRequest({ caller: anonymous, command: { _tag: 'TakeUsers', auth } }))
+    run(1_000)
+  }
+  return { ...machines, divide, asking, ask, change, impose }
 }

@@ -2,7 +2,7 @@ import { describe, expect, it } from '@jest/globals'
 import { root } from '../../src/kv/auth/state.js'
 import type { KvCommand } from '../../src/kv/command.js'
 import { key } from '../../src/kv/key.js'
-import { ann, enabling, five, put, reader, withShards } from './storeUsers.js'
+import { ann, enabling, five, largeRight, put, reader, withShards } from './storeUsers.js'
 
 /* One set of users for all groups: who may do nothing in group 0 may do nothing in a shard. */
 
@@ -40,6 +40,33 @@ describe('users and roles of a sharded store', () => {
     }
     run(5_000)
     expect([ask(2, put('/a/1')), ask(2, put('/a/1'), ann), ask(2, put('/a/1'), root)]).toMatchObject([unnamed, denied, written])
+  })
+
+  it('are refused where they would outgrow the map', () => {
+    const { change } = withShards(['/a/'], 1, { maxCommandBytes: 10_000 })
+    for (const how of enabling) change(0, how)
+    expect(['1', '2'].map((first) => change(0, largeRight(first, 3_000)))).toMatchObject([
+      { _tag: 'AuthChanged' },
+      { _tag: 'AuthRefused', reason: 'AuthTooLarge' },
+    ])
+  })
+
+  it('that have outgrown the map still lose their rights in every shard, and keep the small ones', () => {
+    const { ask, change, impose } = withShards(['/a/'], 1, { maxCommandBytes: 10_000 })
+    for (const how of enabling) change(0, how)
+    // In the map, each of these zeros takes six bytes.
+    impose(0, largeRight('\0'.repeat(1_000), 0))
+    expect(ask(2, get('/a/1'), ann)).toMatchObject({ _tag: 'Got' })
+    expect(change(0, { _tag: 'RevokeRole', user: ann, role: reader })).toMatchObject({ _tag: 'AuthChanged' })
+    expect([ask(2, get('/a/1'), ann), ask(2, put('/a/1'), root)]).toMatchObject([denied, written])
+  })
+
+  it('of a shard that is ahead of group 0, as after a recovery, do not hide later changes', () => {
+    const { ask, change, impose } = withShards(['/a/'])
+    for (const how of enabling) change(0, how)
+    impose(2, { _tag: 'AddRole', name: key('late') })
+    expect(change(0, { _tag: 'DeleteUser', name: ann })).toMatchObject({ _tag: 'AuthChanged' })
+    expect(ask(2, get('/a/1'), ann)).toEqual(denied)
   })
 
   it('change in group 0 alone', () => {

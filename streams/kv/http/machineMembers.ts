@@ -1,7 +1,8 @@
 import { catchError, concat, defer, first, map, type Observable, of, shareReplay, timeout } from 'rxjs'
 import { memberOf, membersOf } from '../../../src/raft/state/configuration.js'
 import type { NodeId } from '../../../src/raft/ids.js'
-import type { Addresses } from '../../../src/shards/map.js'
+import { nameProblem } from '../../../src/shards/checks.js'
+import { addressesIn } from '../../../src/shards/map.js'
 import type { ShardStep } from '../../../src/shards/steps.js'
 import { present } from '../../rx/present.js'
 import type { Membership } from '../../server/membershipRequest.js'
@@ -12,6 +13,7 @@ import { type ChangeOutcome, Members, type MembersOptions } from '../gateway/mem
 import { indeterminate } from '../gateway/outcome.js'
 import type { NotRearranged } from '../notRearranged.js'
 import { type ToldStage, toldStage } from '../toldStage.js'
+import { unreachable } from './newcomers.js'
 import { refusedByMap } from './shards.js'
 
 /**
@@ -20,7 +22,7 @@ import { refusedByMap } from './shards.js'
  */
 export const machineMembers = (
   groups: ShardedServer,
-  options: Omit<MembersOptions, 'server' | 'peers'>,
+  { peers = {}, ...options }: Omit<MembersOptions, 'server' | 'peers'> & { readonly peers?: Readonly<Record<string, string>> },
 ): Pick<Gateway, 'members' | 'changeMembers' | 'leader'> => {
   const leader = (): string | null => present(groups.raft.leader$)
   const members = new Members({ ...options, server: groups, peers: { changeMembers: () => null } }, leader)
@@ -29,7 +31,7 @@ export const machineMembers = (
     members: (timeoutMs) => members.list(timeoutMs),
     changeMembers: ({ change, timeoutMs }) => {
       // Each group has a few stages. The change goes on if its client leaves.
-      const story = storyOf(groups, change).pipe(shareReplay({ bufferSize: Infinity, refCount: false }))
+      const story = storyOf(groups, peers, change).pipe(shareReplay({ bufferSize: Infinity, refCount: false }))
       return story.pipe(
         first(),
         map((first): ChangeOutcome => ({ _tag: 'Begun', first, story })),
@@ -39,11 +41,14 @@ export const machineMembers = (
   }
 }
 
-const storyOf = (groups: ShardedServer, change: Membership): Observable<ToldStage> => {
+const storyOf = (groups: ShardedServer, peers: Readonly<Record<string, string>>, change: Membership): Observable<ToldStage> => {
   const { add = [], promote = [], demote = [], remove = [], move = [] } = change
   const added = add.map((server) => (typeof server === 'string' ? { id: server, learner: false } : server))
   if (promote.length + demote.length + move.length > 0 || added.some(({ learner }) => learner === true)) return of(onlyMachines)
   const isAdded = (id: string): boolean => added.some((server) => server.id === id)
+  // Before the first step, so that no part of a refused change is made.
+  const [message] = added.flatMap((one) => nameProblem(one.id) ?? unreachable(groups, peers, one, remove) ?? [])
+  if (message !== undefined) return of({ _tag: 'NotRearranged', message })
   const leave = (id: string): Observable<ShardStep> => defer(() => groups.leave(id))
   // A machine that comes back with a new disk keeps its addresses, which the map forgets when it leaves.
   const configuration = present(groups.raft.configuration$)
@@ -55,11 +60,6 @@ const storyOf = (groups: ShardedServer, change: Membership): Observable<ToldStag
     committed(groups, change),
   ).pipe(catchError((error: unknown) => of(refusedByMap(error))))
 }
-
-const addressesIn = ({ peerAddress, clientAddress }: Addresses): Addresses => ({
-  ...(peerAddress && { peerAddress }),
-  ...(clientAddress && { clientAddress }),
-})
 
 const onlyMachines: NotRearranged = {
   _tag: 'NotRearranged',

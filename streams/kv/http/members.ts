@@ -8,6 +8,7 @@ import { type HttpAnswer, json, problem } from '../../http/answer.js'
 import { readBody } from '../../http/body.js'
 import { liveHeaders } from '../../http/live.js'
 import type { HttpContext } from './httpContext.js'
+import { hostProblem } from './newcomers.js'
 import { answerOfOther } from './outcome.js'
 import type { BadText } from '../../http/path.js'
 import { refused } from './refused.js'
@@ -47,17 +48,23 @@ export const onChangeMembers: Route['answer'] = ({ context, req, res }) => {
 
 /** `{ "add": [{ "id": "n4", … }], "promote": ["n5"], "demote": [], "remove": ["n1"] }`. */
 const changeIn = (body: Buffer): either.Either<BadText, Membership> =>
-  either.tryCatch(
-    () => {
-      const change = JSON.parse(body.toString()) as Membership
-      membershipRequest(change)
-      return change
-    },
-    (error) => {
-      if (error instanceof SyntaxError) return 'The body is no JSON: send { "add": [{ "id": "n4" }] }, or "promote", "demote" or "remove".'
-      if (error instanceof InvalidOption) return `${error.message}.`
-      throw error
-    },
+  either.flatten(
+    either.tryCatch(
+      () => {
+        const change = JSON.parse(body.toString()) as Membership
+        const { add = [], move = [] } = membershipRequest(change)
+        const [problem] = [...add, ...move].flatMap((server) => hostProblem(server) ?? [])
+        return problem === undefined ? either.right(change) : either.left(problem)
+      },
+      (error) => {
+        if (error instanceof SyntaxError)
+          return 'The body is no JSON: send { "add": [{ "id": "n4" }] }, or "promote", "demote" or "remove".'
+        if (error instanceof InvalidOption) return `${error.message}.`
+        // The sentence about a value quotes it.
+        if (error instanceof RangeError) return 'The body is nested too deeply.'
+        throw error
+      },
+    ),
   )
 
 /** The time between two signs of life, which are empty lines. A proxy may close a silent answer. */

@@ -1,16 +1,19 @@
 import { either } from 'fp-ts'
 import * as t from 'io-ts'
-import { filter, interval, map, type Observable, of, take, takeUntil } from 'rxjs'
+import { filter, interval, map, type Observable, of, take, takeUntil, throwError } from 'rxjs'
 import { Address } from '../../../src/raft/state/address.js'
+import { nameProblem } from '../../../src/shards/checks.js'
 import type { ShardStep } from '../../../src/shards/steps.js'
 import { type HttpAnswer, json, problem } from '../../http/answer.js'
 import { readBody } from '../../http/body.js'
 import { reply } from '../../http/send.js'
+import { prefixOfText } from '../../shards/prefix.js'
 import type { ShardedServer } from '../../shards/shardedServer.js'
 import { DispatchError } from '../../store/dispatch.js'
 import { membershipProblem } from '../json/members.js'
 import { shardsOf } from '../json/shards.js'
 import type { ToldFailure } from '../toldStage.js'
+import { hostProblem, unreachable } from './newcomers.js'
 import { noSuchPath } from './refused.js'
 import type { Asked, Route } from './route.js'
 
@@ -36,19 +39,38 @@ const Action = t.union([
 ])
 type Action = t.TypeOf<typeof Action>
 
-const begin = (groups: ShardedServer, action: Action): Observable<ShardStep> => {
-  if ('divide' in action) return groups.divide(action.divide)
-  if ('join' in action) return groups.join(action.join)
+const oneAction =
+  'The body is one action, as JSON in UTF-8: {"drain":"n2"}, {"move":{"group":2,"to":"n4"}} or ' +
+  '{"join":{"id":"n4","peerAddress":{"host":"10.0.0.4","port":7501}}}.'
+
+const strictUtf8 = new TextDecoder('utf-8', { fatal: true })
+
+/** Of two actions in a body, one would be left out without a word. */
+const actionIn = (body: Buffer): either.Either<unknown, Action> => {
+  const json = either.tryCatch(() => JSON.parse(strictUtf8.decode(body)) as unknown, String)
+  const isOne = (given: unknown): boolean => Action.types.filter((one) => one.is(given)).length === 1
+  return either.chainW((given: unknown) => (isOne(given) ? Action.decode(given) : either.left(null)))(json)
+}
+
+const begin = (groups: ShardedServer, peers: Readonly<Record<string, string>>, action: Action): Observable<ShardStep> => {
+  if ('divide' in action) return either.match(refusing, (prefix: string) => groups.divide(prefix))(prefixOfText(action.divide))
+  if ('join' in action) {
+    const machine = typeof action.join === 'string' ? { id: action.join } : action.join
+    const problem = nameProblem(machine.id) ?? hostProblem(machine) ?? unreachable(groups, peers, machine)
+    return problem === null ? groups.join(machine) : refusing(problem)
+  }
   if ('drain' in action) return groups.drain(action.drain)
   return 'leave' in action ? groups.leave(action.leave) : groups.move(action.move)
 }
 
-/** Why an action failed. A refused one throws in the reducer of the map, and the sentence says why. */
+const refusing = (message: string): Observable<ShardStep> => throwError(() => new DispatchError({ _tag: 'Refused', message }))
+
+/** Why an action failed. A check has refused it, or the reducer of the map. */
 export const refusedByMap = (error: unknown): ToldFailure => {
   if (!(error instanceof DispatchError)) throw error
   const { reason, message } = error
   if (reason._tag === 'Indeterminate') return { _tag: 'Indeterminate', index: null }
-  return { _tag: 'NotRearranged', message: reason._tag === 'Threw' ? reason.message : message }
+  return { _tag: 'NotRearranged', message: reason._tag === 'Threw' || reason._tag === 'Refused' ? reason.message : message }
 }
 
 /** The time between two signs of life, which are empty lines. A proxy may close a silent answer. */
@@ -64,16 +86,13 @@ export const onRearrange: Route['answer'] = ({ context, req, res }) => {
   const answer = (answered: HttpAnswer): void => reply(context, res, answered)
   if (groups === null) return answer(noSuchPath)
   const run = (body: Buffer): void => {
-    const action = either.chainW((json: unknown) => Action.decode(json))(
-      either.tryCatch(() => JSON.parse(body.toString()) as unknown, String),
-    )
-    if (either.isLeft(action))
-      return answer(problem(400, 'BadRequest', 'The body is one action: {"drain":"n2"} or {"move":{"group":2,"to":"n4"}}.'))
+    const action = actionIn(body)
+    if (either.isLeft(action)) return answer(problem(400, 'BadRequest', oneAction))
     const write = (line: string): void => {
       if (!res.headersSent) res.writeHead(200, { 'content-type': 'application/x-ndjson', 'cache-control': 'no-store' })
       res.write(`${line}\n`)
     }
-    const telling = begin(groups, action.right)
+    const telling = begin(groups, options.peers, action.right)
       .pipe(takeUntil(closing$.pipe(filter((isClosing) => isClosing))))
       .subscribe({
         next: (step) => write(JSON.stringify(step)),

@@ -1,7 +1,6 @@
 import * as t from 'io-ts'
-import { key } from '../../../src/kv/key.js'
-import type { ShardMap } from '../../../src/shards/map.js'
-import { textOfKey } from '../text.js'
+import { addressesIn, type Machine, type ShardMap } from '../../../src/shards/map.js'
+import { prefixText } from '../../shards/prefix.js'
 
 const ShardGroup = t.type({
   group: t.number,
@@ -24,13 +23,21 @@ export interface Shards extends t.TypeOf<typeof Shards> {}
 export const shardsOf = ({ epoch, copies, machines, groups }: ShardMap): Shards & { readonly copies: number } => ({
   epoch,
   copies,
-  machines,
+  machines: Object.fromEntries(Object.entries(machines).map(([id, machine]) => [id, knownFields(machine)])),
   groups: groups.map(({ group, prefix, keys, leader, wanted, replicas }) => ({
     group,
-    prefix: textOfKey(key(prefix)),
+    prefix: prefixText(prefix),
     keys,
     leader,
     wanted,
     replicas,
   })),
+})
+
+/** An older map kept any field that a machine joined with. */
+const knownFields = ({ isDrained, isLost, isNew, ...addresses }: Machine): Machine => ({
+  ...addressesIn(addresses),
+  isDrained,
+  ...(isLost === true && { isLost }),
+  ...(isNew === true && { isNew }),
 })

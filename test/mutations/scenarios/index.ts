@@ -17,6 +17,7 @@ import { formerLeaders, replicatedStore, service } from './service.js'
 import { shardMoves } from './shardMoves.js'
 import { shards } from './shards.js'
 import { shardUsers } from './shardUsers.js'
+import { spoiledMap } from './spoiledMap.js'
 import { shortLife } from './shortLife.js'
 import { simulator } from './simulator.js'
 import { store } from './store.js'
@@ -51,6 +52,7 @@ export const scenarios: ReadonlyArray<Scenario> = [
   stranger,
   streams,
   shardUsers,
+  spoiledMap,
   shardMoves,
   simulator,
   service,

@@ -1,0 +1,39 @@
+import { combineLatest, defer, first, mergeMap, type Observable } from 'rxjs'
+import { editionOf } from '../../src/kv/auth/state.js'
+import type { Key } from '../../src/kv/key.js'
+import { areUsersTaken } from '../../src/shards/duties.js'
+import { groupIn, type ShardMap } from '../../src/shards/map.js'
+import { type KvServer, type KvServerOptions, kvServerOver } from '../kv/server/kvServer.js'
+import { createRaft } from '../server/createRaft.js'
+import { boundingUsers } from './users.js'
+
+/* The key/value servers of a sharded store, and what they need of the map. */
+
+type GroupOptions = KvServerOptions & { readonly group: number; readonly maxCommandBytes: number }
+
+/** The server of group 0. It answers a change of users when that counts in all groups. */
+export const rootServer = (options: GroupOptions, map$: Observable<ShardMap>): KvServer => {
+  const usersTaken = (edition: number): Observable<unknown> => map$.pipe(first((shards) => areUsersTaken(shards, edition)))
+  const server: KvServer = kvServerOver(
+    (given) => boundingUsers(createRaft(given), () => server.store(), options.maxCommandBytes),
+    options,
+    { usersTaken },
+  )
+  return server
+}
+
+/** The server of any other group. */
+export const shardServer = (options: GroupOptions, map$: Observable<ShardMap>): KvServer => {
+  const server: KvServer = kvServerOver(createRaft, options, { prefix$: defer(() => keysOf(options.group, map$, server)) })
+  return server
+}
+
+/** Emits the keys of a group when its parent has given them up, and when the group has the users. */
+const keysOf = (group: number, map$: Observable<ShardMap>, { store$ }: Pick<KvServer, 'store$'>): Observable<Key> =>
+  combineLatest([map$, store$]).pipe(
+    mergeMap(([shards, { auth }]) => {
+      const one = groupIn(shards, group)
+      const hasUsers = shards.users !== undefined && shards.users.edition <= editionOf(auth)
+      return one === undefined || one.keys === 'Wanted' || !hasUsers ? [] : [one.prefix]
+    }),
+  )

@@ -1,0 +1,21 @@
+import * as either from '../../src/either.js'
+import { type Key, keyOfBytes } from '../../src/kv/key.js'
+import { isBinary } from '../../src/shards/checks.js'
+import { isText, keyOfText, textOfKey } from '../kv/text.js'
+
+/** The prefix that a text stands for: its UTF-8, as for the keys of clients. Left: a sentence. */
+export const prefixOfText = (text: string): either.Either<string, Key> =>
+  either.mapLeft(({ message }: { readonly message: string }) => message)(keyOfText(text))
+
+/** The prefix that a program names: text, bytes, or a `Key` that has the UTF-8 of a text already. Left: a sentence. */
+export const prefixOf = (given: unknown): either.Either<string, Key> => {
+  if (given instanceof Uint8Array) return either.right(keyOfBytes(given))
+  if (typeof given !== 'string') return either.left('A prefix is a string or a Uint8Array.')
+  return isBinary(given) && isText(given) ? either.right(given) : prefixOfText(given)
+}
+
+/** A prefix for people. One that is not UTF-8 has its bytes beyond ASCII as `\xfc`, so it looks like no text. */
+export const prefixText = (prefix: string): string => {
+  if (!isBinary(prefix)) return prefix
+  return isText(prefix) ? textOfKey(prefix) : prefix.replace(/[\x80-\xff]/g, (byte) => `\\x${byte.charCodeAt(0).toString(16)}`)
+}
