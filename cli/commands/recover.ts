@@ -3,6 +3,7 @@ import { either } from 'fp-ts'
 import { lastValueFrom } from 'rxjs'
 import { anonymous } from '../../src/kv/command.js'
 import { historyId } from '../../src/kv/ids.js'
+import { rootGroup } from '../../src/kv/part.js'
 import { encodeRequest } from '../../src/kv/requestCodec.js'
 import { mapGroup } from '../../src/shards/map.js'
 import { membersOf } from '../../src/raft/state/configuration.js'
@@ -10,6 +11,7 @@ import { checkStates } from '../../streams/kv/disk/checkBeside.js'
 import { diskStorage } from '../../streams/storage/disk/diskStorage.js'
 import { type Holdings, readHoldings } from '../../streams/storage/disk/holdings.js'
 import { recoverCluster, type RecoveredCluster } from '../../streams/storage/disk/recoverCluster.js'
+import { usableGroups } from '../../streams/storage/disk/usableGroups.js'
 import { connecting } from '../client/connecting.js'
 import { ask } from '../client/status.js'
 import { checkingStore } from '../client/progress.js'
@@ -27,20 +29,28 @@ import { holdingsDetails, holdingsText, listed, votersIn } from '../view/holding
 const answerMs = 2_000
 
 /** `rxraft recover`: begins a new cluster with the data of one server, after the loss of a majority. */
-export const recover: Command = async ({ args: [from = '', directory = ''], settings, io }) => {
+export const recover: Command = async ({ args: [from = '', directory = ''], settings, options, io }) => {
   const { peers = [] } = settings
   const storage = diskStorage(from)
   try {
-    const former = await lastValueFrom(readHoldings(storage))
+    const root = await lastValueFrom(readHoldings(storage))
+    const { sharded } = await lastValueFrom(usableGroups(storage))
+    // Group 0 may know only some machines. The map's group has all.
+    const former = sharded === null ? root : { ...root, configuration: sharded.members }
     const running = await answering(former, settings)
     if (running.length > 0) return refused('StillRunning', stopThem(former, running), { running })
     for (const { found, isInLog } of await lastValueFrom(checkStates(storage, checkingStore(io))))
       if (either.isLeft(found)) return damagedStore(from, found.left, isInLog)
     const moved = peers.find(({ id }) => id === former.id)
-    const recovered = await lastValueFrom(recoverCluster(directory, { from: storage, commands, ...(moved && addressesOf(moved)) }))
+    const recovery = { from: storage, commands, withoutRoot: options['withoutRoot'] === true, ...(moved && addressesOf(moved)) }
+    const recovered = await lastValueFrom(recoverCluster(directory, recovery))
+    const machines = sharded === null ? null : Object.keys(sharded.shards.machines).filter((machine) => machine !== former.id)
     const { id, clusterId, incarnation, groups } = recovered
-    const details = { id, cluster: clusterId, incarnation, directory, from, groups, mayLackWritesOf: others(former) }
-    return done({ ...details, former: holdingsDetails(former) }, story(from, directory, recovered, moved))
+    const details = { id, cluster: clusterId, incarnation, directory, from, groups, mayLackWritesOf: machines ?? others(former) }
+    return done(
+      { ...details, former: holdingsDetails(root) },
+      story(from, directory, recovered, { configuration: former.configuration, machines, moved }),
+    )
   } catch (error) {
     return refusedBy(error)
   }
@@ -84,14 +94,25 @@ const damagedStore = (from: string, damage: CommandError, isInLog: boolean): Out
 
 const others = (former: Holdings): ReadonlyArray<string> => votersIn(former).filter((id) => id !== former.id)
 
+interface Circumstances extends Pick<Holdings, 'configuration'> {
+  /** The other machines in the map; null if the store has no shards. */
+  readonly machines: ReadonlyArray<string> | null
+  readonly moved: Peer | undefined
+}
+
 /** What is kept, what may be gone, and the next steps. */
-const story = (from: string, directory: string, { id, clusterId, former, groups }: RecoveredCluster, moved?: Peer): string => {
+const story = (
+  from: string,
+  directory: string,
+  { id, clusterId, former, groups }: RecoveredCluster,
+  { configuration, machines, moved }: Circumstances,
+): string => {
   const { lastIndex, commitIndex } = former
   const gone = others(former)
-  const self = moved === undefined ? membersOf(former.configuration).find((member) => member.id === id) : addressesOf(moved)
+  const self = moved === undefined ? membersOf(configuration).find((member) => member.id === id) : addressesOf(moved)
   const [peers, clients] = [self?.peerAddress, self?.clientAddress]
   const place = peers && clients ? `${inUrl(peers.host)}:${peers.port}/${clients.port}` : 'HOST:PEER-PORT/HTTP-PORT'
-  return [
+  const ofRoot = [
     `${holdingsText(from, former)} It has not changed.`,
     gone.length === 0
       ? `No acknowledged write is lost: ${id} was the only voter.`
@@ -99,13 +120,18 @@ const story = (from: string, directory: string, { id, clusterId, former, groups 
     ...(lastIndex === commitIndex
       ? []
       : [`${id} knew entries up to ${count(commitIndex)} to be committed. The new cluster keeps the later ones too.`]),
+  ]
+  return [
+    ...(groups.includes(rootGroup)
+      ? ofRoot
+      : [`THE KEYS OF GROUP 0 ARE LOST: ${id} has no replica of it. It begins with the users and no keys.`]),
     '',
     `${directory} is ${id} of the new cluster ${clusterId}, and its only member. Next:`,
     `  rxraft serve --id ${id} --cluster ${clusterId} --peers ${id}=${place} --data ${directory}`,
-    ...(groups.length === 1 ? [] : shardsText(groups, gone)),
+    ...(machines === null ? [] : shardsText(groups, machines)),
     'Then add other servers, each with a new directory:',
     `  rxraft init --join --id NAME --cluster ${clusterId} --data DIR`,
-    `  rxraft serve …, and rxraft ${groups.length === 1 ? 'member add' : 'shards join'} …`,
+    `  rxraft serve …, and rxraft ${machines === null ? 'member add' : 'shards join'} …`,
     `Never start a server from a directory of ${former.clusterId} again: a majority of them would serve your clients too.`,
     '',
   ].join('\n')
@@ -113,7 +139,7 @@ const story = (from: string, directory: string, { id, clusterId, former, groups 
 
 /** A sharded store: its map still has the lost machines. It waits for a machine until the last one has left. */
 const shardsText = (groups: ReadonlyArray<number>, gone: ReadonlyArray<string>): ReadonlyArray<string> => [
-  `It has the groups ${listed(groups.map(String))} of the sharded store. Keys of other groups are lost.`,
+  `It has the groups ${listed(groups.map(String))} of the sharded store. Keys of other groups are lost, and the last writes to these may be.`,
   ...(gone.length === 0
     ? []
     : [

@@ -154,7 +154,7 @@ export const operating: ReadonlyArray<CommandSpec> = [
     ],
     examples: ['rxraft recover /var/lib/rxraft /var/lib/rxraft-2'],
     settings: ['peers', ...identity],
-    options: [],
+    options: [['--without-root', 'with shards: recover although group 0 is on other machines. Its keys are lost']],
     endsWithout: ['stdout'],
     load: async () => (await import('../commands/recover.js')).recover,
   },

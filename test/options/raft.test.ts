@@ -151,7 +151,15 @@ const tables = [
   rowsOf<Recovery>({
     name: 'recoverCluster',
     build: (options) => recoverCluster(directory, options),
-    works: { from: diskStorage(directory), clusterId: 'c', incarnation, peerAddress: address, clientAddress: address, commands: [] },
+    works: {
+      from: diskStorage(directory),
+      clusterId: 'c',
+      incarnation,
+      peerAddress: address,
+      clientAddress: address,
+      commands: [],
+      withoutRoot: false,
+    },
     required: ['from'],
     wrong: { incarnation: ['x'], peerAddress: [{ host: '10.0.0.1' }] },
   }),

@@ -1,13 +1,19 @@
 import { randomBytes } from 'node:crypto'
-import { concat, concatMap, defer, EMPTY, from as each, ignoreElements, map, mergeMap, type Observable, of } from 'rxjs'
+import { concat, concatMap, EMPTY, from as each, ignoreElements, map, mergeMap, type Observable } from 'rxjs'
+import { rootGroup } from '../../../src/kv/part.js'
+import { logIndex, term } from '../../../src/raft/ids.js'
 import { Address } from '../../../src/raft/state/address.js'
+import { logFrom } from '../../../src/raft/state/chunkedLog.js'
 import { type Configuration, memberOf, stateMachineVersionOf, votersOnly } from '../../../src/raft/state/configuration.js'
-import { type Check, check, having, list, optional } from '../../options/checks.js'
+import { noopEntry } from '../../../src/raft/state/entry.js'
+import { groupIn, type ShardMap } from '../../../src/shards/map.js'
+import { type Check, check, flag, having, list, optional } from '../../options/checks.js'
 import { InvalidOption } from '../../options/invalidOption.js'
+import { rootCommands } from '../../shards/storedMap.js'
 import { refuse } from '../refuse.js'
 import { incarnationName, name, newIdentity } from './bootstrap.js'
 import { copyFiles } from './copyFiles.js'
-import { copyInto } from './copyInto.js'
+import { copyInto, type CopySource } from './copyInto.js'
 import type { DiskStorage, OpenDisk } from './diskStorage.js'
 import { storageError } from './errors.js'
 import { type FileSystem, nodeFileSystem } from './fileSystem.js'
@@ -17,17 +23,18 @@ import type { Identity } from './identity.js'
 import { replicaDirectory, stateDirectory } from './layout.js'
 import { lastly } from './lastly.js'
 import { makeFilled } from './makeFilled.js'
+import { type Usable, usableGroups } from './usableGroups.js'
 
 /**
  * The source of a recovered cluster, and what is to be different.
  *
  * @example
- * const recovery: Recovery = { from: diskStorage('./data/n1'), clusterId: 'demo-2' }
+ * const recovery: Recovery = { from: diskStorage('./data/n1'), clusterId: 'demo-2', withoutRoot: false }
  */
 export interface Recovery {
   /**
    * The storage of a server that is left. It is locked while it is read, and does not change. If it has several groups
-   * (`createHost`), all of them are recovered.
+   * (`createHost`), all of them are recovered. Of a sharded store, only those count that its map has on this machine.
    */
   readonly from: DiskStorage & Partial<HostStorage>
   /** The name of the new cluster. Default: the old name and eight digits that are drawn, as in `demo-1f0c9a7e`. */
@@ -41,6 +48,11 @@ export interface Recovery {
    * missing. A function gives them for each group; a list is for group 0. Default: none.
    */
   readonly commands?: ReadonlyArray<Uint8Array> | ((group: number) => ReadonlyArray<Uint8Array>)
+  /**
+   * Recovers from a machine of a sharded store although it has no replica of group 0. That group then begins with the
+   * users and without keys. Default false: such a machine is refused.
+   */
+  readonly withoutRoot?: boolean
   /** 32 hexadecimal digits, drawn at random by default. */
   readonly incarnation?: string
 }
@@ -70,9 +82,9 @@ export interface RecoveredCluster extends Identity {
  * is a store on the disk (`diskState`), but only `rxraft recover` checks it first. The identity file is written last:
  * after a crash the directory is complete, or it is `NotBootstrapped` and can be removed.
  *
- * Errors: those of `from.open()`, and then nothing was made; `WrongIdentity` if both clusters have the same name, or if
- * the directory is not empty; `Unreadable`, `StorageFull`, `StorageFailed`. Throws `InvalidOption` if an option is not
- * valid.
+ * Errors: those of `from.open()`, and then nothing was made; `WrongIdentity` if both clusters have the same name, if
+ * the directory is not empty, or if group 0 is on other machines; `Unreadable`, `StorageFull`, `StorageFailed`. Throws
+ * `InvalidOption` if an option is not valid.
  *
  * @example
  * recoverCluster('./recovered/n1', { from: diskStorage('./data/n1') }).subscribe(({ clusterId }) => console.log(clusterId))
@@ -83,44 +95,76 @@ export const recoverCluster = (
   fileSystem: FileSystem = nodeFileSystem,
 ): Observable<RecoveredCluster> => {
   check(recovery, checks)
-  const { from, commands = [], ...changed } = recovery
-  const commandsOf = typeof commands === 'function' ? commands : (group: number) => (group === 0 ? commands : [])
+  const { from, commands = [], withoutRoot = false, ...changed } = recovery
+  const given = typeof commands === 'function' ? commands : (group: number) => (group === rootGroup ? commands : [])
   /** `more` is done before the new directory counts. */
-  const make = (old: OpenDisk, path: string, identity: Identity, more: Observable<never>): Observable<Identity> => {
+  const make = (old: OpenDisk, path: string, identity: Identity, { sharded }: Usable, more: Observable<never>): Observable<Identity> => {
     const configuration = onlyMember(holdingsOf(old), changed)
+    const { group = rootGroup } = identity
+    // A group without keys has no history yet. Its first leader begins one, with its prefix.
+    const isWaiting = sharded !== null && (groupIn(sharded.shards, group)?.keys ?? 'Held') !== 'Held'
     const fill = (disk: OpenDisk): Observable<never> =>
       concat(
-        copyInto(disk, old, configuration, commandsOf(identity.group ?? 0)),
+        copyInto(disk, old, configuration, isWaiting ? [] : given(group)),
         copyFiles(stateDirectory(old.path), stateDirectory(path), fileSystem),
         more,
       )
     return makeFilled(path, identity, configuration, fill, fileSystem)
   }
-  const makeOthers = (groups: ReadonlyArray<number>, identity: Identity): Observable<never> =>
-    each(groups.filter((group) => group !== 0)).pipe(
+  const makeEmptyRoot = (former: Holdings, identity: Identity, shards: ShardMap, more: Observable<never>): Observable<Identity> => {
+    const configuration = onlyMember(former, changed)
+    const first = [...given(rootGroup), ...rootCommands(shards)]
+    const fill = (disk: OpenDisk): Observable<never> => concat(copyInto(disk, emptyRoot(shards, configuration), configuration, first), more)
+    return makeFilled(directory, identity, configuration, fill, fileSystem)
+  }
+  const makeOthers = (usable: Usable, identity: Identity): Observable<never> =>
+    each(usable.groups.filter((group) => group !== rootGroup)).pipe(
       concatMap((group) =>
         groupOnDisk(from as HostStorage, group)
           .open()
           .pipe(
             mergeMap((old) =>
-              make(old, replicaDirectory(directory, group, 1), { ...identity, group }, EMPTY).pipe(lastly(() => old.close())),
+              make(old, replicaDirectory(directory, group, 1), { ...identity, group }, usable, EMPTY).pipe(lastly(() => old.close())),
             ),
           ),
       ),
       ignoreElements(),
     )
-  return defer(() => from.groups?.() ?? of([0])).pipe(
-    mergeMap((groups) => from.open().pipe(map((old) => ({ old, groups })))),
-    mergeMap(({ old, groups }) => {
+  const makeAll = (old: OpenDisk, former: Holdings, identity: Identity, usable: Usable): Observable<Identity> => {
+    const { groups, sharded } = usable
+    if (identity.clusterId === former.clusterId) return sameCluster(identity)
+    const others = makeOthers(usable, identity)
+    if (sharded === null || groups.includes(rootGroup)) return make(old, directory, identity, usable, others)
+    if (!withoutRoot) return noRoot(former, sharded.shards)
+    return makeEmptyRoot({ ...former, configuration: sharded.members }, identity, sharded.shards, others)
+  }
+  return from.open().pipe(
+    mergeMap((old) => {
       const former = holdingsOf(old)
       const identity = identityAfter(former, changed)
-      const made =
-        identity.clusterId === former.clusterId ? sameCluster(identity) : make(old, directory, identity, makeOthers(groups, identity))
-      return made.pipe(
-        map(() => ({ ...identity, former, groups })),
+      return usableGroups(from).pipe(
+        mergeMap((usable) => makeAll(old, former, identity, usable).pipe(map(() => ({ ...identity, former, groups: usable.groups })))),
         lastly(() => old.close()),
       )
     }),
+  )
+}
+
+/** The map takes no report of an earlier term than the last one. So the log begins in that term. */
+const emptyRoot = (shards: ShardMap, configuration: Configuration): CopySource => {
+  const entry = noopEntry(term(Math.max(1, groupIn(shards, rootGroup)!.toldAt.term)))
+  const log = logFrom({ index: logIndex(0), term: term(0), configuration }, [entry])
+  return { recovered: { log, snapshot: null, commitIndex: log.lastIndex }, snapshots: { read: () => EMPTY } }
+}
+
+const noRoot = ({ id }: Holdings, shards: ShardMap): Observable<never> => {
+  const holders = Object.entries(groupIn(shards, rootGroup)!.replicas).flatMap(([machine, stage]) => (stage === 'Member' ? [machine] : []))
+  return refuse(
+    storageError(
+      'WrongIdentity',
+      `${id} has no replica of group 0, which has all keys without a shard of their own. Nothing was done. Recover from a machine that has ` +
+        `one (${holders.join(', ')}), or restore a backup. With --without-root (\`withoutRoot\`), group 0 begins with the users and no keys.`,
+    ),
   )
 }
 
@@ -140,10 +184,11 @@ const checks = {
   commands: optional((option, value) => {
     if (typeof value !== 'function') list(bytes)(option, value)
   }),
+  withoutRoot: optional(flag),
   incarnation: optional(incarnationName),
 }
 
-type Changed = Omit<Recovery, 'from' | 'commands'>
+type Changed = Omit<Recovery, 'from' | 'commands' | 'withoutRoot'>
 
 const identityAfter = ({ id, clusterId: old }: Holdings, { clusterId = successorOf(old), incarnation }: Changed): Identity =>
   newIdentity({ id, clusterId, ...(incarnation !== undefined && { incarnation }) })

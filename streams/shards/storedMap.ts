@@ -1,0 +1,48 @@
+import { catchError, from, map, mergeMap, type Observable, of } from 'rxjs'
+import { anonymous } from '../../src/kv/command.js'
+import { encodeRequest } from '../../src/kv/requestCodec.js'
+import { after } from '../../src/raft/ids.js'
+import type { ShardMap } from '../../src/shards/map.js'
+import { noAuth } from '../../src/kv/auth/state.js'
+import { rootGroup } from '../../src/kv/part.js'
+import type { ApplyMsg } from '../stateMachine/stateMachine.js'
+import type { OpenStorage } from '../storage/storage.js'
+import { Reducing } from '../store/reducing.js'
+import { applyEntries, emptyReplica, type Rules } from '../store/replica.js'
+import { replicaOf } from '../store/snapshots.js'
+import { mapStore } from './mapSlice.js'
+import { usersFor } from './users.js'
+
+/* The map in the storage of a machine that does not run. It says which of the replicas beside it count. */
+
+/** Emits the map at the end of a log. Null: the group has no map, or one that has not begun. */
+export const storedMap = ({
+  recovered: { log, snapshot },
+  snapshots,
+}: Required<Pick<OpenStorage, 'recovered' | 'snapshots'>>): Observable<ShardMap | null> => {
+  const rules: Rules = { ...mapStore, reducing: new Reducing(mapStore.slices) }
+  const data$: Observable<Uint8Array | null> = snapshot === null ? of(null) : from(snapshots.read(snapshot.ref, 0, snapshot.size))
+  const commands = Array.from(log).flatMap((entry, i): ReadonlyArray<ApplyMsg> =>
+    entry.kind === 'command' ? [{ index: after(log.base.index, i + 1), term: entry.term, command: entry.command }] : [],
+  )
+  return data$.pipe(
+    mergeMap((data) =>
+      (data === null ? of(emptyReplica(rules.reducing)) : replicaOf({ index: log.base.index, data }, rules)).pipe(
+        map((replica) => applyEntries(rules, replica, commands).store.state['shards'] as Partial<ShardMap> | undefined),
+        map((shards) => ((shards?.epoch ?? 0) > 0 && Array.isArray(shards?.groups) ? (shards as ShardMap) : null)),
+        // A program may keep anything in group 1 of its host.
+        catchError(() => of(null)),
+      ),
+    ),
+  )
+}
+
+/** The commands that give an empty group 0 what the map knows of it: the parts that it gave away, and the users. */
+export const rootCommands = (shards: ShardMap): ReadonlyArray<Uint8Array> => {
+  const given = shards.groups.filter(({ parent, keys }) => parent === rootGroup && keys !== 'Wanted')
+  const users = usersFor(shards, noAuth)
+  return [
+    ...given.map(({ prefix, group }) => encodeRequest({ caller: anonymous, command: { _tag: 'GiveUp', prefix, group } })),
+    ...(users === null ? [] : [users]),
+  ]
+}

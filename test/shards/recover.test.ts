@@ -1,0 +1,81 @@
+import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
+import { existsSync } from 'node:fs'
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { first, firstValueFrom, lastValueFrom } from 'rxjs'
+import { noAuth } from '../../src/kv/auth/state.js'
+import { key } from '../../src/kv/key.js'
+import { encodeSnapshot } from '../../src/kv/snapshot.js'
+import { emptyStore } from '../../src/kv/store.js'
+import { logIndex, nodeId } from '../../src/raft/ids.js'
+import { votersOnly } from '../../src/raft/state/configuration.js'
+import { type ShardGroup, withGroup } from '../../src/shards/map.js'
+import { reported } from '../../src/shards/reports.js'
+import { mapWith } from '../../src/shards/restored.js'
+import { createKvServer } from '../../streams/kv/server/kvServer.js'
+import { memoryNetwork } from '../../streams/network/memory/memoryNetwork.js'
+import { firstMap } from '../../streams/shards/firstMap.js'
+import { newerUsers } from '../../streams/shards/users.js'
+import { bootstrapWith } from '../../streams/storage/disk/bootstrapWith.js'
+import { diskStorage } from '../../streams/storage/disk/diskStorage.js'
+import { readOtherGroups } from '../../streams/storage/disk/holdings.js'
+import { recoverCluster } from '../../streams/storage/disk/recoverCluster.js'
+import { right } from '../kv/right.js'
+
+let cwd: string
+beforeEach(async () => {
+  cwd = await mkdtemp(join(tmpdir(), 'rxraft-recover-'))
+})
+afterEach(() => rm(cwd, { recursive: true }))
+
+const machines = ['n1', 'n2', 'n3']
+const elsewhere = { replicas: { n2: 'Member', n3: 'Member' }, toldAt: { term: 9, index: 9 } } as const
+
+/** The directory of n1 has the groups 0, 1 and 2, and its map says this about one of them. */
+const directoryWith = async (number: number, changes: Partial<ShardGroup>) => {
+  const whole = right(mapWith(machines, [{ prefix: key('/a/'), group: 2 }]))
+  const withUsers = reported(whole, newerUsers(whole, 0, { ...noAuth, isEnabled: true, revision: 5 }, Infinity)!)
+  const map = withGroup(withUsers, { ...whole.groups.find(({ group }) => group === number)!, ...changes })
+  const configuration = votersOnly(machines.map(nodeId))
+  const snapshot = { index: logIndex(1), data: encodeSnapshot(emptyStore()) }
+  const groups = [
+    { group: 1, configuration, snapshot: () => firstMap(map) },
+    { group: 2, configuration, snapshot: () => Promise.resolve(snapshot) },
+  ]
+  await lastValueFrom(bootstrapWith(join(cwd, 'old'), { id: 'n1', clusterId: 'shop', configuration, snapshot, groups }))
+  return diskStorage(join(cwd, 'old'))
+}
+
+describe('a recovery from a machine of a sharded store', () => {
+  it('is refused if group 0 has moved away, and names the machines that have it', async () => {
+    const from = await directoryWith(0, elsewhere)
+    await expect(lastValueFrom(recoverCluster(join(cwd, 'new'), { from }))).rejects.toMatchObject({
+      message: expect.stringMatching(/n1 has no replica of group 0.*\(n2, n3\)/),
+    })
+    expect(existsSync(join(cwd, 'new'))).toBe(false)
+  })
+
+  it('can begin group 0 anew, with the users and without the keys of shards', async () => {
+    const from = await directoryWith(0, elsewhere)
+    expect(await lastValueFrom(recoverCluster(join(cwd, 'new'), { from, withoutRoot: true }))).toMatchObject({ groups: [1, 2] })
+    const server = createKvServer({ id: 'n1', network: memoryNetwork().join('n1'), storage: diskStorage(join(cwd, 'new')) })
+    server.start()
+    const store = await firstValueFrom(server.store$.pipe(first(({ historyId }) => historyId !== null)))
+    const { currentTerm } = await firstValueFrom(server.raft.state$)
+    await lastValueFrom(server.close())
+    expect(store).toMatchObject({ auth: { isEnabled: true, revision: 5 }, shard: { given: [{ prefix: '/a/', group: 2 }] } })
+    expect(currentTerm).toBeGreaterThan(elsewhere.toldAt.term)
+  })
+
+  it('leaves out a replica that has moved away and was not deleted yet', async () => {
+    const from = await directoryWith(2, elsewhere)
+    expect(await lastValueFrom(recoverCluster(join(cwd, 'new'), { from }))).toMatchObject({ groups: [0, 1] })
+  })
+
+  it('gives no commands to a group that still waits for its keys', async () => {
+    const from = await directoryWith(2, { keys: 'Wanted' })
+    await lastValueFrom(recoverCluster(join(cwd, 'new'), { from, commands: () => [Uint8Array.of(1)] }))
+    expect(await lastValueFrom(readOtherGroups(diskStorage(join(cwd, 'new'))))).toMatchObject([{ lastIndex: 2 }, { lastIndex: 1 }])
+  })
+})
