@@ -30,6 +30,7 @@ export const start: Command = async ({ settings, json, io }) => {
     shards,
     directory: homeOf(data, self.id),
     tuning: tuning.right,
+    serversInProcess: count,
     state: settings.state,
     recorderBytes: settings.recorderBytes,
     etcd: etcd === null ? undefined : etcdPortsOf(etcd, [{ prefix: '', port: self.httpPort + 200 }], settings),

@@ -1,19 +1,24 @@
-import { defer, filter, map, merge, mergeMap, type Observable, of } from 'rxjs'
+import { defer, filter, last, map, merge, mergeMap, type Observable, of, ReplaySubject } from 'rxjs'
+import { members } from '../../src/raft/state/configuration.js'
 import { mapGroup } from '../../src/shards/map.js'
 import type { ShardStep } from '../../src/shards/steps.js'
 import { createHost, type HostOptions } from '../../streams/host/host.js'
+import { refusedByMap } from '../../streams/kv/http/shards.js'
 import { createKvServer, type KvServer } from '../../streams/kv/server/kvServer.js'
 import { toldByAlarms } from '../../streams/kv/story/alarms.js'
 import { present } from '../../streams/rx/present.js'
 import type { Raft } from '../../streams/server/createRaft.js'
 import { createShardedServer, type ShardedServer } from '../../streams/shards/shardedServer.js'
 import type { DiskStorage } from '../../streams/storage/disk/diskStorage.js'
-import { readHoldings } from '../../streams/storage/disk/holdings.js'
+import { groupOnDisk, type Holdings, readHoldings } from '../../streams/storage/disk/holdings.js'
 import type { Founders, HostStorage } from '../../streams/storage/hostStorage.js'
 import type { Told } from '../view/reduce.js'
 import { stepText } from '../view/stepText.js'
 import { toldBy } from '../view/tell.js'
+import { firstLimits } from './firstLimits.js'
+import type { Memory } from './memory.js'
 import type { ServerTuning } from './tuning.js'
+import { memoryWarnings, usersWarnings } from './warnings.js'
 
 /** What runs in a data directory: one server, or a machine of a sharded store. */
 export interface Machine {
@@ -33,30 +38,57 @@ export interface Machine {
 
 export interface MachineOptions extends HostOptions {
   readonly tuning: ServerTuning
+  /** What it has for all its groups. */
+  readonly memory: Memory
   readonly storage: DiskStorage & HostStorage
   /** The beginnings of keys that get a group of their own. Undefined: as the data directory is. */
   readonly shards: ReadonlyArray<string> | undefined
 }
 
 /** A store that has shards keeps them: the data directory then has the group of the map. */
-export const machineIn = (options: MachineOptions): Observable<Machine> =>
-  defer(() => options.storage.groups()).pipe(
+export const machineIn = (options: MachineOptions): Observable<Machine> => {
+  const { storage, shards, tuning, memory } = options
+  const forGroups = (count: number): MachineOptions => ({
+    ...options,
+    tuning: { ...tuning, firstLimits: firstLimits(tuning.state !== undefined, memory, count) },
+  })
+  return defer(() => storage.groups()).pipe(
     mergeMap((groups) => {
-      const hasMap = groups.includes(mapGroup)
-      if (!hasMap && options.shards === undefined) return of(alone(options))
-      if (hasMap) return of(withShards(options, []))
-      // The members of the store begin the map. A directory that is to join has none, and waits for the others.
-      return readHoldings(options.storage).pipe(map(({ configuration }) => withShards(options, configuration)))
+      const sharded = forGroups(Math.max(groups.length - 1, new Set(shards).size + 1))
+      if (!groups.includes(mapGroup)) {
+        // The members of the store begin the map. A directory that is to join has none, and waits for the others.
+        return shards === undefined
+          ? of(alone(forGroups(1)))
+          : readHoldings(storage).pipe(
+              last(),
+              map(({ configuration }) => withShards(sharded, configuration)),
+            )
+      }
+      if (shards !== undefined || groups.length > 2) return of(withShards(sharded, []))
+      return readHoldings(groupOnDisk(storage, mapGroup)).pipe(
+        last(),
+        map((map) => (hasNotBegun(map) ? alone(forGroups(1)) : withShards(sharded, []))),
+      )
     }),
   )
+}
 
-const alone = ({ id, network, storage, tuning }: MachineOptions): Machine => {
+/** True for a map that was founded here and never had a leader, as if the other servers were not given --shards. */
+const hasNotBegun = ({ lastIndex, configuration }: Holdings): boolean => lastIndex === 0 && members(configuration).length > 0
+
+const happened = (server: string, mood: 'Plain' | 'Bad', text: string): Told => ({ _tag: 'Happened', at: Date.now(), server, mood, text })
+
+const alone = ({ id, network, storage, tuning, memory }: MachineOptions): Machine => {
   const server = createKvServer({ ...createHost({ id, network, storage }).group(0), ...tuning })
   return {
     server,
     groups: null,
     raft: server.raft,
-    told$: merge(toldBy(server.raft, Date.now), toldByAlarms(server, Date.now)),
+    told$: merge(
+      toldBy(server.raft, Date.now),
+      toldByAlarms(server, Date.now),
+      memoryWarnings(of([server]), memory, tuning).pipe(map((text) => happened(id, 'Bad', text))),
+    ),
     handOver: () => void server.raft.transferLeadership().subscribe(),
     start: () => server.start(),
     close: () => server.close(),
@@ -64,18 +96,28 @@ const alone = ({ id, network, storage, tuning }: MachineOptions): Machine => {
   }
 }
 
-const withShards = ({ id, network, storage, tuning, shards = [] }: MachineOptions, machines: Founders): Machine => {
+const withShards = ({ id, network, storage, tuning, memory, shards = [] }: MachineOptions, machines: Founders): Machine => {
   const groups = createShardedServer({ ...tuning, host: createHost({ id, network, storage }), machines })
   // Each step is told once: by the machine that it is about, or by the leader of the map.
   const isOwn = (step: ShardStep): boolean => ('machine' in step ? step.machine === id : present(groups.raft.role$) === 'Leader')
   const own$ = groups.steps$.pipe(filter(isOwn))
+  const servers$ = groups.servers$.pipe(map((servers) => [...servers.values()]))
+  const refused$ = new ReplaySubject<string>(shards.length)
+  const divide = (prefix: string): void =>
+    void groups.divide(Buffer.from(prefix)).subscribe({
+      error: (error: unknown) => {
+        const failure = refusedByMap(error)
+        if (failure._tag === 'NotRearranged') refused$.next(`${JSON.stringify(prefix)} gets no shard. ${failure.message}`)
+      },
+    })
   return {
     server: groups.server(0)!,
     groups,
     raft: groups.raft,
     told$: merge(
       toldBy(groups.raft, Date.now),
-      own$.pipe(map((step): Told => ({ _tag: 'Happened', at: Date.now(), server: id, mood: 'Plain', text: stepText(step) }))),
+      own$.pipe(map((step) => happened(id, 'Plain', stepText(step)))),
+      merge(refused$, memoryWarnings(servers$, memory, tuning), usersWarnings(groups)).pipe(map((text) => happened(id, 'Bad', text))),
     ),
     handOver: () => {
       for (const server of present(groups.servers$)!.values()) server.raft.transferLeadership().subscribe()
@@ -83,7 +125,7 @@ const withShards = ({ id, network, storage, tuning, shards = [] }: MachineOption
     start: () => {
       groups.start()
       // The outer boundaries come first. Those that are there already change nothing.
-      for (const prefix of [...shards].sort((a, b) => a.length - b.length)) groups.divide(prefix).subscribe({ error: () => undefined })
+      for (const prefix of [...shards].sort((a, b) => a.length - b.length)) divide(prefix)
     },
     close: () => groups.close(),
     kill: () => groups.kill(),

@@ -36,9 +36,9 @@ import { writingAddresses } from './addresses.js'
 import type { TlsFiles } from './credentials.js'
 import { disablingAuth } from './disablingAuth.js'
 import { type EtcdPorts, servingEtcd } from './etcd.js'
-import { firstLimits } from './firstLimits.js'
 import { version } from '../version.js'
 import { type Machine, machineIn } from './machine.js'
+import { memoryHere, shareOf } from './memory.js'
 import { removal } from './removal.js'
 import { keepHeapSmall, stateIn } from './state.js'
 import { userFile } from './users.js'
@@ -69,6 +69,8 @@ export interface Setup extends Partial<TlsFiles> {
   /** Disable the users in the store. */
   readonly disableAuth?: boolean | undefined
   readonly tuning: ServerTuning
+  /** They share its memory. Default 1. */
+  readonly serversInProcess?: number
   /** Where the store is kept. Undefined: as the data directory has it. */
   readonly state?: Settings['state']
   /** The room for its last steps; 0: they are not recorded. Default 64 MiB. */
@@ -114,14 +116,14 @@ const run = (setup: Setup, identity: Identity): Observable<Serving> =>
     }
     const state = stateIn(directory, setup.state, notify)
     if (state !== undefined) keepHeapSmall()
-    const tuning = { ...setup.tuning, firstLimits: firstLimits(state !== undefined), ...(state && { state }) }
+    const tuning = { ...setup.tuning, ...(state && { state }) }
     const storage = diskStorage(directory, {
       id,
       notify,
       growBytes: growBytesFor(tuning),
       ...(cluster !== undefined && { clusterId: cluster }),
     })
-    return machineIn({ id, network, storage, tuning, shards }).pipe(
+    return machineIn({ id, network, storage, tuning, shards, memory: shareOf(memoryHere(), setup.serversInProcess ?? 1) }).pipe(
       mergeMap((machine) => {
         // Only a leader does this, and the others may be better off.
         const handingOver$ = full$.pipe(
