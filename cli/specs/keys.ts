@@ -1,5 +1,5 @@
 import type { CommandSpec } from '../command.js'
-import { client } from './settings.js'
+import { client, ofGroup } from './settings.js'
 
 /** The commands for keys. */
 export const keys: ReadonlyArray<CommandSpec> = [
@@ -25,7 +25,7 @@ export const keys: ReadonlyArray<CommandSpec> = [
       'rxraft get greeting --revision 17',
       'rxraft get greeting --stale',
     ],
-    settings: client,
+    settings: ofGroup,
     options: [
       ['--prefix', 'all keys that begin with KEY, one line each: key, tab, value'],
       ['--limit <N>', 'with --prefix: at most N keys (default: 10,000)'],
