@@ -1,17 +1,12 @@
 import { catchError, from, map, mergeMap, type Observable, of } from 'rxjs'
-import { anonymous } from '../../src/kv/command.js'
-import { encodeRequest } from '../../src/kv/requestCodec.js'
 import { after } from '../../src/raft/ids.js'
 import type { ShardMap } from '../../src/shards/map.js'
-import { noAuth } from '../../src/kv/auth/state.js'
-import { rootGroup } from '../../src/kv/part.js'
 import type { ApplyMsg } from '../stateMachine/stateMachine.js'
 import type { OpenStorage } from '../storage/storage.js'
 import { Reducing } from '../store/reducing.js'
 import { applyEntries, emptyReplica, type Rules } from '../store/replica.js'
 import { replicaOf } from '../store/snapshots.js'
 import { mapStore } from './mapSlice.js'
-import { usersFor } from './users.js'
 
 /* The map in the storage of a machine that does not run. It says which of the replicas beside it count. */
 
@@ -35,14 +30,4 @@ export const storedMap = ({
       ),
     ),
   )
-}
-
-/** The commands that give an empty group 0 what the map knows of it: the parts that it gave away, and the users. */
-export const rootCommands = (shards: ShardMap): ReadonlyArray<Uint8Array> => {
-  const given = shards.groups.filter(({ parent, keys }) => parent === rootGroup && keys !== 'Wanted')
-  const users = usersFor(shards, noAuth)
-  return [
-    ...given.map(({ prefix, group }) => encodeRequest({ caller: anonymous, command: { _tag: 'GiveUp', prefix, group } })),
-    ...(users === null ? [] : [users]),
-  ]
 }

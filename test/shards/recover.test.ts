@@ -10,12 +10,13 @@ import { encodeSnapshot } from '../../src/kv/snapshot.js'
 import { emptyStore } from '../../src/kv/store.js'
 import { logIndex, nodeId } from '../../src/raft/ids.js'
 import { votersOnly } from '../../src/raft/state/configuration.js'
-import { type ShardGroup, withGroup } from '../../src/shards/map.js'
+import { type ShardGroup, type ShardMap, withGroup } from '../../src/shards/map.js'
 import { reported } from '../../src/shards/reports.js'
 import { mapWith } from '../../src/shards/restored.js'
-import { createKvServer } from '../../streams/kv/server/kvServer.js'
+import { createHost } from '../../streams/host/host.js'
 import { memoryNetwork } from '../../streams/network/memory/memoryNetwork.js'
 import { firstMap } from '../../streams/shards/firstMap.js'
+import { createShardedServer } from '../../streams/shards/shardedServer.js'
 import { newerUsers } from '../../streams/shards/users.js'
 import { bootstrapWith } from '../../streams/storage/disk/bootstrapWith.js'
 import { diskStorage } from '../../streams/storage/disk/diskStorage.js'
@@ -30,7 +31,12 @@ beforeEach(async () => {
 afterEach(() => rm(cwd, { recursive: true }))
 
 const machines = ['n1', 'n2', 'n3']
-const elsewhere = { replicas: { n2: 'Member', n3: 'Member' }, toldAt: { term: 9, index: 9 } } as const
+const elsewhere = {
+  wanted: ['n2', 'n3'],
+  preferredLeader: 'n2',
+  replicas: { n2: 'Member', n3: 'Member' },
+  toldAt: { term: 9, index: 9 },
+} as const
 
 /** The directory of n1 has the groups 0, 1 and 2, and its map says this about one of them. */
 const directoryWith = async (number: number, changes: Partial<ShardGroup>) => {
@@ -59,14 +65,16 @@ describe('a recovery from a machine of a sharded store', () => {
   it('can begin group 0 anew, with the users and without the keys of shards', async () => {
     const from = await directoryWith(0, elsewhere)
     expect(await lastValueFrom(recoverCluster(join(cwd, 'new'), { from, withoutRoot: true }))).toMatchObject({ groups: [1, 2] })
-    const server = createKvServer({ id: 'n1', network: memoryNetwork().join('n1'), storage: diskStorage(join(cwd, 'new')) })
-    server.start()
-    const store = await firstValueFrom(server.store$.pipe(first(({ historyId }) => historyId !== null)))
-    const { currentTerm } = await firstValueFrom(server.raft.state$)
-    await lastValueFrom(server.close())
+    const host = createHost({ id: 'n1', network: memoryNetwork().host('n1'), storage: diskStorage(join(cwd, 'new')) })
+    const machine = createShardedServer({ host, machines: [] })
+    machine.start()
+    const isTold = ({ groups: [root] }: ShardMap): boolean => (root?.toldAt.term ?? 0) > elsewhere.toldAt.term
+    const { groups } = await firstValueFrom(machine.map$.pipe(first(isTold)))
+    const store = await firstValueFrom(machine.server(0)!.store$.pipe(first(({ historyId }) => historyId !== null)))
+    await lastValueFrom(machine.close(), { defaultValue: null })
     expect(store).toMatchObject({ auth: { isEnabled: true, revision: 5 }, shard: { given: [{ prefix: '/a/', group: 2 }] } })
-    expect(currentTerm).toBeGreaterThan(elsewhere.toldAt.term)
-  })
+    expect(groups[0]).toMatchObject({ leader: 'n1', replicas: { n1: 'Member' } })
+  }, 30_000)
 
   it('leaves out a replica that has moved away and was not deleted yet', async () => {
     const from = await directoryWith(2, elsewhere)

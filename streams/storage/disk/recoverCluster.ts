@@ -1,20 +1,17 @@
 import { randomBytes } from 'node:crypto'
 import { concat, concatMap, EMPTY, from as each, ignoreElements, map, mergeMap, type Observable } from 'rxjs'
 import { rootGroup } from '../../../src/kv/part.js'
-import { logIndex, term } from '../../../src/raft/ids.js'
 import { Address } from '../../../src/raft/state/address.js'
-import { logFrom } from '../../../src/raft/state/chunkedLog.js'
 import { type Configuration, memberOf, stateMachineVersionOf, votersOnly } from '../../../src/raft/state/configuration.js'
-import { noopEntry } from '../../../src/raft/state/entry.js'
-import { groupIn, type ShardMap } from '../../../src/shards/map.js'
+import { groupIn, mapGroup, type ShardMap } from '../../../src/shards/map.js'
 import { type Check, check, flag, having, list, optional } from '../../options/checks.js'
 import { InvalidOption } from '../../options/invalidOption.js'
-import { rootCommands } from '../../shards/storedMap.js'
 import { refuse } from '../refuse.js'
 import { incarnationName, name, newIdentity } from './bootstrap.js'
 import { copyFiles } from './copyFiles.js'
-import { copyInto, type CopySource } from './copyInto.js'
+import { copyInto } from './copyInto.js'
 import type { DiskStorage, OpenDisk } from './diskStorage.js'
+import { emptyRoot, mapCommands, noRoot, rootCommands } from './emptyRoot.js'
 import { storageError } from './errors.js'
 import { type FileSystem, nodeFileSystem } from './fileSystem.js'
 import { groupOnDisk, type Holdings, holdingsOf } from './holdings.js'
@@ -97,15 +94,18 @@ export const recoverCluster = (
   check(recovery, checks)
   const { from, commands = [], withoutRoot = false, ...changed } = recovery
   const given = typeof commands === 'function' ? commands : (group: number) => (group === rootGroup ? commands : [])
-  /** `more` is done before the new directory counts. */
-  const make = (old: OpenDisk, path: string, identity: Identity, { sharded }: Usable, more: Observable<never>): Observable<Identity> => {
-    const configuration = onlyMember(holdingsOf(old), changed)
-    const { group = rootGroup } = identity
+  const commandsOf = (old: OpenDisk, group: number, { groups, sharded }: Usable): ReadonlyArray<Uint8Array> => {
+    if (sharded === null) return given(group)
+    if (group === mapGroup) return [...(groups.includes(rootGroup) ? [] : mapCommands(holdingsOf(old), sharded.shards)), ...given(group)]
     // A group without keys has no history yet. Its first leader begins one, with its prefix.
-    const isWaiting = sharded !== null && (groupIn(sharded.shards, group)?.keys ?? 'Held') !== 'Held'
+    return groupIn(sharded.shards, group)?.keys === 'Held' ? given(group) : []
+  }
+  /** `more` is done before the new directory counts. */
+  const make = (old: OpenDisk, path: string, identity: Identity, usable: Usable, more: Observable<never>): Observable<Identity> => {
+    const configuration = onlyMember(holdingsOf(old), changed)
     const fill = (disk: OpenDisk): Observable<never> =>
       concat(
-        copyInto(disk, old, configuration, isWaiting ? [] : given(group)),
+        copyInto(disk, old, configuration, commandsOf(old, identity.group ?? rootGroup, usable)),
         copyFiles(stateDirectory(old.path), stateDirectory(path), fileSystem),
         more,
       )
@@ -147,24 +147,6 @@ export const recoverCluster = (
         lastly(() => old.close()),
       )
     }),
-  )
-}
-
-/** The map takes no report of an earlier term than the last one. So the log begins in that term. */
-const emptyRoot = (shards: ShardMap, configuration: Configuration): CopySource => {
-  const entry = noopEntry(term(Math.max(1, groupIn(shards, rootGroup)!.toldAt.term)))
-  const log = logFrom({ index: logIndex(0), term: term(0), configuration }, [entry])
-  return { recovered: { log, snapshot: null, commitIndex: log.lastIndex }, snapshots: { read: () => EMPTY } }
-}
-
-const noRoot = ({ id }: Holdings, shards: ShardMap): Observable<never> => {
-  const holders = Object.entries(groupIn(shards, rootGroup)!.replicas).flatMap(([machine, stage]) => (stage === 'Member' ? [machine] : []))
-  return refuse(
-    storageError(
-      'WrongIdentity',
-      `${id} has no replica of group 0, which has all keys without a shard of their own. Nothing was done. Recover from a machine that has ` +
-        `one (${holders.join(', ')}), or restore a backup. With --without-root (\`withoutRoot\`), group 0 begins with the users and no keys.`,
-    ),
   )
 }
 
