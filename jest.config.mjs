@@ -1,3 +1,6 @@
+import { readFileSync } from 'node:fs'
+import { availableParallelism } from 'node:os'
+
 const shared = {
   testEnvironment: '<rootDir>/tools/jestEnvironment.js',
   extensionsToTreatAsEsm: ['.ts'],
@@ -21,22 +24,30 @@ const shared = {
   },
 }
 
-// Two projects, because only the second needs the build: jest runs a project's global setup only when it runs one of its tests.
+/** All tests that need no build. */
+export const unit = {
+  ...shared,
+  testMatch: ['<rootDir>/{test,marbles}/**/*.test.ts'],
+  testPathIgnorePatterns: ['/node_modules/', '<rootDir>/test/e2e/'],
+}
+
+/** The files of `npm test`. `npm run test:measure` writes this list. */
+const quick = readFileSync(new URL('test/quick.txt', import.meta.url), 'utf8')
+  .split(/\s+/)
+  .filter((path) => path !== '')
+  .map((path) => `<rootDir>/${path}`)
+
 export default {
   projects: [
-    {
-      ...shared,
-      displayName: 'unit',
-      testMatch: ['<rootDir>/{test,marbles}/**/*.test.ts'],
-      testPathIgnorePatterns: ['/node_modules/', '<rootDir>/test/e2e/'],
-    },
-    {
-      ...shared,
-      displayName: 'e2e',
-      testMatch: ['<rootDir>/test/e2e/**/*.test.ts'],
-      globalSetup: '<rootDir>/tools/buildOnce.js',
-    },
+    { ...unit, displayName: 'quick', testMatch: quick },
+    { ...unit, displayName: 'slow', testPathIgnorePatterns: [...unit.testPathIgnorePatterns, ...quick] },
+    // Jest runs a project's global setup only when it runs one of its tests.
+    { ...shared, displayName: 'e2e', testMatch: ['<rootDir>/test/e2e/**/*.test.ts'], globalSetup: '<rootDir>/tools/buildOnce.js' },
   ],
+  // One more than there are cores: many tests wait for processes, disks and clocks.
+  maxWorkers: Math.min(availableParallelism() + 1, 8),
+  // Node never frees the ES modules of a test file, so a worker is replaced before its heap is full.
+  workerIdleMemoryLimit: '1GB',
   testSequencer: '<rootDir>/tools/jestOrder.js',
   testTimeout: 30_000,
   coverageProvider: 'v8',

@@ -40,7 +40,7 @@ describe('the public names', () => {
     const all = [...[...(await valuesOf(source))].sort(), ...[...typesOf(entry)].sort()]
     const names = all.filter(isHere).map((name) => `${name}\n`)
     if (process.env['GOLDEN'] === 'write') writeFileSync(fileOf(golden), names.join(''))
-    // A difference is either a mistake or needs a line in the CHANGELOG. `GOLDEN=write npm test` accepts it.
+    // A difference is either a mistake or needs a line in the CHANGELOG. `GOLDEN=write` accepts it.
     expect(names.join('')).toBe(readFileSync(fileOf(golden), 'utf8'))
   })
 

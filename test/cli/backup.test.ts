@@ -26,7 +26,7 @@ import { type HttpCluster, httpCluster } from '../kvService/httpCluster.js'
 let cluster: HttpCluster
 let folder: string
 beforeAll(async () => {
-  cluster = await httpCluster()
+  cluster = await httpCluster({}, { keepsLeader: true })
   await cluster.leader()
   folder = await mkdtemp(join(tmpdir(), 'rxraft-backup-'))
   await mkdir(join(folder, 'disk'))

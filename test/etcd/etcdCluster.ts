@@ -3,8 +3,6 @@ import { commandVersion } from '../../src/kv/versions.js'
 import { stateMachineVersionOf } from '../../src/raft/state/configuration.js'
 import type { Message } from '../../streams/etcd/protobuf.js'
 import { Status } from '../../streams/etcd/status.js'
-import type { KvHttpOptions } from '../../streams/kv/http/options.js'
-import type { KvServerOptions } from '../../streams/kv/server/options.js'
 import { httpCluster } from '../kvService/httpCluster.js'
 import { GrpcClient } from './differential/client.js'
 import { listen } from './listen.js'
@@ -12,8 +10,8 @@ import { listen } from './listen.js'
 export type EtcdCluster = Awaited<ReturnType<typeof etcdCluster>>
 
 /** Three servers that answer HTTP and etcd's API. Two of them are followers, which pass writes on to the leader. */
-export const etcdCluster = async (httpOptions: Partial<KvHttpOptions> = {}, serverOptions: Partial<KvServerOptions> = {}) => {
-  const cluster = await httpCluster(httpOptions, serverOptions)
+export const etcdCluster = async (...options: Parameters<typeof httpCluster>) => {
+  const cluster = await httpCluster(...options)
   const living = new Subscription(cluster.close)
   const leader = await cluster.leader()
   const { configuration$ } = cluster.servers.get(leader)!.raft

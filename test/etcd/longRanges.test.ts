@@ -10,7 +10,7 @@ import { answer, type EtcdCluster, etcdCluster, responses } from './etcdCluster.
 
 let cluster: EtcdCluster
 beforeAll(async () => {
-  cluster = await etcdCluster({}, { maxRangeKeys: 10, maxRangeBytes: 1 << 20 })
+  cluster = await etcdCluster({}, { keepsLeader: true, maxRangeKeys: 10, maxRangeBytes: 1 << 20 })
   const transport = httpTransport()
   const client = createClient({ transport, endpoints: Object.values(cluster.peers) })
   for (let i = 10; i < 35; i++) await client.put(`k${i}`, `${99 - i}`)

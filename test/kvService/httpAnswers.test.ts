@@ -18,8 +18,8 @@ afterEach(() => {
 
 const MiB = 1 << 20
 
-const started = async (...options: Parameters<typeof httpCluster>) => {
-  const cluster = await httpCluster(...options)
+const started = async (...[http, servers]: Parameters<typeof httpCluster>) => {
+  const cluster = await httpCluster(http, { keepsLeader: true, ...servers })
   cleanUp.push(() => cluster.close())
   const leader = await cluster.leader()
   return { cluster, leader, follower: [...cluster.servers.keys()].find((id) => id !== leader)! }

@@ -14,7 +14,7 @@ const put = (id: string, name: string, body: string | Uint8Array) => cluster.ask
 
 describe('a backup over HTTP', () => {
   it('has every write that was acknowledged before, from every server', async () => {
-    cluster = await httpCluster()
+    cluster = await httpCluster({}, { keepsLeader: true })
     const leader = await cluster.leader()
     for (const [i, id] of ['n1', 'n2', 'n3'].entries()) {
       expect((await put(leader, `key-${i}`, id)).status).toBe(200)
@@ -26,7 +26,7 @@ describe('a backup over HTTP', () => {
   })
 
   it('goes to one client at a time, does not show later writes, and makes room when the client leaves', async () => {
-    cluster = await httpCluster({}, { running: ['n1', 'n2'] })
+    cluster = await httpCluster({}, { keepsLeader: true, running: ['n1', 'n2'] })
     const leader = await cluster.leader()
     for (let i = 0; i < 20; i++) await put(leader, `key-${i}`, new Uint8Array(1 << 20))
     const reading = request(`${cluster.urlOf(leader)}/v1/backup`, { agent: false }).end()
@@ -41,7 +41,7 @@ describe('a backup over HTTP', () => {
   })
 
   it('breaks off if the server closes', async () => {
-    cluster = await httpCluster({}, { running: ['n1', 'n2'] })
+    cluster = await httpCluster({}, { keepsLeader: true, running: ['n1', 'n2'] })
     const leader = await cluster.leader()
     for (let i = 0; i < 20; i++) await put(leader, `key-${i}`, new Uint8Array(1 << 20))
     const reading = request(`${cluster.urlOf(leader)}/v1/backup`, { agent: false }).end()

@@ -7,6 +7,7 @@ import { memoryNetwork } from '../../streams/network/memory/memoryNetwork.js'
 import { memoryStorage } from '../../streams/storage/memory/memoryStorage.js'
 import { ids } from './cluster.js'
 import type { Network } from '../../streams/network/network.js'
+import { present } from '../../streams/rx/present.js'
 
 export interface Answer {
   readonly status: number
@@ -74,10 +75,13 @@ export const httpCluster = async (
     running = ids,
     seemsTo = null,
     around = identity,
+    keepsLeader = false,
     ...serverOptions
   }: Partial<KvServerOptions> & {
     readonly running?: ReadonlyArray<string>
     readonly seemsTo?: keyof typeof seemings | null
+    /** True: the first leader stays, however long this process stalls. */
+    readonly keepsLeader?: boolean
     readonly around?: (network: Network) => Network
   } = {},
 ) => {
@@ -86,8 +90,15 @@ export const httpCluster = async (
   const peers: Record<string, string> = {}
   const servers = new Map<string, KvServer>()
   const listening = new Map<string, KvListening>()
+  const isLed = (): boolean => [...servers.values()].some(({ raft }) => present(raft.role$) === 'Leader')
+  const withoutElections =
+    (given: Network): Network =>
+    (message$, user) =>
+      given(message$.pipe(filter(({ _tag }) => _tag !== 'PreVote' || !isLed())), user)
   for (const id of running) {
-    const server = createKvServer({ ...serverOptions, id, network: around(network.join(id)), storage: memoryStorage(ids) })
+    const joined = around(network.join(id))
+    const steady = keepsLeader && { checkQuorum: false, network: Object.assign(withoutElections(joined), { carriesAsk: true }) }
+    const server = createKvServer({ ...serverOptions, id, network: joined, storage: memoryStorage(ids), ...steady })
     server.start()
     living.add(() => server.kill())
     servers.set(id, server)

@@ -9,7 +9,7 @@ let url: string
 let port: string
 const living = new Subscription()
 beforeAll(async () => {
-  cluster = await httpCluster({ hostNames: ['db.example', 'Other.Example'] })
+  cluster = await httpCluster({ hostNames: ['db.example', 'Other.Example'] }, { keepsLeader: true })
   leader = await cluster.leader()
   url = cluster.urlOf(leader)
   port = new URL(url).port

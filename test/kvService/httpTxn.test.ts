@@ -7,7 +7,7 @@ let cluster: HttpCluster
 let leader: string
 let follower: string
 beforeAll(async () => {
-  cluster = await httpCluster({ rangeLimit: 2 })
+  cluster = await httpCluster({ rangeLimit: 2 }, { keepsLeader: true })
   leader = await cluster.leader()
   follower = [...cluster.servers.keys()].find((id) => id !== leader)!
 })

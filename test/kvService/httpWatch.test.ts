@@ -12,8 +12,8 @@ afterEach(() => {
   cleanUp = []
 })
 
-const started = async (...options: Parameters<typeof httpCluster>): Promise<HttpCluster> => {
-  const cluster = await httpCluster(...options)
+const started = async (...[http, servers]: Parameters<typeof httpCluster>): Promise<HttpCluster> => {
+  const cluster = await httpCluster(http, { keepsLeader: true, ...servers })
   cleanUp.push(() => cluster.close())
   await cluster.leader()
   return cluster

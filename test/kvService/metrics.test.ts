@@ -6,7 +6,7 @@ let cluster: HttpCluster
 /** The metrics that a leader reports, by name, with the help text of each. */
 let reported: ReadonlyMap<string, string>
 beforeAll(async () => {
-  cluster = await httpCluster({})
+  cluster = await httpCluster({}, { keepsLeader: true })
   const { text } = await cluster.ask(await cluster.leader(), { path: '/metrics' })
   reported = new Map([...text.matchAll(/^# HELP (\S+) (.+)$/gm)].map(([, name, help]) => [name!, help!]))
 })

@@ -1,8 +1,8 @@
 /** Runs unit tests on a copy of the source that holds mutants. */
-import config from '../../jest.config.mjs'
+import config, { unit } from '../../jest.config.mjs'
 
 export default {
-  ...config.projects[0],
+  ...unit,
   rootDir: '../..',
   testEnvironment: '<rootDir>/test/mutationScore/environment.js',
   testTimeout: config.testTimeout,
