@@ -134,7 +134,12 @@ export const parts = {
   },
   peers: async () => {
     const figures = await peers({ 1: 20_000, 16: 80_000, 256: 300_000, 4096: 300_000 })
-    const title = { rxraft: 'rxraft', etcd: 'etcd’s library, in one loop', hashicorp: 'hashicorp/raft' }
+    const title = {
+      rxraft: 'rxraft',
+      checkedStep: 'rxraft with checkedStep',
+      etcd: 'etcd’s library, in one loop',
+      hashicorp: 'hashicorp/raft',
+    }
     for (const [library, rates] of Object.entries(figures))
       table(`peers: three servers in one process, ${title[library as keyof typeof title]}, commits per second`, rates, '/s')
     return figures

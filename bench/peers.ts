@@ -4,6 +4,7 @@ import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { memory } from './memory.js'
 import { inDirectory } from './processes.js'
+import { immerStep } from '../streams/core.js'
 
 /** Commits per second, by how many commands are under way: `c1`, `c16` and so on. */
 type Rates = Readonly<Record<string, number>>
@@ -15,7 +16,9 @@ const run = promisify(execFile)
  * Compares this library with those of etcd and of hashicorp. Each has three servers in one process, with all in memory.
  * Needs Go.
  */
-export const peers = (operations: Readonly<Record<number, number>>): Promise<Readonly<Record<'rxraft' | 'etcd' | 'hashicorp', Rates>>> =>
+export const peers = (
+  operations: Readonly<Record<number, number>>,
+): Promise<Readonly<Record<'rxraft' | 'checkedStep' | 'etcd' | 'hashicorp', Rates>>> =>
   inDirectory(async (directory) => {
     const program = join(directory, 'peers')
     await run('go', ['build', '-o', program, '.'], { cwd: source })
@@ -27,5 +30,10 @@ export const peers = (operations: Readonly<Record<number, number>>): Promise<Rea
       }
       return rates
     }
-    return { rxraft: await memory(operations), etcd: await ratesOf('etcd'), hashicorp: await ratesOf('hashicorp') }
+    return {
+      rxraft: await memory(operations, immerStep),
+      checkedStep: await memory(operations),
+      etcd: await ratesOf('etcd'),
+      hashicorp: await ratesOf('hashicorp'),
+    }
   })
