@@ -2,6 +2,7 @@ import { type Argument, Command as Commander, CommanderError, Option } from 'com
 import type { Command, CommandCall, CommandSpec } from './command.js'
 import { type Described, described, flagOf, type SettingName, settingNames } from './config/names.js'
 import { nameHere } from './etcdctl.js'
+import type { Io } from './io.js'
 import { exitCodeOf, type Outcome, unansweredCode, unknownCode, usage } from './outcome.js'
 import { specs } from './specs/all.js'
 
@@ -11,9 +12,14 @@ Settings come from rxraft.config.json, then RXRAFT_* (RXRAFT_PORT_BASE is --port
 
 /**
  * The command in the command line. Null if the user only asked for help, which was printed. `begins` is called with the
- * command before it runs.
+ * command before it runs. Without `io` it uses that of the process.
  */
-export const run = async (argv: ReadonlyArray<string>, version: string, begins: (spec: CommandSpec) => void): Promise<Outcome | null> => {
+export const run = async (
+  argv: ReadonlyArray<string>,
+  version: string,
+  begins: (spec: CommandSpec) => void,
+  io?: Io,
+): Promise<Outcome | null> => {
   let outcome: Outcome | null = null
   const program = new Commander('rxraft')
     .description('A replicated key/value store on Raft: servers, and a client for them.')
@@ -29,7 +35,7 @@ export const run = async (argv: ReadonlyArray<string>, version: string, begins: 
   for (const spec of specs) {
     add(program, spec).action(async (...args: ReadonlyArray<unknown>) => {
       begins(spec)
-      outcome = await call(spec, args)
+      outcome = await call(spec, args, io)
     })
   }
   try {
@@ -77,16 +83,15 @@ const add = (program: Commander, { usage, summary, notes, examples, settings, op
 }
 
 /** Commander passes the arguments, then the options, then itself. */
-const call = async (spec: CommandSpec, parsed: ReadonlyArray<unknown>): Promise<Outcome> => {
+const call = async (spec: CommandSpec, parsed: ReadonlyArray<unknown>, given?: Io): Promise<Outcome> => {
   const args = parsed
     .slice(0, -2)
     .flat()
     .filter((arg): arg is string => typeof arg === 'string')
   const options = parsed.at(-2) as CommandCall['options']
-  const { processIo } = await import('./io.js')
   const { settingsFor } = await import('./config/load.js')
   const { refusedBy } = await import('./commandError.js')
-  const io = processIo()
+  const io = given ?? (await import('./io.js')).processIo()
   const settings = await settingsFor({ file: textOf(options['config']), env: io.env, flags: flagsIn(options) })
   if (settings._tag === 'Left') return usage('Configuration', settings.left.join('\n'))
   const command: Command = await spec.load()

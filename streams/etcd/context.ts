@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import { defer, first, map, mergeMap, type Observable, type SchedulerLike, throwError, timeout } from 'rxjs'
+import { defer, filter, map, mergeMap, type Observable, type SchedulerLike, take, throwError, throwIfEmpty, timeout } from 'rxjs'
 import type { RequestUser } from '../../src/kv/auth/commands.js'
 import { anonymous, isQuery, type KvCommand, type KvRequest } from '../../src/kv/command.js'
 import { isAnswer, type KvAnswer, type KvRefusal, type KvResult, refusalMessage } from '../../src/kv/result.js'
@@ -103,7 +103,9 @@ const asWhole = ({ store }: Pick<KvServer, 'store'>): Pick<KvRequest, 'anyKey'> 
 /** Emits when all servers know the commands of this version. In a new cluster that takes some round trips. */
 const agreedOn = ({ server, scheduler, timeoutMs }: EtcdContext, version: number): Observable<unknown> =>
   server.raft.stateMachineVersion$.pipe(
-    first((agreed) => agreed >= version),
+    filter((agreed) => agreed >= version),
+    take(1),
+    throwIfEmpty(() => failure('Stopped')),
     timeout({ first: timeoutMs, scheduler, with: () => throwError(() => notAgreed) }),
   )
 const notAgreed = other('Unavailable', 'some servers run an older release, which does not know this: replace them first')

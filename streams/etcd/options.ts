@@ -6,7 +6,7 @@ import { checkUsers, type KvUser } from '../kv/access.js'
 import type { KvServer } from '../kv/server/kvServer.js'
 import { defaultClock } from '../server/options.js'
 import { checkCredentials, type Renewable } from '../tls/credentials.js'
-import { warn } from '../http/bugs.js'
+import { warn } from '../warn.js'
 
 /**
  * The options of `kvEtcd`.
@@ -102,7 +102,7 @@ export interface KvEtcdTuning {
    * day.
    */
   readonly tokenTtlMs: number
-  /** Gets a sentence if a request fails because of a bug. The server goes on. Default: a warning of the process. */
+  /** Gets a sentence if a request fails because of a bug. The server goes on. Default: a warning on the console. */
   readonly onTrouble: (trouble: string) => void
   readonly scheduler: SchedulerLike
   /** Uniform in [0, 1), for the ids of leases. Default `Math.random`. */

@@ -64,7 +64,8 @@ const routes: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   },
 }
 
-const byPath: ReadonlyMap<string, string> = new Map(
+/** The paths of the methods in gRPC, by their paths in the gateway. */
+export const byPath: ReadonlyMap<string, string> = new Map(
   Object.entries(routes).flatMap(([service, paths]) =>
     Object.entries(paths).map(([path, name]) => [`/v3/${path}`, `/${service}/${name}`] as const),
   ),

@@ -3,9 +3,6 @@ import { inspect } from 'node:util'
 /** Reports an error that nothing expected while a request was answered. */
 export type ReportBug = (error: unknown) => void
 
-/** The default of the option `onTrouble`. */
-export const warn = (trouble: string): void => process.emitWarning(trouble, 'RxraftWarning')
-
 const maxLength = 2_000
 
 /** Reports each bug as one line. A client that repeats its request does not fill the log. */

@@ -5,7 +5,7 @@ import { check, fn, having, list, optional, scheduler, text, whole } from '../op
 import { withDefaults } from '../options/given.js'
 import { InvalidOption } from '../options/invalidOption.js'
 import { defaultClock } from '../server/options.js'
-import { warn } from '../http/bugs.js'
+import { warn } from '../warn.js'
 
 /**
  * The options of `serveStore`: a port of its own, or a server of yours.
@@ -63,7 +63,7 @@ export interface ServeStoreTuning {
   readonly maxRingBytes: number
   /** Between two signs of life. A page that gives none in that time is cut off. Default 10,000. */
   readonly heartbeatMs: number
-  /** Gets a sentence if a bug ends the connection of a page. The server goes on. Default: a warning of the process. */
+  /** Gets a sentence if a bug ends the connection of a page. The server goes on. Default: a warning on the console. */
   readonly onTrouble: (trouble: string) => void
   readonly scheduler: SchedulerLike
 }

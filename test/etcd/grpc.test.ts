@@ -83,6 +83,14 @@ describe('a call', () => {
     expect(called(method, headers).told).toEqual(failed(status))
   })
 
+  it('whose method has a bug ends with a status, and the bug is reported', () => {
+    const bug = new Error('a bug')
+    const { told, bugs } = called(() => {
+      throw bug
+    })
+    expect([told, bugs]).toEqual([[expect.stringContaining('grpc-status 13')], [bug]])
+  })
+
   it('that fails after a response gets its status behind it', () => {
     const { told } = called(() =>
       concat(

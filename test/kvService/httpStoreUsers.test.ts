@@ -78,6 +78,10 @@ describe('users in the store', () => {
     }
   })
 
+  it('do not keep a probe without a token from seeing that a server is ready', async () => {
+    for (const id of cluster.servers.keys()) expect((await read(null, '/readyz', id)).status).toBe(200)
+  })
+
   it('log in at every server, and do what their roles say', async () => {
     const token = await tokenOf('ann', 'pass')
     for (const id of cluster.servers.keys()) {

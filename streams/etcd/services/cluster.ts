@@ -52,8 +52,11 @@ const wireMembers = (configuration: Configuration, clientUrls: ClientUrls): Read
 }
 
 /** The members as this server knows them. */
-const knownMembers = ({ server, clientUrls }: EtcdContext): ReadonlyArray<Member> =>
-  wireMembers(present(server.raft.configuration$)!, clientUrls)
+const knownMembers = ({ server, clientUrls }: EtcdContext): ReadonlyArray<Member> => {
+  const configuration = present(server.raft.configuration$)
+  if (configuration === null) throw failure('Stopped')
+  return wireMembers(configuration, clientUrls)
+}
 
 /** The members after every change that was acknowledged before. A majority has to answer. */
 const presentMembers = ({ gateway, timeoutMs, clientUrls }: EtcdContext): Observable<ReadonlyArray<Member>> =>

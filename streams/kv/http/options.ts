@@ -8,7 +8,7 @@ import { defaultClock } from '../../server/options.js'
 import { checkUsers, type KvUser } from '../access.js'
 import type { ShardedServer } from '../../shards/shardedServer.js'
 import type { KvServer } from '../server/kvServer.js'
-import { warn } from '../../http/bugs.js'
+import { warn } from '../../warn.js'
 
 /**
  * The options of `kvHttp`.
@@ -146,7 +146,7 @@ export interface KvHttpTuning {
   readonly requestTimeoutMs: number
   /** How long an idle connection is kept. Default 65,000. */
   readonly keepAliveMs: number
-  /** Gets a sentence if a request fails because of a bug. The server goes on. Default: a warning of the process. */
+  /** Gets a sentence if a request fails because of a bug. The server goes on. Default: a warning on the console. */
   readonly onTrouble: (trouble: string) => void
   /** Default `realClock`. */
   readonly scheduler: SchedulerLike
