@@ -4,7 +4,7 @@ import type { Observable } from 'rxjs'
 import { anonymous } from '../../src/kv/command.js'
 import { key } from '../../src/kv/key.js'
 import { encodeRequest } from '../../src/kv/requestCodec.js'
-import { checkedSince, isMachineName, maxPrefixBytes, unfitMachine } from '../../src/shards/checks.js'
+import { checkedSince, isBinary, isMachineName, maxPrefixBytes, unfitMachine } from '../../src/shards/checks.js'
 import { givenBy, keptBy, mapMembersChange, membersChange, successor } from '../../src/shards/duties.js'
 import type { ShardMap } from '../../src/shards/map.js'
 import { stepsBetween } from '../../src/shards/steps.js'
@@ -128,13 +128,14 @@ describe('any log of the map', () => {
         let state = begun
         for (const [command, settles] of commands) {
           const { state: next, problem } = reducing.reduce(state, command, version)
-          if (problem !== null && reducing.problemOf(command, version) === null) expect(problem).toMatch(sentences)
+          const ofReducer = reducing.problemOf(command, version) === null ? problem : null
+          expect([ofReducer].filter((one) => one !== null && !sentences.test(one))).toEqual([])
           const after = settles ? settled(next, version) : next
           use(mapIn(state), mapIn(after), voters)
           state = after
         }
-        if (version === checkedSince)
-          expect([unfitMachine(mapIn(state)), mapStore.migrations[checkedSince](state)]).toEqual([undefined, state])
+        const hasUnfit = unfitMachine(mapIn(state)) !== undefined || mapIn(state).groups.some((one) => !isBinary(one.prefix))
+        expect(hasUnfit && version === checkedSince).toBe(false)
         // The leader of the map comes to an end with removing machines.
         for (let left = commands.length, unfit; (unfit = unfitMachine(mapIn(state))) !== undefined; left--) {
           expect(left).toBeGreaterThan(0)

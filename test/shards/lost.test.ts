@@ -57,6 +57,7 @@ describe('a machine that is silent', () => {
   it.each([
     ['if the others are too few for all copies', ['n1', 'n2', 'n3'], {}],
     ['if machines are never replaced', five, { lostAfterMs: null }],
+    ['if the time is 0, which means never', five, { lostAfterMs: 0 }],
   ])('keeps its replicas %s', (_, ids, options) => {
     const { placement, crash, run } = begun(ids, options)
     const before = placement()
