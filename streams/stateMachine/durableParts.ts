@@ -156,7 +156,7 @@ const applying = <C, R>(
 
 const stateIsOlder = (applied: LogIndex, index: LogIndex): unknown =>
   stateMachineFailed(
-    `The state ends with command ${applied}, and the log begins after ${index}: files of the state machine are missing, or are an older copy. Put them back, or give this server a new disk.`,
+    `The state ends with command ${applied}, and the log begins after ${index}: files of the state machine are missing, or are an older copy. Put them back, or give this server a new disk: for a store, \`rxraft repair\` does that.`,
   )
 
 const otherHistory = (index: LogIndex): unknown =>

@@ -1,16 +1,19 @@
-import { cpSync, mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
+import { closeSync, cpSync, existsSync, mkdtempSync, openSync, readFileSync, rmSync, truncateSync, writeFileSync, writeSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, beforeAll, expect, it } from '@jest/globals'
+import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
 import { either } from 'fp-ts'
 import fc from 'fast-check'
-import { filter, firstValueFrom, from, lastValueFrom } from 'rxjs'
+import { filter, firstValueFrom, from, lastValueFrom, type SchedulerLike } from 'rxjs'
 import { anonymous, digest, encodeRequest, everything, key, type KvResult, range, type Store } from '../../src/kv/index.js'
+import { revision } from '../../src/kv/ids.js'
 import { logIndex, nodeId, term } from '../../src/raft/ids.js'
 import { votersOnly } from '../../src/raft/state/configuration.js'
-import { memoryNetwork, realClock } from '../../streams/index.js'
+import { memoryNetwork, realClock, VirtualScheduler } from '../../streams/index.js'
 import { checkBeside } from '../../streams/kv/disk/checkBeside.js'
+import { type Database, openDatabase, type Table } from '../../streams/kv/disk/database.js'
 import { diskState } from '../../streams/kv/disk/diskState.js'
+import { placeOf, rowOf } from '../../streams/kv/disk/places.js'
 import { checkState } from '../../streams/kv/disk/stateFiles.js'
 import { createKvServer, type KvServer } from '../../streams/kv/server/kvServer.js'
 import { bootstrap, diskStorage } from '../../streams/node.js'
@@ -31,9 +34,9 @@ interface Open {
   readonly close: () => void
 }
 
-const open = (directory: string): Promise<Open> =>
+const open = (directory: string, scheduler: SchedulerLike = realClock): Promise<Open> =>
   new Promise((resolve, reject) => {
-    const { stateMachine, store$ } = diskState(directory)({ limits: {}, scheduler: realClock })
+    const { stateMachine, store$ } = diskState(directory)({ limits: {}, scheduler })
     let stopped: unknown = null
     const life = from((stateMachine as DurableStateMachine<Uint8Array, KvResult>).open()).subscribe({
       next: (state) => resolve({ state, store: () => store$.value, stopped: () => stopped, close: () => life.unsubscribe() }),
@@ -53,6 +56,9 @@ let sound: number
 beforeAll(async () => {
   const { state, store, close } = await open(whole)
   await done(state.apply(Array.from({ length: 300 }, (_, i) => ({ index: logIndex(i + 1), term: term(1), command: put(i) }))))
+  await done(
+    state.apply([{ index: logIndex(301), term: term(1), command: encodeRequest({ caller: anonymous, command: { _tag: 'Register' } }) }]),
+  )
   await done(state.sync())
   sound = digest(store())
   close()
@@ -77,7 +83,7 @@ const digestIn = async (directory: string): Promise<number> => {
 }
 
 it('each wrong bit of a state is found, or changes nothing', async () => {
-  expect(checkState(whole)).toEqual(either.right({ index: 300, revision: 301 }))
+  expect(checkState(whole)).toEqual(either.right({ index: 301, revision: 301 }))
   await fc.assert(
     fc.asyncProperty(fc.nat(), fc.nat(7), async (at, bit) => {
       const directory = harmed((bytes) => {
@@ -110,11 +116,129 @@ it('a file that was just begun when the power failed is begun again', async () =
   close()
 })
 
-it('a server stops when it reads a wrong byte', async () => {
-  const { store, stopped, close } = await open(harmed((bytes) => bytes.fill(0, bytes.lastIndexOf(aValue), bytes.lastIndexOf(aValue) + 1)))
-  expect(() => range(store(), everything, { revision: null, count: false })).toThrow()
+/** A copy whose tables were changed with the engine, so its pages are sound. */
+const edited = async (edit: (database: Database) => void): Promise<string> => {
+  const directory = harmed((bytes) => bytes)
+  const database = await openDatabase(fileIn(directory), (work) => work())
+  await database.write([() => edit(database)])
+  await database.close()
+  return directory
+}
+const keysOf = (table: Table): ReadonlyArray<Buffer> => [...table.getKeys({})]
+const withoutChecksums = ({ versions }: Database): void => keysOf(versions).forEach((row) => versions.put(row, Buffer.alloc(0)))
+
+it.each<[string, (database: Database) => void]>([
+  ['a version', ({ versions }) => versions.remove(keysOf(versions)[7]!)],
+  ['a change', ({ changes }) => changes.remove(keysOf(changes)[7]!)],
+  ['the state', ({ others }) => others.remove(keysOf(others)[0]!)],
+  ['a session', ({ others }) => others.remove(keysOf(others)[1]!)],
+  [
+    'the key of a session',
+    ({ others }) => {
+      const row = keysOf(others)[1]!
+      others.put(Buffer.concat([row, Buffer.of(1)]), others.getBinary(row)!)
+      others.remove(row)
+    },
+  ],
+])('a server does not start without the row of %s', async (_, edit) => {
+  const directory = await edited(edit)
+  expect(checkState(directory)).toEqual(either.left(expect.objectContaining(isDamaged)))
+  await expect(open(directory)).rejects.toMatchObject(isDamaged)
+})
+
+it('each wrong bit in the header of a page with rows is found, or changes nothing', () => {
+  const directory = harmed((bytes) => bytes)
+  const bytes = readFileSync(fileIn(directory))
+  const page = bytes.indexOf(aVersion) & ~4_095
+  const unnoticed = Array.from({ length: 28 }, (_, at) => at).filter((at) => {
+    overwrite(directory, page + at, bytes[page + at]! ^ 0x10)
+    const found = checkState(directory)
+    overwrite(directory, page + at, bytes[page + at]!)
+    return either.isRight(found)
+  })
+  expect(unnoticed).toEqual([16, 17]) // The engine does not use them.
+})
+
+/** Changes a byte in place, so that an open state sees it. */
+const overwrite = (directory: string, at: number, byte: number): void => {
+  const fd = openSync(fileIn(directory), 'r+')
+  writeSync(fd, Buffer.of(byte), 0, 1, at)
+  closeSync(fd)
+}
+
+/** Changes a bit in each place that has these bytes. */
+const flip = (directory: string, bytes: Buffer, offset: number, mask = 1): void => {
+  const file = readFileSync(fileIn(directory))
+  expect(file.includes(bytes)).toBe(true)
+  for (let at = file.indexOf(bytes); at >= 0; at = file.indexOf(bytes, at + 1)) overwrite(directory, at + offset, file[at + offset]! ^ mask)
+}
+
+/** The row of the newer of two versions of a key. */
+const aVersion = rowOf(key('key 55'), placeOf(revision(257), 0), true)
+
+describe.each([
+  { rows: 'with checksums', edit: () => undefined },
+  { rows: 'of a former release', edit: withoutChecksums },
+])('a server whose versions are $rows', ({ edit }) => {
+  it('reads all of them', async () => {
+    expect(await digestIn(await edited(edit))).toBe(sound)
+  })
+
+  it.each([
+    { part: 'key, which is lower then', offset: 5, mask: 1 },
+    { part: 'key, which is higher then', offset: 5, mask: 2 },
+    { part: 'revision', offset: 9, mask: 1 },
+    { part: 'flags', offset: aVersion.length - 1, mask: 1 },
+  ])('stops, and applies nothing, at a wrong bit in the $part', async ({ offset, mask }) => {
+    const directory = await edited(edit)
+    const { state, store, stopped, close } = await open(directory)
+    flip(directory, aVersion, offset, mask)
+    await expect(done(state.apply([{ index: logIndex(302), term: term(1), command: put(55) }]))).rejects.toThrow()
+    expect(() => store().keys.get(key('key 55'))).toThrow()
+    expect(() => range(store(), everything, { revision: null, count: true })).toThrow()
+    expect(stopped()).toMatchObject(isDamaged)
+    close()
+  })
+})
+
+it.each([
+  { part: 'a value', bytes: aValue, offset: 0 },
+  { part: 'the place of a change', bytes: Buffer.concat([Buffer.of(10, 0), placeOf(revision(257), 0)]), offset: 4 },
+])('a server stops when it reads a wrong bit in $part', async ({ bytes, offset }) => {
+  const directory = harmed((same) => same)
+  const { store, stopped, close } = await open(directory)
+  flip(directory, bytes, offset)
+  expect(() => digest(store())).toThrow()
   expect(stopped()).toMatchObject(isDamaged)
   close()
+})
+
+describe('a large file', () => {
+  const large = (): string => {
+    const directory = harmed((bytes) => bytes)
+    truncateSync(fileIn(directory), 1 << 26)
+    return directory
+  }
+  const isMarked = (directory: string): boolean => existsSync(`${fileIn(directory)}-unchecked`)
+
+  it('is scrubbed while its server runs', async () => {
+    const [directory, scheduler] = [large(), new VirtualScheduler()]
+    const { stopped, close } = await open(directory, scheduler)
+    expect(isMarked(directory)).toBe(true)
+    scheduler.runUntil(1_000)
+    expect([isMarked(directory), stopped()]).toEqual([false, null])
+    close()
+  })
+
+  it('stops its server with damage that no client reads, and is checked before the next start', async () => {
+    const [directory, scheduler] = [harmed((bytes) => bytes), new VirtualScheduler()]
+    flip(directory, aValue, 0)
+    truncateSync(fileIn(directory), 1 << 26)
+    const { stopped } = await open(directory, scheduler)
+    scheduler.runUntil(1_000)
+    expect(stopped()).toMatchObject(isDamaged)
+    await expect(open(directory)).rejects.toMatchObject(isDamaged)
+  })
 })
 
 /** A server in a data directory, with some entries in its log. */
@@ -144,7 +268,7 @@ it.each([
   const state = join(directory, 'state')
   const check = () => lastValueFrom(checkBeside(diskStorage(directory)))
   cpSync(whole, state, { recursive: true })
-  expect(await check()).toMatchObject({ found: either.right({ index: 300 }), isInLog })
+  expect(await check()).toMatchObject({ found: either.right({ index: 301 }), isInLog })
   truncateSync(fileIn(state), 20_480)
   expect(await check()).toMatchObject({ found: either.left(isDamaged), isInLog })
   rmSync(state, { recursive: true })

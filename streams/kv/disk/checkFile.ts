@@ -1,11 +1,11 @@
 import { statSync } from 'node:fs'
-import { crc32 } from '../../../src/crc32.js'
+import { crc32 } from 'node:zlib'
 import { Damage } from './damage.js'
-import { type PagesFile, readingPages } from './pages.js'
-import { rowOf } from './places.js'
-import { readRecord } from './record.js'
-import { readRow } from './row.js'
+import { PagesFile, readingPages, type Row } from './pages.js'
+import { versionOf } from './record.js'
+import { checkVersion, readRow } from './row.js'
 import { decodeState, isState } from './stateRow.js'
+import { checkTables } from './tables.js'
 
 /** What a state is: all up to the command at `index`. */
 export interface StateHoldings {
@@ -18,11 +18,18 @@ export type OnChecked = (rows: number) => void
 
 /** Files that end earlier may have been begun when the power failed. */
 const beginningBytes = 1 << 16
+const tables = ['changes', 'others', 'versions']
+/** So much is checked in a few milliseconds. */
+export const perChunk = { rows: 1_024, bytes: 1 << 20 }
 
 /** Reads and checks all of a file. Null if it was not completed. Throws `Damage`. */
 export const checkFile = (path: string, onChecked: OnChecked = () => undefined): StateHoldings | null => {
   if (isUnfinished(path)) return null
-  return readingPages(path, (file) => holdingsIn(path, file, onChecked))
+  for (const chunks = checking(path); ;) {
+    const { done, value } = chunks.next()
+    if (done === true) return value
+    onChecked(value)
+  }
 }
 
 /** True for a file without its headers: LMDB writes them first, and all else counts after the next sync. */
@@ -34,33 +41,53 @@ export const isUnfinished = (path: string): boolean => {
   }
 }
 
-/** LMDB maps the file. So a page that is missing at its end would end the process, and not be an error. */
-export const checkEnd = (path: string): void => {
-  if (readingPages(path, ({ size, fullSize }) => size < fullSize)) checkFile(path)
+/** Checks all of a file, and yields the number of rows so far after each chunk. */
+export function* checking(path: string): Generator<number, StateHoldings | null> {
+  const file = PagesFile.open(path)
+  try {
+    const holdings = checkAllButHistory(file, path)
+    // Each change has one row in both tables. So these are the same sums, in any order.
+    let [sum, rows, bytes] = [0, 0, 0]
+    for (const table of historyTables) {
+      for (const row of file.rowsOf(table)) {
+        sum ^= crc32(checkedVersion(table, row))
+        if (++rows % perChunk.rows !== 0 && (bytes += row.value.length) < perChunk.bytes) continue
+        bytes = 0
+        yield rows
+      }
+    }
+    if (sum !== 0) throw otherChanges()
+    return holdings
+  } finally {
+    file.close()
+  }
 }
 
-const holdingsIn = (path: string, { rowsOf }: PagesFile, onChecked: OnChecked): StateHoldings | null => {
-  let holdings: StateHoldings | null = null
-  for (const { key, value } of rowsOf('others')) {
-    readRow(value)
-    if (isState(key)) holdings = headOf(decodeState(value, path).head)
+export const historyTables = ['versions', 'changes'] as const
+
+/** Checks a row of the history by itself. Gives the row that its change has in `versions`. */
+export const checkedVersion = (table: (typeof historyTables)[number], { key, value }: Row): Buffer => {
+  if (table === 'versions') {
+    checkVersion(key, value)
+    return key
   }
-  // Each change has one row in both tables. So these are the same sums, in any order.
-  let [changes, versions, rows] = [0, 0, 0]
-  const sumOf = (row: Buffer): number => {
-    if (++rows % 1_024 === 0) onChecked(rows)
-    return crc32(row)
-  }
-  for (const { key: place, value } of rowsOf('changes')) {
-    const { key, kv } = readRecord(value)
-    changes ^= sumOf(rowOf(key, place, kv !== null))
-  }
-  for (const { key: row } of rowsOf('versions')) versions ^= sumOf(row)
-  if (changes !== versions) throw new Damage('its tables do not have the same changes')
-  return holdings
+  readRow(value)
+  return versionOf(key, value)
 }
 
-const headOf = ({ appliedIndex: index, revision }: { readonly appliedIndex: number; readonly revision: number }): StateHoldings => ({
-  index,
-  revision,
-})
+/** Checks what does not grow with the keys and their history. */
+export const checkAllButHistory = (file: PagesFile, path: string): StateHoldings | null => {
+  const others = [...file.rowsOf('others')]
+  const [first] = others
+  const head = first !== undefined && isState(first.key) ? decodeState(first.value, path).head : null
+  // The tables are made one after another, before any row.
+  const [names, rows] = [file.tableNames(), tables.reduce((sum, name) => sum + file.countOf(name), 0)]
+  if (names.some((name) => !tables.includes(name)) || (rows > 0 && names.length < tables.length)) throw new Damage('a table is missing')
+  if (head === null && first !== undefined) throw new Damage('the row of its state is missing')
+  if (head !== null) checkTables(others.slice(1), head.appliedIndex)
+  if (file.countOf('changes') !== file.countOf('versions')) throw otherChanges()
+  file.checkFreePages()
+  return head && { index: head.appliedIndex, revision: head.revision }
+}
+
+const otherChanges = (): Damage => new Damage('its tables do not have the same changes')

@@ -15,6 +15,10 @@ export const unreadable = (directory: string, error: unknown): StorageError => {
 
 /** The engine finds some damage by itself. */
 export const isDamage = (error: unknown): boolean =>
-  error instanceof Damage || /^MDB_(CORRUPTED|INVALID|PAGE_NOTFOUND|PANIC)/.test(messageOf(error))
+  error instanceof Damage || /^MDB_(CORRUPTED|CURSOR_FULL|INCOMPATIBLE|INVALID|PAGE_NOTFOUND|PANIC|PROBLEM)/.test(messageOf(error))
+
+/** A read fails in these ways too, after the engine has met a damaged page. A write also does so on a failing disk. */
+export const damageInRead = (error: unknown): Damage | null =>
+  isDamage(error) || /^(MDB_BAD_TXN|Invalid key size)/.test(messageOf(error)) ? new Damage(messageOf(error)) : null
 
 const isStorageError = (error: unknown): error is StorageError => typeof error === 'object' && error !== null && '_tag' in error

@@ -8,13 +8,14 @@ export interface Table {
   getBinary(key: Uint8Array): Uint8Array | undefined
   /** The same. The bytes are valid until the next read. */
   getBinaryFast(key: Uint8Array): Uint8Array | undefined
+  doesExist(key: Uint8Array): boolean
   getKeys(range: Range): Iterable<Buffer>
   getRange(range: Range): Iterable<{ readonly key: Buffer; readonly value: Buffer }>
   getStats(): Stats
 }
 
 interface Range {
-  readonly start: Uint8Array
+  readonly start?: Uint8Array
   readonly end?: Uint8Array
   readonly limit?: number
   readonly reverse?: true
@@ -58,6 +59,8 @@ export interface Database {
    * would survive a power loss. On a full disk it waits for room.
    */
   readonly write: (slices: Iterable<() => void>) => Promise<void>
+  /** True while the thread writes to the file. */
+  isWriting(): boolean
   /** The bytes that are in use in the file. */
   usedBytes(): number
   close(): Promise<void>
@@ -89,13 +92,17 @@ export const openDatabase = async (file: string, untilRoom: UntilRoom, { noSync 
     }
   })
   let lost: { readonly reason: unknown } | null = null
+  let commits = 0
   const commitUnlessLost = async (batch: typeof gathered): Promise<void> => {
     if (lost !== null) throw lost.reason
     try {
+      commits++
       await commit(root, batch)
     } catch (reason) {
       if (!isUsable(root, tables.others)) lost = { reason }
       throw reason
+    } finally {
+      commits--
     }
   }
   return {
@@ -112,6 +119,7 @@ export const openDatabase = async (file: string, untilRoom: UntilRoom, { noSync 
       }
       return untilRoom(() => commitUnlessLost(batch))
     },
+    isWriting: () => commits > 0,
     usedBytes: () => Object.values(tables).reduce((bytes, one) => bytes + usedBy(one.getStats()), 0),
     close: () => root.close(),
   }

@@ -2,9 +2,11 @@ import { nextRevision, type Revision } from '../../../src/kv/ids.js'
 import type { Key } from '../../../src/kv/key.js'
 import { type Change, type KeyValue, pastSizeOf, type Write } from '../../../src/kv/keyValue.js'
 import type { Pages } from '../../../src/kv/slices.js'
+import { changesFrom } from './checkedRows.js'
 import type { Database } from './database.js'
 import { placeIn, placeOf, revisionIn, rowOf } from './places.js'
 import { encodeRecord, readRecord, type Sums } from './record.js'
+import { checksumOf } from './row.js'
 import { before, type Versions } from './versions.js'
 
 /** So many changes are encoded at once: a few milliseconds of work. */
@@ -55,7 +57,8 @@ export class HistoryWriter {
   private put(place: Buffer, write: Write): number {
     const record = encodeRecord(write, this.sums)
     this.database.changes.put(place, record)
-    this.database.versions.put(rowOf(write.key, place, write.kv !== null), nothing)
+    const row = rowOf(write.key, place, write.kv !== null)
+    this.database.versions.put(row, checksumOf(row))
     return record.length
   }
 
@@ -77,8 +80,6 @@ export class HistoryWriter {
 function* slicesOf<T>(pages: Pages<T>): Generator<ReadonlyArray<T>, void> {
   for (const page of pages) for (let at = 0; at === 0 || at < page.length; at += changesPerSlice) yield page.slice(at, at + changesPerSlice)
 }
-
-const nothing = Buffer.alloc(0)
 
 /**
  * Removes the versions that were replaced or deleted from revision `from` on and before revision `to`. Other writes go
@@ -113,20 +114,19 @@ export const removeAfter = (database: Database, revision: Revision): Promise<voi
   )
 
 const forEachChange = async (
-  { changes, write }: Database,
-  { from, ...end }: { readonly from: Revision; readonly end?: Buffer },
+  database: Database,
+  { from, end }: { readonly from: Revision; readonly end?: Buffer },
   goesOn: (reached: Revision) => boolean,
   act: (place: Buffer, key: Key, isDelete: boolean) => void,
 ): Promise<void> => {
   for (let start: Buffer | null = placeOf(from, 0); start !== null;) {
-    const rows: ReadonlyArray<Parameters<typeof act>> = Array.from(
-      changes.getRange({ start, ...end, limit: changesPerRemoval }),
-      ({ key: place, value }) => {
-        const { key, kv } = readRecord(value)
-        return [place, key, kv === null]
-      },
-    )
-    await write([() => rows.forEach((row) => act(...row))])
+    const rows: Parameters<typeof act>[] = []
+    for (const { key: place, value } of changesFrom(database, start)) {
+      if (end !== undefined && place.compare(end) >= 0) break
+      const { key, kv } = readRecord(value)
+      if (rows.push([place, key, kv === null]) === changesPerRemoval) break
+    }
+    await database.write([() => rows.forEach((row) => act(...row))])
     const last: Buffer | undefined = rows.at(-1)?.[0]
     const isOver = last === undefined || rows.length < changesPerRemoval || !goesOn(revisionIn(last))
     start = isOver ? null : Buffer.concat([last, Buffer.of(0)])

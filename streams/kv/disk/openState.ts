@@ -15,11 +15,12 @@ import { messageOf } from '../../storage/disk/errors.js'
 import { inSlices } from '../server/inSlices.js'
 import type { KvStateOptions } from '../server/state.js'
 import { sliceFrom } from './commandSlice.js'
-import { isDamage, unreadable } from './damage.js'
+import { damageInRead, isDamage, unreadable } from './damage.js'
 import type { UntilRoom } from './fullDisk.js'
 import { periodMs, Readers } from './readers.js'
 import { build, receive } from './receive.js'
-import { openState, removeState } from './stateFiles.js'
+import { mark, scrubbing } from './scrub.js'
+import { fileOf, openState, removeState } from './stateFiles.js'
 import { tablesOf } from './tables.js'
 import { type Moment, WrittenStore } from './writtenStore.js'
 
@@ -64,6 +65,7 @@ export class OpenState implements OpenStateMachine<Uint8Array, KvResult> {
   private building: Promise<void> | undefined
   private lastWritten: Store
   private compacting: Subscription | undefined
+  private scrub: Subscription | undefined
 
   private constructor(
     private readonly directory: string,
@@ -80,13 +82,37 @@ export class OpenState implements OpenStateMachine<Uint8Array, KvResult> {
   }
 
   static async open(directory: string, options: KvStateOptions, store$: BehaviorSubject<Store>, life: Life): Promise<OpenState> {
+    let state: OpenState | undefined = undefined
     const readers = new Readers(
       () => options.scheduler.now(),
-      (error) => isDamage(error) && life.stop(unreadable(directory, error)),
+      (error) => {
+        const damage = damageInRead(error)
+        if (damage !== null) state?.fail(damage)
+      },
     )
-    const { written, store, term } = await WrittenStore.open(await openState(directory, life.untilRoom), readers, options.limits)
+    const report = life.progress('Checking the store')
+    const { isChecked, ...file } = await openState(directory, life.untilRoom, (rows) => report(`${rows} rows`))
+    const { written, store, term } = await WrittenStore.open(file, readers, options.limits).catch(async (error: unknown) => {
+      await file.database.close()
+      throw error
+    })
     store$.next(store)
-    return new OpenState(directory, options, store$, life, readers, written, term)
+    state = new OpenState(directory, options, store$, life, readers, written, term)
+    if (!isChecked) state.beginScrub()
+    return state
+  }
+
+  private get path(): string {
+    return fileOf(this.directory, this.written.file.number)
+  }
+
+  /** It ends with its file. Only a crash or a failure leaves the file marked. */
+  private beginScrub(): void {
+    const { path } = this
+    this.scrub = scrubbing(path, this.written.file.database, this.options.scheduler).subscribe({
+      error: (error: unknown) => this.fail(error),
+    })
+    this.scrub.add(() => mark(path, this.failure !== null))
   }
 
   applied(): AppliedCommand | null {
@@ -157,6 +183,7 @@ export class OpenState implements OpenStateMachine<Uint8Array, KvResult> {
       tell(`${Math.floor(part * 100)} %`)
     }
     const { written, store } = await build({ directory, number: former.file.number + 1, readers, limits, untilRoom, onProgress })
+    this.scrub?.unsubscribe()
     this.lastWritten = store
     this.written = written
     this.term = 0 as Term
@@ -176,6 +203,7 @@ export class OpenState implements OpenStateMachine<Uint8Array, KvResult> {
 
   async close(): Promise<void> {
     this.isClosed = true
+    this.scrub?.unsubscribe()
     this.timer?.unsubscribe()
     await this.building?.catch(() => undefined)
     this.closing?.unsubscribe()
@@ -263,6 +291,8 @@ export class OpenState implements OpenStateMachine<Uint8Array, KvResult> {
 
   private fail(cause: unknown): unknown {
     const message = `Writing the state in ${this.directory} failed (${messageOf(cause)}). Check the disk, then start the server again: it goes on from the last complete write.`
+    // Damage may be the cause of any failure, and the next start names it.
+    if (!this.isClosed) mark(this.path, true)
     this.failure ??= { error: isDamage(cause) ? unreadable(this.directory, cause) : stateMachineFailed(message, cause) }
     this.life.stop(this.failure.error)
     return this.failure.error

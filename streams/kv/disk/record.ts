@@ -1,7 +1,8 @@
-import { type Reader, Writer } from '../../../src/kv/bytes.js'
+import { Reader, Writer } from '../../../src/kv/bytes.js'
 import type { Key } from '../../../src/kv/key.js'
 import { keyValueCodec } from '../../../src/kv/keyCodec.js'
 import type { KeyValue, Write } from '../../../src/kv/keyValue.js'
+import { rowOf } from './places.js'
 import { readRow, takeRow } from './row.js'
 
 /** Sums over all changes before one of them. */
@@ -35,10 +36,23 @@ export const readSums = (row: Uint8Array): Sums => sumsIn(readRow(row))
 
 const sumsIn = (reader: Reader): Sums => ({ keys: reader.number(), pastBytes: reader.number() })
 
-export const readRecord = (row: Uint8Array): ChangeRecord => {
-  const reader = readRow(row)
+export const readRecord = (row: Uint8Array): ChangeRecord => recordIn(readRow(row))
+
+const recordIn = (reader: Reader): ChangeRecord => {
   const before = sumsIn(reader)
   if (!reader.flag()) return { before, key: reader.key(), kv: null }
   const kv = keyValueCodec.read(reader)
   return { before, key: kv.key, kv }
+}
+
+/** The row that the change at `place` has in `versions`. It reads no value, and so no checksum. */
+export const versionOf = (place: Buffer, row: Uint8Array): Buffer => {
+  const { key, kv } = recordIn(new WithoutValues(row))
+  return rowOf(key, place, kv !== null)
+}
+
+class WithoutValues extends Reader {
+  override bytes(): Uint8Array {
+    return this.view()
+  }
 }

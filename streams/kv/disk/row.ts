@@ -20,3 +20,17 @@ export const readRow = (row: Uint8Array): Reader => {
   if (end < 0 || new Reader(row.subarray(end, end + checksumBytes)).word() !== crc32(body)) throw new Damage('a checksum does not match')
   return new Reader(body)
 }
+
+/** The value of a row in `versions`: the checksum of its key, which says all about the version. */
+export const checksumOf = (key: Buffer): Buffer => {
+  const value = Buffer.allocUnsafe(checksumBytes)
+  value.writeUInt32LE(crc32(key))
+  return value
+}
+
+/** Throws if a row of `versions` is damaged. False if it has no checksum, as the rows of former releases. */
+export const checkVersion = (key: Buffer, value: Buffer): boolean => {
+  if (value.length === 0) return false
+  if (value.length !== checksumBytes || value.readUInt32LE() !== crc32(key)) throw new Damage('the checksum of a key does not match')
+  return true
+}

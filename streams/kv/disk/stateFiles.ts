@@ -3,20 +3,22 @@ import { mkdir, open, readdir, rename, rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { either } from 'fp-ts'
 import type { StorageError } from '../../storage/storage.js'
-import { checkEnd, checkFile, isUnfinished, type OnChecked, type StateHoldings } from './checkFile.js'
+import { checkFile, isUnfinished, type OnChecked, type StateHoldings } from './checkFile.js'
 import { unreadable } from './damage.js'
 import { type Database, openDatabase } from './database.js'
 import { probeFile, type UntilRoom } from './fullDisk.js'
+import { checkAtStart, markerOf } from './scrub.js'
 import { readState, type StateRow } from './stateRow.js'
 
 /*
  * The directory of a state:
  *
- *   0000000001.state         the database; a snapshot of a leader becomes one with the next number
- *   0000000001.state-lock    belongs to the engine
- *   received                 the snapshot of a leader, while it is being read
- *   unfinished               the database that is made of it, until it is complete and on the disk
- *   probe                    tells whether the disk has room, for a moment
+ *   0000000001.state             the database; a snapshot of a leader becomes one with the next number
+ *   0000000001.state-lock        belongs to the engine
+ *   0000000001.state-unchecked   the next start checks all of the database first (scrub.ts)
+ *   received                     the snapshot of a leader, while it is being read
+ *   unfinished                   the database that is made of it, until it is complete and on the disk
+ *   probe                        tells whether the disk has room, for a moment
  *
  * The highest one that was completed counts.
  */
@@ -31,7 +33,7 @@ export interface StateFile {
 
 export const receivedFile = (directory: string): string => join(directory, 'received')
 const unfinishedFile = (directory: string): string => join(directory, 'unfinished')
-const fileOf = (directory: string, number: number): string => join(directory, `${String(number).padStart(10, '0')}.state`)
+export const fileOf = (directory: string, number: number): string => join(directory, `${String(number).padStart(10, '0')}.state`)
 
 /** The databases among the names in a directory, the newest first. */
 const statesAmong = (names: ReadonlyArray<string>): ReadonlyArray<number> =>
@@ -55,27 +57,32 @@ export const checkState = (directory: string, onChecked?: OnChecked): either.Eit
 }
 
 /** Opens the state in a directory, or begins one. What a crash left unfinished is removed. */
-export const openState = async (directory: string, untilRoom: UntilRoom): Promise<StateFile> => {
+export const openState = async (
+  directory: string,
+  untilRoom: UntilRoom,
+  onChecked: OnChecked,
+): Promise<StateFile & { readonly isChecked: boolean }> => {
   await untilRoom(() => mkdir(directory, { recursive: true, mode: 0o700 }))
   for (const unfinished of [receivedFile(directory), probeFile(directory)]) await rm(unfinished, { force: true })
   await removeDatabase(unfinishedFile(directory))
   await syncDirectory(dirname(directory))
   const numbers = statesAmong(await readdir(directory))
   for (const number of numbers) {
-    const found = await openFile(fileOf(directory, number), untilRoom)
+    const file = fileOf(directory, number)
+    const isBegun = !isUnfinished(file)
+    const isChecked = isBegun && (await checkAtStart(file, onChecked))
+    const found = isBegun ? await openFile(file, untilRoom) : null
     if (found !== null) {
       for (const other of numbers) if (other < number) await removeState(directory, other)
-      return { number, ...found }
+      return { number, ...found, isChecked }
     }
     await removeState(directory, number)
   }
-  return { number: 1, database: await createState(directory, 1, untilRoom), state: null }
+  return { number: 1, database: await createState(directory, 1, untilRoom), state: null, isChecked: true }
 }
 
 /** Null if the file was not completed. */
 const openFile = async (file: string, untilRoom: UntilRoom): Promise<Omit<StateFile, 'number'> | null> => {
-  if (isUnfinished(file)) return null
-  checkEnd(file)
   const database = await openDatabase(file, untilRoom)
   try {
     const state = readState(database, file)
@@ -119,7 +126,7 @@ export const buildState = async (
 export const removeState = (directory: string, number: number): Promise<void> => removeDatabase(fileOf(directory, number))
 
 const removeDatabase = async (file: string): Promise<void> => {
-  for (const name of [file, `${file}-lock`]) await rm(name, { force: true })
+  for (const name of [file, `${file}-lock`, markerOf(file)]) await rm(name, { force: true })
 }
 
 /** The name of a new file survives a power loss only after this. Windows has no such call. */

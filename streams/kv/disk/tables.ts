@@ -10,7 +10,9 @@ import { leftCodec } from '../../../src/kv/snapshotWriting.js'
 import type { Draft, Store } from '../../../src/kv/store.js'
 import type { SortedTree } from '../../../src/kv/tree.js'
 import type { Used } from '../../../src/kv/usedTable.js'
+import { Damage } from './damage.js'
 import type { Database } from './database.js'
+import type { Row } from './pages.js'
 import { nameOf } from './places.js'
 import { readRow, takeRow } from './row.js'
 
@@ -75,20 +77,42 @@ export const tablesOf = (store: Store): MemoryTables => tables.map(({ of }) => o
 
 const writer = new Writer()
 
+const rowOf = ({ code, name }: MemoryTable<unknown, unknown>, k: unknown): Buffer => {
+  name.write(writer, k)
+  return Buffer.concat([Buffer.of(code), nameOf(keyOfBytes(writer.take()))])
+}
+
+/** The row that says how many rows the tables had at an index. Former releases leave it as it is. */
+const countRow = Buffer.of(0xff)
+
+export const writeCount = ({ others }: Database, now: MemoryTables, appliedIndex: number): void => {
+  writer.number(appliedIndex)
+  writer.number(now.reduce((rows, { size }) => rows + size, 0))
+  others.put(countRow, takeRow(writer))
+}
+
+/** Checks the rows of `others` after that of the state: each is whole and has its key, and none is missing. */
+export const checkTables = (rows: ReadonlyArray<Row>, appliedIndex: number): void => {
+  for (const { key, value } of rows) {
+    const reader = readRow(value)
+    if (key.equals(countRow)) {
+      if (reader.number() === appliedIndex && reader.number() !== rows.length - 1) throw new Damage('a session or a lease is missing')
+    } else if (!tables.some((table) => table.code === key[0] && rowOf(table, table.name.read(reader)).equals(key)))
+      throw new Damage('a session or a lease is not where it was written')
+  }
+}
+
 /** Writes the rows in which `now` differs from `former`. Its cost follows the changes, not the size. */
 export const writeTables = ({ others }: Database, former: MemoryTables, now: MemoryTables): void =>
-  tables.forEach(({ code, name, value }, i) => {
-    const rowOf = (k: unknown): Buffer => {
-      name.write(writer, k)
-      return Buffer.concat([Buffer.of(code), nameOf(keyOfBytes(writer.take()))])
-    }
+  tables.forEach((table, i) => {
+    const { name, value } = table
     const put = (k: unknown, v: unknown): void => {
       name.write(writer, k)
       value.write(writer, v)
       const row = takeRow(writer)
-      others.put(rowOf(k), row)
+      others.put(rowOf(table, k), row)
     }
-    const remove = (k: unknown): void => others.remove(rowOf(k))
+    const remove = (k: unknown): void => others.remove(rowOf(table, k))
     BTreeEx.prototype.diffAgainst.call(now[i], former[i] as never, put, remove, put)
   })
 

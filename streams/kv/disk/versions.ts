@@ -5,6 +5,7 @@ import { type Change, deleteAt, type KeyValue } from '../../../src/kv/keyValue.j
 import { byString } from '../../../src/kv/order.js'
 import type { InSlices, Pages } from '../../../src/kv/slices.js'
 import { type Break, pairsPerSlice, type Rest, SlicedMap, type Visit } from '../../../src/kv/tree.js'
+import { changesFrom, versionsFrom } from './checkedRows.js'
 import { Damage } from './damage.js'
 import type { Database } from './database.js'
 import {
@@ -79,7 +80,7 @@ export class Versions {
   /** The row of the newest version of a key that is not newer than `place`. */
   newest(key: Key, place: Buffer): Buffer | null {
     const start = rowsFrom(nameOf(key), place)
-    for (const row of this.database.versions.getKeys({ start, limit: 1 })) return haveSameName(row, start) ? row : null
+    for (const { key: row } of versionsFrom(this.database, start)) return haveSameName(row, start) ? row : null
     return null
   }
 
@@ -139,15 +140,15 @@ export class Versions {
     return count
   }
 
-  /** The change at a place that is known to have one. */
-  recordAt(place: Buffer): ChangeRecord {
+  /** The version of a row whose key is there. */
+  private versionIn(row: Buffer): KeyValue {
+    const place = placeIn(row)
     const bytes = this.database.changes.getBinaryFast(place)
     if (bytes === undefined) throw new Damage(`the change at revision ${revisionIn(place)} is missing`)
-    return readRecord(bytes)
-  }
-
-  private versionIn(row: Buffer): KeyValue {
-    return this.recordAt(placeIn(row)).kv!
+    const { kv } = readRecord(bytes)
+    if (kv === null || kv.modRevision !== revisionIn(place) || !nameOf(kv.key).equals(nameIn(row)))
+      throw new Damage(`the change at revision ${revisionIn(place)} is that of another version`)
+    return kv
   }
 
   /** Each key that has versions, as it was at revision `at`. */
@@ -158,7 +159,8 @@ export class Versions {
     for (let from: Buffer | null = start; from !== null;) {
       let passed = 0
       let next: Buffer | null = null
-      for (const row of this.database.versions.getKeys({ start: from, end })) {
+      for (const { key: row } of versionsFrom(this.database, from)) {
+        if (row.compare(end) >= 0) break
         if (first === null || !haveSameName(row, first)) {
           if (first !== null && !isFound) yield { row: first, isThere: false }
           first = row
@@ -192,7 +194,8 @@ export class Versions {
     this.reads(revision(r - 1))
     const page: T[] = []
     let [records, bytes] = [0, 0]
-    for (const { key: place, value } of this.database.changes.getRange({ start: placeOf(r, n), end: placeOf(nextRevision(r), 0) })) {
+    for (const { key: place, value } of changesFrom(this.database, placeOf(r, n))) {
+      if (revisionIn(place) > r) break
       if (++records > recordsPerPage || bytes > bytesPerSlice) return { page, next: numberIn(place) }
       bytes += value.length
       const picked = pick(readRecord(value), place)
@@ -212,11 +215,13 @@ export class Versions {
     const { page, next } = this.pageAt(r, 0, whole)
     if (next === null) return { count: page.length, pages: [page] }
     const [last] = this.database.changes.getKeys({ start: placeOf(r, lastChange), reverse: true, limit: 1 })
+    // It is checked by a search for it.
+    this.pageAt(r, numberIn(last!), whole)
     return { count: numberIn(last!) + 1, pages: this.recordsAt(r, whole) }
   }
 
   private sumsBefore(r: Revision): Sums | null {
-    for (const { value } of this.database.changes.getRange({ start: placeOf(r, 0), limit: 1 })) return readSums(value)
+    for (const { value } of changesFrom(this.database, placeOf(r, 0))) return readSums(value)
     return null
   }
 }

@@ -11,7 +11,7 @@ import { compact, HistoryWriter, removeAfter } from './history.js'
 import type { Readers } from './readers.js'
 import type { StateFile } from './stateFiles.js'
 import { writeState } from './stateRow.js'
-import { type MemoryTables, readTables, tablesOf, writeTables } from './tables.js'
+import { type MemoryTables, readTables, tablesOf, writeCount, writeTables } from './tables.js'
 import { Versions } from './versions.js'
 
 /** A store as it was at some moment, and the edits that led there from the last one that was written. */
@@ -93,6 +93,7 @@ export class WrittenStore {
     const base = await this.writeChanges(edits, store.revision)
     const others = (): void => {
       writeTables(database, this.tables, tables)
+      writeCount(database, tables, store.appliedIndex)
       writeState(database, { head: headOf(store), term, sums: this.history.sums, compacted: this.compacted })
     }
     await database.write([others])

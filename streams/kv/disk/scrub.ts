@@ -1,0 +1,71 @@
+import { existsSync, rmSync, writeFileSync } from 'node:fs'
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import { filter, interval, type Observable, of, retry, type SchedulerLike, takeWhile, throwError } from 'rxjs'
+import { checkAllButHistory, checkedVersion, checking, type historyTables, type OnChecked, perChunk } from './checkFile.js'
+import type { Database } from './database.js'
+import { type PagesFile, readingPages } from './pages.js'
+
+/*
+ * When a file is checked. The engine must not meet a damaged page, but a large store must be ready at once. So a small
+ * file is checked before it is opened, and the history of a large one is scrubbed while its server runs. Meanwhile a
+ * marker lies beside the file. A start that finds it follows a crash, perhaps a SIGBUS, and checks all first.
+ */
+
+const smallBytes = 32 << 20
+const chunkEveryMs = 20
+
+export const markerOf = (path: string): string => `${path}-unchecked`
+
+/** Checks a file before the engine opens it. False if its history is left for `scrubbing`. Throws `Damage`. */
+export const checkAtStart = async (path: string, onChecked: OnChecked): Promise<boolean> => {
+  if (!existsSync(markerOf(path)) && readingPages(path, (file) => file.size > smallBytes && !file.isShort)) {
+    readingPages(path, (file) => checkAllButHistory(file, path))
+    mark(path, true)
+    return false
+  }
+  for (const rows of checking(path)) {
+    onChecked(rows)
+    await nextTurn()
+  }
+  mark(path, false)
+  return true
+}
+
+/** Says whether the next start must check all of the file. A full disk must not keep a server from starting. */
+export const mark = (path: string, isSuspect: boolean): void => {
+  try {
+    if (isSuspect) writeFileSync(markerOf(path), '', { mode: 0o600 })
+    else rmSync(markerOf(path), { force: true })
+  } catch {
+    // The next start then checks it in the other way.
+  }
+}
+
+/** Checks the history of an open file, a chunk at a time between its writes. Completes, or fails with `Damage`. */
+export const scrubbing = (path: string, database: Pick<Database, 'isWriting'>, scheduler: SchedulerLike): Observable<unknown> => {
+  let position: Position | null = { table: 'versions' }
+  return interval(chunkEveryMs, scheduler).pipe(
+    filter(() => !database.isWriting()),
+    takeWhile(() => (position = readingPages(path, (file) => checkChunk(file, position!))) !== null),
+    // A process may be out of file descriptors for a while.
+    retry({ delay: (error: NodeJS.ErrnoException) => (/^E[MN]FILE$/.test(error.code ?? '') ? of(null) : throwError(() => error)) }),
+  )
+}
+
+interface Position {
+  readonly table: (typeof historyTables)[number]
+  readonly after?: Buffer
+}
+
+/**
+ * Checks the next rows, and says where they end; null after the last. It begins at the newest header, because the pages
+ * of the last chunk may have another use by now.
+ */
+const checkChunk = (file: PagesFile, { table, after }: Position): Position | null => {
+  let [rows, bytes] = [0, 0]
+  for (const row of file.rowsOf(table, after)) {
+    checkedVersion(table, row)
+    if (++rows === perChunk.rows || (bytes += row.value.length) >= perChunk.bytes) return { table, after: row.key }
+  }
+  return table === 'versions' ? { table: 'changes' } : null
+}
