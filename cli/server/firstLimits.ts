@@ -1,4 +1,5 @@
 import { defaultLimits, type KvLimits, unlimited } from '../../src/kv/index.js'
+import { defaultSnapshots, type SnapshotOptions } from '../../streams/sinks/snapshotPolicy.js'
 import { size } from '../view/format.js'
 import type { Memory } from './memory.js'
 
@@ -31,6 +32,15 @@ export const firstLimits = (isOnDisk: boolean, memory: Memory, groups = 1): Part
     maxAnswerBytes: within(4 * MiB, budget / 16, defaultLimits.maxAnswerBytes),
     maxLeases: within(10_000, budget / 2_048, defaultLimits.maxLeases),
   }
+}
+
+/**
+ * The end of each log is in memory too. With little of it, a store in memory is small, and takes its snapshots sooner.
+ * Otherwise the defaults stay, which let a large store take fewer.
+ */
+export const snapshotsFor = (memory: Memory, groups: number): Pick<SnapshotOptions, 'everyEntries' | 'everyBytes'> => {
+  const everyBytes = within(4 * MiB, budgetOf(memory) / groups, Infinity)
+  return everyBytes < defaultSnapshots.everyBytes ? { everyBytes, everyEntries: Math.floor(everyBytes / 1_024) } : {}
 }
 
 /** A sentence if a server cannot hold what the limits of its groups allow in memory; null if it can. */

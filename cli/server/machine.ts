@@ -15,7 +15,7 @@ import type { Founders, HostStorage } from '../../streams/storage/hostStorage.js
 import type { Told } from '../view/reduce.js'
 import { stepText } from '../view/stepText.js'
 import { toldBy } from '../view/tell.js'
-import { firstLimits } from './firstLimits.js'
+import { firstLimits, snapshotsFor } from './firstLimits.js'
 import type { Memory } from './memory.js'
 import type { ServerTuning } from './tuning.js'
 import { memoryWarnings, usersWarnings } from './warnings.js'
@@ -48,10 +48,11 @@ export interface MachineOptions extends HostOptions {
 /** A store that has shards keeps them: the data directory then has the group of the map. */
 export const machineIn = (options: MachineOptions): Observable<Machine> => {
   const { storage, shards, tuning, memory } = options
-  const forGroups = (count: number): MachineOptions => ({
-    ...options,
-    tuning: { ...tuning, firstLimits: firstLimits(tuning.state !== undefined, memory, count) },
-  })
+  const isOnDisk = tuning.state !== undefined
+  const forGroups = (count: number): MachineOptions => {
+    const snapshots = { ...(!isOnDisk && snapshotsFor(memory, count)), ...tuning.snapshots }
+    return { ...options, tuning: { ...tuning, snapshots, firstLimits: firstLimits(isOnDisk, memory, count) } }
+  }
   return defer(() => storage.groups()).pipe(
     mergeMap((groups) => {
       const sharded = forGroups(Math.max(groups.length - 1, new Set(shards).size + 1))

@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import { of } from 'rxjs'
-import { firstLimits, tooLittleMemory } from '../../cli/server/firstLimits.js'
+import { firstLimits, snapshotsFor, tooLittleMemory } from '../../cli/server/firstLimits.js'
 import { oldSpaceOf, shareOf } from '../../cli/server/memory.js'
 import { memoryWarnings } from '../../cli/server/warnings.js'
 import { limitsFrom, unlimited } from '../../src/kv/limits.js'
@@ -32,6 +32,13 @@ describe('the first limits of a store in memory', () => {
     const flags = ['--max-old-space-size=500', '--max_old_space_size=96']
     expect([oldSpaceOf(288 * MiB, flags), oldSpaceOf(4_288 * MiB, [''])]).toEqual([96 * MiB, 4_096 * MiB])
   })
+})
+
+it('a server with little memory for each group keeps shorter logs', () => {
+  expect([snapshotsFor({ ...large, heap: 96 * MiB }, 9), snapshotsFor(large, 9)]).toEqual([
+    { everyBytes: 4 * MiB, everyEntries: 4_096 },
+    {},
+  ])
 })
 
 it('a server says once that the limits in its log are too large for it', () => {
