@@ -4,9 +4,9 @@ import { buildSync } from 'esbuild'
 /** What pages import, and the most bytes that each may load, minified and with gzip, beside rxjs (docs/performance.md). */
 export const bundles = [
   { entry: 'rxraft', name: 'createRaft', maxBytes: 46_200 },
-  { entry: 'rxraft/kv', name: 'createClient', maxBytes: 18_400 },
-  { entry: 'rxraft/store', name: 'connectStore', maxBytes: 18_200 },
-  { entry: 'rxraft/store', name: 'createStore', maxBytes: 61_500 },
+  { entry: 'rxraft/kv', name: 'createClient', maxBytes: 19_000 },
+  { entry: 'rxraft/store', name: 'connectStore', maxBytes: 18_700 },
+  { entry: 'rxraft/store', name: 'createStore', maxBytes: 67_000 },
 ]
 
 /** The bytes of a bundle, and how many of them each file has before gzip. `folder` has the package installed. */

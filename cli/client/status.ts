@@ -28,6 +28,8 @@ const Standing = t.readonly(
       neededVotes: t.readonlyArray(t.string),
       /** Servers whose disks are nearly full. */
       alarms: t.readonlyArray(t.string),
+      /** For each group whose replicas differ. */
+      hashAlarms: t.readonlyArray(t.type({ message: t.string })),
     }),
   ]),
 )
@@ -83,8 +85,8 @@ const columns: ReadonlyArray<Column> = [
 
 /**
  * A heading, and a line for each server with its status, or with the reason why it does not answer. Then a line for
- * each server that the others refuse because it runs from a copy of its data directory, and a line if disks are nearly
- * full.
+ * each server that the others refuse because it runs from a copy of its data directory, a line if disks are nearly
+ * full, and one for each hash alarm.
  */
 export const statusTable = (asked: ReadonlyArray<Asked>): string => {
   const standings = asked.flatMap(({ answer }) => (either.isRight(answer) ? [answer.right.standing] : []))
@@ -97,7 +99,7 @@ export const statusTable = (asked: ReadonlyArray<Asked>): string => {
   const lines = asked.map(({ answer }) => (either.isLeft(answer) ? answer.left.message : row(({ cell }) => cell(answer.right.standing))))
   return [['ENDPOINT', row(({ title }) => title)] as const, ...lines.map((line, i) => [names[i] ?? '', line] as const)]
     .map(([name, line]) => `${name.padEnd(width)}  ${line}`.trimEnd() + '\n')
-    .concat(copiesIn(standings), strangersIn(standings), alarmsIn(standings))
+    .concat(copiesIn(standings), strangersIn(standings), alarmsIn(standings), hashAlarmsIn(standings))
     .join('')
 }
 
@@ -123,6 +125,10 @@ const alarmsIn = (standings: ReadonlyArray<Standing>): ReadonlyArray<string> => 
   const { alarms = [] } = newest ?? {}
   return alarms.length === 0 ? [] : [`The disk is nearly full at ${alarms.join(', ')}. Only deletes are taken until there is room.\n`]
 }
+
+const hashAlarmsIn = (standings: ReadonlyArray<Standing>): ReadonlyArray<string> => [
+  ...new Set(standings.flatMap(({ hashAlarms = [] }) => hashAlarms.map(({ message }) => `${message}\n`))),
+]
 
 /** Why servers that answer have no leader, and what to do. */
 export const withoutLeader = (asked: ReadonlyArray<Asked>): string => {

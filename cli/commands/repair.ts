@@ -32,8 +32,11 @@ export const repair: Command = async (call) => {
   if (either.isRight(found)) {
     const damaged = await damagedGroup(storage)
     if (damaged !== null) return replaceReplica(call, directory, found.right, damaged)
-    for (const state of await lastValueFrom(checkStates(storage, checkingStore(call.io))))
+    for (const state of await lastValueFrom(checkStates(storage, checkingStore(call.io)))) {
       if (either.isLeft(state.found)) return repairState(call, directory, found.right, state, state.found.left)
+      // Its snapshot may have the wrong keys too. So it needs the others.
+      if (state.isOutvoted) return repairState(call, directory, found.right, { ...state, isInLog: false }, outvotedIn(directory))
+    }
   }
   if (either.isRight(found) && notices.length > 0)
     return done({ directory, damaged: true, lost: false }, `${notices.join('\n')}\nStart ${found.right.id} as before.\n`)
@@ -47,6 +50,11 @@ export const repair: Command = async (call) => {
   const owner = await attempt(ownerOf(directory))
   return either.isLeft(owner) ? refusedBy(damage) : replaceDirectory(call, directory, owner.right, damage)
 }
+
+const outvotedIn = (directory: string): CommandError => ({
+  _tag: 'Corrupt',
+  message: `The keys in ${directory} differ from those of the majority. The server needs them from the others.`,
+})
 
 const attempt = <A>(source: Observable<A>): Promise<either.Either<CommandError, A>> =>
   lastValueFrom(source).then(

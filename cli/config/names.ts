@@ -58,6 +58,7 @@ export const described = {
   },
   historyRevisions: { value: 'N', help: 'keep only N old revisions (0: none), and those of --history-ms' },
   historyMs: { value: 'MS', help: 'keep old revisions only for this time, and those of --history-revisions' },
+  hashCheckMs: { value: 'MS', help: 'compare the keys of the servers at this interval; 0: never (default: 60000)' },
 } as const satisfies Record<string, Described>
 
 export type SettingName = keyof typeof described

@@ -133,6 +133,7 @@ export const codecs = {
   recorderBytes: whole('0, or a whole number of bytes from 1,048,576 to 100,000,000,000', 0, 1e11),
   historyRevisions: whole('a whole number of revisions from 0 to 1,000,000,000', 0, 1e9),
   historyMs: whole('a whole number of milliseconds from 1 to 600,000,000', 1, 6e8),
+  hashCheckMs: whole('a whole number of milliseconds from 0 to 604,800,000', 0, 6048e5),
 }
 
 /** True if the setting names a file or a directory. */
@@ -176,6 +177,7 @@ const shapes: Partial<Record<SettingName, (text: string) => unknown>> = {
   quotaBytes: number,
   historyRevisions: number,
   historyMs: number,
+  hashCheckMs: number,
 }
 
 /** The JSON value for a text from the environment or a flag. */

@@ -21,6 +21,7 @@ import {
 import { join } from 'node:path'
 import { urlAt } from '../../streams/http/connector.js'
 import { kvHttp } from '../../streams/kv/http/http.js'
+import { hashEventsOfGroups } from '../../streams/kv/story/alarms.js'
 import type { TcpNetworkOptions } from '../../streams/network/tcp/options.js'
 import { type TcpNetwork, tcpNetwork } from '../../streams/network/tcp/tcpNetwork.js'
 import { flightRecorder } from '../../streams/recorder/flightRecorder.js'
@@ -184,7 +185,13 @@ const serve = (setup: Setup, machine: Machine, network: TcpNetwork, { trouble$, 
       takingPart$.pipe(
         map((): Serving => {
           const stop = () => concat(merge(http.close(), etcd?.close() ?? EMPTY), machine.close().pipe(ignoreElements()))
-          return { id: self.id, url: http.url, told$: merge(told$, progress$), trouble$, stop }
+          return {
+            id: self.id,
+            url: http.url,
+            told$: merge(told$, progress$, groups === null ? EMPTY : hashEventsOfGroups(groups, Date.now)),
+            trouble$,
+            stop,
+          }
         }),
       ),
     ),

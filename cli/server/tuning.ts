@@ -9,7 +9,7 @@ import { compactionOf } from './compaction.js'
 
 /** The options of a server that can be set. */
 export type ServerTuning = Partial<Tuning> &
-  Pick<KvServerOptions, 'snapshots' | 'quotaBytes' | 'compaction' | 'firstLimits' | 'lost' | 'state'> &
+  Pick<KvServerOptions, 'snapshots' | 'quotaBytes' | 'hashCheckMs' | 'compaction' | 'firstLimits' | 'lost' | 'state'> &
   Pick<ShardedServerOptions, 'lostAfterMs'>
 
 /** The options of a server from the settings, and the interval at which its view is updated. */
@@ -23,6 +23,7 @@ const tuned = ({
   snapshotEntries,
   snapshotBytes,
   quotaBytes,
+  hashCheckMs,
   lostAfterMs,
 }: Settings): ServerTuning => ({
   metricsMs: 500,
@@ -30,6 +31,7 @@ const tuned = ({
   ...(electionTimeoutMs !== undefined && { electionTimeoutMs }),
   ...(electionPriority !== undefined && { electionPriority }),
   ...(quotaBytes !== undefined && { quotaBytes }),
+  ...(hashCheckMs !== undefined && { hashCheckMs: hashCheckMs === 0 ? null : hashCheckMs }),
   ...(lostAfterMs !== undefined && { lostAfterMs: lostAfterMs === 0 ? null : lostAfterMs }),
   snapshots: {
     ...(snapshotEntries !== undefined && { everyEntries: snapshotEntries }),

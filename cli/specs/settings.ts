@@ -27,4 +27,5 @@ export const server = [
   'autoCompactionRetention',
   'historyRevisions',
   'historyMs',
+  'hashCheckMs',
 ] as const

@@ -24,6 +24,14 @@ groups:
         expr: max by (job) (rxraft_kv_disk_alarms) > 0
         annotations:
           summary: A disk of {{ $labels.job }} is nearly full. The cluster takes only deletes; `rxraft status` names the server.
+      - alert: ReplicasDiffer
+        expr: max by (job) (rxraft_hash_alarms) > 0
+        annotations:
+          summary: Servers of {{ $labels.job }} have different keys. `rxraft status` names them, and says what to do.
+      - alert: ReplicaOutvoted
+        expr: rxraft_kv_outvoted > 0
+        annotations:
+          summary: '{{ $labels.instance }} has other keys than the majority, and does not serve. Stop it, and say `rxraft repair`.'
       - alert: LeaderChangesOften
         expr: increase(rxraft_leader_changes_total[1h]) > 5
         annotations:

@@ -7,6 +7,7 @@ import { type Caller, type CompareAndSet, type Delete, isRead, type KvCommand, t
 import { compact } from './compaction.js'
 import { crc32 } from '../crc32.js'
 import { changesOf, type Edit, isChange } from './edit.js'
+import { checkAfter } from './hashCheck.js'
 import { beginHistory, isOther } from './histories.js'
 import { givingUp } from './giveUp.js'
 import type { Change } from './keyValue.js'
@@ -169,6 +170,10 @@ const resultOf = (draft: Draft, index: number, command: Exclude<KvCommand, Long>
       return { _tag: 'HistoryBegun', ...beginHistory(draft, command) }
     case 'SetAlarm':
       return { _tag: 'AlarmSet', revision, alarms: setAlarm(draft, command) }
+    case 'CheckHashes':
+    case 'ReportHash':
+      draft.hashCheck = checkAfter(draft.hashCheck, index, revision, command)
+      return { _tag: 'AlarmSet', revision, alarms: draft.alarms }
     case 'Decline':
       return { _tag: 'DiskAlarm', servers: command.servers }
     case 'GrantLease':

@@ -10,6 +10,7 @@ import {
   leaseIdCodec,
   natural,
   naturalOrNull,
+  nullable,
   oneOf,
   recursive,
   struct,
@@ -89,6 +90,8 @@ export const commandCodec = tagged<KvCommand>('command', {
   TakeUsers: [26, { auth: authCodec }],
   BeginLimits: [24, { limits: limitsCodec() }],
   SetLimits: [25, { limits: limitsCodec() }],
+  CheckHashes: [30, { voters: array(array(ascii)), members: array(struct({ id: ascii, incarnation: nullable(ascii) })) }],
+  ReportHash: [31, { index: natural(), server: ascii, hash: naturalOrNull() }],
 })
 
 export const callerCodec = tagged<Caller>('caller', {

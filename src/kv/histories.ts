@@ -52,6 +52,7 @@ export const endHistory = (store: Store, shard: Shard = allKeys): Store => {
 const leaveHistory = (draft: Draft): void => {
   draft.historyId = null
   draft.alarms = []
+  draft.hashCheck = null
   draft.clients = noClients(sizeOfResult, emptyTree)
   draft.revision = revision(draft.revision + leap - 1)
   draft.compactRevision = nextRevision(draft.revision)

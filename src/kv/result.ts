@@ -41,7 +41,7 @@ export type KvAnswer =
   /** `history` is the one that the store has now: another one, if that had begun before. */
   | { readonly _tag: 'HistoryBegun'; readonly revision: Revision; readonly history: HistoryId }
   | ({ readonly _tag: 'GivenUp'; readonly revision: Revision } & Part)
-  /** `alarms` are the servers whose alarm stands now. */
+  /** The answer to the commands of disk alarms and hash checks. `alarms` are the servers whose disk alarm stands. */
   | { readonly _tag: 'AlarmSet'; readonly revision: Revision; readonly alarms: ReadonlyArray<string> }
   | { readonly _tag: 'LeaseGranted'; readonly revision: Revision; readonly id: LeaseId; readonly ttlMs: number }
   | { readonly _tag: 'LeaseRenewed'; readonly revision: Revision; readonly id: LeaseId; readonly ttlMs: number }

@@ -4,6 +4,7 @@ import { isUsed, noAuth } from './auth/state.js'
 import { type BadBytes, Reader, Writer } from './bytes.js'
 import { array, ascii, type Codec, historyIdCodec, keyCodec, natural, nullable, struct } from './codec.js'
 import { crc32 } from '../crc32.js'
+import { type KeysCheck, keysCheckCodec } from './hashCheck.js'
 import type { HistoryId } from './ids.js'
 import { type KvLimits, limitsFrom } from './limits.js'
 import { limitsCodec } from './limitsCodec.js'
@@ -14,7 +15,9 @@ import { atOnce } from './slices.js'
 import { seal, type Store } from './store.js'
 
 /*
- *   'R' 'X' 'K' 'V'  version: 7 since the log has set limits, else 6 if other groups hold some of the keys,
+ *   'R' 'X' 'K' 'V'
+ *   8 and the last hash check; only since the first one
+ *   the version of all that follows: 7 since the log has set limits, else 6 if other groups hold some of the keys,
  *                    else 5 since the first user or role was made,
  *                    else 4 since the first lease was granted, else 3 if there are alarms, else 2
  *   the id of the history, or nothing; not in version 1
@@ -35,7 +38,8 @@ import { seal, type Store } from './store.js'
  */
 
 const magic = 0x564b5852
-const version = 7
+const version = 8
+const versionWithoutCheck = 7
 const versionWithoutLimits = 6
 const versionWithoutShard = 5
 const versionWithoutAuth = 4
@@ -169,12 +173,26 @@ export const readVersion = (reader: Reader): either.Either<SnapshotError, number
     : either.right(itsVersion)
 }
 
+const readCheck = (reader: Reader, itsVersion: number): KeysCheck | null =>
+  itsVersion > versionWithoutCheck ? keysCheckCodec.read(reader) : null
+
+/** The hash check in the first bytes of a snapshot; null if they have none. */
+export const hashCheckIn = (beginning: Uint8Array): KeysCheck | null => {
+  const reader = new Reader(beginning)
+  const itsVersion = readVersion(reader)
+  const found = either.isLeft(itsVersion) ? null : readCheck(reader, itsVersion.right)
+  return reader.sound ? found : null
+}
+
 /** Reads the rest of a snapshot, up to its checksum. */
 export function* readStore(
   reader: Reader,
-  itsVersion: number,
+  firstVersion: number,
   limits: Partial<KvLimits>,
 ): Generator<SnapshotSlice, either.Either<SnapshotError, Store>> {
+  const hashCheck = readCheck(reader, firstVersion)
+  const itsVersion = hashCheck === null ? firstVersion : reader.byte()
+  if (itsVersion < versionWithoutHistory || itsVersion > versionWithoutCheck) reader.fail(`no store has the format ${itsVersion}`)
   const historyId = itsVersion > versionWithoutHistory ? historyIdOrNull.read(reader) : null
   const alarms = itsVersion > versionWithoutAlarms ? alarmsCodec.read(reader) : []
   const body = yield* readBody(reader, limitsFrom(limits), itsVersion > versionWithoutLeases)
@@ -182,7 +200,7 @@ export function* readStore(
   const shard = itsVersion > versionWithoutShard ? shardCodec.read(reader) : allKeys
   const areLimitsSet = itsVersion > versionWithoutLimits
   const limitsInForce = areLimitsSet ? allLimits.read(reader) : body.limits
-  const draft = { ...body, limits: limitsInForce, areLimitsSet, historyId, alarms, auth, shard }
+  const draft = { ...body, limits: limitsInForce, areLimitsSet, historyId, alarms, hashCheck, auth, shard }
   return either.mapLeft(({ reason, at }: BadBytes): SnapshotError => ({ _tag: 'DamagedSnapshot', reason: `${reason} (at byte ${at})` }))(
     reader.done(seal(draft)),
   )
@@ -192,7 +210,11 @@ export function* readStore(
 export function* checkedBody(store: Store): Generator<Uint8Array, number> {
   const header = new Writer()
   header.word(magic)
-  const { historyId, alarms } = store
+  const { historyId, alarms, hashCheck } = store
+  if (hashCheck !== null) {
+    header.byte(version)
+    keysCheckCodec.write(header, hashCheck)
+  }
   const itsVersion = versionFor(store)
   header.byte(itsVersion)
   historyIdOrNull.write(header, historyId)
@@ -216,7 +238,7 @@ export function* checkedBody(store: Store): Generator<Uint8Array, number> {
 
 /** The oldest version that can hold the store, so that older programs can read it for as long as possible. */
 const versionFor = ({ areLimitsSet, shard, auth, leases, alarms }: Store): number => {
-  if (areLimitsSet) return version
+  if (areLimitsSet) return versionWithoutCheck
   if (isDivided(shard)) return versionWithoutLimits
   if (isUsed(auth)) return versionWithoutShard
   if (leases.isUsed) return versionWithoutAuth

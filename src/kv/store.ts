@@ -1,5 +1,6 @@
 import { type Auth, noAuth } from './auth/state.js'
 import type { Edit, Sweep } from './edit.js'
+import type { KeysCheck } from './hashCheck.js'
 import { append, dropBelow, emptyHistory, firstThatFits, type History } from './history.js'
 import { type HistoryId, nextRevision, type Revision, revision } from './ids.js'
 import type { Key, KeyRange } from './key.js'
@@ -36,6 +37,8 @@ export interface Store extends Versions {
   readonly historyId: HistoryId | null
   /** The servers whose disks are nearly full, in the order of their ids. See `SetAlarm`. */
   readonly alarms: ReadonlyArray<string>
+  /** The last check in which the replicas compared their keys; null before the first. */
+  readonly hashCheck: KeysCheck | null
   /** The log index of the last applied command. It is part of the state, so a snapshot always has the two together. */
   readonly appliedIndex: number
   /** An estimate of the memory for the current versions. */
@@ -54,6 +57,7 @@ export interface Draft extends Versions {
   areLimitsSet: boolean
   historyId: HistoryId | null
   alarms: ReadonlyArray<string>
+  hashCheck: KeysCheck | null
   appliedIndex: number
   revision: Revision
   compactRevision: Revision
@@ -78,6 +82,7 @@ export const emptyDraft = (limits: KvLimits, appliedIndex: number, first: Revisi
   areLimitsSet: false,
   historyId: null,
   alarms: [],
+  hashCheck: null,
   appliedIndex,
   revision: revision(first - 1),
   compactRevision: first,
@@ -116,6 +121,7 @@ export const fork = (store: Store): Draft => ({
   areLimitsSet: store.areLimitsSet,
   historyId: store.historyId,
   alarms: store.alarms,
+  hashCheck: store.hashCheck,
   appliedIndex: store.appliedIndex,
   revision: store.revision,
   compactRevision: store.compactRevision,

@@ -3,10 +3,10 @@ import type { Compare } from './compare.js'
 
 /**
  * The version of the commands (docs/versions.md). Raise it with each new command, and say in `versionOf` which version
- * brought it: 2 brought disk alarms, 3 leases, 4 users and roles, 5 the selections of ranges, and 6 shards, the
- * limits that the log sets, and transactions nested deeper than eight.
+ * brought it: 2 brought disk alarms, 3 leases, 4 users and roles, 5 the selections of ranges, 6 shards, the limits
+ * that the log sets and transactions nested deeper than eight, and 7 hash checks.
  */
-export const commandVersion = 6
+export const commandVersion = 7
 
 const brought: Partial<Readonly<Record<KvCommand['_tag'], number>>> = {
   SetAlarm: 2,
@@ -21,6 +21,8 @@ const brought: Partial<Readonly<Record<KvCommand['_tag'], number>>> = {
   TakeUsers: 6,
   BeginLimits: 6,
   SetLimits: 6,
+  CheckHashes: 7,
+  ReportHash: 7,
 }
 
 /** The version that brought a command. Older servers cannot apply it, so their stores would differ. */

@@ -1,4 +1,5 @@
 import * as t from 'io-ts'
+import type { HashCommand } from '../hashCheck/hashCheck.js'
 
 /**
  * A command of a store, as a value: `slice` makes functions that make them.
@@ -20,12 +21,28 @@ export const Register = t.type({ _tag: t.literal('Register') })
 /** Commands of a session, with the serials from `serial` on. They are reduced together, and once. */
 export const Reduce = t.type({ _tag: t.literal('Reduce'), session: t.number, serial: t.number, commands: t.array(Command) })
 
+export const Voters = t.readonlyArray(t.readonlyArray(t.string))
+export const replicaName = { id: t.string, incarnation: t.union([t.string, t.null]) }
+export const Hash = t.union([t.number, t.null])
+
+const Hashing = t.union([
+  t.type({ _tag: t.literal('CheckHashes'), voters: Voters, members: t.readonlyArray(t.type(replicaName)) }),
+  t.type({ _tag: t.literal('ReportHash'), index: t.number, server: t.string, hash: Hash }),
+])
+
+/**
+ * The command of a hash check as an entry. The version of a store belongs to its program, so no version can say that
+ * all servers know a new kind of entry. Therefore it is an `Expire` that ends no session: older releases apply that,
+ * and ignore the command in it.
+ */
+export const hashEntry = (hashCheck: HashCommand): StoreEntry => ({ _tag: 'Expire', unusedSince: 0, limit: 0, hashCheck })
+
 /** What the log of a store holds. */
 export const StoreEntry = t.union([
   Register,
   Reduce,
-  /** Ends sessions that were not used since an index. */
-  t.type({ _tag: t.literal('Expire'), unusedSince: t.number, limit: t.number }),
+  /** Ends sessions that were not used since an index, or is a `hashEntry`. */
+  t.intersection([t.type({ _tag: t.literal('Expire'), unusedSince: t.number, limit: t.number }), t.partial({ hashCheck: Hashing })]),
   /** Begins the state: later servers may have other initial values. The first one counts. */
   t.type({ _tag: t.literal('Begin'), version: t.number, initial: t.UnknownRecord }),
   /** Raises the version. `initial` has the slices that came since. */

@@ -22,6 +22,7 @@ export const healthAt = (context: EtcdContext, path: string, query: URLSearchPar
 /** Why this server cannot serve, in the words of etcd; an empty text if it can. */
 const ailmentOf = (context: EtcdContext, query: URLSearchParams): Observable<string> => {
   const isLocal = query.get('serializable') === 'true'
+  if (context.server.isOutvoted() && !query.getAll('exclude').includes('CORRUPT')) return of('ALARM CORRUPT')
   if (context.server.store().alarms.length > 0 && !query.getAll('exclude').includes('NOSPACE')) return of('ALARM NOSPACE')
   if (!isLocal && context.gateway.leader() === null) return of('RAFT NO LEADER')
   return isLocal ? of('') : reading(context).pipe(map((ailment) => (ailment === '' ? '' : `RANGE ERROR:${ailment}`)))
@@ -35,8 +36,7 @@ const reading = ({ gateway, timeoutMs }: EtcdContext): Observable<string> =>
 type Check = (context: EtcdContext) => Observable<string>
 
 const checks = {
-  // A server that finds damage stops.
-  data_corruption: () => of(''),
+  data_corruption: ({ server }) => of(server.isOutvoted() ? 'alarm activated: CORRUPT' : ''),
   serializable_read: () => of(''),
   linearizable_read: (context) => (context.gateway.leader() === null ? of(failure('NoLeader').message) : reading(context)),
   non_learner: (context) => of(isLearner(context) ? 'not supported for learner' : ''),

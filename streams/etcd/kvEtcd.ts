@@ -23,6 +23,7 @@ import { memberChanges } from './memberChanges.js'
 import { type KvEtcdOptions, tunedEtcd, type TunedEtcd } from './options.js'
 import { requiringLeader } from './requireLeader.js'
 import { roomsOf } from './room.js'
+import { unlessOutvoted } from './outvoted.js'
 import { mayWait } from './routes.js'
 import { authService } from './services/auth.js'
 import { clusterService } from './services/cluster.js'
@@ -203,7 +204,10 @@ const methodsOf = (context: EtcdContext, { random, tokenTtlMs, scheduler }: Tune
   }
   return new Map(
     Object.entries(services).flatMap(([service, methods]) =>
-      Object.entries(methods).map(([name, method]): [string, Method] => [`/${service}/${name}`, requiringLeader(context, method)]),
+      Object.entries(methods).map(([name, method]): [string, Method] => {
+        const path = `/${service}/${name}`
+        return [path, unlessOutvoted(context.server, path, requiringLeader(context, method))]
+      }),
     ),
   )
 }

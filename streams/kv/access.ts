@@ -56,6 +56,8 @@ const ofOperators: ReadonlySet<KvCommand['_tag']> = new Set([
   'GiveUp',
   'TakeUsers',
   'SetAlarm',
+  'CheckHashes',
+  'ReportHash',
   'Decline',
   'NoteLeases',
   'BeginLimits',

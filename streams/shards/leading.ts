@@ -1,4 +1,5 @@
 import { concat, distinctUntilChanged, EMPTY, filter, map, merge, mergeMap, type Observable, type SchedulerLike, skip, timer } from 'rxjs'
+import { isOutvoted } from '../../src/hashCheck/hashCheck.js'
 import { editionOf } from '../../src/kv/auth/state.js'
 import { anonymous } from '../../src/kv/command.js'
 import { hasKeysWith } from '../../src/kv/giveUp.js'
@@ -72,7 +73,9 @@ export const leading = ({ group, server, map$, memberOf, report, maxCommandBytes
     if (users !== null) return raft.propose(users)
     const change = membersChange(shards, group, members)
     if (change !== null) return changeMembers(change, heirs(shards, group, members), changed$)
-    const to = successor(shards, group, raft.id)
+    const preferred = successor(shards, group, raft.id)
+    // An outvoted replica would hand back at once.
+    const to = preferred !== null && isOutvoted(server.store().hashCheck, { id: preferred, incarnation: null }) ? null : preferred
     const given = givenBy(shards, group)
     if (to === null && given.length === 0) return null
     return slowly(concat(merge(...given.map(give)), to === null ? EMPTY : handOver(to)))

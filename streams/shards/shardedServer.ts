@@ -47,6 +47,8 @@ export interface ShardedServer {
   readonly map$: IterableObservable<ShardMap>
   /** Every step of every group, from now on. */
   readonly steps$: IterableObservable<ShardStep>
+  /** The hash alarm of the map (docs/hash-checks.md); replays the last. Each server has that of its keys. */
+  readonly mapAlarm$: Store<unknown>['hashAlarm$']
   /** The servers here, by group; replays the last. */
   readonly servers$: IterableObservable<ReadonlyMap<number, KvServer>>
   /** The server of a group, if this machine has one. */
@@ -134,6 +136,7 @@ export const createShardedServer = (options: ShardedServerOptions): ShardedServe
       store.kill()
     },
     map$,
+    mapAlarm$: store.hashAlarm$,
     steps$: new IterableObservable(stepsOf(map$)),
     servers$: new IterableObservable(replicas.servers$),
     server: (group) => replicas.servers$.value.get(group),

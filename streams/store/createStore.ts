@@ -1,12 +1,16 @@
-import { merge, type Observable, type Subscription, takeUntil, timer } from 'rxjs'
+import { merge, type Observable, type SchedulerLike, type Subscription, takeUntil, timer } from 'rxjs'
 import type { StoreCommand } from '../../src/store/entry.js'
+import type { HashAlarm } from '../hashCheck/alarm.js'
+import { withholdingSnapshots } from '../hashCheck/outvoted.js'
 import { inSlicesMachine } from '../kv/server/inSlicesMachine.js'
+import { shrinking } from '../kv/server/shrinking.js'
+import type { IterableObservable } from '../rx/iterable.js'
 import { createRaft } from '../server/createRaft.js'
 import { defaultTuning } from '../server/options.js'
 import type { Raft, StopReason } from '../server/createRaft.js'
 import { warn } from '../warn.js'
 import { carrier } from './carry.js'
-import type { Dispatched } from './dispatch.js'
+import { Dispatched } from './dispatch.js'
 import { type StoreOptions, tunedStore } from './options.js'
 import { Outbox } from './outbox.js'
 import { withParts } from './parts.js'
@@ -14,6 +18,7 @@ import { Reducing } from './reducing.js'
 import { applyEntries, emptyReplica, isReduced, type Replica, type StoreResult } from './replica.js'
 import type { AnySlice, StateOf } from './slice.js'
 import { replicaOf, snapshotOf } from './snapshots.js'
+import { type StateChecks, stateChecks } from './stateChecks.js'
 import { upkeep } from './upkeep.js'
 import { type Views, viewsOf } from './views.js'
 
@@ -33,6 +38,11 @@ export interface Store<S> extends Views<S> {
   readonly raft: Raft<Uint8Array, StoreResult>
   /** Emits why the server has stopped, and completes; replays. */
   readonly stopped$: Observable<StopReason>
+  /**
+   * Emits an alarm when the states of the servers differ, and null when it ends (docs/hash-checks.md); replays the
+   * last. Without a subscriber, an alarm is shown on the console.
+   */
+  readonly hashAlarm$: IterableObservable<HashAlarm | null>
   /** Opens the storage and joins the cluster. */
   start(): void
   /** Finishes the write under way, then closes the storage. */
@@ -62,6 +72,11 @@ export const createStore = <Slices extends Readonly<Record<string, AnySlice>>>(o
 /** A command that has waited so long for `start()` causes a warning, and waits on. */
 const startWaitMs = 10_000
 
+const warnOfStart = ({ id, stopped$ }: Pick<Raft, 'id' | 'stopped$'>, scheduler: SchedulerLike): Subscription =>
+  timer(startWaitMs, scheduler)
+    .pipe(takeUntil(stopped$))
+    .subscribe(() => warn(`A command waits at ${id}, and that store was never started: call \`start()\`.`))
+
 /** The same over a Raft server that `makeRaft` makes, such as one whose state machine is slow. */
 export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
   makeRaft: typeof createRaft<Uint8Array, StoreResult>,
@@ -72,7 +87,7 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
   const { maxCommandBytes = defaultTuning.maxCommandBytes } = tuned
   const reducing = new Reducing(slices)
   const rules = { reducing, version, migrations }
-  const { stateMachine, store$, take, check } = inSlicesMachine<Replica, StoreResult>({
+  const { stateMachine, store$, take, check, isRestoring } = inSlicesMachine<Replica, StoreResult>({
     initial: emptyReplica(reducing),
     applying: (replica, msgs) => ({ next: () => ({ done: true, value: applyEntries(rules, replica, msgs) }) }),
     write: (replica) => snapshotOf(replica, scheduler),
@@ -82,38 +97,40 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
   })
   const raft = makeRaft({
     ...tuned,
+    network: withholdingSnapshots(tuned.network, () => checks.withholds()),
     forwardProposals: true,
     stateMachineVersion: version,
     stateMachine,
     snapshots: { ...snapshots, take, check },
   })
+  const takeSnapshot = (): Observable<unknown> => shrinking(raft, () => snapshotOf(store$.value, scheduler))
+  const checks: StateChecks = stateChecks({ ...tuned, raft, store$, isRestoring, takeSnapshot })
+  const { served$, isStopped$ } = checks
   const carry = carrier((bytes) => raft.propose(bytes), scheduler)
   const outbox = new Outbox({ carry, replica$: store$, isReduced, reducing, scheduler, maxPending, maxCommandBytes: () => maxCommandBytes })
   raft.stopped$.subscribe((reason) => outbox.stop('message' in reason ? reason.message : undefined))
-  const views = viewsOf({ store$, stopped$: raft.stopped$, outbox, reducing, maxHistory })
+  const views = viewsOf({ store$: served$, stopped$: raft.stopped$, outbox, reducing, maxHistory })
   let keeping: Subscription | undefined
   let warning: Subscription | undefined
-  const warnOfStart = (): Subscription =>
-    timer(startWaitMs, scheduler)
-      .pipe(takeUntil(raft.stopped$))
-      .subscribe(() => warn(`A command waits at ${raft.id}, and that store was never started: call \`start()\`.`))
   const store: Store<StateOf<Slices>> = {
     id: raft.id,
     raft,
     stopped$: raft.stopped$,
+    hashAlarm$: checks.alarm$,
     start: () => {
       warning?.unsubscribe()
       raft.start()
       const work = upkeep({ raft, replica: () => store$.value, reducing, version, scheduler, sessionTtlMs })
-      keeping ??= merge(outbox.run$, work).pipe(takeUntil(raft.stopped$)).subscribe()
+      keeping ??= merge(outbox.run$, work, checks.run$).pipe(takeUntil(raft.stopped$)).subscribe()
     },
     close: () => raft.close(),
     kill: () => raft.kill(),
     dispatch: (command) => {
-      if (keeping === undefined) warning ??= warnOfStart()
+      if (keeping === undefined) warning ??= warnOfStart(raft, scheduler)
+      if (isStopped$.value) return new Dispatched().end({ _tag: 'Stopped', message: checks.alarm()!.message })
       return outbox.add(command)
     },
     ...(views as Views<StateOf<Slices>>),
   }
-  return withParts(store, { replica$: store$, reducing, carry, maxCommandBytes, scheduler, stopped$: raft.stopped$ })
+  return withParts(store, { replica$: served$, reducing, carry, maxCommandBytes, scheduler, stopped$: raft.stopped$, isStopped$ })
 }

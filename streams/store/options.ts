@@ -1,4 +1,5 @@
-import { check, type Check, record, whole } from '../options/checks.js'
+import { defaultHashCheckMs } from '../hashCheck/checking.js'
+import { check, type Check, flag, orNull, record, whole } from '../options/checks.js'
 import { checkedStep } from '../../src/raft/invariants.js'
 import { withDefaults } from '../options/given.js'
 import { InvalidOption } from '../options/invalidOption.js'
@@ -17,6 +18,7 @@ import type { AnySlice } from './slice.js'
  *   id: 'n1', network, storage, slices: { counter },
  *   version: 2, migrations: { 2: (state) => ({ ...state, counter: Number(state['counter']) * 100 }) },
  *   maxPending: 1_000, maxHistory: 50, sessionTtlMs: 60_000, snapshots: { everyEntries: 10_000 },
+ *   hashCheckMs: 10_000, stopIfOutvoted: true,
  * }
  * createStore(options)
  */
@@ -42,6 +44,16 @@ export interface StoreOptions<Slices extends Readonly<Record<string, AnySlice>>>
   readonly maxHistory?: number
   /** How long a session may be unused. Then it ends. Default 600,000: ten minutes. */
   readonly sessionTtlMs?: number
+  /**
+   * The interval at which the servers compare hashes of their states, if these have changed (docs/hash-checks.md).
+   * Null: they do not. Default 60,000.
+   */
+  readonly hashCheckMs?: number | null
+  /**
+   * True: this server stops serving while a majority of the voters agree on another state. Its state stands still,
+   * commands end as `Stopped`, and pages go to other servers. It still votes. Default false: there is only the alarm.
+   */
+  readonly stopIfOutvoted?: boolean
   /** The growth of the log after which a snapshot replaces it (§7). Default: 100,000 entries or 64 MiB of commands. */
   readonly snapshots?: Pick<SnapshotOptions, 'everyEntries' | 'everyBytes'>
 }
@@ -64,6 +76,8 @@ export const tunedStore = <Slices extends Readonly<Record<string, AnySlice>>>(op
     maxPending: 1_000,
     maxHistory: 100,
     sessionTtlMs: 600_000,
+    hashCheckMs: defaultHashCheckMs,
+    stopIfOutvoted: false,
     snapshots: {},
     scheduler: defaultClock,
     step: checkedStep,
@@ -74,6 +88,8 @@ export const tunedStore = <Slices extends Readonly<Record<string, AnySlice>>>(op
     { slices, version, maxPending, maxHistory, sessionTtlMs, snapshots },
     { slices: record, version: whole(), maxPending: whole(), maxHistory: whole(0), sessionTtlMs: whole(), snapshots: record },
   )
+  orNull(whole())('hashCheckMs', tuned.hashCheckMs)
+  flag('stopIfOutvoted', tuned.stopIfOutvoted)
   migrationsOf(version)('migrations', migrations)
   return tuned
 }

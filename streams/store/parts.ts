@@ -12,6 +12,8 @@ export interface StoreParts {
   readonly maxCommandBytes: number
   readonly scheduler: SchedulerLike
   readonly stopped$: Observable<unknown>
+  /** True while the server is outvoted, and serves no page. */
+  readonly isStopped$: BehaviorSubject<boolean>
 }
 
 /**

@@ -1,6 +1,7 @@
 import type { Patch } from 'immer'
 import * as either from '../../src/either.js'
 import { crc32 } from '../../src/crc32.js'
+import { beginCheck, type HashCheck, type HashCommand, withReport } from '../../src/hashCheck/hashCheck.js'
 import { serial, type SessionId, sessionId } from '../../src/kv/ids.js'
 import { defaultLimits } from '../../src/kv/limits.js'
 import { emptyList } from '../../src/kv/sortedList.js'
@@ -63,6 +64,10 @@ export interface Replica {
   readonly clients: Clients<BatchAnswer>
   /** Signs the sessions of pages; null before the first server has served pages. */
   readonly pagesKey: string | null
+  /** The last hash check. Null before the first, and after the snapshot of an older release. */
+  readonly hashCheck: HashCheck | null
+  /** The state at that check. Null if this server does not have it: a snapshot holds only the present state. */
+  readonly checkedState: State | null
   /** What has changed since the replica before this one. */
   readonly changes: ReadonlyArray<StoreChange>
 }
@@ -79,6 +84,8 @@ export const emptyReplica = ({ initial: state }: Pick<Reducing, 'initial'>): Rep
   state,
   clients: emptyClients(),
   pagesKey: null,
+  hashCheck: null,
+  checkedState: null,
   changes: [],
 })
 
@@ -106,6 +113,8 @@ interface Draft extends Omit<Replica, 'changes'> {
   version: number
   state: State
   pagesKey: string | null
+  hashCheck: HashCheck | null
+  checkedState: State | null
   changes: StoreChange[]
 }
 
@@ -136,6 +145,7 @@ const apply = (rules: Rules, draft: Draft, msg: ApplyMsg): StoreResult => {
       return reduceOnce(rules, draft, msg, entry, crc32(bytes))
     case 'Expire':
       expire(draft.clients, entry)
+      if (entry.hashCheck !== undefined) check(draft, index, entry.hashCheck)
       return { _tag: 'Done' }
     case 'Begin':
       if (draft.version === 0) replace(rules, draft, msg, entry.version, begun(draft.state, entry.initial))
@@ -147,6 +157,11 @@ const apply = (rules: Rules, draft: Draft, msg: ApplyMsg): StoreResult => {
       draft.pagesKey ??= entry.key
       return { _tag: 'Done' }
   }
+}
+
+const check = (draft: Draft, index: number, command: HashCommand): void => {
+  if (command._tag === 'CheckHashes') draft.checkedState = draft.state
+  draft.hashCheck = command._tag === 'CheckHashes' ? beginCheck(draft.hashCheck, index, command) : withReport(draft.hashCheck, command)
 }
 
 const entryIn = (index: number, bytes: Uint8Array): StoreEntry => {

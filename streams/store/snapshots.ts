@@ -5,6 +5,7 @@ import * as either from '../../src/either.js'
 import { serial, sessionId } from '../../src/kv/ids.js'
 import { sealClients } from '../../src/kv/sessions.js'
 import { logIndex } from '../../src/raft/ids.js'
+import { Hash, replicaName, Voters } from '../../src/store/entry.js'
 import { partsOf, valueOf } from './text.js'
 import { inSlices } from '../kv/server/inSlices.js'
 import type { Snapshot } from '../stateMachine/stateMachine.js'
@@ -13,8 +14,11 @@ import { type BatchAnswer, CannotApply, checkVersion, emptyClients, type Replica
 
 const Answer = t.type({ serial: t.number, hash: t.number, index: t.number, problems: t.array(t.union([t.string, t.null])) })
 const Session = t.type({ id: t.number, usedAt: t.number, firstUnanswered: t.number, answers: t.array(Answer) })
+const Standing = t.keyof({ Sound: null, Differing: null, Outvoted: null })
+const CheckedReplica = t.type({ ...replicaName, hasReported: t.boolean, hash: Hash, standing: Standing })
+const HashCheck = t.type({ index: t.number, voters: Voters, replicas: t.readonlyArray(CheckedReplica) })
 
-/** A snapshot as JSON. */
+/** A snapshot as JSON. Older releases ignore the fields that they do not know. */
 const StoreSnapshot = t.type({
   format: t.literal(1),
   appliedIndex: t.number,
@@ -23,6 +27,9 @@ const StoreSnapshot = t.type({
   sessions: t.array(Session),
   /** Undefined in a snapshot of an older release. */
   pagesKey: t.union([t.string, t.null, t.undefined]),
+  hashCheck: t.union([HashCheck, t.null, t.undefined]),
+  /** True if the state has not changed since that check. */
+  isChecked: t.union([t.boolean, t.undefined]),
   state: t.UnknownRecord,
 })
 
@@ -30,7 +37,7 @@ const StoreSnapshot = t.type({
 export const snapshotOf = (replica: Replica, scheduler: SchedulerLike): Observable<Snapshot> =>
   inSlices(scheduler, () => writing(replica)).pipe(map((text) => ({ index: logIndex(replica.appliedIndex), data: utf8.encode(text) })))
 
-function* writing({ appliedIndex, version, state, clients, pagesKey }: Replica): Generator<void, string> {
+function* writing({ appliedIndex, version, state, clients, pagesKey, hashCheck, checkedState }: Replica): Generator<void, string> {
   const sessions = [...clients.sessions.inOrderOfUse().entries].map(
     ([id, { usedAt, value: firstUnanswered }]): t.TypeOf<typeof Session> => {
       const answers: t.TypeOf<typeof Answer>[] = []
@@ -42,7 +49,8 @@ function* writing({ appliedIndex, version, state, clients, pagesKey }: Replica):
       return { id, usedAt, firstUnanswered, answers }
     },
   )
-  const whole: t.TypeOf<typeof StoreSnapshot> = { format: 1, appliedIndex, version, sessions, pagesKey, state }
+  const check = hashCheck && { hashCheck, isChecked: checkedState === state }
+  const whole = { format: 1, appliedIndex, version, sessions, pagesKey, ...check, state } satisfies Partial<t.TypeOf<typeof StoreSnapshot>>
   return (yield* partsOf(whole, 4)).join('')
 }
 
@@ -52,7 +60,7 @@ export const replicaOf = ({ index, data }: Snapshot, rules: Rules): Observable<R
     const decoded = StoreSnapshot.decode(parsed(utf8.decode(data)))
     if (either.isLeft(decoded) || decoded.right.appliedIndex > index)
       throw new CannotApply(`The snapshot of index ${index} holds no store: take it from another server.`)
-    const { appliedIndex, version, sessions, pagesKey = null } = decoded.right
+    const { appliedIndex, version, sessions, pagesKey = null, hashCheck = null, isChecked } = decoded.right
     checkVersion(rules, version)
     const state = freeze(decoded.right.state, true)
     const clients = emptyClients()
@@ -67,7 +75,8 @@ export const replicaOf = ({ index, data }: Snapshot, rules: Rules): Observable<R
       clients.sessions.set(session, { usedAt, bytes, value: serial(firstUnanswered) })
     }
     sealClients(clients)
-    return of({ appliedIndex, version, state, clients, pagesKey, changes: [replaced(appliedIndex, null, state)] })
+    const checkedState = isChecked === true ? state : null
+    return of({ appliedIndex, version, state, clients, pagesKey, hashCheck, checkedState, changes: [replaced(appliedIndex, null, state)] })
   })
 
 const parsed = (text: string): unknown => {

@@ -16,6 +16,7 @@ import {
   timer,
 } from 'rxjs'
 import type { RawData, WebSocket } from 'ws'
+import { isAlarmed } from '../../src/hashCheck/hashCheck.js'
 import { Serial, sessionId } from '../../src/kv/ids.js'
 import { defaultLimits } from '../../src/kv/limits.js'
 import { type BatchName, closeCodes, messageIn, PageMessage, type ServerMessage } from '../store/page/messages.js'
@@ -201,15 +202,15 @@ export class Page {
     this.living.add(this.subscribe(admitted$, (position) => this.admit(position)))
   }
 
-  /** Where the page goes on: after the changes that it has, if the ring knows them. */
+  /** Where the page goes on: after the changes that it has, if the ring knows them and no hash alarm doubts them. */
   private positionAfter(has: Hello['has']): Observable<number> {
     const { store, ring, options } = this.context
     const { replica$ } = store
     return replica$.pipe(
       filter(({ version, pagesKey }) => version > 0 && pagesKey !== null),
       take(1),
-      concatMap(({ pagesKey }) => {
-        if (has === null || has.history !== historyOf(pagesKey!)) return of(beforeAll)
+      concatMap(({ pagesKey, hashCheck }) => {
+        if (has === null || has.history !== historyOf(pagesKey!) || isAlarmed(hashCheck)) return of(beforeAll)
         const { place } = has
         const caughtUp$ = replica$.pipe(filter(({ appliedIndex }) => appliedIndex >= place.index))
         return race(caughtUp$, timer(behindMs, options.scheduler)).pipe(

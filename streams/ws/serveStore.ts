@@ -62,6 +62,7 @@ const listen = (store: StoreParts, options: TunedServeStore, subscriber: Subscri
   sockets.on('connection', (socket, req) => {
     const objection = objectionTo(req, options, { urls: () => [] })
     if (objection !== null) return refuse(socket, closeCodes.pageRefused, objections[objection._tag])
+    if (store.isStopped$.value) return refuse(socket, closeCodes.noMajority, outvoted)
     if (pages.size >= maxConnections) return refuse(socket, closeCodes.full, 'The server has maxConnections pages: come back later.')
     const page = new Page(socket, { store, options, ring, texts, reportBug })
     pages.add(page)
@@ -78,6 +79,7 @@ const listen = (store: StoreParts, options: TunedServeStore, subscriber: Subscri
       for (const page of pages) page.pump()
     }),
   )
+  living.add(store.isStopped$.pipe(filter(Boolean)).subscribe(() => sockets.clients.forEach(sendAway)))
   living.add(giveKey(store))
   living.add(store.stopped$.subscribe(() => subscriber.complete()))
   living.add(() => {
@@ -92,6 +94,14 @@ const listen = (store: StoreParts, options: TunedServeStore, subscriber: Subscri
     own.listen(port, host)
   }
   return living
+}
+
+const outvoted = 'The state of this server differs from that of the majority: ask another one.'
+
+/** A page of any release that cannot read a message asks the next server for the whole state. Its own is wrong. */
+const sendAway = (socket: WebSocket): void => {
+  socket.send('{"_tag":"Outvoted"}', () => undefined)
+  refuse(socket, closeCodes.noMajority, outvoted)
 }
 
 /** Pages that were refused and have not left. Beyond that, a page is not told why. */

@@ -10,13 +10,17 @@ interface Asked {
   /** False: no majority answers. */
   readonly isListed?: boolean
   readonly learner?: boolean
+  readonly isOutvoted?: boolean
 }
 
-const askedAt = async (path: string, { leader = 'n1', alarms = [], isListed = true, learner = false }: Asked): Promise<string> => {
+const askedAt = async (
+  path: string,
+  { leader = 'n1', alarms = [], isListed = true, learner = false, isOutvoted = false }: Asked,
+): Promise<string> => {
   const gateway = { leader: () => leader, members: () => of({ _tag: isListed ? 'Listed' : 'NoAnswer' }) }
   const voters = votersOnly(['n1', 'n2'] as never)
   const configuration = learner ? { ...voters, voters: voters.voters.slice(1), learners: voters.voters.slice(0, 1) } : voters
-  const server = { id: 'n1', store: () => ({ alarms }), raft: { configuration$: of(configuration) } }
+  const server = { id: 'n1', store: () => ({ alarms }), isOutvoted: () => isOutvoted, raft: { configuration$: of(configuration) } }
   const [root = '', query] = path.split('?')
   const health$ = healthAt({ server, gateway, timeoutMs: 1 } as unknown as EtcdContext, root, new URLSearchParams(query))
   if (health$ === null) return 'nothing'
@@ -31,6 +35,7 @@ it.each<readonly [string, Asked, string]>([
   ['/health?serializable=true', { leader: null }, ''],
   ['/health?serializable=false', { leader: null }, 'RAFT NO LEADER'],
   ['/health?serializable=true', { alarms: ['n2'] }, 'ALARM NOSPACE'],
+  ['/health', { isOutvoted: true }, 'ALARM CORRUPT'],
   ['/health?exclude=NOSPACE', { alarms: ['n2'] }, ''],
 ])('%s with %j says "%s"', async (path, asked, reason) => {
   const isWell = reason === ''

@@ -176,6 +176,12 @@ const aHistoryId = fc.bigInt({ min: 0n, max: 2n ** 64n - 1n }).map((n) => histor
 const aServer = fc.constantFrom('n1', 'n2', 'n3')
 export const aSetAlarm: fc.Arbitrary<SetAlarm> = fc.record({ _tag: fc.constant('SetAlarm'), server: aServer, stands: fc.boolean() })
 
+const members = ['n1', 'n2', 'n3'].map((id, i) => ({ id, incarnation: i === 0 ? null : `${i}` }))
+export const aHashCommand: fc.Arbitrary<KvCommand> = fc.oneof(
+  fc.constant<KvCommand>({ _tag: 'CheckHashes', voters: [['n1', 'n2', 'n3']], members }),
+  fc.record({ _tag: fc.constant('ReportHash' as const), index: fc.nat(12), server: aServer, hash: fc.constantFrom(null, 0, 2 ** 32 - 1) }),
+)
+
 const aLimit = natural.map((n) => Math.min(n, unlimited))
 const someLimits: fc.Arbitrary<Partial<KvLimits>> = fc.record(
   { maxKeyBytes: aLimit, maxValueBytes: aLimit, maxLiveBytes: aLimit, maxHistoryRevisions: aLimit, maxLeases: aLimit },
@@ -196,6 +202,7 @@ export const aCommand: fc.Arbitrary<KvCommand> = fc.oneof(
   },
   { weight: 1, arbitrary: fc.record({ _tag: fc.constant('GiveUp'), prefix: anyKey, group: natural }) },
   { weight: 1, arbitrary: aSetAlarm },
+  { weight: 1, arbitrary: aHashCommand },
   { weight: 2, arbitrary: aChangeAuth },
   { weight: 1, arbitrary: fc.record({ _tag: fc.constant('TakeUsers'), auth: someAuth }) },
   { weight: 1, arbitrary: aLimitCommand },

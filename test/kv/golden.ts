@@ -21,6 +21,8 @@ import {
   between,
 } from '../../src/kv/index.js'
 
+const checkHashes: KvCommand = { _tag: 'CheckHashes', voters: [['n1']], members: [{ id: 'n1', incarnation: null }] }
+
 const command = (name: string, c: KvCommand): readonly [string, Uint8Array] => [
   `command ${name}`,
   encodeRequest({ caller: anonymous, command: c }),
@@ -111,6 +113,8 @@ export const golden: ReadonlyArray<readonly [name: string, bytes: Uint8Array]> =
   }),
   command('give-up', { _tag: 'GiveUp', prefix: key('k/'), group: 2 }),
   command('set-alarm', { _tag: 'SetAlarm', server: 'n1', stands: true }),
+  command('check-hashes', checkHashes),
+  command('report-hash', { _tag: 'ReportHash', index: 70, server: 'n1', hash: 2 ** 32 - 1 }),
   command('decline', { _tag: 'Decline', hash: 2 ** 32 - 1, servers: ['n1'] }),
   command('change-auth', { _tag: 'ChangeAuth', change: { _tag: 'AddUser', name: key('ann'), password: value } }),
   command('grant-permission', {
@@ -173,4 +177,5 @@ export const golden: ReadonlyArray<readonly [name: string, bytes: Uint8Array]> =
     'snapshot with-alarm',
     encodeSnapshot(applyAll(emptyStore(), [request(anonymous, { _tag: 'SetAlarm', server: 'n1', stands: true }, 1)]).store),
   ],
+  ['snapshot with-hash-check', encodeSnapshot(applyAll(emptyStore(), [request(anonymous, checkHashes, 1)]).store)],
 ]

@@ -26,7 +26,7 @@ import {
   snapshotReading,
   type Store,
 } from '../../src/kv/index.js'
-import { aChangeAuth, aKeyCommand, aLimitCommand, aSetAlarm } from './arbitraries.js'
+import { aChangeAuth, aHashCommand, aKeyCommand, aLimitCommand, aSetAlarm } from './arbitraries.js'
 import { right } from './right.js'
 
 const limits = { maxSessions: 3, maxIdempotencyKeys: 3, maxHistoryRevisions: 20 }
@@ -44,9 +44,15 @@ const aCaller: fc.Arbitrary<Caller> = fc.oneof(
 
 /** A log that begins a history, opens two sessions and uses them. */
 const aLog = fc
-  .array(fc.record({ caller: aCaller, command: fc.oneof({ weight: 20, arbitrary: aKeyCommand }, aSetAlarm, aChangeAuth, aLimitCommand) }), {
-    maxLength: 40,
-  })
+  .array(
+    fc.record({
+      caller: aCaller,
+      command: fc.oneof({ weight: 20, arbitrary: aKeyCommand }, aSetAlarm, aChangeAuth, aLimitCommand, aHashCommand),
+    }),
+    {
+      maxLength: 40,
+    },
+  )
   .map((requests) =>
     [
       { caller: anonymous, command: { _tag: 'Register' } as KvCommand },
@@ -226,7 +232,7 @@ describe('damaged bytes', () => {
 
   it.each([
     { bytes: [], message: /^These bytes are no snapshot/ },
-    { bytes: [...Buffer.from('RXKV'), 8, 0, 0, 0, 0], message: /^This snapshot has format 8, this program reads formats 1 to 7/ },
+    { bytes: [...Buffer.from('RXKV'), 9, 0, 0, 0, 0], message: /^This snapshot has format 9, this program reads formats 1 to 8/ },
     { bytes: [...Buffer.from('RXKV'), 1, 0, 0, 0, 0], message: /^The snapshot is damaged: its checksum does not match/ },
   ])('$bytes are refused with a sentence', ({ bytes, message }) => {
     const decoded = decodeSnapshot(Uint8Array.from(bytes))

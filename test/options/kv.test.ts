@@ -142,10 +142,11 @@ const tables = [
       lost: ['n2'],
       compaction: { keepRevisions: 0, everyMs: 1 },
       quotaBytes: 1,
+      hashCheckMs: 1,
       firstLimits: {},
     },
     required: ['id', 'network', 'storage'],
-    nullable: ['compaction', 'quotaBytes', 'leases', 'firstLimits'],
+    nullable: ['compaction', 'quotaBytes', 'hashCheckMs', 'leases', 'firstLimits'],
     wrong: {
       compaction: [{ keepRevisions: '5', everyMs: 1 }, { keepRevisions: 5 }, { keepRevisions: 5, everyMs: 0 }],
       limits: [{ maxKeyBytes: '5' }],

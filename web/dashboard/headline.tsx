@@ -13,6 +13,8 @@ const stateOf = ({ dashboard, lost }: HeadlineProps): readonly ['good' | 'bad', 
   if (lost !== null) return ['bad', `${lost} This is its last state.`]
   const { members, server } = dashboard
   const silent = members.filter(({ figures }) => figures === null).map(({ id }) => id)
+  const [differing] = members.flatMap(({ figures }) => figures?.hashAlarms ?? [])
+  if (differing !== undefined) return ['bad', differing.message]
   const full = alarmsIn(dashboard)
   if (full.length > 0) return ['bad', `The disk is nearly full at ${full.join(', ')}: only deletes are taken until there is room.`]
   return silent.length > 0

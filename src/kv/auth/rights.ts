@@ -17,6 +17,8 @@ const ofServers: ReadonlySet<KvCommand['_tag']> = new Set([
   'GiveUp',
   'TakeUsers',
   'SetAlarm',
+  'CheckHashes',
+  'ReportHash',
   'NoteLeases',
   'BeginLimits',
 ])

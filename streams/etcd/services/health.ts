@@ -1,4 +1,4 @@
-import { concat, distinctUntilChanged, map, mergeMap, NEVER, of, take } from 'rxjs'
+import { combineLatest, concat, distinctUntilChanged, map, mergeMap, NEVER, of, take } from 'rxjs'
 import { present } from '../../rx/present.js'
 import type { EtcdContext } from '../context.js'
 import { type Method, streaming, unary } from '../grpc.js'
@@ -13,12 +13,16 @@ const notServing = { status: 2 }
 const unknownService = { status: 3 }
 
 /**
- * gRPC's own service Health, which load balancers and Kubernetes ask. A server serves while it knows a leader. As in
- * etcd, only the server as a whole has a health: its name is empty.
+ * gRPC's own service Health, which load balancers and Kubernetes ask. A server serves while it knows a leader and
+ * is not outvoted. As in etcd, only the server as a whole has a health: its name is empty.
  */
 export const healthService = ({ server }: EtcdContext): Readonly<Record<string, Method>> => {
   const { leader$ } = server.raft
-  const healthWith = (leader: string | null) => (leader === null ? notServing : serving)
+  const healthWith = (leader: string | null) => (leader === null || server.isOutvoted() ? notServing : serving)
+  const health$ = combineLatest([leader$, server.hashAlarm$]).pipe(
+    map(([leader]) => healthWith(leader)),
+    distinctUntilChanged(),
+  )
   return {
     Check: unary(healthRequest, healthResponse, ({ service }) => {
       if (service !== '') throw other('NotFound', 'unknown service')
@@ -27,9 +31,7 @@ export const healthService = ({ server }: EtcdContext): Readonly<Record<string, 
     Watch: streaming(healthRequest, healthResponse, (request$) =>
       request$.pipe(
         take(1),
-        mergeMap(({ service }) =>
-          service === '' ? leader$.pipe(map(healthWith), distinctUntilChanged()) : concat(of(unknownService), NEVER),
-        ),
+        mergeMap(({ service }) => (service === '' ? health$ : concat(of(unknownService), NEVER))),
       ),
     ),
   }

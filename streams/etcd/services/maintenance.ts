@@ -10,8 +10,18 @@ import { allowed, allowedHere, allowedNow, tokenIn, userOf } from '../users.js'
 import { apiVersion } from '../version.js'
 import { wholeStore } from './wholeStore.js'
 
-const noSpace = 1
+const [noSpace, corrupt] = [1, 2]
 const deactivate = 2
+
+const alarmsOf = (alarm: number, ids: ReadonlyArray<string>) => ids.map((id) => ({ memberId: idOf(id), alarm }))
+
+const differing = ({ server }: EtcdContext): ReadonlyArray<string> => server.hashAlarm()?.servers ?? []
+
+/** A hash alarm ends when the keys are equal again. No client can end it. */
+const refuseIfDiffering = (context: EtcdContext, memberId: bigint): void => {
+  if (differing(context).some((id) => memberId === 0n || idOf(id) === memberId))
+    throw other('FailedPrecondition', `the alarm CORRUPT ends by itself. ${context.server.hashAlarm()!.message}`)
+}
 
 /** How long a client waits for an alarm to end. The disk is looked at several times meanwhile. */
 const disarmMs = 5_000
@@ -35,10 +45,14 @@ export const maintenanceService = (context: EtcdContext): Readonly<Record<string
   const { server } = context
   return {
     ...wholeStore(context),
-    Alarm: unary(alarmRequest, alarmResponse, ({ action, memberId }, call) =>
+    Alarm: unary(alarmRequest, alarmResponse, ({ action, memberId, alarm }, call) =>
       allowed(context, call, action === 0 ? 'anyUser' : 'root').pipe(
-        mergeMap(() => (action === deactivate ? disarmed(context, memberId) : of(server.store().alarms))),
-        map((alarms) => ({ header: headerAt(context), alarms: alarms.map((id) => ({ memberId: idOf(id), alarm: noSpace })) })),
+        mergeMap(() => {
+          if (action !== deactivate) return of([...alarmsOf(noSpace, server.store().alarms), ...alarmsOf(corrupt, differing(context))])
+          if (alarm !== noSpace) refuseIfDiffering(context, memberId)
+          return alarm === corrupt ? of([]) : disarmed(context, memberId).pipe(map((ids) => alarmsOf(noSpace, ids)))
+        }),
+        map((alarms) => ({ header: headerAt(context), alarms })),
       ),
     ),
     Status: unary(empty, statusResponse, (_, call) =>
@@ -56,6 +70,7 @@ export const maintenanceService = (context: EtcdContext): Readonly<Record<string
           errors: [
             ...(leader === null ? [failure('NoLeader').message] : []),
             ...server.store().alarms.map((id) => `memberID:${idOf(id)} alarm:NOSPACE`),
+            ...differing(context).map((id) => `memberID:${idOf(id)} alarm:CORRUPT`),
           ],
           dbSizeInUse: server.store().liveBytes,
           isLearner: isLearner(context),

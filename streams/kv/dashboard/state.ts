@@ -9,25 +9,31 @@ const Durations = t.strict({
 })
 
 /** The figures of a server that the dashboard shows: a part of its `/v1/status`. */
-export const Figures = t.strict({
-  role: t.keyof({ Follower: null, PreCandidate: null, Candidate: null, Leader: null }),
-  term: t.number,
-  leader: t.union([t.string, t.null]),
-  commitIndex: t.number,
-  lastApplied: t.number,
-  snapshotIndex: t.number,
-  snapshotsTaken: t.number,
-  snapshotsInstalled: t.number,
-  storageBytes: t.number,
-  revision: t.number,
-  keys: t.number,
-  sessions: t.number,
-  watches: t.number,
-  alarms: t.readonlyArray(t.string),
-  commit: Durations,
-  write: Durations,
-  followers: t.readonlyArray(t.strict({ id: t.string, behind: t.number })),
-})
+export const Figures = t.exact(
+  t.intersection([
+    t.type({
+      role: t.keyof({ Follower: null, PreCandidate: null, Candidate: null, Leader: null }),
+      term: t.number,
+      leader: t.union([t.string, t.null]),
+      commitIndex: t.number,
+      lastApplied: t.number,
+      snapshotIndex: t.number,
+      snapshotsTaken: t.number,
+      snapshotsInstalled: t.number,
+      storageBytes: t.number,
+      revision: t.number,
+      keys: t.number,
+      sessions: t.number,
+      watches: t.number,
+      alarms: t.readonlyArray(t.string),
+      commit: Durations,
+      write: Durations,
+      followers: t.readonlyArray(t.strict({ id: t.string, behind: t.number })),
+    }),
+    // Older releases have none.
+    t.partial({ hashAlarms: t.readonlyArray(t.strict({ message: t.string })) }),
+  ]),
+)
 export interface Figures extends t.TypeOf<typeof Figures> {}
 
 export interface Member {

@@ -11,6 +11,7 @@ import type { StorageError } from '../../storage/storage.js'
 import type { OnChecked, StateHoldings } from './checkFile.js'
 import { Damage, unreadable } from './damage.js'
 import { checkState } from './stateFiles.js'
+import { wasOutvoted } from './storedCheck.js'
 
 /** The state of a server whose log is whole. */
 export interface StateBesideLog {
@@ -20,6 +21,8 @@ export interface StateBesideLog {
   readonly found: either.Either<StorageError, StateHoldings | null>
   /** The log has all of the state, from its first entry or in a snapshot. So the next start can make the state anew. */
   readonly isInLog: boolean
+  /** A majority of the voters agreed on other keys than it has. */
+  readonly isOutvoted: boolean
 }
 
 /** Reads and checks the state that lies in a storage, and whether it goes with the log there. */
@@ -39,6 +42,7 @@ export const checkBeside = (storage: DiskStorage, onChecked?: OnChecked): Observ
             isInLog: !isElsewhere,
           }
         }),
+        mergeMap((state) => wasOutvoted(disk, state.found).pipe(map((isOutvoted) => ({ ...state, isOutvoted })))),
         lastly(() => disk.close()),
       )
     }),

@@ -1,5 +1,6 @@
 import { statSync } from 'node:fs'
 import { crc32 } from 'node:zlib'
+import type { StoreHead } from '../../../src/kv/head.js'
 import { Damage } from './damage.js'
 import { PagesFile, readingPages, type Row } from './pages.js'
 import { versionOf } from './record.js'
@@ -8,7 +9,7 @@ import { decodeState, isState } from './stateRow.js'
 import { checkTables } from './tables.js'
 
 /** What a state is: all up to the command at `index`. */
-export interface StateHoldings {
+export interface StateHoldings extends Pick<StoreHead, 'hashCheck'> {
   readonly index: number
   readonly revision: number
 }
@@ -87,7 +88,7 @@ export const checkAllButHistory = (file: PagesFile, path: string): StateHoldings
   if (head !== null) checkTables(others.slice(1), head.appliedIndex)
   if (file.countOf('changes') !== file.countOf('versions')) throw otherChanges()
   file.checkFreePages()
-  return head && { index: head.appliedIndex, revision: head.revision }
+  return head && { index: head.appliedIndex, revision: head.revision, ...(head.hashCheck && { hashCheck: head.hashCheck }) }
 }
 
 const otherChanges = (): Damage => new Damage('its tables do not have the same changes')

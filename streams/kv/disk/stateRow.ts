@@ -1,6 +1,7 @@
 import { Writer } from '../../../src/kv/bytes.js'
 import { natural, struct } from '../../../src/kv/codec.js'
 import type { Revision } from '../../../src/kv/ids.js'
+import { keysCheckCodec } from '../../../src/kv/hashCheck.js'
 import { headCodec, type StoreHead } from '../../../src/kv/head.js'
 import type { Term } from '../../../src/raft/ids.js'
 import { storageError } from '../../storage/disk/errors.js'
@@ -18,7 +19,8 @@ export interface StateRow {
   readonly compacted: Revision
 }
 
-const format = 1
+/** Format 2 has the last hash check at its end. A state without one has format 1, which older releases read. */
+const format = 2
 const row = Buffer.of(0)
 const codec = struct<StateRow>({
   head: headCodec,
@@ -29,8 +31,10 @@ const codec = struct<StateRow>({
 
 export const writeState = ({ others }: Database, state: StateRow): void => {
   const writer = new Writer()
-  writer.byte(format)
+  const { hashCheck = null } = state.head
+  writer.byte(hashCheck === null ? 1 : format)
   codec.write(writer, state)
+  if (hashCheck !== null) keysCheckCodec.write(writer, hashCheck)
   others.put(row, takeRow(writer))
 }
 
@@ -45,8 +49,9 @@ export const isState = (name: Buffer): boolean => name.equals(row)
 export const decodeState = (bytes: Uint8Array, file: string): StateRow => {
   const reader = readRow(bytes)
   const found = reader.byte()
-  if (found !== format) throw unknownFormat(file, found)
-  return codec.read(reader)
+  if (found < 1 || found > format) throw unknownFormat(file, found)
+  const state = codec.read(reader)
+  return found === 1 ? state : { ...state, head: { ...state.head, hashCheck: keysCheckCodec.read(reader) } }
 }
 
 const unknownFormat = (file: string, found: number): unknown =>

@@ -97,9 +97,12 @@ const needsMap = (url: string, groups: ShardedServer): boolean => {
   return group !== null && !isOfOwnClient(within) && (ofGroups.test(url) || groups.server(group) === undefined)
 }
 
-/** True for a replica that joins or leaves its group, and hears no leader. A request would wait there in vain. */
-const isOutside = ({ id, raft }: KvServer, { wanted, replicas, leader }: ShardMap['groups'][number]): boolean =>
-  (replicas[id] !== 'Member' || !wanted.includes(id)) && leader !== null && leader !== id && present(raft.leader$) === null
+/** True for a replica that is outvoted, or that joins or leaves its group and hears no leader. It cannot answer. */
+const isOutside = (server: KvServer, { wanted, replicas, leader }: ShardMap['groups'][number]): boolean => {
+  const { id, raft } = server
+  if (leader === null || leader === id) return false
+  return server.isOutvoted() || ((replicas[id] !== 'Member' || !wanted.includes(id)) && present(raft.leader$) === null)
+}
 
 /** The group of a request, and its URL there. Null: it is about this machine. */
 const targetOf = (url: string, map: ShardMap | null): { readonly group: number | null; readonly url: string } => {

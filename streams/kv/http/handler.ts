@@ -7,6 +7,7 @@ import { reply } from '../../http/send.js'
 import type { Histogram } from '../../server/durations.js'
 import type { LiveDashboard } from './dashboard.js'
 import type { HttpContext, TimedMethod } from './httpContext.js'
+import { refusedIfOutvoted } from './outvoted.js'
 import { noLeader } from './refused.js'
 import { refusedByRights, tokenIn } from './rights.js'
 import type { Asked } from './route.js'
@@ -42,7 +43,7 @@ const needsUsers = ({ route: { isLastCheck }, query }: Asked): boolean =>
 
 const answer = (asked: Asked): void => {
   const { context, req, res, route } = asked
-  const refusal = refusedByRights(context, req, route)
+  const refusal = refusedByRights(context, req, route) ?? refusedIfOutvoted(asked)
   if (refusal !== null) return reply(context, res, refusal)
   if (route.isStream !== true) timeAnswer(context, req, res)
   route.answer(asked)

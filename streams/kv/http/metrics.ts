@@ -4,11 +4,18 @@ import type { Metrics } from '../../server/metrics.js'
 import { processStartedAtMs } from '../../time/clock.js'
 import type { KvServer } from '../server/kvServer.js'
 import type { HttpContext } from './httpContext.js'
+import { hashAlarmsOf } from './outvoted.js'
 
 /** The Raft servers of a machine, and the stores of those that have one, in Prometheus' text format, version 0.0.4. */
 export const metricsText = (all: ReadonlyArray<Metrics>, stores: ReadonlyArray<KvServer>, context: HttpContext): string => {
-  const families = [...all.flatMap(raftFamilies), ...stores.flatMap((one) => ofGroup(one.group, storeFamilies(one.store())))]
-  return [...joined(families), ...httpFamilies(context)].map((family) => textOf('rxraft_', family)).join('') + processText()
+  const families = [
+    ...all.flatMap(raftFamilies),
+    ...stores.flatMap((one) => ofGroup(one.group, [...storeFamilies(one.store()), ...checkFamilies(one)])),
+  ]
+  return (
+    [...joined(families), alarmFamily(context), ...httpFamilies(context)].map((family) => textOf('rxraft_', family)).join('') +
+    processText()
+  )
 }
 
 /** Prometheus takes each name once, with the samples of all groups. */
@@ -54,6 +61,19 @@ const storeFamilies = ({ revision, compactRevision, keys, liveBytes, history, cl
     gauge('kv_disk_alarms', 'Servers that have reached their disk quota. Above 0, the cluster accepts only deletes.', alarms.length),
   ]
 }
+
+const checkFamilies = (server: KvServer): ReadonlyArray<MetricFamily> => {
+  const { hashCheck } = server.store()
+  const hashes = hashCheck?.replicas.filter(({ hash }) => hash !== null).length ?? 0
+  return [
+    gauge('kv_hash_check_revision', 'The revision at which the replicas last compared their keys.', hashCheck?.revision ?? 0),
+    gauge('kv_hash_check_replicas', 'Replicas that have reported a hash for that revision.', hashes),
+    gauge('kv_outvoted', '1 while this replica does not serve, because a majority has other keys.', Number(server.isOutvoted())),
+  ]
+}
+
+const alarmFamily = (context: HttpContext): MetricFamily =>
+  gauge('hash_alarms', 'Groups on this server whose replicas have different states.', hashAlarmsOf(context).length)
 
 const httpFamilies = ({ counted, gateway, buffered, answerBudget, eventBudget }: HttpContext): ReadonlyArray<MetricFamily> => {
   const { requests, forwarded, watches } = gateway.counts()

@@ -9,6 +9,7 @@ import { type HttpAnswer, json, problem } from '../../http/answer.js'
 import { notRunning } from './refused.js'
 import type { HttpContext } from './httpContext.js'
 import { metricsText } from './metrics.js'
+import { hashAlarmsOf } from './outvoted.js'
 import type { Asked } from './route.js'
 
 const soon = { 'retry-after': '1' }
@@ -40,7 +41,8 @@ export const statusOf = ({ context }: Pick<Asked, 'context'>): Observable<HttpAn
       const neededVotes = configuration === null ? [] : anonymousVoters(configuration)
       const { revision, compactRevision, keys, liveBytes, clients, alarms } = hasStore ? options.server.store() : emptyStore()
       const leaderUrl = metrics.leader === null ? null : book.urlOf(metrics.leader)
-      const figures = { revision, compactRevision, keys: keys.size, liveBytes, sessions: clients.sessions.size, alarms }
+      const hashAlarms = hashAlarmsOf(context)
+      const figures = { revision, compactRevision, keys: keys.size, liveBytes, sessions: clients.sessions.size, alarms, hashAlarms }
       return json(200, { ...metrics, leaderUrl, neededVotes, proposals, ...figures, watches: gateway.counts().watches })
     }),
   )

@@ -28,6 +28,8 @@ export interface CarrierOptions {
   readonly usersTaken?: (edition: number) => Observable<unknown>
   /** Why this server takes no writes of clients; null if it does. `forwards`: it may pass them on to its leader. */
   readonly refusal: (forwards: boolean) => KvFailure | null
+  /** True while the results of this store may be wrong. Left out: never. */
+  readonly isOutvoted?: () => boolean
 }
 
 /**
@@ -51,6 +53,8 @@ const forServersAlone: Partial<Readonly<Record<KvCommand['_tag'], string>>> = {
   GiveUp: 'only the leader itself may give keys to another group',
   TakeUsers: 'only the leader itself may take the users of group 0',
   SetAlarm: 'only the servers themselves may set an alarm',
+  CheckHashes: 'only the leader itself may begin a hash check',
+  ReportHash: 'only the servers themselves may report a hash',
   Decline: 'only the leader itself may decline a command',
   NoteLeases: 'only the leader itself may note what leases have left',
   BeginLimits: 'only the leader itself may begin the limits: set them',
@@ -86,7 +90,7 @@ export const carrier = ({ propose, read, onClock, store, scheduler, refusal, use
     }
     propose(isDeclined ? declined(bytes, alarms) : bytes).subscribe((event) => {
       const reply = replyIn(event)
-      if (reply !== null) tell(reply)
+      if (reply !== null) tell(event._tag === 'Applied' && options.isOutvoted?.() === true ? { _tag: 'Indeterminate' } : reply)
     })
     return reply$
   }

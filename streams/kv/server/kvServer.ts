@@ -1,20 +1,37 @@
-import { AsyncSubject, defaultIfEmpty, delayWhen, forkJoin, map, merge, type Observable, of, type Subscription, takeUntil } from 'rxjs'
+import {
+  AsyncSubject,
+  defaultIfEmpty,
+  delayWhen,
+  filter,
+  forkJoin,
+  map,
+  merge,
+  type Observable,
+  of,
+  type Subscription,
+  takeUntil,
+} from 'rxjs'
 import type { KvRequest } from '../../../src/kv/command.js'
 import type { Key } from '../../../src/kv/key.js'
 import { rootGroup } from '../../../src/kv/part.js'
 import type { KvResult } from '../../../src/kv/result.js'
 import type { Store } from '../../../src/kv/store.js'
+import type { NodeId } from '../../../src/raft/ids.js'
 import { defaultTuning } from '../../server/options.js'
 import { commandVersion } from '../../../src/kv/versions.js'
 import { createRaft, type Raft, type StopReason } from '../../server/createRaft.js'
 import type { Proposal } from '../../sinks/proposal.js'
 import type { ReadEvent } from '../../sinks/reading.js'
 import type { ReadOptions } from '../../sinks/reads.js'
+import type { HashAlarm } from '../../hashCheck/alarm.js'
+import type { HashChecks } from '../../hashCheck/hashChecks.js'
+import { withholdingSnapshots } from '../../hashCheck/outvoted.js'
 import { IterableObservable } from '../../rx/iterable.js'
 import { beginning } from './beginning.js'
 import { carrier, type SubmitOptions } from './carrier.js'
 import { diskAlarms } from './diskAlarms.js'
 import { housekeeping } from './housekeeping.js'
+import { keyChecks } from './keyChecks.js'
 import { leaseClock } from './leaseClock.js'
 import { onClock } from './onClock.js'
 import { peerAnswers } from './peerAnswers.js'
@@ -60,6 +77,15 @@ export interface KvServer {
   store(): Store
   /** Replays the present store. Emits a newer one after each turn that applied something or restored a snapshot. */
   readonly store$: IterableObservable<Store>
+  /** The alarm that stands if the keys of the replicas differ (docs/hash-checks.md); else null. */
+  hashAlarm(): HashAlarm | null
+  /** Emits that alarm when it changes, and replays the last. Without a subscriber, an alarm is shown on the console. */
+  readonly hashAlarm$: IterableObservable<HashAlarm | null>
+  /**
+   * True while a majority of the voters agree on other keys than this server has. It then answers every request with
+   * `NotLeader`, ends its watches, hands over and sends no snapshot. It still votes.
+   */
+  isOutvoted(): boolean
   /**
    * Makes room on the disk for what was deleted and compacted. Emits once when that is done, or when the server has
    * stopped.
@@ -113,12 +139,13 @@ export const kvServerOver = (
   { prefix$, usersTaken }: Sharding = {},
 ): KvServer => {
   const tuned = tunedKvServer(options)
-  const { state, limits, scheduler, snapshots, maxBatchReplyBytes, electionTimeoutMs = defaultTuning.electionTimeoutMs } = tuned
+  const { state, limits, scheduler, snapshots, maxBatchReplyBytes } = tuned
   const parts: KvStateParts = state({ limits, scheduler })
   const { stateMachine, store$, isRestoring, closed = () => of(null), snapshot = () => snapshotOf(store(), scheduler), ...taking } = parts
-  // A follower forwards its own disk alarm, and the writes of etcd's clients (`SubmitOptions`).
+  // A follower forwards its own disk alarm and hash, and the writes of etcd's clients (`SubmitOptions`).
   const raft = makeRaft({
     ...tuned,
+    network: withholdingSnapshots(tuned.network, () => checks.withholds()),
     forwardProposals: true,
     // Other servers ask for their clients (gateway/peers.ts).
     answer: (question) => answerPeers(question),
@@ -128,30 +155,10 @@ export const kvServerOver = (
   })
   const store = (): Store => store$.value
   const shrink = (): Observable<unknown> => shrinking(raft, snapshot)
-  const propose = (command: Uint8Array): Proposal<KvResult> => raft.propose(command)
-  const readIndex = (how: ReadOptions = {}): Observable<ReadEvent<number>> =>
-    raft.readIndex(how).pipe(map((event) => (event._tag === 'Read' && how.consistency !== 'stale' && isRestoring() ? notRestored : event)))
-  let leader: string | null = null
-  raft.leader$.subscribe((id) => (leader = id))
-  const refusal = (forwards: boolean): KvFailure | null => {
-    if (store().historyId === null) return noHistoryYet
-    return leader === raft.id || (forwards && leader !== null) ? null : { _tag: 'NotLeader', leader }
-  }
-  const clock = leaseClock({ ...tuned, role$: raft.role$, store, store$, propose, graceMs: electionTimeoutMs.max })
-  const requests = carrier({
-    store,
-    propose,
-    refusal,
-    ...(usersTaken && { usersTaken }),
-    version$: raft.stateMachineVersion$,
-    scheduler,
-    read: reads({ ...tuned, readIndex, store }),
-    onClock: onClock({ clock, store, readIndex }),
-  })
-  const living$ = store$.pipe(takeUntil(raft.stopped$))
-  const applied$ = raft.state$.pipe(map(({ lastApplied }) => (isRestoring() ? 0 : lastApplied)))
-  const watches = watching({ scheduler, store, store$: living$, applied$, stopped$: raft.stopped$, readIndex })
-  const answerPeers = peerAnswers({ raft, store, requests, hasMap: (prefix$ ?? usersTaken) !== undefined, watches: watches.open })
+  const checks: HashChecks = keyChecks({ ...tuned, raft, store$, isRestoring, takeSnapshot: shrink })
+  const { requests, watches, clock, readIndex } = serving(tuned, raft, parts, checks, usersTaken)
+  const hasMap = (prefix$ ?? usersTaken) !== undefined
+  const answerPeers = peerAnswers({ raft, store, requests, hasMap, watches: watches.open, hashAlarm: checks.alarm })
   let keeping: Subscription | undefined
 
   return {
@@ -162,11 +169,12 @@ export const kvServerOver = (
     carriesAsk: tuned.network.carriesAsk ?? tuned.group !== undefined,
     start: () => {
       raft.start()
-      const work = { ...tuned, role$: raft.role$, store, propose }
+      const work = { ...tuned, role$: raft.role$, store, propose: (command: Uint8Array) => raft.propose(command) }
       keeping ??= merge(
         beginning({ ...work, readIndex, version$: raft.stateMachineVersion$, ...(prefix$ && { prefix$ }) }),
         housekeeping(work),
         diskAlarms({ ...tuned, raft, store, shrink }),
+        checks.run$,
         clock.run$,
       )
         .pipe(takeUntil(raft.stopped$))
@@ -175,12 +183,60 @@ export const kvServerOver = (
     close: () => raft.close().pipe(delayWhen(() => closed())),
     kill: () => raft.kill(),
     store,
-    store$: new IterableObservable(living$),
+    store$: new IterableObservable(store$.pipe(takeUntil(raft.stopped$))),
+    hashAlarm: checks.alarm,
+    hashAlarm$: checks.alarm$,
+    isOutvoted: () => checks.isStopped$.value,
     shrink,
     submit: (request, how) => requests.submit(request, how),
     submitAll: together(requests.submitBytes, maxBatchReplyBytes),
     watch: (watchOptions) => new IterableObservable(watches.begin(watchOptions)),
   }
+}
+
+/** The parts of a server that answer clients. */
+const serving = (
+  tuned: ReturnType<typeof tunedKvServer>,
+  raft: Raft<Uint8Array, KvResult>,
+  { store$, isRestoring }: KvStateParts,
+  { isStopped$ }: HashChecks,
+  usersTaken: Sharding['usersTaken'],
+) => {
+  const { scheduler, electionTimeoutMs = defaultTuning.electionTimeoutMs } = tuned
+  const store = (): Store => store$.value
+  const propose = (command: Uint8Array): Proposal<KvResult> => raft.propose(command)
+  let leader: NodeId | null = null
+  raft.leader$.subscribe((id) => (leader = id))
+  const isOutvoted = (): boolean => isStopped$.value
+  const outvoted = () => ({ _tag: 'NotLeader', leader: leader === raft.id ? null : leader }) as const
+  const readIndex = (how: ReadOptions = {}): Observable<ReadEvent<number>> =>
+    raft.readIndex(how).pipe(
+      map((event) => {
+        if (event._tag !== 'Read') return event
+        return isOutvoted() ? outvoted() : how.consistency !== 'stale' && isRestoring() ? notRestored : event
+      }),
+    )
+  const refusal = (forwards: boolean): KvFailure | null => {
+    if (store().historyId === null) return noHistoryYet
+    if (isOutvoted()) return outvoted()
+    return leader === raft.id || (forwards && leader !== null) ? null : { _tag: 'NotLeader', leader }
+  }
+  const clock = leaseClock({ ...tuned, role$: raft.role$, store, store$, propose, graceMs: electionTimeoutMs.max })
+  const requests = carrier({
+    store,
+    propose,
+    refusal,
+    isOutvoted,
+    ...(usersTaken && { usersTaken }),
+    version$: raft.stateMachineVersion$,
+    scheduler,
+    read: reads({ ...tuned, readIndex, store }),
+    onClock: onClock({ clock, store, readIndex }),
+  })
+  const applied$ = raft.state$.pipe(map(({ lastApplied }) => (isRestoring() ? 0 : lastApplied)))
+  const stopped$ = merge(raft.stopped$, isStopped$.pipe(filter(Boolean)))
+  const watches = watching({ scheduler, store, store$: store$.pipe(takeUntil(stopped$)), applied$, stopped$, readIndex })
+  return { requests, watches, clock, readIndex }
 }
 
 /** The store is still the one before the snapshot that the state machine reads. Another server can answer. */

@@ -1,6 +1,7 @@
 import type { KvLimits } from '../../../src/kv/limits.js'
 import type { KvResult } from '../../../src/kv/result.js'
 import { checkedStep } from '../../../src/raft/invariants.js'
+import { defaultHashCheckMs } from '../../hashCheck/checking.js'
 import { check, type Check, fn, orNull, record, whole } from '../../options/checks.js'
 import { withDefaults } from '../../options/given.js'
 import { defaultClock, type RaftOptions } from '../../server/options.js'
@@ -20,7 +21,7 @@ import { kvStateMachine } from './stateMachine.js'
  *   id: 'n1', network, storage,
  *   limits: { maxKeyBytes: 1_024 }, firstLimits: { maxValueBytes: 2 << 20 }, sessionTtlMs: 60_000,
  *   maxReads: 1_000, maxRangeKeys: 1_000, maxRangeBytes: 1 << 20, maxBatchReplyBytes: 1 << 20,
- *   state: diskState('./data/n1/state'), quotaBytes: 8 * 2 ** 30,
+ *   state: diskState('./data/n1/state'), quotaBytes: 8 * 2 ** 30, hashCheckMs: 300_000,
  *   snapshots: { everyEntries: 10_000 }, compaction: { keepRevisions: 10_000, everyMs: 60_000 },
  * })
  */
@@ -74,6 +75,11 @@ export interface KvServerOptions extends Omit<
    * quota.
    */
   readonly quotaBytes?: number | null
+  /**
+   * The interval at which the replicas compare hashes of their keys, if these have changed (docs/hash-checks.md). Null:
+   * they do not. Default 60,000.
+   */
+  readonly hashCheckMs?: number | null
 }
 
 /** @internal */
@@ -85,6 +91,7 @@ export const kvServerDefaults = {
   maxBatchReplyBytes: 16 << 20,
   compaction: null,
   quotaBytes: null,
+  hashCheckMs: defaultHashCheckMs,
   firstLimits: null,
 }
 
@@ -110,6 +117,7 @@ const checks = {
   snapshots: record,
   compaction: orNull(compactionPolicy),
   quotaBytes: orNull(whole()),
+  hashCheckMs: orNull(whole()),
   firstLimits: orNull(kvLimits),
 }
 

@@ -3,6 +3,7 @@ import { defer, EMPTY, filter, map, type Observable, of, Subject, take } from 'r
 import type { AuthRefusal, RequestUser } from '../../../src/kv/auth/commands.js'
 import { refusalForRoot, userNow } from '../../../src/kv/auth/rights.js'
 import type { Store } from '../../../src/kv/store.js'
+import type { HashAlarm } from '../../hashCheck/alarm.js'
 import type { Raft } from '../../server/raftServer.js'
 import { isNewsOf, type MembershipStory } from '../../sinks/membershipStory.js'
 import { encodeReplies } from '../batchCodec.js'
@@ -21,13 +22,14 @@ export interface PeerAnswersOptions {
   readonly hasMap: boolean
   /** The watches that are open here. */
   readonly watches: () => number
+  readonly hashAlarm?: () => HashAlarm | null
 }
 
 /** The most changes of members whose stages are kept for the servers that asked. Only one at a time can go on. */
 const maxStories = 16
 
 /** Answers what other servers ask for their clients. A server asks itself in the same way. */
-export const peerAnswers = ({ raft, store, requests, hasMap, watches }: PeerAnswersOptions) => {
+export const peerAnswers = ({ raft, store, requests, hasMap, watches, hashAlarm }: PeerAnswersOptions) => {
   const stories = new Map<string, Untold>()
   const refusalOf = (user: RequestUser | null): AuthRefusal | null => {
     const { auth } = store()
@@ -68,7 +70,8 @@ export const peerAnswers = ({ raft, store, requests, hasMap, watches }: PeerAnsw
           map((metrics) => {
             const { revision, keys, clients, alarms } = store()
             const shown = { revision, keys: keys.size, sessions: clients.sessions.size, alarms, watches: watches() }
-            return encodeJson(Figures.encode({ ...metrics, ...shown }))
+            const found = hashAlarm?.()
+            return encodeJson(Figures.encode({ ...metrics, ...shown, ...(found && { hashAlarms: [found] }) }))
           }),
         )
     }

@@ -1,5 +1,4 @@
 import { catchError, first, from, mergeMap, type Observable, of } from 'rxjs'
-import type { KvResult } from '../../../src/kv/result.js'
 import type { Raft } from '../../server/createRaft.js'
 import type { KvStateParts } from './state.js'
 
@@ -7,10 +6,7 @@ import type { KvStateParts } from './state.js'
  * Replaces the log by a snapshot of the present store. That makes room on the disk for what was deleted and compacted.
  * Emits once when it is done, or when the server has stopped.
  */
-export const shrinking = (
-  raft: Pick<Raft<Uint8Array, KvResult>, 'state$' | 'snapshot'>,
-  snapshot: Required<KvStateParts>['snapshot'],
-): Observable<unknown> => {
+export const shrinking = (raft: Pick<Raft, 'state$' | 'snapshot'>, snapshot: Required<KvStateParts>['snapshot']): Observable<unknown> => {
   const idle$ = raft.state$.pipe(first(({ snapshots }) => snapshots.taking === null && snapshots.receiving === null, null))
   return idle$.pipe(
     mergeMap((server) => {

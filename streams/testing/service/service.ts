@@ -8,11 +8,13 @@ import { kvServerOver } from '../../kv/server/kvServer.js'
 import { bytes, type Codec } from '../../wire/codec.js'
 import { sameBytes } from '../checkers/logMatching.js'
 import { erased } from '../linearizability/model.js'
+import type { SimulationContext } from '../simulate/context.js'
 import type { Host, Process } from '../simulate/process.js'
 import type { Software } from '../simulate/software.js'
 import type { Judged, WorkloadModel } from '../simulate/workload.js'
 import { LeaseJudge } from './leaseJudge.js'
 import { ServiceNetwork } from './network.js'
+import { expectNoAlarm } from './noAlarm.js'
 import { prefixes, type ServiceOperation } from './operation.js'
 import { pairModel } from './pairModel.js'
 import { ServiceClients } from './serviceClients.js'
@@ -29,12 +31,14 @@ export const keyValueService = (): Software => {
   let network: ServiceNetwork
   let tuning: ServiceTuning
   let leases: LeaseJudge
+  let run: SimulationContext
   return {
     judged: judgedBy(truth),
     firstRelease: commandVersion,
-    serve: (host) => serve(host, network, tuning),
+    serve: (host) => serve(host, network, tuning, run),
     clients: (options, machines, context) => {
       const { scheduler, conditions } = context
+      run = context
       tuning = drawServiceTuning(options.random)
       network = new ServiceNetwork({ scheduler, random: options.random, delayMs: conditions.calmDelayMs })
       leases = new LeaseJudge(() => context.machines.map(({ clock }) => clock.ranMs))
@@ -43,7 +47,12 @@ export const keyValueService = (): Software => {
   }
 }
 
-const serve = ({ options, snapshotEvery: everyEntries, applier, gate }: Host, network: ServiceNetwork, tuning: ServiceTuning): Process => {
+const serve = (
+  { options, snapshotEvery: everyEntries, applier, gate }: Host,
+  network: ServiceNetwork,
+  tuning: ServiceTuning,
+  run: SimulationContext,
+): Process => {
   const snapshots = everyEntries === null ? {} : { snapshots: { everyEntries } }
   // The machine says which release runs there, and so which commands its server knows.
   const release = { stateMachineVersion: options.stateMachineVersion ?? 1 }
@@ -54,6 +63,7 @@ const serve = ({ options, snapshotEvery: everyEntries, applier, gate }: Host, ne
     ...longerPieces(options),
   })
   const { raft } = server
+  expectNoAlarm(server.id, server.store$, run)
   return {
     raft,
     start: () => {

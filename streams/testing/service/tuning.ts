@@ -7,13 +7,17 @@ export const sessionTtls = [600_000, 600_000, 600_000, 4_000] as const
 /** A history that is so short that a watch may fall behind it, in a third of the runs. */
 const compactions = [null, null, { keepRevisions: 20, everyMs: 1_000 }] as const
 
+/** Several checks in each run, also during its faults. */
+export const hashCheckMs = 2_000
+
 /** What all servers of a run have in common. Each seed draws its own. */
-export type ServiceTuning = Required<Pick<KvServerOptions, 'sessionTtlMs' | 'compaction' | 'firstLimits'>>
+export type ServiceTuning = Required<Pick<KvServerOptions, 'sessionTtlMs' | 'compaction' | 'firstLimits' | 'hashCheckMs'>>
 
 export const drawServiceTuning = (die: () => number): ServiceTuning => ({
   sessionTtlMs: oneOf(die, sessionTtls),
   compaction: oneOf(die, compactions),
   firstLimits: {},
+  hashCheckMs,
 })
 
 /** True if no idempotency key ends while its write may still be tried, however fast the clock of the leader runs. */

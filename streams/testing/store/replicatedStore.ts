@@ -1,7 +1,10 @@
 import type { NodeId } from '../../../src/raft/ids.js'
 import { type Store, storeOver } from '../../store/createStore.js'
+import { partsOfStore } from '../../store/parts.js'
 import { bytes, type Codec } from '../../wire/codec.js'
-import { longerPieces, sessionTtls } from '../service/tuning.js'
+import { expectNoAlarm } from '../service/noAlarm.js'
+import { hashCheckMs, longerPieces, sessionTtls } from '../service/tuning.js'
+import type { SimulationContext } from '../simulate/context.js'
 import { oneOf } from '../simulate/dice.js'
 import type { Host, Process } from '../simulate/process.js'
 import type { Software } from '../simulate/software.js'
@@ -16,15 +19,18 @@ export const replicatedStore = (): Software => {
   const stores = new Map<NodeId, Store<unknown>>()
   // The clients are there before the first server starts.
   let sessionTtlMs: number
+  let run: SimulationContext
   return {
     judged: { codec: bytes as Codec<unknown>, model: () => truth as WorkloadModel<unknown, unknown> },
     serve: (host) => {
       const store = storeOn(host, sessionTtlMs)
       truth.release = Math.max(truth.release, releaseOf(host))
+      expectNoAlarm(store.id, partsOfStore(store).replica$, run)
       stores.set(store.raft.id, store)
       return store as unknown as Process
     },
     clients: (options, machines, context) => {
+      run = context
       sessionTtlMs = oneOf(options.random, sessionTtls)
       return new StoreClients(options, machines, context, stores, truth)
     },
@@ -45,5 +51,6 @@ const storeOn = (host: Host, sessionTtlMs: number): Store<unknown> => {
     version,
     migrations: migrationsTo(version),
     sessionTtlMs,
+    hashCheckMs,
   })
 }

@@ -1,5 +1,6 @@
 import { byHand, membersByHand } from './byHand.js'
 import { copies } from './copies.js'
+import { differingReplica } from './differingReplica.js'
 import { disk } from './disk.js'
 import { ended } from './ended.js'
 import { formerAnswers } from './formerAnswers.js'
@@ -51,6 +52,7 @@ export const scenarios: ReadonlyArray<Scenario> = [
   twoHistories,
   stranger,
   streams,
+  differingReplica,
   shardUsers,
   spoiledMap,
   shardMoves,

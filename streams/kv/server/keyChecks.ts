@@ -1,0 +1,50 @@
+import { anonymous } from '../../../src/kv/command.js'
+import { hashingKeys } from '../../../src/kv/keysHash.js'
+import { unreadable } from '../../../src/kv/past.js'
+import { encodeRequest } from '../../../src/kv/requestCodec.js'
+import type { InSlices } from '../../../src/kv/slices.js'
+import type { Store } from '../../../src/kv/store.js'
+import { versionOf } from '../../../src/kv/versions.js'
+import type { Advice } from '../../hashCheck/alarm.js'
+import { type HashChecks, hashChecks, type HashChecksOptions } from '../../hashCheck/hashChecks.js'
+import { present } from '../../rx/present.js'
+
+export interface KeyChecksOptions extends Pick<
+  HashChecksOptions<Store>,
+  'raft' | 'store$' | 'isRestoring' | 'takeSnapshot' | 'hashCheckMs' | 'scheduler'
+> {
+  readonly group?: number
+}
+
+const checkVersion = versionOf({ _tag: 'CheckHashes', voters: [], members: [] })
+
+/** The hash checks of a key/value server. The hash is that of etcd's `HashKV`. */
+export const keyChecks = ({ group = 0, ...options }: KeyChecksOptions): HashChecks => {
+  const { raft, store$ } = options
+  function* hashing(store: Store): InSlices<number | null> {
+    const { revision } = store.hashCheck!
+    if (unreadable(store, revision) !== null) return null
+    for (const slices = hashingKeys(store, revision); ; yield) {
+      // A reader holds up the compaction of a database, and writes wait for the room.
+      if (store.history.base !== null && store$.value.alarms.length > 0) return null
+      const slice = slices.next()
+      if (slice.done === true) return slice.value
+    }
+  }
+  return hashChecks({
+    ...options,
+    stopIfOutvoted: true,
+    advice: adviceFor(group === 0 ? 'keys' : `keys of group ${group}`),
+    mayCheck: () => (present(raft.stateMachineVersion$) ?? 0) >= checkVersion,
+    hasChanged: ({ revision, hashCheck }) => revision !== (hashCheck?.revision ?? 1),
+    hashing,
+    encode: (command) => encodeRequest({ caller: anonymous, command }),
+  })
+}
+
+const adviceFor = (keys: string): Advice => ({
+  outvoted: (servers) =>
+    `The ${keys} at ${servers} differ from those of the majority, and are not served. Stop ${servers}, say \`rxraft repair DIR\` there, and start it again.`,
+  undecided: (servers) =>
+    `The ${keys} at ${servers} differ, and no majority agrees, so they are still served. Start every voter. If all run, choose the server to trust, and replace the others (docs/hash-checks.md).`,
+})

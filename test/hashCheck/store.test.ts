@@ -1,0 +1,111 @@
+import { describe, expect, it, jest } from '@jest/globals'
+import * as t from 'io-ts'
+import { map, type Observable } from 'rxjs'
+import type { StoreOptions } from '../../streams/store/options.js'
+import { reducer, slice } from '../../streams/store/slice.js'
+import type { ApplyMsg } from '../../streams/stateMachine/stateMachine.js'
+import type { Software } from '../../streams/testing/simulate/software.js'
+import { simulating } from '../../streams/testing/simulate/simulating.js'
+import { replicatedStore } from '../../streams/testing/store/replicatedStore.js'
+import { bytes, last, record, text } from '../kvService/cluster.js'
+import { ids, storeCluster } from '../store/cluster.js'
+
+/** Its reducer reads a clock, which each server has for itself. */
+const stampsWith = (clock: number) =>
+  slice({
+    name: 'stamps',
+    initial: [] as number[],
+    reducers: { stamped: reducer(t.void, (draft: number[]) => void draft.push(clock)), cleared: reducer(t.void, () => []) },
+  })
+const stamps = stampsWith(0)
+
+const clusterWith = (clocks: ReadonlyArray<number>, options: Partial<StoreOptions<{ stamps: typeof stamps }>> = {}) => {
+  const cluster = storeCluster({ stamps }, options)
+  const start = (id: string) => cluster.start(id, { slices: { stamps: stampsWith(clocks[ids.indexOf(id)]!) } })
+  const stores = ids.map(start)
+  stores[0]!.dispatch(stamps.stamped())
+  return { ...cluster, start, stores }
+}
+
+describe('a reducer that reads a clock', () => {
+  it('raises an alarm on the console by default, and stops no server', () => {
+    const warned = jest.spyOn(console, 'warn').mockImplementation(() => undefined)
+    const { run, stores } = clusterWith([1, 1, 2])
+    const heard = record(stores[0]!.hashAlarm$)
+    run(62_000)
+    expect(heard.values).toMatchObject([null, { servers: ['n3'], outvoted: ['n3'], message: expect.stringContaining('read the clock') }])
+    expect(warned.mock.calls).toEqual([1, 2].map(() => [`rxraft: ${heard.values[1]!.message}`]))
+    warned.mockRestore()
+    const ended = record(stores[2]!.dispatch(stamps.stamped()))
+    run(1_000)
+    expect(ended.values).toMatchObject([{ _tag: 'Reduced' }])
+    expect(stores[2]!.getState()).toEqual({ stamps: [2, 2] })
+  })
+
+  it('stops no server if all differ, even if that is asked for', () => {
+    const { run, stores } = clusterWith([1, 2, 3], { hashCheckMs: 1_000, stopIfOutvoted: true })
+    const heard = stores.map(({ hashAlarm$ }) => record(hashAlarm$))
+    run(5_000)
+    const ends = stores.map((store) => record(store.dispatch(stamps.stamped())))
+    run(1_000)
+    expect(heard.map(({ values }) => values.at(-1))).toMatchObject(ids.map(() => ({ servers: ids, outvoted: [] })))
+    expect(ends.map(({ values }) => values[0]?._tag)).toEqual(['Reduced', 'Reduced', 'Reduced'])
+  })
+
+  it('stops the outvoted server if that is asked for, also after a restart, until its state is equal again', () => {
+    const cluster = clusterWith([1, 1, 2], { hashCheckMs: 1_000, stopIfOutvoted: true })
+    const { run, stores } = cluster
+    for (const { hashAlarm$ } of stores) hashAlarm$.subscribe()
+    run(5_000)
+    stores[0]!.dispatch(stamps.stamped())
+    cluster.leader().raft.transferLeadership('n3')
+    run(3_000)
+    expect(cluster.leader().id).not.toBe('n3')
+    expect(stores.map((store) => store.getState().stamps)).toEqual([[1, 1], [1, 1], [2]])
+
+    cluster.crash('n3')
+    const restarted = cluster.start('n3')
+    const [heard, changes] = [record(restarted.hashAlarm$), record(restarted.patches$)]
+    run(3_000)
+    expect(last(restarted.dispatch(stamps.stamped()))).toEqual({ _tag: 'Stopped', message: heard.values[1]!.message })
+    stores[0]!.dispatch(stamps.cleared())
+    run(4_000)
+    expect(heard.values.at(-1)).toBeNull()
+    expect(changes.values).toMatchObject([{ command: null, patches: [{ path: [], value: { stamps: [] } }] }])
+  })
+})
+
+it('a healthy store is checked once, with entries that a former release applies without an effect', () => {
+  const cluster = clusterWith([1, 1, 1], { hashCheckMs: 1_000, snapshots: { everyEntries: 2 } })
+  cluster.run(500)
+  const applied = record(cluster.store('n1').raft.apply$)
+  cluster.run(10_000)
+  cluster.crash('n2')
+  const heard = record(cluster.start('n2').hashAlarm$)
+  cluster.run(10_000)
+  const checks = applied.values.map(({ command }) => JSON.parse(text(command)) as object).filter((entry) => 'hashCheck' in entry)
+  expect(checks).toMatchObject([1, 2, 3, 4].map(() => ({ _tag: 'Expire', unusedSince: 0, limit: 0 })))
+  expect(heard.values).toEqual([null])
+})
+
+it('the simulator finds a server that reduces other payloads than its log has', () => {
+  const altered = (msg: ApplyMsg): ApplyMsg => ({ ...msg, command: bytes(text(msg.command).replaceAll('"payload":"', '"payload":"x')) })
+  const spoiled = (): Software => {
+    const software = replicatedStore()
+    return {
+      ...software,
+      serve: (host) => {
+        const createRaft: typeof host.applier.createRaft = (options) => {
+          const own = options.stateMachine as (apply$: Observable<ApplyMsg>, snapshot: unknown) => never
+          const stateMachine = (apply$: Observable<ApplyMsg>, snapshot: unknown) => own(apply$.pipe(map(altered)), snapshot)
+          return host.applier.createRaft({ ...options, stateMachine: stateMachine as never })
+        }
+        return software.serve(
+          host.options.id === 'n2' ? { ...host, snapshotEvery: null, applier: { createRaft } as typeof host.applier } : host,
+        )
+      },
+    }
+  }
+  const { violation } = simulating(spoiled).simulate(1, { forMs: 10_000, servers: 3, operationsPerSecond: 20, faults: {} })
+  expect(violation).toMatchObject({ name: 'replicas that have applied the same log have the same hash' })
+})
