@@ -100,9 +100,7 @@ it('the simulator finds a server that reduces other payloads than its log has', 
           const stateMachine = (apply$: Observable<ApplyMsg>, snapshot: unknown) => own(apply$.pipe(map(altered)), snapshot)
           return host.applier.createRaft({ ...options, stateMachine: stateMachine as never })
         }
-        return software.serve(
-          host.options.id === 'n2' ? { ...host, snapshotEvery: null, applier: { createRaft } as typeof host.applier } : host,
-        )
+        return software.serve(host.options.id === 'n2' ? { ...host, snapshotEvery: null, applier: { createRaft } as never } : host)
       },
     }
   }
