@@ -72,10 +72,7 @@ export const durableParts = <C, R>(storage: Storage, machine: DurableStateMachin
 
 /** Without its index a state would get all commands a second time. */
 const checkApplied = (applied: Partial<AppliedCommand> | null | undefined): void => {
-  if (applied !== null && applied !== undefined && !LogIndex.is(applied.index))
-    throw stateMachineFailed(
-      `The state machine's \`applied\` must return null or { index, term }, not ${kindOf(applied)} without such an index.`,
-    )
+  if (applied !== null && applied !== undefined && !LogIndex.is(applied.index)) throw noIndex(applied)
 }
 
 /** Makes the snapshot of a state that is on disk by itself. */
@@ -163,6 +160,9 @@ const otherHistory = (index: LogIndex): unknown =>
   stateMachineFailed(
     `The state has another command ${index} than the log: it belongs to another cluster. Put back the files of this server's state machine.`,
   )
+
+const noIndex = (applied: unknown): unknown =>
+  stateMachineFailed(`The state machine's \`applied\` must return null or { index, term }, not ${kindOf(applied)} without such an index.`)
 
 const noArray = (results: unknown): unknown =>
   stateMachineFailed(`The state machine's \`apply\` must emit an array with a result for each command, not ${kindOf(results)}.`)

@@ -97,8 +97,7 @@ export class KeptSnapshots implements SnapshotStorage {
         offset += data.length
       }
       for await (const piece of this.state()) {
-        if (!isBytes(piece))
-          throw stateMachineFailed(`The pieces of the state machine's \`read\` must be Uint8Arrays, not ${kindOf(piece)}.`)
+        if (!isBytes(piece)) throw noBytes(piece)
         await store(piece, false)
       }
       await store(new Uint8Array(0), true)
@@ -107,3 +106,6 @@ export class KeptSnapshots implements SnapshotStorage {
     return defer(copying).pipe(mergeMap(() => EMPTY))
   }
 }
+
+const noBytes = (piece: unknown): unknown =>
+  stateMachineFailed(`The pieces of the state machine's \`read\` must be Uint8Arrays, not ${kindOf(piece)}.`)

@@ -12,7 +12,7 @@ import { InvalidOption } from '../options/invalidOption.js'
  * const network = memoryNetwork({ scheduler, random, delayMs: { min: 5, max: 10 } })
  */
 export const seeded = (seed: number): (() => number) => {
-  if (Number.isNaN(Number(seed))) throw new InvalidOption('seed', `must be a number, not ${seed}`)
+  if (isNaN(seed)) throw new InvalidOption('seed', `must be a number, not ${seed}`)
   let a = seed >>> 0
   let b = (seed / 2 ** 32) >>> 0
   let c = 0

@@ -61,7 +61,7 @@ describe('a command', () => {
 
   it('of the lab is checked too', () => {
     const scheduler = new VirtualScheduler()
-    const rf = make<unknown>(labNetwork({ servers: 1, scheduler }).ends(0), 0, memoryPersister(), {}, { scheduler, codec: bytes as never })
+    const rf = make(labNetwork({ servers: 1, scheduler }).ends(0), 0, memoryPersister(), {}, { scheduler, codec: bytes as never })
     scheduler.runUntil(2_000)
     expect(() => rf.start('hello')).toThrow('must be a Uint8Array')
     expect(() => rf.snapshot(1, 'state' as never)).toThrow('snapshot: must be a Uint8Array')

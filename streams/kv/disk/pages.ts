@@ -179,8 +179,8 @@ export class PagesFile {
     // The first key of a branch does not count.
     const keys = nodes.slice(isLeaf ? 0 : 1).map(({ key }) => key)
     if (!isSorted(keys, bounds, tree.compare)) throw new Damage(`the keys of page ${number} are out of order`)
-    if (isLeaf) return yield nodes
-    for (const [i, node] of nodes.entries()) {
+    if (isLeaf) yield nodes
+    for (const [i, node] of isLeaf ? [] : nodes.entries()) {
       const [low, high] = [keys[i - 1] ?? bounds.low, keys[i] ?? bounds.high]
       if (after === undefined || high === undefined || tree.compare(high, after) > 0)
         yield* this.leavesUnder(tree, node.number, depth - 1, { low, high }, after)

@@ -1,6 +1,6 @@
 import { existsSync, rmSync, writeFileSync } from 'node:fs'
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { filter, interval, type Observable, of, retry, type SchedulerLike, takeWhile, throwError } from 'rxjs'
+import { filter, interval, map, type Observable, of, retry, type SchedulerLike, takeWhile, throwError } from 'rxjs'
 import { checkAllButHistory, checkedVersion, checking, type historyTables, type OnChecked, perChunk } from './checkFile.js'
 import type { Database } from './database.js'
 import { type PagesFile, readingPages } from './pages.js'
@@ -46,7 +46,8 @@ export const scrubbing = (path: string, database: Pick<Database, 'isWriting'>, s
   let position: Position | null = { table: 'versions' }
   return interval(chunkEveryMs, scheduler).pipe(
     filter(() => !database.isWriting()),
-    takeWhile(() => (position = readingPages(path, (file) => checkChunk(file, position!))) !== null),
+    map(() => (position = readingPages(path, (file) => checkChunk(file, position!)))),
+    takeWhile((next) => next !== null),
     // A process may be out of file descriptors for a while.
     retry({ delay: (error: NodeJS.ErrnoException) => (/^E[MN]FILE$/.test(error.code ?? '') ? of(null) : throwError(() => error)) }),
   )
