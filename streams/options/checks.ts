@@ -22,7 +22,7 @@ const must =
     if (!holds(value)) throw new InvalidOption(name, `must be ${what}, not ${shown(value)}`)
   }
 
-const isWhole = (value: unknown): value is number => Number.isSafeInteger(value)
+export const isWhole = (value: unknown): value is number => Number.isSafeInteger(value)
 const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
   (typeof value === 'object' && value !== null) || typeof value === 'function'
 

@@ -1,10 +1,10 @@
 import { defer, EMPTY, Observable, type ObservableInput, type SchedulerLike, type Subscriber, type Subscription, take } from 'rxjs'
-import { after, LogIndex, logIndex, maxIndex, minIndex, type SnapshotRef } from '../../src/raft/ids.js'
+import { after, type LogIndex, logIndex, maxIndex, minIndex, type SnapshotRef } from '../../src/raft/ids.js'
 import type { RaftEvent } from '../../src/raft/event.js'
 import { isSilent } from '../../src/raft/rules/checkQuorum.js'
 import type { Server } from '../../src/raft/state/server.js'
 import { type Snapshot, stateMachineFailed } from '../stateMachine/stateMachine.js'
-import { byteArray, whole } from '../options/checks.js'
+import { byteArray, isWhole, whole } from '../options/checks.js'
 import { isBytes, kindOf } from '../options/kind.js'
 import { type Sink, sinkOf } from '../loop/sink.js'
 import { present } from '../rx/present.js'
@@ -275,7 +275,7 @@ class Policy {
       .subscribe({
         next: (snapshot: Partial<Snapshot> | undefined) => {
           const { index, data } = snapshot ?? {}
-          if (!LogIndex.is(index) || !isBytes(data))
+          if (!isWhole(index) || !isBytes(data))
             return this.fail(
               `\`take\` must emit { index, data } with a whole number and a Uint8Array, not ${kindOf(index)} and ${kindOf(data)}.`,
             )

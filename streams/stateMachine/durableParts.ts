@@ -11,7 +11,8 @@ import {
   type SchedulerLike,
   type Subscription,
 } from 'rxjs'
-import { LogIndex, logIndex, type SnapshotRef } from '../../src/raft/ids.js'
+import { type LogIndex, logIndex, type SnapshotRef } from '../../src/raft/ids.js'
+import { isWhole } from '../options/checks.js'
 import { kindOf } from '../options/kind.js'
 import { recoveredTerm } from '../storage/recoveredTerm.js'
 import type { OpenStorage, Storage } from '../storage/storage.js'
@@ -72,7 +73,7 @@ export const durableParts = <C, R>(storage: Storage, machine: DurableStateMachin
 
 /** Without its index a state would get all commands a second time. */
 const checkApplied = (applied: Partial<AppliedCommand> | null | undefined): void => {
-  if (applied !== null && applied !== undefined && !LogIndex.is(applied.index)) throw noIndex(applied)
+  if (applied !== null && applied !== undefined && !isWhole(applied.index)) throw noIndex(applied)
 }
 
 /** Makes the snapshot of a state that is on disk by itself. */

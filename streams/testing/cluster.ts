@@ -293,9 +293,7 @@ export class ClusterByHand {
   }
 
   private check(move: string): void {
-    this.watch.check(
-      this.ids.map((id) => this.at(id)),
-      move,
-    )
+    const servers = this.ids.map((id) => this.at(id))
+    this.watch.check(servers, move)
   }
 }

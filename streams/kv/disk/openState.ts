@@ -16,7 +16,8 @@ import { inSlices } from '../server/inSlices.js'
 import type { KvStateOptions } from '../server/state.js'
 import { sliceFrom } from './commandSlice.js'
 import { damageInRead, isDamage, unreadable } from './damage.js'
-import type { UntilRoom } from './fullDisk.js'
+import { Idle } from './idle.js'
+import type { Life } from './life.js'
 import { periodMs, Readers } from './readers.js'
 import { build, receive } from './receive.js'
 import { mark, scrubbing } from './scrub.js'
@@ -31,15 +32,6 @@ const writeFromBytes = 8 << 20
 const maxUnwrittenBytes = 64 << 20
 /** A former database is closed after this time. Until then, what was read from it can be read on. */
 const closeAfterMs = 60_000
-
-/** What an open state needs of its server. */
-export interface Life {
-  readonly untilRoom: UntilRoom
-  /** Begins long work. Gives a function that hears how far it is, and tells the operator now and then. */
-  readonly progress: (work: string) => (reached: string) => void
-  /** Stops the server. */
-  readonly stop: (reason: unknown) => void
-}
 
 /**
  * A store in a directory that is open. Commands change it in memory. What has changed is written in the background, a
@@ -57,8 +49,7 @@ export class OpenState implements OpenStateMachine<Uint8Array, KvResult> {
   private timer: Subscription | undefined
   private failure: { readonly error: unknown } | null = null
   private isClosed = false
-  /** Waits for the end of the command that is being carried out: until then, its store is a draft. */
-  private whenIdle: (() => void)[] | null = null
+  private readonly idle = new Idle()
   private readonly former: WrittenStore[] = []
   private closing: Subscription | undefined
   private copies = 0
@@ -222,7 +213,7 @@ export class OpenState implements OpenStateMachine<Uint8Array, KvResult> {
     while (results.length < commands.length) {
       if (results.length > 0) yield
       const slice = sliceFrom(commands, results.length)
-      this.whenIdle = []
+      this.idle.beginCommand()
       const { store, applied } = yield* applying(this.store$.value, slice)
       this.term = slice.at(-1)!.term
       this.store$.next(store)
@@ -230,9 +221,7 @@ export class OpenState implements OpenStateMachine<Uint8Array, KvResult> {
         results.push(result)
         for (const edit of edits) this.note(edit)
       }
-      const waiting = this.whenIdle
-      this.whenIdle = null
-      for (const act of waiting) act()
+      this.idle.endCommand()
     }
     this.schedule()
     return results
@@ -265,10 +254,10 @@ export class OpenState implements OpenStateMachine<Uint8Array, KvResult> {
 
   private async write(): Promise<void> {
     try {
-      const moment = await this.idle(() => this.freeze())
+      const moment = await this.idle.run(() => this.freeze())
       this.mustBeOpen()
       const base = await this.written.write(moment)
-      await this.idle(() => this.store$.next(withBase(this.store$.value, base)))
+      await this.idle.run(() => this.store$.next(withBase(this.store$.value, base)))
       this.writtenIndex = moment.store.appliedIndex
       // A sweep reads its keys from an older base, until it is written.
       if (this.edits.every(isChange)) this.lastWritten = moment.store
@@ -307,19 +296,5 @@ export class OpenState implements OpenStateMachine<Uint8Array, KvResult> {
     this.unwrittenBytes = 0
     store$.next(beginLayer(store))
     return moment
-  }
-
-  private idle<T>(act: () => T): Promise<T> {
-    return new Promise((resolve, reject) => {
-      const now = (): void => {
-        try {
-          resolve(act())
-        } catch (error) {
-          reject(error as Error)
-        }
-      }
-      if (this.whenIdle === null) now()
-      else this.whenIdle.push(now)
-    })
   }
 }

@@ -1,0 +1,10 @@
+import type { UntilRoom } from './fullDisk.js'
+
+/** What an open state needs of its server. */
+export interface Life {
+  readonly untilRoom: UntilRoom
+  /** Begins long work. Gives a function that hears how far it is, and tells the operator now and then. */
+  readonly progress: (work: string) => (reached: string) => void
+  /** Stops the server. */
+  readonly stop: (reason: unknown) => void
+}
