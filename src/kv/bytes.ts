@@ -48,6 +48,8 @@ export class Writer {
   }
 
   bytes(bytes: Uint8Array): void {
+    // A text would become zeros.
+    if (!(ArrayBuffer.isView(bytes) || Array.isArray(bytes))) throw new TypeError('A value must be a Uint8Array: encode it first.')
     this.number(bytes.length)
     this.reserve(bytes.length)
     this.buffer.set(bytes, this.length)

@@ -17,9 +17,11 @@ export class ClientBook {
   /** The latest configuration in this server's log (§6). */
   follow(configuration: Configuration): void {
     this.configured = new Map(
-      membersOf(configuration).flatMap(({ id, clientAddress }) =>
-        clientAddress === undefined ? [] : [[id, urlAt({ ...clientAddress, isSecure: this.isSecure })]],
-      ),
+      membersOf(configuration).flatMap(({ id, clientAddress }) => {
+        const url = clientAddress && urlAt({ ...clientAddress, isSecure: this.isSecure })
+        // A log may hold a host that fits in no URL.
+        return url !== undefined && URL.canParse(url) ? [[id, url]] : []
+      }),
     )
   }
 

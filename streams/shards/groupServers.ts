@@ -1,4 +1,4 @@
-import { combineLatest, defer, first, mergeMap, type Observable } from 'rxjs'
+import { combineLatest, concat, defer, first, mergeMap, NEVER, type Observable } from 'rxjs'
 import { editionOf } from '../../src/kv/auth/state.js'
 import type { Key } from '../../src/kv/key.js'
 import { areUsersTaken } from '../../src/shards/duties.js'
@@ -13,7 +13,8 @@ type GroupOptions = KvServerOptions & { readonly group: number; readonly maxComm
 
 /** The server of group 0. It answers a change of users when that counts in all groups. */
 export const rootServer = (options: GroupOptions, map$: Observable<ShardMap>): KvServer => {
-  const usersTaken = (edition: number): Observable<unknown> => map$.pipe(first((shards) => areUsersTaken(shards, edition)))
+  // If this machine stops before, the change times out as `Indeterminate`.
+  const usersTaken = (edition: number): Observable<unknown> => concat(map$, NEVER).pipe(first((shards) => areUsersTaken(shards, edition)))
   const server: KvServer = kvServerOver(
     (given) => boundingUsers(createRaft(given), () => server.store(), options.maxCommandBytes),
     options,

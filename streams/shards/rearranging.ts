@@ -1,4 +1,4 @@
-import { concatMap, EMPTY, filter, first, map, mergeMap, type Observable, pairwise, ReplaySubject, type SchedulerLike } from 'rxjs'
+import { concat, concatMap, EMPTY, filter, first, map, mergeMap, type Observable, pairwise, ReplaySubject, type SchedulerLike } from 'rxjs'
 import { startWith, switchMap, takeUntil, takeWhile, throwError, timer } from 'rxjs'
 import * as either from '../../src/either.js'
 import { isComplete } from '../../src/shards/duties.js'
@@ -15,6 +15,9 @@ export const stepsOf = (map$: Observable<ShardMap>): Observable<ShardStep> =>
     pairwise(),
     concatMap(([before, after]) => stepsBetween(before, after)),
   )
+
+/** Fails an action whose end this machine will not see. */
+export const unknownEnd$ = throwError(() => new DispatchError({ _tag: 'Indeterminate' }))
 
 /** A machine that leaves, and hears no leader for so long, may have been removed. Then it never learns the end. */
 const forsakenMs = 5_000
@@ -43,11 +46,12 @@ export const rearranging =
         })
       return stepsOf(map$.pipe(takeWhile(isUnderWay, true), startWith(before), takeUntil(forsaken$)))
     }
-    const map$ = state$.pipe(map(({ shards }) => shards))
+    // A machine that stops does not see the end of an action.
+    const map$ = concat(state$, unknownEnd$).pipe(map(({ shards }) => shards))
     const forsaken$ = raft.leader$.pipe(
       switchMap((leader) => (leader === null ? timer(forsakenMs, scheduler) : EMPTY)),
       filter(() => getState().shards.machines[raft.id] === undefined),
-      mergeMap(() => throwError(() => new DispatchError({ _tag: 'Indeterminate' }))),
+      mergeMap(() => unknownEnd$),
     )
     map$
       .pipe(

@@ -111,7 +111,7 @@ const ofGrpc = methods.map(
       lastValueFrom(grpc.call(path, of(anyProtobuf(random), anyProtobuf(random)), token).pipe(takeUntil(timer(patienceMs)))).catch(String),
 )
 
-/** One request for each route of the HTTP port and each method of etcd's port. Those that take more input come more often. */
+/** Each route of the HTTP port and each method of etcd's port. Those that take more input come more often. */
 export const everyRequest: ReadonlyArray<Send> = [
   ...ofRoutes.flatMap((send, i) => Array<Send>(routes[i]!.path in bodies || routes[i]!.path in queries ? 4 : 1).fill(send)),
   ...ofProbes,

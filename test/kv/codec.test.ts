@@ -190,3 +190,8 @@ describe('the golden bytes', () => {
     expect(lines).toEqual(readFileSync(file, 'utf8').trim().split('\n'))
   })
 })
+
+it('a text in the place of a value is refused, and does not become zeros', () => {
+  const command = { _tag: 'Put', key: 'a', value: 'hello', prevKv: false }
+  expect(() => encodeRequest({ caller: { _tag: 'Anonymous' }, command } as never)).toThrow('must be a Uint8Array')
+})

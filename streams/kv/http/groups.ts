@@ -15,6 +15,7 @@ import { uncertifiedHeader } from './handler.js'
 import type { HttpContext } from './httpContext.js'
 import { machineMembers } from './machineMembers.js'
 import { misdirected, noAnswer, noSuchPath, outcomeUnknown } from './refused.js'
+import { subscribeFor } from '../../http/requestScope.js'
 
 /** What answers the requests for one server. */
 export interface Face {
@@ -80,11 +81,10 @@ export const groupsHandler = (main: Face, groups: ShardedServer, connector: Conn
   let isMapRead = false
   return (req, res) => {
     if (isMapRead || !needsMap(req.url ?? '/', groups)) return route(req, res)
-    const waiting = mapRead$.subscribe(() => {
+    subscribeFor(res, mapRead$, () => {
       isMapRead = true
       route(req, res)
     })
-    res.once('close', () => waiting.unsubscribe())
   }
 }
 

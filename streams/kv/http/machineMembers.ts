@@ -15,6 +15,7 @@ import type { NotRearranged } from '../notRearranged.js'
 import { type ToldStage, toldStage } from '../toldStage.js'
 import { unreachable } from './newcomers.js'
 import { refusedByMap } from './shards.js'
+import { unknownEnd$ } from '../../shards/rearranging.js'
 
 /**
  * The members of a sharded store are its machines. Each is a member of the map's group. A machine that is added joins
@@ -71,7 +72,7 @@ const onlyMachines: NotRearranged = {
 /** Emits once, when the map's group has the machines. */
 const committed = ({ raft, map$ }: ShardedServer, { add = [], remove = [] }: Membership): Observable<ToldStage> => {
   const added = add.map((server) => (typeof server === 'string' ? server : server.id))
-  return raft.state$.pipe(
+  return concat(raft.state$, unknownEnd$).pipe(
     first((state) => {
       const configuration = settledIn(state)
       const ids: ReadonlyArray<string> = configuration === null ? [] : membersOf(configuration).map(({ id }) => id)

@@ -17,6 +17,7 @@ import { reply } from '../../http/send.js'
 import type { Asked, Route } from './route.js'
 import { isFailure, lineOfStage, membershipProblem } from '../json/members.js'
 import { jsonOfMembers, type ToldStage } from '../toldStage.js'
+import { subscribeFor } from '../../http/requestScope.js'
 
 /* The members of the cluster (§6): their list, and changes, which are answered stage by stage. */
 
@@ -35,13 +36,12 @@ export const onChangeMembers: Route['answer'] = ({ context, req, res }) => {
   const run = (body: Buffer): void => {
     const change = changeIn(body)
     if (either.isLeft(change)) return answer(problem(400, 'BadRequest', change.left))
-    const beginning = gateway.changeMembers({ change: change.right, by: operatorIn(context, req), timeoutMs }).subscribe((outcome) => {
+    subscribeFor(res, gateway.changeMembers({ change: change.right, by: operatorIn(context, req), timeoutMs }), (outcome) => {
       if (outcome._tag === 'AuthRefused') answer(refused(outcome))
       else if (outcome._tag !== 'Begun') answer(answerOfOther(outcome))
       else if (isFailure(outcome.first)) answer(membershipProblem(outcome.first))
       else tellStages(context, res, outcome.story)
     })
-    res.on('close', () => beginning.unsubscribe())
   }
   readBody(req, res, { maxBytes, maxBufferedBytes, buffered }, run, answer)
 }
@@ -89,7 +89,7 @@ const tellStages = (
   const life = interval(lifeMs, scheduler).subscribe(() => {
     if (!res.writableNeedDrain) res.write('\n')
   })
-  const telling = story.pipe(takeUntil(closing$.pipe(filter((isClosing) => isClosing)))).subscribe({
+  const telling = subscribeFor(res, story.pipe(takeUntil(closing$.pipe(filter((isClosing) => isClosing)))), {
     next: tell,
     complete: () => {
       life.unsubscribe()
@@ -97,5 +97,4 @@ const tellStages = (
     },
   })
   telling.add(life)
-  res.on('close', () => telling.unsubscribe())
 }

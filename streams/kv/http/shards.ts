@@ -1,6 +1,6 @@
 import { either } from 'fp-ts'
 import * as t from 'io-ts'
-import { filter, interval, map, type Observable, of, take, takeUntil, throwError } from 'rxjs'
+import { interval, map, mergeMap, type Observable, of, take, takeUntil, throwError } from 'rxjs'
 import { Address } from '../../../src/raft/state/address.js'
 import { nameProblem } from '../../../src/shards/checks.js'
 import type { ShardStep } from '../../../src/shards/steps.js'
@@ -16,6 +16,8 @@ import type { ToldFailure } from '../toldStage.js'
 import { hostProblem, unreachable } from './newcomers.js'
 import { noSuchPath } from './refused.js'
 import type { Asked, Route } from './route.js'
+import { subscribeFor } from '../../http/requestScope.js'
+import { unknownEnd$ } from '../../shards/rearranging.js'
 
 /* The groups of a sharded store: where they are, and the actions of operators. */
 
@@ -92,22 +94,20 @@ export const onRearrange: Route['answer'] = ({ context, req, res }) => {
       if (!res.headersSent) res.writeHead(200, { 'content-type': 'application/x-ndjson', 'cache-control': 'no-store' })
       res.write(`${line}\n`)
     }
-    const telling = begin(groups, options.peers, action.right)
-      .pipe(takeUntil(closing$.pipe(filter((isClosing) => isClosing))))
-      .subscribe({
-        next: (step) => write(JSON.stringify(step)),
-        error: (error: unknown) => {
-          const refusal = membershipProblem(refusedByMap(error))
-          if (res.headersSent) res.end(refusal.body)
-          else answer(refusal)
-        },
-        complete: () => {
-          write('{"done":true}')
-          res.end()
-        },
-      })
+    const closed$ = closing$.pipe(mergeMap((isClosing) => (isClosing ? unknownEnd$ : [])))
+    const telling = subscribeFor(res, begin(groups, options.peers, action.right).pipe(takeUntil(closed$)), {
+      next: (step) => write(JSON.stringify(step)),
+      error: (error: unknown) => {
+        const refusal = membershipProblem(refusedByMap(error))
+        if (res.headersSent) res.end(refusal.body)
+        else answer(refusal)
+      },
+      complete: () => {
+        write('{"done":true}')
+        res.end()
+      },
+    })
     telling.add(interval(lifeMs, scheduler).subscribe(() => write('')))
-    res.on('close', () => telling.unsubscribe())
   }
   readBody(req, res, { maxBytes, maxBufferedBytes, buffered }, run, answer)
 }
