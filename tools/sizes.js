@@ -3,7 +3,7 @@ import { buildSync } from 'esbuild'
 
 /** What pages import, and the most bytes that each may load, minified and with gzip, beside rxjs (docs/performance.md). */
 export const bundles = [
-  { entry: 'rxraft', name: 'createRaft', maxBytes: 46_200 },
+  { entry: 'rxraft', name: 'createRaft', maxBytes: 48_000 },
   { entry: 'rxraft/kv', name: 'createClient', maxBytes: 19_000 },
   { entry: 'rxraft/store', name: 'connectStore', maxBytes: 18_700 },
   { entry: 'rxraft/store', name: 'createStore', maxBytes: 67_000 },

@@ -28,7 +28,9 @@ const stopsOf = (tour: string): ReadonlyArray<Stop> =>
 const missing = ({ path, text }: Stop, source: string): ReadonlyArray<string> =>
   [...text.matchAll(/`(\w+)\(\)`/g)]
     .map(([, name]) => name!)
-    .filter((name) => !new RegExp(`(const|class|get) ${name}\\b|^ *(private )?(readonly )?${name}(\\(.*\\{$| = \\()`, 'm').test(source))
+    .filter(
+      (name) => !new RegExp(`(const|function|class|get) ${name}\\b|^ *(private )?(readonly )?${name}(\\(.*\\{$| = \\()`, 'm').test(source),
+    )
     .map((name) => `${path} ${name}`)
 
 const stops = stopsOf(page)
