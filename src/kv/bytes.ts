@@ -49,7 +49,7 @@ export class Writer {
 
   bytes(bytes: Uint8Array): void {
     // A text would become zeros.
-    if (!(ArrayBuffer.isView(bytes) || Array.isArray(bytes))) throw new TypeError('A value must be a Uint8Array: encode it first.')
+    if (!(ArrayBuffer.isView(bytes) || isListOfBytes(bytes))) throw new TypeError('A value must be a Uint8Array: encode it first.')
     this.number(bytes.length)
     this.reserve(bytes.length)
     this.buffer.set(bytes, this.length)
@@ -214,3 +214,5 @@ export class Reader {
     return 0
   }
 }
+
+const isListOfBytes = (value: unknown): boolean => Array.isArray(value) && value.every((n: unknown) => n === (Number(n) & 255))

@@ -8,6 +8,7 @@ import { withDefaults } from '../options/given.js'
 import { present } from '../rx/present.js'
 import type { ReadOptions } from '../sinks/reads.js'
 import { defaultClock } from '../server/options.js'
+import { decodeReplies, encodeReplies } from './batchCodec.js'
 import type { KvServer } from './server/kvServer.js'
 import type { KvReply } from './reply.js'
 import type { Delivery, Transport, WatchEvent, WatchMessage } from './transport.js'
@@ -49,7 +50,7 @@ export const memoryTransport = (
     if (server === undefined) return of({ _tag: 'NeverSent', message: absent(id) })
     // No reply to an empty batch could tell who leads.
     const leader = requests.length === 0 ? present(server.raft.leader$) : server.id
-    return leader === server.id ? server.submitAll(requests, how).pipe(map(deliveryOf)) : of({ _tag: 'Misdirected', leader })
+    return leader === server.id ? server.submitAll(requests, how).pipe(map(copied), map(deliveryOf)) : of({ _tag: 'Misdirected', leader })
   }
 
   const watch = (id: string, prefix: Key, fromRevision: Revision | null): Observable<WatchMessage> => {
@@ -78,6 +79,12 @@ export const messageOf = (server: KvServer, range: KeyRange, { revision, changes
   }
 }
 
+/** The values in replies are the store's own. A client that wrote into one would change a replica. */
+const copied = (replies: ReadonlyArray<KvReply>): ReadonlyArray<KvReply> => {
+  const read = decodeReplies(encodeReplies(replies))
+  return read._tag === 'Right' ? read.right : replies.map(() => ({ _tag: 'Indeterminate' }))
+}
+
 const disconnected = (message: string): Observable<never> => throwError(() => new WatchError({ _tag: 'Disconnected', message }))
 
 /** A server that stops leading within a batch says so for each of its requests. */
@@ -88,4 +95,6 @@ export const deliveryOf = (replies: ReadonlyArray<KvReply>): Delivery => {
 }
 
 const eventOf = (change: Change): WatchEvent =>
-  change._tag === 'Put' ? { _tag: 'Put', kv: change.kv } : { _tag: 'Delete', key: change.key }
+  change._tag === 'Put'
+    ? { _tag: 'Put', kv: { ...change.kv, value: new Uint8Array(change.kv.value) } }
+    : { _tag: 'Delete', key: change.key }

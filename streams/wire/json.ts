@@ -34,7 +34,7 @@ const jsonLossIn = (given: unknown): string | null => {
 }
 
 /** Classes whose contents are no fields. JSON makes `{}` of them. */
-const opaque = /^(Weak\w+|Map|Set|RegExp|Error|Promise|Blob|File|\w*ArrayBuffer|.*(Iterator|Generator))$/
+const opaque = /^(Weak\w+|Map|Set|RegExp|Error|Promise|Blob|File|URLSearchParams|Headers|FormData|\w*ArrayBuffer|.*(Iterator|Generator))$/
 
 /** JSON leaves such a field out. In an array it writes `null`. */
 const isLeftOut = (value: unknown): boolean => value === undefined || typeof value === 'function' || typeof value === 'symbol'

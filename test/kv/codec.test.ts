@@ -191,7 +191,7 @@ describe('the golden bytes', () => {
   })
 })
 
-it('a text in the place of a value is refused, and does not become zeros', () => {
-  const command = { _tag: 'Put', key: 'a', value: 'hello', prevKv: false }
+it.each([['hello'], [[1, 300]]])('%j in the place of a value is refused, and does not become other bytes', (value) => {
+  const command = { _tag: 'Put', key: 'a', value, prevKv: false }
   expect(() => encodeRequest({ caller: { _tag: 'Anonymous' }, command } as never)).toThrow('must be a Uint8Array')
 })
