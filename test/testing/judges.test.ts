@@ -2,7 +2,7 @@ import { describe, expect, it } from '@jest/globals'
 import { from, NEVER, of } from 'rxjs'
 import { anonymous, type KvCommand } from '../../src/kv/command.js'
 import { leaseId, revision } from '../../src/kv/ids.js'
-import { type Key, key, single } from '../../src/kv/key.js'
+import { type Key, key, single, withPrefix } from '../../src/kv/key.js'
 import type { KeyValue } from '../../src/kv/keyValue.js'
 import { encodeRequest } from '../../src/kv/requestCodec.js'
 import type { KvAnswer } from '../../src/kv/result.js'
@@ -95,7 +95,7 @@ describe('the judge of answers', () => {
     ['a write at another revision', put(a, '3;'), wrote(5), 'the log writes 1;3; to a/1 there'],
     [
       'a range with an old value',
-      get,
+      { _tag: 'Range', range: withPrefix(key('a/')), revision: null, limit: null, keysOnly: false, count: false },
       { _tag: 'Ranged', revision: revision(5), kvs: [version(a, '1;3;', 4, 2), version(b, '2;', 3)], more: false, count: null },
       'it says that b/1 is 2;, and the log says null',
     ],
@@ -103,7 +103,7 @@ describe('the judge of answers', () => {
       'an answer to a transaction that there was not',
       get,
       { _tag: 'TxnDone', revision: revision(5), succeeded: false, answers: [] },
-      'no tr',
+      'that is no answer to this command',
     ],
   ])('finds %s', (_, command, answer, message) => {
     expect(see(command, answer, { token: command._tag === 'Put' ? utf8.decode(command.value) : null })).toContain(message)
