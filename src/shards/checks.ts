@@ -26,10 +26,11 @@ export const isMachineName = (name: unknown): name is string => isNodeId(name) &
 /** True if each unit is a byte, as in a `Key`. */
 export const isBinary = (text: string): text is Key => !/[\u0100-\uffff]/.test(text)
 
-export const nameProblem = (name: unknown): string | null =>
-  isMachineName(name)
-    ? null
-    : `${quoted(name)} cannot name a machine: use up to 64 of a-z, 0-9, ".", "_" and "-", and begin with a letter or a digit.`
+export const nameProblem = (name: unknown): string | null => {
+  if (isMachineName(name)) return null
+  const rule = 'use up to 64 of a-z, 0-9, ".", "_" and "-", and begin with a letter or a digit'
+  return `${quoted(name)} cannot name a machine: ${isNodeId(name) ? 'it is reserved, so choose another' : rule}.`
+}
 
 /** For a machine that an action takes replicas from. Any name that the map has can be removed. */
 export const knownNameProblem = (map: ShardMap, name: string): string | null => (namesIn(map).includes(name) ? null : nameProblem(name))

@@ -18,7 +18,7 @@ describe('a machine that joins', () => {
     { machine: { id: 'n4', peerAddress: at(1) }, says: /n1 has the address a:1/ },
     { machine: { id: 'n1', peerAddress: at(2) }, says: /leave n1` first/ },
   ])('is refused where no server would reach it: $says', ({ machine, says }) => {
-    expect(unreachable(n1, {}, machine)).toMatch(says)
+    for (const peers of [{}, { n1: 'http://a:4' }]) expect(unreachable(n1, peers, machine)).toMatch(says)
   })
 
   it('needs no address if it is a member, or among the peers', () => {

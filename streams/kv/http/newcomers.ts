@@ -34,7 +34,7 @@ export const unreachable = (
   const other = members.find((member) => member !== own && !leaving.includes(member.id) && isThere(member.peerAddress))
   if (other !== undefined) return `${other.id} has the address ${peerAddress.host}:${peerAddress.port}: give ${id} its own.`
   const hasJoined = !leaving.includes(id) && own?.peerAddress !== undefined && present(map$)?.machines[id]?.isDrained === false
-  return hasJoined && !isThere(own.peerAddress) && !Object.hasOwn(peers, id)
-    ? `${id} has joined with another address: run \`rxraft shards leave ${id}\` first.`
+  return hasJoined && !isThere(own.peerAddress)
+    ? `${id} has joined with another address: run \`rxraft shards leave ${id}\` first, or start each server with the new one in --peers.`
     : null
 }
