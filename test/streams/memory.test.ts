@@ -33,12 +33,10 @@ it('commands that the log has dropped are freed', async () => {
   })
   const run = (): void => scheduler.runUntil(scheduler.now() + 1_000)
   const commands: WeakRef<Uint8Array>[] = []
+  // The log has a copy of each command, and applies that one.
+  server.apply$.subscribe(({ command }) => commands.push(new WeakRef(command)))
   const propose = (count: number): void => {
-    for (let i = 0; i < count; i++) {
-      const command = new Uint8Array(100)
-      commands.push(new WeakRef(command))
-      server.propose(command)
-    }
+    for (let i = 0; i < count; i++) server.propose(new Uint8Array(100))
     run()
   }
   const alive = async (): Promise<number> => {
