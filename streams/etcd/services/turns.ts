@@ -1,5 +1,18 @@
 import { either } from 'fp-ts'
-import { catchError, defer, filter, finalize, map, mergeMap, type MonoTypeOperatorFunction, type Observable, of, take } from 'rxjs'
+import {
+  catchError,
+  concatWith,
+  defer,
+  filter,
+  finalize,
+  map,
+  mergeMap,
+  type MonoTypeOperatorFunction,
+  type Observable,
+  of,
+  take,
+  throwError,
+} from 'rxjs'
 import { refusalToRead, refusalToWrite } from '../../../src/kv/auth/rights.js'
 import type { Txn, TxnOp } from '../../../src/kv/command.js'
 import type { LeaseId } from '../../../src/kv/ids.js'
@@ -75,6 +88,7 @@ const linesOf = (context: EtcdContext, random: () => number) => {
           return begun.right(of(false)).pipe(context.users.whileAllowed(user, range))
         }),
         map(({ changes }) => ({ events: changes })),
+        concatWith(throwError(() => failure('Stopped'))),
         orDenied(),
       ),
   })
