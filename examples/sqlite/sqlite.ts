@@ -57,7 +57,7 @@ export const sqlite = (file: string): DurableStateMachine<Sql, Answer> => ({
       subscriber.next({
         applied: () => db.get('SELECT "index", term FROM applied') as AppliedCommand | null,
         apply: (commands) => of(commands.map((command) => execute(db, command))),
-        sync: () => of(db.exec('PRAGMA wal_checkpoint')),
+        sync: () => of(db.run('PRAGMA wal_checkpoint')),
         read: async function* () {
           const copy = `${file}.${Date.now()}`
           db.run('VACUUM INTO ?', [copy])
