@@ -29,10 +29,9 @@ export const remembered = <Key extends object | string, A>(make: (key: Key) => A
 
 const read = remembered((path: string): Source => parse(path, readFileSync(join(root, path), 'utf8')))
 
-/** Every TypeScript file in the folders; a folder that does not exist has none. */
+/** Every TypeScript file in the folders. Throws for a folder that does not exist, where every rule would pass. */
 export const sourcesIn = (...folders: ReadonlyArray<string>): ReadonlyArray<Source> =>
   folders
-    .filter((folder) => existsSync(join(root, folder)))
     .flatMap((folder) => readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' }).map((name) => `${folder}/${name}`))
     .filter((path) => /\.tsx?$/.test(path))
     .sort()
