@@ -2,7 +2,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { either, function as F } from 'fp-ts'
 import { type Played, playFile } from '../streams/testing/scenario/check.js'
-import { textIn } from '../streams/text/file.js'
+import { textIn } from '../streams/base/text/file.js'
 import { operators } from './operators/index.js'
 
 /** A file of scenarios, played. */

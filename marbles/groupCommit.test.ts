@@ -3,7 +3,7 @@ import * as fc from 'fast-check'
 import { concat, defer, EMPTY, ignoreElements, Observable, of, Subject, takeUntil, throwError, timer } from 'rxjs'
 import type { Persist, Send } from '../src/raft/effect.js'
 import { groupCommit } from '../streams/storage/groupCommit.js'
-import { VirtualScheduler } from '../streams/time/heapScheduler.js'
+import { VirtualScheduler } from '../streams/base/time/heapScheduler.js'
 import { inVirtualTime } from '../streams/testing.js'
 import { persist, send } from './effects.js'
 

@@ -1,6 +1,6 @@
 import { expect, it } from '@jest/globals'
 import type { Effect } from '../src/raft/effect.js'
-import { HotByTag } from '../streams/rx/hotInternals.js'
+import { HotByTag } from '../streams/base/rx/hotInternals.js'
 import { persist, send } from './effects.js'
 
 it('the effects of a server go to the listeners of all and of some, in the order of their subscriptions', () => {

@@ -12,7 +12,7 @@ export { leaderAmong } from './server/leaderAmong.js'
 export type { Durations } from './server/durations.js'
 export type { Counts, FollowerMetrics, Metrics } from './server/metrics.js'
 export type { Timings } from './server/timing.js'
-export { InvalidOption } from './options/invalidOption.js'
+export { InvalidOption } from './base/options/invalidOption.js'
 export { defaultClock, defaultTuning, type RaftOptions, tuned, type Tuning } from './server/options.js'
 export type { Membership, MovedServer, ServerToAdd } from './server/membershipRequest.js'
 export type { StopReason } from './server/stopReason.js'
@@ -49,9 +49,9 @@ export { decodeMessage, encodeMessage } from './wire/message.js'
 export { inbound, type LinkEnds, type Received } from './network/inbound.js'
 
 // Time and streams.
-export { IterableObservable, iterate, IteratorOverrun } from './rx/iterable.js'
-export { type ClockHost, createClock, realClock } from './time/clock.js'
-export { HeapScheduler, VirtualScheduler } from './time/heapScheduler.js'
+export { IterableObservable, iterate, IteratorOverrun } from './base/rx/iterable.js'
+export { type ClockHost, createClock, realClock } from './base/time/clock.js'
+export { HeapScheduler, VirtualScheduler } from './base/time/heapScheduler.js'
 
 // The types of the values in the streams. `rxraft/core` has the rest of the protocol.
 export type { Effect, EffectOf, Persist, StoreSnapshot, Write } from '../src/raft/effect.js'

@@ -67,7 +67,7 @@ const rules: ReadonlyArray<Rule> = [
     sentence: 'streams reads the clocks of its machine in clock.ts only',
     folders: ['streams'],
     offends: (source) =>
-      source.path === 'streams/time/clock.ts' ? [] : offences(source, isNamed(/^(Date|performance|process\.(hrtime|uptime))$/)),
+      source.path === 'streams/base/time/clock.ts' ? [] : offences(source, isNamed(/^(Date|performance|process\.(hrtime|uptime))$/)),
     caught: ['streams/sinks/heartbeat.ts', 'const at = Date.now()'],
   },
   {
@@ -106,12 +106,12 @@ const rules: ReadonlyArray<Rule> = [
               'streams/storage',
               'streams/recorder',
               'streams/former/peers',
-              'streams/http',
+              'streams/base/http',
               'streams/kv',
-              'streams/tls',
+              'streams/base/tls',
               'streams/etcd',
               'streams/ws',
-              'streams/text/file.ts',
+              'streams/base/text/file.ts',
               'streams/node.ts',
             )
           : !(i.target === '@bufbuild/protobuf/wire' && path === 'streams/etcd/protobuf.ts') &&
@@ -122,7 +122,7 @@ const rules: ReadonlyArray<Rule> = [
             !(i.target === 'rxjs/testing' && isIn(path, 'streams/testing')) &&
             !(i.target === 'rxjs/fetch' && isIn(path, 'streams/kv/client/http')),
     ),
-    caught: ['streams/time/clock.ts', "import { hrtime } from 'node:process'"],
+    caught: ['streams/base/time/clock.ts', "import { hrtime } from 'node:process'"],
   },
   {
     sentence: 'the gateway of the store speaks no protocol: streams/kv/gateway imports nothing of node: and nothing of streams/kv/http',
@@ -166,8 +166,8 @@ const rules: ReadonlyArray<Rule> = [
         values.some((name) => /Scheduler$|^TestScheduler$/.test(name)) &&
         !isIn(
           path,
-          'streams/time/clock.ts',
-          'streams/time/heapScheduler.ts',
+          'streams/base/time/clock.ts',
+          'streams/base/time/heapScheduler.ts',
           'streams/loop/run.ts',
           'streams/loop/raft.ts',
           'streams/testing',
@@ -179,7 +179,7 @@ const rules: ReadonlyArray<Rule> = [
     sentence: 'the library writes to the console only through `warn`, and never ends the process',
     folders: ['src', 'streams'],
     offends: (source) =>
-      words(isNamed(source.path === 'streams/warn.ts' ? /^process\b/ : /^(console|process\.(exit|exitCode|abort|kill))$/))(source),
+      words(isNamed(source.path === 'streams/base/warn.ts' ? /^process\b/ : /^(console|process\.(exit|exitCode|abort|kill))$/))(source),
     caught: ['streams/loop/raft.ts', 'process.exit(1)'],
   },
   {

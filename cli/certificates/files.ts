@@ -2,7 +2,7 @@ import { constants } from 'node:fs'
 import { access, mkdir, rename, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { either } from 'fp-ts'
-import { readCredentials } from '../../streams/tls/credentialFiles.js'
+import { readCredentials } from '../../streams/base/tls/credentialFiles.js'
 import { behindLinks } from '../links.js'
 import { type Certified, certify, type Holder, newAuthority, validUntil } from './certificate.js'
 

@@ -4,7 +4,7 @@ import { type SnapshotError, snapshotErrorMessage } from '../../src/kv/snapshot.
 import type { Store } from '../../src/kv/store.js'
 import { backupIn } from '../../streams/etcd/snapshotFile.js'
 import { inPieces, type LargeBytes, sliceOf } from '../../streams/storage/disk/largeBytes.js'
-import { unreadable } from '../../streams/text/file.js'
+import { unreadable } from '../../streams/base/text/file.js'
 import { type Outcome, refused } from '../outcome.js'
 import type { Needed, Scratch } from './scratch.js'
 

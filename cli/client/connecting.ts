@@ -1,4 +1,4 @@
-import { Connector } from '../../streams/http/connector.js'
+import { Connector } from '../../streams/base/http/connector.js'
 import type { Settings } from '../config/settings.js'
 import { credentialsOf } from './credentials.js'
 

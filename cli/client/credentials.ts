@@ -1,6 +1,6 @@
 import { either } from 'fp-ts'
-import { readCredentials } from '../../streams/tls/credentialFiles.js'
-import type { Credentials } from '../../streams/tls/credentials.js'
+import { readCredentials } from '../../streams/base/tls/credentialFiles.js'
+import type { Credentials } from '../../streams/base/tls/credentials.js'
 import { type CommandError } from '../commandError.js'
 import type { Settings } from '../config/settings.js'
 

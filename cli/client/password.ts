@@ -1,5 +1,5 @@
 import { either } from 'fp-ts'
-import { textIn } from '../../streams/text/file.js'
+import { textIn } from '../../streams/base/text/file.js'
 import type { CommandCall } from '../command.js'
 import { interrupted, type Outcome, usage } from '../outcome.js'
 import { valueOf } from './values.js'

@@ -1,5 +1,5 @@
 import { connect } from 'node:tls'
-import { type Origin, originOf } from '../../streams/http/connector.js'
+import { type Origin, originOf } from '../../streams/base/http/connector.js'
 import type { Settings } from '../config/settings.js'
 import { endpointsOf } from './withClient.js'
 

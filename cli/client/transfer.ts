@@ -1,8 +1,8 @@
 import * as t from 'io-ts'
 import { firstValueFrom, map, race, timer } from 'rxjs'
 import { Problem } from '../../streams/kv/json/problem.js'
-import { type Connector, originOf } from '../../streams/http/connector.js'
-import { exchange } from '../../streams/http/exchange.js'
+import { type Connector, originOf } from '../../streams/base/http/connector.js'
+import { exchange } from '../../streams/base/http/exchange.js'
 import { type Details, done, type Json, type Outcome, refused, unknown } from '../outcome.js'
 import { decoded } from './memberLines.js'
 

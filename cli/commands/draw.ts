@@ -4,7 +4,7 @@ import { maxMessages, RecordedRun, severalClocks } from '../../streams/testing/p
 import type { Span } from '../../streams/testing/scenario/row.js'
 import { fromNdjson } from '../../streams/testing/trace/line.js'
 import { lineOf } from '../../streams/testing/trace/lineOf.js'
-import { readText } from '../../streams/text/file.js'
+import { readText } from '../../streams/base/text/file.js'
 import { wholeOption } from '../client/values.js'
 import type { Command, CommandCall } from '../command.js'
 import { done, type Outcome, refused, usage } from '../outcome.js'

@@ -1,6 +1,6 @@
 import { either } from 'fp-ts'
 import { takeUntil } from 'rxjs'
-import { iterate } from '../../streams/rx/iterable.js'
+import { iterate } from '../../streams/base/rx/iterable.js'
 import type { Client, KvItem } from '../../streams/kv.js'
 import { holding, inTurn } from '../client/turn.js'
 import { itemDetails, keyLine, valueOf, wholeOption } from '../client/values.js'

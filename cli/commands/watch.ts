@@ -1,6 +1,6 @@
 import { either } from 'fp-ts'
 import { takeUntil } from 'rxjs'
-import { iterate } from '../../streams/rx/iterable.js'
+import { iterate } from '../../streams/base/rx/iterable.js'
 import type { KvChanges } from '../../streams/kv.js'
 import { inLine, itemDetails, wholeOption } from '../client/values.js'
 import { withClient } from '../client/withClient.js'

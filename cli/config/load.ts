@@ -1,7 +1,7 @@
 import { either } from 'fp-ts'
 import { existsSync } from 'node:fs'
 import { dirname, isAbsolute, join } from 'node:path'
-import { readText } from '../../streams/text/file.js'
+import { readText } from '../../streams/base/text/file.js'
 import { configOf, type Sources } from './config.js'
 import type { Settings } from './settings.js'
 

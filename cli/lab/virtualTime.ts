@@ -3,7 +3,7 @@ import timers from 'node:timers'
 import timersPromises from 'node:timers/promises'
 import { promisify } from 'node:util'
 import type { Subscription } from 'rxjs'
-import type { VirtualScheduler } from '../../streams/time/heapScheduler.js'
+import type { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 
 type Work = (...args: ReadonlyArray<unknown>) => void
 

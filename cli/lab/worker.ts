@@ -1,7 +1,7 @@
 import { format } from 'node:util'
 import { parentPort, workerData } from 'node:worker_threads'
 import { seeded } from '../../streams/testing/random.js'
-import { VirtualScheduler } from '../../streams/time/heapScheduler.js'
+import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 import { behaviours } from './behaviours.js'
 import { isOurs, load } from './load.js'
 import type { Order, Told } from './order.js'

@@ -1,7 +1,7 @@
 import { either, function as F } from 'fp-ts'
 import { isIPv4 } from 'node:net'
-import type { HttpCredentials } from '../../streams/http/credentials.js'
-import type { Credentials } from '../../streams/tls/credentials.js'
+import type { HttpCredentials } from '../../streams/base/http/credentials.js'
+import type { Credentials } from '../../streams/base/tls/credentials.js'
 import type { Settings } from '../config/settings.js'
 import { type Outcome, usage } from '../outcome.js'
 

@@ -2,9 +2,9 @@ import { either, function as F } from 'fp-ts'
 import * as t from 'io-ts'
 import type { Observable } from 'rxjs'
 import type { KvUser } from '../../streams/kv/access.js'
-import { realClock } from '../../streams/time/clock.js'
-import { readText } from '../../streams/text/file.js'
-import { rereading } from '../../streams/tls/rereading.js'
+import { realClock } from '../../streams/base/time/clock.js'
+import { readText } from '../../streams/base/text/file.js'
+import { rereading } from '../../streams/base/tls/rereading.js'
 import { jsonIn } from '../json.js'
 
 /*

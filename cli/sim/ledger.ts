@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process'
 import { appendFileSync, closeSync, openSync, readFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { either } from 'fp-ts'
-import { plainText } from '../../streams/text/plain.js'
+import { plainText } from '../../streams/base/text/plain.js'
 import type { SimSettings } from './options.js'
 
 /** A line of the ledger: consecutive seeds that were run, and the results. */

@@ -1,6 +1,6 @@
 import type { Server } from 'node:net'
-import type { ClientBook } from '../http/clientBook.js'
-import { originOf, urlAt } from '../http/connector.js'
+import type { ClientBook } from '../base/http/clientBook.js'
+import { originOf, urlAt } from '../base/http/connector.js'
 import type { TunedEtcd } from './options.js'
 
 /** The address at which a server answers etcd's clients; null if it is not known. */

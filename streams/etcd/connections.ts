@@ -2,7 +2,7 @@ import { createServer as createHttp, type Server as HttpServer } from 'node:http
 import { createServer as createPlain, type Server, type Socket } from 'node:net'
 import { createServer as createSecure, Server as SecureServer } from 'node:tls'
 import { interval, type SchedulerLike, type Subscription } from 'rxjs'
-import type { ServerMaker } from '../http/ends.js'
+import type { ServerMaker } from '../base/http/ends.js'
 import { Connection, type ConnectionOptions } from './http2/connection.js'
 import type { Stream } from './http2/stream.js'
 

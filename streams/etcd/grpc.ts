@@ -6,7 +6,7 @@ import { framed, MessageReader } from './framing.js'
 import type { Message } from './protobuf.js'
 import { AnswerRoom, requestRoom, type Rooms } from './room.js'
 import { other, Status } from './status.js'
-import type { ReportBug } from '../http/bugs.js'
+import type { ReportBug } from '../base/http/bugs.js'
 
 /**
  * gRPC on HTTP/2, as far as etcd's API needs it. A call is a stream of requests that becomes a stream of

@@ -1,7 +1,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { processText } from '../kv/http/metrics.js'
-import { liveHeaders } from '../http/live.js'
-import { splitUrl } from '../http/path.js'
+import { liveHeaders } from '../base/http/live.js'
+import { splitUrl } from '../base/http/path.js'
 import type { EtcdContext } from './context.js'
 import { type CallBounds, type Codec, type Methods, statusOfError } from './grpc.js'
 import { healthAt } from './health.js'
@@ -11,7 +11,7 @@ import { isStream, methodAt } from './routes.js'
 import { outlet } from './outlet.js'
 import { other, type Status } from './status.js'
 import { apiVersion } from './version.js'
-import { subscribeFor } from '../http/requestScope.js'
+import { subscribeFor } from '../base/http/requestScope.js'
 
 /**
  * What etcd answers over HTTP/1.1: `/version`, `/health`, the probes `/livez` and `/readyz`, `/metrics`, and its

@@ -1,7 +1,7 @@
 import { NodeId } from '../../src/raft/ids.js'
 import { type Address, isAddress, Port } from '../../src/raft/state/address.js'
 import type { ServerToAdd } from '../server/membershipRequest.js'
-import { originOf, urlAt as originUrl } from '../http/connector.js'
+import { originOf, urlAt as originUrl } from '../base/http/connector.js'
 import { failure, other } from './status.js'
 
 /** The URL of a server for its peers. Servers do not speak HTTP to each other, but etcd's clients expect a URL. */

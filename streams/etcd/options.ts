@@ -1,12 +1,12 @@
 import type { SchedulerLike } from 'rxjs'
-import { check, fn, having, list, orNull, record, scheduler, text, whole } from '../options/checks.js'
-import { withDefaults } from '../options/given.js'
-import type { HttpCredentials } from '../http/credentials.js'
+import { check, fn, having, list, orNull, record, scheduler, text, whole } from '../base/options/checks.js'
+import { withDefaults } from '../base/options/given.js'
+import type { HttpCredentials } from '../base/http/credentials.js'
 import { checkUsers, type KvUser } from '../kv/access.js'
 import type { KvServer } from '../kv/server/kvServer.js'
 import { defaultClock } from '../server/options.js'
-import { checkCredentials, type Renewable } from '../tls/credentials.js'
-import { warn } from '../warn.js'
+import { checkCredentials, type Renewable } from '../base/tls/credentials.js'
+import { warn } from '../base/warn.js'
 
 /**
  * The options of `kvEtcd`.

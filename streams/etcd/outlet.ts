@@ -1,6 +1,6 @@
 import type { Readable, Writable } from 'node:stream'
 import { BehaviorSubject, type Observable } from 'rxjs'
-import { slicesOf } from '../http/slices.js'
+import { slicesOf } from '../base/http/slices.js'
 import { AnswerRoom, type Rooms } from './room.js'
 
 /** Where the answers to a call go. */

@@ -1,5 +1,5 @@
 import { defer, map, NEVER, switchMap, takeUntil, throwError, timer } from 'rxjs'
-import { present } from '../rx/present.js'
+import { present } from '../base/rx/present.js'
 import type { EtcdContext } from './context.js'
 import type { Method } from './grpc.js'
 import { failure } from './status.js'

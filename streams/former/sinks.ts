@@ -1,7 +1,7 @@
 import { merge, type ObservableInput } from 'rxjs'
 import type { LogIndex, SnapshotRef, Term } from '../../src/raft/ids.js'
 import { leaderOf, type Server } from '../../src/raft/state/server.js'
-import { Hot } from '../rx/hotInternals.js'
+import { Hot } from '../base/rx/hotInternals.js'
 import * as sinks from '../sinks.js'
 import type { Snapshot } from '../stateMachine/stateMachine.js'
 

@@ -24,7 +24,7 @@ import type { NodeId } from '../../src/raft/ids.js'
 import { answers } from '../../src/raft/rules/checkQuorum.js'
 import { type Configuration, membersOf, voterSets } from '../../src/raft/state/configuration.js'
 import { leads } from '../../src/raft/state/server.js'
-import { present } from '../rx/present.js'
+import { present } from '../base/rx/present.js'
 import type { Raft } from '../server/raftServer.js'
 import { paced } from './paced.js'
 

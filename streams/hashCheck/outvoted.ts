@@ -6,7 +6,7 @@ import { voterSets } from '../../src/raft/state/configuration.js'
 import type { Server } from '../../src/raft/state/server.js'
 import { whileLeading } from '../kv/server/leaderWork.js'
 import type { Network } from '../network/network.js'
-import { present } from '../rx/present.js'
+import { present } from '../base/rx/present.js'
 import type { Raft } from '../server/raftServer.js'
 
 /*

@@ -24,7 +24,7 @@ import { type Auth, editionOf } from '../../src/kv/auth/state.js'
 import type { KeyRange } from '../../src/kv/key.js'
 import { refusalMessage } from '../../src/kv/result.js'
 import type { Store } from '../../src/kv/store.js'
-import { wallNowOf } from '../time/clock.js'
+import { wallNowOf } from '../base/time/clock.js'
 import { WatchError } from './watchError.js'
 import { editionIn, userOf } from './tokens.js'
 

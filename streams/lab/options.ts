@@ -1,8 +1,8 @@
 import type { SchedulerLike } from 'rxjs'
 import { checkedStep } from '../../src/raft/invariants.js'
-import { check, fn, having, scheduler, span, whole } from '../options/checks.js'
-import { withDefaults } from '../options/given.js'
-import { InvalidOption } from '../options/invalidOption.js'
+import { check, fn, having, scheduler, span, whole } from '../base/options/checks.js'
+import { withDefaults } from '../base/options/given.js'
+import { InvalidOption } from '../base/options/invalidOption.js'
 import { defaultClock } from '../server/options.js'
 import { type Codec, json } from '../wire/codec.js'
 

@@ -3,7 +3,7 @@ import type { DiscardSnapshots, Effect, EffectOf, Persist, Send } from '../../sr
 import type { RaftEvent } from '../../src/raft/event.js'
 import type { Message } from '../../src/raft/messages.js'
 import type { Server } from '../../src/raft/state/server.js'
-import { filterMap, Hot, HotByTag, Latest } from '../rx/hotInternals.js'
+import { filterMap, Hot, HotByTag, Latest } from '../base/rx/hotInternals.js'
 import { groupCommit, type GroupCommitOptions } from '../storage/groupCommit.js'
 import type { Network, NetworkEvent, NetworkUser, Rejected } from '../network/network.js'
 import { rejections } from '../network/rejections.js'

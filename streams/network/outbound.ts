@@ -1,7 +1,7 @@
 import type { OperatorFunction } from 'rxjs'
 import type { Effect } from '../../src/raft/effect.js'
 import type { Message } from '../../src/raft/messages.js'
-import { filterMap } from '../rx/hotInternals.js'
+import { filterMap } from '../base/rx/hotInternals.js'
 
 /**
  * Messages for the network. A message that need not wait for the disk goes at once. Any other comes here again when

@@ -7,8 +7,8 @@ import { lastRunOf, type Run } from '../../src/raft/state/runs.js'
 import type { Server } from '../../src/raft/state/server.js'
 import type { Beside } from '../loop/raft.js'
 import type { NetworkEvent } from '../network/network.js'
-import { isBytes } from '../options/kind.js'
-import { Hot } from '../rx/hotInternals.js'
+import { isBytes } from '../base/options/kind.js'
+import { Hot } from '../base/rx/hotInternals.js'
 
 /**
  * Answers what another member asks with `raft.ask`. Emits the answer once; nothing if there is none. An error, or a

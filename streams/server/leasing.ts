@@ -3,8 +3,8 @@ import { unnoticedPauseMs } from '../../src/raft/rules/leases.js'
 import type { Sink } from '../loop/sink.js'
 import type { NetworkUser } from '../network/network.js'
 import type { ReadsOptions } from '../sinks/reads.js'
-import { wallNowOf } from '../time/clock.js'
-import { pauseGuard } from '../time/pauseGuard.js'
+import { wallNowOf } from '../base/time/clock.js'
+import { pauseGuard } from '../base/time/pauseGuard.js'
 import type { Tuning } from './options.js'
 
 /** The parts that a server with leases needs beside its rules. */

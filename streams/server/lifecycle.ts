@@ -1,7 +1,7 @@
 import { concat, defer, EMPTY, from, type Observable, ReplaySubject, Subject, Subscription, takeUntil, tap, throwIfEmpty } from 'rxjs'
 import type { Recovered } from '../../src/raft/state/server.js'
 import type { Inspection } from '../loop/run.js'
-import { endedBy, SharedEnd } from '../rx/hotInternals.js'
+import { endedBy, SharedEnd } from '../base/rx/hotInternals.js'
 import type { OpenStorage, Storage } from '../storage/storage.js'
 import { reasonOf, type StopReason } from './stopReason.js'
 

@@ -1,6 +1,6 @@
 import { isIncarnation, isNodeId, type NodeId } from '../../src/raft/ids.js'
 import { type Address, isAddress } from '../../src/raft/state/address.js'
-import { InvalidOption } from '../options/invalidOption.js'
+import { InvalidOption } from '../base/options/invalidOption.js'
 import type { MembershipRequest, NewServer } from '../sinks/membershipPlan.js'
 
 /**

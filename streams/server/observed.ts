@@ -5,7 +5,7 @@ import type { Server } from '../../src/raft/state/server.js'
 import { newestVersion } from '../../src/raft/state/version.js'
 import type { Inspection } from '../loop/run.js'
 import type { NetworkUser, Rejected } from '../network/network.js'
-import { changesOf, Hot, Latest } from '../rx/hotInternals.js'
+import { changesOf, Hot, Latest } from '../base/rx/hotInternals.js'
 import type { OpenStorage } from '../storage/storage.js'
 import { counting } from './metrics.js'
 

@@ -4,7 +4,7 @@ import type { Snapshot } from '../stateMachine/stateMachine.js'
 import { Reducing } from '../store/reducing.js'
 import { emptyReplica } from '../store/replica.js'
 import { snapshotOf } from '../store/snapshots.js'
-import { realClock } from '../time/clock.js'
+import { realClock } from '../base/time/clock.js'
 import { mapSlice } from './mapSlice.js'
 
 /** The snapshot with which the group of the map begins, if the store is not a new one. */

@@ -1,8 +1,8 @@
 import type { Host } from '../host/host.js'
 import type { KvServerOptions } from '../kv/server/options.js'
-import { check, type Check, having, orNull, record, scheduler, whole } from '../options/checks.js'
+import { check, type Check, having, orNull, record, scheduler, whole } from '../base/options/checks.js'
 import type { Founders } from '../storage/hostStorage.js'
-import { withDefaults } from '../options/given.js'
+import { withDefaults } from '../base/options/given.js'
 import { defaultClock, defaultTuning } from '../server/options.js'
 
 /**

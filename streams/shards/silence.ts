@@ -1,6 +1,6 @@
 import { interval, map, type Observable, type SchedulerLike } from 'rxjs'
 import type { Server } from '../../src/raft/state/server.js'
-import { present } from '../rx/present.js'
+import { present } from '../base/rx/present.js'
 
 export interface SilenceOptions {
   readonly raft: { readonly state$: Observable<Server> }

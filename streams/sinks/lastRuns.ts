@@ -1,6 +1,6 @@
 import { concatMap, defer, EMPTY, ignoreElements, type SchedulerLike, skip, throttleTime } from 'rxjs'
 import type { Sink } from '../loop/sink.js'
-import { changesOf } from '../rx/hotInternals.js'
+import { changesOf } from '../base/rx/hotInternals.js'
 import type { OpenStorage } from '../storage/storage.js'
 
 export interface LastRunsOptions {

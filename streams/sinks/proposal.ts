@@ -1,7 +1,7 @@
 import { Observable, type Observer, type Subscriber, type Subscription } from 'rxjs'
 import type { Refusal } from '../../src/raft/error.js'
 import { type LogIndex, logIndex, term, type Term } from '../../src/raft/ids.js'
-import { type Listener, Watcher } from '../rx/watcher.js'
+import { type Listener, Watcher } from '../base/rx/watcher.js'
 import { type Stopped, stoppedSentence } from './stopped.js'
 
 /**

@@ -4,10 +4,10 @@ import type { RaftEvent } from '../../src/raft/event.js'
 import { isSilent } from '../../src/raft/rules/checkQuorum.js'
 import type { Server } from '../../src/raft/state/server.js'
 import { type Snapshot, stateMachineFailed } from '../stateMachine/stateMachine.js'
-import { byteArray, isWhole, whole } from '../options/checks.js'
-import { isBytes, kindOf } from '../options/kind.js'
+import { byteArray, isWhole, whole } from '../base/options/checks.js'
+import { isBytes, kindOf } from '../base/options/kind.js'
 import { type Sink, sinkOf } from '../loop/sink.js'
-import { present } from '../rx/present.js'
+import { present } from '../base/rx/present.js'
 
 /**
  * When the log is compacted (§7), and how the snapshot for it is made.

@@ -4,7 +4,7 @@ import type { RaftEvent, RequestId } from '../../src/raft/event.js'
 import type { NodeId } from '../../src/raft/ids.js'
 import { leaderOf, type Server } from '../../src/raft/state/server.js'
 import { type Sink, sinkOf } from '../loop/sink.js'
-import { Following } from '../rx/following.js'
+import { Following } from '../base/rx/following.js'
 import { LeadershipTransfer, type TransferEvent } from './leadershipTransfer.js'
 
 /**

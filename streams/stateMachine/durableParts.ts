@@ -12,8 +12,8 @@ import {
   type Subscription,
 } from 'rxjs'
 import { type LogIndex, logIndex, type SnapshotRef } from '../../src/raft/ids.js'
-import { isWhole } from '../options/checks.js'
-import { kindOf } from '../options/kind.js'
+import { isWhole } from '../base/options/checks.js'
+import { kindOf } from '../base/options/kind.js'
 import { recoveredTerm } from '../storage/recoveredTerm.js'
 import type { OpenStorage, Storage } from '../storage/storage.js'
 import type { AppliedCommand, DurableStateMachine, OpenStateMachine } from './durableStateMachine.js'

@@ -12,9 +12,9 @@ import {
   skip,
   type Unsubscribable,
 } from 'rxjs'
-import { check, having, optional, text, whole } from '../options/checks.js'
-import { withDefaults } from '../options/given.js'
-import type { IterableObservable } from '../rx/iterable.js'
+import { check, having, optional, text, whole } from '../base/options/checks.js'
+import { withDefaults } from '../base/options/given.js'
+import type { IterableObservable } from '../base/rx/iterable.js'
 import type { Store } from './createStore.js'
 import type { ConnectedStore } from './page/connectStore.js'
 import { living } from './reading.js'

@@ -1,7 +1,7 @@
 import type { Draft } from 'immer'
 import * as t from 'io-ts'
-import { fn, record } from '../options/checks.js'
-import { InvalidOption } from '../options/invalidOption.js'
+import { fn, record } from '../base/options/checks.js'
+import { InvalidOption } from '../base/options/invalidOption.js'
 import { InvalidCommand } from './reducing.js'
 import { type AnyReducer, reducer, type Reducer, type Slice, slice } from './slice.js'
 

@@ -1,5 +1,5 @@
 import type { BehaviorSubject, Observable, SchedulerLike } from 'rxjs'
-import { InvalidOption } from '../options/invalidOption.js'
+import { InvalidOption } from '../base/options/invalidOption.js'
 import type { Carry } from './carry.js'
 import type { Reducing } from './reducing.js'
 import type { Replica } from './replica.js'

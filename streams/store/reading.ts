@@ -1,5 +1,5 @@
 import { type BehaviorSubject, distinctUntilChanged, map, merge, type Observable, skip, takeUntil } from 'rxjs'
-import { IterableObservable } from '../rx/iterable.js'
+import { IterableObservable } from '../base/rx/iterable.js'
 import type { Outbox } from './outbox.js'
 import type { Reducing, State } from './reducing.js'
 import { shallow } from './shallow.js'

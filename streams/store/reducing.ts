@@ -3,8 +3,8 @@ import type { StoreCommand } from '../../src/store/entry.js'
 import { type Flaw, flawOf, isBytes } from '../../src/store/plain.js'
 import { asRestored, exactPatches, trust } from './alike.js'
 import { textOf, valueOf } from './text.js'
-import { InvalidOption } from '../options/invalidOption.js'
-import { explain } from '../options/explain.js'
+import { InvalidOption } from '../base/options/invalidOption.js'
+import { explain } from '../base/options/explain.js'
 import { type AnyReducer, type AnySlice, definition, type SliceDefinition } from './slice.js'
 
 /** The state of all slices, by their names. */

@@ -2,8 +2,8 @@ import type { Draft } from 'immer'
 import type * as t from 'io-ts'
 import { flawOf } from '../../src/store/plain.js'
 import type { StoreCommand } from '../../src/store/entry.js'
-import { fn, having, record, text, whole } from '../options/checks.js'
-import { InvalidOption } from '../options/invalidOption.js'
+import { fn, having, record, text, whole } from '../base/options/checks.js'
+import { InvalidOption } from '../base/options/invalidOption.js'
 
 /**
  * What a reducer knows beside its draft and its payload. It is the same on every server.

@@ -1,5 +1,5 @@
 import { BehaviorSubject, filter, mergeMap, type Observable, scan, skip } from 'rxjs'
-import type { IterableObservable } from '../rx/iterable.js'
+import type { IterableObservable } from '../base/rx/iterable.js'
 import { living, type Reading, readingOf, type ReadingOptions } from './reading.js'
 import type { State } from './reducing.js'
 import type { Replica, StoreChange } from './replica.js'

@@ -20,7 +20,7 @@ import {
 } from 'rxjs'
 import { type Configuration, members, voterSets } from '../../src/raft/state/configuration.js'
 import { freeNameIn } from '../network/tabs/freeName.js'
-import { check, fn, text } from '../options/checks.js'
+import { check, fn, text } from '../base/options/checks.js'
 import type { RaftOptions } from '../server/options.js'
 import { leading, type TabRaft } from './leading.js'
 import { announced, lookMs, tabs$ } from './presence.js'

@@ -1,13 +1,13 @@
 import { fromEvent, map, NEVER, type Observable, type SchedulerLike, startWith } from 'rxjs'
 import { noMembers, votersOnly } from '../../src/raft/state/configuration.js'
 import { nodeId } from '../../src/raft/ids.js'
-import { heldLocks$, type Lock, locked } from '../browser/locks.js'
-import { startWorkerTimer } from '../browser/workerTimers.js'
+import { heldLocks$, type Lock, locked } from '../base/browser/locks.js'
+import { startWorkerTimer } from '../base/browser/workerTimers.js'
 import type { Network } from '../network/network.js'
 import { broadcastNetwork } from '../network/tabs/broadcastNetwork.js'
 import { indexedDbStorage } from '../storage/indexedDb/indexedDbStorage.js'
 import type { Storage } from '../storage/storage.js'
-import { clockWith } from '../time/clock.js'
+import { clockWith } from '../base/time/clock.js'
 
 /** The names of the servers. So many tabs can be open, and the next one waits until one is closed. */
 export const names: ReadonlyArray<string> = ['n1', 'n2', 'n3', 'n4', 'n5', 'n6', 'n7', 'n8', 'n9']

@@ -1,4 +1,4 @@
-import { InvalidOption } from '../options/invalidOption.js'
+import { InvalidOption } from '../base/options/invalidOption.js'
 
 /**
  * Dice for a test or a simulation: uniform in [0, 1). The same seed gives the same numbers on every platform, because

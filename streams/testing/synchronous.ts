@@ -1,5 +1,5 @@
-import { InvalidOption } from '../options/invalidOption.js'
-import { classOf } from '../options/kind.js'
+import { InvalidOption } from '../base/options/invalidOption.js'
+import { classOf } from '../base/options/kind.js'
 
 /** The same function, which throws if it returns a promise. Nothing waits for it, and it would count as true. */
 export const synchronous =

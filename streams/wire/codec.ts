@@ -1,4 +1,4 @@
-import { isBytes, kindOf } from '../options/kind.js'
+import { isBytes, kindOf } from '../base/options/kind.js'
 import { jsonOf } from './json.js'
 
 /**

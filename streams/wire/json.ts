@@ -1,4 +1,4 @@
-import { classOf, kindOf } from '../options/kind.js'
+import { classOf, kindOf } from '../base/options/kind.js'
 
 /** The JSON of a value. Throws a `TypeError` if it has none, or if a part of its contents would be lost. */
 export const jsonOf = (value: unknown): string => {

@@ -1,11 +1,11 @@
 import type { Server as HttpServer } from 'node:http'
 import type { Server as HttpsServer } from 'node:https'
 import type { SchedulerLike } from 'rxjs'
-import { check, fn, having, list, optional, scheduler, text, whole } from '../options/checks.js'
-import { withDefaults } from '../options/given.js'
-import { InvalidOption } from '../options/invalidOption.js'
+import { check, fn, having, list, optional, scheduler, text, whole } from '../base/options/checks.js'
+import { withDefaults } from '../base/options/given.js'
+import { InvalidOption } from '../base/options/invalidOption.js'
 import { defaultClock } from '../server/options.js'
-import { warn } from '../warn.js'
+import { warn } from '../base/warn.js'
 
 /**
  * The options of `serveStore`: a port of its own, or a server of yours.

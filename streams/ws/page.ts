@@ -27,7 +27,7 @@ import type { TunedServeStore } from './options.js'
 import type { Ring } from './ring.js'
 import { historyOf, isProof, proofOf } from './signing.js'
 import type { StateText, StateTexts } from './stateTexts.js'
-import type { ReportBug } from '../http/bugs.js'
+import type { ReportBug } from '../base/http/bugs.js'
 
 /** What the pages of one server share. */
 export interface PagesContext {

@@ -1,7 +1,7 @@
 import type { Server } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { WebSocketServer } from 'ws'
-import { realClock } from '../time/clock.js'
+import { realClock } from '../base/time/clock.js'
 
 /** How long another part of the program may take to answer a request that is not for us. */
 const othersMs = 10_000

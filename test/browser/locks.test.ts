@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, it } from '@jest/globals'
 import { firstValueFrom, lastValueFrom, toArray } from 'rxjs'
-import { heldLocks$, type Lock, locked, released } from '../../streams/browser/locks.js'
+import { heldLocks$, type Lock, locked, released } from '../../streams/base/browser/locks.js'
 import { lockAsBrowsersDo } from './locks.js'
 
 let locks: ReturnType<typeof lockAsBrowsersDo>

@@ -2,7 +2,7 @@ import { expect, it, jest } from '@jest/globals'
 import { resolveObjectURL } from 'node:buffer'
 import { runInNewContext } from 'node:vm'
 import type { Subscription } from 'rxjs'
-import { VirtualScheduler } from '../../streams/time/heapScheduler.js'
+import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 
 /** The timers of a page or of a worker. Their time moves by hand. */
 const timers = () => {
@@ -39,7 +39,7 @@ const page = async ({ forbids = false } = {}) => {
   const { setTimeout, clearTimeout } = own
   Object.assign(globalThis, { Worker, setTimeout, clearTimeout })
   jest.resetModules()
-  const { startWorkerTimer } = await import('../../streams/browser/workerTimers.js')
+  const { startWorkerTimer } = await import('../../streams/base/browser/workerTimers.js')
   /** The workers have read their messages. */
   const settled = async (): Promise<void> => {
     await Promise.all(started)

@@ -17,8 +17,8 @@ import { userFile } from '../../cli/server/users.js'
 import { played } from '../../cli/sim/played.js'
 import { playFile } from '../../streams/testing/scenario/check.js'
 import { toNdjson } from '../../streams/testing/trace/line.js'
-import { textIn } from '../../streams/text/file.js'
-import { credentialFiles } from '../../streams/tls/credentialFiles.js'
+import { textIn } from '../../streams/base/text/file.js'
+import { credentialFiles } from '../../streams/base/tls/credentialFiles.js'
 import { lines } from '../trace/example.js'
 
 const folder = mkdtempSync(join(tmpdir(), 'rxraft-files-'))

@@ -5,7 +5,7 @@ import { oldSpaceOf, shareOf } from '../../cli/server/memory.js'
 import { memoryWarnings } from '../../cli/server/warnings.js'
 import { limitsFrom, unlimited } from '../../src/kv/limits.js'
 import { emptyStore } from '../../src/kv/store.js'
-import { IterableObservable } from '../../streams/rx/iterable.js'
+import { IterableObservable } from '../../streams/base/rx/iterable.js'
 import { record } from '../kvService/cluster.js'
 
 const MiB = 2 ** 20

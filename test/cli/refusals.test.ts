@@ -4,7 +4,7 @@ import { initialView } from '../../cli/view/model.js'
 import { reduce } from '../../cli/view/reduce.js'
 import { type Refusal, refusals } from '../../streams/kv/story/refusals.js'
 import { toldBy } from '../../cli/view/tell.js'
-import { VirtualScheduler } from '../../streams/time/heapScheduler.js'
+import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 import { marblesWith } from '../../streams/testing.js'
 import { seen } from '../streams/cluster.js'
 

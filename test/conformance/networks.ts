@@ -10,7 +10,7 @@ import type { Ports } from '../../streams/network/port/options.js'
 import { tcpNetwork } from '../../streams/network/tcp/tcpNetwork.js'
 import type { NetworkConformance } from '../../streams/testing/conformance/networkConformance.js'
 import { seeded } from '../../streams/testing/random.js'
-import { VirtualScheduler } from '../../streams/time/heapScheduler.js'
+import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 import { webSocketNetwork } from '../../streams/ws/network/webSocketNetwork.js'
 import { host, nowhere } from '../network/tcp/cluster.js'
 

@@ -5,7 +5,7 @@ import { afterAll, afterEach, describe, expect, it, jest } from '@jest/globals'
 import { from, type Observable, Subscription } from 'rxjs'
 import { type Answer, type Sql, sqlite } from '../../examples/sqlite/sqlite.js'
 import { logIndex, term } from '../../src/raft/ids.js'
-import { present } from '../../streams/rx/present.js'
+import { present } from '../../streams/base/rx/present.js'
 import type { OpenStateMachine } from '../../streams/stateMachine/durableStateMachine.js'
 
 const folder = fs.mkdtempSync(join(tmpdir(), 'rxraft-sqlite-'))

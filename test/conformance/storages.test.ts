@@ -1,7 +1,7 @@
 import { describe, it } from '@jest/globals'
 import { memoryStorage } from '../../streams/storage/memory/memoryStorage.js'
 import { storageConformance } from '../../streams/testing/conformance/storageConformance.js'
-import { VirtualScheduler } from '../../streams/time/heapScheduler.js'
+import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 import { configuration, incarnation } from '../storage/values.js'
 import { inLevel } from './level.js'
 import { inMemory, onDisk } from './storages.js'

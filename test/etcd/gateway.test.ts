@@ -7,7 +7,7 @@ import type { EtcdListening } from '../../streams/etcd/kvEtcd.js'
 import { createKvServer, type KvServer } from '../../streams/kv/server/kvServer.js'
 import { memoryNetwork } from '../../streams/network/memory/memoryNetwork.js'
 import { memoryStorage } from '../../streams/storage/memory/memoryStorage.js'
-import { createClock } from '../../streams/time/clock.js'
+import { createClock } from '../../streams/base/time/clock.js'
 import { ask } from '../kvService/httpCluster.js'
 import { listen } from './listen.js'
 

@@ -21,7 +21,7 @@ import { clusterService } from '../../streams/etcd/services/cluster.js'
 import { electionService } from '../../streams/etcd/services/turns.js'
 import type { Status } from '../../streams/etcd/status.js'
 import type { KvServer } from '../../streams/kv/server/kvServer.js'
-import { VirtualScheduler } from '../../streams/time/heapScheduler.js'
+import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 import { record } from '../kvService/cluster.js'
 
 /* What etcd's clients are told when a server has no plain answer. */

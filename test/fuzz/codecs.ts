@@ -14,8 +14,8 @@ import {
   encodeSnapshot,
 } from '../../src/kv/index.js'
 import { decodeReplies, decodeRequests, encodeReplies, encodeRequests } from '../../streams/kv/batchCodec.js'
-import { encodePiece, parameters, splitUrl } from '../../streams/http/path.js'
-import { sseReader } from '../../streams/http/sse.js'
+import { encodePiece, parameters, splitUrl } from '../../streams/base/http/path.js'
+import { sseReader } from '../../streams/base/http/sse.js'
 import { messageIn } from '../../streams/kv/json/events.js'
 import { jsonOfChange } from '../../streams/kv/json/items.js'
 import { announcementFrame, readAnnouncement } from '../../streams/network/tcp/announcement.js'

@@ -5,7 +5,7 @@ import { memoryNetwork } from '../../streams/network/memory/memoryNetwork.js'
 import { createRaft, type Raft } from '../../streams/server/createRaft.js'
 import { memoryStorage } from '../../streams/storage/memory/memoryStorage.js'
 import type { Founders } from '../../streams/storage/hostStorage.js'
-import { VirtualScheduler } from '../../streams/time/heapScheduler.js'
+import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 import { utf8 } from '../../streams/wire/codec.js'
 import { dice } from '../streams/cluster.js'
 

@@ -4,7 +4,7 @@ import { either } from 'fp-ts'
 import { serial, sessionId } from '../../src/kv/ids.js'
 import { decodeReplies, decodeRequests, encodeReplies, encodeRequests } from '../../streams/kv/batchCodec.js'
 import { isFailure, type KvReply, replyMessage } from '../../streams/kv/reply.js'
-import { sseReader } from '../../streams/http/sse.js'
+import { sseReader } from '../../streams/base/http/sse.js'
 
 const requests = fc.array(fc.uint8Array({ maxLength: 300 }), { maxLength: 20 })
 

@@ -4,7 +4,7 @@ import { anonymous } from '../../src/kv/command.js'
 import { leaseId } from '../../src/kv/ids.js'
 import { emptyStore } from '../../src/kv/store.js'
 import { carrier } from '../../streams/kv/server/carrier.js'
-import { VirtualScheduler } from '../../streams/time/heapScheduler.js'
+import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 import { record } from './cluster.js'
 
 const grant = { caller: anonymous, command: { _tag: 'GrantLease', id: leaseId('a'.repeat(16)), ttlMs: 1_000 } } as const

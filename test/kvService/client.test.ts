@@ -6,7 +6,7 @@ import { revision } from '../../src/kv/ids.js'
 import { key, single } from '../../src/kv/key.js'
 import { type ClientError, createClient, json, valuesOf, when } from '../../streams/kv.js'
 import type { Delivery, Transport } from '../../streams/kv/transport.js'
-import { VirtualScheduler } from '../../streams/time/heapScheduler.js'
+import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 import { bytes, ids, last, record, text, virtualCluster } from './cluster.js'
 import { lossy } from './lossy.js'
 

@@ -1,5 +1,5 @@
 import { type Observable } from 'rxjs'
-import { VirtualScheduler } from '../../streams/time/heapScheduler.js'
+import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 import type { Client } from '../../streams/kv/client/client.js'
 import { createClient } from '../../streams/kv/client/createClient.js'
 import type { ClientOptions } from '../../streams/kv/client/options.js'

@@ -9,7 +9,7 @@ import { nodeId } from '../../src/raft/ids.js'
 import { diskState } from '../../streams/kv/disk/diskState.js'
 import type { FollowerMetrics } from '../../streams/server/metrics.js'
 import { type DiskFigures, dueAlarms } from '../../streams/kv/server/diskAlarms.js'
-import { realClock } from '../../streams/time/clock.js'
+import { realClock } from '../../streams/base/time/clock.js'
 import { last, record, type VirtualCluster, virtualCluster } from './cluster.js'
 
 const put = (name: string, bytes = 10_000): KvCommand => ({ _tag: 'Put', key: key(name), value: new Uint8Array(bytes), prevKv: false })

@@ -44,7 +44,7 @@ it('the page on HTTP names every bound with its default', () => {
 })
 
 it('the page on HTTP lists every tag under its status, and no other', () => {
-  const sources = ['streams/http', 'streams/kv/http', 'streams/kv/json']
+  const sources = ['streams/base/http', 'streams/kv/http', 'streams/kv/json']
     .flatMap((room) => readdirSync(new URL(room, root)).map((name) => read(`${room}/${name}`)))
     .join('\n')
   const problems = [...sources.matchAll(/problem\(\s*(\d{3}),\s*'(\w+)'/g)].map(([, status, tag]) => `${status} ${tag}`)

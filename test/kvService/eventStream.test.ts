@@ -7,7 +7,7 @@ import type { Change } from '../../src/kv/keyValue.js'
 import { eventStream } from '../../streams/kv/http/eventStream.js'
 import type { HttpContext } from '../../streams/kv/http/httpContext.js'
 import { oncePerTurn } from '../../streams/kv/oncePerTurn.js'
-import { VirtualScheduler } from '../../streams/time/heapScheduler.js'
+import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 
 it('a thousand watches cost one JSON of a change, and nothing of it stays after the turn', () => {
   const scheduler = new VirtualScheduler()

@@ -7,7 +7,7 @@ import { memoryNetwork } from '../../streams/network/memory/memoryNetwork.js'
 import { memoryStorage } from '../../streams/storage/memory/memoryStorage.js'
 import { ids } from './cluster.js'
 import type { Network } from '../../streams/network/network.js'
-import { present } from '../../streams/rx/present.js'
+import { present } from '../../streams/base/rx/present.js'
 
 export interface Answer {
   readonly status: number

@@ -6,7 +6,7 @@ import { BehaviorSubject } from 'rxjs'
 import type { KvUser } from '../../streams/kv/access.js'
 import type { Dashboard } from '../../streams/kv/dashboard/state.js'
 import { folderAbove, pagesOf } from '../../streams/kv/http/pages.js'
-import { type ServerSentEvent, sseReader } from '../../streams/http/sse.js'
+import { type ServerSentEvent, sseReader } from '../../streams/base/http/sse.js'
 import { heard } from '../../web/dashboard/heard.js'
 import { errorOf, httpCluster, type HttpCluster } from './httpCluster.js'
 

@@ -10,7 +10,7 @@ import { tunedHttp } from '../../streams/kv/http/options.js'
 import { createKvServer } from '../../streams/kv/server/kvServer.js'
 import { memoryNetwork } from '../../streams/network/memory/memoryNetwork.js'
 import { memoryStorage } from '../../streams/storage/memory/memoryStorage.js'
-import { VirtualScheduler } from '../../streams/time/heapScheduler.js'
+import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 import { ask, errorOf, httpCluster, type HttpCluster, listen } from './httpCluster.js'
 
 let cleanUp: (() => void)[] = []

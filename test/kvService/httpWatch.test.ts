@@ -3,7 +3,7 @@ import { type ClientRequest, type IncomingMessage, request as httpRequest } from
 import { firstValueFrom } from 'rxjs'
 import { anonymous } from '../../src/kv/command.js'
 import { revision } from '../../src/kv/ids.js'
-import { type ServerSentEvent, sseReader } from '../../streams/http/sse.js'
+import { type ServerSentEvent, sseReader } from '../../streams/base/http/sse.js'
 import { errorOf, httpCluster, type HttpCluster } from './httpCluster.js'
 
 let cleanUp: (() => void)[] = []

@@ -2,7 +2,7 @@ import { describe, expect, it } from '@jest/globals'
 import { map, timer } from 'rxjs'
 import { load } from '../../streams/kv/client/load.js'
 import { ClientError, closed, type Outcome } from '../../streams/kv/client/outcome.js'
-import { VirtualScheduler } from '../../streams/time/heapScheduler.js'
+import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 import { record } from './cluster.js'
 
 /** A load whose entries take 10 ms each. The store refuses `no`, and an entry that is no text cannot be put. */

@@ -2,7 +2,7 @@ import { expect, it } from '@jest/globals'
 import { mergeMap } from 'rxjs'
 import { isComplete } from '../../src/shards/duties.js'
 import { machineMembers } from '../../streams/kv/http/machineMembers.js'
-import { present } from '../../streams/rx/present.js'
+import { present } from '../../streams/base/rx/present.js'
 import { machinesOf } from '../shards/cluster.js'
 
 it('a machine that lost its disk comes back to all its groups when it is readmitted', () => {

@@ -5,7 +5,7 @@ import { key } from '../../src/kv/key.js'
 import { createClient } from '../../streams/kv/client/createClient.js'
 import { memoryTransport } from '../../streams/kv/memoryTransport.js'
 import type { Delivery, Transport } from '../../streams/kv/transport.js'
-import { VirtualScheduler } from '../../streams/time/heapScheduler.js'
+import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 import { ids, record, virtualCluster } from './cluster.js'
 
 /** What a machine does with a batch: it refuses the call, says nothing, leads after so many ms, or names a leader. */

@@ -4,11 +4,11 @@ import { Socket } from 'node:net'
 import { Duplex, PassThrough } from 'node:stream'
 import { setImmediate } from 'node:timers/promises'
 import { BehaviorSubject } from 'rxjs'
-import type { HttpAnswer } from '../../streams/http/answer.js'
-import { byteBudget } from '../../streams/http/byteBudget.js'
+import type { HttpAnswer } from '../../streams/base/http/answer.js'
+import { byteBudget } from '../../streams/base/http/byteBudget.js'
 import type { HttpContext } from '../../streams/kv/http/httpContext.js'
-import { reply } from '../../streams/http/send.js'
-import { VirtualScheduler } from '../../streams/time/heapScheduler.js'
+import { reply } from '../../streams/base/http/send.js'
+import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 
 const answerStallMs = 1_000
 

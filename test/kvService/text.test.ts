@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import { either } from 'fp-ts'
 import { key, keyOfBytes } from '../../src/kv/key.js'
-import { decodePiece, encodePiece } from '../../streams/http/path.js'
+import { decodePiece, encodePiece } from '../../streams/base/http/path.js'
 import { isText, keyOfText, textOfKey } from '../../streams/kv/text.js'
 
 const byteOrderMark = '\uFEFFbegins'

@@ -8,7 +8,7 @@ import { type Clerk, labNetwork, makeClerk, memoryPersister, startKvServer } fro
 import { kvMachine, KvRequest } from '../../streams/lab/kv/state.js'
 import { encodeCommand, encodeReply, isFrom, jsonOf, withoutCaller } from '../../streams/lab/service/messages.js'
 import { seeded } from '../../streams/testing.js'
-import { VirtualScheduler } from '../../streams/time/heapScheduler.js'
+import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 
 const seed = Number(process.env['SEED'] ?? 1)
 

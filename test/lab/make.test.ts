@@ -2,7 +2,7 @@ import { describe, expect, it } from '@jest/globals'
 import { firstValueFrom, from, map, NEVER, type ObservableInput, Subject, take, timeout, toArray } from 'rxjs'
 import { logIndex, messageSeq, nodeId, term } from '../../src/raft/ids.js'
 import type { AppendEntries, Message } from '../../src/raft/messages.js'
-import { VirtualScheduler } from '../../streams/time/heapScheduler.js'
+import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 import { admit } from '../../streams/network/inbound.js'
 import {
   type ApplyMsg,
@@ -15,7 +15,7 @@ import {
   type Rf,
   UnreadableRaftState,
 } from '../../streams/lab.js'
-import { InvalidOption } from '../../streams/options/invalidOption.js'
+import { InvalidOption } from '../../streams/base/options/invalidOption.js'
 import { encodeMessage } from '../../streams/wire/message.js'
 import { seeded } from '../../streams/testing/random.js'
 

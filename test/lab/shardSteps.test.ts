@@ -3,7 +3,7 @@ import { labNetwork, makeShardCtrlerClerk, memoryPersister, type ShardConfig, st
 import { noGroups } from '../../streams/lab/shards/config.js'
 import { departed, forgetOf, type GroupCommand, groupMachine, type GroupState, installOf } from '../../streams/lab/shards/group.js'
 import { seeded } from '../../streams/testing.js'
-import { VirtualScheduler } from '../../streams/time/heapScheduler.js'
+import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 
 const groups = (...gids: ReadonlyArray<number>): ShardConfig['groups'] => Object.fromEntries(gids.map((gid) => [gid, [`${gid}-0`]]))
 

@@ -21,7 +21,7 @@ const run = (...asked: ReadonlyArray<string>): Promise<Run> =>
   })
 
 it('the score counts the mutants that tests notice, and lists the others', async () => {
-  const noticed = 'streams/tls/credentialFiles.ts'
+  const noticed = 'streams/base/tls/credentialFiles.ts'
   const unseen = 'src/raft/quorum.ts'
   const { code, stdout } = await run(noticed, unseen, '--tests', 'test/tls', '--mutants', '3', '--json')
   const { paths } = JSON.parse(stdout) as Report

@@ -6,7 +6,7 @@ import { messagePortNetwork } from '../../streams/network/port/messagePortNetwor
 import type { MessagePortLike, MessagePortNetworkOptions, Ports } from '../../streams/network/port/options.js'
 import type { NetworkEvent, NetworkUser } from '../../streams/network/network.js'
 import { numbered } from '../../streams/testing/conformance/everyMessage.js'
-import { VirtualScheduler } from '../../streams/time/heapScheduler.js'
+import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 import { encodeMessage } from '../../streams/wire/message.js'
 
 /* What test/conformance does not say of the network over ports: its bounds, and ends that do not fit together. */

@@ -2,7 +2,7 @@ import { describe, expect, it } from '@jest/globals'
 import { signOfLife, writtenIn } from '../../streams/network/tcp/signOfLife.js'
 import { FrameReader } from '../../streams/network/tcp/frame.js'
 import { silence } from '../../streams/network/silence.js'
-import { VirtualScheduler } from '../../streams/time/heapScheduler.js'
+import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 
 describe('the silence of a socket', () => {
   it('is told after `idleTimeoutMs`; signs of life are given until then', () => {

@@ -7,7 +7,7 @@ import { memoryNetwork } from '../../streams/network/memory/memoryNetwork.js'
 import { createRaft } from '../../streams/server/createRaft.js'
 import type { StopReason } from '../../streams/server/stopReason.js'
 import { memoryStorage } from '../../streams/storage/memory/memoryStorage.js'
-import { VirtualScheduler } from '../../streams/time/heapScheduler.js'
+import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 
 it('a server is stopped by a committed entry of a later version, with a sentence', () => {
   const scheduler = new VirtualScheduler()

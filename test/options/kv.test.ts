@@ -18,7 +18,7 @@ import { checkedStep } from '../../src/raft/invariants.js'
 import { memoryNetwork } from '../../streams/network/memory/memoryNetwork.js'
 import { defaultTuning } from '../../streams/server/options.js'
 import { memoryStorage } from '../../streams/storage/memory/memoryStorage.js'
-import { realClock } from '../../streams/time/clock.js'
+import { realClock } from '../../streams/base/time/clock.js'
 import { outcomeOf, rowsOf } from './table.js'
 
 const network = memoryNetwork()

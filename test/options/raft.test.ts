@@ -22,7 +22,7 @@ import { type DiskOptions, diskStorage } from '../../streams/storage/disk/diskSt
 import { nodeFileSystem } from '../../streams/storage/disk/fileSystem.js'
 import { recoverCluster, type Recovery } from '../../streams/storage/disk/recoverCluster.js'
 import { memoryStorage, type MemoryStorageOptions } from '../../streams/storage/memory/memoryStorage.js'
-import { createClock, realClock } from '../../streams/time/clock.js'
+import { createClock, realClock } from '../../streams/base/time/clock.js'
 import { bytes } from '../../streams/wire/codec.js'
 import { rowsOf } from './table.js'
 

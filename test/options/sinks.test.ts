@@ -7,7 +7,7 @@ import { broadcastNetwork, type BroadcastNetworkOptions } from '../../streams/ne
 import { memoryStorage } from '../../streams/storage/memory/memoryStorage.js'
 import { type NetworkConformance, networkConformance } from '../../streams/testing/conformance/networkConformance.js'
 import { type StorageConformance, storageConformance } from '../../streams/testing/conformance/storageConformance.js'
-import { realClock } from '../../streams/time/clock.js'
+import { realClock } from '../../streams/base/time/clock.js'
 import type { WebSocketNetworkOptions } from '../../streams/ws/network/options.js'
 import { webSocketNetwork } from '../../streams/ws/network/webSocketNetwork.js'
 import { rowsOf } from './table.js'

@@ -14,7 +14,7 @@ import { headIn, repeat } from '../../streams/recorder/recorded.js'
 import { StepReader } from '../../streams/recorder/stepReader.js'
 import { StepWriter } from '../../streams/recorder/stepWriter.js'
 import { memoryStorage } from '../../streams/storage/memory/memoryStorage.js'
-import { VirtualScheduler } from '../../streams/time/heapScheduler.js'
+import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 
 let directory: string
 beforeEach(() => {

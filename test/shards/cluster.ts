@@ -4,7 +4,7 @@ import { memoryNetwork } from '../../streams/network/memory/memoryNetwork.js'
 import { createShardedServer, type ShardedServer } from '../../streams/shards/shardedServer.js'
 import type { ShardedServerOptions } from '../../streams/shards/options.js'
 import { memoryStorage } from '../../streams/storage/memory/memoryStorage.js'
-import { VirtualScheduler } from '../../streams/time/heapScheduler.js'
+import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 import { dice, last } from '../kvService/cluster.js'
 
 /** Machines of a sharded store, in virtual time. Their disks survive `crash`. */

@@ -6,7 +6,7 @@ import { diskStorage } from '../../streams/storage/disk/diskStorage.js'
 import { SimulatedDirectory } from '../../streams/storage/simulated/simulatedDirectory.js'
 import { SimulatedFiles, simulatedPath } from '../../streams/storage/simulated/simulatedFiles.js'
 import { atOnce, foundIn } from '../../streams/testing/simulate/decay.js'
-import { VirtualScheduler } from '../../streams/time/heapScheduler.js'
+import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 import { done, opened, perform } from './use.js'
 import { command, configuration, hardState, incarnation, persist, pointer } from './values.js'
 

@@ -4,7 +4,7 @@ import { memoryStorage } from '../../streams/storage/memory/memoryStorage.js'
 import { createStore, type Store } from '../../streams/store/createStore.js'
 import type { StoreOptions } from '../../streams/store/options.js'
 import { type AnySlice, reducer, slice, type StateOf } from '../../streams/store/slice.js'
-import { VirtualScheduler } from '../../streams/time/heapScheduler.js'
+import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 import { dice, last } from '../kvService/cluster.js'
 
 export interface Todo {

@@ -9,7 +9,7 @@ import { Reducing } from '../../streams/store/reducing.js'
 import type { StoreResult } from '../../streams/store/replica.js'
 import { reducer, slice } from '../../streams/store/slice.js'
 import { valueOf } from '../../streams/store/text.js'
-import { VirtualScheduler } from '../../streams/time/heapScheduler.js'
+import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 import { record } from '../kvService/cluster.js'
 
 const list = slice({

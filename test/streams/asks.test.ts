@@ -4,7 +4,7 @@ import { memoryNetwork } from '../../streams/network/memory/memoryNetwork.js'
 import type { Answering } from '../../streams/server/asks.js'
 import { createRaft } from '../../streams/server/createRaft.js'
 import { memoryStorage } from '../../streams/storage/memory/memoryStorage.js'
-import { VirtualScheduler } from '../../streams/time/heapScheduler.js'
+import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 import { dice } from './cluster.js'
 
 const ids = ['n1', 'n2', 'n3']

@@ -1,5 +1,5 @@
 import { map, type Observable } from 'rxjs'
-import { VirtualScheduler } from '../../streams/time/heapScheduler.js'
+import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 import type { ApplyMsg, StateMachine } from '../../streams/stateMachine/stateMachine.js'
 import { utf8 } from '../../streams/wire/codec.js'
 import { createRaft, type Raft } from '../../streams/server/createRaft.js'

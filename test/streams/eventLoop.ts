@@ -1,4 +1,4 @@
-import { createClock } from '../../streams/time/clock.js'
+import { createClock } from '../../streams/base/time/clock.js'
 
 /**
  * An event loop that the test turns by hand. It has the order of Node: timers first, then input, then `soon`. Time

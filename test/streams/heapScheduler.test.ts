@@ -15,7 +15,7 @@ import {
   take,
   timer,
 } from 'rxjs'
-import { VirtualScheduler } from '../../streams/time/heapScheduler.js'
+import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 import { Alarm } from '../../streams/testing/simulate/alarm.js'
 
 /** The slow, obvious twin: it searches all its actions for the next one. */

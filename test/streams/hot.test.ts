@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import { config, EMPTY, Observable, Subject, take, throwError } from 'rxjs'
-import { changesOf, endedBy, Hot, HotByTag, Latest, SharedEnd } from '../../streams/rx/hotInternals.js'
+import { changesOf, endedBy, Hot, HotByTag, Latest, SharedEnd } from '../../streams/base/rx/hotInternals.js'
 
 describe('a hot stream', () => {
   it('gives each value to the present subscribers, in the order of their subscriptions', () => {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
-import { VirtualScheduler } from '../../streams/time/heapScheduler.js'
-import { pauseGuard } from '../../streams/time/pauseGuard.js'
+import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
+import { pauseGuard } from '../../streams/base/time/pauseGuard.js'
 import { cluster, now, seen } from './cluster.js'
 
 const leases = { maxClockDrift: 0.1 }

@@ -8,7 +8,7 @@ import { createRaft, type Raft } from '../../streams/server/createRaft.js'
 import { type Membership, membershipRequest, type ServerToAdd } from '../../streams/server/membershipRequest.js'
 import { MembershipError, type MembershipStage } from '../../streams/sinks/membershipStory.js'
 import { memoryStorage, type MemoryStorage } from '../../streams/storage/memory/memoryStorage.js'
-import { VirtualScheduler } from '../../streams/time/heapScheduler.js'
+import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 import { utf8 } from '../../streams/wire/codec.js'
 import { dice } from './cluster.js'
 

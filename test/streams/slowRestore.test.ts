@@ -3,7 +3,7 @@ import { EMPTY, of, Subject } from 'rxjs'
 import { noMembers } from '../../src/raft/state/configuration.js'
 import { createRaft, memoryNetwork, memoryStorage } from '../../streams/index.js'
 import type { AppliedCommand, OpenStateMachine } from '../../streams/stateMachine/durableStateMachine.js'
-import { VirtualScheduler } from '../../streams/time/heapScheduler.js'
+import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 import { dice } from './cluster.js'
 
 it('a new server that reads its snapshot for long gets no second one, and becomes a voter', async () => {

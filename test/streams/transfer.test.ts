@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import { InvalidOption } from '../../streams/options/invalidOption.js'
+import { InvalidOption } from '../../streams/base/options/invalidOption.js'
 import { TransferError, transferSentence } from '../../streams/sinks/leadershipTransfer.js'
 import type { TransferEvent, TransferFailure } from '../../streams/sinks/leadershipTransfer.js'
 import { nodeId, term } from '../../src/raft/ids.js'

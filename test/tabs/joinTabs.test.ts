@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import { InvalidOption } from '../../streams/options/invalidOption.js'
+import { InvalidOption } from '../../streams/base/options/invalidOption.js'
 import { now, story } from '../streams/cluster.js'
 import { browser, clusterOf, type Tab } from './browser.js'
 

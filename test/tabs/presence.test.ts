@@ -2,7 +2,7 @@ import { expect, it } from '@jest/globals'
 import { BehaviorSubject } from 'rxjs'
 import { announced, tabs$ } from '../../streams/tabs/presence.js'
 import type { Site } from '../../streams/tabs/site.js'
-import { VirtualScheduler } from '../../streams/time/heapScheduler.js'
+import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 import { tabLocks } from './browser.js'
 
 /** A site in virtual time, with locks that are taken already. */

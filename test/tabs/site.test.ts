@@ -5,7 +5,7 @@ import { joinTabs } from '../../streams/tabs/joinTabs.js'
 import { siteOf } from '../../streams/tabs/site.js'
 import { NetworkUse } from '../../streams/testing/conformance/networkTrial.js'
 import { opened } from '../../streams/testing/conformance/use.js'
-import { InvalidOption } from '../../streams/options/invalidOption.js'
+import { InvalidOption } from '../../streams/base/options/invalidOption.js'
 import { lockAsBrowsersDo } from '../browser/locks.js'
 import { seen } from '../streams/cluster.js'
 

@@ -13,7 +13,7 @@ import { Gate } from '../../streams/testing/simulate/gate.js'
 import type { DiskFaults, DiskOwner } from '../../streams/testing/simulate/machineDisk.js'
 import { seeded } from '../../streams/testing/random.js'
 import { simulate } from '../../streams/testing/simulate.js'
-import { VirtualScheduler } from '../../streams/time/heapScheduler.js'
+import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 import { command, configuration, done, hardState, incarnation, persist, withDisk } from '../storage/support.js'
 
 const owner: DiskOwner = { id: nodeId('n1'), incarnation: incarnation as Incarnation, members: [nodeId('n1')] }

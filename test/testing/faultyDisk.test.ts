@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import type { Persist } from '../../src/raft/effect.js'
 import { logIndex } from '../../src/raft/ids.js'
-import { VirtualScheduler } from '../../streams/time/heapScheduler.js'
+import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 import { memoryStorage } from '../../streams/storage/memory/memoryStorage.js'
 import type { OpenStorage, StorageError } from '../../streams/storage/storage.js'
 import { FaultyDisk, firstRecords } from '../../streams/testing/simulate/faultyDisk.js'

@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import { timer } from 'rxjs'
-import { VirtualScheduler } from '../../streams/time/heapScheduler.js'
+import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 import { simulate } from '../../streams/testing/simulate.js'
 import type { PlannedRound } from '../../streams/testing/simulate/plan.js'
 import type { Workload } from '../../streams/testing/simulate/workload.js'

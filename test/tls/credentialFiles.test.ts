@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { concatMap, firstValueFrom, lastValueFrom, ReplaySubject, Subject, take, tap, toArray } from 'rxjs'
 import { certify, newAuthority } from '../../cli/certificates/certificate.js'
-import { VirtualScheduler } from '../../streams/time/heapScheduler.js'
-import { credentialFiles } from '../../streams/tls/credentialFiles.js'
+import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
+import { credentialFiles } from '../../streams/base/tls/credentialFiles.js'
 
 const directory = mkdtempSync(join(tmpdir(), 'rxraft-credentials-'))
 afterAll(() => rmSync(directory, { recursive: true }))

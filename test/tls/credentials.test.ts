@@ -2,10 +2,10 @@ import { describe, expect, it } from '@jest/globals'
 import { either } from 'fp-ts'
 import { lastValueFrom, NEVER, of, take, toArray } from 'rxjs'
 import { certify, newAuthority } from '../../cli/certificates/certificate.js'
-import { realClock } from '../../streams/time/clock.js'
-import { VirtualScheduler } from '../../streams/time/heapScheduler.js'
-import { checkCredentials, renewals, troubleWith } from '../../streams/tls/credentials.js'
-import { rereading } from '../../streams/tls/rereading.js'
+import { realClock } from '../../streams/base/time/clock.js'
+import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
+import { checkCredentials, renewals, troubleWith } from '../../streams/base/tls/credentials.js'
+import { rereading } from '../../streams/base/tls/rereading.js'
 
 const valid = { from: new Date(0), until: new Date(Date.UTC(2100, 0)) }
 const authority = await newAuthority('test', valid)

@@ -213,7 +213,7 @@ describe('the checker is independent of what it checks', () => {
 
   it('and neither do the types of a line know the core', () => {
     const line = sourcesIn('streams/testing/trace').filter(({ path }) => path.endsWith('/line.ts'))
-    expect(line.flatMap(importsOf).map(({ target }) => target)).toEqual(['fp-ts', 'io-ts', 'streams/text/plain.ts'])
+    expect(line.flatMap(importsOf).map(({ target }) => target)).toEqual(['fp-ts', 'io-ts', 'streams/base/text/plain.ts'])
   })
 })
 

@@ -5,7 +5,7 @@ import { type AddressInfo, connect } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { Subscription } from 'rxjs'
 import { WebSocket, WebSocketServer } from 'ws'
-import { realClock } from '../../streams/time/clock.js'
+import { realClock } from '../../streams/base/time/clock.js'
 import { SocketServer } from '../../streams/ws/socketServer.js'
 import { stranger } from './sockets.js'
 

@@ -1,6 +1,6 @@
 import { expect, it } from '@jest/globals'
 import type { Replica } from '../../streams/store/replica.js'
-import { VirtualScheduler } from '../../streams/time/heapScheduler.js'
+import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 import { Ring } from '../../streams/ws/ring.js'
 import { type StateText, StateTexts } from '../../streams/ws/stateTexts.js'
 

@@ -1,5 +1,5 @@
 import type { Dashboard } from '../../streams/kv/dashboard/state.js'
-import { sseReader } from '../../streams/http/sse.js'
+import { sseReader } from '../../streams/base/http/sse.js'
 import { heard } from './heard.js'
 import { messageOf } from './message.js'
 

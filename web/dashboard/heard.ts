@@ -1,6 +1,6 @@
 import { applyPatches, enablePatches, type Patch } from 'immer'
 import type { Dashboard } from '../../streams/kv/dashboard/state.js'
-import type { ServerSentEvent } from '../../streams/http/sse.js'
+import type { ServerSentEvent } from '../../streams/base/http/sse.js'
 
 /** The dashboard after an event of `/v1/dashboard`: the whole state, or patches for the one before. */
 export const heard = (before: Dashboard | null, { event, data }: ServerSentEvent): Dashboard | null => {

@@ -14,7 +14,7 @@ import {
 import { type Configuration, isVoter, membersOf } from '../../../src/raft/state/configuration.js'
 import { isFailure } from '../../kv/json/members.js'
 import type { ToldFailure, ToldStage } from '../../kv/toldStage.js'
-import { present } from '../../rx/present.js'
+import { present } from '../../base/rx/present.js'
 import type { Membership } from '../../server/membershipRequest.js'
 import { membershipFailure } from '../../sinks/membershipStory.js'
 import type { ClientUrls } from '../clientUrls.js'

@@ -1,5 +1,5 @@
 import { combineLatest, concat, distinctUntilChanged, map, mergeMap, NEVER, of, take } from 'rxjs'
-import { present } from '../../rx/present.js'
+import { present } from '../../base/rx/present.js'
 import type { EtcdContext } from '../context.js'
 import { type Method, streaming, unary } from '../grpc.js'
 import { field, message, text, uint32 } from '../protobuf.js'

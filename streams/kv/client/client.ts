@@ -1,6 +1,6 @@
 import type { Observable } from 'rxjs'
 import type { KvCommand } from '../../../src/kv/command.js'
-import type { IterableObservable } from '../../rx/iterable.js'
+import type { IterableObservable } from '../../base/rx/iterable.js'
 import type { RangeOptions } from '../rangeOptions.js'
 import type { CallOptions, KvReadOptions } from './asking.js'
 import type { KvChanges, KvConflict, KvDeleted, KvItem, KvPage, KvWritten } from './items.js'

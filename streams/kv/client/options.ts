@@ -1,9 +1,9 @@
 import type { SchedulerLike } from 'rxjs'
 import { defaultMaxUnanswered } from '../../../src/kv/limits.js'
-import { check, flag, fn, having, list, scheduler, span, text, whole } from '../../options/checks.js'
-import { withDefaults } from '../../options/given.js'
-import { InvalidOption } from '../../options/invalidOption.js'
-import { realClock } from '../../time/clock.js'
+import { check, flag, fn, having, list, scheduler, span, text, whole } from '../../base/options/checks.js'
+import { withDefaults } from '../../base/options/given.js'
+import { InvalidOption } from '../../base/options/invalidOption.js'
+import { realClock } from '../../base/time/clock.js'
 import type { Transport } from '../transport.js'
 
 /**

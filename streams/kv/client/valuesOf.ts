@@ -1,5 +1,5 @@
 import { map } from 'rxjs'
-import { IterableObservable } from '../../rx/iterable.js'
+import { IterableObservable } from '../../base/rx/iterable.js'
 import { jsonOf } from '../../wire/json.js'
 import type { RangeOptions } from '../rangeOptions.js'
 import type { CallOptions, KvReadOptions } from './asking.js'

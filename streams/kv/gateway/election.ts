@@ -1,7 +1,7 @@
 import { defer, EMPTY, ignoreElements, type Observable, type SchedulerLike, takeUntil, takeWhile, timer } from 'rxjs'
 import { isElectable } from '../../../src/raft/rules/membership.js'
 import { leaderOf, type Server } from '../../../src/raft/state/server.js'
-import { present } from '../../rx/present.js'
+import { present } from '../../base/rx/present.js'
 
 /** Most elections and transfers are decided by then. A server that is cut off delays a client for no longer. */
 export const electionWaitMs = 100

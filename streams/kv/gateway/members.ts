@@ -18,7 +18,7 @@ import {
   withLatestFrom,
 } from 'rxjs'
 import { type Configuration, isVoter, membersOf } from '../../../src/raft/state/configuration.js'
-import { present } from '../../rx/present.js'
+import { present } from '../../base/rx/present.js'
 import type { Membership } from '../../server/membershipRequest.js'
 import type { Raft } from '../../server/raftServer.js'
 import { type ToldStage, toldStage } from '../toldStage.js'

@@ -3,7 +3,7 @@ import { defaultIfEmpty, EMPTY, expand, map, mergeMap, type Observable, type Sch
 import type { AuthRefusal } from '../../../src/kv/auth/commands.js'
 import { isOnClock, type KvRequest } from '../../../src/kv/command.js'
 import { encodeRequest } from '../../../src/kv/requestCodec.js'
-import { present } from '../../rx/present.js'
+import { present } from '../../base/rx/present.js'
 import type { Membership } from '../../server/membershipRequest.js'
 import type { TransferEvent } from '../../sinks/leadershipTransfer.js'
 import { decodeReplies } from '../batchCodec.js'

@@ -1,4 +1,4 @@
-import { present } from '../../rx/present.js'
+import { present } from '../../base/rx/present.js'
 import type { KvServer } from '../server/kvServer.js'
 
 /** So many committed entries are applied sooner than another server could be asked. */

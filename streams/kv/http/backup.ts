@@ -1,11 +1,11 @@
 import { filter, map, Subscription } from 'rxjs'
 import { snapshotPieces } from '../../../src/kv/snapshot.js'
 import type { Store } from '../../../src/kv/store.js'
-import { type HttpAnswer, problem } from '../../http/answer.js'
+import { type HttpAnswer, problem } from '../../base/http/answer.js'
 import { answerOfOther } from './outcome.js'
-import { reply } from '../../http/send.js'
+import { reply } from '../../base/http/send.js'
 import type { Route } from './route.js'
-import { subscribeFor } from '../../http/requestScope.js'
+import { subscribeFor } from '../../base/http/requestScope.js'
 
 /**
  * Sends the store as it is at one revision, with every write that was acknowledged before. Writes go on meanwhile: the

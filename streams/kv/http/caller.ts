@@ -3,7 +3,7 @@ import { either } from 'fp-ts'
 import { anonymous, type Caller, type KvRequest } from '../../../src/kv/command.js'
 import { HistoryId, serial, sessionId } from '../../../src/kv/ids.js'
 import { key } from '../../../src/kv/key.js'
-import { type BadText, naturalIn } from '../../http/path.js'
+import { type BadText, naturalIn } from '../../base/http/path.js'
 
 /**
  * The caller, from the headers `idempotency-key`, or `rxraft-session`, `rxraft-serial` and `rxraft-first-unanswered`.

@@ -1,4 +1,4 @@
-import type { Release } from '../../http/byteBudget.js'
+import type { Release } from '../../base/http/byteBudget.js'
 
 /**
  * Counts the bytes of long events that are being sent to watches. All watches share the values of a revision, so these

@@ -1,9 +1,9 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { map, mergeMap, type Observable, of } from 'rxjs'
-import { problem } from '../../http/answer.js'
-import { allowOrigin, preflightAnswer } from '../../http/cors.js'
-import { refusedBySender } from '../../http/hosts.js'
-import { reply } from '../../http/send.js'
+import { problem } from '../../base/http/answer.js'
+import { allowOrigin, preflightAnswer } from '../../base/http/cors.js'
+import { refusedBySender } from '../../base/http/hosts.js'
+import { reply } from '../../base/http/send.js'
 import type { Histogram } from '../../server/durations.js'
 import type { LiveDashboard } from './dashboard.js'
 import type { HttpContext, TimedMethod } from './httpContext.js'
@@ -12,7 +12,7 @@ import { noLeader } from './refused.js'
 import { refusedByRights, tokenIn } from './rights.js'
 import type { Asked } from './route.js'
 import { routeOf } from './routes.js'
-import { subscribeFor } from '../../http/requestScope.js'
+import { subscribeFor } from '../../base/http/requestScope.js'
 
 /** Answers any request. Without `dashboard`, its paths are unknown. */
 export const handler =

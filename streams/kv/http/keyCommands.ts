@@ -5,7 +5,7 @@ import type { LeaseId } from '../../../src/kv/ids.js'
 import { type Key, single } from '../../../src/kv/key.js'
 import type { KeyValue } from '../../../src/kv/keyValue.js'
 import { isAnswer, type KvAnswer, type KvResult } from '../../../src/kv/result.js'
-import { type HttpAnswer, json, problem } from '../../http/answer.js'
+import { type HttpAnswer, json, problem } from '../../base/http/answer.js'
 import { refused } from './refused.js'
 import { type Condition, etagOf, isKnown } from './condition.js'
 

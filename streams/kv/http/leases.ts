@@ -3,13 +3,13 @@ import type { KvCommand } from '../../../src/kv/command.js'
 import { LeaseId } from '../../../src/kv/ids.js'
 import { isAnswer, type KvResult } from '../../../src/kv/result.js'
 import { textOfKey } from '../text.js'
-import { type HttpAnswer, json } from '../../http/answer.js'
+import { type HttpAnswer, json } from '../../base/http/answer.js'
 import { refused } from './refused.js'
 import { callerOf } from './caller.js'
 import { badRequest, carryOut } from './carryOut.js'
-import { type BadText, naturalIn, parameters } from '../../http/path.js'
+import { type BadText, naturalIn, parameters } from '../../base/http/path.js'
 import type { Route } from './route.js'
-import { reply } from '../../http/send.js'
+import { reply } from '../../base/http/send.js'
 
 /** The command of a request for a lease, or what is wrong with the request. */
 const commandOf = (verb: Route['method'], id: LeaseId, query: string): either.Either<BadText, KvCommand> => {

@@ -1,6 +1,6 @@
 import { distinctUntilChanged, filter, map } from 'rxjs'
 import { noAuth } from '../../../src/kv/auth/state.js'
-import { present } from '../../rx/present.js'
+import { present } from '../../base/rx/present.js'
 import type { ShardedServer } from '../../shards/shardedServer.js'
 import { authIn } from '../../shards/users.js'
 import type { WithUsers } from '../storeUsers.js'

@@ -1,7 +1,7 @@
 import type { Store } from '../../../src/kv/store.js'
 import { byLabel, counter, gauge, histogram, type MetricFamily, ofGroup, raftFamilies } from '../../server/metricFamilies.js'
 import type { Metrics } from '../../server/metrics.js'
-import { processStartedAtMs } from '../../time/clock.js'
+import { processStartedAtMs } from '../../base/time/clock.js'
 import type { KvServer } from '../server/kvServer.js'
 import type { HttpContext } from './httpContext.js'
 import { hashAlarmsOf } from './outvoted.js'

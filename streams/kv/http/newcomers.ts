@@ -1,8 +1,8 @@
 import { type Address, isSameAddress } from '../../../src/raft/state/address.js'
 import { membersOf } from '../../../src/raft/state/configuration.js'
 import type { NewMachine } from '../../../src/shards/map.js'
-import { urlAt } from '../../http/connector.js'
-import { present } from '../../rx/present.js'
+import { urlAt } from '../../base/http/connector.js'
+import { present } from '../../base/rx/present.js'
 import type { ShardedServer } from '../../shards/shardedServer.js'
 
 /* Slips in the addresses of a server that joins or moves. Each check gives a sentence that says what to do, or null. */

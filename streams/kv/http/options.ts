@@ -1,14 +1,14 @@
 import type { SchedulerLike } from 'rxjs'
-import { checkCredentials, type Renewable } from '../../tls/credentials.js'
-import type { HttpCredentials } from '../../http/credentials.js'
-import { check, flag, fn, having, list, orNull, record, scheduler, text, whole } from '../../options/checks.js'
-import { withDefaults } from '../../options/given.js'
-import { InvalidOption } from '../../options/invalidOption.js'
+import { checkCredentials, type Renewable } from '../../base/tls/credentials.js'
+import type { HttpCredentials } from '../../base/http/credentials.js'
+import { check, flag, fn, having, list, orNull, record, scheduler, text, whole } from '../../base/options/checks.js'
+import { withDefaults } from '../../base/options/given.js'
+import { InvalidOption } from '../../base/options/invalidOption.js'
 import { defaultClock } from '../../server/options.js'
 import { checkUsers, type KvUser } from '../access.js'
 import type { ShardedServer } from '../../shards/shardedServer.js'
 import type { KvServer } from '../server/kvServer.js'
-import { warn } from '../../warn.js'
+import { warn } from '../../base/warn.js'
 
 /**
  * The options of `kvHttp`.

@@ -1,7 +1,7 @@
 import { absurd } from '../../../src/absurd.js'
 import type { KvResult } from '../../../src/kv/result.js'
 import type { GatewayOutcome } from '../gateway/outcome.js'
-import { type HttpAnswer, overloaded } from '../../http/answer.js'
+import { type HttpAnswer, overloaded } from '../../base/http/answer.js'
 import { noAnswer, noLeader, outcomeUnknown } from './refused.js'
 
 /** The answer for an outcome. `render` makes the answer from the reply of the store. */

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto'
 import { existsSync, readFileSync } from 'node:fs'
 import type { IncomingMessage } from 'node:http'
 import { dirname, join } from 'node:path'
-import { type HttpAnswer, problem } from '../../http/answer.js'
+import { type HttpAnswer, problem } from '../../base/http/answer.js'
 import { isKnown } from './condition.js'
 
 /** The files of the dashboard, which hold no data: the page asks for that, with the token of its user. */

@@ -1,10 +1,10 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Observable } from 'rxjs'
-import type { HttpAnswer } from '../../http/answer.js'
-import { reply } from '../../http/send.js'
+import type { HttpAnswer } from '../../base/http/answer.js'
+import { reply } from '../../base/http/send.js'
 import type { Right } from '../access.js'
 import type { HttpContext } from './httpContext.js'
-import { subscribeFor } from '../../http/requestScope.js'
+import { subscribeFor } from '../../base/http/requestScope.js'
 
 /** A request, for the route that answers it. */
 export interface Asked {

@@ -1,5 +1,5 @@
-import { type HttpAnswer, problem } from '../../http/answer.js'
-import { splitUrl } from '../../http/path.js'
+import { type HttpAnswer, problem } from '../../base/http/answer.js'
+import { splitUrl } from '../../base/http/path.js'
 import { onBackup } from './backup.js'
 import { onBatch } from './batch.js'
 import { onFollow, onPage } from './dashboard.js'

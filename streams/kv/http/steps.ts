@@ -1,6 +1,6 @@
-import { problem } from '../../http/answer.js'
-import { reply } from '../../http/send.js'
-import { slicesOf } from '../../http/slices.js'
+import { problem } from '../../base/http/answer.js'
+import { reply } from '../../base/http/send.js'
+import { slicesOf } from '../../base/http/slices.js'
 import { contentsOf } from '../../recorder/ring.js'
 import type { Route } from './route.js'
 

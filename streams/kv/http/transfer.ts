@@ -2,13 +2,13 @@ import { either } from 'fp-ts'
 import { NodeId } from '../../../src/raft/ids.js'
 import { transferSentence } from '../../sinks/leadershipTransfer.js'
 import type { TransferOutcome } from '../gateway/transfers.js'
-import { type HttpAnswer, json, problem } from '../../http/answer.js'
+import { type HttpAnswer, json, problem } from '../../base/http/answer.js'
 import { refused } from './refused.js'
 import { operatorIn } from './rights.js'
-import { parameters } from '../../http/path.js'
-import { reply } from '../../http/send.js'
+import { parameters } from '../../base/http/path.js'
+import { reply } from '../../base/http/send.js'
 import type { Route } from './route.js'
-import { subscribeFor } from '../../http/requestScope.js'
+import { subscribeFor } from '../../base/http/requestScope.js'
 
 /* POST /v1/transfer: the leader hands over (thesis §3.10). */
 

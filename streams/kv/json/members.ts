@@ -1,5 +1,5 @@
 import { membershipFailure } from '../../sinks/membershipStory.js'
-import { type HttpAnswer, json, problem } from '../../http/answer.js'
+import { type HttpAnswer, json, problem } from '../../base/http/answer.js'
 import type { ToldFailure, ToldStage } from '../toldStage.js'
 
 /* The stages of a change of members, as HTTP tells them. */

@@ -7,8 +7,8 @@ import { type Key, keyOfBytes, type KeyRange, single, withPrefix } from '../../.
 import type { KvAnswer } from '../../../src/kv/result.js'
 import { rangeCommand } from '../rangeOptions.js'
 import { bytesOfValue, keyOfText } from '../text.js'
-import type { BadText } from '../../http/path.js'
-import { commaSeparated } from '../../http/slices.js'
+import type { BadText } from '../../base/http/path.js'
+import { commaSeparated } from '../../base/http/slices.js'
 import { base64, bytesOf, piecesOfKeyValue, piecesOfRange } from './items.js'
 
 /*

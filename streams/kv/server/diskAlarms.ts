@@ -5,7 +5,7 @@ import { encodeRequest } from '../../../src/kv/requestCodec.js'
 import type { KvResult } from '../../../src/kv/result.js'
 import type { Store } from '../../../src/kv/store.js'
 import { versionOf } from '../../../src/kv/versions.js'
-import { present } from '../../rx/present.js'
+import { present } from '../../base/rx/present.js'
 import type { Raft } from '../../server/createRaft.js'
 import type { Metrics } from '../../server/metrics.js'
 

@@ -1,5 +1,5 @@
 import type { SchedulerLike } from 'rxjs'
-import { wallNowOf } from '../../time/clock.js'
+import { wallNowOf } from '../../base/time/clock.js'
 
 const shortest = 32
 const tooSlowMs = 8

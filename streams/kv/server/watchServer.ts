@@ -1,7 +1,7 @@
 import { defer, filter, finalize, map, type Observable, repeat, type SchedulerLike, take, takeUntil, timer } from 'rxjs'
 import { nextRevision, type Revision } from '../../../src/kv/ids.js'
 import type { Store } from '../../../src/kv/store.js'
-import { present } from '../../rx/present.js'
+import { present } from '../../base/rx/present.js'
 import type { ReadEvent } from '../../sinks/reading.js'
 import { type Changes, watchFrom, type WatchOptions } from './watch.js'
 

@@ -1,5 +1,5 @@
 import { defer, filter, map, type Observable, repeat, tap, timer } from 'rxjs'
-import { check, list, whole } from '../../options/checks.js'
+import { check, list, whole } from '../../base/options/checks.js'
 import type { PeerEnd } from '../requestResponse.js'
 import { GroupEnd } from '../service/groupEnd.js'
 import { type ClerkOptions, clerkOptions, Session } from '../service/session.js'

@@ -1,7 +1,7 @@
 import type { SchedulerLike } from 'rxjs'
-import { check, flag, fn, probability, scheduler, span, whole } from '../../options/checks.js'
-import { withDefaults } from '../../options/given.js'
-import { realClock } from '../../time/clock.js'
+import { check, flag, fn, probability, scheduler, span, whole } from '../../base/options/checks.js'
+import { withDefaults } from '../../base/options/given.js'
+import { realClock } from '../../base/time/clock.js'
 import { type Faults, noFaults } from './faults.js'
 
 /**

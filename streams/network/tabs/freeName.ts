@@ -1,5 +1,5 @@
 import { concat, EMPTY, NEVER, type Observable, of, switchMap, throwError } from 'rxjs'
-import { locked } from '../../browser/locks.js'
+import { locked } from '../../base/browser/locks.js'
 import type { NetworkError } from '../network.js'
 
 /**

@@ -3,7 +3,7 @@ import { connect, createSecureContext, createServer, type SecureContext, type Se
 import { catchError, EMPTY, mergeMap, Observable, of, type Subscriber, throwError } from 'rxjs'
 import type { Address } from '../../../src/raft/state/address.js'
 import type { NodeId } from '../../../src/raft/ids.js'
-import { type Credentials, renewals } from '../../tls/credentials.js'
+import { type Credentials, renewals } from '../../base/tls/credentials.js'
 import type { NetworkError } from '../network.js'
 import type { Objection } from './greeting.js'
 import type { TcpSettings } from './options.js'

@@ -2,7 +2,7 @@ import { ClassicLevel } from 'classic-level'
 import { mkdir } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { concatMap, defer, from, ignoreElements, Observable, switchMap, toArray } from 'rxjs'
-import { Leaving } from '../../rx/leaving.js'
+import { Leaving } from '../../base/rx/leaving.js'
 import { directoryMode } from '../disk/handles.js'
 import type { Change, Range, Records } from '../records/records.js'
 

@@ -1,8 +1,8 @@
 import type { SchedulerLike } from 'rxjs'
-import { check, fn, scheduler, span, text, webSocketUrl, whole } from '../../options/checks.js'
-import { withDefaults } from '../../options/given.js'
-import { InvalidOption } from '../../options/invalidOption.js'
-import { realClock } from '../../time/clock.js'
+import { check, fn, scheduler, span, text, webSocketUrl, whole } from '../../base/options/checks.js'
+import { withDefaults } from '../../base/options/given.js'
+import { InvalidOption } from '../../base/options/invalidOption.js'
+import { realClock } from '../../base/time/clock.js'
 import type { AnySlice } from '../slice.js'
 
 /**

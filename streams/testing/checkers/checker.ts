@@ -1,6 +1,6 @@
 import { Observable, type OperatorFunction } from 'rxjs'
 import type { Inspection } from '../../loop/run.js'
-import { InvalidOption } from '../../options/invalidOption.js'
+import { InvalidOption } from '../../base/options/invalidOption.js'
 import { movedBy } from './moved.js'
 import { ClusterRecord } from './record.js'
 

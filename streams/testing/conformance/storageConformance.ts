@@ -1,6 +1,6 @@
-import { check, flag, fn, optional, whole } from '../../options/checks.js'
-import { withDefaults } from '../../options/given.js'
-import { InvalidOption } from '../../options/invalidOption.js'
+import { check, flag, fn, optional, whole } from '../../base/options/checks.js'
+import { withDefaults } from '../../base/options/given.js'
+import { InvalidOption } from '../../base/options/invalidOption.js'
 import {
   type DamageTrial,
   doesNotSurvivePowerLoss,

@@ -1,6 +1,6 @@
 import { firstValueFrom, from, map, race, timer } from 'rxjs'
-import { realClock } from '../../time/clock.js'
-import type { VirtualScheduler } from '../../time/heapScheduler.js'
+import { realClock } from '../../base/time/clock.js'
+import type { VirtualScheduler } from '../../base/time/heapScheduler.js'
 
 /**
  * The `it` of a test framework. Those of jest, vitest and `node:test` fit.

@@ -1,5 +1,5 @@
-import { InvalidOption } from '../../options/invalidOption.js'
-import { kindOf } from '../../options/kind.js'
+import { InvalidOption } from '../../base/options/invalidOption.js'
+import { kindOf } from '../../base/options/kind.js'
 import type { Model } from './model.js'
 import type { Operation } from './operation.js'
 

@@ -1,7 +1,7 @@
 import { either } from 'fp-ts'
 import { nodeId } from '../../../src/raft/ids.js'
-import { check, oneOf, span, whole } from '../../options/checks.js'
-import { InvalidOption } from '../../options/invalidOption.js'
+import { check, oneOf, span, whole } from '../../base/options/checks.js'
+import { InvalidOption } from '../../base/options/invalidOption.js'
 import {
   type Action,
   type Deed,

@@ -1,4 +1,4 @@
-import { plainText } from '../../text/plain.js'
+import { plainText } from '../../base/text/plain.js'
 import { type Row, type Scenario, scenariosIn, withRows } from './file.js'
 import type { Happening } from './happening.js'
 import { Lists } from './lists.js'

@@ -1,7 +1,7 @@
 import { type NodeId } from '../../../src/raft/ids.js'
 import { memoryNetwork, type MemoryNetwork } from '../../network/memory/memoryNetwork.js'
 import type { Storage } from '../../storage/storage.js'
-import { VirtualScheduler } from '../../time/heapScheduler.js'
+import { VirtualScheduler } from '../../base/time/heapScheduler.js'
 import { allChecks } from '../checkers/all.js'
 import { Checks } from '../checkers/checker.js'
 import { incarnationOf, ordinalOf } from '../simulate/names.js'

@@ -1,4 +1,4 @@
-import type { VirtualScheduler } from '../../time/heapScheduler.js'
+import type { VirtualScheduler } from '../../base/time/heapScheduler.js'
 import type { Happening } from './happening.js'
 import type { ServerSetup } from './setup.js'
 

@@ -1,4 +1,4 @@
-import type { HeapScheduler } from '../../time/heapScheduler.js'
+import type { HeapScheduler } from '../../base/time/heapScheduler.js'
 
 /**
  * A timer that is used again and again. It is one object, where `schedule` would make one for each time. It holds one

@@ -1,5 +1,5 @@
-import { InvalidOption } from '../../options/invalidOption.js'
-import { checkSpelling } from '../../options/misspelt.js'
+import { InvalidOption } from '../../base/options/invalidOption.js'
+import { checkSpelling } from '../../base/options/misspelt.js'
 import { tuned } from '../../server/options.js'
 import { faultNames } from './faults/index.js'
 import type { SimulateOptions } from './options.js'

@@ -6,7 +6,7 @@ import { diskStorage } from '../../storage/disk/diskStorage.js'
 import type { SimulatedDirectory } from '../../storage/simulated/simulatedDirectory.js'
 import { type DiskCall, SimulatedFiles, simulatedPath } from '../../storage/simulated/simulatedFiles.js'
 import type { StorageError } from '../../storage/storage.js'
-import { VirtualScheduler } from '../../time/heapScheduler.js'
+import { VirtualScheduler } from '../../base/time/heapScheduler.js'
 
 /** Performs a call and answers it within the call. */
 export const atOnce = ({ perform }: DiskCall): void => perform('done').answer()

@@ -1,11 +1,11 @@
 import { freeze } from 'immer'
 import type { StoreCommand } from '../../../src/store/entry.js'
-import { InvalidOption } from '../../options/invalidOption.js'
-import { whole } from '../../options/checks.js'
+import { InvalidOption } from '../../base/options/invalidOption.js'
+import { whole } from '../../base/options/checks.js'
 import { stateTextOf, valueOf } from '../../store/text.js'
 import { type Reduced, Reducing, type State } from '../../store/reducing.js'
 import type { AnySlice } from '../../store/slice.js'
-import { realClock } from '../../time/clock.js'
+import { realClock } from '../../base/time/clock.js'
 
 /**
  * A command after which two servers of a store would differ, and why.

@@ -1,6 +1,6 @@
 import { either } from 'fp-ts'
 import * as t from 'io-ts'
-import { plainText } from '../../text/plain.js'
+import { plainText } from '../../base/text/plain.js'
 
 /*
  * A step of one server as a line of a trace. It consists of plain numbers and strings, so that it can be stored as JSON

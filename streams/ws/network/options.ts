@@ -3,9 +3,9 @@ import type { Server as HttpsServer } from 'node:https'
 import { isObservable, type Observable } from 'rxjs'
 import { checkPeerName, type MessagePortNetworkOptions, portSettings } from '../../network/port/options.js'
 import { identityOf, type TcpNetworkOptions } from '../../network/tcp/options.js'
-import { check, fn, having, orNull, record, span, text, webSocketUrl, whole } from '../../options/checks.js'
-import { withDefaults } from '../../options/given.js'
-import { InvalidOption } from '../../options/invalidOption.js'
+import { check, fn, having, orNull, record, span, text, webSocketUrl, whole } from '../../base/options/checks.js'
+import { withDefaults } from '../../base/options/given.js'
+import { InvalidOption } from '../../base/options/invalidOption.js'
 
 /**
  * The addresses of servers, by their names.

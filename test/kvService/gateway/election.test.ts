@@ -7,7 +7,7 @@ import { peersOf } from '../../../streams/kv/gateway/peers.js'
 import { createKvServer } from '../../../streams/kv/server/kvServer.js'
 import { memoryNetwork } from '../../../streams/network/memory/memoryNetwork.js'
 import { memoryStorage } from '../../../streams/storage/memory/memoryStorage.js'
-import { VirtualScheduler } from '../../../streams/time/heapScheduler.js'
+import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
 import { dice, ids, last, record } from '../cluster.js'
 import { put } from './scripted.js'
 

@@ -3,7 +3,7 @@ import { either } from 'fp-ts'
 import { NEVER } from 'rxjs'
 import { peersOf } from '../../../streams/kv/gateway/peers.js'
 import { decodeQuestion } from '../../../streams/kv/question.js'
-import { VirtualScheduler } from '../../../streams/time/heapScheduler.js'
+import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
 
 it('a change has a name of its own, whichever port of the server took it', () => {
   const names = new Set()

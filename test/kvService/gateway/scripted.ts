@@ -7,10 +7,10 @@ import { gateway, type GatewayOptions } from '../../../streams/kv/gateway/gatewa
 import type { TransferEnd } from '../../../streams/kv/gateway/peers.js'
 import type { KvReply } from '../../../streams/kv/reply.js'
 import type { Changes } from '../../../streams/kv/server/watch.js'
-import { IterableObservable } from '../../../streams/rx/iterable.js'
+import { IterableObservable } from '../../../streams/base/rx/iterable.js'
 import type { Raft } from '../../../streams/server/raftServer.js'
 import { Reading } from '../../../streams/sinks/reading.js'
-import { VirtualScheduler } from '../../../streams/time/heapScheduler.js'
+import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
 import { record } from '../cluster.js'
 
 export const get: KvCommand = { _tag: 'Get', key: key('a'), revision: null }

@@ -5,7 +5,7 @@ import { memoryNetwork } from '../../../streams/network/memory/memoryNetwork.js'
 import { createRaft, type Raft } from '../../../streams/server/createRaft.js'
 import { memoryStorage } from '../../../streams/storage/memory/memoryStorage.js'
 import { seeded } from '../../../streams/testing/random.js'
-import { VirtualScheduler } from '../../../streams/time/heapScheduler.js'
+import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
 import { utf8 } from '../../../streams/wire/codec.js'
 import { findings, type Scenario, spread } from './scenario.js'
 

@@ -4,7 +4,7 @@ import { createRaft } from '../../../streams/server/createRaft.js'
 import { defaultTuning } from '../../../streams/server/options.js'
 import { memoryStorage } from '../../../streams/storage/memory/memoryStorage.js'
 import { seeded } from '../../../streams/testing/random.js'
-import { VirtualScheduler } from '../../../streams/time/heapScheduler.js'
+import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
 import { findings, type Scenario, spread } from './scenario.js'
 
 const ids = ['n1', 'n2', 'n3', 'n4', 'n5']

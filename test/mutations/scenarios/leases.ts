@@ -4,7 +4,7 @@ import { memoryStorage } from '../../../streams/storage/memory/memoryStorage.js'
 import { seeded } from '../../../streams/testing/random.js'
 import { Gate } from '../../../streams/testing/simulate/gate.js'
 import { MonotonicClock } from '../../../streams/testing/simulate/monotonicClock.js'
-import { VirtualScheduler } from '../../../streams/time/heapScheduler.js'
+import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
 import { utf8 } from '../../../streams/wire/codec.js'
 import { findings, type Scenario, spread } from './scenario.js'
 

@@ -1,7 +1,7 @@
 import { noMembers } from '../../../src/raft/state/configuration.js'
 import { createRaft, type Raft } from '../../../streams/server/createRaft.js'
 import { utf8 } from '../../../streams/wire/codec.js'
-import { VirtualScheduler } from '../../../streams/time/heapScheduler.js'
+import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
 import { memoryNetwork } from '../../../streams/network/memory/memoryNetwork.js'
 import { type MemoryStorage, memoryStorage } from '../../../streams/storage/memory/memoryStorage.js'
 import { seeded } from '../../../streams/testing/random.js'

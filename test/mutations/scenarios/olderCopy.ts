@@ -7,7 +7,7 @@ import { memoryNetwork } from '../../../streams/network/memory/memoryNetwork.js'
 import { memoryStorage } from '../../../streams/storage/memory/memoryStorage.js'
 import type { Storage } from '../../../streams/storage/storage.js'
 import { seeded } from '../../../streams/testing/random.js'
-import { VirtualScheduler } from '../../../streams/time/heapScheduler.js'
+import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
 import { utf8 } from '../../../streams/wire/codec.js'
 import { findings, type Scenario, spread } from './scenario.js'
 

@@ -8,7 +8,7 @@ import { checking, electionTimeouts } from '../../../streams/testing.js'
 import { seeded } from '../../../streams/testing/random.js'
 import { traceChecker } from '../../../streams/testing/trace/figure2/accepts.js'
 import { lineOf } from '../../../streams/testing/trace/lineOf.js'
-import { VirtualScheduler } from '../../../streams/time/heapScheduler.js'
+import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
 import { utf8 } from '../../../streams/wire/codec.js'
 import { findings, type Scenario, spread } from './scenario.js'
 

@@ -1,6 +1,6 @@
 import { createRaft } from '../../../streams/server/createRaft.js'
 import { utf8 } from '../../../streams/wire/codec.js'
-import { VirtualScheduler } from '../../../streams/time/heapScheduler.js'
+import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
 import { memoryNetwork } from '../../../streams/network/memory/memoryNetwork.js'
 import { type MemoryStorage, memoryStorage } from '../../../streams/storage/memory/memoryStorage.js'
 import { seeded } from '../../../streams/testing/random.js'

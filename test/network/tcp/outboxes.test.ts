@@ -3,7 +3,7 @@ import { type Incarnation, nodeId } from '../../../src/raft/ids.js'
 import { LostMessages } from '../../../streams/network/lostMessages.js'
 import { Counts } from '../../../streams/network/tcp/counts.js'
 import { Outboxes } from '../../../streams/network/tcp/outboxes.js'
-import { VirtualScheduler } from '../../../streams/time/heapScheduler.js'
+import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
 import { incarnationOf, vote } from './cluster.js'
 
 const [n2, n3] = [nodeId('n2'), nodeId('n3')]

@@ -3,7 +3,7 @@ import { Observable } from 'rxjs'
 import type { Revision } from '../../../../src/kv/ids.js'
 import type { Key } from '../../../../src/kv/key.js'
 import type { WatchMessage } from '../../transport.js'
-import type { Connector, Origin } from '../../../http/connector.js'
+import type { Connector, Origin } from '../../../base/http/connector.js'
 import { disconnected, maxProblemLength, refusedWatch, watchPath, watchReader } from './watchReader.js'
 
 /** Watches one server over HTTP, until the connection ends. */

@@ -3,8 +3,8 @@ import type { Key } from '../../../../src/kv/key.js'
 import { WatchError } from '../../watchError.js'
 import type { WatchMessage } from '../../transport.js'
 import { denialIn } from '../../json/problem.js'
-import { encodePiece, naturalIn } from '../../../http/path.js'
-import { type ServerSentEvent, sseReader } from '../../../http/sse.js'
+import { encodePiece, naturalIn } from '../../../base/http/path.js'
+import { type ServerSentEvent, sseReader } from '../../../base/http/sse.js'
 import { compactRevisionIn, messageIn, partsIn } from '../../json/events.js'
 
 /* The client's side of `GET /v1/watch`, for Node and for browsers. */

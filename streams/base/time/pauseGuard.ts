@@ -1,5 +1,5 @@
 import { Observable, type SchedulerLike, type Subscriber } from 'rxjs'
-import type { RaftEvent } from '../../src/raft/event.js'
+import type { RaftEvent } from '../../../src/raft/event.js'
 
 /**
  * The options of `pauseGuard`.

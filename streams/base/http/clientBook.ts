@@ -1,4 +1,4 @@
-import { type Configuration, membersOf } from '../../src/raft/state/configuration.js'
+import { type Configuration, membersOf } from '../../../src/raft/state/configuration.js'
 import { urlAt } from './connector.js'
 
 /**
