@@ -68,7 +68,7 @@ const rules: ReadonlyArray<Rule> = [
     folders: ['streams'],
     offends: (source) =>
       source.path === 'streams/base/time/clock.ts' ? [] : offences(source, isNamed(/^(Date|performance|process\.(hrtime|uptime))$/)),
-    caught: ['streams/sinks/heartbeat.ts', 'const at = Date.now()'],
+    caught: ['streams/raft/sinks/heartbeat.ts', 'const at = Date.now()'],
   },
   {
     sentence: 'src imports immer, io-ts, fp-ts, sorted-btree and itself',
@@ -102,8 +102,8 @@ const rules: ReadonlyArray<Rule> = [
         : i.target.startsWith('node:')
           ? !isIn(
               path,
-              'streams/network',
-              'streams/storage',
+              'streams/raft/network',
+              'streams/raft/storage',
               'streams/recorder',
               'streams/former/peers',
               'streams/base/http',
@@ -117,7 +117,7 @@ const rules: ReadonlyArray<Rule> = [
           : !(i.target === '@bufbuild/protobuf/wire' && path === 'streams/etcd/protobuf.ts') &&
             !(i.target === 'ws' && isIn(path, 'streams/ws')) &&
             !(i.target === 'sorted-btree/extended/index.js' && isIn(path, 'streams/kv/disk')) &&
-            !(i.target === 'classic-level' && isIn(path, 'streams/storage/level')) &&
+            !(i.target === 'classic-level' && isIn(path, 'streams/raft/storage/level')) &&
             !['rxjs', 'immer', 'io-ts', 'fp-ts'].includes(i.target) &&
             !(i.target === 'rxjs/testing' && isIn(path, 'streams/testing')) &&
             !(i.target === 'rxjs/fetch' && isIn(path, 'streams/kv/client/http')),
@@ -168,31 +168,31 @@ const rules: ReadonlyArray<Rule> = [
           path,
           'streams/base/time/clock.ts',
           'streams/base/time/heapScheduler.ts',
-          'streams/loop/run.ts',
-          'streams/loop/raft.ts',
+          'streams/raft/loop/run.ts',
+          'streams/raft/loop/raft.ts',
           'streams/testing',
         ),
     ),
-    caught: ['streams/sinks/heartbeat.ts', "import { asyncScheduler } from 'rxjs'"],
+    caught: ['streams/raft/sinks/heartbeat.ts', "import { asyncScheduler } from 'rxjs'"],
   },
   {
     sentence: 'the library writes to the console only through `warn`, and never ends the process',
     folders: ['src', 'streams'],
     offends: (source) =>
       words(isNamed(source.path === 'streams/base/warn.ts' ? /^process\b/ : /^(console|process\.(exit|exitCode|abort|kill))$/))(source),
-    caught: ['streams/loop/raft.ts', 'process.exit(1)'],
+    caught: ['streams/raft/loop/raft.ts', 'process.exit(1)'],
   },
   {
     sentence: 'bytes from outside never become code: no eval, and nothing of node:v8 that reads',
     folders: shell,
     offends: words(isNamed(/^(eval|deserialize|Deserializer)$/)),
-    caught: ['streams/wire/message.ts', 'const message = deserialize(bytes)'],
+    caught: ['streams/raft/wire/message.ts', 'const message = deserialize(bytes)'],
   },
   {
     sentence: 'an Observable of another copy of rxjs is one too: no instanceof',
     folders: shell,
     offends: words(isInstanceOfObservable),
-    caught: ['streams/loop/raft.ts', 'const isStream = (x: unknown) => x instanceof Observable'],
+    caught: ['streams/raft/loop/raft.ts', 'const isStream = (x: unknown) => x instanceof Observable'],
   },
   {
     sentence: 'libraries are imported by their bare names, which alone resolve everywhere',
@@ -210,7 +210,7 @@ const rules: ReadonlyArray<Rule> = [
     sentence: 'a file is read in one go: at most 300 lines',
     folders: [...shell, 'web'],
     offends: ({ path, text }) => (text.split('\n').length > 301 ? [path] : []),
-    caught: ['streams/loop/raft.ts', '\n'.repeat(301)],
+    caught: ['streams/raft/loop/raft.ts', '\n'.repeat(301)],
   },
 ]
 

@@ -3,7 +3,7 @@ import { changeMembers, listMembers } from '../client/members.js'
 import type { Command } from '../command.js'
 import { asMember, type Peer, peer, peerNotation } from '../config/peer.js'
 import { NodeId } from '../../src/raft/ids.js'
-import type { Membership } from '../../streams/server/membershipRequest.js'
+import type { Membership } from '../../streams/raft/server/membershipRequest.js'
 import { type Outcome, usage } from '../outcome.js'
 
 const actions = ['list', 'add', 'promote', 'demote', 'remove', 'readmit', 'move'] as const

@@ -1,5 +1,5 @@
 import { membersOf } from '../../src/raft/state/configuration.js'
-import type { Inspection } from '../../streams/loop/run.js'
+import type { Inspection } from '../../streams/raft/loop/run.js'
 import { repeat } from '../../streams/recorder/recorded.js'
 import { Clocks, runOf } from './clocks.js'
 import { type Fact, factsIn } from './facts.js'

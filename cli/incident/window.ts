@@ -1,6 +1,6 @@
 import type { Send } from '../../src/raft/effect.js'
 import type { NodeId } from '../../src/raft/ids.js'
-import type { Inspection } from '../../streams/loop/run.js'
+import type { Inspection } from '../../streams/raft/loop/run.js'
 import { repeat } from '../../streams/recorder/recorded.js'
 import type { TraceLine } from '../../streams/testing/trace/line.js'
 import { lineWithLengths, resumedLine } from '../../streams/testing/trace/lineOf.js'

@@ -1,7 +1,7 @@
 import { mkdir, readdir, rename } from 'node:fs/promises'
 import type { Incarnation } from '../../src/raft/ids.js'
-import { groupsDirectory, removedReplica, replicaDirectory, replicasAmong } from '../../streams/storage/disk/layout.js'
-import { replicaIn } from '../../streams/storage/replica.js'
+import { groupsDirectory, removedReplica, replicaDirectory, replicasAmong } from '../../streams/raft/storage/disk/layout.js'
+import { replicaIn } from '../../streams/raft/storage/replica.js'
 
 /** The place of a replica that was moved out of a data directory, and the name that the next one will have. */
 export interface SetAside {

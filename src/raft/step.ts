@@ -193,7 +193,7 @@ const handle = (server: ServerDraft, message: Message, incarnation: Incarnation 
       return receiveProposeReply(server, message)
     case 'Ask':
     case 'Answer':
-      return none // They are for the software around Raft (streams/server/asks.ts).
+      return none // They are for the software around Raft (streams/raft/server/asks.ts).
     default:
       return absurd(message)
   }

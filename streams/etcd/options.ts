@@ -4,7 +4,7 @@ import { withDefaults } from '../base/options/given.js'
 import type { HttpCredentials } from '../base/http/credentials.js'
 import { checkUsers, type KvUser } from '../kv/access.js'
 import type { KvServer } from '../kv/server/kvServer.js'
-import { defaultClock } from '../server/options.js'
+import { defaultClock } from '../raft/server/options.js'
 import { checkCredentials, type Renewable } from '../base/tls/credentials.js'
 import { warn } from '../base/warn.js'
 

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import { inPieces, type LargeBytes, sliceOf } from '../storage/disk/largeBytes.js'
+import { inPieces, type LargeBytes, sliceOf } from '../raft/storage/disk/largeBytes.js'
 
 /*
  * A backup as `etcdctl snapshot save` keeps it. That command wants the SHA-256 of the file at its end, and a length

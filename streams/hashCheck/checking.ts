@@ -25,7 +25,7 @@ import { answers } from '../../src/raft/rules/checkQuorum.js'
 import { type Configuration, membersOf, voterSets } from '../../src/raft/state/configuration.js'
 import { leads } from '../../src/raft/state/server.js'
 import { present } from '../base/rx/present.js'
-import type { Raft } from '../server/raftServer.js'
+import type { Raft } from '../raft/server/raftServer.js'
 import { paced } from './paced.js'
 
 /** The state of a state machine that takes part in hash checks. */

@@ -5,9 +5,9 @@ import { isSilent } from '../../src/raft/rules/checkQuorum.js'
 import { voterSets } from '../../src/raft/state/configuration.js'
 import type { Server } from '../../src/raft/state/server.js'
 import { whileLeading } from '../kv/server/leaderWork.js'
-import type { Network } from '../network/network.js'
+import type { Network } from '../raft/network/network.js'
 import { present } from '../base/rx/present.js'
-import type { Raft } from '../server/raftServer.js'
+import type { Raft } from '../raft/server/raftServer.js'
 
 /*
  * The Raft server of an outvoted replica. Its log is whole, so it goes on to vote and to acknowledge entries. It may

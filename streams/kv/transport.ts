@@ -3,7 +3,7 @@ import type { HistoryId, Revision } from '../../src/kv/ids.js'
 import type { Key } from '../../src/kv/key.js'
 import type { KeyValue } from '../../src/kv/keyValue.js'
 import type { Part } from '../../src/kv/part.js'
-import type { ReadOptions } from '../sinks/reads.js'
+import type { ReadOptions } from '../raft/sinks/reads.js'
 import type { KvReply } from './reply.js'
 
 /**

@@ -3,8 +3,8 @@ import { checkedStep } from '../../src/raft/invariants.js'
 import { check, fn, having, scheduler, span, whole } from '../base/options/checks.js'
 import { withDefaults } from '../base/options/given.js'
 import { InvalidOption } from '../base/options/invalidOption.js'
-import { defaultClock } from '../server/options.js'
-import { type Codec, json } from '../wire/codec.js'
+import { defaultClock } from '../raft/server/options.js'
+import { type Codec, json } from '../raft/wire/codec.js'
 
 /**
  * The options of `make`. `C` is the type of the commands for `start`.

@@ -3,7 +3,7 @@ import type { SnapshotPointer, Write } from '../../src/raft/effect.js'
 import { logIndex, type NodeId, snapshotRef, term } from '../../src/raft/ids.js'
 import { logFrom } from '../../src/raft/state/chunkedLog.js'
 import { fresh, type Recovered } from '../../src/raft/state/server.js'
-import { entryHeaderBytes, readEntries, writeEntries } from '../wire/entries.js'
+import { entryHeaderBytes, readEntries, writeEntries } from '../raft/wire/entries.js'
 
 /*
  * The persisted state in the form whose bytes the lab counts, little-endian:

@@ -1,9 +1,9 @@
 import { defer, Observable, type ObservableInput, type Subscriber, type Subscription } from 'rxjs'
 import type { NodeId } from '../../src/raft/ids.js'
 import type { Message } from '../../src/raft/messages.js'
-import { admit } from '../network/inbound.js'
-import type { Network, NetworkEvent } from '../network/network.js'
-import { encodeMessage } from '../wire/message.js'
+import { admit } from '../raft/network/inbound.js'
+import type { Network, NetworkEvent } from '../raft/network/network.js'
+import { encodeMessage } from '../raft/wire/message.js'
 
 /**
  * The sending end of a link to another server. It takes a request and gives the reply.

@@ -1,7 +1,7 @@
 import { crc32 } from 'node:zlib'
 import { checkedStep } from '../../src/raft/invariants.js'
 import type { Server } from '../../src/raft/state/server.js'
-import type { Inspection } from '../loop/run.js'
+import type { Inspection } from '../raft/loop/run.js'
 import { stateIn } from './checkpoint.js'
 import { digestOf } from './digest.js'
 import { blockHeaderBytes } from './ring.js'

@@ -3,7 +3,7 @@ import type { RaftEvent } from '../../src/raft/event.js'
 import type { AppendEntries, Message, Propose } from '../../src/raft/messages.js'
 import { type Entry, kindOf } from '../../src/raft/state/entry.js'
 import type { Run } from '../../src/raft/state/runs.js'
-import { decodeMessage } from '../wire/message.js'
+import { decodeMessage } from '../raft/wire/message.js'
 import { unknownBytes } from './masked.js'
 import { ascii, tags, type TimedEvent } from './stepLayout.js'
 

@@ -2,7 +2,7 @@ import type { RaftEvent } from '../../src/raft/event.js'
 import type { Message } from '../../src/raft/messages.js'
 import { type Entry, numberOf } from '../../src/raft/state/entry.js'
 import type { Run } from '../../src/raft/state/runs.js'
-import { messageByteLength, writeMessage } from '../wire/message.js'
+import { messageByteLength, writeMessage } from '../raft/wire/message.js'
 import { masked } from './masked.js'
 import { ascii, tags, type TimedEvent } from './stepLayout.js'
 

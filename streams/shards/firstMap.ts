@@ -1,6 +1,6 @@
 import type { Observable } from 'rxjs'
 import type { ShardMap } from '../../src/shards/map.js'
-import type { Snapshot } from '../stateMachine/stateMachine.js'
+import type { Snapshot } from '../raft/stateMachine/stateMachine.js'
 import { Reducing } from '../store/reducing.js'
 import { emptyReplica } from '../store/replica.js'
 import { snapshotOf } from '../store/snapshots.js'

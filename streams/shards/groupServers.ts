@@ -4,7 +4,7 @@ import type { Key } from '../../src/kv/key.js'
 import { areUsersTaken } from '../../src/shards/duties.js'
 import { groupIn, type ShardMap } from '../../src/shards/map.js'
 import { type KvServer, type KvServerOptions, kvServerOver } from '../kv/server/kvServer.js'
-import { createRaft } from '../server/createRaft.js'
+import { createRaft } from '../raft/server/createRaft.js'
 import { boundingUsers } from './users.js'
 
 /* The key/value servers of a sharded store, and what they need of the map. */

@@ -1,9 +1,9 @@
-import type { Host } from '../host/host.js'
+import type { Host } from '../raft/host/host.js'
 import type { KvServerOptions } from '../kv/server/options.js'
 import { check, type Check, having, orNull, record, scheduler, whole } from '../base/options/checks.js'
-import type { Founders } from '../storage/hostStorage.js'
+import type { Founders } from '../raft/storage/hostStorage.js'
 import { withDefaults } from '../base/options/given.js'
-import { defaultClock, defaultTuning } from '../server/options.js'
+import { defaultClock, defaultTuning } from '../raft/server/options.js'
 
 /**
  * The options of `createShardedServer`. Those of the key/value servers count for each group.

@@ -2,8 +2,8 @@ import { BehaviorSubject, concat, defer, EMPTY, ignoreElements, mergeMap, type O
 import { rootGroup } from '../../src/kv/part.js'
 import type { Kept } from '../../src/shards/duties.js'
 import { mapGroup } from '../../src/shards/map.js'
-import type { Group, Host } from '../host/host.js'
-import type { Founders } from '../storage/hostStorage.js'
+import type { Group, Host } from '../raft/host/host.js'
+import type { Founders } from '../raft/storage/hostStorage.js'
 import type { KvServer } from '../kv/server/kvServer.js'
 
 export interface ReplicasOptions {

@@ -13,8 +13,8 @@ import { logIndex } from '../../src/raft/ids.js'
 import type { MapUsers, ShardMap } from '../../src/shards/map.js'
 import type { Report } from '../../src/shards/reports.js'
 import type { KvServer } from '../kv/server/kvServer.js'
-import { Proposal } from '../sinks/proposal.js'
-import { utf8 } from '../wire/codec.js'
+import { Proposal } from '../raft/sinks/proposal.js'
+import { utf8 } from '../raft/wire/codec.js'
 
 /*
  * A sharded store has one set of users and roles: that of group 0. Its leader tells them to the map, and the leader of

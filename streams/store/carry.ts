@@ -1,6 +1,6 @@
 import { defer, EMPTY, mergeMap, type Observable, of, repeat, type SchedulerLike, take, timer } from 'rxjs'
-import type { Proposal } from '../sinks/proposal.js'
-import { utf8 } from '../wire/codec.js'
+import type { Proposal } from '../raft/sinks/proposal.js'
+import { utf8 } from '../raft/wire/codec.js'
 import type { StoreResult } from './replica.js'
 
 /** What the log said. `isUnsure`: an earlier try may have been carried out too. */

@@ -1,5 +1,5 @@
 import { AsyncSubject, Observable } from 'rxjs'
-import { type Stopped, stoppedSentence } from '../sinks/stopped.js'
+import { type Stopped, stoppedSentence } from '../raft/sinks/stopped.js'
 
 /**
  * How a command ended:

@@ -3,8 +3,8 @@ import { check, type Check, flag, orNull, record, whole } from '../base/options/
 import { checkedStep } from '../../src/raft/invariants.js'
 import { withDefaults } from '../base/options/given.js'
 import { InvalidOption } from '../base/options/invalidOption.js'
-import { defaultClock, type RaftOptions } from '../server/options.js'
-import type { SnapshotOptions } from '../sinks/snapshotPolicy.js'
+import { defaultClock, type RaftOptions } from '../raft/server/options.js'
+import type { SnapshotOptions } from '../raft/sinks/snapshotPolicy.js'
 import type { Migration, StoreResult } from './replica.js'
 import type { AnySlice } from './slice.js'
 

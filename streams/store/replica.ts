@@ -18,8 +18,8 @@ import {
 } from '../../src/kv/sessions.js'
 import { type StoreCommand, StoreEntry } from '../../src/store/entry.js'
 import { textOf, valueOf } from './text.js'
-import type { ApplyMsg, StateMachineError } from '../stateMachine/stateMachine.js'
-import { utf8 } from '../wire/codec.js'
+import type { ApplyMsg, StateMachineError } from '../raft/stateMachine/stateMachine.js'
+import { utf8 } from '../raft/wire/codec.js'
 import { frozen, type Reducing, type State } from './reducing.js'
 
 /**

@@ -7,9 +7,9 @@ import { sealClients } from '../../src/kv/sessions.js'
 import { logIndex } from '../../src/raft/ids.js'
 import { Hash, replicaName, Voters } from '../../src/store/entry.js'
 import { partsOf, valueOf } from './text.js'
-import { inSlices } from '../kv/server/inSlices.js'
-import type { Snapshot } from '../stateMachine/stateMachine.js'
-import { utf8 } from '../wire/codec.js'
+import { inSlices } from '../raft/stateMachine/inSlices.js'
+import type { Snapshot } from '../raft/stateMachine/stateMachine.js'
+import { utf8 } from '../raft/wire/codec.js'
 import { type BatchAnswer, CannotApply, checkVersion, emptyClients, type Replica, replaced, type Rules } from './replica.js'
 
 const Answer = t.type({ serial: t.number, hash: t.number, index: t.number, problems: t.array(t.union([t.string, t.null])) })

@@ -3,7 +3,7 @@ import { crc32 } from '../../src/crc32.js'
 import type { InSlices } from '../../src/kv/slices.js'
 import { hashEntry } from '../../src/store/entry.js'
 import { type HashChecks, hashChecks, type HashChecksOptions } from '../hashCheck/hashChecks.js'
-import { utf8 } from '../wire/codec.js'
+import { utf8 } from '../raft/wire/codec.js'
 import { type Replica, replaced } from './replica.js'
 import { piecesOf, textOf } from './text.js'
 

@@ -1,5 +1,5 @@
 import { isBytes } from '../../src/store/plain.js'
-import { base64Of, bytesOfBase64 } from '../wire/base64.js'
+import { base64Of, bytesOfBase64 } from '../raft/wire/base64.js'
 
 /*
  * Values as JSON. A `Uint8Array` is `{ "$bytes": "AQI=" }`, in base64. A key of a user that begins with `$` gets one

@@ -3,8 +3,8 @@ import type { StoreEntry } from '../../src/store/entry.js'
 import { textOf } from './text.js'
 import { expiry } from '../kv/server/expiry.js'
 import { whileLeading } from '../kv/server/leaderWork.js'
-import type { Raft } from '../server/raftServer.js'
-import { utf8 } from '../wire/codec.js'
+import type { Raft } from '../raft/server/raftServer.js'
+import { utf8 } from '../raft/wire/codec.js'
 import type { Replica, Rules, StoreResult } from './replica.js'
 
 export interface UpkeepOptions extends Pick<Rules, 'reducing' | 'version'> {

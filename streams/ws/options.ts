@@ -4,7 +4,7 @@ import type { SchedulerLike } from 'rxjs'
 import { check, fn, having, list, optional, scheduler, text, whole } from '../base/options/checks.js'
 import { withDefaults } from '../base/options/given.js'
 import { InvalidOption } from '../base/options/invalidOption.js'
-import { defaultClock } from '../server/options.js'
+import { defaultClock } from '../raft/server/options.js'
 import { warn } from '../base/warn.js'
 
 /**

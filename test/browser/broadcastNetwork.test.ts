@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import { from, NEVER, of } from 'rxjs'
-import { broadcastNetwork } from '../../streams/network/tabs/broadcastNetwork.js'
-import { freeName, freeNameIn } from '../../streams/network/tabs/freeName.js'
+import { broadcastNetwork } from '../../streams/raft/network/tabs/broadcastNetwork.js'
+import { freeName, freeNameIn } from '../../streams/raft/network/tabs/freeName.js'
 import { networkConformance } from '../../streams/testing/conformance/networkConformance.js'
 import { lockAsBrowsersDo } from './locks.js'
 

@@ -19,7 +19,7 @@ import { Scratch } from '../../cli/client/scratch.js'
 import { backup } from '../../cli/commands/backup.js'
 import { verify } from '../../cli/commands/verify.js'
 import type { Outcome } from '../../cli/outcome.js'
-import { inMemory } from '../../streams/storage/disk/largeBytes.js'
+import { inMemory } from '../../streams/raft/storage/disk/largeBytes.js'
 import { right } from '../kv/right.js'
 import { type HttpCluster, httpCluster } from '../kvService/httpCluster.js'
 

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { it, jest } from '@jest/globals'
 import { anonymous, encodeRequest, everything, key, type KvCommand } from '../../src/kv/index.js'
 import { realClock } from '../../streams/index.js'
-import type { DurableStateMachine } from '../../streams/stateMachine/durableStateMachine.js'
+import type { DurableStateMachine } from '../../streams/raft/stateMachine/durableStateMachine.js'
 import { stateMachineConformance, type StateMachineTrial } from '../../streams/testing.js'
 
 type Batch = (write: () => void) => Promise<unknown>

@@ -1,6 +1,6 @@
 import type { AbstractBatchOperation } from 'abstract-level'
 import { ClassicLevel } from 'classic-level'
-import { levelStorage } from '../../streams/storage/level/levelStorage.js'
+import { levelStorage } from '../../streams/raft/storage/level/levelStorage.js'
 import type { StorageConformance } from '../../streams/testing/conformance/storageConformance.js'
 import { configuration, temporaryDirectory } from '../storage/support.js'
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import { EMPTY, from, map, mergeMap, NEVER, Observable, of, type OperatorFunction, Subject } from 'rxjs'
 import type { Message } from '../../src/raft/messages.js'
-import type { Network, NetworkEvent } from '../../streams/network/network.js'
+import type { Network, NetworkEvent } from '../../streams/raft/network/network.js'
 import { type NetworkConformance, networkConformance } from '../../streams/testing/conformance/networkConformance.js'
 import type { NetworkTrial } from '../../streams/testing/conformance/networkTrial.js'
 import { failureOf } from './mistakes.js'

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, it } from '@jest/globals'
-import { defaultTuning } from '../../streams/server/options.js'
-import { defaultSnapshots } from '../../streams/sinks/snapshotPolicy.js'
+import { defaultTuning } from '../../streams/raft/server/options.js'
+import { defaultSnapshots } from '../../streams/raft/sinks/snapshotPolicy.js'
 import { tunedServeStore } from '../../streams/ws/options.js'
 import { defaultsIn, numbersIn } from './defaults.js'
 

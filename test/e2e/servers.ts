@@ -5,7 +5,7 @@ import { decodeSnapshot, snapshotErrorMessage } from '../../src/kv/snapshot.js'
 import { emptyStore, type Store } from '../../src/kv/store.js'
 import { logIndex } from '../../src/raft/ids.js'
 import type { Log } from '../../src/raft/state/log.js'
-import { diskStorage } from '../../streams/storage/disk/diskStorage.js'
+import { diskStorage } from '../../streams/raft/storage/disk/diskStorage.js'
 import { over$ } from './processes.js'
 
 /** The status of a server. */

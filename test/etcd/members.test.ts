@@ -10,7 +10,7 @@ import {
   memberUpdateRequest,
 } from '../../streams/etcd/messages/cluster.js'
 import { createKvServer, type KvServer } from '../../streams/kv/server/kvServer.js'
-import { memoryStorage } from '../../streams/storage/memory/memoryStorage.js'
+import { memoryStorage } from '../../streams/raft/storage/memory/memoryStorage.js'
 import { answer, type EtcdCluster, etcdCluster } from './etcdCluster.js'
 
 let cluster: EtcdCluster

@@ -3,7 +3,7 @@ import { anonymous, key, type KvRequest } from '../../src/kv/index.js'
 import type { KvServerOptions } from '../../streams/kv/server/kvServer.js'
 import type { KvState } from '../../streams/kv/server/state.js'
 import { kvStateMachine } from '../../streams/kv/server/stateMachine.js'
-import type { ApplyMsg, StateMachine } from '../../streams/stateMachine/stateMachine.js'
+import type { ApplyMsg, StateMachine } from '../../streams/raft/stateMachine/stateMachine.js'
 import { bytes, last, record, virtualCluster } from '../kvService/cluster.js'
 
 export const put = (name: string, value: string): KvRequest => ({

@@ -5,10 +5,10 @@ import { join } from 'node:path'
 import { firstValueFrom, from, lastValueFrom } from 'rxjs'
 import { nodeId } from '../../src/raft/ids.js'
 import { votersOnly } from '../../src/raft/state/configuration.js'
-import { bootstrap } from '../../streams/storage/disk/bootstrap.js'
-import { diskStorage } from '../../streams/storage/disk/diskStorage.js'
-import type { Founders } from '../../streams/storage/hostStorage.js'
-import type { OpenStorage } from '../../streams/storage/storage.js'
+import { bootstrap } from '../../streams/raft/storage/disk/bootstrap.js'
+import { diskStorage } from '../../streams/raft/storage/disk/diskStorage.js'
+import type { Founders } from '../../streams/raft/storage/hostStorage.js'
+import type { OpenStorage } from '../../streams/raft/storage/storage.js'
 
 const cluster = ['n1', 'n2', 'n3']
 const incarnation = 'a'.repeat(32)

@@ -1,12 +1,12 @@
 import { describe, expect, it } from '@jest/globals'
 import { catchError, from, of } from 'rxjs'
-import { createHost } from '../../streams/host/host.js'
-import { memoryNetwork } from '../../streams/network/memory/memoryNetwork.js'
-import { createRaft, type Raft } from '../../streams/server/createRaft.js'
-import { memoryStorage } from '../../streams/storage/memory/memoryStorage.js'
-import type { Founders } from '../../streams/storage/hostStorage.js'
+import { createHost } from '../../streams/raft/host/host.js'
+import { memoryNetwork } from '../../streams/raft/network/memory/memoryNetwork.js'
+import { createRaft, type Raft } from '../../streams/raft/server/createRaft.js'
+import { memoryStorage } from '../../streams/raft/storage/memory/memoryStorage.js'
+import type { Founders } from '../../streams/raft/storage/hostStorage.js'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
-import { utf8 } from '../../streams/wire/codec.js'
+import { utf8 } from '../../streams/raft/wire/codec.js'
 import { dice } from '../streams/cluster.js'
 
 const ids = ['n1', 'n2', 'n3']

@@ -5,8 +5,8 @@ import { createClient } from '../../streams/kv/client/createClient.js'
 import type { ClientOptions } from '../../streams/kv/client/options.js'
 import { createKvServer, type KvServer, type KvServerOptions } from '../../streams/kv/server/kvServer.js'
 import { memoryTransport } from '../../streams/kv/memoryTransport.js'
-import { memoryNetwork } from '../../streams/network/memory/memoryNetwork.js'
-import { memoryStorage } from '../../streams/storage/memory/memoryStorage.js'
+import { memoryNetwork } from '../../streams/raft/network/memory/memoryNetwork.js'
+import { memoryStorage } from '../../streams/raft/storage/memory/memoryStorage.js'
 
 /** Mulberry32: the same seed gives the same run. */
 export const dice = (seed: number) => {

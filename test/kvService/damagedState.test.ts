@@ -17,7 +17,7 @@ import { placeOf, rowOf } from '../../streams/kv/disk/places.js'
 import { checkState } from '../../streams/kv/disk/stateFiles.js'
 import { createKvServer, type KvServer } from '../../streams/kv/server/kvServer.js'
 import { bootstrap, diskStorage } from '../../streams/node.js'
-import type { DurableStateMachine, OpenStateMachine } from '../../streams/stateMachine/durableStateMachine.js'
+import type { DurableStateMachine, OpenStateMachine } from '../../streams/raft/stateMachine/durableStateMachine.js'
 import { done } from '../../streams/testing/conformance/use.js'
 
 const root = mkdtempSync(join(tmpdir(), 'rxraft-damage-'))

@@ -8,7 +8,7 @@ import type { KvResult, Store } from '../../src/kv/index.js'
 import { logIndex, term } from '../../src/raft/ids.js'
 import { realClock } from '../../streams/index.js'
 import { diskState } from '../../streams/kv/disk/diskState.js'
-import type { DurableStateMachine, OpenStateMachine } from '../../streams/stateMachine/durableStateMachine.js'
+import type { DurableStateMachine, OpenStateMachine } from '../../streams/raft/stateMachine/durableStateMachine.js'
 import { done, opened } from '../../streams/testing/conformance/use.js'
 
 const root = mkdtempSync(join(tmpdir(), 'rxraft-state-'))

@@ -6,7 +6,7 @@ import { type SchedulerLike, Subject, firstValueFrom } from 'rxjs'
 import { anonymous, encodeRequest, encodeSnapshot, key, type KvResult, type Store } from '../../src/kv/index.js'
 import { logIndex, term } from '../../src/raft/ids.js'
 import { realClock } from '../../streams/index.js'
-import type { DurableStateMachine } from '../../streams/stateMachine/durableStateMachine.js'
+import type { DurableStateMachine } from '../../streams/raft/stateMachine/durableStateMachine.js'
 import { done, opened } from '../../streams/testing/conformance/use.js'
 
 /**

@@ -6,8 +6,8 @@ import { key } from '../../src/kv/key.js'
 import { encodeRequest } from '../../src/kv/requestCodec.js'
 import { httpTransport } from '../../streams/kv/client/http/httpTransport.js'
 import { createKvServer } from '../../streams/kv/server/kvServer.js'
-import { memoryNetwork } from '../../streams/network/memory/memoryNetwork.js'
-import { memoryStorage } from '../../streams/storage/memory/memoryStorage.js'
+import { memoryNetwork } from '../../streams/raft/network/memory/memoryNetwork.js'
+import { memoryStorage } from '../../streams/raft/storage/memory/memoryStorage.js'
 import { ask, errorOf, httpCluster, type HttpCluster, listen } from './httpCluster.js'
 
 let cleanUp: (() => void)[] = []

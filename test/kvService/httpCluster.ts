@@ -3,10 +3,10 @@ import { filter, firstValueFrom, identity, map, merge, Subscription } from 'rxjs
 import { kvHttp, type KvListening } from '../../streams/kv/http/http.js'
 import type { KvHttpOptions } from '../../streams/kv/http/options.js'
 import { createKvServer, type KvServer, type KvServerOptions } from '../../streams/kv/server/kvServer.js'
-import { memoryNetwork } from '../../streams/network/memory/memoryNetwork.js'
-import { memoryStorage } from '../../streams/storage/memory/memoryStorage.js'
+import { memoryNetwork } from '../../streams/raft/network/memory/memoryNetwork.js'
+import { memoryStorage } from '../../streams/raft/storage/memory/memoryStorage.js'
 import { ids } from './cluster.js'
-import type { Network } from '../../streams/network/network.js'
+import type { Network } from '../../streams/raft/network/network.js'
 import { present } from '../../streams/base/rx/present.js'
 
 export interface Answer {

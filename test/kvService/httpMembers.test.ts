@@ -6,7 +6,7 @@ import { noMembers } from '../../src/raft/state/configuration.js'
 import { onChangeMembers } from '../../streams/kv/http/members.js'
 import type { Asked } from '../../streams/kv/http/route.js'
 import { createKvServer } from '../../streams/kv/server/kvServer.js'
-import { memoryStorage } from '../../streams/storage/memory/memoryStorage.js'
+import { memoryStorage } from '../../streams/raft/storage/memory/memoryStorage.js'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 import { type Answer, errorOf, httpCluster, type HttpCluster } from './httpCluster.js'
 

@@ -7,8 +7,8 @@ import { logIndex, nodeId, term } from '../../src/raft/ids.js'
 import { votersOnly } from '../../src/raft/state/configuration.js'
 import { decodeJson, decodeQuestion, encodeQuestion, type Question } from '../../streams/kv/question.js'
 import { peerAnswers } from '../../streams/kv/server/peerAnswers.js'
-import { LeadershipTransfer } from '../../streams/sinks/leadershipTransfer.js'
-import { MembershipStory } from '../../streams/sinks/membershipStory.js'
+import { LeadershipTransfer } from '../../streams/raft/sinks/leadershipTransfer.js'
+import { MembershipStory } from '../../streams/raft/sinks/membershipStory.js'
 import { record } from './cluster.js'
 
 const [n4, n5] = [nodeId('n4'), nodeId('n5')]

@@ -9,7 +9,7 @@ import { logIndex, nodeId } from '../../src/raft/ids.js'
 import { emptyStore, type Store } from '../../src/kv/store.js'
 import { reads } from '../../streams/kv/server/reads.js'
 import type { KvReply } from '../../streams/kv/reply.js'
-import type { ReadEvent } from '../../streams/sinks/reading.js'
+import type { ReadEvent } from '../../streams/raft/sinks/reading.js'
 
 /** A scheduler whose turns the test controls. Work that is scheduled in a turn waits for the next. */
 const turns = () => {

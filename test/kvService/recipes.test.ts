@@ -2,8 +2,8 @@ import { afterAll, beforeAll, expect, it, jest } from '@jest/globals'
 import { readFileSync } from 'node:fs'
 import { dequeue, enqueue, pass } from '../../examples/recipes.js'
 import { createClient, createKvServer, memoryTransport } from '../../streams/kv.js'
-import { memoryNetwork } from '../../streams/network/memory/memoryNetwork.js'
-import { memoryStorage } from '../../streams/storage/memory/memoryStorage.js'
+import { memoryNetwork } from '../../streams/raft/network/memory/memoryNetwork.js'
+import { memoryStorage } from '../../streams/raft/storage/memory/memoryStorage.js'
 
 const read = (path: string): string => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8')
 

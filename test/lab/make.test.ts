@@ -3,7 +3,7 @@ import { firstValueFrom, from, map, NEVER, type ObservableInput, Subject, take, 
 import { logIndex, messageSeq, nodeId, term } from '../../src/raft/ids.js'
 import type { AppendEntries, Message } from '../../src/raft/messages.js'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
-import { admit } from '../../streams/network/inbound.js'
+import { admit } from '../../streams/raft/network/inbound.js'
 import {
   type ApplyMsg,
   labNetwork,
@@ -16,7 +16,7 @@ import {
   UnreadableRaftState,
 } from '../../streams/lab.js'
 import { InvalidOption } from '../../streams/base/options/invalidOption.js'
-import { encodeMessage } from '../../streams/wire/message.js'
+import { encodeMessage } from '../../streams/raft/wire/message.js'
 import { seeded } from '../../streams/testing/random.js'
 
 /** Servers on a reliable lab network in virtual time. */

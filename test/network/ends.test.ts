@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import { nodeId } from '../../src/raft/ids.js'
 import type { Run } from '../../src/raft/state/runs.js'
-import { Ends } from '../../streams/network/ends.js'
+import { Ends } from '../../streams/raft/network/ends.js'
 
 const n2 = nodeId('n2')
 const run = (number: number): Run => ({ number, nonce: `${number}`.padStart(32, '0'), found: 0, written: 0 })

@@ -1,6 +1,6 @@
 import { expect, it } from '@jest/globals'
 import type { Message } from '../../src/raft/messages.js'
-import { admit } from '../../streams/network/inbound.js'
+import { admit } from '../../streams/raft/network/inbound.js'
 import { appendEntries, entries, installSnapshot, n3, preVote, proposeReply, requestVote, timeoutNow } from '../raft/servers.js'
 
 /* Messages whose fields are valid, each for itself. No honest server sends them, and the rules rely on that. */

@@ -4,9 +4,9 @@ import { from, NEVER, Subject, throwError } from 'rxjs'
 import { type Incarnation, messageSeq, nodeId, term } from '../../src/raft/ids.js'
 import type { Message } from '../../src/raft/messages.js'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
-import { Fates, type Faults, noFaults } from '../../streams/network/memory/faults.js'
-import { memoryNetwork } from '../../streams/network/memory/memoryNetwork.js'
-import type { MemoryNetworkOptions } from '../../streams/network/memory/options.js'
+import { Fates, type Faults, noFaults } from '../../streams/raft/network/memory/faults.js'
+import { memoryNetwork } from '../../streams/raft/network/memory/memoryNetwork.js'
+import type { MemoryNetworkOptions } from '../../streams/raft/network/memory/options.js'
 import { incarnationOf } from './tcp/cluster.js'
 
 const ids = ['n1', 'n2', 'n3'] as const

@@ -5,8 +5,8 @@ import { commandEntry, type Entry, noopEntry } from '../../src/raft/state/entry.
 import { votersOnly } from '../../src/raft/state/configuration.js'
 import { logIndex, messageSeq, nodeId, term, maxTerm } from '../../src/raft/ids.js'
 import { Message } from '../../src/raft/messages.js'
-import { admit } from '../../streams/network/inbound.js'
-import { decodeMessage, encodeMessage, maxEntriesPerMessage, messageByteLength, writeMessage } from '../../streams/wire/message.js'
+import { admit } from '../../streams/raft/network/inbound.js'
+import { decodeMessage, encodeMessage, maxEntriesPerMessage, messageByteLength, writeMessage } from '../../streams/raft/wire/message.js'
 import { message } from './arbitraries.js'
 
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex')

@@ -2,12 +2,12 @@ import { afterEach, describe, expect, it } from '@jest/globals'
 import { from, NEVER, of, Subject, type Subscription } from 'rxjs'
 import { nodeId, term } from '../../src/raft/ids.js'
 import type { Message } from '../../src/raft/messages.js'
-import { messagePortNetwork } from '../../streams/network/port/messagePortNetwork.js'
-import type { MessagePortLike, MessagePortNetworkOptions, Ports } from '../../streams/network/port/options.js'
-import type { NetworkEvent, NetworkUser } from '../../streams/network/network.js'
+import { messagePortNetwork } from '../../streams/raft/network/port/messagePortNetwork.js'
+import type { MessagePortLike, MessagePortNetworkOptions, Ports } from '../../streams/raft/network/port/options.js'
+import type { NetworkEvent, NetworkUser } from '../../streams/raft/network/network.js'
 import { numbered } from '../../streams/testing/conformance/everyMessage.js'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
-import { encodeMessage } from '../../streams/wire/message.js'
+import { encodeMessage } from '../../streams/raft/wire/message.js'
 
 /* What test/conformance does not say of the network over ports: its bounds, and ends that do not fit together. */
 

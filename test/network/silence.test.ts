@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
-import { signOfLife, writtenIn } from '../../streams/network/tcp/signOfLife.js'
-import { FrameReader } from '../../streams/network/tcp/frame.js'
-import { silence } from '../../streams/network/silence.js'
+import { signOfLife, writtenIn } from '../../streams/raft/network/tcp/signOfLife.js'
+import { FrameReader } from '../../streams/raft/network/tcp/frame.js'
+import { silence } from '../../streams/raft/network/silence.js'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 
 describe('the silence of a socket', () => {

@@ -1,7 +1,7 @@
 import { expect, it } from '@jest/globals'
 import { checkedStep } from '../../src/raft/invariants.js'
 import type { Server } from '../../src/raft/state/server.js'
-import type { Inspection } from '../../streams/loop/run.js'
+import type { Inspection } from '../../streams/raft/loop/run.js'
 import { checkpointOf, stateIn } from '../../streams/recorder/checkpoint.js'
 import { digestOf } from '../../streams/recorder/digest.js'
 import { StepReader } from '../../streams/recorder/stepReader.js'

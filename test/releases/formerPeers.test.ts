@@ -6,7 +6,7 @@ import { noMembers } from '../../src/raft/state/configuration.js'
 import { peersOverHttp } from '../../streams/former/peers/peersOverHttp.js'
 import { Connector } from '../../streams/base/http/connector.js'
 import { createKvServer } from '../../streams/kv/server/kvServer.js'
-import { memoryStorage } from '../../streams/storage/memory/memoryStorage.js'
+import { memoryStorage } from '../../streams/raft/storage/memory/memoryStorage.js'
 import { type Answer, httpCluster, type HttpCluster } from '../kvService/httpCluster.js'
 
 /* Servers of former releases know no `raft.ask`. They are asked over HTTP. */

@@ -1,9 +1,9 @@
 import { EMPTY } from 'rxjs'
-import { createHost } from '../../streams/host/host.js'
-import { memoryNetwork } from '../../streams/network/memory/memoryNetwork.js'
+import { createHost } from '../../streams/raft/host/host.js'
+import { memoryNetwork } from '../../streams/raft/network/memory/memoryNetwork.js'
 import { createShardedServer, type ShardedServer } from '../../streams/shards/shardedServer.js'
 import type { ShardedServerOptions } from '../../streams/shards/options.js'
-import { memoryStorage } from '../../streams/storage/memory/memoryStorage.js'
+import { memoryStorage } from '../../streams/raft/storage/memory/memoryStorage.js'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 import { dice, last } from '../kvService/cluster.js'
 

@@ -1,9 +1,9 @@
 import { lastValueFrom } from 'rxjs'
-import { createHost } from '../../streams/host/host.js'
+import { createHost } from '../../streams/raft/host/host.js'
 import { kvHttp, type KvListening } from '../../streams/kv/http/http.js'
-import { memoryNetwork } from '../../streams/network/memory/memoryNetwork.js'
+import { memoryNetwork } from '../../streams/raft/network/memory/memoryNetwork.js'
 import { createShardedServer, type ShardedServer } from '../../streams/shards/shardedServer.js'
-import { memoryStorage } from '../../streams/storage/memory/memoryStorage.js'
+import { memoryStorage } from '../../streams/raft/storage/memory/memoryStorage.js'
 
 /** Machines in memory, each with its HTTP server, on the real clock. `urls` are their addresses, by name. */
 export const httpMachines = async (machines: ReadonlyArray<string>) => {

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { lastValueFrom } from 'rxjs'
 import { nodeId } from '../../src/raft/ids.js'
 import { votersOnly } from '../../src/raft/state/configuration.js'
-import { bootstrap } from '../../streams/storage/disk/bootstrap.js'
+import { bootstrap } from '../../streams/raft/storage/disk/bootstrap.js'
 import { found, temporaryDirectory } from './support.js'
 
 const member = (n: number, hostBytes: number) => {

@@ -2,7 +2,7 @@ import { expect, it } from '@jest/globals'
 import { join } from 'node:path'
 import { lastValueFrom } from 'rxjs'
 import { logIndex } from '../../src/raft/ids.js'
-import { bootstrapWith } from '../../streams/storage/disk/bootstrapWith.js'
+import { bootstrapWith } from '../../streams/raft/storage/disk/bootstrapWith.js'
 import { bytesOf, configuration, hasty, incarnation, plain, snapshotBytes, temporaryDirectory, withDisk } from './support.js'
 
 it.each([0, 1, 3_000_000])('a new server begins with a snapshot of %d bytes, in term 1 and without a vote', async (size) => {

@@ -3,9 +3,9 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, wri
 import { join } from 'node:path'
 import { lastValueFrom } from 'rxjs'
 import { logIndex } from '../../src/raft/ids.js'
-import { bootstrap } from '../../streams/storage/disk/bootstrap.js'
-import { diskStorage } from '../../streams/storage/disk/diskStorage.js'
-import { readIdentity } from '../../streams/storage/disk/identity.js'
+import { bootstrap } from '../../streams/raft/storage/disk/bootstrap.js'
+import { diskStorage } from '../../streams/raft/storage/disk/diskStorage.js'
+import { readIdentity } from '../../streams/raft/storage/disk/identity.js'
 import {
   command,
   configuration,

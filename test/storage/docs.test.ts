@@ -1,7 +1,7 @@
 import { expect, it } from '@jest/globals'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { StorageError } from '../../streams/storage/storage.js'
+import type { StorageError } from '../../streams/raft/storage/storage.js'
 import { firstDayAndSecond } from './example.js'
 import { temporaryDirectory } from './support.js'
 

@@ -2,7 +2,7 @@ import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
 import type { Entry } from '../../src/raft/state/entry.js'
 import { term } from '../../src/raft/ids.js'
-import { entriesByteLength, entryHeaderBytes, readEntries, writeEntries } from '../../streams/wire/entries.js'
+import { entriesByteLength, entryHeaderBytes, readEntries, writeEntries } from '../../streams/raft/wire/entries.js'
 
 const anEntry: fc.Arbitrary<Entry> = fc
   .record({

@@ -2,9 +2,9 @@ import { describe, expect, it } from '@jest/globals'
 import { readFileSync, statSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { VirtualTimeScheduler } from 'rxjs'
-import { bootstrap } from '../../streams/storage/disk/bootstrap.js'
-import { diskStorage } from '../../streams/storage/disk/diskStorage.js'
-import type { FileSystem } from '../../streams/storage/disk/fileSystem.js'
+import { bootstrap } from '../../streams/raft/storage/disk/bootstrap.js'
+import { diskStorage } from '../../streams/raft/storage/disk/diskStorage.js'
+import type { FileSystem } from '../../streams/raft/storage/disk/fileSystem.js'
 import {
   command,
   configuration,

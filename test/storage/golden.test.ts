@@ -6,12 +6,12 @@ import { lastValueFrom } from 'rxjs'
 import { votersOnly } from '../../src/raft/state/configuration.js'
 import { configurationEntry, noopEntry } from '../../src/raft/state/entry.js'
 import { nodeId, snapshotRef, term } from '../../src/raft/ids.js'
-import type { OpenDisk } from '../../streams/storage/disk/diskStorage.js'
-import type { FileSystem } from '../../streams/storage/disk/fileSystem.js'
-import { encodeIdentityCopy, readIdentity } from '../../streams/storage/disk/identity.js'
-import { identityCopy, identityFile, segmentFile, snapshotFile } from '../../streams/storage/disk/layout.js'
-import { originOf, readRecord, sealRecord } from '../../streams/storage/disk/record.js'
-import { headerOrigin } from '../../streams/storage/disk/replay.js'
+import type { OpenDisk } from '../../streams/raft/storage/disk/diskStorage.js'
+import type { FileSystem } from '../../streams/raft/storage/disk/fileSystem.js'
+import { encodeIdentityCopy, readIdentity } from '../../streams/raft/storage/disk/identity.js'
+import { identityCopy, identityFile, segmentFile, snapshotFile } from '../../streams/raft/storage/disk/layout.js'
+import { originOf, readRecord, sealRecord } from '../../streams/raft/storage/disk/record.js'
+import { headerOrigin } from '../../streams/raft/storage/disk/replay.js'
 import {
   bytesOf,
   command,

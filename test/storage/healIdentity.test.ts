@@ -2,9 +2,9 @@ import { expect, it } from '@jest/globals'
 import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { lastValueFrom } from 'rxjs'
-import { diskStorage } from '../../streams/storage/disk/diskStorage.js'
-import type { FileSystem } from '../../streams/storage/disk/fileSystem.js'
-import { readIdentity } from '../../streams/storage/disk/identity.js'
+import { diskStorage } from '../../streams/raft/storage/disk/diskStorage.js'
+import type { FileSystem } from '../../streams/raft/storage/disk/fileSystem.js'
+import { readIdentity } from '../../streams/raft/storage/disk/identity.js'
 import { dataDirectory, done, edit, errorOf, hasty, incarnation, opened } from './support.js'
 
 const identity = { id: 'n1', clusterId: 'test', incarnation }

@@ -4,8 +4,8 @@ import { readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { term } from '../../src/raft/ids.js'
 import { isCopy } from '../../src/raft/state/runs.js'
-import { levelStorage } from '../../streams/storage/level/levelStorage.js'
-import { putJson } from '../../streams/storage/records/record.js'
+import { levelStorage } from '../../streams/raft/storage/level/levelStorage.js'
+import { putJson } from '../../streams/raft/storage/records/record.js'
 import { configuration, done, edit, errorOf, opened, persist, temporaryDirectory } from './support.js'
 
 /** Writes three terms, and tells the run. */

@@ -6,8 +6,8 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSy
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
-import { diskStorage } from '../../streams/storage/disk/diskStorage.js'
-import { takeLock } from '../../streams/storage/disk/lock.js'
+import { diskStorage } from '../../streams/raft/storage/disk/diskStorage.js'
+import { takeLock } from '../../streams/raft/storage/disk/lock.js'
 import { dataDirectory, done, errorOf, hasty, opened, temporaryDirectory } from './support.js'
 
 interface Holder {
@@ -139,7 +139,7 @@ const racerScript = (lock: string): string => {
   const root = fileURLToPath(new URL('../..', import.meta.url))
   const module = join(directory, 'lock.cjs')
   execFileSync(join(root, 'node_modules/.bin/esbuild'), [
-    join(root, 'streams/storage/disk/lock.ts'),
+    join(root, 'streams/raft/storage/disk/lock.ts'),
     '--bundle',
     '--platform=node',
     '--log-level=error',

@@ -5,8 +5,8 @@ import { TestScheduler } from 'rxjs/testing'
 import { votersOnly } from '../../src/raft/state/configuration.js'
 import { newestVersion } from '../../src/raft/state/version.js'
 import { logIndex, nodeId } from '../../src/raft/ids.js'
-import { memoryStorage, type MemoryStorage } from '../../streams/storage/memory/memoryStorage.js'
-import type { OpenStorage, StorageError } from '../../streams/storage/storage.js'
+import { memoryStorage, type MemoryStorage } from '../../streams/raft/storage/memory/memoryStorage.js'
+import type { OpenStorage, StorageError } from '../../streams/raft/storage/storage.js'
 import { command, configuration, hardState, perform, persist, piecesOf, plain, pointer, snapshotBytes } from './support.js'
 
 /** Opens it, which a storage in memory does within the call. */

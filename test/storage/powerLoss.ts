@@ -1,5 +1,5 @@
-import { SimulatedDirectory } from '../../streams/storage/simulated/simulatedDirectory.js'
-import { type DiskCall, SimulatedFiles } from '../../streams/storage/simulated/simulatedFiles.js'
+import { SimulatedDirectory } from '../../streams/raft/storage/simulated/simulatedDirectory.js'
+import { type DiskCall, SimulatedFiles } from '../../streams/raft/storage/simulated/simulatedFiles.js'
 
 /**
  * A simulated disk that can stop at any call. Then nothing is done or answered any more, as when the process is killed

@@ -2,9 +2,9 @@ import { describe, expect, it } from '@jest/globals'
 import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { lastValueFrom } from 'rxjs'
-import { diskStorage } from '../../streams/storage/disk/diskStorage.js'
-import { recordHeaderBytes } from '../../streams/storage/disk/record.js'
-import { repairIdentity } from '../../streams/storage/disk/repairIdentity.js'
+import { diskStorage } from '../../streams/raft/storage/disk/diskStorage.js'
+import { recordHeaderBytes } from '../../streams/raft/storage/disk/record.js'
+import { repairIdentity } from '../../streams/raft/storage/disk/repairIdentity.js'
 import {
   command,
   dataDirectory,

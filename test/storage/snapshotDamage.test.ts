@@ -4,14 +4,14 @@ import { existsSync, readdirSync, readFileSync, renameSync, rmSync, statSync, wr
 import { basename, join } from 'node:path'
 import { firstValueFrom, Subject, VirtualTimeScheduler } from 'rxjs'
 import { type Incarnation, nodeId, snapshotRef } from '../../src/raft/ids.js'
-import { diskStorage } from '../../streams/storage/disk/diskStorage.js'
-import type { FileSystem } from '../../streams/storage/disk/fileSystem.js'
-import { handlesOn } from '../../streams/storage/disk/handles.js'
-import type { Identity } from '../../streams/storage/disk/identity.js'
-import type { DiskNotice } from '../../streams/storage/disk/notice.js'
-import { judge, replay, startOf } from '../../streams/storage/disk/replay.js'
-import { blockBytes, encodeHeader } from '../../streams/storage/disk/snapshotFormat.js'
-import { openSnapshot } from '../../streams/storage/disk/snapshotReader.js'
+import { diskStorage } from '../../streams/raft/storage/disk/diskStorage.js'
+import type { FileSystem } from '../../streams/raft/storage/disk/fileSystem.js'
+import { handlesOn } from '../../streams/raft/storage/disk/handles.js'
+import type { Identity } from '../../streams/raft/storage/disk/identity.js'
+import type { DiskNotice } from '../../streams/raft/storage/disk/notice.js'
+import { judge, replay, startOf } from '../../streams/raft/storage/disk/replay.js'
+import { blockBytes, encodeHeader } from '../../streams/raft/storage/disk/snapshotFormat.js'
+import { openSnapshot } from '../../streams/raft/storage/disk/snapshotReader.js'
 import {
   bytesOf,
   command,

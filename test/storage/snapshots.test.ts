@@ -6,10 +6,10 @@ import { from } from 'rxjs'
 import { votersOnly } from '../../src/raft/state/configuration.js'
 import { configurationEntry, type Entry } from '../../src/raft/state/entry.js'
 import { nodeId, snapshotRef, term } from '../../src/raft/ids.js'
-import { diskStorage } from '../../streams/storage/disk/diskStorage.js'
-import type { FileSystem } from '../../streams/storage/disk/fileSystem.js'
-import { originOf, readRecord } from '../../streams/storage/disk/record.js'
-import { blockBytes } from '../../streams/storage/disk/snapshotFormat.js'
+import { diskStorage } from '../../streams/raft/storage/disk/diskStorage.js'
+import type { FileSystem } from '../../streams/raft/storage/disk/fileSystem.js'
+import { originOf, readRecord } from '../../streams/raft/storage/disk/record.js'
+import { blockBytes } from '../../streams/raft/storage/disk/snapshotFormat.js'
 import {
   bytesOf,
   command,

@@ -3,8 +3,8 @@ import fc from 'fast-check'
 import { readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Persist } from '../../src/raft/effect.js'
-import { diskStorage } from '../../streams/storage/disk/diskStorage.js'
-import { originOf, readRecord } from '../../streams/storage/disk/record.js'
+import { diskStorage } from '../../streams/raft/storage/disk/diskStorage.js'
+import { originOf, readRecord } from '../../streams/raft/storage/disk/record.js'
 import {
   command,
   copyOf,

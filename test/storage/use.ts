@@ -1,4 +1,4 @@
-import type { OpenStorage } from '../../streams/storage/storage.js'
+import type { OpenStorage } from '../../streams/raft/storage/storage.js'
 import { bytesOf as bytesIn } from '../../streams/testing/conformance/use.js'
 
 export { done, type Opened, opened, perform, store } from '../../streams/testing/conformance/use.js'

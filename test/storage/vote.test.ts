@@ -4,9 +4,9 @@ import fc from 'fast-check'
 import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { lastValueFrom } from 'rxjs'
-import { diskStorage } from '../../streams/storage/disk/diskStorage.js'
-import { readIdentity } from '../../streams/storage/disk/identity.js'
-import { readSlots, reconcile } from '../../streams/storage/disk/vote.js'
+import { diskStorage } from '../../streams/raft/storage/disk/diskStorage.js'
+import { readIdentity } from '../../streams/raft/storage/disk/identity.js'
+import { readSlots, reconcile } from '../../streams/raft/storage/disk/vote.js'
 import { command, copyOf, crashedAfter, edit, errorOf, found, hardState, hasty, persist, plain, segmentOne, withDisk } from './support.js'
 
 /*

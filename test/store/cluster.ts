@@ -1,6 +1,6 @@
 import * as t from 'io-ts'
-import { memoryNetwork } from '../../streams/network/memory/memoryNetwork.js'
-import { memoryStorage } from '../../streams/storage/memory/memoryStorage.js'
+import { memoryNetwork } from '../../streams/raft/network/memory/memoryNetwork.js'
+import { memoryStorage } from '../../streams/raft/storage/memory/memoryStorage.js'
 import { createStore, type Store } from '../../streams/store/createStore.js'
 import type { StoreOptions } from '../../streams/store/options.js'
 import { type AnySlice, reducer, slice, type StateOf } from '../../streams/store/slice.js'

@@ -1,7 +1,7 @@
 import { describe, expect, it, jest } from '@jest/globals'
 import { applyPatches } from 'immer'
 import { map, merge } from 'rxjs'
-import { refuse } from '../../streams/storage/refuse.js'
+import { refuse } from '../../streams/raft/storage/refuse.js'
 import { record } from '../kvService/cluster.js'
 import { counter, ids, storeCluster, todos } from './cluster.js'
 

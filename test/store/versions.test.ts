@@ -8,7 +8,7 @@ import { Reducing } from '../../streams/store/reducing.js'
 import { applyEntries } from '../../streams/store/replica.js'
 import { replicaOf } from '../../streams/store/snapshots.js'
 import { reducer, slice } from '../../streams/store/slice.js'
-import { utf8 } from '../../streams/wire/codec.js'
+import { utf8 } from '../../streams/raft/wire/codec.js'
 import { last, record } from '../kvService/cluster.js'
 import { ids, storeCluster } from './cluster.js'
 

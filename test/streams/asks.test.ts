@@ -1,9 +1,9 @@
 import { describe, expect, it } from '@jest/globals'
 import { NEVER, of, throwError } from 'rxjs'
-import { memoryNetwork } from '../../streams/network/memory/memoryNetwork.js'
-import type { Answering } from '../../streams/server/asks.js'
-import { createRaft } from '../../streams/server/createRaft.js'
-import { memoryStorage } from '../../streams/storage/memory/memoryStorage.js'
+import { memoryNetwork } from '../../streams/raft/network/memory/memoryNetwork.js'
+import type { Answering } from '../../streams/raft/server/asks.js'
+import { createRaft } from '../../streams/raft/server/createRaft.js'
+import { memoryStorage } from '../../streams/raft/storage/memory/memoryStorage.js'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 import { dice } from './cluster.js'
 

@@ -2,7 +2,7 @@ import { describe, expect, it } from '@jest/globals'
 import * as fc from 'fast-check'
 import { NEVER, Subject, timer } from 'rxjs'
 import type { Effect } from '../../src/raft/effect.js'
-import { electionTimer } from '../../streams/sinks/electionTimer.js'
+import { electionTimer } from '../../streams/raft/sinks/electionTimer.js'
 import { eventLoop } from './eventLoop.js'
 
 describe('now', () => {

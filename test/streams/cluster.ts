@@ -1,13 +1,13 @@
 import { map, type Observable } from 'rxjs'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
-import type { ApplyMsg, StateMachine } from '../../streams/stateMachine/stateMachine.js'
-import { utf8 } from '../../streams/wire/codec.js'
-import { createRaft, type Raft } from '../../streams/server/createRaft.js'
-import { memoryNetwork } from '../../streams/network/memory/memoryNetwork.js'
-import type { MemoryNetworkOptions } from '../../streams/network/memory/options.js'
-import type { RaftOptions } from '../../streams/server/options.js'
-import type { ProposalEvent } from '../../streams/sinks/proposal.js'
-import { memoryStorage, type MemoryStorage, type MemoryStorageOptions } from '../../streams/storage/memory/memoryStorage.js'
+import type { ApplyMsg, StateMachine } from '../../streams/raft/stateMachine/stateMachine.js'
+import { utf8 } from '../../streams/raft/wire/codec.js'
+import { createRaft, type Raft } from '../../streams/raft/server/createRaft.js'
+import { memoryNetwork } from '../../streams/raft/network/memory/memoryNetwork.js'
+import type { MemoryNetworkOptions } from '../../streams/raft/network/memory/options.js'
+import type { RaftOptions } from '../../streams/raft/server/options.js'
+import type { ProposalEvent } from '../../streams/raft/sinks/proposal.js'
+import { memoryStorage, type MemoryStorage, type MemoryStorageOptions } from '../../streams/raft/storage/memory/memoryStorage.js'
 
 export type Options = RaftOptions<string, string>
 export type Server = Raft<string, string>

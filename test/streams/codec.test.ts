@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import * as fc from 'fast-check'
-import { bytes, json, utf8 } from '../../streams/wire/codec.js'
+import { bytes, json, utf8 } from '../../streams/raft/wire/codec.js'
 
 describe('a codec decodes the value that it encoded', () => {
   it('bytes, which stay the same object', () => {

@@ -16,12 +16,12 @@ import {
   timer,
 } from 'rxjs'
 import { checkedStep } from '../../src/raft/invariants.js'
-import type { StopReason } from '../../streams/server/createRaft.js'
-import type { Durations } from '../../streams/server/durations.js'
-import type { Metrics } from '../../streams/server/metrics.js'
-import { utf8 } from '../../streams/wire/codec.js'
-import type { OpenStorage, Storage } from '../../streams/storage/storage.js'
-import { memoryStorage } from '../../streams/storage/memory/memoryStorage.js'
+import type { StopReason } from '../../streams/raft/server/createRaft.js'
+import type { Durations } from '../../streams/raft/server/durations.js'
+import type { Metrics } from '../../streams/raft/server/metrics.js'
+import { utf8 } from '../../streams/raft/wire/codec.js'
+import type { OpenStorage, Storage } from '../../streams/raft/storage/storage.js'
+import { memoryStorage } from '../../streams/raft/storage/memory/memoryStorage.js'
 import { alone, cluster, now, seen, type Server, shouting, story } from './cluster.js'
 import { allComplete, ends, failOnUnhandledErrors, streamsOf } from './ends.js'
 

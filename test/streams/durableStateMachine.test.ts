@@ -1,9 +1,9 @@
 import { describe, expect, it } from '@jest/globals'
 import { EMPTY, of } from 'rxjs'
 import { logIndex, term } from '../../src/raft/ids.js'
-import type { AppliedCommand, DurableStateMachine } from '../../streams/stateMachine/durableStateMachine.js'
+import type { AppliedCommand, DurableStateMachine } from '../../streams/raft/stateMachine/durableStateMachine.js'
 import { realClock } from '../../streams/base/time/clock.js'
-import type { MemoryStorage } from '../../streams/storage/memory/memoryStorage.js'
+import type { MemoryStorage } from '../../streams/raft/storage/memory/memoryStorage.js'
 import { cluster, now, seen, type Server, story } from './cluster.js'
 import { failOnUnhandledErrors } from './ends.js'
 

@@ -1,8 +1,8 @@
 import { describe, expect, it } from '@jest/globals'
 import { of, throwError } from 'rxjs'
-import { raftFamilies } from '../../streams/server/metricFamilies.js'
-import type { Metrics } from '../../streams/server/metrics.js'
-import { reportMetrics } from '../../streams/server/openTelemetry.js'
+import { raftFamilies } from '../../streams/raft/server/metricFamilies.js'
+import type { Metrics } from '../../streams/raft/server/metrics.js'
+import { reportMetrics } from '../../streams/raft/server/openTelemetry.js'
 import { seen } from './cluster.js'
 
 /** Each figure has another value, so that none can take the place of another. */

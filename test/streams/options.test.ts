@@ -1,11 +1,11 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, it } from '@jest/globals'
 import { NEVER } from 'rxjs'
-import type { FormerOptions } from '../../streams/former/options.js'
-import { createRaft } from '../../streams/server/createRaft.js'
+import type { FormerOptions } from '../../streams/raft/server/formerOptions.js'
+import { createRaft } from '../../streams/raft/server/createRaft.js'
 import { InvalidOption } from '../../streams/base/options/invalidOption.js'
-import { defaultTuning, tuned, type Tuning } from '../../streams/server/options.js'
-import { memoryStorage } from '../../streams/storage/memory/memoryStorage.js'
+import { defaultTuning, tuned, type Tuning } from '../../streams/raft/server/options.js'
+import { memoryStorage } from '../../streams/raft/storage/memory/memoryStorage.js'
 import { alone, type Options, story } from './cluster.js'
 
 const invalid = (options: object): unknown => {

@@ -1,7 +1,7 @@
 import { expect, it } from '@jest/globals'
 import { logIndex, term } from '../../src/raft/ids.js'
-import { Proposal } from '../../streams/sinks/proposal.js'
-import { ProposalQueue } from '../../streams/sinks/proposalQueue.js'
+import { Proposal } from '../../streams/raft/sinks/proposal.js'
+import { ProposalQueue } from '../../streams/raft/sinks/proposalQueue.js'
 
 it('a result for an entry that the log no longer holds tells the commit, and later proposals go on', () => {
   const queue = new ProposalQueue<null>((proposal, event) => proposal.end(event))

@@ -10,9 +10,9 @@ import type { Server } from '../../src/raft/state/server.js'
 import { defaultSettings, type Settings } from '../../src/raft/settings.js'
 import { step } from '../../src/raft/step.js'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
-import type { Result } from '../../streams/sinks/applied.js'
-import { type Proposal, ProposalError } from '../../streams/sinks/proposal.js'
-import { proposals, type ProposalsOptions } from '../../streams/sinks/proposals.js'
+import type { Result } from '../../streams/raft/sinks/applied.js'
+import { type Proposal, ProposalError } from '../../streams/raft/sinks/proposal.js'
+import { proposals, type ProposalsOptions } from '../../streams/raft/sinks/proposals.js'
 
 /** Leads its cluster of one in term 1. Its no-op is committed when write 2 is on disk. Each batch adds a write. */
 const leader = after(newServer('n1'), started, timedOut(1), persistedEvent(1))

@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import { config, delay, filter, map, mergeMap, tap } from 'rxjs'
 import { logIndex } from '../../src/raft/ids.js'
-import { ReadError, type ReadEvent } from '../../streams/sinks/reading.js'
+import { ReadError, type ReadEvent } from '../../streams/raft/sinks/reading.js'
 import { alone, cluster, type Given, now, type Options, seen } from './cluster.js'
 
 const told = <A>(event: ReadEvent<A>): string => {

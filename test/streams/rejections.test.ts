@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import type { Disbelief } from '../../src/raft/error.js'
 import { nodeId, term } from '../../src/raft/ids.js'
-import { rejections } from '../../streams/network/rejections.js'
+import { rejections } from '../../streams/raft/network/rejections.js'
 
 describe('messages that the core ignored', () => {
   const told = (): ((from: string, why: Disbelief, inTerm: number) => boolean) => {

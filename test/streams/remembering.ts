@@ -1,7 +1,7 @@
 import { map, of } from 'rxjs'
 import { logIndex } from '../../src/raft/ids.js'
-import type { Snapshot, StateMachine } from '../../streams/stateMachine/stateMachine.js'
-import { utf8 } from '../../streams/wire/codec.js'
+import type { Snapshot, StateMachine } from '../../streams/raft/stateMachine/stateMachine.js'
+import { utf8 } from '../../streams/raft/wire/codec.js'
 import type { Options } from './cluster.js'
 
 /** A machine that remembers all its commands, and answers with them. Its snapshots hold them too. */

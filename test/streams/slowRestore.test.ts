@@ -2,7 +2,7 @@ import { expect, it } from '@jest/globals'
 import { EMPTY, of, Subject } from 'rxjs'
 import { noMembers } from '../../src/raft/state/configuration.js'
 import { createRaft, memoryNetwork, memoryStorage } from '../../streams/index.js'
-import type { AppliedCommand, OpenStateMachine } from '../../streams/stateMachine/durableStateMachine.js'
+import type { AppliedCommand, OpenStateMachine } from '../../streams/raft/stateMachine/durableStateMachine.js'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 import { dice } from './cluster.js'
 

@@ -2,7 +2,7 @@ import { expect, it } from '@jest/globals'
 import { EMPTY, merge, NEVER, of } from 'rxjs'
 import { logIndex } from '../../src/raft/ids.js'
 import type { Server } from '../../src/raft/state/server.js'
-import { type SnapshotOptions, snapshotPolicy } from '../../streams/sinks/snapshotPolicy.js'
+import { type SnapshotOptions, snapshotPolicy } from '../../streams/raft/sinks/snapshotPolicy.js'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 
 const MiB = 2 ** 20

@@ -4,7 +4,7 @@ import { votersOnly } from '../../src/raft/state/configuration.js'
 import { commandEntry, noopEntry } from '../../src/raft/state/entry.js'
 import { logIndex, messageSeq, nodeId, term } from '../../src/raft/ids.js'
 import type { AppendEntries, InstallSnapshot, Message } from '../../src/raft/messages.js'
-import { utf8 } from '../../streams/wire/codec.js'
+import { utf8 } from '../../streams/raft/wire/codec.js'
 import {
   alone,
   cluster,

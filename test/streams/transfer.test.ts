@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import { InvalidOption } from '../../streams/base/options/invalidOption.js'
-import { TransferError, transferSentence } from '../../streams/sinks/leadershipTransfer.js'
-import type { TransferEvent, TransferFailure } from '../../streams/sinks/leadershipTransfer.js'
+import { TransferError, transferSentence } from '../../streams/raft/sinks/leadershipTransfer.js'
+import type { TransferEvent, TransferFailure } from '../../streams/raft/sinks/leadershipTransfer.js'
 import { nodeId, term } from '../../src/raft/ids.js'
 import { alone, cluster, leading, now, seen, story } from './cluster.js'
 

@@ -5,7 +5,7 @@ import { createRaft, json, LogCompacted, memoryNetwork, memoryStorage, type Raft
 import type { StateMachine } from '../../streams/index.js'
 import { labNetwork, make, memoryPersister } from '../../streams/lab.js'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
-import { bytes, utf8 } from '../../streams/wire/codec.js'
+import { bytes, utf8 } from '../../streams/raft/wire/codec.js'
 import { alone, cluster, leading, now, seen, type Server } from './cluster.js'
 import { failOnUnhandledErrors } from './ends.js'
 import { remembering } from './remembering.js'

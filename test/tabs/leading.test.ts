@@ -2,8 +2,8 @@ import { describe, expect, it } from '@jest/globals'
 import { BehaviorSubject, EMPTY, merge, type Observable, Subject } from 'rxjs'
 import { nodeId } from '../../src/raft/ids.js'
 import { type Configuration, votersOnly } from '../../src/raft/state/configuration.js'
-import { changeFor, leading, successorOf, type TabRaft } from '../../streams/tabs/leading.js'
-import type { Tabs } from '../../streams/tabs/presence.js'
+import { changeFor, leading, successorOf, type TabRaft } from '../../streams/raft/tabs/leading.js'
+import type { Tabs } from '../../streams/raft/tabs/presence.js'
 import { type MarbleHelpers, marblesWith } from '../../streams/testing.js'
 
 const voters = (...ids: ReadonlyArray<string>) => votersOnly(ids.map(nodeId))

@@ -1,7 +1,7 @@
 import { expect, it } from '@jest/globals'
 import { BehaviorSubject } from 'rxjs'
-import { announced, tabs$ } from '../../streams/tabs/presence.js'
-import type { Site } from '../../streams/tabs/site.js'
+import { announced, tabs$ } from '../../streams/raft/tabs/presence.js'
+import type { Site } from '../../streams/raft/tabs/site.js'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 import { tabLocks } from './browser.js'
 

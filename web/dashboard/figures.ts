@@ -1,5 +1,5 @@
 import type { Dashboard, Member } from '../../streams/kv/dashboard/state.js'
-import type { Durations } from '../../streams/server/durations.js'
+import type { Durations } from '../../streams/raft/server/durations.js'
 
 /** The leader of the highest term among those that answer. An old leader may not know yet that it leads no more. */
 export const leaderIn = ({ members }: Dashboard): Member | null =>

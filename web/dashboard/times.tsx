@@ -1,5 +1,5 @@
 import type { Dashboard } from '../../streams/kv/dashboard/state.js'
-import type { Durations } from '../../streams/server/durations.js'
+import type { Durations } from '../../streams/raft/server/durations.js'
 import { count } from '../../streams/kv/story/format.js'
 import { Panel } from '../look/panel.js'
 import { barsOf, leaderIn, within } from './figures.js'

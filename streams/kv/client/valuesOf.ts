@@ -1,6 +1,6 @@
 import { map } from 'rxjs'
 import { IterableObservable } from '../../base/rx/iterable.js'
-import { jsonOf } from '../../wire/json.js'
+import { jsonOf } from '../../raft/wire/json.js'
 import type { RangeOptions } from '../rangeOptions.js'
 import type { CallOptions, KvReadOptions } from './asking.js'
 import type { Client } from './client.js'

@@ -1,4 +1,4 @@
-import type { ApplyMsg } from '../../stateMachine/stateMachine.js'
+import type { ApplyMsg } from '../../raft/stateMachine/stateMachine.js'
 
 /** The commands that are applied before other work gets a turn. Each key in them may wait for a page of the disk. */
 const appliesPerSlice = 32

@@ -1,7 +1,7 @@
 import { dirname } from 'node:path'
-import { damaged, messageOf, storageError } from '../../storage/disk/errors.js'
-import { dataDirectoryOf } from '../../storage/disk/layout.js'
-import type { StorageError } from '../../storage/storage.js'
+import { damaged, messageOf, storageError } from '../../raft/storage/disk/errors.js'
+import { dataDirectoryOf } from '../../raft/storage/disk/layout.js'
+import type { StorageError } from '../../raft/storage/storage.js'
 
 /** The disk does not have what was written. The message tells what was found. */
 export class Damage extends Error {}

@@ -1,5 +1,5 @@
 import type { SchedulerLike } from 'rxjs'
-import type { Notify } from '../../storage/disk/notice.js'
+import type { Notify } from '../../raft/storage/disk/notice.js'
 
 const firstAfterMs = 1_000
 const thenEveryMs = 5_000

@@ -1,7 +1,7 @@
 import { type FileHandle, open, rm } from 'node:fs/promises'
 import { either } from 'fp-ts'
 import type { KvLimits } from '../../../src/kv/limits.js'
-import { inFile } from '../../storage/disk/largeBytes.js'
+import { inFile } from '../../raft/storage/disk/largeBytes.js'
 import { unfit } from '../server/storeSnapshots.js'
 import { fill } from './fill.js'
 import type { UntilRoom } from './fullDisk.js'

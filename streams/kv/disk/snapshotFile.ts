@@ -1,7 +1,7 @@
 import { crc32 } from 'node:zlib'
 import type { either } from 'fp-ts'
 import { type BadBytes, Reader } from '../../../src/kv/bytes.js'
-import type { LargeBytes } from '../../storage/disk/largeBytes.js'
+import type { LargeBytes } from '../../raft/storage/disk/largeBytes.js'
 
 const windowBytes = 1 << 20
 const checksumBytes = 4

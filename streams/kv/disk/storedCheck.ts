@@ -2,8 +2,8 @@ import { either } from 'fp-ts'
 import { from, map, type Observable, of } from 'rxjs'
 import { isOutvoted } from '../../../src/hashCheck/hashCheck.js'
 import { hashCheckIn } from '../../../src/kv/snapshot.js'
-import type { Identity } from '../../storage/disk/identity.js'
-import type { OpenStorage } from '../../storage/storage.js'
+import type { Identity } from '../../raft/storage/disk/identity.js'
+import type { OpenStorage } from '../../raft/storage/storage.js'
 import type { StateHoldings } from './checkFile.js'
 
 /** The hash check stands at the beginning of a snapshot. */

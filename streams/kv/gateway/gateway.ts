@@ -1,6 +1,6 @@
 import type { either } from 'fp-ts'
 import { concat, defer, map, mergeMap, type Observable, of, timeout } from 'rxjs'
-import type { ReadOptions } from '../../sinks/reads.js'
+import type { ReadOptions } from '../../raft/sinks/reads.js'
 import type { KvServer } from '../server/kvServer.js'
 import type { KvReply } from '../reply.js'
 import { election } from './election.js'

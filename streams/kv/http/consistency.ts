@@ -1,5 +1,5 @@
 import { either } from 'fp-ts'
-import type { ReadOptions } from '../../sinks/reads.js'
+import type { ReadOptions } from '../../raft/sinks/reads.js'
 import type { BadText } from '../../base/http/path.js'
 
 export type Consistency = Required<ReadOptions>['consistency']

@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net'
-import type { Histogram } from '../../server/durations.js'
+import type { Histogram } from '../../raft/server/durations.js'
 import type { ShardedServer } from '../../shards/shardedServer.js'
 import type { Access } from '../access.js'
 import type { StoreUsers } from '../storeUsers.js'

@@ -1,6 +1,6 @@
 import type { Store } from '../../../src/kv/store.js'
-import { byLabel, counter, gauge, histogram, type MetricFamily, ofGroup, raftFamilies } from '../../server/metricFamilies.js'
-import type { Metrics } from '../../server/metrics.js'
+import { byLabel, counter, gauge, histogram, type MetricFamily, ofGroup, raftFamilies } from '../../raft/server/metricFamilies.js'
+import type { Metrics } from '../../raft/server/metrics.js'
 import { processStartedAtMs } from '../../base/time/clock.js'
 import type { KvServer } from '../server/kvServer.js'
 import type { HttpContext } from './httpContext.js'

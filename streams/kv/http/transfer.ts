@@ -1,6 +1,6 @@
 import { either } from 'fp-ts'
 import { NodeId } from '../../../src/raft/ids.js'
-import { transferSentence } from '../../sinks/leadershipTransfer.js'
+import { transferSentence } from '../../raft/sinks/leadershipTransfer.js'
 import type { TransferOutcome } from '../gateway/transfers.js'
 import { type HttpAnswer, json, problem } from '../../base/http/answer.js'
 import { refused } from './refused.js'

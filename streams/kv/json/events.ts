@@ -4,7 +4,7 @@ import { LeaseId, Revision } from '../../../src/kv/ids.js'
 import { type Key, keyOfBytes } from '../../../src/kv/key.js'
 import type { Part } from '../../../src/kv/part.js'
 import { decodePiece, encodePiece } from '../../base/http/path.js'
-import { bytesOfBase64 } from '../../wire/base64.js'
+import { bytesOfBase64 } from '../../raft/wire/base64.js'
 import { keyOfText } from '../text.js'
 import type { WatchEvent, WatchMessage } from '../transport.js'
 

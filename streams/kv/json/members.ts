@@ -1,4 +1,4 @@
-import { membershipFailure } from '../../sinks/membershipStory.js'
+import { membershipFailure } from '../../raft/sinks/membershipStory.js'
 import { type HttpAnswer, json, problem } from '../../base/http/answer.js'
 import type { ToldFailure, ToldStage } from '../toldStage.js'
 

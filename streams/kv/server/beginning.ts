@@ -7,9 +7,9 @@ import { encodeRequest } from '../../../src/kv/requestCodec.js'
 import type { KvResult } from '../../../src/kv/result.js'
 import type { Store } from '../../../src/kv/store.js'
 import { versionOf } from '../../../src/kv/versions.js'
-import type { Proposal } from '../../sinks/proposal.js'
+import type { Proposal } from '../../raft/sinks/proposal.js'
 import { randomId } from '../randomId.js'
-import type { ReadEvent } from '../../sinks/reading.js'
+import type { ReadEvent } from '../../raft/sinks/reading.js'
 import { type LeaderWork, whileLeading } from './leaderWork.js'
 
 export interface BeginningOptions extends LeaderWork {

@@ -10,8 +10,8 @@ import { decodeRequest, encodeRequest, inNameOf } from '../../../src/kv/requestC
 import type { KvResult } from '../../../src/kv/result.js'
 import type { Store } from '../../../src/kv/store.js'
 import { versionOfRequest } from '../../../src/kv/versions.js'
-import type { Proposal, ProposalEvent } from '../../sinks/proposal.js'
-import type { ReadOptions } from '../../sinks/reads.js'
+import type { Proposal, ProposalEvent } from '../../raft/sinks/proposal.js'
+import type { ReadOptions } from '../../raft/sinks/reads.js'
 import type { KvFailure, KvReply } from '../reply.js'
 import type { Read } from './reads.js'
 

@@ -3,7 +3,7 @@ import { anonymous, type KvCommand } from '../../../src/kv/command.js'
 import { revision } from '../../../src/kv/ids.js'
 import { encodeRequest } from '../../../src/kv/requestCodec.js'
 import type { KvResult } from '../../../src/kv/result.js'
-import type { Proposal, ProposalEvent } from '../../sinks/proposal.js'
+import type { Proposal, ProposalEvent } from '../../raft/sinks/proposal.js'
 import { expiry } from './expiry.js'
 import { type LeaderWork, whileLeading } from './leaderWork.js'
 

@@ -6,7 +6,7 @@ import type { NoteLeases } from '../../../src/kv/leaseCommands.js'
 import { encodeRequest } from '../../../src/kv/requestCodec.js'
 import type { KvResult } from '../../../src/kv/result.js'
 import type { Store } from '../../../src/kv/store.js'
-import type { Proposal } from '../../sinks/proposal.js'
+import type { Proposal } from '../../raft/sinks/proposal.js'
 import { type LeaderWork, whileLeading } from './leaderWork.js'
 import { LeaseTimes } from './leaseTimes.js'
 

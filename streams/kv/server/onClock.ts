@@ -5,7 +5,7 @@ import { refusalFor, userNow } from '../../../src/kv/auth/rights.js'
 import type { OnClock } from '../../../src/kv/command.js'
 import { leaseOf } from '../../../src/kv/leases.js'
 import type { Store } from '../../../src/kv/store.js'
-import type { ReadEvent } from '../../sinks/reading.js'
+import type { ReadEvent } from '../../raft/sinks/reading.js'
 import { type KvReply, noHistoryYet } from '../reply.js'
 import type { LeaseClock } from './leaseClock.js'
 

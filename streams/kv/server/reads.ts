@@ -1,8 +1,8 @@
 import { AsyncSubject, type Observable, of, type SchedulerLike, type Subscription } from 'rxjs'
 import type { Get, KvRequest, Range } from '../../../src/kv/command.js'
 import type { Store } from '../../../src/kv/store.js'
-import type { ReadEvent } from '../../sinks/reading.js'
-import type { ReadOptions } from '../../sinks/reads.js'
+import type { ReadEvent } from '../../raft/sinks/reading.js'
+import type { ReadOptions } from '../../raft/sinks/reads.js'
 import { type KvReply, noHistoryYet } from '../reply.js'
 import { answering, type AnsweringOptions, type PendingRead } from './answering.js'
 

@@ -1,5 +1,5 @@
 import { catchError, first, from, mergeMap, type Observable, of } from 'rxjs'
-import type { Raft } from '../../server/createRaft.js'
+import type { Raft } from '../../raft/server/createRaft.js'
 import type { KvStateParts } from './state.js'
 
 /**

@@ -3,9 +3,9 @@ import type { KvLimits } from '../../../src/kv/limits.js'
 import type { KvResult } from '../../../src/kv/result.js'
 import type { Store } from '../../../src/kv/store.js'
 import type { LogIndex } from '../../../src/raft/ids.js'
-import type { SnapshotOptions } from '../../sinks/snapshotPolicy.js'
-import type { DurableStateMachine } from '../../stateMachine/durableStateMachine.js'
-import type { Snapshot, StateMachine } from '../../stateMachine/stateMachine.js'
+import type { SnapshotOptions } from '../../raft/sinks/snapshotPolicy.js'
+import type { DurableStateMachine } from '../../raft/stateMachine/durableStateMachine.js'
+import type { Snapshot, StateMachine } from '../../raft/stateMachine/stateMachine.js'
 
 /**
  * The place of the store: in memory, or on the disk with `diskState` of `rxraft/node`.

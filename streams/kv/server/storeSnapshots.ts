@@ -4,8 +4,8 @@ import type { KvLimits } from '../../../src/kv/limits.js'
 import { type SnapshotError, snapshotErrorMessage, snapshotPieces, snapshotReading } from '../../../src/kv/snapshot.js'
 import type { Store } from '../../../src/kv/store.js'
 import { logIndex } from '../../../src/raft/ids.js'
-import { type Snapshot, stateMachineFailed } from '../../stateMachine/stateMachine.js'
-import { inSlices } from './inSlices.js'
+import { type Snapshot, stateMachineFailed } from '../../raft/stateMachine/stateMachine.js'
+import { inSlices } from '../../raft/stateMachine/inSlices.js'
 
 /** The pieces that are joined before other work gets a turn. */
 const piecesPerSlice = 16

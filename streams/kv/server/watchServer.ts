@@ -2,7 +2,7 @@ import { defer, filter, finalize, map, type Observable, repeat, type SchedulerLi
 import { nextRevision, type Revision } from '../../../src/kv/ids.js'
 import type { Store } from '../../../src/kv/store.js'
 import { present } from '../../base/rx/present.js'
-import type { ReadEvent } from '../../sinks/reading.js'
+import type { ReadEvent } from '../../raft/sinks/reading.js'
 import { type Changes, watchFrom, type WatchOptions } from './watch.js'
 
 export interface PresentOptions {

@@ -1,6 +1,6 @@
 import { catchError, EMPTY, map, merge, mergeMap, type Observable, type SchedulerLike, scan } from 'rxjs'
-import type { Raft } from '../../server/createRaft.js'
-import { defaultClock } from '../../server/options.js'
+import type { Raft } from '../../raft/server/createRaft.js'
+import { defaultClock } from '../../raft/server/options.js'
 import type { Happened } from './happened.js'
 import { refusals } from './refusals.js'
 import { noStory, tell } from './story.js'

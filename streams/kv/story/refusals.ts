@@ -1,6 +1,6 @@
 import { Observable, type OperatorFunction, type SchedulerLike } from 'rxjs'
-import { defaultClock } from '../../server/options.js'
-import type { Rejected } from '../../network/network.js'
+import { defaultClock } from '../../raft/server/options.js'
+import type { Rejected } from '../../raft/network/network.js'
 import { count, duration } from './format.js'
 
 /** The part of a refusal that is printed. */

@@ -17,7 +17,7 @@ import {
   timeout,
   timer,
 } from 'rxjs'
-import { utf8 } from '../../wire/codec.js'
+import { utf8 } from '../../raft/wire/codec.js'
 import type { PeerEnd } from '../requestResponse.js'
 import { encodeCommand, type Reply, replyOf } from './messages.js'
 

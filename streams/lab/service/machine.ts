@@ -1,5 +1,5 @@
 import type * as t from 'io-ts'
-import type { Codec } from '../../wire/codec.js'
+import type { Codec } from '../../raft/wire/codec.js'
 import type { Reply } from './messages.js'
 
 /**

@@ -1,6 +1,6 @@
 import { either } from 'fp-ts'
 import * as t from 'io-ts'
-import { utf8 } from '../../wire/codec.js'
+import { utf8 } from '../../raft/wire/codec.js'
 
 /**
  * How a call ended, in the words of the lab. After `ErrWrongLeader` ask another server, after `ErrWrongGroup` the

@@ -1,5 +1,5 @@
 import * as t from 'io-ts'
-import { json } from '../../wire/codec.js'
+import { json } from '../../raft/wire/codec.js'
 import type { Persister } from '../persister.js'
 import type { PeerEnd } from '../requestResponse.js'
 import type { Machine, Stepped } from '../service/machine.js'

@@ -1,5 +1,5 @@
 import * as t from 'io-ts'
-import { json } from '../../wire/codec.js'
+import { json } from '../../raft/wire/codec.js'
 import { emptyKv, kvFrom, KvRequest, type KvState, kvStep, SavedKv, savedKv } from '../kv/state.js'
 import type { Machine, Stepped } from '../service/machine.js'
 import { ok, refused } from '../service/messages.js'

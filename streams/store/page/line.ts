@@ -16,7 +16,7 @@ import {
   timer,
 } from 'rxjs'
 import { sessionId } from '../../../src/kv/ids.js'
-import { Backoff } from '../../network/tcp/backoff.js'
+import { Backoff } from '../../raft/network/tcp/backoff.js'
 import type { Carried, Carry } from '../carry.js'
 import type { Refused } from '../outbox.js'
 import type { Reducing } from '../reducing.js'

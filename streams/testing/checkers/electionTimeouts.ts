@@ -1,7 +1,7 @@
 import type { NodeId } from '../../../src/raft/ids.js'
 import { isDiskStalled } from '../../../src/raft/rules/stalledDisk.js'
 import type { Server } from '../../../src/raft/state/server.js'
-import type { Inspection } from '../../loop/run.js'
+import type { Inspection } from '../../raft/loop/run.js'
 import { checkLimits } from '../limit.js'
 import type { Check, CheckOf } from './checker.js'
 import { votesIn } from './majority.js'

@@ -1,6 +1,6 @@
 import { nodeId } from '../../../src/raft/ids.js'
 import type { Message } from '../../../src/raft/messages.js'
-import { encodeMessage } from '../../wire/message.js'
+import { encodeMessage } from '../../raft/wire/message.js'
 import { everyMessage } from './everyMessage.js'
 import type { Joined, NetworkUse } from './networkTrial.js'
 import { holds, same, sameBytes } from './testIt.js'

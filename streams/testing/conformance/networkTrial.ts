@@ -2,7 +2,7 @@ import { filter, firstValueFrom, from, interval, type ObservableInput, of, start
 import { type Incarnation, type NodeId, nodeId } from '../../../src/raft/ids.js'
 import type { Message } from '../../../src/raft/messages.js'
 import { type Configuration, votersOnly } from '../../../src/raft/state/configuration.js'
-import type { Network, NetworkEvent } from '../../network/network.js'
+import type { Network, NetworkEvent } from '../../raft/network/network.js'
 import { realClock } from '../../base/time/clock.js'
 import type { VirtualScheduler } from '../../base/time/heapScheduler.js'
 import { numbered } from './everyMessage.js'

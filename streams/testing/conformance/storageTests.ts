@@ -1,7 +1,7 @@
 import { from } from 'rxjs'
 import { type Incarnation, nodeId, snapshotRef } from '../../../src/raft/ids.js'
 import type { LastRun, Run } from '../../../src/raft/state/runs.js'
-import type { OpenStorage } from '../../storage/storage.js'
+import type { OpenStorage } from '../../raft/storage/storage.js'
 import { type Chapter, partsOf, storyAfter } from './story.js'
 import { isState, type StorageUse } from './storageTrial.js'
 import { holds, same, sameBytes } from './testIt.js'

@@ -1,7 +1,7 @@
 import { map, type ObservableInput, of } from 'rxjs'
 import { logIndex } from '../../../src/raft/ids.js'
-import type { Snapshot, StateMachine } from '../../stateMachine/stateMachine.js'
-import { utf8 } from '../../wire/codec.js'
+import type { Snapshot, StateMachine } from '../../raft/stateMachine/stateMachine.js'
+import { utf8 } from '../../raft/wire/codec.js'
 import type { Seen } from './happening.js'
 
 /** The state machine of a scenario: it keeps the last command, one letter. `0` stands for none. */

@@ -3,7 +3,7 @@ import type { Message } from '../../../src/raft/messages.js'
 import { voterSets } from '../../../src/raft/state/configuration.js'
 import { commonPrefix } from '../../../src/raft/state/log.js'
 import type { Server } from '../../../src/raft/state/server.js'
-import type { Inspection } from '../../loop/run.js'
+import type { Inspection } from '../../raft/loop/run.js'
 import type { Happening } from './happening.js'
 import type { Moments } from './row.js'
 

@@ -1,6 +1,6 @@
 import { byCodeUnit, type NodeId, nodeId } from '../../../src/raft/ids.js'
 import { figure2Settings } from '../../../src/raft/settings.js'
-import { defaultTuning, type Tuning } from '../../server/options.js'
+import { defaultTuning, type Tuning } from '../../raft/server/options.js'
 import { count, settingsIn } from '../words.js'
 import type { Row, Scenario } from './file.js'
 import { momentsOf, type Span, spansOf } from './row.js'

@@ -1,7 +1,7 @@
 import { catchError, defer, filter, map, type Observable, of, repeat, take, timeout, timer, type SchedulerLike } from 'rxjs'
 import type { KvRequest } from '../../../src/kv/command.js'
 import { isAnswer, refusalMessage } from '../../../src/kv/result.js'
-import type { ReadOptions } from '../../sinks/reads.js'
+import type { ReadOptions } from '../../raft/sinks/reads.js'
 import { indeterminate, type Outcome } from '../../kv/client/outcome.js'
 import type { GatewayOutcome } from '../../kv/gateway/outcome.js'
 import { type Range, whole } from '../simulate/dice.js'

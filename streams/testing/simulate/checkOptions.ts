@@ -1,6 +1,6 @@
 import { InvalidOption } from '../../base/options/invalidOption.js'
 import { checkSpelling } from '../../base/options/misspelt.js'
-import { tuned } from '../../server/options.js'
+import { tuned } from '../../raft/server/options.js'
 import { faultNames } from './faults/index.js'
 import type { SimulateOptions } from './options.js'
 import type { PlannedRound } from './plan.js'

@@ -1,6 +1,6 @@
 import type { Subscription } from 'rxjs'
-import type { ProposalEvent } from '../../sinks/proposal.js'
-import type { ReadEvent } from '../../sinks/reading.js'
+import type { ProposalEvent } from '../../raft/sinks/proposal.js'
+import type { ReadEvent } from '../../raft/sinks/reading.js'
 import { seeded } from '../random.js'
 import type { SimulationContext } from './context.js'
 import { oneOf, whole } from './dice.js'

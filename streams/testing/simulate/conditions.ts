@@ -1,4 +1,4 @@
-import type { Tuning } from '../../server/options.js'
+import type { Tuning } from '../../raft/server/options.js'
 import { oneOf, type Range } from './dice.js'
 
 /** The speed of disks and networks without faults. */

@@ -1,6 +1,6 @@
 import type { SchedulerLike } from 'rxjs'
-import type { Raft } from '../../server/createRaft.js'
-import type { RaftOptions } from '../../server/options.js'
+import type { Raft } from '../../raft/server/createRaft.js'
+import type { RaftOptions } from '../../raft/server/options.js'
 import type { Applier } from './applier.js'
 import type { Gate } from './gate.js'
 

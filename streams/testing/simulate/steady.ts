@@ -1,4 +1,4 @@
-import { defaultTuning } from '../../server/options.js'
+import { defaultTuning } from '../../raft/server/options.js'
 import { oneOf } from './dice.js'
 import { longestMs, settleDown, within } from './recovery.js'
 import type { SimulatedCluster } from './simulatedCluster.js'

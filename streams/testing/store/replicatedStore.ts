@@ -1,7 +1,7 @@
 import type { NodeId } from '../../../src/raft/ids.js'
 import { type Store, storeOver } from '../../store/createStore.js'
 import { partsOfStore } from '../../store/parts.js'
-import { bytes, type Codec } from '../../wire/codec.js'
+import { bytes, type Codec } from '../../raft/wire/codec.js'
 import { expectNoAlarm } from '../service/noAlarm.js'
 import { hashCheckMs, longerPieces, sessionTtls } from '../service/tuning.js'
 import type { SimulationContext } from '../simulate/context.js'

@@ -1,6 +1,6 @@
 import type { RawData, WebSocket } from 'ws'
-import type { PortFrame } from '../../network/port/frame.js'
-import type { MessagePortLike } from '../../network/port/options.js'
+import type { PortFrame } from '../../raft/network/port/frame.js'
+import type { MessagePortLike } from '../../raft/network/port/options.js'
 
 /*
  * What two servers send each other is what they would post through a port. Each frame is one binary message:

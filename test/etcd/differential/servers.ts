@@ -11,8 +11,8 @@ import { stateMachineVersionOf } from '../../../src/raft/state/configuration.js'
 import { type EtcdListening, kvEtcd } from '../../../streams/etcd/kvEtcd.js'
 import type { KvEtcdTuning } from '../../../streams/etcd/options.js'
 import { createKvServer } from '../../../streams/kv/server/kvServer.js'
-import { memoryNetwork } from '../../../streams/network/memory/memoryNetwork.js'
-import { memoryStorage } from '../../../streams/storage/memory/memoryStorage.js'
+import { memoryNetwork } from '../../../streams/raft/network/memory/memoryNetwork.js'
+import { memoryStorage } from '../../../streams/raft/storage/memory/memoryStorage.js'
 import { freePortBase } from '../../e2e/processes.js'
 
 export interface Started {

@@ -3,7 +3,7 @@ import { BehaviorSubject } from 'rxjs'
 import type { Address } from '../../../src/raft/state/address.js'
 import { type Configuration, votersOnly } from '../../../src/raft/state/configuration.js'
 import { type Incarnation, nodeId } from '../../../src/raft/ids.js'
-import { frameType } from '../../../streams/network/tcp/frame.js'
+import { frameType } from '../../../streams/raft/network/tcp/frame.js'
 import { call, closeAll, greeting, hello, incarnationOf, messageFrame, nowhere, type Peer, type Raw, start, vote } from './cluster.js'
 
 afterEach(closeAll)

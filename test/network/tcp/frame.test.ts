@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
-import { FrameReader, frameHeaderBytes, frameOf } from '../../../streams/network/tcp/frame.js'
+import { FrameReader, frameHeaderBytes, frameOf } from '../../../streams/raft/network/tcp/frame.js'
 
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex')
 

@@ -5,7 +5,7 @@ import { BehaviorSubject } from 'rxjs'
 import { type Incarnation, type NodeId, nodeId } from '../../../src/raft/ids.js'
 import { type Configuration, votersOnly } from '../../../src/raft/state/configuration.js'
 import type { LastRun, Run } from '../../../src/raft/state/runs.js'
-import { DataDirectories } from '../../../streams/network/tcp/dataDirectories.js'
+import { DataDirectories } from '../../../streams/raft/network/tcp/dataDirectories.js'
 import {
   commonVersion,
   type Greeting,
@@ -15,10 +15,10 @@ import {
   readGreeting,
   versionsOf,
   welcomeFrame,
-} from '../../../streams/network/tcp/greeting.js'
-import { advice, closeFrame, readClose, refusalBy } from '../../../streams/network/tcp/refusal.js'
-import { unknownUser } from '../../../streams/network/network.js'
-import { settingsFor, tcpSettings } from '../../../streams/network/tcp/options.js'
+} from '../../../streams/raft/network/tcp/greeting.js'
+import { advice, closeFrame, readClose, refusalBy } from '../../../streams/raft/network/tcp/refusal.js'
+import { unknownUser } from '../../../streams/raft/network/network.js'
+import { settingsFor, tcpSettings } from '../../../streams/raft/network/tcp/options.js'
 import { greeting, host, incarnationOf, named } from './cluster.js'
 
 const settings = settingsFor(

@@ -6,9 +6,9 @@ import { type Incarnation, nodeId } from '../../../src/raft/ids.js'
 import { votersOnly } from '../../../src/raft/state/configuration.js'
 import type { LastRun } from '../../../src/raft/state/runs.js'
 import type { Message } from '../../../src/raft/messages.js'
-import type { NetworkEvent, NetworkUser } from '../../../streams/network/network.js'
-import { frameType } from '../../../streams/network/tcp/frame.js'
-import { signOfLife } from '../../../streams/network/tcp/signOfLife.js'
+import type { NetworkEvent, NetworkUser } from '../../../streams/raft/network/network.js'
+import { frameType } from '../../../streams/raft/network/tcp/frame.js'
+import { signOfLife } from '../../../streams/raft/network/tcp/signOfLife.js'
 import {
   closeAll,
   connected,

@@ -2,8 +2,8 @@ import { afterEach, describe, expect, it } from '@jest/globals'
 import { BehaviorSubject } from 'rxjs'
 import { type Configuration, votersOnly } from '../../../src/raft/state/configuration.js'
 import { nodeId } from '../../../src/raft/ids.js'
-import type { NetworkUser } from '../../../streams/network/network.js'
-import { frameOf, frameType } from '../../../streams/network/tcp/frame.js'
+import type { NetworkUser } from '../../../streams/raft/network/network.js'
+import { frameOf, frameType } from '../../../streams/raft/network/tcp/frame.js'
 import {
   call,
   closeAll,

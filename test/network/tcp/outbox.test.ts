@@ -2,9 +2,9 @@ import { describe, expect, it } from '@jest/globals'
 import { commandEntry } from '../../../src/raft/state/entry.js'
 import { logIndex, messageSeq, nodeId, term } from '../../../src/raft/ids.js'
 import type { Message } from '../../../src/raft/messages.js'
-import { admit } from '../../../streams/network/inbound.js'
-import { FrameReader, frameType, messageIn, readPacked } from '../../../streams/network/tcp/frame.js'
-import { Outbox } from '../../../streams/network/tcp/outbox.js'
+import { admit } from '../../../streams/raft/network/inbound.js'
+import { FrameReader, frameType, messageIn, readPacked } from '../../../streams/raft/network/tcp/frame.js'
+import { Outbox } from '../../../streams/raft/network/tcp/outbox.js'
 
 const append = (seq: number, commandBytes = 100): Message => ({
   _tag: 'AppendEntries',

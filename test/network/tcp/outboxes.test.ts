@@ -1,8 +1,8 @@
 import { describe, expect, it } from '@jest/globals'
 import { type Incarnation, nodeId } from '../../../src/raft/ids.js'
-import { LostMessages } from '../../../streams/network/lostMessages.js'
-import { Counts } from '../../../streams/network/tcp/counts.js'
-import { Outboxes } from '../../../streams/network/tcp/outboxes.js'
+import { LostMessages } from '../../../streams/raft/network/lostMessages.js'
+import { Counts } from '../../../streams/raft/network/tcp/counts.js'
+import { Outboxes } from '../../../streams/raft/network/tcp/outboxes.js'
 import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
 import { incarnationOf, vote } from './cluster.js'
 

@@ -3,10 +3,10 @@ import { filter, firstValueFrom, lastValueFrom, map, merge, ReplaySubject, take 
 import { nodeId } from '../../../src/raft/ids.js'
 import type { Address } from '../../../src/raft/state/address.js'
 import { isVoter, noMembers } from '../../../src/raft/state/configuration.js'
-import { tcpNetwork } from '../../../streams/network/tcp/tcpNetwork.js'
-import { createRaft, type Raft } from '../../../streams/server/createRaft.js'
-import { memoryStorage, type MemoryStorage } from '../../../streams/storage/memory/memoryStorage.js'
-import { utf8 } from '../../../streams/wire/codec.js'
+import { tcpNetwork } from '../../../streams/raft/network/tcp/tcpNetwork.js'
+import { createRaft, type Raft } from '../../../streams/raft/server/createRaft.js'
+import { memoryStorage, type MemoryStorage } from '../../../streams/raft/storage/memory/memoryStorage.js'
+import { utf8 } from '../../../streams/raft/wire/codec.js'
 import { host, incarnationOf, nowhere } from './cluster.js'
 
 const ids = ['n1', 'n2', 'n3'] as const

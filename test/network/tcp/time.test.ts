@@ -2,11 +2,11 @@ import { afterEach, describe, expect, it, jest } from '@jest/globals'
 import { type AddressInfo, createServer, Socket } from 'node:net'
 import { firstValueFrom, from, NEVER, ReplaySubject, take, toArray } from 'rxjs'
 import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
-import { Backoff } from '../../../streams/network/tcp/backoff.js'
-import { frameOf, frameType } from '../../../streams/network/tcp/frame.js'
+import { Backoff } from '../../../streams/raft/network/tcp/backoff.js'
+import { frameOf, frameType } from '../../../streams/raft/network/tcp/frame.js'
 import type { Address } from '../../../src/raft/state/address.js'
-import { plainSockets } from '../../../streams/network/tcp/sockets.js'
-import { tcpNetwork } from '../../../streams/network/tcp/tcpNetwork.js'
+import { plainSockets } from '../../../streams/raft/network/tcp/sockets.js'
+import { tcpNetwork } from '../../../streams/raft/network/tcp/tcpNetwork.js'
 import {
   call,
   closeAll,

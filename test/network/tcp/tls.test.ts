@@ -4,7 +4,7 @@ import { type ConnectionOptions, connect, createServer, type TLSSocket } from 'n
 import { BehaviorSubject } from 'rxjs'
 import { certify, newAuthority } from '../../../cli/certificates/certificate.js'
 import type { Address } from '../../../src/raft/state/address.js'
-import { frameType } from '../../../streams/network/tcp/frame.js'
+import { frameType } from '../../../streams/raft/network/tcp/frame.js'
 import type { Credentials } from '../../../streams/base/tls/credentials.js'
 import { closeAll, connected, hello, host, messageFrame, nowhere, type Peer, raw, start, vote } from './cluster.js'
 

@@ -2,7 +2,7 @@ import { from, lastValueFrom, type ObservableInput, type SchedulerLike } from 'r
 import type { KvResult, Store } from '../../../src/kv/index.js'
 import { logIndex, term } from '../../../src/raft/ids.js'
 import { diskState } from '../../../streams/kv/disk/diskState.js'
-import type { DurableStateMachine, OpenStateMachine } from '../../../streams/stateMachine/durableStateMachine.js'
+import type { DurableStateMachine, OpenStateMachine } from '../../../streams/raft/stateMachine/durableStateMachine.js'
 import { realClock } from '../../../streams/base/time/clock.js'
 import { commands } from './script.js'
 

@@ -1,7 +1,7 @@
 import { either } from 'fp-ts'
 import { decodeReplies } from '../../batchCodec.js'
 import { deliveryOf } from '../../memoryTransport.js'
-import type { ReadOptions } from '../../../sinks/reads.js'
+import type { ReadOptions } from '../../../raft/sinks/reads.js'
 import type { Delivery } from '../../transport.js'
 import { denialIn } from '../../json/problem.js'
 

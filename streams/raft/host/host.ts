@@ -1,0 +1,92 @@
+import { from, type Observable } from 'rxjs'
+import { isNodeId, type NodeId } from '../../../src/raft/ids.js'
+import type { HostNetwork } from '../network/hostNetwork.js'
+import type { Network } from '../network/network.js'
+import { check, having, whole } from '../../base/options/checks.js'
+import { InvalidOption } from '../../base/options/invalidOption.js'
+import type { Founders, HostStorage } from '../storage/hostStorage.js'
+import type { Storage } from '../storage/storage.js'
+
+/**
+ * The parts that all groups of a machine share.
+ *
+ * @example
+ * const options: HostOptions = { id: 'n1', network: memoryNetwork().host('n1'), storage: memoryStorage(['n1']) }
+ */
+export interface HostOptions {
+  /** This machine. Its servers have the same name in every group. */
+  readonly id: string
+  readonly network: HostNetwork
+  readonly storage: HostStorage
+}
+
+/**
+ * What a server of one group needs: `createRaft`, `createKvServer` and `createStore` take it.
+ *
+ * @example
+ * const raft = ({ id, network, storage }: Group) => createRaft({ id, network, storage })
+ */
+export interface Group {
+  readonly id: NodeId
+  readonly network: Network
+  readonly storage: Storage
+  /** Its number, a label of the metrics. */
+  readonly group: number
+}
+
+/**
+ * A machine that runs servers of several groups, each with its own log, term and members.
+ *
+ * @example
+ * const idle = (host: Host, running: ReadonlySet<number>): Observable<ReadonlyArray<number>> =>
+ *   host.groups().pipe(map((groups) => groups.filter((group) => !running.has(group))))
+ */
+export interface Host {
+  readonly id: NodeId
+  /**
+   * The parts for the server of a group, one server at a time. `founders` are the members with which the group begins,
+   * the same on each of them; `[]` if it joins a group that runs. They count at the first start here and never again,
+   * so a program may name them at each start. Without them, a group that was never here fails with `NotBootstrapped`.
+   */
+  group(group: number, founders?: Founders): Group
+  /** Emits the numbers of the groups that are stored here, ascending. */
+  groups(): Observable<ReadonlyArray<number>>
+  /**
+   * Deletes what a group has stored, after its server has stopped. Remove this machine from the members first. If the
+   * group comes back, it begins without members, and the others take it for a new server.
+   */
+  remove(group: number): Observable<never>
+}
+
+/**
+ * Runs several groups on one network and one storage: one port, one directory. Each group is a cluster of its own, with
+ * its own leader. Group 0 is what a server without a host has. Throws `InvalidOption`.
+ *
+ * @example
+ * const cluster = ['n1', 'n2', 'n3']
+ * const network = memoryNetwork()
+ * const hosts = cluster.map((id) => createHost({ id, network: network.host(id), storage: memoryStorage(cluster) }))
+ * const servers = hosts.flatMap((host) => [createRaft(host.group(0)), createRaft(host.group(1, cluster))])
+ * for (const server of servers) server.start()
+ */
+export const createHost = (options: HostOptions): Host => {
+  const { id, network, storage } = options
+  check<HostOptions>(options, checks)
+  if (!isNodeId(id)) throw new InvalidOption('id', `must match [a-z0-9][a-z0-9._-]{0,63}, not ${JSON.stringify(id)}`)
+  return {
+    id,
+    group: (group, founders) => {
+      aGroup('group', group)
+      return { id, group, network: network.group(group), storage: storage.group(group, founders) }
+    },
+    groups: () => from(storage.groups()),
+    remove: (group) => {
+      aGroup('group', group)
+      return from(storage.remove(group))
+    },
+  }
+}
+
+/** The number of a group takes 32 bits in a frame. */
+const aGroup = whole(0, 2 ** 32 - 1)
+const checks = { id: () => undefined, network: having('group'), storage: having('group', 'groups', 'remove') }

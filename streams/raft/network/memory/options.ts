@@ -1,0 +1,52 @@
+import type { SchedulerLike } from 'rxjs'
+import { check, flag, fn, probability, scheduler, span, whole } from '../../../base/options/checks.js'
+import { withDefaults } from '../../../base/options/given.js'
+import { realClock } from '../../../base/time/clock.js'
+import { type Faults, noFaults } from './faults.js'
+
+/**
+ * The first faults, and the sources of time and chance.
+ *
+ * @example
+ * memoryNetwork({ scheduler, random, maxInFlight: 100, tellsEnds: true, loss: 0.1 })
+ */
+export interface MemoryNetworkOptions extends Partial<Faults> {
+  /** Default `realClock`. */
+  readonly scheduler?: SchedulerLike
+  /** Uniform in [0, 1). Only faults with a probability above 0 draw from it. Default `Math.random`. */
+  readonly random?: () => number
+  /**
+   * The most messages under way from one server to another. The next one is dropped, and its sender gets `Unreachable`.
+   * Default 16,384.
+   */
+  readonly maxInFlight?: number
+  /**
+   * Tell a server when the process of another has ended, as `tcpNetwork` does: then a leader that was killed is
+   * replaced at once, not after an election timeout. Default false.
+   */
+  readonly tellsEnds?: boolean
+}
+
+const faultChecks = { delayMs: span(0), loss: probability, duplication: probability, reordering: probability }
+
+const defaults = {
+  ...noFaults,
+  scheduler: realClock,
+  random: Math.random,
+  maxInFlight: 16_384,
+  tellsEnds: false,
+}
+
+/** Fills in the defaults and checks the options. Throws `InvalidOption`. */
+export const tunedMemoryNetwork = (options: MemoryNetworkOptions): Required<MemoryNetworkOptions> => {
+  const tuned = withDefaults(defaults, options)
+  check<MemoryNetworkOptions>(tuned, { ...faultChecks, scheduler, random: fn, maxInFlight: whole(), tellsEnds: flag })
+  return tuned
+}
+
+/** Changes some faults and checks them. Throws `InvalidOption`. */
+export const changedFaults = (faults: Faults, changed: Partial<Faults>): Faults => {
+  const next = withDefaults(faults, changed)
+  check<Faults>(next, faultChecks)
+  return next
+}

@@ -1,0 +1,42 @@
+import type { EffectOf } from '../../../src/raft/effect.js'
+import type { Disbelief } from '../../../src/raft/error.js'
+import { maxTermLead, type NodeId, type Term } from '../../../src/raft/ids.js'
+import type { Rejected } from './network.js'
+
+const reasons: Readonly<Record<Disbelief, string>> = {
+  AbsurdTerm: `its term is more than ${maxTermLead} above ours, and no cluster counts so far: something calls this port in its name.`,
+  OtherIncarnation:
+    'the configuration names another data directory for it, and counts no vote and no acknowledgement of this one. Start it with its former ' +
+    'data directory. If that is lost, admit the new one in its place: `rxraft member readmit NAME`.',
+  CopiedDirectory:
+    'it runs from a copy of its data directory, and lacks what was written since. Another server has that, or had it: keep one of the two.',
+  LostAcknowledged:
+    'it lacks entries that it acknowledged before. Its data directory is an older copy, or lost its end: start it with its former data ' +
+    'directory.',
+  UnreadableSnapshot:
+    'the state machine cannot begin with the snapshot that it brought: run versions of the state machine on all servers that read each ' +
+    'other’s snapshots.',
+  ReplacesCommitted:
+    'it would replace entries that are committed here. One of the two servers belongs to another history: compare their data directories, ' +
+    'and start none from an older copy.',
+}
+
+/**
+ * A message that the core ignored, for the operator; null if the operator was told before. A copy, or another data
+ * directory, answers every heartbeat, so it is reported once for each name in a term. The names come from the
+ * configuration, so there are few.
+ */
+export const rejections = (): ((ignored: EffectOf<'Ignored'>, term: Term) => Rejected | null) => {
+  let inTerm: Term | null = null
+  const told = new Set<NodeId>()
+  return ({ from, why }, term) => {
+    if (term !== inTerm) told.clear()
+    inTerm = term
+    if (why === 'OtherIncarnation' || why === 'CopiedDirectory') {
+      if (told.has(from)) return null
+      told.add(from)
+    }
+    const kind = why === 'CopiedDirectory' ? 'copy' : 'message'
+    return { _tag: 'Rejected', from, kind, reason: `A message of ${from} was ignored: ${reasons[why]}` }
+  }
+}

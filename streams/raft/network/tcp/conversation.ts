@@ -1,0 +1,169 @@
+import { either } from 'fp-ts'
+import type { Socket } from 'node:net'
+import { Observable, type Subscriber, Subscription } from 'rxjs'
+import type { NodeId } from '../../../../src/raft/ids.js'
+import type { NetworkEvent } from '../network.js'
+import type { Connections } from './connections.js'
+import { FrameReader, frameType } from './frame.js'
+import { type Greeting, knowsGroups, maxGreetingBytes, objection, processOf, readGreeting } from './greeting.js'
+import { unreachableStranger, welcomeFrame } from './greeting.js'
+import { PeerServers } from './peerServers.js'
+import { readClose, type RefusalCode } from './refusal.js'
+import { sendFrom } from './sendFrom.js'
+import type { TcpSession } from './session.js'
+import type { Sockets } from './sockets.js'
+
+/**
+ * An accepted connection from its first byte to its last: first hello, then messages. If something is wrong, it ends
+ * with one `Rejected`.
+ */
+export const converse = (accepted: Socket, connections: Connections, session: TcpSession, sockets: Sockets): Observable<NetworkEvent> =>
+  new Observable<NetworkEvent>((subscriber) => {
+    const conversation = new Conversation(accepted, connections, session, sockets, subscriber)
+    return () => conversation.end()
+  })
+
+class Conversation {
+  /** The caller's address, for messages to the operator. */
+  private readonly address: string
+  private readonly reader = new FrameReader(maxGreetingBytes)
+  private readonly life = new Subscription()
+  private readonly deadline: Subscription
+  /** What we speak over. With TLS it replaces the accepted connection. If one of the two closes, so does the other. */
+  private socket: Socket
+  /** True as soon as we can speak: with TLS, after its handshake. */
+  private isOpen = false
+  /** The caller's greeting, once it was let in. */
+  private caller: Greeting | null = null
+  private servers: PeerServers | null = null
+
+  constructor(
+    private readonly accepted: Socket,
+    private readonly connections: Connections,
+    private readonly session: TcpSession,
+    private readonly sockets: Sockets,
+    private readonly subscriber: Subscriber<NetworkEvent>,
+  ) {
+    const { handshakeTimeoutMs, scheduler } = session.settings
+    this.socket = accepted
+    this.address = `${accepted.remoteAddress ?? 'unknown'}:${accepted.remotePort ?? '?'}`
+    this.deadline = scheduler.schedule(() => this.refuse('timeout', `said no hello within ${handshakeTimeoutMs} ms`), handshakeTimeoutMs)
+    session.adopt(accepted)
+    accepted.on('close', () => subscriber.complete())
+    this.life.add(
+      sockets.accept(accepted).subscribe({
+        next: (socket) => this.open(socket),
+        error: (error: unknown) => this.refuse('certificate', (error as Error).message),
+      }),
+    )
+    const full = connections.enter(accepted, () => this.evict())
+    if (full !== null) this.refuse('limit', full)
+  }
+
+  end(): void {
+    this.deadline.unsubscribe()
+    this.life.unsubscribe()
+  }
+
+  /** We can speak from now on, and we listen if the caller has proved that it is a server. */
+  private open(socket: Socket): void {
+    this.socket = socket
+    this.isOpen = true
+    if (socket !== this.accepted) this.session.adopt(socket)
+    const unproven = this.sockets.objection(socket, null)
+    if (unproven === null) socket.on('data', (chunk) => this.onData(chunk))
+    else this.refuse(unproven.code, unproven.reason)
+  }
+
+  private refuse(code: RefusalCode, reason: string, from: string = this.caller?.from ?? this.address): void {
+    const { session, socket, subscriber } = this
+    this.end()
+    if (!this.isOpen) socket.destroy()
+    subscriber.next(this.isOpen ? session.reject(socket, from, { code, reason }) : session.object(from, { code, reason }))
+    subscriber.complete()
+  }
+
+  private evict(): void {
+    const { id } = this.session.settings
+    const when = this.caller === null ? 'before it said hello' : 'since it belongs to no member'
+    if (!this.subscriber.closed) this.refuse('limit', `made room for a newer connection ${when}: ${id} takes no more`)
+    this.socket.destroy()
+  }
+
+  private onData(chunk: Uint8Array): void {
+    const { caller, session } = this
+    if (caller !== null) session.counts.of(caller.from).bytesIn += chunk.length
+    const reason = this.reader.push(chunk, (type, payload) => this.onFrame(type, payload))
+    if (reason === null) return
+    this.refuse('frame', this.caller === null ? `${reason} before a hello: this port is for rxraft servers` : reason)
+  }
+
+  private onFrame(type: number, payload: Uint8Array): boolean {
+    const { caller, servers, session, socket, subscriber } = this
+    if (caller === null || servers === null) {
+      if (type === frameType.hello) this.greeted(payload)
+      else this.refuse('frame', `frame ${type} has no place before a hello`)
+    } else if (type === frameType.close) {
+      subscriber.next(session.rejectedBy(caller.from, readClose(payload)))
+      socket.destroy()
+    } else {
+      const objection = servers.take(type, payload)
+      if (objection !== null) this.refuse(objection.code, objection.reason)
+    }
+    return !subscriber.closed && !socket.destroyed
+  }
+
+  private greeted(payload: Uint8Array): void {
+    const { session, socket, life, subscriber } = this
+    const { settings, directories } = session
+    const hello = readGreeting(payload, settings)
+    if (either.isLeft(hello)) return this.refuse(hello.left.code, hello.left.reason)
+    const { from, incarnation, run = null } = hello.right
+    const wrong =
+      this.sockets.objection(socket, from) ??
+      objection(hello.right, settings) ??
+      session.objection(from, incarnation) ??
+      (session.canVouchFor(from, incarnation) ? null : unreachableStranger(settings.id, from))
+    if (wrong !== null) return this.refuse(wrong.code, wrong.reason)
+    const copied = directories.copied(from, incarnation, run)
+    if (copied !== null) return this.refuse(copied.code, copied.reason, from)
+    this.caller = hello.right
+    this.deadline.unsubscribe()
+    this.reader.maxBytes = settings.maxFrameBytes
+    const named = directories.isOther(from, incarnation) ? false : undefined
+    socket.write(welcomeFrame(session.greetingTo(from, named)))
+    this.connections.admit(this.accepted, hello.right)
+    life.add(session.silence(socket, hello.right).subscribe(() => socket.destroy()))
+    life.add(session.contradicted(from, incarnation).subscribe(({ code, reason }) => this.refuse(code, reason)))
+    life.add(directories.followed(from, incarnation, () => (this.servers ?? { run }).run).subscribe(() => socket.destroy()))
+    life.add(directories.superseded(from, incarnation).subscribe((objection) => subscriber.next(session.object(from, objection))))
+    this.answerOver(hello.right)
+    session.callNow$.next(from)
+    if (session.isListed(from, incarnation)) this.whenClosed(from, session.ends.called(from, processOf(hello.right)))
+    this.servers = new PeerServers(session, true, hello.right)
+  }
+
+  /** If the caller's process has ended, a call to its address will be refused. */
+  private whenClosed(from: NodeId, closed: () => void): void {
+    this.accepted.once('close', () => {
+      closed()
+      this.session.callNow$.next(from)
+    })
+  }
+
+  /** If the caller has no address, our messages to it go back over its own connection. */
+  private answerOver(caller: Greeting): void {
+    const { session, socket, life } = this
+    const { from } = caller
+    const outbox = session.outboxes.answer(caller)
+    life.add(session.announcing(socket, caller))
+    if (!knowsGroups(caller)) outbox.onlyFirst()
+    const counts = session.counts.of(from)
+    life.add(sendFrom(outbox, socket, counts, session.settings.scheduler))
+    life.add(() => {
+      const dropped = session.outboxes.forget(caller, outbox)
+      counts.dropped += dropped
+      if (dropped > 0) session.lostTo(from)
+    })
+  }
+}

@@ -1,0 +1,137 @@
+import type { Incarnation, NodeId } from '../../../../src/raft/ids.js'
+import type { Run } from '../../../../src/raft/state/runs.js'
+import { differingConstant, type SharedConstants } from '../constants.js'
+import { admit } from '../inbound.js'
+import type { NetworkUser } from '../network.js'
+import { readAnnouncement } from './announcement.js'
+import { frameType, groupIn, messageIn, readPacked } from './frame.js'
+import type { Greeting, Objection } from './greeting.js'
+import type { Seat } from './seat.js'
+import type { TcpSession } from './session.js'
+import { writtenIn } from './signOfLife.js'
+
+interface PeerServer {
+  readonly incarnation: Incarnation
+  /** Null for the server of the greeting, whose constants are compared there. */
+  readonly constants: SharedConstants | null
+  run: Run | null
+  /** The server here with which it was compared last, and how their constants differ. */
+  compared: { readonly user: NetworkUser; readonly different: string | null } | null
+}
+
+/** The most groups that a connection may announce. */
+const maxGroups = 1 << 16
+
+/**
+ * The servers of the machine at the other end of a connection, by group. Their messages go to our servers from here.
+ */
+export class PeerServers {
+  private readonly servers = new Map<number, PeerServer>()
+  private readonly peer: NodeId
+  private readonly directory: Incarnation
+
+  /** `isCaller` is true for one of the two connections of a pair: there we tell what is wrong with a group. */
+  constructor(
+    private readonly session: TcpSession,
+    private readonly isCaller: boolean,
+    { from, incarnation, run }: Greeting,
+  ) {
+    this.peer = from
+    this.directory = incarnation
+    this.servers.set(0, { incarnation, constants: null, run: run ?? null, compared: null })
+    this.hear(0)
+  }
+
+  /** The run of the server of group 0, as last told. */
+  get run(): Run | null {
+    return this.servers.get(0)!.run
+  }
+
+  /** Takes a frame that follows the greetings. Answers null, or why the connection must end. */
+  take(type: number, payload: Uint8Array): Objection | null {
+    if (type === frameType.message) return this.framed(payload)
+    if (type === frameType.packed) return this.packed(payload)
+    if (type === frameType.alive) for (const [group, written] of writtenIn(payload)) this.wrote(group, written)
+    else if (type === frameType.group) return this.announced(payload)
+    else return { code: 'frame', reason: `frame ${type} has no place after the greetings` }
+    return null
+  }
+
+  private framed(payload: Uint8Array): Objection | null {
+    this.session.counts.of(this.peer).framesIn++
+    const group = groupIn(payload)
+    if (group === null) return { code: 'message', reason: `${payload.length} bytes end in the middle of a group` }
+    return this.message(group, messageIn(payload))
+  }
+
+  private packed(payload: Uint8Array): Objection | null {
+    this.session.counts.of(this.peer).framesIn++
+    let objection: Objection | null = null
+    const isWhole = readPacked(payload, (group, message) => (objection ??= this.message(group, message)))
+    return isWhole ? objection : { code: 'message', reason: `${payload.length} bytes end in the middle of a message` }
+  }
+
+  private message(group: number, message: Uint8Array): Objection | null {
+    const { session, peer } = this
+    const counts = session.counts.of(peer)
+    const seat = session.seatOf(group)
+    const server = this.servers.get(group)
+    if (seat === undefined || server === undefined) {
+      counts.unknownGroup++
+      return null
+    }
+    // No one has confirmed the peer's data directory yet: the configuration does not name it, and we never reached it
+    // at its address. Call that address now. Raft sends the message again.
+    if (!this.isHeard(seat, server)) {
+      counts.unauthenticated++
+      return null
+    }
+    const event = admit(message, { from: peer, to: session.settings.id, incarnation: server.incarnation, run: server.run })
+    if (event._tag === 'Rejected') return { code: 'message', reason: event.reason }
+    seat.tell(event)
+    return null
+  }
+
+  private announced(payload: Uint8Array): Objection | null {
+    const announcement = readAnnouncement(payload)
+    if (announcement === null) return { code: 'frame', reason: 'the announcement of a group is not understood' }
+    const { group, incarnation, constants, run = null } = announcement
+    if (this.servers.size >= maxGroups && !this.servers.has(group)) return { code: 'limit', reason: `it has more than ${maxGroups} groups` }
+    const server: PeerServer = { incarnation, constants, run, compared: null }
+    this.servers.set(group, server)
+    const seat = this.session.seatOf(group)
+    const different = seat === undefined || !this.isCaller ? null : this.differing(seat, server)
+    if (different !== null) seat!.tell(this.session.object(this.peer, { code: 'constants', reason: `group ${group}: ${different}` }))
+    this.hear(group)
+    return null
+  }
+
+  private wrote(group: number, written: number): void {
+    const server = this.servers.get(group)
+    if (server === undefined) return
+    if (server.run !== null && written > server.run.written) server.run = { ...server.run, written }
+    this.hear(group)
+  }
+
+  private hear(group: number): void {
+    const { session, peer: id } = this
+    const [seat, server] = [session.seatOf(group), this.servers.get(group)!]
+    const { incarnation, run } = server
+    if (run === null || seat === undefined || !this.isHeard(seat, server)) return
+    const heard = { id, incarnation, run }
+    if (!seat.knows(heard)) seat.tell({ _tag: 'RunHeard', heard })
+  }
+
+  private isHeard(seat: Seat, server: PeerServer): boolean {
+    return seat.isAuthenticated(this.peer, this.directory) && this.differing(seat, server) === null
+  }
+
+  private differing({ user }: Seat, server: PeerServer): string | null {
+    if (server.constants === null) return null
+    if (server.compared?.user !== user) {
+      const different = differingConstant(this.session.settings.id, user.constants ?? {}, this.peer, server.constants)
+      server.compared = { user, different }
+    }
+    return server.compared.different
+  }
+}

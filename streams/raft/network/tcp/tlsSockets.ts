@@ -1,0 +1,99 @@
+import type { Socket } from 'node:net'
+import { connect, createSecureContext, createServer, type SecureContext, type Server, TLSSocket } from 'node:tls'
+import { catchError, EMPTY, mergeMap, Observable, of, type Subscriber, throwError } from 'rxjs'
+import type { Address } from '../../../../src/raft/state/address.js'
+import type { NodeId } from '../../../../src/raft/ids.js'
+import { type Credentials, renewals } from '../../../base/tls/credentials.js'
+import type { NetworkError } from '../network.js'
+import type { Objection } from './greeting.js'
+import type { TcpSettings } from './options.js'
+import { plainSockets, type Sockets } from './sockets.js'
+
+/**
+ * Emits the sockets of a network once, as soon as its first credentials are there. Later credentials renew them. Fails
+ * with a `NetworkError` if credentials cannot be used.
+ */
+export const socketsOf = ({ id, tls }: Pick<TcpSettings, 'id' | 'tls'>): Observable<Sockets> => {
+  if (tls === null) return of(plainSockets)
+  let sockets: TlsSockets | null = null
+  return renewals(tls).pipe(
+    mergeMap((credentials) => {
+      if (sockets === null) return of((sockets = new TlsSockets(credentials)))
+      sockets.renew(credentials)
+      return EMPTY
+    }),
+    catchError((error: unknown) => throwError((): unknown => unusable(id, error))),
+  )
+}
+
+const unusable = (id: NodeId, error: unknown): NetworkError => ({
+  _tag: 'NetworkFailed',
+  message: `The certificate of ${id} cannot be used: ${(error as Error).message}`,
+})
+
+const minVersion = 'TLSv1.3'
+
+/**
+ * Mutual TLS 1.3. Each end shows a certificate that an authority of the other end has signed, and that has the name of
+ * the server as a DNS name: `DNS:n1`.
+ *
+ * Node is told to refuse no certificate, because it would hang up without a word. We refuse it ourselves, before we
+ * read or write anything, with a code that becomes advice at the other end.
+ */
+class TlsSockets implements Sockets {
+  readonly ready = 'secureConnect'
+  /** Adds TLS to accepted connections. It does not listen itself. */
+  private readonly server: Server
+  /** The accepted connections whose TLS handshake is not over. */
+  private readonly waiting = new Map<string, Subscriber<Socket>>()
+  private context!: SecureContext
+
+  /** Throws if the credentials cannot be used. */
+  constructor(credentials: Credentials) {
+    this.server = createServer({ requestCert: true, rejectUnauthorized: false })
+    this.server.on('secureConnection', (socket) => this.waiting.get(endsOf(socket))?.next(socket))
+    this.server.on('tlsClientError', (error, socket) =>
+      this.waiting.get(endsOf(socket))?.error(new Error(`it does not speak TLS 1.3 (${error.message})`)),
+    )
+    this.renew(credentials)
+  }
+
+  /** The credentials count for connections from now on. Throws if they cannot be used. */
+  renew(credentials: Credentials): void {
+    this.context = createSecureContext({ ...credentials, minVersion })
+    this.server.setSecureContext({ ...credentials, minVersion })
+  }
+
+  connect({ host, port }: Address): Socket {
+    const { context: secureContext } = this
+    // The certificate names the server and not its host. `objection` compares the name.
+    const checkServerIdentity = (): undefined => undefined
+    return connect({ host, port, secureContext, minVersion, rejectUnauthorized: false, checkServerIdentity }).setNoDelay(true)
+  }
+
+  accept(accepted: Socket): Observable<Socket> {
+    return new Observable((subscriber) => {
+      const ends = endsOf(accepted)
+      this.waiting.set(ends, subscriber)
+      this.server.emit('connection', accepted)
+      return () => this.waiting.delete(ends)
+    })
+  }
+
+  objection(socket: Socket, peer: NodeId | null): Objection | null {
+    if (!(socket instanceof TLSSocket)) return refused('it does not speak TLS')
+    const certificate = socket.getPeerX509Certificate()
+    if (certificate === undefined) return refused('it shows no certificate')
+    if (!socket.authorized) return refused(`its certificate is not accepted (${String(socket.authorizationError)})`)
+    if (peer === null || certificate.checkHost(peer, { subject: 'never', wildcards: false }) !== undefined) return null
+    return refused(`its certificate does not name ${peer}, but ${certificate.subjectAltName ?? 'no server'}`)
+  }
+}
+
+/** A TCP connection is known by its two ends. */
+const endsOf = ({ remoteAddress, remotePort, localAddress }: Socket): string => `${remoteAddress} ${remotePort} ${localAddress}`
+
+const refused = (why: string): Objection => ({
+  code: 'certificate',
+  reason: `${why}: a server needs a valid certificate of the cluster's authority, with its name as DNS name.`,
+})

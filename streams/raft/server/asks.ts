@@ -1,0 +1,126 @@
+import { catchError, defer, EMPTY, filter, Observable, type ObservableInput, type Subscriber, take } from 'rxjs'
+import type { Answer, Ask } from '../../../src/raft/askMessages.js'
+import { type MessageSeq, messageSeq, type NodeId } from '../../../src/raft/ids.js'
+import type { Message } from '../../../src/raft/messages.js'
+import { incarnationOf, type Member, memberOf } from '../../../src/raft/state/configuration.js'
+import { lastRunOf, type Run } from '../../../src/raft/state/runs.js'
+import type { Server } from '../../../src/raft/state/server.js'
+import type { Beside } from '../loop/raft.js'
+import type { NetworkEvent } from '../network/network.js'
+import { isBytes } from '../../base/options/kind.js'
+import { Hot } from '../../base/rx/hotInternals.js'
+
+/**
+ * Answers what another member asks with `raft.ask`. Emits the answer once; nothing if there is none. An error, or a
+ * value that is no `Uint8Array`, counts as no answer.
+ *
+ * @example
+ * createRaft({ id: 'n1', network, storage, answer: (question) => of(question) }) // says what it hears
+ */
+export type Answering = (question: Uint8Array) => ObservableInput<Uint8Array>
+
+export interface AsksOptions {
+  readonly id: NodeId
+  readonly server: () => Server | null
+  readonly answer: Answering
+  /** The most questions of others without an answer. The next one gets none. */
+  readonly maxAsked: number
+}
+
+interface Waiting {
+  readonly to: NodeId
+  readonly subscriber: Subscriber<Uint8Array>
+}
+
+/** What the servers of a group ask each other over the connections of the log, beside Raft. */
+export class Asks implements Beside {
+  /** Questions and answers to send. */
+  readonly message$ = new Hot<Message>()
+  private readonly waiting = new Map<MessageSeq, Waiting>()
+  /** The runs of learners whose data directory the configuration does not name yet. The core keeps none of these. */
+  private readonly unnamed = new WeakMap<Member, Run | null | undefined>()
+  private asked = 0
+  private last = 0
+
+  constructor(private readonly options: AsksOptions) {}
+
+  /**
+   * Asks a member, or this server itself. Emits the answer, or completes without one if that was probably lost. Null if
+   * the member knows no asking.
+   */
+  ask(to: NodeId, data: Uint8Array): Observable<Uint8Array> | null {
+    const { id, server } = this.options
+    const now = server()
+    if (now === null) return null
+    if (to === id) return this.answerTo(data)
+    if (!this.answers(now, to)) return null
+    return new Observable((subscriber) => {
+      // A former process of this server may have asked too, so the numbers go on from its own.
+      this.last = Math.max(this.last, now.counters.messages) + 1
+      const seq = messageSeq(this.last)
+      this.waiting.set(seq, { to, subscriber })
+      subscriber.add(() => this.waiting.delete(seq))
+      this.message$.next({ _tag: 'Ask', from: id, to, seq, term: now.currentTerm, data })
+    })
+  }
+
+  /** True if the event is for this room, and not for Raft. */
+  takes(event: NetworkEvent): boolean {
+    if (event._tag === 'Unreachable')
+      for (const { to, subscriber } of [...this.waiting.values()]) if (to === event.peer) subscriber.complete()
+    if (event._tag !== 'Received') return false
+    const { message, incarnation = null } = event
+    if (message._tag === 'AppendEntriesReply') this.hear(message.from, event.run)
+    if (message._tag === 'Answer') this.answered(message)
+    else if (message._tag === 'Ask') {
+      if (isMember(this.options.server(), message.from, incarnation)) this.answer(message)
+    } else return false
+    return true
+  }
+
+  private hear(from: NodeId, run: Run | null | undefined): void {
+    const server = this.options.server()
+    const member = server && memberOf(server.log.configuration, from)
+    if (member?.incarnation === null) this.unnamed.set(member, run)
+  }
+
+  /**
+   * True if the last run of the member says that it answers. Storages without incarnations have no runs to tell: then
+   * all servers count as this build.
+   */
+  private answers({ incarnation, log, lastRuns }: Server, to: NodeId): boolean {
+    const member = memberOf(log.configuration, to)
+    const run = member && (lastRunOf(lastRuns, to, member.incarnation) ?? this.unnamed.get(member))
+    return incarnation === null || run?.answers === true
+  }
+
+  private answered({ from: sender, re, data }: Answer): void {
+    const one = this.waiting.get(re)
+    if (one?.to !== sender) return
+    one.subscriber.next(data)
+    one.subscriber.complete()
+  }
+
+  private answer({ from: to, seq: re, term, data }: Ask): void {
+    const { id, maxAsked } = this.options
+    if (this.asked >= maxAsked) return
+    this.asked++
+    this.answerTo(data)
+      .subscribe((answered) => this.message$.next({ _tag: 'Answer', from: id, to, re, term, data: answered }))
+      .add(() => this.asked--)
+  }
+
+  private answerTo(question: Uint8Array): Observable<Uint8Array> {
+    return defer(() => this.options.answer(question)).pipe(
+      take(1),
+      filter(isBytes),
+      catchError(() => EMPTY),
+    )
+  }
+}
+
+/** Only members may ask, each from its own data directory, as with proposals. */
+const isMember = (server: Server | null, id: NodeId, incarnation: string | null): boolean => {
+  const named = server === null ? undefined : incarnationOf(server.log.configuration, id)
+  return named !== undefined && (named === null || named === incarnation)
+}

@@ -1,0 +1,163 @@
+import type { Observable } from 'rxjs'
+import { frozen, immerStep } from '../../../src/raft/immerStep.js'
+import { isNodeId, maxFirstMessage, type NodeId } from '../../../src/raft/ids.js'
+import { settingsOf } from '../../../src/raft/settings.js'
+import { type Recovered, restart, type Server } from '../../../src/raft/state/server.js'
+import { raft } from '../loop/raft.js'
+import type { Inspection } from '../loop/run.js'
+import { applied, type AppliedSink } from '../sinks/applied.js'
+import { electionTimer } from '../sinks/electionTimer.js'
+import { flush } from '../sinks/flush.js'
+import { heartbeat } from '../sinks/heartbeat.js'
+import { lastRuns } from '../sinks/lastRuns.js'
+import { membership } from '../sinks/membership.js'
+import { proposals, type ProposalsOptions } from '../sinks/proposals.js'
+import { reads } from '../sinks/reads.js'
+import { snapshotPolicy } from '../sinks/snapshotPolicy.js'
+import { transfers } from '../sinks/transfer.js'
+import { bytes, type Codec, commandBytes } from '../wire/codec.js'
+import { asking } from './asking.js'
+import { Asks } from './asks.js'
+import { closing } from './closing.js'
+import { Lifecycle, type LoopStorage } from './lifecycle.js'
+import { Observed } from './observed.js'
+import { byteArray } from '../../base/options/checks.js'
+import { InvalidOption } from '../../base/options/invalidOption.js'
+import { leasing } from './leasing.js'
+import { membershipRequest } from './membershipRequest.js'
+import { checkParts, defaultClock, type RaftOptions, tuned, type Tuning } from './options.js'
+import type { Raft } from './raftServer.js'
+import { statePlace } from './statePlace.js'
+import { views } from './views.js'
+
+export type { Raft } from './raftServer.js'
+export type { StopReason } from './stopReason.js'
+
+/** What `createRaft` is to the compiler if its commands are no bytes, and it has no codec. */
+type NeedsCodec = 'Commands that are no Uint8Array need the option codec, such as utf8 or json().'
+
+/* eslint-disable @typescript-eslint/unified-signatures -- the order of the signatures decides */
+
+/**
+ * Makes a Raft server (§5). It opens and sends nothing before `start()`. Throws `InvalidOption` if an option cannot
+ * work.
+ *
+ * @example
+ * const network = memoryNetwork()
+ * const cluster = ['n1', 'n2', 'n3']
+ * const servers = cluster.map((id) => createRaft({ id, network: network.join(id), storage: memoryStorage(cluster), codec: utf8 }))
+ * for (const server of servers) server.start()
+ */
+export function createRaft<C = Uint8Array, R = undefined>(options: RaftOptions<C, R> & { readonly codec: Codec<C> }): Raft<C, R>
+/**
+ * Makes a Raft server (§5) whose commands are bytes. Commands of another type need the option `codec`.
+ *
+ * @example
+ * createRaft({ id: 'n1', network, storage }).propose(Uint8Array.of(1, 2, 3))
+ */
+export function createRaft<C = Uint8Array, R = undefined>(
+  options: RaftOptions<C, R> & { readonly codec?: undefined },
+): [C] extends [Uint8Array] ? Raft<C, R> : Uint8Array extends C ? Raft<C, R> : NeedsCodec
+/**
+ * Makes a Raft server (§5) of options whose type does not say if they have a codec. `propose` checks each command.
+ *
+ * @example
+ * const make = <C, R>(options: RaftOptions<C, R>): Raft<C, R> => createRaft(options)
+ */
+export function createRaft<C = Uint8Array, R = undefined>(options: RaftOptions<C, R>): Raft<C, R>
+export function createRaft<C, R>(options: RaftOptions<C, R>): Raft<C, R> | NeedsCodec {
+  const { network, snapshots, step = immerStep, scheduler = defaultClock, random = Math.random } = options
+  const codec = options.codec ?? (bytes as unknown as Codec<C>) // `commandBytes` checks each command.
+  const tuning = tuned(options)
+  checkParts(options)
+  const id = checkedId(options.id)
+  const { maxProposals, maxReads, maxCommandBytes, maxAppliesPerTurn, maxWaitingSends, maxEffectsPerTurn } = tuning
+
+  const place = statePlace(options, scheduler, () => lifecycle.storage!.snapshots)
+  const observed = new Observed(scheduler, options.group)
+  const machine: AppliedSink<C, R> = applied({ ...place, decode: (command) => codec.decode(command), scheduler, maxAppliesPerTurn })
+  const clients = proposals<R>({ scheduler, maxProposals, maxCommandBytes, result$: machine.result$, forwards: forwardsOf(tuning) })
+  const leases = leasing(tuning, scheduler)
+  const readers = reads({ scheduler, maxReads, ...leases.readers })
+  const members = membership({ scheduler, catchUpTimeoutMs: tuning.catchUpTimeoutMs })
+  const operators = transfers({ scheduler, newLeaderWithinMs: tuning.electionTimeoutMs.max })
+  const policy = snapshotPolicy({ ...place.policy, scheduler, maxEveryBytes: Math.max(1, tuning.maxLogBytes - maxCommandBytes) })
+  const asks = options.answer && new Asks({ id, server: () => observed.state$.value, answer: options.answer, maxAsked: maxReads })
+  const sinks = [
+    electionTimer({ timeoutMs: tuning.electionTimeoutMs, priority: tuning.electionPriority, random, scheduler }),
+    heartbeat({ heartbeatMs: tuning.heartbeatMs, scheduler, isTogether: options.group !== undefined }),
+    clients.sink,
+    readers.sink,
+    members.sink,
+    ...leases.sinks,
+    operators.sink,
+    flush({ scheduler }),
+    policy.sink,
+    lastRuns({ storage: () => lifecycle.storage!, scheduler }),
+    machine.sink,
+  ]
+
+  const loop = (recovered: Recovered, opened: LoopStorage): Observable<Inspection> => {
+    const initial = frozen(restart(id, settingsOf(tuning), recovered, { firstMessage: drawnFrom(random), lost: options.lost }))
+    observed.state$.next(initial)
+    return raft(givenAway(initial), {
+      scheduler,
+      maxEffectsPerTurn,
+      step,
+      sinks,
+      network,
+      user: observed.user(initial, lifecycle.storage!, leases.constants, asks !== undefined),
+      beside: asks,
+      storage: { ...opened, maxWaitingSends, checkSnapshot: snapshots?.check },
+      rejected: observed.onRejected,
+    })
+  }
+  const completes = [observed.state$, machine.apply$, machine.restore$, observed.rejected$, observed.inspect$]
+  const lifecycle: Lifecycle = new Lifecycle({ storage: place.storage, loop, onStep: observed.onStep, completes })
+  const ask = asking({ hasStopped: () => lifecycle.isEnding, clients, readers, members, operators })
+  const close = closing({ lifecycle, operators, state$: observed.state$, scheduler, handOverWithinMs: tuning.electionTimeoutMs.max })
+
+  return {
+    id,
+    start: () => lifecycle.start(),
+    kill: () => lifecycle.kill(),
+    ask: (to, question) => {
+      byteArray('question', question)
+      return asks?.ask(checkedId(to, 'to'), new Uint8Array(question)) ?? null
+    },
+    transferLeadership: (to) => ask.transfer(to === undefined ? null : checkedId(to, 'to')),
+    propose: (command) => ask.propose(commandBytes(codec, command)),
+    ...ask.reads,
+    changeMembership: (request) => ask.changeMembership(membershipRequest(request)),
+    snapshot: snapshots === undefined ? takesNone : (index, data) => policy.offer(index, data),
+    ...views<C>({ observed, machine, codec, scheduler, metricsMs: tuning.metricsMs, clients, readers, lifecycle, close }),
+  }
+}
+
+const takesNone = (): never => {
+  throw new InvalidOption('snapshots', 'is needed for taking any, on every server of the cluster')
+}
+
+const drawnFrom = (random: () => number): number => Math.floor(random() * maxFirstMessage)
+
+/** The bounds of a batch that a follower forwards, if it may. */
+const forwardsOf = (tuning: Tuning): ProposalsOptions['forwards'] =>
+  tuning.forwardProposals ? { maxCommands: tuning.maxEntriesPerMessage, maxBytes: tuning.maxBytesPerMessage } : undefined
+
+/**
+ * The first state, given out only once. Keeping it would keep its log in memory, and with it entries that were
+ * compacted since.
+ */
+const givenAway = (server: Server): (() => Server) => {
+  let kept: Server | null = server
+  return () => {
+    const given = kept!
+    kept = null
+    return given
+  }
+}
+
+const checkedId = (id: string, option = 'id'): NodeId => {
+  if (isNodeId(id)) return id
+  throw new InvalidOption(option, `must match [a-z0-9][a-z0-9._-]{0,63}, not ${JSON.stringify(id)}`)
+}

@@ -1,0 +1,119 @@
+import { concat, defer, EMPTY, from, type Observable, ReplaySubject, Subject, Subscription, takeUntil, tap, throwIfEmpty } from 'rxjs'
+import type { Recovered } from '../../../src/raft/state/server.js'
+import type { Inspection } from '../loop/run.js'
+import { endedBy, SharedEnd } from '../../base/rx/hotInternals.js'
+import type { OpenStorage, Storage } from '../storage/storage.js'
+import { reasonOf, type StopReason } from './stopReason.js'
+
+/** The parts of an open storage that the loop needs. */
+export type LoopStorage = Pick<OpenStorage, 'write' | 'snapshots'>
+
+export interface LifecycleOptions {
+  readonly storage: Storage
+  /** The server's loop on an open storage: subscribing to it runs the server. */
+  readonly loop: (recovered: Recovered, storage: LoopStorage) => Observable<Inspection>
+  readonly onStep: (inspection: Inspection) => void
+  /** These streams complete when the server stops, before `stopped$` emits the reason. */
+  readonly completes: ReadonlyArray<{ complete(): void }>
+}
+
+/** Opens the storage, runs the server, and stops it. Each of these happens once. */
+export class Lifecycle {
+  /** Emits why the server stopped, and completes; replays. */
+  readonly stopped$ = new ReplaySubject<StopReason>(1)
+  /** The open storage while the server runs; null before it is open. */
+  storage: Omit<OpenStorage, 'recovered'> | null = null
+  private phase: 'built' | 'running' | 'closing' | 'stopped' = 'built'
+  // Subjects, not subscriptions: a listener of the first state may stop the server before there is a subscription.
+  private readonly haltLoop$ = new Subject<void>()
+  private readonly releaseStorage$ = new Subject<void>()
+  /** Work that goes on after the loop has ended: the write under way, then the closing of the storage. */
+  private readonly finishing = new Subscription()
+  private writing$: Observable<never> = EMPTY
+
+  constructor(private readonly options: LifecycleOptions) {}
+
+  start(): void {
+    if (this.phase !== 'built') return
+    this.phase = 'running'
+    // Do not use `take(1)`: the storage is open only while it is subscribed to.
+    defer(() => this.options.storage.open())
+      .pipe(
+        throwIfEmpty(() => new Error('The storage completed without an OpenStorage: open() must emit one.')),
+        tap((opened) => this.run(opened)),
+        takeUntil(this.releaseStorage$),
+      )
+      .subscribe({ error: this.fail })
+  }
+
+  close(): void {
+    if (this.phase === 'built') this.stop({ _tag: 'Closed' })
+    if (this.phase !== 'running') return
+    this.phase = 'closing'
+    // Subscribe before the loop ends. Otherwise the write would lose its last subscriber and be cancelled.
+    this.finishing.add(this.writing$.subscribe({ error: () => undefined }))
+    this.haltLoop$.next()
+    if (this.storage === null) this.stop({ _tag: 'Closed' })
+    else this.finish(this.storage)
+  }
+
+  kill(): void {
+    this.stop({ _tag: 'Killed' })
+  }
+
+  private finish(storage: Pick<OpenStorage, 'close'>): void {
+    if (this.isOver) return // A listener of the last step has killed the server.
+    this.finishing.add(
+      concat(
+        this.writing$,
+        defer(() => storage.close()),
+      ).subscribe({ error: this.fail, complete: () => this.stop({ _tag: 'Closed' }) }),
+    )
+  }
+
+  private get isOver(): boolean {
+    return this.phase === 'stopped'
+  }
+
+  /** True from the moment at which nothing new is taken. */
+  get isEnding(): boolean {
+    return this.phase === 'closing' || this.isOver
+  }
+
+  private run(opened: OpenStorage): void {
+    if (this.storage !== null) return
+    this.storage = withoutRecovered(opened)
+    const loop$ = this.options.loop(opened.recovered, { write: this.write, snapshots: opened.snapshots })
+    if (this.phase !== 'running') return
+    loop$.pipe(endedBy(this.haltLoop$)).subscribe({ next: this.options.onStep, error: this.fail })
+  }
+
+  private readonly write: OpenStorage['write'] = (batch) => {
+    const done$ = this.storage!.write(batch)
+    if (done$ === EMPTY) return EMPTY // It is done already, so there is nothing to finish.
+    this.writing$ = new SharedEnd(from(done$))
+    return this.writing$
+  }
+
+  private readonly fail = (error: unknown): void => this.stop(reasonOf(error))
+
+  private stop(reason: StopReason): void {
+    if (this.isOver) return
+    this.phase = 'stopped'
+    this.haltLoop$.next()
+    this.finishing.unsubscribe()
+    this.releaseStorage$.next()
+    for (const stream$ of this.options.completes) stream$.complete()
+    this.stopped$.next(reason)
+    this.stopped$.complete()
+  }
+}
+
+/**
+ * Drops the log that the server began with, because the server goes on with a newer one. Class instances stay whole.
+ */
+const withoutRecovered = (storage: OpenStorage): Omit<OpenStorage, 'recovered'> => {
+  if (Object.getPrototypeOf(storage) !== Object.prototype) return storage
+  const { recovered: _, ...kept } = storage
+  return kept
+}

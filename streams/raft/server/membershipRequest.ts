@@ -1,0 +1,105 @@
+import { isIncarnation, isNodeId, type NodeId } from '../../../src/raft/ids.js'
+import { type Address, isAddress } from '../../../src/raft/state/address.js'
+import { InvalidOption } from '../../base/options/invalidOption.js'
+import type { MembershipRequest, NewServer } from '../sinks/membershipPlan.js'
+
+/**
+ * A server to add: its name, or its name and its addresses. It votes as soon as it has caught up; with `learner: true`
+ * it never votes. `incarnation` names its data directory. You may leave it out: the leader learns it from the first
+ * answer.
+ *
+ * @example
+ * const newcomer: ServerToAdd = { id: 'n4', peerAddress: { host: '10.0.0.4', port: 7501 }, learner: true }
+ */
+export type ServerToAdd =
+  | string
+  | {
+      readonly id: string
+      readonly incarnation?: string | null
+      readonly peerAddress?: Address
+      readonly clientAddress?: Address
+      readonly learner?: boolean
+    }
+
+/**
+ * A member and its new addresses. An address that is left out stays.
+ *
+ * @example
+ * const moved: MovedServer = { id: 'n2', peerAddress: { host: '10.0.0.9', port: 7501 } }
+ */
+export interface MovedServer {
+  readonly id: string
+  readonly peerAddress?: Address
+  readonly clientAddress?: Address
+}
+
+/**
+ * A change of members. A name that is in both `remove` and `add` gets a new data directory: so a server comes back that
+ * lost its disk. It keeps its addresses if `add` gives none. A change after which no majority would answer is refused
+ * (`NoMajorityAnswers`), unless `force` is true.
+ *
+ * @example
+ * server.changeMembership({ add: ['n4'], promote: ['n5'], demote: ['n2'], remove: ['n1'] })
+ * server.changeMembership({ remove: ['n3'], add: ['n3'] }) // n3 has a new, empty disk
+ */
+export interface Membership {
+  readonly add?: ReadonlyArray<ServerToAdd>
+  readonly promote?: ReadonlyArray<string>
+  readonly demote?: ReadonlyArray<string>
+  readonly remove?: ReadonlyArray<string>
+  readonly move?: ReadonlyArray<MovedServer>
+  readonly force?: boolean
+}
+
+/** The same request with checked names. Throws `InvalidOption`. */
+export const membershipRequest = (membership: Membership): MembershipRequest => {
+  if (typeof membership !== 'object' || (membership as unknown) === null) throw new InvalidOption('membership', 'must be an object')
+  const names = Object.keys(membership).filter((name) => name !== 'force')
+  if (Array.isArray(membership) || (names.length > 0 && !names.some((name) => lists.includes(name))))
+    throw new InvalidOption('membership', `must have one of ${lists.join(', ')}`)
+  const { force = false } = membership
+  if (typeof (force as unknown) !== 'boolean') throw new InvalidOption('membership.force', 'must be true or false')
+  return {
+    add: listOf('add', membership.add).map((server) => serverIn('add', fields, typeof server === 'string' ? { id: server } : server)),
+    promote: listOf('promote', membership.promote).map(nameIn('promote')),
+    demote: listOf('demote', membership.demote).map(nameIn('demote')),
+    remove: listOf('remove', membership.remove).map(nameIn('remove')),
+    move: listOf('move', membership.move).map((server) => serverIn('move', movedFields, server)),
+    ...(force && { force }),
+  }
+}
+
+const lists = ['add', 'promote', 'demote', 'remove', 'move']
+
+const listOf = <A>(name: string, list: ReadonlyArray<A> | undefined): ReadonlyArray<A> => {
+  if (list === undefined) return []
+  if (!Array.isArray(list as unknown)) throw new InvalidOption(`membership.${name}`, 'must be a list')
+  return list
+}
+
+const nameIn =
+  (list: string) =>
+  (id: string): NodeId => {
+    if (!isNodeId(id))
+      throw new InvalidOption(`membership.${list}`, `names must match [a-z0-9][a-z0-9._-]{0,63}, not ${JSON.stringify(id)}`)
+    return id
+  }
+
+type Fields<A> = { readonly [Name in keyof Required<A>]: (value: unknown) => boolean }
+const movedFields: Fields<MovedServer> = { id: isNodeId, peerAddress: isAddress, clientAddress: isAddress }
+const fields: Fields<NewServer> = {
+  ...movedFields,
+  incarnation: (value) => value === null || isIncarnation(value),
+  learner: (value) => typeof value === 'boolean',
+}
+
+const serverIn = <A extends { readonly id: NodeId }>(list: 'add' | 'move', known: Fields<A>, server: Exclude<ServerToAdd, string>): A => {
+  nameIn(list)((server as { readonly id?: string } | null)?.id as string)
+  const given = Object.entries<(value: unknown) => boolean>(known).flatMap(([name, isFit]) => {
+    const value = server[name as keyof typeof server]
+    if (value === undefined) return []
+    if (isFit(value)) return [[name, value]]
+    throw new InvalidOption(`membership.${list}`, `${server.id}: ${name} cannot be ${JSON.stringify(value)}`)
+  })
+  return Object.fromEntries(given) as A
+}

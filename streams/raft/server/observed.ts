@@ -1,0 +1,72 @@
+import type { SchedulerLike } from 'rxjs'
+import { byCodeUnit } from '../../../src/raft/ids.js'
+import type { Run } from '../../../src/raft/state/runs.js'
+import type { Server } from '../../../src/raft/state/server.js'
+import { newestVersion } from '../../../src/raft/state/version.js'
+import type { Inspection } from '../loop/run.js'
+import type { NetworkUser, Rejected } from '../network/network.js'
+import { changesOf, Hot, Latest } from '../../base/rx/hotInternals.js'
+import type { OpenStorage } from '../storage/storage.js'
+import { counting } from './metrics.js'
+
+/** What the other servers are told with each run. */
+type Known = Pick<Run, 'version' | 'stateMachineVersion' | 'answers'>
+
+/** The run as the other servers are told it. Each field by name: a spread costs many times as much. */
+const withKnown = ({ number, nonce, found, written }: Run, { version, stateMachineVersion, answers }: Required<Known>): Run =>
+  answers
+    ? { number, nonce, found, written, version, stateMachineVersion, answers }
+    : { number, nonce, found, written, version, stateMachineVersion }
+
+/** A copy calls about every second. */
+const copyToldMs = 10_000
+
+/** The state, the refusals and the steps of a running server. */
+export class Observed {
+  readonly state$ = new Latest<Server>()
+  readonly rejected$ = new Hot<Rejected>()
+  readonly inspect$ = new Hot<Inspection>()
+  readonly configuration$ = this.state$.pipe(changesOf(({ log }) => log.configuration))
+  readonly lastRuns$ = this.state$.pipe(changesOf(({ lastRuns }) => lastRuns))
+  readonly counters = counting()
+  private readonly copies = new Map<string, number>()
+
+  /** `group` is the number of its group. */
+  constructor(
+    private readonly scheduler: Pick<SchedulerLike, 'now'>,
+    readonly group = 0,
+  ) {}
+
+  /** The facts that the network needs. */
+  user(
+    { incarnation, settings }: Server,
+    disk: Pick<OpenStorage, 'run' | 'directory'>,
+    constants: Readonly<Record<string, number>>,
+    answers: boolean,
+  ): NetworkUser {
+    const { configuration$, lastRuns$ } = this
+    const told = { version: newestVersion, stateMachineVersion: settings.stateMachineVersion, answers }
+    const directory = disk.directory === undefined ? {} : { directory: disk.directory }
+    const known = { incarnation, ...directory, configuration$, lastRuns$, constants }
+    return disk.run === undefined ? known : { ...known, run: () => withKnown(disk.run!(), told) }
+  }
+
+  readonly onStep = (inspection: Inspection): void => {
+    this.counters.watch(inspection)
+    if (inspection.before !== inspection.after) this.state$.next(inspection.after)
+    if (this.inspect$.observed) this.inspect$.next(inspection)
+  }
+
+  readonly onRejected = (what: Rejected): void => {
+    this.counters.rejected()
+    if (what.kind === 'copy' && what.from !== null) this.copies.set(what.from, this.scheduler.now())
+    this.rejected$.next(what)
+  }
+
+  /** The servers that call again and again from a copy of their data directory. */
+  refusedCopies(): ReadonlyArray<string> {
+    const since = this.scheduler.now() - copyToldMs
+    for (const [id, at] of this.copies) if (at < since) this.copies.delete(id)
+    return [...this.copies.keys()].sort(byCodeUnit)
+  }
+}

@@ -1,0 +1,116 @@
+import type { Observable } from 'rxjs'
+import type { LogIndex, NodeId } from '../../../src/raft/ids.js'
+import type { Configuration } from '../../../src/raft/state/configuration.js'
+import type { Role } from '../../../src/raft/state/role.js'
+import type { Server } from '../../../src/raft/state/server.js'
+import type { Inspection } from '../loop/run.js'
+import type { Rejected } from '../network/network.js'
+import type { IterableObservable } from '../../base/rx/iterable.js'
+import type { MembershipStory } from '../sinks/membershipStory.js'
+import type { LeadershipTransfer } from '../sinks/leadershipTransfer.js'
+import type { Proposal } from '../sinks/proposal.js'
+import type { Reading } from '../sinks/reading.js'
+import type { ReadOptions } from '../sinks/reads.js'
+import type { SnapshotAnswer } from '../sinks/snapshotPolicy.js'
+import type { ApplyMsg, Snapshot } from '../stateMachine/stateMachine.js'
+import type { Membership } from './membershipRequest.js'
+import type { Metrics } from './metrics.js'
+import type { StopReason } from './stopReason.js'
+
+/**
+ * A server of a cluster. `createRaft` makes it. It runs from `start()` to `close()` or `kill()`. Subscribing to its
+ * streams only watches. They complete when the server stops, and `stopped$` says why. Only `applyFrom` can fail.
+ *
+ * @example
+ * server.start()
+ * server.stopped$.subscribe(({ _tag }) => alarm(`stopped: ${_tag}`))
+ * console.log(await server.propose(1).result()) // the state machine's answer
+ * await firstValueFrom(server.close()) // { _tag: 'Closed' }
+ */
+export interface Raft<C = Uint8Array, R = unknown> {
+  readonly id: NodeId
+  /** Opens the storage and joins the cluster. A second call does nothing. */
+  start(): void
+  /**
+   * Stops in good order. A leader first hands over to another voter, for at most `electionTimeoutMs.max` (thesis
+   * §3.10). Then the write under way finishes, and the files are closed. Proposals that have not ended are
+   * `Indeterminate`. Returns `stopped$`, which emits when all is closed.
+   */
+  close(): Observable<StopReason>
+  /** Stops at once, as a crash would. */
+  kill(): void
+  /**
+   * Proposes a command, at once and only once. `Proposal` tells its story. Only the leader accepts it; other servers
+   * refuse it and name the leader. With `forwardProposals` a follower sends it to the leader, and tells the result of
+   * its own state machine. Throws if the codec cannot encode the command. Bytes are copied, so you may use them again.
+   */
+  propose(command: C): Proposal<R>
+  /**
+   * Emits an index when the state machine here has applied everything up to it. That includes everything that any
+   * server acknowledged before the call (thesis §6.4). Any server can answer. Nothing is written.
+   */
+  readIndex(options?: ReadOptions): Reading<LogIndex>
+  /**
+   * Like `readIndex`, but then calls `read` with the index, once and at once, and emits its result. Use it to read your
+   * own state machine. If `read` throws, the stream fails with that error.
+   */
+  read$<A>(read: (index: LogIndex) => A, options?: ReadOptions): Reading<A>
+  /**
+   * Changes the members (§6), at once and only once. `MembershipStage` tells the story. Servers in `add` join as
+   * learners, catch up, and then vote. Only the leader accepts it; other servers refuse it and name the leader. Throws
+   * `InvalidOption` if a name is not valid.
+   */
+  changeMembership(change: Membership): MembershipStory
+  /**
+   * Asks another member something over the connections of the log; its option `answer` answers. Emits the answer once.
+   * Completes without one if it was probably lost. It waits for a member that says nothing, and if the question or the
+   * answer is too long for the network. Null if that member, or this one, has no such option or is of an older release.
+   */
+  ask(to: string, question: Uint8Array): Observable<Uint8Array> | null
+  /**
+   * Hands over the leadership to the voter `to`, by default to the voter with most of the log (thesis §3.10). Acts at
+   * once and only once; `TransferEvent` tells the story. Meanwhile proposals are refused as `Transferring`. Throws
+   * `InvalidOption` if `to` is not a valid name.
+   */
+  transferLeadership(to?: string): LeadershipTransfer
+  /**
+   * Offers a snapshot (§7). `data` is the state of the state machine after the command at `index`, which it must have
+   * received. Once the snapshot is on the disk, the log drops what it replaces. The answer comes at once. You may call
+   * it from within `apply$` and from within the state machine. It needs the option `snapshots`, which may be `{}`. For
+   * a `DurableStateMachine`, `data` has the pieces of its `read()`.
+   */
+  snapshot(index: number, data: Uint8Array): SnapshotAnswer
+  /** The state since the storage was read; replays the last. `distinctUntilChanged()` on any part of it is cheap. */
+  readonly state$: IterableObservable<Server>
+  /** The role of this server. Replays the last one. */
+  readonly role$: IterableObservable<Role['_tag']>
+  /** The leader that this server knows, or null if it knows none. Replays the last one. */
+  readonly leader$: IterableObservable<NodeId | null>
+  /** The latest configuration in its log, committed or not (§6); replays the last. */
+  readonly configuration$: IterableObservable<Configuration>
+  /**
+   * The newest version of commands that every member can apply (option `stateMachineVersion`). Propose a command that
+   * came with a version only from then on. It rises by itself when the last server was replaced. Replays the last.
+   */
+  readonly stateMachineVersion$: IterableObservable<number>
+  /** Every command as the state machine gets it, from now on (hot). Use `applyFrom` for earlier ones. */
+  readonly apply$: IterableObservable<ApplyMsg<C>>
+  /**
+   * Every command from `index` on: those in the log, then `apply$`, without a gap. Fails with `LogCompacted` if a
+   * snapshot has replaced the next one, at once or later. Throws `InvalidOption` if `index` is no whole number.
+   */
+  applyFrom(index: number): IterableObservable<ApplyMsg<C>>
+  /**
+   * Every snapshot that the state machine begins with: at the start, and when a leader sent one (hot). `apply$` goes on
+   * after it.
+   */
+  readonly restore$: IterableObservable<Snapshot>
+  /** Input that was refused (hot). */
+  readonly rejected$: IterableObservable<Rejected>
+  /** The server's figures, every `metricsMs` from subscription on (cold). */
+  readonly metrics$: IterableObservable<Metrics>
+  /** Every step (hot). Without a subscriber it costs nothing. */
+  readonly inspect$: IterableObservable<Inspection>
+  /** Emits once why the server stopped, and completes; replays. */
+  readonly stopped$: IterableObservable<StopReason>
+}

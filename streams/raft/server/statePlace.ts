@@ -1,0 +1,29 @@
+import type { ObservableInput, SchedulerLike } from 'rxjs'
+import type { LogIndex, SnapshotRef } from '../../../src/raft/ids.js'
+import type { SnapshotPolicyOptions } from '../sinks/snapshotPolicy.js'
+import { durableParts } from '../stateMachine/durableParts.js'
+import type { StateMachine } from '../stateMachine/stateMachine.js'
+import type { SnapshotStorage, Storage } from '../storage/storage.js'
+import { isDurable, type RaftOptions } from './options.js'
+
+/** The parts of a server that depend on where its state machine keeps the state. */
+export interface StatePlace<C, R> {
+  readonly storage: Storage
+  readonly stateMachine: StateMachine<C, R> | null
+  readonly policy: Omit<SnapshotPolicyOptions, 'scheduler' | 'maxEveryBytes'>
+  /** Reads a snapshot for the state machine. Left out: the server has no snapshots. */
+  readonly readSnapshot?: (ref: SnapshotRef, size: number, index: LogIndex) => ObservableInput<Uint8Array>
+}
+
+export const statePlace = <C, R>(
+  { storage, stateMachine, snapshots }: Pick<RaftOptions<C, R>, 'storage' | 'stateMachine' | 'snapshots'>,
+  scheduler: SchedulerLike,
+  opened: () => SnapshotStorage,
+): StatePlace<C, R> => {
+  if (isDurable<C, R>(stateMachine)) {
+    const { take, ...parts } = durableParts(storage, stateMachine, scheduler)
+    return { ...parts, policy: { ...snapshots, take, isTrailing: true } }
+  }
+  const readSnapshot = (ref: SnapshotRef, size: number): ObservableInput<Uint8Array> => opened().read(ref, 0, size)
+  return { storage, stateMachine: stateMachine ?? null, policy: { ...snapshots }, ...(snapshots !== undefined && { readSnapshot }) }
+}

@@ -1,0 +1,78 @@
+import { filter, map, type Observable, type SchedulerLike, takeUntil, timer } from 'rxjs'
+import { stateMachineVersionOf } from '../../../src/raft/state/configuration.js'
+import { leaderOf } from '../../../src/raft/state/server.js'
+import { changesOf } from '../../base/rx/hotInternals.js'
+import { IterableObservable } from '../../base/rx/iterable.js'
+import type { AppliedSink } from '../sinks/applied.js'
+import type { ProposalsSink } from '../sinks/proposals.js'
+import type { ReadsSink } from '../sinks/reads.js'
+import type { Codec } from '../wire/codec.js'
+import { applyFrom } from './applyFrom.js'
+import type { Lifecycle } from './lifecycle.js'
+import { metricsOf } from './metrics.js'
+import type { Observed } from './observed.js'
+import type { Raft } from './raftServer.js'
+
+export interface ViewsOptions<C> {
+  readonly observed: Observed
+  readonly machine: Pick<AppliedSink<C, never>, 'apply$' | 'restore$' | 'givenIndex'>
+  readonly codec: Codec<C>
+  readonly scheduler: SchedulerLike
+  readonly metricsMs: number
+  readonly clients: Pick<ProposalsSink<never>, 'counts'>
+  readonly readers: Pick<ReadsSink, 'counts'>
+  readonly lifecycle: Pick<Lifecycle, 'stopped$' | 'storage'>
+  readonly close: () => void
+}
+
+type Views<C> = Omit<
+  Raft<C, never>,
+  'id' | 'start' | 'ask' | 'kill' | 'propose' | 'readIndex' | 'read$' | 'changeMembership' | 'transferLeadership' | 'snapshot'
+>
+
+/** The streams of a server for its users. Subscribing only watches. */
+export const views = <C>(options: ViewsOptions<C>): Views<C> => {
+  const { observed, machine, lifecycle } = options
+  const { state$, rejected$, inspect$ } = observed
+  const { stopped$ } = lifecycle
+  return {
+    close: () => {
+      options.close()
+      return iterable(stopped$)
+    },
+    state$: iterable(state$),
+    role$: iterable(state$.pipe(changesOf(({ role }) => role._tag))),
+    leader$: iterable(state$.pipe(changesOf(leaderOf))),
+    configuration$: iterable(observed.configuration$),
+    stateMachineVersion$: iterable(
+      state$.pipe(changesOf(({ log, commitIndex }) => stateMachineVersionOf(log.configurationAt(commitIndex)))),
+    ),
+    apply$: iterable(machine.apply$),
+    applyFrom: (index) => iterable(applyFrom(index, { state$, machine, codec: options.codec })),
+    restore$: iterable(machine.restore$),
+    rejected$: iterable(rejected$),
+    metrics$: iterable(metrics(options)),
+    inspect$: iterable(inspect$),
+    stopped$: iterable(stopped$),
+  }
+}
+
+const iterable = <T>(stream$: Observable<T>): IterableObservable<T> => new IterableObservable(stream$)
+
+const metrics = <C>({ observed, scheduler, metricsMs, clients, readers, lifecycle }: ViewsOptions<C>) =>
+  timer(0, metricsMs, scheduler).pipe(
+    map(() => observed.state$.value),
+    filter((server) => server !== null),
+    map((server) =>
+      metricsOf(server, {
+        group: observed.group,
+        proposals: clients.counts(),
+        reads: readers.counts(),
+        counts: observed.counters.counts(),
+        copies: observed.refusedCopies(),
+        storageBytes: lifecycle.storage?.sizeBytes() ?? 0,
+        nowMs: scheduler.now(),
+      }),
+    ),
+    takeUntil(lifecycle.stopped$),
+  )

@@ -1,0 +1,43 @@
+import type { SchedulerLike } from 'rxjs'
+import type { EffectOf } from '../../../src/raft/effect.js'
+import type { RaftEvent } from '../../../src/raft/event.js'
+import { type Sink, sinkOf } from '../loop/sink.js'
+import { deadline } from './deadlineInternals.js'
+
+/**
+ * The leader's rhythm (§5.2): emits once, `heartbeatMs` after it was last armed. The rules arm it again after each
+ * heartbeat, and also when another message has gone to every follower.
+ *
+ *   effects  --a------a-----     a arms it, and it is due after 4 ms
+ *   events   ------A------A-
+ *
+ * @example
+ * const beat: Sink = heartbeat({ heartbeatMs: 100, scheduler })
+ */
+export const heartbeat = ({
+  heartbeatMs,
+  scheduler,
+  isTogether = false,
+}: {
+  readonly heartbeatMs: number
+  readonly scheduler: SchedulerLike
+  /** True: the heartbeats of all groups on this machine leave together. They come earlier for that, never later. */
+  readonly isTogether?: boolean
+}): Sink =>
+  sinkOf(
+    ['ArmHeartbeat'],
+    deadline(
+      () => (isTogether ? untilCommonBeat(scheduler.now(), heartbeatMs) : heartbeatMs),
+      ({ generation }: EffectOf<'ArmHeartbeat'>): RaftEvent => ({ _tag: 'HeartbeatDue', generation }),
+      scheduler,
+    ),
+  )
+
+/**
+ * The time until the clock shows a multiple of `heartbeatMs`. If that is less than half the interval, it is half an
+ * interval more: a leader that sends other messages all the time then needs no heartbeat.
+ */
+const untilCommonBeat = (now: number, heartbeatMs: number): number => {
+  const left = heartbeatMs - (now % heartbeatMs)
+  return 2 * left >= heartbeatMs ? left : Math.floor(left + heartbeatMs / 2)
+}

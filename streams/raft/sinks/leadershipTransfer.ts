@@ -1,0 +1,110 @@
+import { Observable, ReplaySubject } from 'rxjs'
+import type { TransferRefusal } from '../../../src/raft/error.js'
+import type { NodeId, Term } from '../../../src/raft/ids.js'
+import { type Stopped, stoppedSentence } from './stopped.js'
+
+/**
+ * The story of a transfer, in order: started, transferred. Or it ends early, with a `TransferFailure`.
+ *
+ * @example
+ * const isLast = ({ _tag }: TransferEvent) => _tag !== 'Started'
+ * server.transferLeadership('n2').pipe(filter(isLast)) // emits once: Transferred, or a TransferFailure
+ */
+export type TransferEvent =
+  | { readonly _tag: 'Started'; readonly to: NodeId }
+  | { readonly _tag: 'Transferred'; readonly leader: NodeId; readonly term: Term }
+  | TransferFailure
+
+/**
+ * Why the chosen server does not lead:
+ *
+ *  - a refusal, or `Stopped`: nothing was done;
+ *  - `TimedOut`: it did not take over in time. The old leader goes on, and accepts proposals again;
+ *  - `OtherLeader`: another server was elected;
+ *  - `Indeterminate`: the old leader no longer leads, or has stopped, and heard of no new leader in time.
+ *
+ * @example
+ * const mayAskAgain = ({ _tag }: TransferFailure) => _tag === 'TimedOut' || _tag === 'NoAnswer'
+ * server.transferLeadership().result().catch((error) => error instanceof TransferError && mayAskAgain(error.reason))
+ */
+export type TransferFailure =
+  | TransferRefusal
+  | Stopped
+  | { readonly _tag: 'TimedOut'; readonly to: NodeId }
+  | { readonly _tag: 'OtherLeader'; readonly leader: NodeId; readonly term: Term }
+  | { readonly _tag: 'Indeterminate' }
+
+/**
+ * The error that `result()` rejects with; `reason` says which ending it was.
+ *
+ * @example
+ * server.transferLeadership('n2').result().catch((error) => error instanceof TransferError && alarm(error.message))
+ */
+export class TransferError extends Error {
+  override readonly name = 'TransferError'
+  constructor(readonly reason: TransferFailure) {
+    super(transferSentence(reason))
+  }
+}
+
+/** An early end as a sentence that says what to do. */
+export const transferSentence = (reason: TransferFailure): string => {
+  switch (reason._tag) {
+    case 'NotLeader':
+      return reason.leader === null
+        ? 'Not the leader, and no leader is known: try again soon.'
+        : `Not the leader: ask ${reason.leader} to hand over.`
+    case 'Transferring':
+      return `The leader hands over to ${reason.to} already: wait for the end of that.`
+    case 'LeadsAlready':
+      return 'That server leads already.'
+    case 'NotVoter':
+      return `${reason.to} is no voter, so it cannot lead: name a voter.`
+    case 'NoAnswer':
+      return reason.to === null
+        ? 'No other voter answers the leader: start one, or check the network between them.'
+        : `${reason.to} does not answer the leader: start it, check the network between them, or name another voter.`
+    case 'TimedOut':
+      return `${reason.to} did not take over in time, and the leader leads on: try again, or name another voter.`
+    case 'OtherLeader':
+      return `${reason.leader} was elected instead, in term ${reason.term}: try again there if it must not lead.`
+    case 'Stopped':
+      return stoppedSentence
+    case 'Indeterminate':
+      return 'The outcome is unknown: the server that was asked leads no more and knows no leader yet. Look who leads.'
+  }
+}
+
+/**
+ * A transfer of leadership: an Observable of its story. It replays to late subscribers and completes with its last
+ * event. The call starts the transfer once; subscribing and unsubscribing only watch it.
+ *
+ * @example
+ * server.transferLeadership('n2').subscribe((event) => console.log(event._tag)) // Started, Transferred
+ * const { leader } = await server.transferLeadership().result()
+ */
+export class LeadershipTransfer extends Observable<TransferEvent> {
+  /** It holds at most two events. */
+  private readonly story$ = new ReplaySubject<TransferEvent>(2)
+
+  /** @internal */
+  constructor() {
+    super((subscriber) => this.story$.subscribe(subscriber))
+  }
+
+  /** Resolves with the new leader. Rejects with a `TransferError` if the transfer fails. */
+  result(): Promise<{ readonly leader: NodeId; readonly term: Term }> {
+    return new Promise((resolve, reject) => {
+      this.subscribe((event) => {
+        if (event._tag === 'Transferred') resolve({ leader: event.leader, term: event.term })
+        else if (event._tag !== 'Started') reject(new TransferError(event))
+      })
+    })
+  }
+
+  /** @internal */
+  tell(event: TransferEvent): void {
+    this.story$.next(event)
+    if (event._tag !== 'Started') this.story$.complete()
+  }
+}

@@ -1,0 +1,230 @@
+import type { SchedulerLike, Subscription } from 'rxjs'
+import type { EffectOf } from '../../../src/raft/effect.js'
+import type { LogIndex, NodeId, Term } from '../../../src/raft/ids.js'
+import type { MembershipRefusal } from '../../../src/raft/membershipRefusal.js'
+import { isCaughtUp } from '../../../src/raft/rules/membership.js'
+import { isVoter } from '../../../src/raft/state/configuration.js'
+import type { MembershipChange, NewMember } from '../../../src/raft/state/membershipChange.js'
+import { leaderOf, type Server } from '../../../src/raft/state/server.js'
+import { isSilent } from '../../../src/raft/rules/checkQuorum.js'
+import type { Progress } from '../../../src/raft/state/progress.js'
+import type { Sending } from '../../../src/raft/state/snapshots.js'
+import type { MembershipStage, MembershipStory } from './membershipStory.js'
+
+/**
+ * A server to add. With `learner: true` it gets the log but never votes. Otherwise it votes as soon as it has caught
+ * up.
+ *
+ * @example
+ * const newcomer = (id: NodeId): NewServer => ({ id, peerAddress: { host: '10.0.0.4', port: 7501 } })
+ */
+export type NewServer = NewMember & { readonly learner?: boolean }
+
+/**
+ * A request of an operator: servers to add, learners to promote, voters to demote, and members to remove. A name in
+ * both `remove` and `add` gets a new data directory. It keeps its addresses, and votes again when it has caught up.
+ *
+ * @example
+ * const inPlaceOf = (gone: NodeId, id: NodeId): MembershipRequest => ({ add: [{ id }], remove: [gone] })
+ */
+export interface MembershipRequest extends Omit<MembershipChange, 'add'> {
+  readonly add?: ReadonlyArray<NewServer>
+}
+
+/** The actions that a plan may take. */
+export interface PlanContext {
+  readonly scheduler: SchedulerLike
+  readonly catchUpTimeoutMs: number
+  /** Asks the core for a change, in the name of this plan. */
+  readonly ask: (change: MembershipChange) => void
+  readonly ended: () => void
+}
+
+interface Appended {
+  readonly index: LogIndex
+  readonly term: Term
+}
+
+/** How far a new voter is: in the log, and in a snapshot. */
+interface Reached {
+  readonly matchIndex: LogIndex
+  readonly sentBytes: number
+  readonly toldAt: number
+}
+
+/** The interval at which the progress of a snapshot is told. */
+const tellEveryMs = 1_000
+/** The time limit begins again at most so often, while a large snapshot is being made or read. */
+const maxExtensions = 60
+
+/** The plan of one request. New servers come first, then everything else. */
+export class MembershipPlan {
+  private readonly newcomers: ReadonlyArray<NewServer>
+  private readonly voters: ReadonlyArray<NodeId>
+  private phase: 'adding' | 'catching up' | 'changing' = 'adding'
+  /** The entry that waits to be committed. */
+  private entry: Appended | null = null
+  private readonly reached = new Map<NodeId, Reached>()
+  private deadline: Subscription | undefined
+  private last: Server | null = null
+  private extensions = 0
+  private over = false
+
+  constructor(
+    private readonly request: MembershipRequest,
+    private readonly story: MembershipStory,
+    private readonly context: PlanContext,
+  ) {
+    const { add = [], promote = [] } = request
+    this.newcomers = add
+    this.voters = [...add.filter(({ learner }) => learner !== true).map(({ id }) => id), ...promote]
+  }
+
+  begin(server: Server): void {
+    if (this.newcomers.length === 0) return this.catchUp(server)
+    const add = this.newcomers.map(({ learner: _, ...member }) => member)
+    this.ask({ add, remove: (this.request.remove ?? []).filter((id) => this.isNewcomer(id)) })
+  }
+
+  appended({ index, term }: EffectOf<'ConfigurationAppended'>, server: Server): void {
+    this.entry = { index, term }
+    this.onState(server)
+  }
+
+  refused(refusal: MembershipRefusal): void {
+    const isSecond = this.phase === 'changing' && this.newcomers.length > 0
+    if (!isSecond || refusal._tag !== 'ChangeInFlight') return this.end(refusal)
+    this.phase = 'catching up'
+    this.hurry()
+  }
+
+  stopped(): void {
+    this.end({ _tag: 'Indeterminate', index: this.entry?.index ?? null })
+  }
+
+  onState(server: Server): void {
+    const leads = server.role._tag === 'Leader'
+    if (this.entry !== null) {
+      if (isCommitted(server, this.entry)) this.committed(server)
+      else if (!leads || server.currentTerm !== this.entry.term) this.end({ _tag: 'Indeterminate', index: this.entry.index })
+    } else if (this.phase === 'catching up') {
+      if (leads) this.watch(server)
+      else this.end({ _tag: 'NotLeader', leader: leaderOf(server) })
+    }
+  }
+
+  private committed(server: Server): void {
+    const { index, term } = this.entry!
+    const configuration = server.log.configurationAt(index)
+    this.entry = null
+    if (configuration._tag === 'Joint') {
+      this.story.tell({ _tag: 'Joint', index, configuration })
+      // The leader appended the new configuration in the same step in which it committed this one.
+      const next = server.log.configurationIndex
+      this.entry = { index: next > index ? next : index, term }
+      if (next <= index) this.end({ _tag: 'Indeterminate', index })
+      else this.onState(server)
+    } else if (this.phase === 'adding') {
+      this.story.tell({ _tag: 'Added', ids: this.newcomers.map(({ id }) => id), index })
+      if (this.hasMore) this.catchUp(server)
+      else this.end({ _tag: 'Committed', index, configuration })
+    } else this.end({ _tag: 'Committed', index, configuration })
+  }
+
+  /** True if more changes follow after the new servers have joined as learners. */
+  private get hasMore(): boolean {
+    const { demote = [], remove = [], move = [] } = this.request
+    return this.voters.length + demote.length + move.length + remove.filter((id) => !this.isNewcomer(id)).length > 0
+  }
+
+  private catchUp(server: Server): void {
+    this.phase = 'catching up'
+    this.hurry()
+    this.onState(server)
+  }
+
+  /** Starts the time limit again. */
+  private hurry(): void {
+    const { scheduler, catchUpTimeoutMs } = this.context
+    this.deadline?.unsubscribe()
+    this.deadline = scheduler.schedule(() => this.giveUp(), catchUpTimeoutMs)
+  }
+
+  private watch(server: Server): void {
+    const { role, log, settings, commitIndex } = server
+    if (role._tag !== 'Leader') return
+    this.last = server
+    // The leader changes the configuration too, when the newcomers let it raise the version of the cluster.
+    let isReady = this.newcomers.length === 0 || log.configurationIndex <= commitIndex
+    for (const id of this.voters) {
+      const progress = role.follower(id)
+      // The core refuses all but learners, and says what is wrong.
+      if (progress === undefined || isVoter(log.configuration, progress)) continue
+      this.follow(progress, role.sending(id), log.lastIndex)
+      if (this.over) return
+      isReady &&= isCaughtUp(progress, log, settings)
+    }
+    if (isReady) this.change()
+  }
+
+  /** Tells how far a new voter is. Each step of it starts the time limit again. */
+  private follow({ id, matchIndex }: Progress, sending: Sending | undefined, lastIndex: LogIndex): void {
+    const now = this.context.scheduler.now()
+    const known = this.reached.get(id)
+    const sentBytes = sending?.offset ?? 0
+    const hasMoreLog = known?.matchIndex !== matchIndex
+    // A snapshot that was refused begins again, and that is no progress.
+    if (!hasMoreLog && sentBytes <= known.sentBytes) return
+    const isTold = hasMoreLog || now - known.toldAt >= tellEveryMs
+    this.reached.set(id, { matchIndex, sentBytes, toldAt: isTold ? now : known.toldAt })
+    this.hurry()
+    const snapshot = sending && !hasMoreLog && { snapshot: { sentBytes, size: sending.snapshot.size } }
+    if (isTold) this.story.tell({ _tag: 'CatchingUp', id, matchIndex, lastIndex, ...snapshot })
+  }
+
+  private change(): void {
+    const { demote = [], remove = [], move = [] } = this.request
+    this.deadline?.unsubscribe()
+    this.phase = 'changing'
+    const ids = this.voters.filter((id) => this.reached.has(id))
+    if (ids.length > 0) this.story.tell({ _tag: 'CaughtUp', ids })
+    this.ask({ promote: this.voters, demote, remove: remove.filter((id) => !this.isNewcomer(id)), move })
+  }
+
+  private ask(change: MembershipChange): void {
+    this.context.ask(this.request.force === true ? { ...change, force: true } : change)
+  }
+
+  private giveUp(): void {
+    const { last } = this
+    const role = last?.role
+    if (last === null || role?._tag !== 'Leader') return this.end({ _tag: 'NotLeader', leader: null })
+    // The leader copies a large state before it sends the first chunk, and the newcomer reads it before any entry.
+    const isAtWork = (progress: Progress): boolean =>
+      this.voters.includes(progress.id) &&
+      !isSilent(progress) &&
+      (role.sending(progress.id)?.chunk === 'Reading' || (progress.matchIndex > 0 && progress.matchIndex === last.log.base.index))
+    if (role.followers.some(isAtWork) && this.extensions++ < maxExtensions) return this.hurry()
+    const isBehind = (id: NodeId): boolean => {
+      const progress = role.follower(id)
+      return progress !== undefined && !isCaughtUp(progress, last.log, last.settings)
+    }
+    const id = this.voters.find(isBehind) ?? this.voters[0]!
+    this.end({ _tag: 'NotCaughtUp', id, matchIndex: this.reached.get(id)!.matchIndex, lastIndex: last.log.lastIndex })
+  }
+
+  private isNewcomer(id: NodeId): boolean {
+    return this.newcomers.some((newcomer) => newcomer.id === id)
+  }
+
+  private end(stage: MembershipStage): void {
+    if (this.over) return
+    this.over = true
+    this.deadline?.unsubscribe()
+    this.context.ended()
+    this.story.tell(stage)
+  }
+}
+
+const isCommitted = ({ log, commitIndex }: Server, { index, term }: Appended): boolean =>
+  index <= commitIndex && (log.termAt(index) === term || index <= log.base.index)

@@ -1,0 +1,117 @@
+import { Observable, type Subscriber } from 'rxjs'
+import type { LogIndex, NodeId } from '../../../src/raft/ids.js'
+import { type MembershipRefusal, membershipSentence } from '../../../src/raft/membershipRefusal.js'
+import type { Configuration } from '../../../src/raft/state/configuration.js'
+import { type Stopped, stoppedSentence } from './stopped.js'
+
+/**
+ * The story of a change of members, in order:
+ *
+ *  - `Added`: the new servers are learners, and the entry with that configuration is committed;
+ *  - `CatchingUp`: how much of the log a future voter has, and of a snapshot that takes longer than a second;
+ *  - `CaughtUp`: all of them are ready to vote (thesis §4.2.1);
+ *  - `Joint`: the configuration with old and new voters is committed; both decide together (§6);
+ *  - `Committed`: the change is done.
+ *
+ * A change skips the stages that it does not need. Or it ends early: with a refusal, which says what did not change, or
+ * with `Indeterminate`.
+ *
+ * @example
+ * const isLast = ({ _tag }: MembershipStage) => !['Added', 'CatchingUp', 'CaughtUp', 'Joint'].includes(_tag)
+ * server.changeMembership({ remove: ['n3'] }).pipe(filter(isLast)) // emits once: Committed, or a MembershipFailure
+ */
+export type MembershipStage =
+  | { readonly _tag: 'Added'; readonly ids: ReadonlyArray<NodeId>; readonly index: LogIndex }
+  | {
+      readonly _tag: 'CatchingUp'
+      readonly id: NodeId
+      readonly matchIndex: LogIndex
+      readonly lastIndex: LogIndex
+      readonly snapshot?: { readonly sentBytes: number; readonly size: number }
+    }
+  | { readonly _tag: 'CaughtUp'; readonly ids: ReadonlyArray<NodeId> }
+  | { readonly _tag: 'Joint'; readonly index: LogIndex; readonly configuration: Configuration }
+  | { readonly _tag: 'Committed'; readonly index: LogIndex; readonly configuration: Configuration }
+  | MembershipFailure
+
+/**
+ * Why a change of members did not finish. It was refused, or the server has `Stopped` before. Or it is `Indeterminate`:
+ * the server stopped, or stopped leading, before it knew the result. `index` is then the place of the entry; null if
+ * there may be none.
+ *
+ * @example
+ * const mayAskAgain = ({ _tag }: MembershipFailure) => _tag !== 'InvalidChange'
+ */
+export type MembershipFailure = MembershipRefusal | Stopped | { readonly _tag: 'Indeterminate'; readonly index: LogIndex | null }
+
+/**
+ * The error that `result()` rejects with. `reason` says how the change ended.
+ *
+ * @example
+ * server.changeMembership({ remove: ['n3'] }).result().catch((error) => error instanceof MembershipError && alarm(error.message))
+ */
+export class MembershipError extends Error {
+  override readonly name = 'MembershipError'
+  constructor(readonly reason: MembershipFailure) {
+    super(membershipFailure(reason))
+  }
+}
+
+/** An early end as a sentence that says what to do. */
+export const membershipFailure = (reason: MembershipFailure): string => {
+  if (reason._tag === 'Stopped') return stoppedSentence
+  return reason._tag === 'Indeterminate'
+    ? 'The outcome is unknown: this server stopped leading before the change was committed, and a later leader may yet commit it. Look at the members before you ask again.'
+    : membershipSentence(reason)
+}
+
+/**
+ * A change of members: an Observable of its story. The call starts the change once; subscribing and unsubscribing only
+ * watch it. A late subscriber gets the story from the beginning, with only the last `CatchingUp` of each server.
+ *
+ * @example
+ * server.changeMembership({ add: [{ id: 'n4' }] }).subscribe((stage) => console.log(stage._tag)) // Added, CatchingUp, …
+ * console.log(await server.changeMembership({ remove: ['n3'] }).result()) // the configuration
+ */
+export class MembershipStory extends Observable<MembershipStage> {
+  /** It holds at most one `CatchingUp` for each server, and one of each other stage. */
+  private told: ReadonlyArray<MembershipStage> = []
+  private ended = false
+  private readonly watchers = new Set<Subscriber<MembershipStage>>()
+
+  constructor() {
+    super((subscriber) => {
+      for (const stage of this.told) subscriber.next(stage)
+      if (this.ended) return subscriber.complete()
+      this.watchers.add(subscriber)
+      return () => this.watchers.delete(subscriber)
+    })
+  }
+
+  /** Resolves with the last committed configuration. Rejects with a `MembershipError` if the change fails. */
+  result(): Promise<Configuration> {
+    return new Promise((resolve, reject) => {
+      this.subscribe((stage) => {
+        if (stage._tag === 'Committed') resolve(stage.configuration)
+        else if (!isUnderWay(stage)) reject(new MembershipError(stage))
+      })
+    })
+  }
+
+  /** @internal */
+  tell(stage: MembershipStage): void {
+    this.told = [...this.told.filter((former) => !isNewsOf(former, stage)), stage]
+    this.ended = !isUnderWay(stage)
+    for (const watcher of [...this.watchers]) {
+      watcher.next(stage)
+      if (this.ended) watcher.complete()
+    }
+  }
+}
+
+const isUnderWay = (stage: MembershipStage): stage is Exclude<MembershipStage, { readonly _tag: 'Committed' } | MembershipFailure> =>
+  stage._tag === 'Added' || stage._tag === 'CatchingUp' || stage._tag === 'CaughtUp' || stage._tag === 'Joint'
+
+/** True if the stage replaces a former one, because it tells how much more of the log the same server has. */
+export const isNewsOf = (former: MembershipStage, stage: MembershipStage): boolean =>
+  former._tag === 'CatchingUp' && stage._tag === 'CatchingUp' && former.id === stage.id

@@ -1,0 +1,251 @@
+import { Observable, type SchedulerLike, type Subscriber, type Subscription } from 'rxjs'
+import type { EffectOf } from '../../../src/raft/effect.js'
+import type { RaftEvent, RequestId } from '../../../src/raft/event.js'
+import { after, logIndex } from '../../../src/raft/ids.js'
+import { leaderOf, type Server } from '../../../src/raft/state/server.js'
+import { type Sink, sinkOf } from '../loop/sink.js'
+import { byteArray } from '../../base/options/checks.js'
+import type { Result } from './applied.js'
+import { EarlyResults } from './earlyResults.js'
+import { Proposal, type ProposalEvent, type ProposalFailure } from './proposal.js'
+import { ProposalQueue } from './proposalQueue.js'
+import { stopped } from './stopped.js'
+
+/**
+ * The bounds on proposals that have not ended, and the results of their entries.
+ *
+ * @example
+ * const { maxProposals, maxCommandBytes } = defaultTuning
+ * const forwards = { maxCommands: 100, maxBytes: 1 << 20 }
+ * const clientsOf = <R>(machine: AppliedSink<Uint8Array, R>) =>
+ *   proposals<R>({ scheduler, maxProposals, maxCommandBytes, result$: machine.result$, forwards })
+ */
+export interface ProposalsOptions<R = unknown> {
+  readonly scheduler: SchedulerLike
+  /** The most proposals that have not ended; the next one is `Overloaded` at once. */
+  readonly maxProposals: number
+  /** The longest command; a longer one is `Overloaded` at once. */
+  readonly maxCommandBytes: number
+  /** The results of committed entries, from `applied`. */
+  readonly result$: Observable<Result<R>>
+  /**
+   * The bounds of a batch that a follower forwards to its leader. A longer command goes alone. Without them a follower
+   * refuses proposals.
+   */
+  readonly forwards?: { readonly maxCommands: number; readonly maxBytes: number } | undefined
+}
+
+/**
+ * The number of proposals, by how they ended.
+ *
+ * @example
+ * const isIdle = ({ pending }: ProposalCounts) => pending === 0
+ * await firstValueFrom(server.metrics$.pipe(filter(({ proposals }) => isIdle(proposals)))) // when all have ended
+ */
+export interface ProposalCounts {
+  readonly pending: number
+  readonly applied: number
+  readonly refused: number
+  readonly indeterminate: number
+}
+
+/**
+ * Clients, as a sink, and the function with which they propose.
+ *
+ * @example
+ * const pending = <R>(clients: ProposalsSink<R>) => clients.counts().pending
+ */
+export interface ProposalsSink<R> {
+  readonly sink: Sink
+  /** Proposes a command, at once and only once. */
+  readonly propose: (command: Uint8Array) => Proposal<R>
+  /** The number of proposals that wait, and how the others ended. */
+  readonly counts: () => ProposalCounts
+}
+
+/**
+ * Clients, as a sink. It knows the proposal behind each index, so the core need not. All commands of one turn of the
+ * scheduler go to the core as one batch.
+ *
+ *   propose  --(abc)---d--
+ *   events   --p-------q--     p: Proposed [a b c], q: Proposed [d]
+ *
+ * With `forwards` a follower sends batches to its leader, one at a time. The next batch has what is proposed meanwhile.
+ *
+ * @example
+ * const clientsOf = (machine: AppliedSink<Uint8Array, number>) => {
+ *   const clients = proposals({ scheduler, maxProposals: 1_000, maxCommandBytes: 1 << 20, result$: machine.result$ })
+ *   return { sinks: [clients.sink, machine.sink], propose: clients.propose }
+ * }
+ */
+export const proposals = <R>(options: ProposalsOptions<R>): ProposalsSink<R> => {
+  const clients = new Clients(options)
+  return { sink: clients.sink, propose: (command) => clients.propose(command), counts: () => clients.counts() }
+}
+
+class Clients<R> {
+  /** The proposals of this turn. */
+  private gathered: Proposal<R>[] = []
+  /** The batches that the core has received. It answers within the turn, or when the leader has answered a follower. */
+  private readonly asked = new Map<RequestId, ReadonlyArray<Proposal<R>>>()
+  private readonly appended: ProposalQueue<R>
+  private readonly early: EarlyResults<R>
+  /** The last index that this server's state machine has applied, or has from a snapshot. */
+  private reached = logIndex(0)
+  private requests = 0
+  private pending = 0
+  private readonly ended = { applied: 0, refused: 0, indeterminate: 0 }
+  private server: Server | null = null
+  private out: Subscriber<RaftEvent> | null = null
+  private turn: Subscription | undefined
+
+  constructor(private readonly options: ProposalsOptions<R>) {
+    this.appended = new ProposalQueue(this.end)
+    this.early = new EarlyResults(options.maxProposals)
+  }
+
+  readonly sink: Sink = sinkOf(
+    ['Appended', 'Refused', 'Unanswered'],
+    (effect$, state$) =>
+      new Observable<RaftEvent>((subscriber) => {
+        this.out = subscriber
+        subscriber.add(state$.subscribe((now) => this.onState(now)))
+        subscriber.add(this.options.result$.subscribe((result) => this.onResult(result)))
+        subscriber.add(
+          effect$.subscribe({
+            next: (effect) => this.onAnswer(effect),
+            error: (error: unknown) => subscriber.error(error),
+          }),
+        )
+        subscriber.add(() => this.stop())
+      }),
+  )
+
+  propose(command: Uint8Array): Proposal<R> {
+    byteArray('command', command)
+    const { maxCommandBytes, maxProposals } = this.options
+    const proposal = new Proposal<R>(command)
+    this.pending++
+    if (this.out === null) this.end(proposal, { _tag: 'NotLeader', leader: null })
+    else if (command.length > maxCommandBytes) this.end(proposal, { _tag: 'Overloaded', limit: 'maxCommandBytes' })
+    else if (this.pending > maxProposals) this.end(proposal, { _tag: 'Overloaded', limit: 'maxProposals' })
+    else {
+      this.gathered.push(proposal)
+      this.offerInTurn()
+    }
+    return proposal
+  }
+
+  counts(): ProposalCounts {
+    return { pending: this.pending, ...this.ended }
+  }
+
+  private offerInTurn(): void {
+    const { forwards, scheduler } = this.options
+    const isWaiting = forwards !== undefined && this.asked.size > 0
+    if (this.gathered.length > 0 && !isWaiting) this.turn ??= scheduler.schedule(this.offerGathered)
+  }
+
+  private readonly offerGathered = (): void => {
+    this.turn = undefined
+    const batch = this.gathered.splice(0, this.batchLength())
+    this.asked.set(++this.requests, batch)
+    this.out?.next({ _tag: 'Proposed', request: this.requests, commands: batch.map(({ command }) => command) })
+  }
+
+  /** The number of gathered commands that go into one batch. */
+  private batchLength(): number {
+    const { forwards } = this.options
+    if (forwards === undefined || this.server?.role._tag === 'Leader') return this.gathered.length
+    let bytes = 0
+    const tooMany = this.gathered.findIndex(({ command }, i) => i === forwards.maxCommands || (bytes += command.length) > forwards.maxBytes)
+    return tooMany === -1 ? this.gathered.length : Math.max(1, tooMany)
+  }
+
+  private onState(now: Server): void {
+    const before = this.server
+    this.server = now
+    if (before === null) return
+    if (now.commitIndex !== before.commitIndex) this.appended.tellCommitted(now)
+    if (hasLostLeader(before, now)) this.appended.abandonUncommitted()
+  }
+
+  private onResult(result: Result<R>): void {
+    this.reached = result.index
+    if (result._tag === 'Restored') return this.appended.restored(result.index)
+    if (this.asked.size > 0) this.early.add(result.index, result.term, result.result)
+    this.appended.applied(result.index, result.term, result.result)
+  }
+
+  private onAnswer(effect: EffectOf<'Appended' | 'Refused' | 'Unanswered'>): void {
+    switch (effect._tag) {
+      case 'Appended':
+        this.onAppended(effect)
+        break
+      case 'Refused':
+        this.endAsked(effect.request, effect.refusal)
+        break
+      case 'Unanswered':
+        this.endAsked(effect.request, { _tag: 'Indeterminate', index: null })
+    }
+    if (this.asked.size > 0) return
+    this.early.clear()
+    this.offerInTurn()
+  }
+
+  private onAppended({ request, term, firstIndex, count }: EffectOf<'Appended'>): void {
+    const batch = this.asked.get(request)
+    const { server } = this
+    if (batch === undefined || server === null) return
+    if (count === batch.length) this.asked.delete(request)
+    else this.asked.set(request, batch.slice(count))
+    const isLed = leaderOf(server) !== null && server.currentTerm === term
+    for (let i = 0; i < count; i++) {
+      const index = after(firstIndex, i)
+      const proposal = batch[i]!
+      const early = this.early.find(index, term)
+      proposal.tellAppended(index, term)
+      if (early !== null) {
+        proposal.tellCommitted()
+        this.end(proposal, { _tag: 'Applied', index, result: early.result })
+      }
+      // A listener may have stopped the server.
+      else if (isLed && index > this.reached && this.out !== null) this.appended.add(proposal)
+      else this.end(proposal, { _tag: 'Indeterminate', index })
+    }
+    this.appended.tellCommitted(server)
+  }
+
+  private endAsked(request: RequestId, event: ProposalFailure): void {
+    const batch = this.asked.get(request)
+    this.asked.delete(request)
+    for (const proposal of batch ?? []) this.end(proposal, event)
+  }
+
+  private readonly end = (proposal: Proposal<R>, event: ProposalEvent<R>): void => {
+    this.pending--
+    this.ended[event._tag === 'Applied' ? 'applied' : event._tag === 'Indeterminate' ? 'indeterminate' : 'refused']++
+    proposal.end(event)
+  }
+
+  private stop(): void {
+    this.out = null
+    this.server = null
+    this.turn?.unsubscribe()
+    this.turn = undefined
+    this.appended.abandonAll()
+    for (const batch of this.asked.values()) for (const proposal of batch) this.end(proposal, { _tag: 'Indeterminate', index: null })
+    this.asked.clear()
+    this.early.clear()
+    this.reached = logIndex(0)
+    const neverOffered = this.gathered
+    this.gathered = []
+    for (const proposal of neverOffered) this.end(proposal, stopped)
+  }
+}
+
+/**
+ * True if the leader that appended the commands no longer leads. In a new term even the same leader may have lost them.
+ */
+const hasLostLeader = (before: Server, now: Server): boolean =>
+  before.currentTerm !== now.currentTerm || (before.role !== now.role && leaderOf(before) !== leaderOf(now))

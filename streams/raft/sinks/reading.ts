@@ -1,0 +1,84 @@
+import { AsyncSubject, Observable } from 'rxjs'
+import type { ReadRefusal } from '../../../src/raft/error.js'
+import type { LogIndex } from '../../../src/raft/ids.js'
+import { type Stopped, stoppedSentence } from './stopped.js'
+
+/**
+ * How a read ended:
+ *
+ *  - `Read`: the state machine has applied everything up to `index`, and `value` was read then;
+ *  - `NotLeader`, `Overloaded`: nothing was read. A read changes nothing, so asking again is always safe;
+ *  - `Stopped`: nothing was read, and this server never answers another read.
+ *
+ * @example
+ * server.readIndex().subscribe((event: ReadEvent<LogIndex>) => console.log(event._tag)) // Read, or a refusal
+ */
+export type ReadEvent<A> = { readonly _tag: 'Read'; readonly index: LogIndex; readonly value: A } | ReadRefusal | Stopped
+
+/**
+ * The error that `result()` rejects with. `reason` says why nothing was read.
+ *
+ * @example
+ * server.readIndex().result().catch((error) => error instanceof ReadError && alarm(error.message))
+ */
+export class ReadError extends Error {
+  override readonly name = 'ReadError'
+  constructor(readonly reason: ReadRefusal | Stopped) {
+    super(sentence(reason))
+  }
+}
+
+const sentence = (reason: ReadRefusal | Stopped): string => {
+  if (reason._tag === 'Stopped') return stoppedSentence
+  if (reason._tag === 'Overloaded') return `Overloaded: ${reason.limit} is reached. Nothing was read; try again when some reads are done.`
+  return reason.leader === null
+    ? 'The leader is not known, so nothing was read: try again soon.'
+    : `The leader changed before the read was confirmed, and is ${reason.leader} now. Nothing was read; try again.`
+}
+
+/**
+ * A read: an Observable that emits how it ended, and completes. It replays that to late subscribers. The call starts
+ * the read once; subscribing and unsubscribing only watch it.
+ *
+ * @example
+ * console.log(await server.readIndex().result()) // an index: the state machine has applied everything up to it
+ */
+export class Reading<A> extends Observable<ReadEvent<A>> {
+  private readonly end$ = new AsyncSubject<ReadEvent<A>>()
+
+  /** @internal */
+  constructor(private readonly read: (index: LogIndex) => A) {
+    super((subscriber) => this.end$.subscribe(subscriber))
+  }
+
+  /** Resolves with the value. Rejects with a `ReadError` if nothing was read. */
+  result(): Promise<A> {
+    return new Promise((resolve, reject) => {
+      this.subscribe({
+        next: (event) => (event._tag === 'Read' ? resolve(event.value) : reject(new ReadError(event))),
+        error: reject,
+      })
+    })
+  }
+
+  /** @internal */
+  answer(index: LogIndex): void {
+    let value: A
+    try {
+      value = this.read(index)
+    } catch (error) {
+      return this.end$.error(error)
+    }
+    this.end({ _tag: 'Read', index, value })
+  }
+
+  /** @internal */
+  refuse(refusal: ReadRefusal | Stopped): void {
+    this.end(refusal)
+  }
+
+  private end(event: ReadEvent<A>): void {
+    this.end$.next(event)
+    this.end$.complete()
+  }
+}

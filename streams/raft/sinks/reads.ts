@@ -1,0 +1,253 @@
+import { Observable, type SchedulerLike, type Subscriber, type Subscription } from 'rxjs'
+import type { EffectOf } from '../../../src/raft/effect.js'
+import type { ReadRefusal } from '../../../src/raft/error.js'
+import type { RaftEvent, RequestId } from '../../../src/raft/event.js'
+import type { LogIndex, Term } from '../../../src/raft/ids.js'
+import { leaseIndex } from '../../../src/raft/rules/leases.js'
+import type { Server } from '../../../src/raft/state/server.js'
+import { type Sink, sinkOf } from '../loop/sink.js'
+import { Reading } from './reading.js'
+import { type Stopped, stopped } from './stopped.js'
+
+/**
+ * The bound on reads that have not ended.
+ *
+ * @example
+ * const readers = reads({ scheduler, maxReads: 1_000, checkPause: () => false })
+ */
+export interface ReadsOptions {
+  readonly scheduler: SchedulerLike
+  /** The most reads that have not ended; the next one is `Overloaded` at once. */
+  readonly maxReads: number
+  /**
+   * Called before the server relies on a lease: true if the process was paused since the last call. Default: never
+   * paused.
+   */
+  readonly checkPause?: () => boolean
+}
+
+/**
+ * How current a read is.
+ *
+ *  - `linearizable`: it includes everything that any server acknowledged before the call (thesis §6.4);
+ *  - `lease`: the same, if the clocks of all servers keep within `leases.maxClockDrift`. A leader with a lease answers
+ *    without asking the others (thesis §6.4.1). All other servers, and servers without the option `leases`, treat it as
+ *    a linearizable read;
+ *  - `stale`: it shows what this server has applied, and asks no other server.
+ *
+ * @example
+ * const options: ReadOptions = { consistency: 'stale' }
+ */
+export interface ReadOptions {
+  /** Default `linearizable`. */
+  readonly consistency?: 'linearizable' | 'lease' | 'stale'
+}
+
+/**
+ * The number of reads, by how they ended.
+ *
+ * @example
+ * await firstValueFrom(server.metrics$.pipe(filter(({ reads }) => reads.pending === 0))) // when all have ended
+ */
+export interface ReadCounts {
+  readonly pending: number
+  readonly answered: number
+  readonly refused: number
+}
+
+/**
+ * Readers, as a sink, and the function with which they read.
+ *
+ * @example
+ * const pending = (readers: ReadsSink) => readers.counts().pending
+ */
+export interface ReadsSink {
+  readonly sink: Sink
+  /** Calls `read` once, as soon as the state machine has everything that a reader must see now. */
+  readonly read: <A>(read: (index: LogIndex) => A, options?: ReadOptions) => Reading<A>
+  /** The number of reads that wait, and how the others ended. */
+  readonly counts: () => ReadCounts
+}
+
+/**
+ * Readers, as a sink. It knows the waiting readers, so the core need not. All readers of a turn share one request to
+ * the core. Only one request is under way at a time; later readers go into the next one. A confirmed reader waits until
+ * the state machine has applied enough.
+ *
+ *   read         --(ab)--c--d-------------
+ *   events       --1----------2-----------     1: ReadRequested for a and b, 2: for c and d
+ *   confirmed    -------------1--------2--     both from index 3 on
+ *   lastApplied  ----------------3--------
+ *   answers      ----------------(ab)--(cd)
+ *
+ * @example
+ * const readers = reads({ scheduler, maxReads: 1_000 })
+ * readers.read((index) => index).subscribe(({ _tag }) => console.log(_tag)) // Read
+ */
+export const reads = (options: ReadsOptions): ReadsSink => {
+  const readers = new Readers(options)
+  return { sink: readers.sink, read: (read, how) => readers.read(read, how), counts: () => readers.counts() }
+}
+
+/** A read that has not ended. */
+type Waiting = Pick<Reading<unknown>, 'answer' | 'refuse'>
+type Batch = ReadonlyArray<Waiting>
+
+/** Readers that can be answered as soon as the state machine has applied everything up to `index`. */
+interface Confirmed {
+  readonly index: LogIndex
+  readonly batch: Batch
+}
+
+const noServer: ReadRefusal = { _tag: 'NotLeader', leader: null }
+
+class Readers {
+  /** The readers in the next request. */
+  private gathered: Waiting[] = []
+  /** The readers in the request under way. */
+  private asked: { readonly request: RequestId; readonly term: Term; readonly batch: Batch } | null = null
+  /** The confirmed readers, in the order of their indexes. */
+  private confirmed: Confirmed[] = []
+  private requests = 0
+  private pending = 0
+  private readonly ended = { answered: 0, refused: 0 }
+  private server: Server | null = null
+  private out: Subscriber<RaftEvent> | null = null
+  private turn: Subscription | undefined
+
+  constructor(private readonly options: ReadsOptions) {}
+
+  readonly sink: Sink = sinkOf(
+    ['ReadConfirmed', 'ReadRefused'],
+    (effect$, state$) =>
+      new Observable<RaftEvent>((subscriber) => {
+        this.out = subscriber
+        subscriber.add(state$.subscribe((now) => this.onState(now)))
+        subscriber.add(
+          effect$.subscribe({
+            next: (effect) => (effect._tag === 'ReadConfirmed' ? this.onConfirmed(effect) : this.onRefused(effect)),
+            error: (error: unknown) => subscriber.error(error),
+          }),
+        )
+        subscriber.add(() => this.stop())
+      }),
+  )
+
+  read<A>(read: (index: LogIndex) => A, { consistency = 'linearizable' }: ReadOptions = {}): Reading<A> {
+    const reading = new Reading(read)
+    this.pending++
+    if (this.server === null) this.refuse([reading], noServer)
+    else if (this.pending > this.options.maxReads) this.refuse([reading], { _tag: 'Overloaded', limit: 'maxReads' })
+    else if (consistency === 'stale') this.answer([reading], this.server.lastApplied)
+    else {
+      const leased = consistency === 'lease' ? this.leaseIndex() : null
+      if (leased === null) this.gather(reading)
+      else this.confirm([reading], leased)
+    }
+    return reading
+  }
+
+  private leaseIndex(): LogIndex | null {
+    const { scheduler, checkPause } = this.options
+    return this.server === null || checkPause?.() === true ? null : leaseIndex(this.server, scheduler.now())
+  }
+
+  private gather(reading: Waiting): void {
+    this.gathered.push(reading)
+    this.askInTurn()
+  }
+
+  /** Answers the readers now, or as soon as the state machine has applied enough. */
+  private confirm(batch: Batch, index: LogIndex): void {
+    if (this.server !== null && index <= this.server.lastApplied) this.answer(batch, index)
+    else this.confirmed.push({ index, batch })
+  }
+
+  counts(): ReadCounts {
+    return { pending: this.pending, ...this.ended }
+  }
+
+  private askInTurn(): void {
+    if (this.asked === null && this.gathered.length > 0) this.turn ??= this.options.scheduler.schedule(this.ask)
+  }
+
+  private readonly ask = (): void => {
+    this.turn = undefined
+    const { out, server } = this
+    if (out === null || server === null) return
+    const request = ++this.requests
+    this.asked = { request, term: server.currentTerm, batch: this.gathered }
+    this.gathered = []
+    out.next({ _tag: 'ReadRequested', request })
+  }
+
+  private onState(now: Server): void {
+    const before = this.server
+    this.server = now
+    if (before === null) return
+    if (now.lastApplied !== before.lastApplied) this.answerConfirmed(now.lastApplied)
+    // The entry at a confirmed index may be lost with its term. The log may then need a long time to reach that index
+    // again.
+    if (now.currentTerm !== before.currentTerm) this.refuseConfirmed()
+  }
+
+  private onConfirmed({ request, index }: EffectOf<'ReadConfirmed'>): void {
+    const asked = this.settled(request)
+    const { server } = this
+    if (asked === null || server === null) return
+    if (index <= server.lastApplied || asked.term === server.currentTerm) this.confirm(asked.batch, index)
+    else this.refuse(asked.batch, noServer)
+  }
+
+  private onRefused({ request, refusal }: EffectOf<'ReadRefused'>): void {
+    const asked = this.settled(request)
+    if (asked !== null) this.refuse(asked.batch, refusal)
+  }
+
+  /** The core has answered the request under way, so the next one may follow. */
+  private settled(request: RequestId): Readers['asked'] {
+    const { asked } = this
+    if (asked?.request !== request) return null
+    this.asked = null
+    this.askInTurn()
+    return asked
+  }
+
+  private answerConfirmed(lastApplied: LogIndex): void {
+    while (this.confirmed.length > 0 && this.confirmed[0]!.index <= lastApplied) {
+      const { index, batch } = this.confirmed.shift()!
+      this.answer(batch, index)
+    }
+  }
+
+  private refuseConfirmed(refusal: ReadRefusal | Stopped = noServer): void {
+    const { confirmed } = this
+    this.confirmed = []
+    for (const { batch } of confirmed) this.refuse(batch, refusal)
+  }
+
+  private answer(batch: Batch, index: LogIndex): void {
+    this.pending -= batch.length
+    this.ended.answered += batch.length
+    for (const reading of batch) reading.answer(index)
+  }
+
+  private refuse(batch: Batch, refusal: ReadRefusal | Stopped): void {
+    this.pending -= batch.length
+    this.ended.refused += batch.length
+    for (const reading of batch) reading.refuse(refusal)
+  }
+
+  private stop(): void {
+    const { asked, gathered } = this
+    this.out = null
+    this.server = null
+    this.turn?.unsubscribe()
+    this.turn = undefined
+    this.asked = null
+    this.gathered = []
+    this.refuseConfirmed(stopped)
+    if (asked !== null) this.refuse(asked.batch, stopped)
+    this.refuse(gathered, stopped)
+  }
+}

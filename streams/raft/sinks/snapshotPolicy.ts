@@ -1,0 +1,295 @@
+import { defer, EMPTY, Observable, type ObservableInput, type SchedulerLike, type Subscriber, type Subscription, take } from 'rxjs'
+import { after, type LogIndex, logIndex, maxIndex, minIndex, type SnapshotRef } from '../../../src/raft/ids.js'
+import type { RaftEvent } from '../../../src/raft/event.js'
+import { isSilent } from '../../../src/raft/rules/checkQuorum.js'
+import type { Server } from '../../../src/raft/state/server.js'
+import { type Snapshot, stateMachineFailed } from '../stateMachine/stateMachine.js'
+import { byteArray, isWhole, whole } from '../../base/options/checks.js'
+import { isBytes, kindOf } from '../../base/options/kind.js'
+import { type Sink, sinkOf } from '../loop/sink.js'
+import { present } from '../../base/rx/present.js'
+
+/**
+ * When the log is compacted (§7), and how the snapshot for it is made.
+ *
+ * @example
+ * let sum = { index: logIndex(0), result: 0 }
+ * const codec = json<number>()
+ * const snapshots: SnapshotOptions = {
+ *   take: () => of({ index: sum.index, data: codec.encode(sum.result) }),
+ *   check: ({ data }) => of(codec.decode(data)),
+ *   everyEntries: 10_000,
+ *   everyBytes: 16 << 20,
+ * }
+ * createRaft({ id: 'n1', network, storage, codec, snapshots })
+ */
+export interface SnapshotOptions {
+  /**
+   * Makes a snapshot of the state machine: emits one `Snapshot`. It is called with the index of the last command that
+   * was answered, and the snapshot is of that command or of a later one that the state machine has received. If `take`
+   * fails, or if the snapshot is of a command that was not received yet, the server stops. Without `take`, only
+   * `snapshot()` takes snapshots. Up to 16 MiB of `data` are copied; longer data must not be changed afterwards.
+   */
+  readonly take?: (lastApplied: LogIndex) => ObservableInput<Snapshot>
+  /**
+   * Checks a leader's snapshot before it replaces anything. Completes if the state machine can begin with it, and fails
+   * if not. A failed check drops the snapshot and reports it in `rejected$`. Without `check`, a snapshot that the state
+   * machine cannot read stops the server, again at every start.
+   */
+  readonly check?: (snapshot: Snapshot) => ObservableInput<unknown>
+  /**
+   * Take a snapshot after so many applied entries. Default 100,000. Without this and `everyBytes`, a snapshot also
+   * waits until the log is half as long as the last one: so its cost for each write does not grow with the state.
+   */
+  readonly everyEntries?: number
+  /**
+   * Take a snapshot after so many bytes of commands. At most `maxLogBytes` less `maxCommandBytes`; otherwise the log
+   * could be full before. Default 64 MiB, or that bound if it is lower.
+   */
+  readonly everyBytes?: number
+}
+
+/**
+ * The answer to an offered snapshot. Only `Taking` stores it.
+ *
+ * @example
+ * const answer: SnapshotAnswer = server.snapshot(1_000, Uint8Array.of(1))
+ * if (answer._tag === 'Busy') console.log('Another snapshot is being stored.')
+ */
+export type SnapshotAnswer =
+  | { readonly _tag: 'Taking' }
+  /** The log already begins after that index, or later. */
+  | { readonly _tag: 'NotNewer' }
+  /** Another snapshot is being stored. Offer a newer one when that is done. */
+  | { readonly _tag: 'Busy' }
+  /** The state machine has not received the command at that index yet, or the server does not run. */
+  | { readonly _tag: 'NotGiven' }
+
+/**
+ * `SnapshotOptions`, and the options that `createRaft` adds.
+ *
+ * @example
+ * snapshotPolicy({ scheduler, maxEveryBytes: 64 << 20, everyEntries: 10_000, isTrailing: true })
+ */
+export interface SnapshotPolicyOptions extends SnapshotOptions {
+  readonly scheduler: SchedulerLike
+  /** The bound on `everyBytes`. */
+  readonly maxEveryBytes: number
+  /**
+   * True if snapshots need not be new: then as much of the log as these bounds say stays behind each one. So a follower
+   * that was away for seconds gets the commands that it missed.
+   */
+  readonly isTrailing?: boolean
+}
+
+/**
+ * The defaults of `SnapshotOptions`.
+ *
+ * @example
+ * console.log(defaultSnapshots.everyEntries) // 100,000
+ */
+export const defaultSnapshots = { everyEntries: 100_000, everyBytes: 64 << 20 }
+
+/**
+ * The policy as a sink, and the way to offer a snapshot from outside.
+ *
+ * @example
+ * const offered = (policy: SnapshotPolicy, index: number, data: Uint8Array) => policy.offer(index, data)._tag
+ */
+export interface SnapshotPolicy {
+  readonly sink: Sink
+  /** Offers the state machine's state after `index`. See `SnapshotAnswer`. */
+  readonly offer: (index: number, data: Uint8Array) => SnapshotAnswer
+}
+
+/**
+ * "One simple strategy is to take a snapshot when the log reaches a fixed size in bytes" (§7): or in entries. This sink
+ * takes one snapshot at a time, in a turn of its own.
+ *
+ *   lastApplied  --1--2--3-----4--5--6----     every 3 entries
+ *   take         --------t-----------t----
+ *   events       ----------s-----------s--     s: SnapshotTaken, when it was made
+ *
+ * @example
+ * const policy = snapshotPolicy({ scheduler, maxEveryBytes: 64 << 20, everyEntries: 10_000 })
+ * console.log(policy.offer(1, Uint8Array.of(1))) // { _tag: 'NotGiven' }: no server runs with this sink yet
+ */
+export const snapshotPolicy = (options: SnapshotPolicyOptions): SnapshotPolicy => {
+  const { maxEveryBytes, everyEntries = defaultSnapshots.everyEntries } = options
+  const { everyBytes = Math.min(defaultSnapshots.everyBytes, maxEveryBytes) } = options
+  whole()('snapshots.everyEntries', everyEntries)
+  whole(1, maxEveryBytes)('snapshots.everyBytes', everyBytes)
+  const policy = new Policy(options, everyEntries, everyBytes)
+  return { sink: policy.sink, offer: (index, data) => policy.offer(index, data) }
+}
+
+/** A whole state of so many bytes does not stay in the storage of a server whose state machine has it too. */
+const bulkyBytes = 16 << 20
+
+/** A snapshot is stored later, so it is copied. A copy of a longer one would delay heartbeats. */
+const copiedBytes = 16 << 20
+
+/** Trailing snapshots are cheap, and a start reads the whole log. So by default they come four times as often. */
+const trailingPart = 1 / 4
+
+class Policy {
+  /** Begins with the present state. */
+  private state$: Observable<Server> = EMPTY
+  private out: Subscriber<RaftEvent> | null = null
+  private taking: Subscription | undefined
+  /**
+   * The applied index at the last attempt. The next attempt waits for a higher one, so a failed attempt is not repeated
+   * at once.
+   */
+  private tried = logIndex(0)
+  private beyond = logIndex(0)
+  /** The last snapshot with such a state: it came from a leader, or was copied for a follower. */
+  private bulky: SnapshotRef | null = null
+
+  constructor(
+    private readonly options: SnapshotPolicyOptions,
+    private readonly everyEntries: number,
+    private readonly everyBytes: number,
+  ) {}
+
+  readonly sink: Sink = sinkOf(
+    [],
+    (_, state$) =>
+      new Observable<RaftEvent>((subscriber) => {
+        this.out = subscriber
+        this.state$ = state$
+        if (this.options.take !== undefined) subscriber.add(state$.subscribe((now) => this.onState(now)))
+        subscriber.add(() => {
+          this.out = null
+          this.state$ = EMPTY
+          this.taking?.unsubscribe()
+        })
+      }),
+  )
+
+  offer(index: number, data: Uint8Array): SnapshotAnswer {
+    byteArray('data', data)
+    const { server, out } = this
+    if (server === null || out === null || !Number.isSafeInteger(index) || index > server.applyingIndex) return { _tag: 'NotGiven' }
+    if (index <= server.log.base.index) return { _tag: 'NotNewer' }
+    if (server.snapshots.restoring !== null) return { _tag: 'NotGiven' }
+    if (server.snapshots.taking !== null) return { _tag: 'Busy' }
+    out.next({ _tag: 'SnapshotTaken', index: logIndex(index), data: data.length > copiedBytes ? data : new Uint8Array(data) })
+    return { _tag: 'Taking' }
+  }
+
+  private get server(): Server | null {
+    return present(this.state$)
+  }
+
+  private onState(now: Server): void {
+    if (this.options.isTrailing === true) this.noteBulky(now)
+    const isFree = this.taking?.closed !== false
+    if (isFree && this.isDue(now)) this.taking = this.options.scheduler.schedule(this.begin)
+  }
+
+  private noteBulky({ snapshots: { current }, role }: Server): void {
+    if (current !== null && current.size >= bulkyBytes) this.bulky = current.ref
+    if (role._tag === 'Leader') for (const { snapshot } of role.sendings) if (snapshot.size >= bulkyBytes) this.bulky = snapshot.ref
+  }
+
+  /** True if a bulky snapshot can go. The next one takes an entry from the log, so the followers must have that. */
+  private isBulkySpare({ snapshots, role, log }: Server): boolean {
+    if (snapshots.current?.ref !== this.bulky) return false
+    return role._tag !== 'Leader' || role.followers.every(({ matchIndex }) => matchIndex > log.base.index)
+  }
+
+  private isDue(server: Server): boolean {
+    const { log, lastApplied, snapshots } = server
+    return (
+      lastApplied > log.base.index &&
+      lastApplied > this.tried &&
+      snapshots.taking === null &&
+      snapshots.restoring === null &&
+      (this.isBulkySpare(server) ||
+        (this.isLong(log, lastApplied) &&
+          (this.options.isTrailing === true
+            ? this.isLong(log, this.trailing(server), this.isSet ? 1 : trailingPart)
+            : this.isWorthIt(server))))
+    )
+  }
+
+  /**
+   * True if the log up to `index` has reached this part of one of the bounds. Most logs are shorter, and there is
+   * nothing to add up.
+   */
+  private isLong(log: Server['log'], index: LogIndex, part = 1): boolean {
+    const [everyEntries, everyBytes] = [part * this.everyEntries, part * this.everyBytes]
+    return index - log.base.index >= everyEntries || (log.bytes >= everyBytes && log.bytes - log.bytesFrom(after(index)) >= everyBytes)
+  }
+
+  /** By default the log must have grown in proportion to the last snapshot (thesis §5.1.2). */
+  private isWorthIt({ log, snapshots }: Server): boolean {
+    return this.isSet || log.bytes >= Math.min(this.options.maxEveryBytes, (snapshots.current?.size ?? 0) / 2)
+  }
+
+  private get isSet(): boolean {
+    return this.options.everyEntries !== undefined || this.options.everyBytes !== undefined
+  }
+
+  /**
+   * The index up to which the log may be forgotten. As much as the bounds say stays after it. So does what a follower
+   * needs that is being fed or catches up, as long as there is room.
+   */
+  private trailing(server: Server): LogIndex {
+    const { log, role } = server
+    const low = this.beyondBounds(server)
+    if (role._tag !== 'Leader' || log.bytes >= this.options.maxEveryBytes) return low
+    // One that reads a snapshot takes no entries for minutes, and answers all the same.
+    const catchingUp = role.followers
+      .filter((one) => one.flow === 'Replicate' || (!isSilent(one) && !one.hasLost && one.matchIndex >= log.base.index))
+      .map(({ matchIndex }) => matchIndex)
+    return logIndex(Math.max(log.base.index, Math.min(low, ...catchingUp, ...role.sendings.map(({ base }) => base.index))))
+  }
+
+  /** The last index that the bounds do not keep. It is asked at each step, and seldom moves. */
+  private beyondBounds({ log, lastApplied }: Server): LogIndex {
+    const unapplied = log.bytesFrom(after(lastApplied))
+    const fits = (index: number): boolean => log.bytesFrom(after(logIndex(index))) - unapplied <= this.everyBytes
+    let low: number = Math.max(log.base.index, lastApplied - this.everyEntries, Math.min(this.beyond, lastApplied))
+    for (let high: number = fits(low) ? low : lastApplied; low < high;) {
+      const middle = Math.floor((low + high) / 2)
+      if (fits(middle)) high = middle
+      else low = middle + 1
+    }
+    return (this.beyond = logIndex(low))
+  }
+
+  private forgettable(server: Server): LogIndex {
+    return maxIndex(this.trailing(server), after(server.log.base.index, this.isBulkySpare(server) ? 1 : 0))
+  }
+
+  private readonly begin = (): void => {
+    const { server, options } = this
+    const { take: takeSnapshot } = options
+    if (takeSnapshot === undefined || server === null || !this.isDue(server)) return
+    const { lastApplied } = server
+    this.tried = lastApplied
+    this.taking = defer(() => takeSnapshot(lastApplied))
+      .pipe(take(1))
+      .subscribe({
+        next: (snapshot: Partial<Snapshot> | undefined) => {
+          const { index, data } = snapshot ?? {}
+          if (!isWhole(index) || !isBytes(data))
+            return this.fail(
+              `\`take\` must emit { index, data } with a whole number and a Uint8Array, not ${kindOf(index)} and ${kindOf(data)}.`,
+            )
+          const upTo = options.isTrailing === true && this.server !== null ? minIndex(index, this.forgettable(this.server)) : index
+          if (this.offer(upTo, data)._tag === 'NotGiven')
+            this.fail(
+              `The state machine gave a snapshot of index ${index}, and was not given that command yet: it must say up to where its state goes.`,
+            )
+        },
+        error: (error: unknown) => this.fail('The state machine gave no snapshot; what it threw is the cause.', error),
+      })
+  }
+
+  private fail(message: string, cause?: unknown): void {
+    this.out?.error(stateMachineFailed(message, cause))
+  }
+}

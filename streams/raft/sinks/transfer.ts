@@ -1,0 +1,142 @@
+import { EMPTY, Observable, type SchedulerLike, type Subscriber, type Subscription } from 'rxjs'
+import type { EffectOf } from '../../../src/raft/effect.js'
+import type { RaftEvent, RequestId } from '../../../src/raft/event.js'
+import type { NodeId } from '../../../src/raft/ids.js'
+import { leaderOf, type Server } from '../../../src/raft/state/server.js'
+import { type Sink, sinkOf } from '../loop/sink.js'
+import { Following } from '../../base/rx/following.js'
+import { LeadershipTransfer, type TransferEvent } from './leadershipTransfer.js'
+
+/**
+ * How long a former leader waits for news of the new leader.
+ *
+ * @example
+ * const operators = transfers({ scheduler, newLeaderWithinMs: 600 })
+ */
+export interface TransfersOptions {
+  readonly scheduler: SchedulerLike
+  /** After this time the outcome is `Indeterminate`. */
+  readonly newLeaderWithinMs: number
+}
+
+/**
+ * Operators, as a sink, and the function with which they ask for a transfer.
+ *
+ * @example
+ * const away = (operators: TransfersSink) => operators.transfer(null)
+ */
+export interface TransfersSink {
+  readonly sink: Sink
+  /** Makes this server hand over, at once and only once. Null: to the voter that has most of its log. */
+  readonly transfer: (to: NodeId | null) => LeadershipTransfer
+}
+
+/**
+ * Requests of operators for a transfer of leadership (thesis §3.10), as a sink. The core says if the transfer began,
+ * and if its time is up. The sink sees the rest in the state: this server no longer leads, and then knows another
+ * leader. At most one transfer is under way; the core refuses a second one.
+ *
+ *   transfer  --t--------------
+ *   events    --r--------------     r: TransferRequested
+ *   effects   --s--------------     s: TransferStarted
+ *   state$    l------f---n-----     l: leads, f: follows no one yet, n: follows n2
+ *   story     --S--------α-----     S: Started, α: Transferred, and the end
+ *
+ * @example
+ * const operators = transfers({ scheduler, newLeaderWithinMs: 600 })
+ * operators.transfer(nodeId('n2')).subscribe(({ _tag }) => console.log(_tag)) // Started, Transferred
+ */
+export const transfers = (options: TransfersOptions): TransfersSink => {
+  const operators = new Operators(options)
+  return { sink: operators.sink, transfer: (to) => operators.transfer(to) }
+}
+
+/** A transfer that the core has not refused. */
+interface UnderWay {
+  readonly to: NodeId
+  readonly transfer: LeadershipTransfer
+  /** Set when this server no longer leads. It bounds the wait for news of a leader. */
+  patience: Subscription | null
+}
+
+class Operators {
+  private requests = 0
+  private readonly asked = new Map<RequestId, LeadershipTransfer>()
+  /** The transfer under way, and those of earlier terms that wait for news of a leader. */
+  private readonly underWay = new Map<RequestId, UnderWay>()
+  private state$: Observable<Server> = EMPTY
+  private readonly states = new Following<Server>((now) => this.onState(now))
+  private out: Subscriber<RaftEvent> | null = null
+
+  constructor(private readonly options: TransfersOptions) {}
+
+  readonly sink: Sink = sinkOf(
+    ['TransferStarted', 'TransferRefused', 'TransferTimedOut'],
+    (effect$, state$) =>
+      new Observable<RaftEvent>((subscriber) => {
+        this.out = subscriber
+        this.state$ = state$
+        subscriber.add(effect$.subscribe({ next: (effect) => this.onEffect(effect), error: (error: unknown) => subscriber.error(error) }))
+        subscriber.add(() => this.stop())
+      }),
+  )
+
+  transfer(to: NodeId | null): LeadershipTransfer {
+    const transfer = new LeadershipTransfer()
+    if (this.out === null) transfer.tell({ _tag: 'NotLeader', leader: null })
+    else {
+      this.asked.set(++this.requests, transfer)
+      this.out.next({ _tag: 'TransferRequested', request: this.requests, to })
+    }
+    return transfer
+  }
+
+  private onEffect(effect: EffectOf<'TransferStarted' | 'TransferRefused' | 'TransferTimedOut'>): void {
+    const { request } = effect
+    const asked = this.asked.get(request)
+    this.asked.delete(request)
+    switch (effect._tag) {
+      case 'TransferStarted':
+        if (asked === undefined) return
+        this.underWay.set(request, { to: effect.to, transfer: asked, patience: null })
+        asked.tell({ _tag: 'Started', to: effect.to })
+        return this.states.follow(this.state$)
+      case 'TransferRefused':
+        return asked?.tell(effect.refusal)
+      case 'TransferTimedOut':
+        return this.end(request, { _tag: 'TimedOut', to: effect.to })
+    }
+  }
+
+  private onState(now: Server): void {
+    for (const [request, underWay] of [...this.underWay]) this.look(request, underWay, now)
+  }
+
+  private look(request: RequestId, underWay: UnderWay, now: Server): void {
+    const { role, currentTerm } = now
+    if (role._tag === 'Leader' && underWay.patience === null) return
+    const leader = leaderOf(now)
+    if (leader !== null) this.end(request, { _tag: leader === underWay.to ? 'Transferred' : 'OtherLeader', leader, term: currentTerm })
+    else underWay.patience ??= this.options.scheduler.schedule(() => this.end(request, unknown), this.options.newLeaderWithinMs)
+  }
+
+  private end(request: RequestId, event: TransferEvent): void {
+    const ended = this.underWay.get(request)
+    if (ended === undefined) return
+    this.underWay.delete(request)
+    if (this.underWay.size === 0) this.states.leave()
+    ended.patience?.unsubscribe()
+    ended.transfer.tell(event)
+  }
+
+  private stop(): void {
+    this.out = null
+    this.state$ = EMPTY
+    const asked = [...this.asked.values()]
+    this.asked.clear()
+    for (const transfer of asked) transfer.tell(unknown)
+    for (const request of [...this.underWay.keys()]) this.end(request, unknown)
+  }
+}
+
+const unknown: TransferEvent = { _tag: 'Indeterminate' }

@@ -1,0 +1,67 @@
+import { check, fn, optional, record, scheduler, text, whole } from '../../../base/options/checks.js'
+import { withDefaults } from '../../../base/options/given.js'
+import type { Observable } from 'rxjs'
+import type { HostStorage } from '../hostStorage.js'
+import type { Storage } from '../storage.js'
+import { DirectoryLock } from './directoryLock.js'
+import { GroupDirectories } from './groupDirectories.js'
+import { type DiskOptions, openDirectory, type OpenDisk } from './openDirectory.js'
+
+export type { DiskOptions, OpenDisk } from './openDirectory.js'
+
+/**
+ * A storage in a directory.
+ *
+ * @example
+ * const disk: DiskStorage = diskStorage('./data/n1')
+ * createRaft({ id: 'n1', network, storage: disk })
+ */
+export interface DiskStorage extends Storage {
+  /** Reads the data. Fails if it is damaged or in use. */
+  open(): Observable<OpenDisk>
+}
+
+/** A checksum covers an offset of 32 bits, and a segment is read as a whole. */
+const maxSegmentBytes = 2 ** 30
+
+/**
+ * Figure 2's persistent state in `directory`, which `bootstrap` made. It has a segmented write-ahead log with
+ * checksums, and makes one durable write for each batch. Term and vote stand a second time in a file of their own.
+ * Snapshots (§7) are files too; the log drops the segments that they replace. docs/storage.md has the format and the
+ * rules of recovery.
+ *
+ * Opening locks the directory, reads all of it, and cuts off the incomplete end of a write that a crash interrupted.
+ * `open()` fails with `NotBootstrapped`, `WrongIdentity`, `Locked`, `Unreadable`, `Corrupt`, `Unsupported`,
+ * `StorageFull` or `StorageFailed`. The last two may also come from `write`, and then nothing more is written.
+ * Unsubscribing stops everything at once, as a crash would. The next `open()` waits until the call that was under way
+ * has returned.
+ *
+ * By itself it is the storage of group 0. With `createHost` the groups of a machine share the directory.
+ *
+ * @example
+ * createRaft({ id: 'n1', network, storage: diskStorage('./data/n1', { id: 'n1' }) })
+ */
+export const diskStorage = (directory: string, options: DiskOptions = {}): DiskStorage & HostStorage => {
+  const tuned = withDefaults({ segmentBytes: 64 << 20, growBytes: 1 << 20 }, options)
+  check<DiskOptions>(tuned, checks)
+  const lock = new DirectoryLock(directory)
+  const groups = new GroupDirectories(lock, tuned)
+  const open = (): Observable<OpenDisk> => openDirectory({ directory, group: 0, lock }, tuned)
+  return {
+    open,
+    group: (group, founders) => (group === 0 ? { open } : { open: () => groups.open(group, founders) }),
+    groups: () => groups.list(),
+    remove: (group) => groups.remove(group),
+  }
+}
+
+const checks = {
+  id: optional(text),
+  clusterId: optional(text),
+  segmentBytes: whole(1, maxSegmentBytes),
+  growBytes: whole(1, maxSegmentBytes),
+  markAfterMs: optional(whole()),
+  scheduler: optional(scheduler),
+  fileSystem: optional(record),
+  notify: optional(fn),
+}

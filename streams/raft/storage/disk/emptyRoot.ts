@@ -1,0 +1,61 @@
+import { EMPTY, type Observable } from 'rxjs'
+import { noAuth } from '../../../../src/kv/auth/state.js'
+import { anonymous } from '../../../../src/kv/command.js'
+import { rootGroup } from '../../../../src/kv/part.js'
+import { encodeRequest } from '../../../../src/kv/requestCodec.js'
+import { logIndex, term } from '../../../../src/raft/ids.js'
+import { logFrom } from '../../../../src/raft/state/chunkedLog.js'
+import type { Configuration } from '../../../../src/raft/state/configuration.js'
+import { noopEntry } from '../../../../src/raft/state/entry.js'
+import { groupIn, type ShardMap } from '../../../../src/shards/map.js'
+import type { StoreEntry } from '../../../../src/store/entry.js'
+import { mapSlice } from '../../../shards/mapSlice.js'
+import { usersFor } from '../../../shards/users.js'
+import { textOf } from '../../../store/text.js'
+import { utf8 } from '../../wire/codec.js'
+import { refuse } from '../refuse.js'
+import type { CopySource } from './copyInto.js'
+import { storageError } from './errors.js'
+import type { Holdings } from './holdings.js'
+
+/* The recovery of a sharded store from a machine that has no replica of group 0. */
+
+/** The log of an empty group 0. It begins in the term of the last report, since the map takes no earlier one. */
+export const emptyRoot = (shards: ShardMap, configuration: Configuration): CopySource => {
+  const entry = noopEntry(term(Math.max(1, groupIn(shards, rootGroup)!.toldAt.term)))
+  const log = logFrom({ index: logIndex(0), term: term(0), configuration }, [entry])
+  return { recovered: { log, snapshot: null, commitIndex: log.lastIndex }, snapshots: { read: () => EMPTY } }
+}
+
+/** The refusal, unless the operator has asked for an empty group 0. */
+export const noRoot = ({ id }: Holdings, shards: ShardMap): Observable<never> => {
+  const holders = Object.entries(groupIn(shards, rootGroup)!.replicas).flatMap(([machine, stage]) => (stage === 'Member' ? [machine] : []))
+  return refuse(
+    storageError(
+      'WrongIdentity',
+      `${id} has no replica of group 0, which has all keys without a shard of their own. Nothing was done. Recover from a machine that has ` +
+        `one (${holders.join(', ')}), or restore a backup. With --without-root (\`withoutRoot\`), group 0 begins with the users and no keys.`,
+    ),
+  )
+}
+
+/** The commands that give an empty group 0 what the map knows of it: the parts that it gave away, and the users. */
+export const rootCommands = (shards: ShardMap): ReadonlyArray<Uint8Array> => {
+  const given = shards.groups.filter(({ parent, keys }) => parent === rootGroup && keys !== 'Wanted')
+  const users = usersFor(shards, noAuth)
+  return [
+    ...given.map(({ prefix, group }) => encodeRequest({ caller: anonymous, command: { _tag: 'GiveUp', prefix, group } })),
+    ...(users === null ? [] : [users]),
+  ]
+}
+
+/** The entries after the log of the map that put group 0 on this machine. A session has the index of its entry. */
+export const mapCommands = ({ id, lastIndex }: Holdings, shards: ShardMap): ReadonlyArray<Uint8Array> => {
+  const { toldAt } = groupIn(shards, rootGroup)!
+  const settled = mapSlice.reported({ _tag: 'Settled', group: rootGroup, leader: id, ...toldAt, members: [id], epoch: shards.epoch })
+  const entries: ReadonlyArray<StoreEntry> = [
+    { _tag: 'Register' },
+    { _tag: 'Reduce', session: lastIndex + 1, serial: 0, commands: [settled] },
+  ]
+  return entries.map((entry) => utf8.encode(textOf(entry)))
+}

@@ -1,0 +1,65 @@
+import { join } from 'node:path'
+import { type SnapshotRef, snapshotRef } from '../../../../src/raft/ids.js'
+
+/*
+ * A data directory:
+ *
+ *   identity.json         the server it belongs to; written last by `bootstrap`; only its format changes
+ *   identity              the same, under a checksum
+ *   lock/                 the process that has it open
+ *   vote                  term, vote and durable marker, in two slots
+ *   runs                  the last run of each other server
+ *   0000000001.log        the segments of the log; the one with the highest number is being written
+ *   0000000007.snapshot   snapshots, each under its number
+ *   state/                the store, if it is kept on the disk; streams/kv/disk has it
+ *   groups/7-1/           the same for the first replica of group 7; what lies beside it belongs to group 0
+ *   groups/7-1.removed/   the first replica of group 7 was removed; it is empty
+ */
+
+export const identityFile = (directory: string): string => join(directory, 'identity.json')
+/** It is written completely before it gets the name of `identityFile`. */
+export const newIdentityFile = (directory: string): string => `${identityFile(directory)}.new`
+export const identityCopy = (directory: string): string => join(directory, 'identity')
+export const lockPath = (directory: string): string => join(directory, 'lock')
+export const voteFile = (directory: string): string => join(directory, 'vote')
+export const runsFile = (directory: string): string => join(directory, 'runs')
+export const stateDirectory = (directory: string): string => join(directory, 'state')
+export const groupsDirectory = (directory: string): string => join(directory, 'groups')
+/** `replica` counts from 1: each removal of a group raises it. */
+export const replicaDirectory = (directory: string, group: number, replica: number): string =>
+  join(groupsDirectory(directory), `${group}-${replica}`)
+export const removedReplica = (directory: string, group: number, replica: number): string =>
+  `${replicaDirectory(directory, group, replica)}.removed`
+
+/** The data directory that the directory of a replica lies in. Any other one is a data directory itself. */
+export const dataDirectoryOf = (directory: string): string => directory.replace(/[\\/]groups[\\/]\d+-\d+$/, '')
+
+export const segmentFile = (directory: string, segment: number): string => join(directory, `${String(segment).padStart(10, '0')}.log`)
+
+export const snapshotFile = (directory: string, ref: SnapshotRef): string => join(directory, `${String(ref).padStart(10, '0')}.snapshot`)
+
+/** The numbers of the segments among `names`, ascending. */
+export const segmentsAmong = (names: ReadonlyArray<string>): ReadonlyArray<number> =>
+  names.flatMap((name) => (/^\d{10}\.log$/.test(name) ? [Number.parseInt(name, 10)] : [])).sort((a, b) => a - b)
+
+/** The refs of the snapshots among `names`, complete or not. */
+export const snapshotsAmong = (names: ReadonlyArray<string>): ReadonlyArray<SnapshotRef> =>
+  names.flatMap((name) => (/^\d{10,}\.snapshot$/.test(name) ? [snapshotRef(Number.parseInt(name, 10))] : []))
+
+/** The latest replica of a group. */
+export interface Replica {
+  readonly replica: number
+  readonly isHere: boolean
+}
+
+/** The latest replica of each group, from the names in `groups/`. A replica that is being made has none of these. */
+export const replicasAmong = (names: ReadonlyArray<string>): ReadonlyMap<number, Replica> => {
+  const latest = new Map<number, Replica>()
+  for (const name of names) {
+    const [, group, number, removed] = /^(\d{1,10})-(\d{1,10})(\.removed)?$/.exec(name) ?? []
+    const replica = Number(number)
+    if (group !== undefined && replica > (latest.get(Number(group))?.replica ?? 0))
+      latest.set(Number(group), { replica, isHere: removed === undefined })
+  }
+  return latest
+}

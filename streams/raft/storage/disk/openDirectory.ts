@@ -1,0 +1,237 @@
+import { randomBytes } from 'node:crypto'
+import {
+  AsyncSubject,
+  catchError,
+  concat,
+  defer,
+  EMPTY,
+  forkJoin,
+  mergeMap,
+  Observable,
+  of,
+  ReplaySubject,
+  type SchedulerLike,
+  timer,
+} from 'rxjs'
+import type { Recovered } from '../../../../src/raft/state/server.js'
+import { refuse } from '../refuse.js'
+import type { OpenStorage } from '../storage.js'
+import { storageError } from './errors.js'
+import { type FileSystem, nodeFileSystem } from './fileSystem.js'
+import { presentFormat } from './formats.js'
+import { type Handles, handlesOn } from './handles.js'
+import { healIdentity } from './healIdentity.js'
+import { type Identity, identityIn } from './identity.js'
+import { readLastRuns, writeLastRuns } from './lastRuns.js'
+import { lastly } from './lastly.js'
+import { identityFile, runsFile } from './layout.js'
+import type { DiskNotice } from './notice.js'
+import { DirectoryLock } from './directoryLock.js'
+import { raiseFormat } from './raiseFormat.js'
+import { type Found, recover } from './recover.js'
+import { snapshotAgainMs, waitingForRoom, writeAgainMs } from './room.js'
+import { serialQueues } from './serialQueue.js'
+import { SnapshotFiles } from './snapshotFiles.js'
+import { Writer } from './writer.js'
+
+/**
+ * The options of `diskStorage`.
+ *
+ * @example
+ * import fs from 'node:fs'
+ *
+ * // A file system for a test: no file can be renamed.
+ * const fileSystem: DiskOptions['fileSystem'] = { ...fs, O_DSYNC: 0, rename: (_from, _to, done) => done(new Error('no rename')) }
+ * const sizes = { segmentBytes: 16 << 20, growBytes: 1 << 18 }
+ * const notify: DiskOptions['notify'] = ({ message }) => alarm(message)
+ * diskStorage('./data/n1', { id: 'n1', clusterId: 'demo', ...sizes, markAfterMs: 50, scheduler, fileSystem, notify })
+ */
+export interface DiskOptions {
+  /** The server that the data must belong to; otherwise opening fails with `WrongIdentity`. Default: any server. */
+  readonly id?: string
+  readonly clusterId?: string
+  /** A segment of this size is followed by a new one. At most 1 GiB. Default 64 MiB. */
+  readonly segmentBytes?: number
+  /**
+   * The number of zeros by which a segment's file grows at a time. Larger steps make most syncs cheaper; 1 adds no
+   * zeros. Default 1 MiB.
+   */
+  readonly growBytes?: number
+  /** The time without another write after which the durable marker is written. Default 100. */
+  readonly markAfterMs?: number
+  /** The scheduler of that timer. Default: the host's timer, which does not keep the process alive. */
+  readonly scheduler?: SchedulerLike
+  /** Default: `node:fs`. */
+  readonly fileSystem?: FileSystem
+  /** Called with what an operator should know, and what does not stop the server. Default: it is not told. */
+  readonly notify?: (notice: DiskNotice) => void
+}
+
+/**
+ * A data directory that is open.
+ *
+ * @example
+ * diskStorage('./data/n1').open().subscribe((disk: OpenDisk) => {
+ *   console.log(disk.identity.id, disk.recovered.currentTerm, disk.sizeBytes())
+ *   disk.close().subscribe()
+ * })
+ */
+export interface OpenDisk extends OpenStorage {
+  /** The server that the data belongs to. */
+  readonly identity: Identity
+  readonly path: string
+  /**
+   * Writes a batch. Acts when it is called, and completes when the batch would survive a power loss. Unsubscribing ends
+   * only the wait, not the write.
+   */
+  write(batch: Parameters<OpenStorage['write']>[0]): Observable<never>
+  /** Finishes the write under way, then closes the files and unlocks the directory. */
+  close(): Observable<never>
+}
+
+/** With `waits` false, a write that finds no room on the disk fails at once. */
+type Opening = DiskOptions & { readonly waits?: boolean }
+
+/** Opens a directory that is being made. It has no identity file yet, so `identity` is given. */
+export const openUnvouched = (directory: string, identity: Identity, fileSystem: FileSystem): Observable<OpenDisk> =>
+  openWith(
+    { directory, group: identity.group ?? 0, lock: new DirectoryLock(directory) },
+    () => of(identity),
+    () => of(presentFormat),
+    { fileSystem, waits: false },
+  )
+
+/** The directory of a group, and the lock of the data directory that it belongs to. */
+export interface GroupPlace {
+  readonly directory: string
+  readonly group: number
+  readonly lock: DirectoryLock
+}
+
+/** Opens a directory that is complete. */
+export const openDirectory = (place: GroupPlace, options: DiskOptions): Observable<OpenDisk> =>
+  openWith(place, (handles) => identityIn(handles, place.directory), healIdentity, options)
+
+const openWith = (
+  { directory, group, lock }: GroupPlace,
+  identify: (handles: Handles) => Observable<Identity>,
+  heal: typeof healIdentity,
+  options: Opening,
+): Observable<OpenDisk> =>
+  new Observable((subscriber) => {
+    const { fileSystem = nodeFileSystem } = options
+    const { isShared = true } = fileSystem
+    const handles = handlesOn(fileSystem, options.notify)
+    const opening = concat(isShared ? lock.enter(handles, group) : EMPTY, identify(handles))
+      .pipe(
+        mergeMap((identity) =>
+          concat(
+            checkOwner(directory, identity, group, options),
+            isShared ? lock.take(handles) : EMPTY,
+            forkJoin([recover(handles, directory, identity, options.notify ?? ignore), readLastRuns(handles, directory, identity)]).pipe(
+              mergeMap(([found, lastRuns]) =>
+                heal(handles, directory, identity, options.notify ?? ignore).pipe(
+                  mergeMap((format) => run(handles, directory, identity, { ...found, lastRuns, format }, options)),
+                ),
+              ),
+            ),
+          ),
+        ),
+        lastly(() => handles.release()),
+      )
+      .subscribe(subscriber)
+    return () => {
+      opening.unsubscribe()
+      handles.release()
+    }
+  })
+
+const ignore = (): void => undefined
+
+/** Emits the open disk, and completes when that is closed. */
+const run = (
+  handles: Handles,
+  directory: string,
+  identity: Identity,
+  found: Found & Required<Pick<Recovered, 'lastRuns'>> & { readonly format: number },
+  { segmentBytes = 64 << 20, growBytes = 1 << 20, markAfterMs = 100, scheduler, notify = ignore, waits = true }: Opening,
+): Observable<OpenDisk> => {
+  const {
+    recovered: { currentTerm, votedFor, log, commitIndex, snapshot },
+    slotIsCurrent,
+    lastRuns,
+  } = found
+  const began = { nonce: randomBytes(16).toString('hex'), found: found.recovered.write }
+  const after = (ms: number): Observable<unknown> => (scheduler === undefined ? quietTimer(ms) : timer(ms, scheduler))
+  const newRow = serialQueues()
+  const closing$ = new ReplaySubject<null>(1)
+  if (!waits) closing$.next(null)
+  const waitForRoom = waitingForRoom(notify, () => after(writeAgainMs), closing$)
+  const waitLonger = waitingForRoom(notify, (tries) => after(snapshotAgainMs(tries)), closing$)
+  const idle$ = after(markAfterMs)
+  const row = newRow()
+  const writer = new Writer(handles, found, { directory, identity, segmentBytes, growBytes, idle$, row, notify, waitForRoom })
+  const files = new SnapshotFiles(handles, directory, identity, found.snapshot, newRow(), notify, waitLonger)
+  const remembering = newRow()
+  const closed$ = new AsyncSubject<never>()
+  let closing = false
+  let isFormer = found.format < presentFormat
+  const raise = (): Observable<never> => raiseFormat(handles, directory, identity, presentFormat).pipe(waitForRoom(identityFile(directory)))
+  const disk: OpenDisk = {
+    identity,
+    path: directory,
+    recovered: { incarnation: identity.incarnation, currentTerm, votedFor, log, commitIndex, snapshot, lastRuns },
+    write: (batch) => {
+      if (isFormer) row(raise)
+      isFormer = false
+      return writer.append(batch)
+    },
+    run: () => ({ ...began, ...writer.progress }),
+    remember: (runs) => remembering(() => writeLastRuns(handles, directory, identity, runs).pipe(waitForRoom(runsFile(directory)))),
+    snapshots: {
+      store: (piece) => files.store(piece),
+      read: (ref, offset, maxBytes) => files.read(ref, offset, maxBytes),
+      discard: (refs) => files.discard(refs),
+    },
+    sizeBytes: () => writer.bytes + files.bytes,
+    close: () => {
+      closing$.next(null)
+      if (!closing)
+        concat(
+          files.settle().pipe(catchError(() => EMPTY)),
+          writer.mark().pipe(catchError(() => EMPTY)),
+          defer(() => handles.release()),
+        ).subscribe(closed$)
+      closing = true
+      return closed$
+    },
+  }
+  return concat(slotIsCurrent ? EMPTY : writer.settle({ currentTerm, votedFor }), writer.begin(), writer.forget(), of(disk), closed$)
+}
+
+const checkOwner = (
+  directory: string,
+  identity: Identity,
+  group: number,
+  { id = identity.id, clusterId = identity.clusterId }: DiskOptions,
+): Observable<never> => {
+  const wrong = (message: string): Observable<never> => refuse(storageError('WrongIdentity', `${directory} ${message}`))
+  if (id !== identity.id || clusterId !== identity.clusterId)
+    return wrong(
+      `holds server ${identity.id} of cluster ${identity.clusterId}, and it was opened for server ${id} of cluster ${clusterId}. Give each server its own directory, or correct its name.`,
+    )
+  const { group: found = 0 } = identity
+  return found === group
+    ? EMPTY
+    : wrong(`holds group ${found}, and it was opened for group ${group}. Open the data directory that it lies in.`)
+}
+
+/** Like `timer`, but does not keep the process alive. */
+const quietTimer = (ms: number): Observable<unknown> =>
+  new Observable((subscriber) => {
+    const timeout = setTimeout(() => {
+      subscriber.next(null)
+      subscriber.complete()
+    }, ms).unref()
+    return () => clearTimeout(timeout)
+  })

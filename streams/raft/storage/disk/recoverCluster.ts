@@ -1,0 +1,203 @@
+import { randomBytes } from 'node:crypto'
+import { concat, concatMap, EMPTY, from as each, ignoreElements, map, mergeMap, type Observable } from 'rxjs'
+import { rootGroup } from '../../../../src/kv/part.js'
+import { Address } from '../../../../src/raft/state/address.js'
+import { type Configuration, memberOf, stateMachineVersionOf, votersOnly } from '../../../../src/raft/state/configuration.js'
+import { groupIn, mapGroup, type ShardMap } from '../../../../src/shards/map.js'
+import { type Check, check, flag, having, list, optional } from '../../../base/options/checks.js'
+import { InvalidOption } from '../../../base/options/invalidOption.js'
+import { refuse } from '../refuse.js'
+import { incarnationName, name, newIdentity } from './bootstrap.js'
+import { copyFiles } from './copyFiles.js'
+import { copyInto } from './copyInto.js'
+import type { DiskStorage, OpenDisk } from './diskStorage.js'
+import { emptyRoot, mapCommands, noRoot, rootCommands } from './emptyRoot.js'
+import { storageError } from './errors.js'
+import { type FileSystem, nodeFileSystem } from './fileSystem.js'
+import { groupOnDisk, type Holdings, holdingsOf } from './holdings.js'
+import type { HostStorage } from '../hostStorage.js'
+import type { Identity } from './identity.js'
+import { replicaDirectory, stateDirectory } from './layout.js'
+import { lastly } from './lastly.js'
+import { makeFilled } from './makeFilled.js'
+import { type Usable, usableGroups } from './usableGroups.js'
+
+/**
+ * The source of a recovered cluster, and what is to be different.
+ *
+ * @example
+ * const recovery: Recovery = { from: diskStorage('./data/n1'), clusterId: 'demo-2', withoutRoot: false }
+ */
+export interface Recovery {
+  /**
+   * The storage of a server that is left. It is locked while it is read, and does not change. If it has several groups
+   * (`createHost`), all of them are recovered. Of a sharded store, only those count that its map has on this machine.
+   */
+  readonly from: DiskStorage & Partial<HostStorage>
+  /** The name of the new cluster. Default: the old name and eight digits that are drawn, as in `demo-1f0c9a7e`. */
+  readonly clusterId?: string
+  /** Where other servers reach this one. Default: as in the old configuration. */
+  readonly peerAddress?: Address
+  /** Where clients reach it. Default: as in the old configuration. */
+  readonly clientAddress?: Address
+  /**
+   * Commands for the state machine that follow the old log. With one it can learn that acknowledged commands may be
+   * missing. A function gives them for each group; a list is for group 0. Default: none.
+   */
+  readonly commands?: ReadonlyArray<Uint8Array> | ((group: number) => ReadonlyArray<Uint8Array>)
+  /**
+   * Recovers from a machine of a sharded store although it has no replica of group 0. That group then begins with the
+   * users and without keys. Default false: such a machine is refused.
+   */
+  readonly withoutRoot?: boolean
+  /** 32 hexadecimal digits, drawn at random by default. */
+  readonly incarnation?: string
+}
+
+/**
+ * The identity of the new directory, and what the old one holds.
+ *
+ * @example
+ * const show = ({ clusterId, former }: RecoveredCluster) => `${former.clusterId} goes on as ${clusterId}, after entry ${former.lastIndex}`
+ */
+export interface RecoveredCluster extends Identity {
+  /** The old directory, as it was found. */
+  readonly former: Holdings
+  /** The groups that were recovered. */
+  readonly groups: ReadonlyArray<number>
+}
+
+/**
+ * Begins a *new* cluster with the data of one server of an old cluster: the snapshot and the log of each group,
+ * including entries that were not committed. Use it if a cluster lost the disks of a majority, or if a stranger used up
+ * the terms (docs/operations.md). The server keeps its name and is the only member. So it leads as soon as it starts,
+ * and other servers are added as to any cluster.
+ *
+ * It makes a new directory, and the old one does not change. The cluster has a new name, so it lets no server of the
+ * old cluster in. The new directory is in the term of the last entry and has no vote. Entries that name the members of
+ * the old cluster become no-ops. Terms above 2³¹ become 2³¹. Snapshot and log are copied in pieces of about 1 MiB. So
+ * is a store on the disk (`diskState`), but only `rxraft recover` checks it first. The identity file is written last:
+ * after a crash the directory is complete, or it is `NotBootstrapped` and can be removed.
+ *
+ * Errors: those of `from.open()`, and then nothing was made; `WrongIdentity` if both clusters have the same name, if
+ * the directory is not empty, or if group 0 is on other machines; `Unreadable`, `StorageFull`, `StorageFailed`. Throws
+ * `InvalidOption` if an option is not valid.
+ *
+ * @example
+ * recoverCluster('./recovered/n1', { from: diskStorage('./data/n1') }).subscribe(({ clusterId }) => console.log(clusterId))
+ */
+export const recoverCluster = (
+  directory: string,
+  recovery: Recovery,
+  fileSystem: FileSystem = nodeFileSystem,
+): Observable<RecoveredCluster> => {
+  check(recovery, checks)
+  const { from, commands = [], withoutRoot = false, ...changed } = recovery
+  const given = typeof commands === 'function' ? commands : (group: number) => (group === rootGroup ? commands : [])
+  const commandsOf = (old: OpenDisk, group: number, { groups, sharded }: Usable): ReadonlyArray<Uint8Array> => {
+    if (sharded === null) return given(group)
+    if (group === mapGroup) return [...(groups.includes(rootGroup) ? [] : mapCommands(holdingsOf(old), sharded.shards)), ...given(group)]
+    // A group without keys has no history yet. Its first leader begins one, with its prefix.
+    return groupIn(sharded.shards, group)?.keys === 'Held' ? given(group) : []
+  }
+  /** `more` is done before the new directory counts. */
+  const make = (old: OpenDisk, path: string, identity: Identity, usable: Usable, more: Observable<never>): Observable<Identity> => {
+    const configuration = onlyMember(holdingsOf(old), changed)
+    const fill = (disk: OpenDisk): Observable<never> =>
+      concat(
+        copyInto(disk, old, configuration, commandsOf(old, identity.group ?? rootGroup, usable)),
+        copyFiles(stateDirectory(old.path), stateDirectory(path), fileSystem),
+        more,
+      )
+    return makeFilled(path, identity, configuration, fill, fileSystem)
+  }
+  const makeEmptyRoot = (former: Holdings, identity: Identity, shards: ShardMap, more: Observable<never>): Observable<Identity> => {
+    const configuration = onlyMember(former, changed)
+    const first = [...given(rootGroup), ...rootCommands(shards)]
+    const fill = (disk: OpenDisk): Observable<never> => concat(copyInto(disk, emptyRoot(shards, configuration), configuration, first), more)
+    return makeFilled(directory, identity, configuration, fill, fileSystem)
+  }
+  const makeOthers = (usable: Usable, identity: Identity): Observable<never> =>
+    each(usable.groups.filter((group) => group !== rootGroup)).pipe(
+      concatMap((group) =>
+        groupOnDisk(from as HostStorage, group)
+          .open()
+          .pipe(
+            mergeMap((old) =>
+              make(old, replicaDirectory(directory, group, 1), { ...identity, group }, usable, EMPTY).pipe(lastly(() => old.close())),
+            ),
+          ),
+      ),
+      ignoreElements(),
+    )
+  const makeAll = (old: OpenDisk, former: Holdings, identity: Identity, usable: Usable): Observable<Identity> => {
+    const { groups, sharded } = usable
+    if (identity.clusterId === former.clusterId) return sameCluster(identity)
+    const others = makeOthers(usable, identity)
+    if (sharded === null || groups.includes(rootGroup)) return make(old, directory, identity, usable, others)
+    if (!withoutRoot) return noRoot(former, sharded.shards)
+    return makeEmptyRoot({ ...former, configuration: sharded.members }, identity, sharded.shards, others)
+  }
+  return from.open().pipe(
+    mergeMap((old) => {
+      const former = holdingsOf(old)
+      const identity = identityAfter(former, changed)
+      return usableGroups(from).pipe(
+        mergeMap((usable) => makeAll(old, former, identity, usable).pipe(map(() => ({ ...identity, former, groups: usable.groups })))),
+        lastly(() => old.close()),
+      )
+    }),
+  )
+}
+
+const bytes: Check = (option, value) => {
+  if (!(value instanceof Uint8Array)) throw new InvalidOption(option, 'must be a list of Uint8Array')
+}
+
+const address: Check = (option, value) => {
+  if (!Address.is(value)) throw new InvalidOption(option, `must be an address: { host: '10.0.0.1', port: 7501 }`)
+}
+
+const checks = {
+  from: having('open'),
+  clusterId: optional(name),
+  peerAddress: optional(address),
+  clientAddress: optional(address),
+  commands: optional((option, value) => {
+    if (typeof value !== 'function') list(bytes)(option, value)
+  }),
+  withoutRoot: optional(flag),
+  incarnation: optional(incarnationName),
+}
+
+type Changed = Omit<Recovery, 'from' | 'commands' | 'withoutRoot'>
+
+const identityAfter = ({ id, clusterId: old }: Holdings, { clusterId = successorOf(old), incarnation }: Changed): Identity =>
+  newIdentity({ id, clusterId, ...(incarnation !== undefined && { incarnation }) })
+
+/** The digits are random. So two servers of one cluster, both recovered by mistake, belong to different clusters. */
+const successorOf = (clusterId: string): string => {
+  const first = clusterId.replace(/-[0-9a-f]{8}$/, '')
+  return `${first.slice(0, 55)}-${randomBytes(4).toString('hex')}`
+}
+
+/**
+ * The server, with the addresses that it had in the old cluster unless it has moved. The data was written by commands
+ * of the old cluster's version.
+ */
+const onlyMember = ({ id, configuration }: Holdings, { peerAddress, clientAddress }: Changed): Configuration => {
+  const former = memberOf(configuration, id)
+  const [peers, clients] = [peerAddress ?? former?.peerAddress, clientAddress ?? former?.clientAddress]
+  const only = votersOnly([{ id, ...(peers && { peerAddress: peers }), ...(clients && { clientAddress: clients }) }])
+  const stateMachineVersion = stateMachineVersionOf(configuration)
+  return stateMachineVersion === 1 ? only : { ...only, stateMachineVersion }
+}
+
+/** With the same name, servers of the old cluster that still run would take the new server for one of theirs. */
+const sameCluster = ({ clusterId }: Identity): Observable<never> =>
+  refuse(
+    storageError(
+      'WrongIdentity',
+      `${clusterId} is the name of the old cluster. Give the new cluster another name, or servers of the old cluster would take this server for one of theirs.`,
+    ),
+  )

@@ -1,0 +1,62 @@
+import { concatMap, defer, filter, from, last, map, mergeMap, type Observable, of, toArray } from 'rxjs'
+import { rootGroup } from '../../../../src/kv/part.js'
+import { type Configuration, isVoter } from '../../../../src/raft/state/configuration.js'
+import { groupIn, mapGroup, type ShardMap } from '../../../../src/shards/map.js'
+import { storedMap } from '../../../shards/storedMap.js'
+import type { HostStorage } from '../hostStorage.js'
+import type { DiskStorage } from './diskStorage.js'
+import { groupOnDisk, type Holdings, holdingsOf, readHoldings } from './holdings.js'
+import { lastly } from './lastly.js'
+
+/** The groups of a data directory from which a new cluster can begin. */
+export interface Usable {
+  readonly groups: ReadonlyArray<number>
+  /** Null if the store has no shards. All machines are in `members`, that of the map's group. */
+  readonly sharded: { readonly shards: ShardMap; readonly members: Configuration } | null
+}
+
+/**
+ * A machine of a sharded store may have copies that are no replicas: one that is still empty, one that it has not
+ * deleted yet, and that of group 0, which it never deletes. Its map tells them apart.
+ */
+export const usableGroups = (storage: DiskStorage & Partial<HostStorage>): Observable<Usable> =>
+  defer(() => storage.groups?.() ?? of([rootGroup])).pipe(
+    mergeMap((groups) => {
+      if (!groups.includes(mapGroup)) return of({ groups, sharded: null })
+      const place = (group: number): DiskStorage => groupOnDisk(storage as HostStorage, group)
+      const read$ = place(mapGroup)
+        .open()
+        .pipe(
+          mergeMap((disk) =>
+            storedMap(disk).pipe(
+              map((shards) => ({ shards, ...holdingsOf(disk) })),
+              lastly(() => disk.close()),
+            ),
+          ),
+          last(),
+        )
+      return read$.pipe(
+        mergeMap(({ shards, id, configuration: members }): Observable<Usable> => {
+          if (shards === null) return of({ groups, sharded: null })
+          const counts = (group: number): Observable<boolean> => {
+            const stage = group === mapGroup ? 'Member' : groupIn(shards, group)?.replicas[id]
+            // The map learns a moment later than the log that a new replica votes.
+            if (stage !== undefined && stage !== 'Member' && group !== rootGroup) return readHoldings(place(group)).pipe(map(votes))
+            return of(stage === 'Member')
+          }
+          return from(groups).pipe(
+            concatMap((group) =>
+              counts(group).pipe(
+                filter(Boolean),
+                map(() => group),
+              ),
+            ),
+            toArray(),
+            map((usable) => ({ groups: usable, sharded: { shards, members } })),
+          )
+        }),
+      )
+    }),
+  )
+
+const votes = ({ configuration, id, incarnation }: Holdings): boolean => isVoter(configuration, { id, incarnation })

@@ -1,0 +1,72 @@
+import { isBytes, kindOf } from '../../base/options/kind.js'
+import { jsonOf } from './json.js'
+
+/**
+ * Turns commands into bytes and back. Every server of a cluster must use the same codec. `decode` gets what the
+ * `encode` of any server made, perhaps years ago.
+ *
+ * @example
+ * const numbers: Codec<number> = {
+ *   encode: (n) => new TextEncoder().encode(String(n)),
+ *   decode: (text) => Number(new TextDecoder().decode(text)),
+ * }
+ */
+export interface Codec<C> {
+  /** The bytes of a command. If it throws, `propose` throws, and nothing is proposed. */
+  readonly encode: (command: C) => Uint8Array
+  /** The command in these bytes. They are a plain `Uint8Array`, never a `Buffer`, and must not be changed. */
+  readonly decode: (bytes: Uint8Array) => C
+}
+
+/**
+ * Bytes, unchanged. The default codec.
+ *
+ * @example
+ * createRaft({ id: 'n1', network, storage, codec: bytes }).propose(Uint8Array.of(1, 2, 3))
+ */
+export const bytes: Codec<Uint8Array> = { encode: (command) => command, decode: (command) => command }
+
+const encoder = new TextEncoder()
+const decoder = new TextDecoder('utf-8', { ignoreBOM: true }) // The text may begin with a byte order mark.
+
+/**
+ * Text as UTF-8. Anything else is a `TypeError`, and so is text with half a surrogate pair, which UTF-8 cannot hold.
+ *
+ * @example
+ * createRaft({ id: 'n1', network, storage, codec: utf8 }).propose('hello')
+ */
+export const utf8: Codec<string> = {
+  encode: (text: unknown) => {
+    if (typeof text !== 'string') throw new TypeError(`The codec utf8 takes a string, not ${kindOf(text)}: use the codec json().`)
+    if (/\p{Surrogate}/u.test(text)) throw new TypeError('The text has half a surrogate pair: use toWellFormed(), or the codec json().')
+    return encoder.encode(text)
+  },
+  decode: (command) => decoder.decode(command),
+}
+
+/**
+ * Any JSON value. A value whose contents JSON would lose is a `TypeError`: `NaN`, a `Map`, a `Set`, a `Uint8Array`,
+ * `undefined` in an array. A value with `toJSON` arrives as what that returns, so a `Date` arrives as a string. Methods
+ * and fields that are `undefined` are left out. The type of what is decoded is not checked.
+ *
+ * @example
+ * createRaft({ id: 'n1', network, storage, codec: json<{ add: number }>() })
+ */
+export const json = <C>(): Codec<C> => ({
+  encode: (value) => encoder.encode(jsonOf(value)),
+  decode: (command) => JSON.parse(decoder.decode(command)) as C,
+})
+
+/**
+ * The bytes of a command, for the log. They are a copy: the caller may use its own again, and the leader decodes the
+ * same plain `Uint8Array` as its followers. Throws a `TypeError` if the codec gives no bytes.
+ */
+export const commandBytes = <C>(codec: Codec<C>, command: C): Uint8Array => {
+  const encoded: unknown = codec.encode(command)
+  if (isBytes(encoded)) return new Uint8Array(encoded)
+  throw new TypeError(
+    Object.is(codec, bytes)
+      ? `A command must be a Uint8Array, not ${kindOf(encoded)}: for other commands set the option codec, such as utf8 or json().`
+      : `The codec's encode must return a Uint8Array, not ${kindOf(encoded)}.`,
+  )
+}

@@ -1,0 +1,43 @@
+import { classOf, kindOf } from '../../base/options/kind.js'
+
+/** The JSON of a value. Throws a `TypeError` if it has none, or if a part of its contents would be lost. */
+export const jsonOf = (value: unknown): string => {
+  const text = JSON.stringify(value) as string | undefined
+  if (text === undefined) throw new TypeError(`${String(value)} has no JSON: propose a value that has.`)
+  const loss = jsonLossIn(value)
+  if (loss !== null) throw new TypeError(`value${loss}, which JSON does not give back: convert it, or use a codec of your own.`)
+  return text
+}
+
+/**
+ * The first part of a value whose contents JSON loses, such as `.price is NaN`; null if there is none. A value with
+ * `toJSON` counts as what that returns. The value must have no cycle.
+ */
+const jsonLossIn = (given: unknown): string | null => {
+  const value = hasToJson(given) ? given.toJSON() : given
+  if (typeof value === 'number') return Number.isFinite(value) ? null : ` is ${value}`
+  if (value === null) return classOf(given) === 'Date' ? ' is an invalid Date' : null
+  if (typeof value !== 'object') return isLeftOut(value) ? ` is ${kindOf(value)}` : null
+  if (Array.isArray(value)) {
+    for (let i = 0; i < value.length; i++) {
+      const loss = jsonLossIn(value[i])
+      if (loss !== null) return `[${i}]${loss}`
+    }
+    return null
+  }
+  if (ArrayBuffer.isView(value) || opaque.test(classOf(value))) return ` is ${kindOf(value)}`
+  for (const [name, field] of Object.entries(value)) {
+    const loss = isLeftOut(field) ? null : jsonLossIn(field)
+    if (loss !== null) return `.${name}${loss}`
+  }
+  return null
+}
+
+/** Classes whose contents are no fields. JSON makes `{}` of them. */
+const opaque = /^(Weak\w+|Map|Set|RegExp|Error|Promise|Blob|File|URLSearchParams|Headers|FormData|\w*ArrayBuffer|.*(Iterator|Generator))$/
+
+/** JSON leaves such a field out. In an array it writes `null`. */
+const isLeftOut = (value: unknown): boolean => value === undefined || typeof value === 'function' || typeof value === 'symbol'
+
+const hasToJson = (value: unknown): value is { readonly toJSON: () => unknown } =>
+  typeof value === 'object' && value !== null && 'toJSON' in value && typeof value.toJSON === 'function'
