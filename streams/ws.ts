@@ -4,7 +4,7 @@
  *
  * @module rxraft/ws
  */
-export type { ServeStoreOptions, ServeStoreTuning } from './ws/options.js'
-export { serveStore, type StoreListening } from './ws/serveStore.js'
-export type { WebSocketNetworkOptions, WebSocketUrls } from './ws/network/options.js'
-export { webSocketNetwork } from './ws/network/webSocketNetwork.js'
+export type { ServeStoreOptions, ServeStoreTuning } from './api/ws/options.js'
+export { serveStore, type StoreListening } from './api/ws/serveStore.js'
+export type { WebSocketNetworkOptions, WebSocketUrls } from './api/ws/network/options.js'
+export { webSocketNetwork } from './api/ws/network/webSocketNetwork.js'

@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url'
 import { types as nodeTypes } from 'node:util'
 import { specs } from '../cli/specs/all.js'
 import { flagOf } from '../cli/config/names.js'
-import { routeOf } from '../streams/kv/http/routes.js'
+import { routeOf } from '../streams/api/rest/routes.js'
 import { apiOf } from './releases/api.js'
 import { lacking } from './releases/lacking.js'
 

@@ -109,13 +109,13 @@ const rules: ReadonlyArray<Rule> = [
               'streams/base/http',
               'streams/kv',
               'streams/base/tls',
-              'streams/etcd',
-              'streams/ws',
+              'streams/api/etcd',
+              'streams/api/ws',
               'streams/base/text/file.ts',
               'streams/node.ts',
             )
-          : !(i.target === '@bufbuild/protobuf/wire' && path === 'streams/etcd/protobuf.ts') &&
-            !(i.target === 'ws' && isIn(path, 'streams/ws')) &&
+          : !(i.target === '@bufbuild/protobuf/wire' && path === 'streams/api/etcd/protobuf.ts') &&
+            !(i.target === 'ws' && isIn(path, 'streams/api/ws')) &&
             !(i.target === 'sorted-btree/extended/index.js' && isIn(path, 'streams/kv/disk')) &&
             !(i.target === 'classic-level' && isIn(path, 'streams/raft/storage/level')) &&
             !['rxjs', 'immer', 'io-ts', 'fp-ts'].includes(i.target) &&
@@ -125,9 +125,9 @@ const rules: ReadonlyArray<Rule> = [
     caught: ['streams/base/time/clock.ts', "import { hrtime } from 'node:process'"],
   },
   {
-    sentence: 'the gateway of the store speaks no protocol: streams/kv/gateway imports nothing of node: and nothing of streams/kv/http',
+    sentence: 'the gateway of the store speaks no protocol: streams/kv/gateway imports nothing of node: and nothing of streams/api/rest',
     folders: ['streams/kv/gateway'],
-    offends: imports((i) => i.target.startsWith('node:') || isIn(i.target, 'streams/kv/http')),
+    offends: imports((i) => i.target.startsWith('node:') || isIn(i.target, 'streams/api/rest')),
     caught: ['streams/kv/gateway/gateway.ts', "import type { HttpAnswer } from '../http/answer.js'"],
   },
   {
@@ -155,7 +155,7 @@ const rules: ReadonlyArray<Rule> = [
     sentence: 'a page is made of the rest, and only tests import it',
     folders: [...shell, 'marbles', 'bench', 'examples'],
     offends: imports((i) => isIn(i.target, 'web')),
-    caught: ['streams/kv/http/http.ts', "import { Panel } from '../../../web/look/panel.js'"],
+    caught: ['streams/api/rest/http.ts', "import { Panel } from '../../../web/look/panel.js'"],
   },
   {
     sentence: 'schedulers are named where time is made, and nowhere else',

@@ -30,7 +30,7 @@ try {
     for (const format of ['esm', 'cjs']) keepReachable(`${next}/${format}`)
     for (const room of ['src', 'streams']) markPure(`${next}/esm/${room}`)
     // It looks for the dashboard beside itself. On the same line, because the source map counts lines.
-    const pages = `${next}/esm/streams/kv/http/pages.js`
+    const pages = `${next}/esm/streams/api/rest/pages.js`
     writeFileSync(pages, `const __dirname = import.meta.dirname; ${readFileSync(pages, 'utf8')}`)
     writeFileSync(`${next}/cjs/package.json`, '{ "type": "commonjs" }\n')
     rmSync('dist', { recursive: true, force: true })

@@ -20,7 +20,7 @@ import {
 } from 'rxjs'
 import { join } from 'node:path'
 import { urlAt } from '../../streams/base/http/connector.js'
-import { kvHttp } from '../../streams/kv/http/http.js'
+import { kvHttp } from '../../streams/api/rest/http.js'
 import { hashEventsOfGroups } from '../../streams/kv/story/alarms.js'
 import type { TcpNetworkOptions } from '../../streams/raft/network/tcp/options.js'
 import { type TcpNetwork, tcpNetwork } from '../../streams/raft/network/tcp/tcpNetwork.js'

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { describe, expect, it } from '@jest/globals'
 import { defaultTuning } from '../../streams/raft/server/options.js'
 import { defaultSnapshots } from '../../streams/raft/sinks/snapshotPolicy.js'
-import { tunedServeStore } from '../../streams/ws/options.js'
+import { tunedServeStore } from '../../streams/api/ws/options.js'
 import { defaultsIn, numbersIn } from './defaults.js'
 
 const read = (path: string): string => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8')

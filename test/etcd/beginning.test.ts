@@ -1,6 +1,6 @@
 import { expect, it } from '@jest/globals'
-import { type EtcdListening, kvEtcd } from '../../streams/etcd/kvEtcd.js'
-import { leaseGrantRequest, leaseGrantResponse } from '../../streams/etcd/messages/lease.js'
+import { type EtcdListening, kvEtcd } from '../../streams/api/etcd/kvEtcd.js'
+import { leaseGrantRequest, leaseGrantResponse } from '../../streams/api/etcd/messages/lease.js'
 import { createKvServer } from '../../streams/kv/server/kvServer.js'
 import { memoryNetwork } from '../../streams/raft/network/memory/memoryNetwork.js'
 import { memoryStorage } from '../../streams/raft/storage/memory/memoryStorage.js'

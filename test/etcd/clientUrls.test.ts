@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals'
-import { clientUrlsOf } from '../../streams/etcd/clientUrls.js'
+import { clientUrlsOf } from '../../streams/api/etcd/clientUrls.js'
 
 const http: Readonly<Record<string, string>> = { n1: 'http://10.0.0.1:7401', n2: 'http://10.0.0.2:7402', n3: 'https://[::1]:7403' }
 const listening = { address: () => ({ port: 7601, address: '', family: '' }) }

@@ -1,9 +1,9 @@
 import { describe, expect, it } from '@jest/globals'
 import { leaseId } from '../../src/kv/ids.js'
 import { key, single } from '../../src/kv/key.js'
-import { commandOfPut, commandOfTxn } from '../../streams/etcd/commands.js'
-import { type PutRequest, rangeRequest } from '../../streams/etcd/messages/kv.js'
-import { compare, type Compare, type RequestOp, type TxnRequest } from '../../streams/etcd/messages/txn.js'
+import { commandOfPut, commandOfTxn } from '../../streams/api/etcd/commands.js'
+import { type PutRequest, rangeRequest } from '../../streams/api/etcd/messages/kv.js'
+import { compare, type Compare, type RequestOp, type TxnRequest } from '../../streams/api/etcd/messages/txn.js'
 import { bytes, noPut } from './differential/draw.js'
 
 /* What the store is asked for a request of etcd's clients. */

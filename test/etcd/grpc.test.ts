@@ -1,13 +1,13 @@
 import { describe, expect, it } from '@jest/globals'
 import { gzipSync } from 'node:zlib'
 import { asapScheduler, concat, finalize, of, throwError } from 'rxjs'
-import { framed } from '../../streams/etcd/framing.js'
-import { answerCall, type Method, streaming, unary } from '../../streams/etcd/grpc.js'
-import { HeaderReader } from '../../streams/etcd/http2/hpack.js'
-import type { Stream } from '../../streams/etcd/http2/stream.js'
-import { field, message, text } from '../../streams/etcd/protobuf.js'
-import { roomsOf } from '../../streams/etcd/room.js'
-import { failure, other } from '../../streams/etcd/status.js'
+import { framed } from '../../streams/api/etcd/framing.js'
+import { answerCall, type Method, streaming, unary } from '../../streams/api/etcd/grpc.js'
+import { HeaderReader } from '../../streams/api/etcd/http2/hpack.js'
+import type { Stream } from '../../streams/api/etcd/http2/stream.js'
+import { field, message, text } from '../../streams/api/etcd/protobuf.js'
+import { roomsOf } from '../../streams/api/etcd/room.js'
+import { failure, other } from '../../streams/api/etcd/status.js'
 
 const word = message({ word: field(1, text) })
 const sent = (text: string): Buffer => Buffer.from(framed(word.encode({ word: text })))

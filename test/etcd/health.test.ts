@@ -1,8 +1,8 @@
 import { expect, it } from '@jest/globals'
 import { firstValueFrom, of } from 'rxjs'
 import { votersOnly } from '../../src/raft/state/configuration.js'
-import type { EtcdContext } from '../../streams/etcd/context.js'
-import { healthAt } from '../../streams/etcd/health.js'
+import type { EtcdContext } from '../../streams/api/etcd/context.js'
+import { healthAt } from '../../streams/api/etcd/health.js'
 
 interface Asked {
   readonly leader?: string | null

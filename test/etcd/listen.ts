@@ -1,6 +1,6 @@
 import type { Subscription } from 'rxjs'
-import { type EtcdListening, kvEtcd } from '../../streams/etcd/kvEtcd.js'
-import type { KvEtcdOptions } from '../../streams/etcd/options.js'
+import { type EtcdListening, kvEtcd } from '../../streams/api/etcd/kvEtcd.js'
+import type { KvEtcdOptions } from '../../streams/api/etcd/options.js'
 
 /** Serves etcd's API until `living` is unsubscribed. */
 export const listen = (options: KvEtcdOptions, living: Subscription): Promise<EtcdListening> =>

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
 import { lastValueFrom, toArray } from 'rxjs'
 import { createClient } from '../../streams/kv.js'
 import { httpTransport } from '../../streams/node.js'
-import { type RangeRequest, rangeRequest, rangeResponse, rangeStreamResponse } from '../../streams/etcd/messages/kv.js'
+import { type RangeRequest, rangeRequest, rangeResponse, rangeStreamResponse } from '../../streams/api/etcd/messages/kv.js'
 import { bytes } from './differential/draw.js'
 import { answer, type EtcdCluster, etcdCluster, responses } from './etcdCluster.js'
 

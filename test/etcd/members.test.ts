@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
 import { noMembers } from '../../src/raft/state/configuration.js'
-import { idOf } from '../../streams/etcd/context.js'
+import { idOf } from '../../streams/api/etcd/context.js'
 import {
   memberAddRequest,
   memberAddResponse,
@@ -8,7 +8,7 @@ import {
   memberRequest,
   membersResponse,
   memberUpdateRequest,
-} from '../../streams/etcd/messages/cluster.js'
+} from '../../streams/api/etcd/messages/cluster.js'
 import { createKvServer, type KvServer } from '../../streams/kv/server/kvServer.js'
 import { memoryStorage } from '../../streams/raft/storage/memory/memoryStorage.js'
 import { answer, type EtcdCluster, etcdCluster } from './etcdCluster.js'

@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, expect, it } from '@jest/globals'
 import { filter, firstValueFrom, lastValueFrom, toArray } from 'rxjs'
-import { memberListRequest, membersResponse } from '../../streams/etcd/messages/cluster.js'
-import { putRequest, putResponse } from '../../streams/etcd/messages/kv.js'
-import * as maintenance from '../../streams/etcd/messages/maintenance.js'
+import { memberListRequest, membersResponse } from '../../streams/api/etcd/messages/cluster.js'
+import { putRequest, putResponse } from '../../streams/api/etcd/messages/kv.js'
+import * as maintenance from '../../streams/api/etcd/messages/maintenance.js'
 import { bytes, noPut } from './differential/draw.js'
 import { answer, type EtcdCluster, etcdCluster, responses } from './etcdCluster.js'
 

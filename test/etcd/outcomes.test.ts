@@ -6,20 +6,20 @@ import { allKeys } from '../../src/kv/part.js'
 import { logIndex, nodeId } from '../../src/raft/ids.js'
 import { type Configuration, votersOnly } from '../../src/raft/state/configuration.js'
 import { Access } from '../../streams/kv/access.js'
-import { carryOut, type EtcdContext, idOf, idsOf } from '../../streams/etcd/context.js'
-import { type Call, protobuf } from '../../streams/etcd/grpc.js'
+import { carryOut, type EtcdContext, idOf, idsOf } from '../../streams/api/etcd/context.js'
+import { type Call, protobuf } from '../../streams/api/etcd/grpc.js'
 import {
   memberAddRequest,
   memberAddResponse,
   memberListRequest,
   memberRequest,
   membersResponse,
-} from '../../streams/etcd/messages/cluster.js'
-import { leaderRequest } from '../../streams/etcd/messages/turns.js'
-import type { Message } from '../../streams/etcd/protobuf.js'
-import { clusterService } from '../../streams/etcd/services/cluster.js'
-import { electionService } from '../../streams/etcd/services/turns.js'
-import type { Status } from '../../streams/etcd/status.js'
+} from '../../streams/api/etcd/messages/cluster.js'
+import { leaderRequest } from '../../streams/api/etcd/messages/turns.js'
+import type { Message } from '../../streams/api/etcd/protobuf.js'
+import { clusterService } from '../../streams/api/etcd/services/cluster.js'
+import { electionService } from '../../streams/api/etcd/services/turns.js'
+import type { Status } from '../../streams/api/etcd/status.js'
 import type { KvServer } from '../../streams/kv/server/kvServer.js'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 import { record } from '../kvService/cluster.js'

@@ -6,8 +6,8 @@ import { selecting } from '../../src/kv/selection.js'
 import { atOnce } from '../../src/kv/slices.js'
 import { byString } from '../../src/kv/order.js'
 import { emptyTree } from '../../src/kv/tree.js'
-import { type RangeRequest, rangeRequest } from '../../streams/etcd/messages/kv.js'
-import { commandOfRange, rangeAnswer } from '../../streams/etcd/ranges.js'
+import { type RangeRequest, rangeRequest } from '../../streams/api/etcd/messages/kv.js'
+import { commandOfRange, rangeAnswer } from '../../streams/api/etcd/ranges.js'
 import { bytes } from './differential/draw.js'
 
 const none = new Uint8Array(0)

@@ -1,8 +1,8 @@
 import { expect, it } from '@jest/globals'
 import { BehaviorSubject, NEVER, VirtualTimeScheduler, of } from 'rxjs'
-import type { EtcdContext } from '../../streams/etcd/context.js'
-import { protobuf } from '../../streams/etcd/grpc.js'
-import { requiringLeader } from '../../streams/etcd/requireLeader.js'
+import type { EtcdContext } from '../../streams/api/etcd/context.js'
+import { protobuf } from '../../streams/api/etcd/grpc.js'
+import { requiringLeader } from '../../streams/api/etcd/requireLeader.js'
 
 it('a call that wants a leader does not begin without one, and ends after three seconds without one; no other call does', () => {
   const scheduler = new VirtualTimeScheduler()

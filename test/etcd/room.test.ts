@@ -2,8 +2,8 @@ import { describe, expect, it } from '@jest/globals'
 import { once } from 'node:events'
 import { Duplex, PassThrough } from 'node:stream'
 import { Subject, take, VirtualTimeScheduler } from 'rxjs'
-import { outlet } from '../../streams/etcd/outlet.js'
-import { requestRoom, Room, roomsOf } from '../../streams/etcd/room.js'
+import { outlet } from '../../streams/api/etcd/outlet.js'
+import { requestRoom, Room, roomsOf } from '../../streams/api/etcd/room.js'
 import { last } from '../kvService/cluster.js'
 
 const MiB = 1 << 20

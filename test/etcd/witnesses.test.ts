@@ -1,7 +1,7 @@
 import { expect, it } from '@jest/globals'
 import { concat, NEVER, of } from 'rxjs'
-import { event, keyValue } from '../../streams/etcd/messages/kv.js'
-import { watchResponse } from '../../streams/etcd/messages/watch.js'
+import { event, keyValue } from '../../streams/api/etcd/messages/kv.js'
+import { watchResponse } from '../../streams/api/etcd/messages/watch.js'
 import type { EtcdPorts } from '../cluster/etcd/ports.js'
 import { Watcher } from '../cluster/etcd/watcher.js'
 

@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { type ClientHttp2Session, connect } from 'node:http2'
 import { type AddressInfo, createServer, type Server } from 'node:net'
 import { buffer } from 'node:stream/consumers'
-import type { Headers } from '../../streams/etcd/http2/request.js'
+import type { Headers } from '../../streams/api/etcd/http2/request.js'
 import { echo, echoing } from './dialogue.js'
 
 /* Node's own client of HTTP/2 beside this server. */

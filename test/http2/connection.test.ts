@@ -1,8 +1,8 @@
 import { describe, expect, it } from '@jest/globals'
 import { once } from 'node:events'
 import { Duplex } from 'node:stream'
-import { errorCodes, flags, frame, headBytes, initialWindowBytes, numbers, preface as greeting } from '../../streams/etcd/http2/frame.js'
-import type { Stream } from '../../streams/etcd/http2/stream.js'
+import { errorCodes, flags, frame, headBytes, initialWindowBytes, numbers, preface as greeting } from '../../streams/api/etcd/http2/frame.js'
+import type { Stream } from '../../streams/api/etcd/http2/stream.js'
 import { headersOf, preface, resetOf } from '../fuzz/http2Frames.js'
 import { echo, echoing, HandClient, ok, trailers } from './dialogue.js'
 

@@ -1,8 +1,8 @@
 import { type Duplex, duplexPair } from 'node:stream'
-import { Connection, type ConnectionOptions } from '../../streams/etcd/http2/connection.js'
-import { frame, frameTypes, headBytes } from '../../streams/etcd/http2/frame.js'
-import { headerBlock } from '../../streams/etcd/http2/hpack.js'
-import type { Stream } from '../../streams/etcd/http2/stream.js'
+import { Connection, type ConnectionOptions } from '../../streams/api/etcd/http2/connection.js'
+import { frame, frameTypes, headBytes } from '../../streams/api/etcd/http2/frame.js'
+import { headerBlock } from '../../streams/api/etcd/http2/hpack.js'
+import type { Stream } from '../../streams/api/etcd/http2/stream.js'
 
 export const ok = headerBlock([[':status', '200']])
 export const trailers = headerBlock([['grpc-status', '0']])

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import { Held } from '../../streams/etcd/http2/held.js'
+import { Held } from '../../streams/api/etcd/http2/held.js'
 
 describe('bytes that wait', () => {
   it('are put together', () => {

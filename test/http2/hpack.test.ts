@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
-import { Broken } from '../../streams/etcd/http2/frame.js'
-import { type Field, headerBlock, HeaderReader } from '../../streams/etcd/http2/hpack.js'
+import { Broken } from '../../streams/api/etcd/http2/frame.js'
+import { type Field, headerBlock, HeaderReader } from '../../streams/api/etcd/http2/hpack.js'
 
 const hex = (text: string): Buffer => Buffer.from(text.replaceAll(' ', ''), 'hex')
 const usual: ReadonlyArray<Field> = [

@@ -1,6 +1,6 @@
 import { expect, it } from '@jest/globals'
 import { PassThrough } from 'node:stream'
-import { Outgoing, type Sender } from '../../streams/etcd/http2/outgoing.js'
+import { Outgoing, type Sender } from '../../streams/api/etcd/http2/outgoing.js'
 
 it('answers without room on their own streams cost nothing until there may be some', () => {
   const out = new Outgoing(new PassThrough(), () => undefined)

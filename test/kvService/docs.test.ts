@@ -2,7 +2,7 @@ import { expect, it } from '@jest/globals'
 import { readdirSync, readFileSync } from 'node:fs'
 import { NEVER } from 'rxjs'
 import { tunedClient } from '../../streams/kv/client/options.js'
-import { tunedHttp } from '../../streams/kv/http/options.js'
+import { tunedHttp } from '../../streams/api/rest/options.js'
 import { createKvServer } from '../../streams/kv/server/kvServer.js'
 import { kvServerDefaults } from '../../streams/kv/server/options.js'
 import { memoryNetwork } from '../../streams/raft/network/memory/memoryNetwork.js'
@@ -44,7 +44,7 @@ it('the page on HTTP names every bound with its default', () => {
 })
 
 it('the page on HTTP lists every tag under its status, and no other', () => {
-  const sources = ['streams/base/http', 'streams/kv/http', 'streams/kv/json']
+  const sources = ['streams/base/http', 'streams/api/rest', 'streams/kv/json']
     .flatMap((room) => readdirSync(new URL(room, root)).map((name) => read(`${room}/${name}`)))
     .join('\n')
   const problems = [...sources.matchAll(/problem\(\s*(\d{3}),\s*'(\w+)'/g)].map(([, status, tag]) => `${status} ${tag}`)

@@ -1,7 +1,7 @@
 import { expect, it } from '@jest/globals'
 import { mergeMap } from 'rxjs'
 import { isComplete } from '../../src/shards/duties.js'
-import { machineMembers } from '../../streams/kv/http/machineMembers.js'
+import { machineMembers } from '../../streams/api/rest/machineMembers.js'
 import { present } from '../../streams/base/rx/present.js'
 import { machinesOf } from '../shards/cluster.js'
 

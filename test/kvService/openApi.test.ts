@@ -4,7 +4,7 @@ import { Ajv2020 } from 'ajv/dist/2020.js'
 import { mkdtempSync, readFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { routes } from '../../streams/kv/http/routes.js'
+import { routes } from '../../streams/api/rest/routes.js'
 import { type Answer, type Ask, errorOf, httpCluster, type HttpCluster } from './httpCluster.js'
 
 /* docs/openapi.json says what the server does, and nothing else. */

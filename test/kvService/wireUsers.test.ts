@@ -4,8 +4,8 @@ import type { IncomingMessage } from 'node:http'
 import type { AuthChange } from '../../src/kv/auth/commands.js'
 import { noAuth, root } from '../../src/kv/auth/state.js'
 import { key, single } from '../../src/kv/key.js'
-import type { HttpContext } from '../../streams/kv/http/httpContext.js'
-import { userIn } from '../../streams/kv/http/rights.js'
+import type { HttpContext } from '../../streams/api/rest/httpContext.js'
+import { userIn } from '../../streams/api/rest/rights.js'
 import { changeIn, jsonOfRoles } from '../../streams/kv/json/users.js'
 
 /* Users and roles, as HTTP has them. */

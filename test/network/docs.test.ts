@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { portSettings } from '../../streams/raft/network/port/options.js'
 import { tcpSettings } from '../../streams/raft/network/tcp/options.js'
-import { webSocketSettings } from '../../streams/ws/network/options.js'
+import { webSocketSettings } from '../../streams/api/ws/network/options.js'
 import { defaultsIn, numbersIn } from '../docs/defaults.js'
 import { host, incarnationOf } from './tcp/cluster.js'
 

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
 import { BehaviorSubject, filter, firstValueFrom, lastValueFrom, map, Subscription } from 'rxjs'
-import type { EtcdListening } from '../../streams/etcd/kvEtcd.js'
-import { shardEtcd } from '../../streams/etcd/shardEtcd.js'
+import type { EtcdListening } from '../../streams/api/etcd/kvEtcd.js'
+import { shardEtcd } from '../../streams/api/etcd/shardEtcd.js'
 import type { ShardedServer } from '../../streams/shards/shardedServer.js'
 import { httpMachines } from './httpMachines.js'
 

@@ -1,6 +1,6 @@
 import { lastValueFrom } from 'rxjs'
 import { createHost } from '../../streams/raft/host/host.js'
-import { kvHttp, type KvListening } from '../../streams/kv/http/http.js'
+import { kvHttp, type KvListening } from '../../streams/api/rest/http.js'
 import { memoryNetwork } from '../../streams/raft/network/memory/memoryNetwork.js'
 import { createShardedServer, type ShardedServer } from '../../streams/shards/shardedServer.js'
 import { memoryStorage } from '../../streams/raft/storage/memory/memoryStorage.js'

@@ -1,8 +1,8 @@
 import { describe, expect, it } from '@jest/globals'
 import { nodeId } from '../../src/raft/ids.js'
 import { votersOnly } from '../../src/raft/state/configuration.js'
-import { newcomerIn } from '../../streams/etcd/memberUrls.js'
-import { hostProblem, unreachable } from '../../streams/kv/http/newcomers.js'
+import { newcomerIn } from '../../streams/api/etcd/memberUrls.js'
+import { hostProblem, unreachable } from '../../streams/api/rest/newcomers.js'
 import { machinesOf } from './cluster.js'
 
 const at = (port: number, host = 'a') => ({ host, port })

@@ -7,8 +7,8 @@ import { createStore, type Store } from '../../streams/store/createStore.js'
 import { connectStore, type ConnectedStore } from '../../streams/store/page/connectStore.js'
 import type { ConnectOptions } from '../../streams/store/page/options.js'
 import { reducer, slice, type StateOf } from '../../streams/store/slice.js'
-import type { ServeStoreOptions } from '../../streams/ws/options.js'
-import { serveStore, type StoreListening } from '../../streams/ws/serveStore.js'
+import type { ServeStoreOptions } from '../../streams/api/ws/options.js'
+import { serveStore, type StoreListening } from '../../streams/api/ws/serveStore.js'
 import { counter, todos } from '../store/cluster.js'
 
 /** How far each page has counted. A command that comes twice, or out of its order, throws. */

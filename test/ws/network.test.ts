@@ -12,9 +12,9 @@ import { type NetworkEvent, unknownUser } from '../../streams/raft/network/netwo
 import { knownIncarnation } from '../../streams/raft/network/tcp/options.js'
 import { numbered } from '../../streams/testing/conformance/everyMessage.js'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
-import { greetingHeaders } from '../../streams/ws/network/headers.js'
-import { type WebSocketNetworkOptions, webSocketSettings } from '../../streams/ws/network/options.js'
-import { webSocketNetwork } from '../../streams/ws/network/webSocketNetwork.js'
+import { greetingHeaders } from '../../streams/api/ws/network/headers.js'
+import { type WebSocketNetworkOptions, webSocketSettings } from '../../streams/api/ws/network/options.js'
+import { webSocketNetwork } from '../../streams/api/ws/network/webSocketNetwork.js'
 import { host, incarnationOf } from '../network/tcp/cluster.js'
 
 /* What test/conformance does not say of the network over WebSockets: strangers, mistakes and bounds. */

@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net'
 import { firstValueFrom } from 'rxjs'
 import { WebSocket } from 'ws'
 import { connectStore } from '../../streams/store/page/connectStore.js'
-import { serveStore } from '../../streams/ws/serveStore.js'
+import { serveStore } from '../../streams/api/ws/serveStore.js'
 import { counter, storeCluster } from '../store/cluster.js'
 
 describe('an option that cannot work is refused before anything starts', () => {

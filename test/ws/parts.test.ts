@@ -5,10 +5,10 @@ import type { WebSocket } from 'ws'
 import { nodeId } from '../../src/raft/ids.js'
 import type { PortFrame } from '../../streams/raft/network/port/frame.js'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
-import { Connections } from '../../streams/ws/network/connections.js'
-import { refusalHeaders, refusalIn, tokenIn } from '../../streams/ws/network/headers.js'
-import { SocketPort } from '../../streams/ws/network/socketPort.js'
-import { historyOf, isProof, proofOf } from '../../streams/ws/signing.js'
+import { Connections } from '../../streams/api/ws/network/connections.js'
+import { refusalHeaders, refusalIn, tokenIn } from '../../streams/api/ws/network/headers.js'
+import { SocketPort } from '../../streams/api/ws/network/socketPort.js'
+import { historyOf, isProof, proofOf } from '../../streams/api/ws/signing.js'
 
 const requestWith = (headers: Readonly<Record<string, string>>) => ({ headers }) as unknown as IncomingMessage
 

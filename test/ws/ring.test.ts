@@ -1,6 +1,6 @@
 import { expect, it } from '@jest/globals'
 import * as fc from 'fast-check'
-import { Ring } from '../../streams/ws/ring.js'
+import { Ring } from '../../streams/api/ws/ring.js'
 
 it('has the changes after each place that it knows, and stays within its bound', () => {
   fc.assert(

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { firstValueFrom, lastValueFrom, ReplaySubject, Subscription } from 'rxjs'
-import { type StoreListening, serveStore } from '../../streams/ws/serveStore.js'
+import { type StoreListening, serveStore } from '../../streams/api/ws/serveStore.js'
 import { counter, storeCluster } from '../store/cluster.js'
 import { stranger } from './sockets.js'
 

@@ -6,7 +6,7 @@ import { text } from 'node:stream/consumers'
 import { Subscription } from 'rxjs'
 import { WebSocket, WebSocketServer } from 'ws'
 import { realClock } from '../../streams/base/time/clock.js'
-import { SocketServer } from '../../streams/ws/socketServer.js'
+import { SocketServer } from '../../streams/api/ws/socketServer.js'
 import { stranger } from './sockets.js'
 
 let living = new Subscription()

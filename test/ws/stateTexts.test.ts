@@ -1,8 +1,8 @@
 import { expect, it } from '@jest/globals'
 import type { Replica } from '../../streams/store/replica.js'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
-import { Ring } from '../../streams/ws/ring.js'
-import { type StateText, StateTexts } from '../../streams/ws/stateTexts.js'
+import { Ring } from '../../streams/api/ws/ring.js'
+import { type StateText, StateTexts } from '../../streams/api/ws/stateTexts.js'
 
 const texts = () => {
   const scheduler = new VirtualScheduler()

@@ -1,6 +1,6 @@
 import { lastValueFrom, of, timeout } from 'rxjs'
-import type { Message } from '../../../streams/etcd/protobuf.js'
-import { failure, Status } from '../../../streams/etcd/status.js'
+import type { Message } from '../../../streams/api/etcd/protobuf.js'
+import { failure, Status } from '../../../streams/api/etcd/status.js'
 import { GrpcClient } from '../../etcd/differential/client.js'
 
 /** What a client of etcd knows after a call. */

@@ -1,0 +1,40 @@
+import type { Socket } from 'node:net'
+import { TLSSocket } from 'node:tls'
+import { keyOfName } from '../../kv/text.js'
+import { tokenFor } from '../../kv/tokens.js'
+import { wallNowOf } from '../../base/time/clock.js'
+import type { EtcdContext } from './context.js'
+import type { Methods } from './grpc.js'
+import { failure } from './status.js'
+import { tokenIn } from './users.js'
+
+/** It is made anew for each command, and another server may have to check it. */
+const ttlMs = 60_000
+
+/**
+ * The methods for a client whose certificate was checked. As in etcd, its common name is the user of the calls that
+ * show no token. They get one, so that a leader elsewhere knows the user too. Reading it throws a `Status` if there is
+ * no such user.
+ */
+export const asCertified = ({ server, scheduler }: EtcdContext, methods: Methods, client: Socket): Methods => {
+  const name = client instanceof TLSSocket && client.authorized ? client.getPeerCertificate().subject?.CN : undefined
+  if (typeof name !== 'string') return methods
+  const token = (): string | undefined => {
+    const store = server.store()
+    if (!store.auth.isEnabled) return undefined
+    const given = tokenFor(store, keyOfName(name), wallNowOf(scheduler)() + ttlMs)
+    if (given === null) throw failure('PermissionDenied')
+    return given
+  }
+  return {
+    get: (path) => {
+      const method = methods.get(path)
+      if (method === undefined) return undefined
+      return (request$, call) => {
+        if (tokenIn(call) !== null) return method(request$, call)
+        const headers = Object.defineProperty({ ...call.headers }, 'token', { get: token })
+        return method(request$, { ...call, headers })
+      }
+    },
+  }
+}

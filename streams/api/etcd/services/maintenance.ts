@@ -1,0 +1,109 @@
+import { first, map, mergeMap, type Observable, of, take, throwError, timeout, withLatestFrom } from 'rxjs'
+import type { Store } from '../../../../src/kv/store.js'
+import { members } from '../../../../src/raft/state/configuration.js'
+import { type EtcdContext, headerAt, idOf, isLearner } from '../context.js'
+import { type Method, unary } from '../grpc.js'
+import { headerResponse } from '../messages/kv.js'
+import { alarmRequest, alarmResponse, empty, moveLeaderRequest, statusResponse } from '../messages/maintenance.js'
+import { failure, other } from '../status.js'
+import { allowed, allowedHere, allowedNow, tokenIn, userOf } from '../users.js'
+import { apiVersion } from '../version.js'
+import { wholeStore } from './wholeStore.js'
+
+const [noSpace, corrupt] = [1, 2]
+const deactivate = 2
+
+const alarmsOf = (alarm: number, ids: ReadonlyArray<string>) => ids.map((id) => ({ memberId: idOf(id), alarm }))
+
+const differing = ({ server }: EtcdContext): ReadonlyArray<string> => server.hashAlarm()?.servers ?? []
+
+/** A hash alarm ends when the keys are equal again. No client can end it. */
+const refuseIfDiffering = (context: EtcdContext, memberId: bigint): void => {
+  if (differing(context).some((id) => memberId === 0n || idOf(id) === memberId))
+    throw other('FailedPrecondition', `the alarm CORRUPT ends by itself. ${context.server.hashAlarm()!.message}`)
+}
+
+/** How long a client waits for an alarm to end. The disk is looked at several times meanwhile. */
+const disarmMs = 5_000
+
+/**
+ * An alarm ends by itself as soon as there is room. So this waits for that, and fails if there is none. Emits the
+ * servers whose alarms have ended. `memberId`: 0 means all servers.
+ */
+const disarmed = ({ server, scheduler }: EtcdContext, memberId: bigint): Observable<ReadonlyArray<string>> => {
+  const standing = ({ alarms }: Pick<Store, 'alarms'>) => alarms.filter((id) => memberId === 0n || idOf(id) === memberId)
+  const before = standing(server.store())
+  return server.store$.pipe(
+    first((store) => standing(store).length === 0, null),
+    timeout({ first: disarmMs, scheduler, with: () => throwError(() => failure('NoSpace')) }),
+    map(() => before),
+  )
+}
+
+/** The service Maintenance. */
+export const maintenanceService = (context: EtcdContext): Readonly<Record<string, Method>> => {
+  const { server } = context
+  return {
+    ...wholeStore(context),
+    Alarm: unary(alarmRequest, alarmResponse, ({ action, memberId, alarm }, call) =>
+      allowed(context, call, action === 0 ? 'anyUser' : 'root').pipe(
+        mergeMap(() => {
+          if (action !== deactivate) return of([...alarmsOf(noSpace, server.store().alarms), ...alarmsOf(corrupt, differing(context))])
+          if (alarm !== noSpace) refuseIfDiffering(context, memberId)
+          return alarm === corrupt ? of([]) : disarmed(context, memberId).pipe(map((ids) => alarmsOf(noSpace, ids)))
+        }),
+        map((alarms) => ({ header: headerAt(context), alarms })),
+      ),
+    ),
+    Status: unary(empty, statusResponse, (_, call) =>
+      allowedNow(context, call).pipe(
+        mergeMap(() => server.raft.metrics$),
+        take(1),
+        map(({ storageBytes, leader, commitIndex, lastApplied, term }) => ({
+          header: headerAt(context),
+          version: apiVersion,
+          dbSize: storageBytes,
+          leader: leader === null ? 0n : idOf(leader),
+          raftIndex: commitIndex,
+          raftTerm: term,
+          raftAppliedIndex: lastApplied,
+          errors: [
+            ...(leader === null ? [failure('NoLeader').message] : []),
+            ...server.store().alarms.map((id) => `memberID:${idOf(id)} alarm:NOSPACE`),
+            ...differing(context).map((id) => `memberID:${idOf(id)} alarm:CORRUPT`),
+          ],
+          dbSizeInUse: server.store().liveBytes,
+          isLearner: isLearner(context),
+          storageVersion: apiVersion,
+          dbSizeQuota: server.store().limits.maxLiveBytes,
+        })),
+      ),
+    ),
+    Defragment: unary(empty, headerResponse, (_, call) =>
+      allowedHere(context, call, 'root').pipe(
+        mergeMap(() => server.shrink()),
+        map(() => ({ header: headerAt(context) })),
+      ),
+    ),
+    MoveLeader: unary(moveLeaderRequest, headerResponse, ({ targetId }, call) =>
+      allowed(context, call, 'root').pipe(
+        mergeMap(() => userOf(context, call, [])),
+        withLatestFrom(server.raft.configuration$),
+        mergeMap(([user = null, configuration]) => {
+          if (context.gateway.leader() !== server.id) throw failure('NotLeader')
+          const target = members(configuration).find((name) => idOf(name) === targetId)
+          if (target === undefined) throw failure('BadLeaderTransferee')
+          return context.gateway.transfer({ to: target, by: { user, token: tokenIn(call) } })
+        }),
+        map((outcome) => {
+          const { _tag } = outcome
+          if (_tag === 'AuthRefused') throw failure(outcome.reason)
+          if (_tag === 'NotRearranged') throw other('FailedPrecondition', outcome.message)
+          const leads = _tag === 'Transferred' || _tag === 'LeadsAlready'
+          if (leads) return { header: headerAt(context) }
+          throw failure(_tag === 'NotVoter' ? 'BadLeaderTransferee' : _tag === 'NotLeader' ? 'NotLeader' : 'LeaderTransferTimeout')
+        }),
+      ),
+    ),
+  }
+}

@@ -1,0 +1,212 @@
+import { either } from 'fp-ts'
+import {
+  catchError,
+  concatWith,
+  defer,
+  filter,
+  finalize,
+  map,
+  mergeMap,
+  type MonoTypeOperatorFunction,
+  type Observable,
+  of,
+  take,
+  throwError,
+} from 'rxjs'
+import { refusalToRead, refusalToWrite } from '../../../../src/kv/auth/rights.js'
+import type { Txn, TxnOp } from '../../../../src/kv/command.js'
+import type { LeaseId } from '../../../../src/kv/ids.js'
+import { bytesOfKey, type Key, keyOfBytes, single, withPrefix } from '../../../../src/kv/key.js'
+import type { KeyValue } from '../../../../src/kv/keyValue.js'
+import { type Answer, allPages } from '../../../kv/client/asking.js'
+import { headOf, type LineOptions, type Place, placeIn, standing } from '../../../kv/client/line.js'
+import { WatchError } from '../../../kv/watchError.js'
+import { leaseOf } from '../commands.js'
+import { carryOut, type EtcdContext, headerAt } from '../context.js'
+import { type Call, type Method, streaming, unary } from '../grpc.js'
+import { headerResponse } from '../messages/kv.js'
+import * as messages from '../messages/turns.js'
+import { keyValueOf } from '../ranges.js'
+import { failure } from '../status.js'
+import { userOf } from '../users.js'
+import { drawnId } from './lease.js'
+
+/** A lock without a lease gets one of its own, which ends after this time. */
+const ownLeaseMs = 60_000
+
+interface Entry {
+  readonly name: Uint8Array
+  /** 0: none. */
+  readonly lease: bigint
+  readonly value: Uint8Array
+}
+
+/** A place at the head of a line. `revision` is that of the store when it was seen there. */
+interface Held {
+  readonly kv: KeyValue
+  readonly lease: bigint
+  readonly revision: number
+}
+
+/** The error of etcd for a watch that ended because its user lost a right. */
+const orDenied = <T>(): MonoTypeOperatorFunction<T> =>
+  catchError((error: unknown) => {
+    throw error instanceof WatchError && error.reason._tag === 'Denied' ? failure('PermissionDenied') : error
+  })
+
+/** Ends the wait of a user that may no longer write its own place. */
+const whileWriting =
+  (context: EtcdContext, call: Call, place: Key): MonoTypeOperatorFunction<Place> =>
+  (place$) =>
+    userOf(context, call, ['write']).pipe(
+      mergeMap((user) => {
+        const reason = refusalToWrite(context.server.store().auth, user, single(place))
+        if (reason !== null) throw failure(reason)
+        return place$.pipe(context.users.whileAllowed(user, single(place), refusalToWrite), orDenied())
+      }),
+    )
+
+/** The lines in which locks and elections wait: those of our own client, which are etcd's too. */
+const linesOf = (context: EtcdContext, random: () => number) => {
+  const reached = (call: Call): Pick<LineOptions, 'pages' | 'watch'> => ({
+    pages: (prefix) =>
+      allPages(
+        (range, revision) =>
+          carryOut(context, call, { _tag: 'Range', range, limit: null, revision, keysOnly: false, count: false }) as Observable<
+            Answer<'Ranged'>
+          >,
+        withPrefix(prefix),
+      ),
+    watch: (prefix, fromRevision) =>
+      userOf(context, call, ['read']).pipe(
+        mergeMap((user) => {
+          const range = withPrefix(prefix)
+          const reason = refusalToRead(context.server.store().auth, user, range)
+          if (reason !== null) throw failure(reason)
+          const begun = context.gateway.watch({ range, fromRevision })
+          if (either.isLeft(begun)) throw begun.left._tag === 'Compacted' ? new WatchError(begun.left) : failure('TooManyRequests')
+          return begun.right(of(false)).pipe(context.users.whileAllowed(user, range))
+        }),
+        map(({ changes }) => ({ events: changes })),
+        concatWith(throwError(() => failure('Stopped'))),
+        orDenied(),
+      ),
+  })
+  const read = (call: Call, key: Key): Observable<Answer<'Got'>> =>
+    carryOut(context, call, { _tag: 'Get', key, revision: null }) as Observable<Answer<'Got'>>
+  const leased = (call: Call, lease: bigint): Observable<{ readonly lease: bigint; readonly id: LeaseId }> => {
+    if (lease !== 0n) return of({ lease, id: leaseOf(lease) })
+    const drawn = drawnId(random)
+    const own = { lease: drawn, id: leaseOf(drawn) }
+    return carryOut(context, call, { _tag: 'GrantLease', id: own.id, ttlMs: ownLeaseMs }).pipe(map(() => own))
+  }
+  const remove = (call: Call, key: Key): void => {
+    // If that fails, the key goes with its lease.
+    defer(() => carryOut(context, call, { _tag: 'Delete', range: single(key), prevKv: false })).subscribe({ error: () => undefined })
+  }
+  return {
+    /** Emits once, at the head of the line. Before that, unsubscribing leaves the line. */
+    stand: (call: Call, { name, lease: given, value }: Entry): Observable<Held> =>
+      leased(call, given).pipe(
+        mergeMap(({ lease, id }) => {
+          const line = keyOfBytes(name)
+          const execute: LineOptions['execute'] = (command) => carryOut(context, call, command)
+          let isHeld = false
+          const leave = (): void => {
+            if (!isHeld) remove(call, placeIn(line, id))
+          }
+          return standing({ ...reached(call), lease$: of({ id }), execute, name: line, value }).pipe(
+            whileWriting(context, call, placeIn(line, id)),
+            take(1),
+            // The lease may have ended meanwhile, and the key with it.
+            mergeMap(({ key }) => read(call, key)),
+            map(({ kv, revision }) => {
+              if (kv === null) throw failure('SessionExpired')
+              isHeld = true
+              return { kv, lease, revision }
+            }),
+            finalize(leave),
+          )
+        }),
+      ),
+    head: (call: Call, name: Uint8Array): Observable<KeyValue | null> => headOf(reached(call), keyOfBytes(name)),
+  }
+}
+
+/** The service Lock. */
+export const lockService = (context: EtcdContext, random: () => number): Readonly<Record<string, Method>> => {
+  const lines = linesOf(context, random)
+  return {
+    Lock: unary(messages.lockRequest, messages.lockResponse, (request, call) =>
+      lines
+        .stand(call, { ...request, value: new Uint8Array(0) })
+        .pipe(map(({ kv, revision }) => ({ header: headerAt(context, revision), key: bytesOfKey(kv.key) }))),
+    ),
+    Unlock: unary(messages.unlockRequest, headerResponse, ({ key }, call) => {
+      if (key.length === 0) throw failure('EmptyKey')
+      return carryOut(context, call, { _tag: 'Delete', range: single(keyOfBytes(key)), prevKv: false }).pipe(
+        map(({ revision }) => ({ header: headerAt(context, revision) })),
+      )
+    }),
+  }
+}
+
+/** The service Election. */
+export const electionService = (context: EtcdContext, random: () => number): Readonly<Record<string, Method>> => {
+  const lines = linesOf(context, random)
+  /** Carries out an operation if this leader still leads. */
+  const asLeader = (call: Call, leader: messages.LeaderKey | undefined, operation: (key: Key) => TxnOp): Observable<Answer<'TxnDone'>> => {
+    if (leader === undefined) throw failure('MissingLeaderKey')
+    const key = keyOfBytes(leader.key)
+    const txn: Txn = {
+      _tag: 'Txn',
+      compares: [{ _tag: 'CreateRevision', range: single(key), relation: '=', operand: leader.revision }],
+      success: [operation(key)],
+      failure: [],
+    }
+    return carryOut(context, call, txn) as Observable<Answer<'TxnDone'>>
+  }
+  const proclaim = (call: Call, leader: messages.LeaderKey | undefined, value: Uint8Array) =>
+    asLeader(call, leader, (key) => ({ _tag: 'Put', key, value, prevKv: false, lease: leaseOf(leader!.lease) })).pipe(
+      map(({ succeeded, revision }) => {
+        if (!succeeded) throw failure('NotElected')
+        return { header: headerAt(context, revision) }
+      }),
+    )
+  const leaderAt = (kv: KeyValue) => ({ header: headerAt(context), kv: keyValueOf(kv) })
+  return {
+    Campaign: unary(messages.campaignRequest, messages.campaignResponse, (request, call) =>
+      lines.stand(call, request).pipe(
+        mergeMap(({ kv, lease, revision }) => {
+          const leader = { name: request.name, key: bytesOfKey(kv.key), revision: kv.createRevision, lease }
+          // The key may be there from an earlier campaign, with another value.
+          const isSame = Buffer.compare(kv.value, request.value) === 0
+          const told$ = isSame ? of({ header: headerAt(context, revision) }) : proclaim(call, leader, request.value)
+          return told$.pipe(map((told) => ({ ...told, leader })))
+        }),
+      ),
+    ),
+    Proclaim: unary(messages.proclaimRequest, headerResponse, ({ leader, value }, call) => proclaim(call, leader, value)),
+    Resign: unary(messages.resignRequest, headerResponse, ({ leader }, call) =>
+      asLeader(call, leader, (key) => ({ _tag: 'Delete', range: single(key), prevKv: false })).pipe(
+        map(({ revision }) => ({ header: headerAt(context, revision) })),
+      ),
+    ),
+    Leader: unary(messages.leaderRequest, messages.leaderResponse, ({ name }, call) =>
+      lines.head(call, name).pipe(
+        map((kv) => {
+          if (kv === null) throw failure('NoneElected')
+          return leaderAt(kv)
+        }),
+      ),
+    ),
+    Observe: streaming(messages.leaderRequest, messages.leaderResponse, (request$, call) =>
+      request$.pipe(
+        take(1),
+        mergeMap(({ name }) => lines.head(call, name)),
+        filter((kv) => kv !== null),
+        map(leaderAt),
+      ),
+    ),
+  }
+}

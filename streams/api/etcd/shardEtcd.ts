@@ -1,0 +1,48 @@
+import { combineLatest, distinctUntilChanged, map, type Observable, of, switchMap } from 'rxjs'
+import * as either from '../../../src/either.js'
+import { isBinary } from '../../../src/shards/checks.js'
+import { InvalidOption } from '../../base/options/invalidOption.js'
+import { prefixOf } from '../../shards/prefix.js'
+import type { ShardedServer } from '../../shards/shardedServer.js'
+import { type EtcdListening, kvEtcd } from './kvEtcd.js'
+import type { KvEtcdOptions } from './options.js'
+
+/**
+ * The options of `shardEtcd`: those of `kvEtcd`, and the shard.
+ *
+ * @example
+ * import type { ShardedServer } from 'rxraft/kv'
+ *
+ * const optionsOf = (groups: ShardedServer): ShardEtcdOptions => ({ groups, prefix: '/registry/events/', port: 2381 })
+ */
+export interface ShardEtcdOptions extends Omit<KvEtcdOptions, 'server'> {
+  readonly groups: ShardedServer
+  /** The boundary that the shard has. The empty text is group 0. */
+  readonly prefix: string
+}
+
+/**
+ * Serves one shard to clients of etcd, as a whole etcd: with revisions, watches, leases and members of its own, and for
+ * any key. It listens while this machine has a replica of the shard, and emits the address each time. Null: it has
+ * none, and clients go on to another machine. Throws `InvalidOption`.
+ *
+ * @example
+ * import type { ShardedServer } from 'rxraft/kv'
+ *
+ * // kube-apiserver --etcd-servers-overrides=/events#http://127.0.0.1:2381
+ * const eventsOf = (groups: ShardedServer) => shardEtcd({ groups, prefix: '/registry/events/', port: 2381 }).subscribe()
+ */
+export const shardEtcd = ({ groups, prefix, ...options }: ShardEtcdOptions): Observable<EtcdListening | null> => {
+  const utf8 = prefixOf(prefix)
+  if (either.isLeft(utf8)) throw new InvalidOption('prefix', `cannot be used: ${utf8.left}`)
+  // Release 131b461f took a text as Latin-1. Such a shard has what clients wrote to this port, so it comes first.
+  const prefixes = isBinary(prefix) ? [prefix, utf8.right] : [utf8.right]
+  return combineLatest([groups.map$, groups.servers$]).pipe(
+    map(([shards, servers]) => {
+      const [shard] = prefixes.flatMap((wanted) => shards.groups.filter((one) => one.prefix === wanted))
+      return shard && servers.get(shard.group)
+    }),
+    distinctUntilChanged(),
+    switchMap((server) => (server === undefined ? of(null) : kvEtcd({ ...options, server }))),
+  )
+}

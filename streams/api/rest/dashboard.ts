@@ -1,0 +1,122 @@
+import type { IncomingMessage, ServerResponse } from 'node:http'
+import { exhaustMap, filter, merge, share, type Subscription, takeUntil, tap, timer } from 'rxjs'
+import { type Configuration, noMembers } from '../../../src/raft/state/configuration.js'
+import { wallNowOf } from '../../base/time/clock.js'
+import { Feed, type News, settle } from '../../kv/dashboard/feed.js'
+import type { Dashboard } from '../../kv/dashboard/state.js'
+import { shardsOf } from '../../kv/json/shards.js'
+import { randomId } from '../../kv/randomId.js'
+import { toldByAlarms } from '../../kv/story/alarms.js'
+import { note } from '../../kv/story/happened.js'
+import { happenings } from '../../kv/story/happenings.js'
+import { type HttpAnswer, problem } from '../../base/http/answer.js'
+import { noSuchPath, notRunning } from './refused.js'
+import { eventHeaders } from '../../base/http/live.js'
+import type { HttpContext } from './httpContext.js'
+import { lookAround } from './look.js'
+import { pageAnswer, type PageFile } from './pages.js'
+import { refusedByRights, tokenIn } from './rights.js'
+import type { Asked, Route } from './route.js'
+import { reply } from '../../base/http/send.js'
+import { stallTimer } from '../../base/http/stallTimer.js'
+import { subscribeFor } from '../../base/http/requestScope.js'
+
+/** The time between two looks at the members. Without a client that follows there are none. */
+const lookMs = 1_000
+/** The changes that a client may miss and still get as patches: about those of a minute. */
+const maxSteps = 60
+const maxNotes = 50
+const maxFollowers = 32
+
+/** The live part of the dashboard, at `/v1/dashboard`. */
+export interface LiveDashboard {
+  /** It collects the events of this server until this is unsubscribed. */
+  readonly collecting: Subscription
+  /** Sends the state of the cluster, and then its changes, as server-sent events. */
+  readonly follow: (asked: Asked) => void
+}
+
+export const liveDashboard = (context: HttpContext): LiveDashboard => {
+  const { server, groups, scheduler } = context.options
+  const now = wallNowOf(scheduler)
+  const first: Dashboard = { server: server.id, at: now(), members: [], notes: [], shards: null }
+  const feed = new Feed(first, randomId(Math.random), maxSteps)
+  /** The members are asked with the token of the last one. */
+  const followers = new Set<IncomingMessage>()
+  let configuration: Configuration = noMembers
+
+  const happened$ = merge(happenings(server.raft, now, scheduler), toldByAlarms(server, now))
+  const collecting = happened$.subscribe((happened) => feed.change(({ notes }) => note(notes, happened, maxNotes)))
+  collecting.add(server.raft.configuration$.subscribe((latest) => (configuration = latest)))
+  collecting.add(groups?.map$.subscribe((shards) => feed.change((draft) => settle(draft, { shards: shardsOf(shards) }))))
+
+  const looked$ = timer(0, lookMs, scheduler).pipe(
+    exhaustMap(() => lookAround(context, configuration, tokenIn([...followers].at(-1)!))),
+    tap((members) => feed.change((draft) => settle(draft, { at: now(), members }))),
+    share(),
+  )
+
+  const follow = ({ req, res, route }: Asked): void => {
+    if (followers.size >= maxFollowers) return reply(context, res, tooMany)
+    followers.add(req)
+    const tell = teller(context, req, res, feed)
+    const next = (): void => {
+      // The user may have lost the right since the last look.
+      const refusal = refusedByRights(context, req, route)
+      if (refusal !== null) end(refusal)
+      else if (req.method === 'HEAD') res.writeHead(200, eventHeaders).end()
+      else tell()
+    }
+    const end = (why: HttpAnswer): void => (res.headersSent ? void res.end() : reply(context, res, why))
+    const complete = (): void => end(notRunning())
+    res.on('close', () => followers.delete(req))
+    subscribeFor(res, looked$.pipe(takeUntil(context.closing$.pipe(filter((isClosing) => isClosing)))), { next, complete })
+  }
+  return { collecting, follow }
+}
+
+export const onFollow: Route['answer'] = (asked) => {
+  if (asked.dashboard === null) reply(asked.context, asked.res, noSuchPath)
+  else asked.dashboard.follow(asked)
+}
+
+/** Answers with a file of the page that shows it. */
+export const onPage =
+  (file: PageFile): Route['answer'] =>
+  ({ context, dashboard, req, res }) =>
+    reply(context, res, dashboard === null ? noSuchPath : pageAnswer(file, req))
+
+/**
+ * Sends the news at each call, unless the client has not read the last ones. So a slow client gets later what it missed
+ * in one piece, or the whole state. A client that reads nothing is disconnected after `watchStallMs`.
+ */
+const teller = ({ options }: HttpContext, { headers }: IncomingMessage, res: ServerResponse, feed: Feed<Dashboard>): (() => void) => {
+  const lastSeen = headers['last-event-id']
+  let seen = typeof lastSeen === 'string' ? lastSeen : null
+  let isFull = false
+  const client = stallTimer(options.scheduler, res, options.watchStallMs, () => res.destroy())
+  res.on('drain', () => {
+    client.end()
+    isFull = false
+  })
+  return () => {
+    const news = isFull ? null : feed.since(seen)
+    if (news === null) return
+    seen = news.id
+    if (!res.headersSent) res.writeHead(200, eventHeaders)
+    isFull = !res.write(eventOf(news))
+    if (isFull) client.begin()
+  }
+}
+
+const eventOf = (news: News<Dashboard>): string =>
+  news._tag === 'State'
+    ? `event: state\nid: ${news.id}\ndata: ${JSON.stringify(news.state)}\n\n`
+    : `event: patches\nid: ${news.id}\ndata: ${JSON.stringify(news.patches)}\n\n`
+
+const tooMany: HttpAnswer = problem(
+  429,
+  'Overloaded',
+  `${maxFollowers} pages follow this server already: close one, or open the dashboard of another server.`,
+  { 'retry-after': '1' },
+)

@@ -1,0 +1,104 @@
+import type { ServerResponse } from 'node:http'
+import { BehaviorSubject } from 'rxjs'
+import type { Revision } from '../../../src/kv/ids.js'
+import type { KeyRange } from '../../../src/kv/key.js'
+import { type Change, sizeOf } from '../../../src/kv/keyValue.js'
+import type { Part } from '../../../src/kv/part.js'
+import { type Compacted, refusalMessage } from '../../../src/kv/result.js'
+import { partsIn } from '../../../src/kv/shard.js'
+import type { Changes } from '../../kv/server/watch.js'
+import type { HttpContext } from './httpContext.js'
+import { stallTimer } from '../../base/http/stallTimer.js'
+import { writeSlices } from '../../base/http/writeSlices.js'
+import type { Release } from '../../base/http/byteBudget.js'
+import { commaSeparated, inSlicesOf, sliceBytes } from '../../base/http/slices.js'
+import { jsonOfParts } from '../../kv/json/events.js'
+import { jsonOfChange, piecesOfChange } from '../../kv/json/items.js'
+
+/** A sign of life tells from where to resume, and which parts of the range other groups hold. */
+const lifeOf = (revision: Revision, parts: ReadonlyArray<Part>): string =>
+  `: alive\nid: ${revision}\n${parts.length === 0 ? '' : `event: parts\ndata: ${jsonOfParts(parts)}\n`}\n`
+
+/** A server-sent event with all changes of a revision, in pieces. */
+function* eventPieces({ revision, changes }: Changes, piecesOf: (change: Change) => Iterable<string> = piecesOfChange): Generator<string> {
+  yield `id: ${revision}\ndata: {"revision":${revision},"events":[`
+  yield* commaSeparated(changes, piecesOf)
+  yield ']}\n\n'
+}
+
+/** The bytes that an event keeps in memory. */
+const sizeOfEvent = ({ changes }: Changes): number =>
+  changes.reduce((bytes, { key, kv }) => bytes + (kv === null ? key.length : sizeOf(kv)), 0)
+
+/**
+ * Sends events to a client as fast as it reads. A long event goes out in slices, and its values stay in memory until
+ * then. Its watch is paused meanwhile.
+ */
+export const eventStream = (
+  { options, counted, eventBudget, changeTexts }: HttpContext,
+  res: ServerResponse,
+  range: KeyRange | null = null,
+) => {
+  const { scheduler, watchStallMs } = options
+  const paused$ = new BehaviorSubject(false)
+  let release: Release | undefined
+  let isEnding = false
+
+  const cut = (): void => {
+    if (res.destroyed) return
+    counted.watchesCut++
+    res.destroy()
+  }
+  const client = stallTimer(scheduler, res, watchStallMs, cut)
+  const goOn = (): void => {
+    client.end()
+    paused$.next(false)
+  }
+  res.on('drain', () => {
+    if (release === undefined) goOn()
+  })
+  res.on('close', () => release?.())
+
+  const textOf = (change: Change): Iterable<string> => [changeTexts(change, () => JSON.stringify(jsonOfChange(change)))]
+
+  const sendLong = (changes: Changes, bytes: number): void => {
+    paused$.next(true)
+    release = eventBudget.hold(changes.revision, bytes, cut)
+    writeSlices(scheduler, res, inSlicesOf(eventPieces(changes)), client, () => {
+      release?.()
+      release = undefined
+      if (isEnding) res.end()
+      else goOn()
+    })
+  }
+
+  return {
+    /** True while no event may be sent. */
+    paused$,
+    tell: (changes: Changes): void => {
+      if (res.destroyed) return
+      const bytes = sizeOfEvent(changes)
+      if (bytes > sliceBytes) return sendLong(changes, bytes)
+      const isLife = changes.changes.length === 0
+      const text = isLife
+        ? lifeOf(changes.revision, range === null ? [] : partsIn(options.server.store().shard, range))
+        : [...eventPieces(changes, textOf)].join('')
+      if (res.write(text)) return
+      paused$.next(true)
+      client.begin()
+    },
+    /** Breaks the connection. */
+    cut,
+    /** Ends the stream with a reason. In the middle of an event it ends without one. */
+    fail: (reason: Compacted): void => {
+      const { _tag: tag, compactRevision } = reason
+      if (release !== undefined) cut()
+      else res.end(`event: error\ndata: ${JSON.stringify({ tag, message: refusalMessage(reason), compactRevision })}\n\n`)
+    },
+    /** Ends the stream after the event that is being sent. */
+    end: (): void => {
+      isEnding = true
+      if (release === undefined) res.end()
+    },
+  }
+}

@@ -1,0 +1,223 @@
+import { createServer, type Server, type ServerOptions, STATUS_CODES } from 'node:http'
+import { createServer as createSecureServer } from 'node:https'
+import type { AddressInfo } from 'node:net'
+import type { Duplex } from 'node:stream'
+import { AsyncSubject, BehaviorSubject, Observable, type Subscriber, Subscription, type TeardownLogic } from 'rxjs'
+import { Access } from '../../kv/access.js'
+import { storeUsers } from '../../kv/storeUsers.js'
+import { gateway } from '../../kv/gateway/gateway.js'
+import { problem } from '../../base/http/answer.js'
+import { rootGroup } from '../../../src/kv/part.js'
+import { ClientBook } from '../../base/http/clientBook.js'
+import { boundConnections } from '../../base/http/connections.js'
+import { liveDashboard } from './dashboard.js'
+import { type Ends, endsOf, type ServerMaker } from '../../base/http/ends.js'
+import { eventBudget } from './eventBudget.js'
+import { oncePerTurn } from '../../kv/oncePerTurn.js'
+import type { HttpContext } from './httpContext.js'
+import { handler } from './handler.js'
+import { Histogram } from '../../raft/server/durations.js'
+import { type Handle, pipelined } from '../../base/http/pipelining.js'
+import { failUnlessListening, unusable } from '../../base/http/listenError.js'
+import { type KvHttpOptions, type TunedHttp, tunedHttp } from './options.js'
+import { peersOf } from '../../kv/gateway/peers.js'
+import { rebuilding } from '../../kv/gateway/rebuilding.js'
+import { peersOverHttp } from '../../former/peers/peersOverHttp.js'
+import { machineMembers } from './machineMembers.js'
+import { machineUsers } from './machineUsers.js'
+import { byteBudget } from '../../base/http/byteBudget.js'
+import { urlAt } from '../../base/http/connector.js'
+import type { KvServer } from '../../kv/server/kvServer.js'
+import type { ShardedServer } from '../../shards/shardedServer.js'
+import { type Face, groupsHandler } from './groups.js'
+import { bugReporter } from '../../base/http/bugs.js'
+import { scoped } from '../../base/http/requestScope.js'
+
+/**
+ * An HTTP server that listens.
+ *
+ * @example
+ * kvHttp({ server: kvServer, port: 0 }).subscribe(({ url, close }: KvListening) => {
+ *   console.log(`listening at ${url}`)
+ *   process.once('SIGTERM', () => close().subscribe())
+ * })
+ */
+export interface KvListening {
+  readonly host: string
+  readonly port: number
+  /** `http://host:port`, with TLS `https://host:port`. */
+  readonly url: string
+  /** Accepts no more connections, ends watches, answers the requests under way, and completes. */
+  close(): Observable<never>
+}
+
+/** The interval at which Node looks for connections whose time is up. */
+const checkMs = 1_000
+
+/** A key of 4,096 bytes, each percent-encoded, and room for the rest. */
+const maxHeaderBytes = 20 << 10
+
+/**
+ * Serves the store over HTTP (docs/http.md). Subscribing starts to listen and emits the address; unsubscribing breaks
+ * every connection. Fails with a `KvHttpError`; throws `InvalidOption` if an option cannot work.
+ *
+ * @example
+ * const peers = { n1: 'http://127.0.0.1:7401', n2: 'http://127.0.0.1:7402', n3: 'http://127.0.0.1:7403' }
+ * kvHttp({ server: kvServer, port: 7401, peers }).subscribe(({ url }) => console.log(`listening at ${url}`))
+ */
+export const kvHttp = (httpOptions: KvHttpOptions): Observable<KvListening> => {
+  const options = tunedHttp(httpOptions)
+  return new Observable((subscriber) => {
+    const begin = (ends: Ends<Server>): void => subscriber.add(listen(ends, options, subscriber))
+    subscriber.add(
+      endsOf(options, makerOf(boundsOf(options))).subscribe({
+        next: begin,
+        error: (error: unknown) => subscriber.error(unusable('The certificate for clients', error)),
+      }),
+    )
+  })
+}
+
+/** Serves until the returned function is called. With users, it refuses everyone until they are known. */
+const listen = (ends: Ends<Server>, options: TunedHttp, subscriber: Subscriber<KvListening>): TeardownLogic => {
+  const { server, connector } = ends
+  const { groups } = options
+  const main = faceOf(contextOf(ends, options), groups)
+  const { context } = main
+  const renewing = new Subscription()
+  if (options.users !== null) {
+    renewing.add(context.access.follow(options.users, (why) => subscriber.error(unusable('The users', why))))
+  }
+  const faceOfGroup = (one: KvServer): Face => {
+    const own = { ...options, server: one }
+    const { gateway, book, users } = contextOf(ends, own)
+    return faceOf({ ...context, options: own, gateway, book, users }, one.group === rootGroup ? groups : null)
+  }
+  serveOver(server, context, groups === null ? main.handle : groupsHandler(main, groups, connector, faceOfGroup))
+  const close = (): Observable<never> => {
+    const closed$ = new AsyncSubject<never>()
+    context.closing$.next(true)
+    server.close(() => {
+      subscriber.complete()
+      closed$.complete()
+    })
+    return closed$
+  }
+  failUnlessListening(server, options, (error) => subscriber.error(error))
+  server.listen(options.port, options.host, () => {
+    const { host } = options
+    const { port } = server.address() as AddressInfo
+    subscriber.next({ host, port, url: urlAt({ host, port, isSecure: options.tls !== null }), close })
+  })
+  return () => {
+    renewing.unsubscribe()
+    main.stop()
+    connector.destroy()
+    server.close()
+    server.closeAllConnections()
+  }
+}
+
+/**
+ * Answers for one server, and keeps current what it knows of members and users. In a sharded store the machine may have
+ * no replica of group 0, whose users count for it too. The map of `groups` has them.
+ */
+const faceOf = (context: HttpContext, groups: ShardedServer | null = null): Face => {
+  const { options, users, book } = context
+  const usersOfMachine = groups === null ? users : storeUsers({ ...options, server: machineUsers(groups) })
+  const following = options.server.raft.configuration$.subscribe((configuration) => book.follow(configuration))
+  following.add(users.known$.subscribe())
+  following.add(usersOfMachine.known$.subscribe())
+  const dashboard = options.dashboard ? liveDashboard(context) : null
+  following.add(dashboard?.collecting)
+  const stop = (): void => {
+    following.unsubscribe()
+    context.gateway.stop()
+  }
+  const members = groups === null ? null : machineMembers(groups, options)
+  const handleForMachine = handler(
+    { ...context, machine: groups, users: usersOfMachine, gateway: { ...context.gateway, ...members } },
+    dashboard,
+  )
+  return { context, handle: handler(context, dashboard), handleForMachine, stop }
+}
+
+const contextOf = ({ connector, isCertified }: Ends<Server>, options: TunedHttp): HttpContext => {
+  const book = new ClientBook(options.peers, options.tls !== null)
+  const former = peersOverHttp({ ...options, connector, book })
+  return {
+    options,
+    machine: null,
+    book,
+    access: new Access(),
+    users: storeUsers(options),
+    isCertified,
+    gateway: gateway({ ...options, peers: peersOf({ ...options, former, isRebuilding: rebuilding(options.server) }) }),
+    buffered: { bytes: 0 },
+    answerBudget: byteBudget(options.maxAnswerBytes),
+    changeTexts: oncePerTurn(options.scheduler),
+    eventBudget: eventBudget(options.maxWatchBytes),
+    counted: {
+      answers: {},
+      answerTimes: { GET: new Histogram(), PUT: new Histogram(), POST: new Histogram(), DELETE: new Histogram() },
+      watchesCut: 0,
+      answersCut: 0,
+      connections: 0,
+      backups: 0,
+      connectionsRefused: { maxConnections: 0, maxConnectionsPerAddress: 0, openFiles: 0, maxPipelined: 0 },
+    },
+    closing$: new BehaviorSubject(false),
+  }
+}
+
+const makerOf = (bounds: ServerOptions): ServerMaker<Server> => ({
+  plain: () => createServer(bounds),
+  secure: (tls) => createSecureServer({ ...bounds, ...tls }),
+})
+
+const boundsOf = ({ headersTimeoutMs, requestTimeoutMs, keepAliveMs }: TunedHttp): ServerOptions => ({
+  maxHeaderSize: maxHeaderBytes,
+  headersTimeout: headersTimeoutMs,
+  requestTimeout: requestTimeoutMs,
+  keepAliveTimeout: keepAliveMs,
+  connectionsCheckingInterval: checkMs,
+})
+
+const serveOver = (server: Server, context: HttpContext, answer: Handle): void => {
+  const { requestTimeoutMs, keepAliveMs, answerTimeoutMs, watchHeartbeatMs } = context.options
+  boundConnections(server, context)
+  // The connection is silent, even for the signs of life of a watch. So the client is gone.
+  server.timeout = 2 * Math.max(keepAliveMs, requestTimeoutMs, answerTimeoutMs, watchHeartbeatMs)
+  const handle = pipelined(context, scoped(bugReporter(context.options.onTrouble), answer))
+  server.on('request', handle)
+  server.on('checkContinue', handle) // `readBody` sends "continue" when it begins to read.
+  server.on('clientError', (error: NodeJS.ErrnoException, socket) => refuseConnection(error, socket, context.options))
+}
+
+/**
+ * Answers bytes that are not HTTP or that came too slowly. There is no request to answer, so it writes to the socket.
+ * Like `lingeringClose` it reads for a while, and then closes both directions: the client may never close its own.
+ */
+const refuseConnection = (error: NodeJS.ErrnoException, socket: Duplex, { scheduler, lingerMs }: TunedHttp): void => {
+  // Other errors end a connection, or come before its TLS handshake is over.
+  const isReadable = /^(HPE|ERR_HTTP)_/.test(error.code ?? '')
+  if (!socket.writable || !isReadable) return void socket.destroy()
+  const { status, body } = connectionProblem(error.code ?? '')
+  const timeUp = scheduler.schedule(() => socket.destroy(), lingerMs)
+  socket.once('close', () => timeUp.unsubscribe())
+  socket.resume().once('end', () => socket.destroy())
+  socket.end(
+    `HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\nconnection: close\r\ncontent-type: application/json\r\ncontent-length: ${body.length}\r\n\r\n${body}`,
+  )
+}
+
+const connectionProblem = (code: string): ReturnType<typeof problem> => {
+  switch (code) {
+    case 'HPE_HEADER_OVERFLOW':
+      return problem(431, 'HeadersTooLarge', `Path and headers have at most ${maxHeaderBytes} bytes together: shorten them.`)
+    case 'ERR_HTTP_REQUEST_TIMEOUT':
+      return problem(408, 'RequestTimeout', 'The request did not arrive in time: send it at once.')
+    default:
+      return problem(400, 'BadHttp', `This is not HTTP/1.1 (${code}).`)
+  }
+}

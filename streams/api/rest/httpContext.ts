@@ -1,0 +1,46 @@
+import type { Socket } from 'node:net'
+import type { Histogram } from '../../raft/server/durations.js'
+import type { ShardedServer } from '../../shards/shardedServer.js'
+import type { Access } from '../../kv/access.js'
+import type { StoreUsers } from '../../kv/storeUsers.js'
+import type { Buffered } from '../../base/http/body.js'
+import type { ClientBook } from '../../base/http/clientBook.js'
+import type { Gateway } from '../../kv/gateway/gateway.js'
+import type { TunedHttp } from './options.js'
+import type { Door, DoorCounts } from '../../base/http/door.js'
+import type { EventBudget } from './eventBudget.js'
+import type { Change } from '../../../src/kv/keyValue.js'
+import type { Once } from '../../kv/oncePerTurn.js'
+
+/** Everything that the parts of the HTTP server share. */
+export interface HttpContext extends Door {
+  readonly options: TunedHttp
+  /** The machine of a sharded store, if the requests are about all groups that it has; else null. */
+  readonly machine: ShardedServer | null
+  /** Where each server answers clients. */
+  readonly book: ClientBook
+  /** Knows the users, and what each may do. */
+  readonly access: Access
+  /** The users in the store. While they are enabled, they count instead of those in `access`. */
+  readonly users: StoreUsers
+  /** True if the client at the other end may speak: it has shown a certificate, if it needs one. */
+  readonly isCertified: (client: Socket) => boolean
+  readonly gateway: Gateway
+  readonly buffered: Buffered
+  /** The JSON of changes, for all watches. */
+  readonly changeTexts: Once<Change, string>
+  /** The bytes that long events keep in memory until they are sent. */
+  readonly eventBudget: EventBudget
+  readonly counted: Counted
+}
+
+/** What the routes count, beside the door. */
+export interface Counted extends DoorCounts {
+  /** By the method of the request. */
+  readonly answerTimes: Readonly<Record<TimedMethod, Histogram>>
+  watchesCut: number
+  /** The number that is being sent. */
+  backups: number
+}
+
+export type TimedMethod = 'GET' | 'PUT' | 'POST' | 'DELETE'

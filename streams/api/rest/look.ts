@@ -1,0 +1,30 @@
+import { catchError, defaultIfEmpty, forkJoin, map, type Observable, of, timeout } from 'rxjs'
+import { type Configuration, isVoter, membersOf } from '../../../src/raft/state/configuration.js'
+import type { Figures, Member } from '../../kv/dashboard/state.js'
+import type { HttpContext } from './httpContext.js'
+
+/** A member that does not answer within this time counts as silent. */
+const answerWithinMs = 800
+
+/** The members and their figures, by name. Emits once, within a second. Never fails. `token` is that of a user. */
+export const lookAround = (
+  { book, gateway, options }: HttpContext,
+  configuration: Configuration,
+  token: string | null,
+): Observable<ReadonlyArray<Member>> => {
+  const figuresAt = (id: string): Observable<Figures | null> => gateway.figures(id, token) ?? of(null)
+  const memberAt = ({ id, votes }: Pick<Member, 'id' | 'votes'>): Observable<Member> =>
+    figuresAt(id).pipe(
+      timeout({ first: answerWithinMs, scheduler: options.scheduler, with: () => of(null) }),
+      catchError(() => of(null)),
+      defaultIfEmpty(null),
+      map((figures) => ({ id, url: book.urlOf(id), votes, figures })),
+    )
+  return forkJoin(membersIn(configuration, options.server.id).map(memberAt)).pipe(defaultIfEmpty([]))
+}
+
+/** This server is in the list even before it joins and after it was removed. */
+const membersIn = (configuration: Configuration, self: string): ReadonlyArray<Pick<Member, 'id' | 'votes'>> => {
+  const members = membersOf(configuration).map((member) => ({ id: member.id as string, votes: isVoter(configuration, member) }))
+  return members.some(({ id }) => id === self) ? members : [...members, { id: self, votes: false }]
+}

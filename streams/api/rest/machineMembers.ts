@@ -1,0 +1,84 @@
+import { catchError, concat, defer, first, map, type Observable, of, shareReplay, timeout } from 'rxjs'
+import { memberOf, membersOf } from '../../../src/raft/state/configuration.js'
+import type { NodeId } from '../../../src/raft/ids.js'
+import { nameProblem } from '../../../src/shards/checks.js'
+import { addressesIn } from '../../../src/shards/map.js'
+import type { ShardStep } from '../../../src/shards/steps.js'
+import { present } from '../../base/rx/present.js'
+import type { Membership } from '../../raft/server/membershipRequest.js'
+import { settledIn } from '../../shards/leading.js'
+import type { ShardedServer } from '../../shards/shardedServer.js'
+import type { Gateway } from '../../kv/gateway/gateway.js'
+import { type ChangeOutcome, Members, type MembersOptions } from '../../kv/gateway/members.js'
+import { indeterminate } from '../../kv/gateway/outcome.js'
+import type { NotRearranged } from '../../kv/notRearranged.js'
+import { type ToldStage, toldStage } from '../../kv/toldStage.js'
+import { unreachable } from './newcomers.js'
+import { refusedByMap } from './shards.js'
+import { unknownEnd$ } from '../../shards/rearranging.js'
+
+/**
+ * The members of a sharded store are its machines. Each is a member of the map's group. A machine that is added joins
+ * the map, and one that is removed leaves it. Who does both gets a new disk.
+ */
+export const machineMembers = (
+  groups: ShardedServer,
+  { peers = {}, ...options }: Omit<MembersOptions, 'server' | 'peers'> & { readonly peers?: Readonly<Record<string, string>> },
+): Pick<Gateway, 'members' | 'changeMembers' | 'leader'> => {
+  const leader = (): string | null => present(groups.raft.leader$)
+  const members = new Members({ ...options, server: groups, peers: { changeMembers: () => null } }, leader)
+  return {
+    leader,
+    members: (timeoutMs) => members.list(timeoutMs),
+    changeMembers: ({ change, timeoutMs }) => {
+      // Each group has a few stages. The change goes on if its client leaves.
+      const story = storyOf(groups, peers, change).pipe(shareReplay({ bufferSize: Infinity, refCount: false }))
+      return story.pipe(
+        first(),
+        map((first): ChangeOutcome => ({ _tag: 'Begun', first, story })),
+        timeout({ first: timeoutMs, scheduler: options.scheduler, with: () => of(indeterminate) }),
+      )
+    },
+  }
+}
+
+const storyOf = (groups: ShardedServer, peers: Readonly<Record<string, string>>, change: Membership): Observable<ToldStage> => {
+  const { add = [], promote = [], demote = [], remove = [], move = [] } = change
+  const added = add.map((server) => (typeof server === 'string' ? { id: server, learner: false } : server))
+  if (promote.length + demote.length + move.length > 0 || added.some(({ learner }) => learner === true)) return of(onlyMachines)
+  const isAdded = (id: string): boolean => added.some((server) => server.id === id)
+  // Before the first step, so that no part of a refused change is made.
+  const [message] = added.flatMap((one) => nameProblem(one.id) ?? unreachable(groups, peers, one, remove) ?? [])
+  if (message !== undefined) return of({ _tag: 'NotRearranged', message })
+  const leave = (id: string): Observable<ShardStep> => defer(() => groups.leave(id))
+  // A machine that comes back with a new disk keeps its addresses, which the map forgets when it leaves.
+  const configuration = present(groups.raft.configuration$)
+  const former = new Map(remove.map((id) => [id, addressesIn((configuration && memberOf(configuration, id as NodeId)) ?? {})]))
+  return concat(
+    ...remove.filter(isAdded).map(leave),
+    ...added.map(({ id, ...server }) => defer(() => groups.join({ ...former.get(id), ...addressesIn(server), id }))),
+    ...remove.filter((id) => !isAdded(id)).map(leave),
+    committed(groups, change),
+  ).pipe(catchError((error: unknown) => of(refusedByMap(error))))
+}
+
+const onlyMachines: NotRearranged = {
+  _tag: 'NotRearranged',
+  message:
+    'The map of the sharded store says which replicas vote: only add and remove machines. If a machine has moved, start each server with its ' +
+    'new addresses in --peers.',
+}
+
+/** Emits once, when the map's group has the machines. */
+const committed = ({ raft, map$ }: ShardedServer, { add = [], remove = [] }: Membership): Observable<ToldStage> => {
+  const added = add.map((server) => (typeof server === 'string' ? server : server.id))
+  return concat(raft.state$, unknownEnd$).pipe(
+    first((state) => {
+      const configuration = settledIn(state)
+      const ids: ReadonlyArray<string> = configuration === null ? [] : membersOf(configuration).map(({ id }) => id)
+      const isIn = (id: string): boolean => ids.includes(id) && present(map$)?.machines[id]?.isNew !== true
+      return ids.length > 0 && added.every(isIn) && remove.every((id) => added.includes(id) || !ids.includes(id))
+    }),
+    map(({ log }) => toldStage({ _tag: 'Committed', index: log.configurationIndex, configuration: log.configuration })),
+  )
+}

@@ -1,0 +1,114 @@
+import type { Store } from '../../../src/kv/store.js'
+import { byLabel, counter, gauge, histogram, type MetricFamily, ofGroup, raftFamilies } from '../../raft/server/metricFamilies.js'
+import type { Metrics } from '../../raft/server/metrics.js'
+import { processStartedAtMs } from '../../base/time/clock.js'
+import type { KvServer } from '../../kv/server/kvServer.js'
+import type { HttpContext } from './httpContext.js'
+import { hashAlarmsOf } from './outvoted.js'
+
+/** The Raft servers of a machine, and the stores of those that have one, in Prometheus' text format, version 0.0.4. */
+export const metricsText = (all: ReadonlyArray<Metrics>, stores: ReadonlyArray<KvServer>, context: HttpContext): string => {
+  const families = [
+    ...all.flatMap(raftFamilies),
+    ...stores.flatMap((one) => ofGroup(one.group, [...storeFamilies(one.store()), ...checkFamilies(one)])),
+  ]
+  return (
+    [...joined(families), alarmFamily(context), ...httpFamilies(context)].map((family) => textOf('rxraft_', family)).join('') +
+    processText()
+  )
+}
+
+/** Prometheus takes each name once, with the samples of all groups. */
+const joined = (families: ReadonlyArray<MetricFamily>): Iterable<MetricFamily> => {
+  const byName = new Map<string, MetricFamily>()
+  for (const family of families) {
+    const samples = byName.get(family.name)?.samples ?? []
+    byName.set(family.name, { ...family, samples: [...samples, ...family.samples] })
+  }
+  return byName.values()
+}
+
+/** The figures of this process alone. */
+export const processText = (): string =>
+  processFamilies()
+    .map((family) => textOf('', family))
+    .join('')
+
+const textOf = (prefix: string, { type, name, help, samples }: MetricFamily): string =>
+  [
+    `# HELP ${prefix}${name} ${help}`,
+    `# TYPE ${prefix}${name} ${type}`,
+    ...samples.map(({ suffix = '', labels, value }) => `${prefix}${name}${suffix}${labelled(labels)} ${value}`),
+    '',
+  ].join('\n')
+
+const escaped = (value: string): string => value.replaceAll('\\', '\\\\').replaceAll('"', '\\"').replaceAll('\n', '\\n')
+
+const labelled = (labels: Readonly<Record<string, string>>): string => {
+  const pairs = Object.entries(labels).map(([name, value]) => `${name}="${escaped(value)}"`)
+  return pairs.length === 0 ? '' : `{${pairs.join(',')}}`
+}
+
+const storeFamilies = ({ revision, compactRevision, keys, liveBytes, history, clients, alarms }: Store): ReadonlyArray<MetricFamily> => {
+  return [
+    gauge('kv_revision', 'The current revision of the store.', revision),
+    gauge('kv_compact_revision', 'The oldest revision that can still be read.', compactRevision),
+    gauge('kv_keys', 'Number of keys.', keys.size),
+    gauge('kv_live_bytes', 'Estimated memory of the current keys and values.', liveBytes),
+    gauge('kv_history_bytes', 'Estimated memory of older revisions.', history.bytes),
+    gauge('kv_sessions', 'Open client sessions.', clients.sessions.size),
+    gauge('kv_idempotency_keys', 'Idempotency keys that the store remembers.', clients.idempotencyKeys.size),
+    gauge('kv_disk_alarms', 'Servers that have reached their disk quota. Above 0, the cluster accepts only deletes.', alarms.length),
+  ]
+}
+
+const checkFamilies = (server: KvServer): ReadonlyArray<MetricFamily> => {
+  const { hashCheck } = server.store()
+  const hashes = hashCheck?.replicas.filter(({ hash }) => hash !== null).length ?? 0
+  return [
+    gauge('kv_hash_check_revision', 'The revision at which the replicas last compared their keys.', hashCheck?.revision ?? 0),
+    gauge('kv_hash_check_replicas', 'Replicas that have reported a hash for that revision.', hashes),
+    gauge('kv_outvoted', '1 while this replica does not serve, because a majority has other keys.', Number(server.isOutvoted())),
+  ]
+}
+
+const alarmFamily = (context: HttpContext): MetricFamily =>
+  gauge('hash_alarms', 'Groups on this server whose replicas have different states.', hashAlarmsOf(context).length)
+
+const httpFamilies = ({ counted, gateway, buffered, answerBudget, eventBudget }: HttpContext): ReadonlyArray<MetricFamily> => {
+  const { requests, forwarded, watches } = gateway.counts()
+  return [
+    counter('http_answers_total', 'HTTP responses, by status class.', byLabel('code', counted.answers)),
+    histogram(
+      'http_answer_duration_seconds',
+      'Time from the headers of a request to the end of its response, without watches.',
+      Object.entries(counted.answerTimes).map(([method, times]) => ({ labels: { method }, durations: times.durations })),
+    ),
+    gauge('http_requests', 'HTTP requests in flight.', requests),
+    counter('http_passed_on_total', 'Requests that this server forwarded to the leader.', forwarded),
+    gauge('http_buffered_bytes', 'Bytes of request bodies in memory.', buffered.bytes),
+    gauge('http_answer_bytes', 'Bytes of responses that wait to be sent.', answerBudget.bytes),
+    counter('http_answers_cut_total', 'Responses that were aborted because the client read too slowly.', counted.answersCut),
+    gauge('http_watches', 'Open watches.', watches),
+    counter('http_watches_cut_total', 'Watches that were closed because the client read too slowly.', counted.watchesCut),
+    gauge('http_watch_bytes', 'Bytes of large events that are being sent to watches.', eventBudget.bytes),
+    gauge('http_connections', 'Open client connections.', counted.connections),
+    counter(
+      'http_connections_refused_total',
+      'Client connections that were refused, by the limit that was reached.',
+      byLabel('bound', counted.connectionsRefused),
+    ),
+  ]
+}
+
+/** This process, under the names that all Prometheus clients use. */
+const processFamilies = (): ReadonlyArray<MetricFamily> => {
+  const { user, system } = process.cpuUsage()
+  const { rss, heapUsed } = process.memoryUsage()
+  return [
+    counter('process_cpu_seconds_total', 'CPU time of this process.', (user + system) / 1e6),
+    gauge('process_start_time_seconds', 'Start time of this process, in seconds since 1970.', processStartedAtMs() / 1_000),
+    gauge('process_resident_memory_bytes', 'Resident memory of this process.', rss),
+    gauge('nodejs_heap_size_used_bytes', 'Used JavaScript heap.', heapUsed),
+  ]
+}

@@ -1,0 +1,52 @@
+import type { AuthRefusal } from '../../../src/kv/auth/commands.js'
+import type { KvRefusal } from '../../../src/kv/result.js'
+import { type HttpAnswer, problem, soon } from '../../base/http/answer.js'
+import type { ClientBook } from '../../base/http/clientBook.js'
+import { indeterminate, type NotLeader } from '../../kv/gateway/outcome.js'
+import { refusalStatus, userStatus } from '../../kv/json/refusals.js'
+import { replyMessage } from '../../kv/reply.js'
+
+/* Answers for what the store refused, and for what had no answer. */
+
+export const refused = (refusal: KvRefusal): HttpAnswer => {
+  const { _tag, ...details } = refusal
+  if (_tag === 'AuthRefused') return refusedUser(refusal.reason, replyMessage(refusal))
+  const status = refusalStatus[_tag]
+  return problem(status, _tag, replyMessage(refusal), status === 429 ? soon : {}, details)
+}
+
+const refusedUser = (reason: AuthRefusal, message: string): HttpAnswer => {
+  const status = userStatus[reason]
+  if (status !== undefined) return problem(status, reason, message)
+  if (reason === 'UserEmpty') return problem(401, 'Unauthenticated', message, { 'www-authenticate': 'Bearer' })
+  return reason === 'AuthOldRevision' ? problem(503, 'AuthOldRevision', message, soon) : problem(403, 'Forbidden', message)
+}
+
+/**
+ * For another server or a client of ours: both know what to do. The requests of other clients are forwarded, or wait
+ * for a leader.
+ */
+export const misdirected = (notLeader: NotLeader, book: ClientBook): HttpAnswer => {
+  const { leader } = notLeader
+  const url = leader === null ? null : book.urlOf(leader)
+  return problem(421, 'NotLeader', replyMessage(notLeader), url === null ? {} : { 'rxraft-leader': url }, { leader })
+}
+
+export const noLeader = (waitedMs: number): HttpAnswer =>
+  problem(
+    503,
+    'NoLeader',
+    `No leader was found within ${waitedMs} ms, and nothing was done: check that a majority runs, and try again.`,
+    soon,
+  )
+
+/** For a server that has not read its disk yet, or that no longer runs. */
+export const notRunning = (): HttpAnswer => problem(503, 'NotRunning', 'The server behind this address is starting or has stopped.', soon)
+
+/** For a read. It changes nothing, so no doubt remains. */
+export const noAnswer = (waitedMs: number): HttpAnswer =>
+  problem(503, 'NoAnswer', `The read was not answered within ${waitedMs} ms: try again.`, soon)
+
+export const outcomeUnknown = (): HttpAnswer => problem(504, indeterminate._tag, replyMessage(indeterminate))
+
+export const noSuchPath = problem(404, 'NoSuchPath', 'There is no such path: docs/http.md lists those there are.')

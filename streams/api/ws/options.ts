@@ -1,0 +1,108 @@
+import type { Server as HttpServer } from 'node:http'
+import type { Server as HttpsServer } from 'node:https'
+import type { SchedulerLike } from 'rxjs'
+import { check, fn, having, list, optional, scheduler, text, whole } from '../../base/options/checks.js'
+import { withDefaults } from '../../base/options/given.js'
+import { InvalidOption } from '../../base/options/invalidOption.js'
+import { defaultClock } from '../../raft/server/options.js'
+import { warn } from '../../base/warn.js'
+
+/**
+ * The options of `serveStore`: a port of its own, or a server of yours.
+ *
+ * @example
+ * import { createServer } from 'node:http'
+ *
+ * const options: ServeStoreOptions = { port: 7501 }
+ * const beside: ServeStoreOptions = { server: createServer().listen(8080), path: '/store' }
+ * serveStore(store, options).subscribe()
+ */
+export interface ServeStoreOptions extends Partial<ServeStoreTuning> {
+  /** Port 0 takes any free port. */
+  readonly port?: number
+  /** A server for HTTP or HTTPS. It serves the page too, so the page needs no other address and no `corsOrigins`. */
+  readonly server?: HttpServer | HttpsServer
+}
+
+/**
+ * Who may connect to `serveStore`, and its bounds, with the defaults.
+ *
+ * @example
+ * const tuning: Partial<ServeStoreTuning> = {
+ *   host: '0.0.0.0', path: '/store', authenticate: (token) => token === 'f1a7c1e0b9d24d6e',
+ *   hostNames: ['todos.example.org'], corsOrigins: ['https://app.example.org'], maxConnections: 100,
+ *   maxMessageBytes: 1 << 16, maxBufferedBytes: 1 << 20, maxRingBytes: 4 << 20, heartbeatMs: 10_000, scheduler,
+ *   onTrouble: (trouble) => console.error(trouble),
+ * }
+ * serveStore(store, { port: 7501, ...tuning }).subscribe()
+ */
+export interface ServeStoreTuning {
+  /** Default 127.0.0.1. */
+  readonly host: string
+  /** The path of the address at which pages connect. Give one if `server` has other WebSockets too. Default: any. */
+  readonly path: string
+  /**
+   * Judges the `token` of a page. It is asked once for each connection. If it throws, the page is refused. Default:
+   * every page is let in.
+   */
+  readonly authenticate: (token: string | null) => boolean | Promise<boolean>
+  /** Other host names under which pages reach this server, as those of `kvHttp`. Default none. */
+  readonly hostNames: ReadonlyArray<string>
+  /** The origins of pages from elsewhere that may connect. Default none: only pages of the same host and port may. */
+  readonly corsOrigins: ReadonlyArray<string>
+  /** The most connections. The next one is refused. Default 1,000. */
+  readonly maxConnections: number
+  /** The longest message of a page. A command must fit in it. Default 64 KiB. */
+  readonly maxMessageBytes: number
+  /** What may wait in the connection of a slow page. After that it gets its changes later. Default 1 MiB. */
+  readonly maxBufferedBytes: number
+  /**
+   * The last changes, as text, for pages that come back or are behind. A page that is further behind gets the whole
+   * state. Default 4 MiB.
+   */
+  readonly maxRingBytes: number
+  /** Between two signs of life. A page that gives none in that time is cut off. Default 10,000. */
+  readonly heartbeatMs: number
+  /** Gets a sentence if a bug ends the connection of a page. The server goes on. Default: a warning on the console. */
+  readonly onTrouble: (trouble: string) => void
+  readonly scheduler: SchedulerLike
+}
+
+const defaults = {
+  host: '127.0.0.1',
+  hostNames: [],
+  corsOrigins: [],
+  authenticate: () => true,
+  maxConnections: 1_000,
+  maxMessageBytes: 1 << 16,
+  maxBufferedBytes: 1 << 20,
+  maxRingBytes: 4 << 20,
+  heartbeatMs: 10_000,
+  onTrouble: warn,
+}
+
+export type TunedServeStore = ReturnType<typeof tunedServeStore>
+
+/** The options with defaults. Throws `InvalidOption`. */
+export const tunedServeStore = (options: ServeStoreOptions) => {
+  const tuned = withDefaults({ ...defaults, scheduler: defaultClock }, options)
+  if ((tuned.port === undefined) === (tuned.server === undefined))
+    throw new InvalidOption('port', 'must be given, or else `server`, and never both')
+  check<ServeStoreOptions>(tuned, {
+    port: optional(whole(0, 65_535)),
+    server: optional(having('on', 'address')),
+    host: text,
+    path: optional(text),
+    authenticate: fn,
+    hostNames: list(text),
+    corsOrigins: list(text),
+    maxConnections: whole(),
+    maxMessageBytes: whole(1_024),
+    maxBufferedBytes: whole(),
+    maxRingBytes: whole(),
+    heartbeatMs: whole(),
+    onTrouble: fn,
+    scheduler,
+  })
+  return tuned
+}

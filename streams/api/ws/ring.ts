@@ -1,0 +1,78 @@
+import type { Place } from '../../store/page/messages.js'
+
+interface Item {
+  readonly place: Place
+  readonly text: string
+  readonly bytes: number
+}
+
+/**
+ * The last changes of a store, as texts. All pages read from it, so a page that is behind needs no queue of its own. A
+ * position is the number of changes before it.
+ *
+ *   changes    0 1 2 3 4 5 6
+ *   kept             3 4 5 6     `first` is 3, `end` is 7
+ */
+export class Ring {
+  private items: Item[] = []
+  private first = 0
+  private bytes = 0
+  /** The place of the change before the first that is kept. */
+  private before: Place | null = null
+
+  constructor(private readonly maxBytes: number) {}
+
+  get end(): number {
+    return this.first + this.items.length
+  }
+
+  /** The place of the last change; null if it is not known. */
+  get place(): Place | null {
+    return this.items.at(-1)?.place ?? this.before
+  }
+
+  /** At the bound the oldest changes go, an eighth of the bound at a time. */
+  add(place: Place, text: string): void {
+    const bytes = Buffer.byteLength(text)
+    this.items.push({ place, text, bytes })
+    this.bytes += bytes
+    if (this.bytes <= this.maxBytes) return
+    let gone = 0
+    while (this.bytes > (this.maxBytes / 8) * 7) this.bytes -= this.items[gone++]!.bytes
+    this.before = this.items[gone - 1]!.place
+    this.first += gone
+    this.items.splice(0, gone)
+  }
+
+  /** The state became another one, and no change leads to it. */
+  restart(): void {
+    this.first = this.end + 1
+    this.items = []
+    this.bytes = 0
+    this.before = null
+  }
+
+  has(position: number): boolean {
+    return position >= this.first
+  }
+
+  /** The changes from a position on, some of them: at least one, if there is one. */
+  from(position: number, maxBytes: number): ReadonlyArray<string> {
+    const texts: string[] = []
+    let bytes = 0
+    for (let i = position - this.first; i < this.items.length && bytes < maxBytes; i++) {
+      const item = this.items[i]!
+      texts.push(item.text)
+      bytes += item.bytes
+    }
+    return texts
+  }
+
+  /** The position after the change at a place; null if it is not known. */
+  after({ index, term }: Place): number | null {
+    const isThere = (place: Place | null): boolean => place !== null && place.index === index && place.term === term
+    if (isThere(this.before)) return this.first
+    const found = this.items.findLastIndex(({ place }) => isThere(place))
+    return found === -1 ? null : this.first + found + 1
+  }
+}

@@ -1,0 +1,145 @@
+import { randomBytes } from 'node:crypto'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { concatMap, filter, Observable, type Subscriber, Subscription, take } from 'rxjs'
+import type { WebSocket } from 'ws'
+import { type Objection, objectionTo } from '../../base/http/hosts.js'
+import { listenError } from '../../base/http/listenError.js'
+import type { Store } from '../../store/createStore.js'
+import { closeCodes } from '../../store/page/messages.js'
+import { partsOfStore, type StoreParts } from '../../store/parts.js'
+import type { StoreChange } from '../../store/replica.js'
+import { stateTextOf, textOf } from '../../store/text.js'
+import { type ServeStoreOptions, type TunedServeStore, tunedServeStore } from './options.js'
+import { Page } from './page.js'
+import { Ring } from './ring.js'
+import { SocketServer } from './socketServer.js'
+import { StateTexts } from './stateTexts.js'
+import { bugReporter } from '../../base/http/bugs.js'
+
+/**
+ * Where pages can connect.
+ *
+ * @example
+ * const urlOf = ({ host, port }: StoreListening) => `ws://${host}:${port}`
+ * serveStore(store, { port: 0 }).subscribe((listening) => console.log(urlOf(listening)))
+ */
+export interface StoreListening {
+  readonly host: string
+  readonly port: number
+}
+
+/**
+ * Serves a store to pages and other processes, which follow it with `connectStore`. Subscribing starts to listen and
+ * emits the address; unsubscribing breaks every connection, and so does the end of the store. Fails with a
+ * `KvHttpError` if it cannot listen. Throws `InvalidOption`.
+ *
+ * @example
+ * const serving = serveStore(store, { port: 7501, authenticate: (token) => token === 'f1a7c1e0b9d24d6e' })
+ * serving.subscribe(({ port }) => console.log(`pages connect to port ${port}`))
+ */
+export const serveStore = <S>(store: Store<S>, options: ServeStoreOptions): Observable<StoreListening> => {
+  const tuned = tunedServeStore(options)
+  const parts = partsOfStore(store)
+  return new Observable((subscriber) => subscriber.add(listen(parts, tuned, subscriber)))
+}
+
+const listen = (store: StoreParts, options: TunedServeStore, subscriber: Subscriber<StoreListening>): Subscription => {
+  const { host, port, path, maxConnections, maxMessageBytes, maxRingBytes, scheduler } = options
+  const living = new Subscription()
+  const ring = new Ring(maxRingBytes)
+  const texts = new StateTexts({ replica: () => store.replica$.value, ring, scheduler })
+  const reportBug = bugReporter(options.onTrouble)
+  const pages = new Set<Page>()
+  const own = options.server === undefined ? createServer((_, res) => res.writeHead(426).end('This port speaks WebSocket only.\n')) : null
+  const server = own ?? options.server!
+  const sockets = new SocketServer({
+    server,
+    ...(path === undefined ? {} : { path }),
+    maxPayload: maxMessageBytes,
+    verifyClient: () => sockets.clients.size < maxConnections + maxRefused,
+  })
+  sockets.on('connection', (socket, req) => {
+    const objection = objectionTo(req, options, { urls: () => [] })
+    if (objection !== null) return refuse(socket, closeCodes.pageRefused, objections[objection._tag])
+    if (store.isStopped$.value) return refuse(socket, closeCodes.noMajority, outvoted)
+    if (pages.size >= maxConnections) return refuse(socket, closeCodes.full, 'The server has maxConnections pages: come back later.')
+    const page = new Page(socket, { store, options, ring, texts, reportBug })
+    pages.add(page)
+    socket.on('close', () => pages.delete(page))
+  })
+  sockets.on('error', (error) => subscriber.error(listenError(error, { host, port: port ?? 0 })))
+  const tell = (): void => {
+    const { port: bound } = server.address() as AddressInfo
+    subscriber.next({ host, port: bound })
+  }
+  living.add(
+    store.replica$.subscribe(({ changes }) => {
+      remember(ring, changes)
+      for (const page of pages) page.pump()
+    }),
+  )
+  living.add(store.isStopped$.pipe(filter(Boolean)).subscribe(() => sockets.clients.forEach(sendAway)))
+  living.add(giveKey(store))
+  living.add(store.stopped$.subscribe(() => subscriber.complete()))
+  living.add(() => {
+    for (const socket of sockets.clients) socket.terminate()
+    sockets.close()
+    own?.close()
+  })
+  if (server.listening) tell()
+  else sockets.on('listening', tell)
+  if (own !== null) {
+    own.maxConnections = maxConnections + maxRefused
+    own.listen(port, host)
+  }
+  return living
+}
+
+const outvoted = 'The state of this server differs from that of the majority: ask another one.'
+
+/** A page of any release that cannot read a message asks the next server for the whole state. Its own is wrong. */
+const sendAway = (socket: WebSocket): void => {
+  socket.send('{"_tag":"Outvoted"}', () => undefined)
+  refuse(socket, closeCodes.noMajority, outvoted)
+}
+
+/** Pages that were refused and have not left. Beyond that, a page is not told why. */
+const maxRefused = 16
+
+/** For the developer of the page. A close frame has room for 123 bytes. */
+const objections: Readonly<Record<Objection['_tag'], string>> = {
+  BadHost: 'The header host is no host name.',
+  UnknownHost: 'The server does not know itself by this host name: add it to hostNames.',
+  ForeignOrigin: 'Pages of this origin may not connect: serve the page from here, or add its origin to corsOrigins.',
+}
+
+/** A browser tells a page nothing about a WebSocket that was refused. So it is opened, and closed with the reason. */
+const refuse = (socket: WebSocket, code: number, reason: string): void => {
+  socket.on('error', () => undefined)
+  socket.close(code, reason)
+}
+
+/** The first server that serves pages gives the log a key for their sessions. */
+const giveKey = ({ replica$, carry }: StoreParts): Subscription =>
+  replica$
+    .pipe(
+      filter(({ version }) => version > 0),
+      take(1),
+      filter(({ pagesKey }) => pagesKey === null),
+      concatMap(() => carry(textOf({ _tag: 'PagesKey', key: randomBytes(32).toString('base64url') }))),
+    )
+    .subscribe()
+
+/** Puts the changes into the ring: those of one entry as one text. */
+const remember = (ring: Ring, changes: ReadonlyArray<StoreChange>): void => {
+  let end = 0
+  while (end < changes.length) {
+    const begin = end
+    const { index, term, command, session, serial } = changes[begin]!
+    while (changes[end]?.index === index) end++
+    const patches = changes.slice(begin, end).flatMap((change) => change.patches)
+    if (command === null) ring.restart()
+    else ring.add({ index, term: term! }, stateTextOf({ place: { index, term }, batch: { session, serial }, patches }))
+  }
+}
