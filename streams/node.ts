@@ -3,7 +3,7 @@
  *
  * @module rxraft/node
  */
-export type { KvUser, Right } from './kv/access.js'
+export type { KvUser, Right } from './kv/auth/access.js'
 export { flightRecorder, type FlightRecorderOptions } from './recorder/flightRecorder.js'
 export { diskState, type DiskStateOptions } from './kv/disk/diskState.js'
 export { kvHttp, type KvListening } from './api/rest/http.js'

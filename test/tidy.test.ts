@@ -105,7 +105,7 @@ const rules: ReadonlyArray<Rule> = [
               'streams/raft/network',
               'streams/raft/storage',
               'streams/recorder',
-              'streams/former/peers',
+              'streams/kv/former/peers',
               'streams/base/http',
               'streams/kv',
               'streams/base/tls',

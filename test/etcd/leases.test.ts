@@ -3,12 +3,12 @@ import { asapScheduler, BehaviorSubject, NEVER, of, Subject } from 'rxjs'
 import { commandVersion } from '../../src/kv/versions.js'
 import { historyId } from '../../src/kv/ids.js'
 import { emptyStore } from '../../src/kv/store.js'
-import { Access } from '../../streams/kv/access.js'
+import { Access } from '../../streams/kv/auth/access.js'
 import type { EtcdContext } from '../../streams/api/etcd/context.js'
 import { protobuf } from '../../streams/api/etcd/grpc.js'
 import { leaseRequest } from '../../streams/api/etcd/messages/lease.js'
 import { leaseService } from '../../streams/api/etcd/services/lease.js'
-import { storeUsers } from '../../streams/kv/storeUsers.js'
+import { storeUsers } from '../../streams/kv/auth/storeUsers.js'
 
 /** The service, where `answers` has a renewal under way each. */
 const leases = (maxLeases: number) => {

@@ -8,7 +8,7 @@ import { headerResponse, putRequest, putResponse, rangeRequest, rangeResponse } 
 import * as maintenance from '../../streams/api/etcd/messages/maintenance.js'
 import { lockRequest, lockResponse } from '../../streams/api/etcd/messages/turns.js'
 import { watchRequest, watchResponse } from '../../streams/api/etcd/messages/watch.js'
-import type { KvUser } from '../../streams/kv/access.js'
+import type { KvUser } from '../../streams/kv/auth/access.js'
 import { createKvServer } from '../../streams/kv/server/kvServer.js'
 import { memoryNetwork } from '../../streams/raft/network/memory/memoryNetwork.js'
 import { memoryStorage } from '../../streams/raft/storage/memory/memoryStorage.js'

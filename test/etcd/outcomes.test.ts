@@ -5,7 +5,7 @@ import { key } from '../../src/kv/key.js'
 import { allKeys } from '../../src/kv/part.js'
 import { logIndex, nodeId } from '../../src/raft/ids.js'
 import { type Configuration, votersOnly } from '../../src/raft/state/configuration.js'
-import { Access } from '../../streams/kv/access.js'
+import { Access } from '../../streams/kv/auth/access.js'
 import { carryOut, type EtcdContext, idOf, idsOf } from '../../streams/api/etcd/context.js'
 import { type Call, protobuf } from '../../streams/api/etcd/grpc.js'
 import {

@@ -4,7 +4,7 @@ import { BehaviorSubject, identity, NEVER, Subject, VirtualTimeScheduler, of } f
 import { noAuth } from '../../src/kv/auth/state.js'
 import { revision } from '../../src/kv/ids.js'
 import { key } from '../../src/kv/key.js'
-import { Access } from '../../streams/kv/access.js'
+import { Access } from '../../streams/kv/auth/access.js'
 import type { EtcdContext } from '../../streams/api/etcd/context.js'
 import { protobuf } from '../../streams/api/etcd/grpc.js'
 import { event } from '../../streams/api/etcd/messages/kv.js'

@@ -2,11 +2,11 @@ import { expect, it } from '@jest/globals'
 import { BehaviorSubject, of, VirtualTimeScheduler } from 'rxjs'
 import { historyId } from '../../src/kv/ids.js'
 import { emptyStore } from '../../src/kv/store.js'
-import { Access } from '../../streams/kv/access.js'
+import { Access } from '../../streams/kv/auth/access.js'
 import type { EtcdContext } from '../../streams/api/etcd/context.js'
 import { protobuf } from '../../streams/api/etcd/grpc.js'
 import { wholeStore } from '../../streams/api/etcd/services/wholeStore.js'
-import { storeUsers } from '../../streams/kv/storeUsers.js'
+import { storeUsers } from '../../streams/kv/auth/storeUsers.js'
 
 it('a client that takes nothing loses its snapshot, and the next one gets its own', () => {
   const scheduler = new VirtualTimeScheduler()

@@ -6,8 +6,8 @@ import { anonymous } from '../../src/kv/command.js'
 import { key } from '../../src/kv/key.js'
 import { encodeRequest } from '../../src/kv/requestCodec.js'
 import { emptyStore, type Store } from '../../src/kv/store.js'
-import { fits, hashOf } from '../../streams/kv/passwords.js'
-import { tokenFor, userOf } from '../../streams/kv/tokens.js'
+import { fits, hashOf } from '../../streams/kv/auth/passwords.js'
+import { tokenFor, userOf } from '../../streams/kv/auth/tokens.js'
 
 const [root, ann] = [key('root'), key('ann')]
 const after = (store: Store, ...changes: ReadonlyArray<AuthChange>): Store =>

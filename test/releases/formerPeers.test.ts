@@ -3,7 +3,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import type { AddressInfo } from 'node:net'
 import { filter, firstValueFrom, lastValueFrom, NEVER, type Observable, of, tap, toArray } from 'rxjs'
 import { noMembers } from '../../src/raft/state/configuration.js'
-import { peersOverHttp } from '../../streams/former/peers/peersOverHttp.js'
+import { peersOverHttp } from '../../streams/kv/former/peers/peersOverHttp.js'
 import { Connector } from '../../streams/base/http/connector.js'
 import { createKvServer } from '../../streams/kv/server/kvServer.js'
 import { memoryStorage } from '../../streams/raft/storage/memory/memoryStorage.js'

@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net'
 import { TLSSocket } from 'node:tls'
 import { keyOfName } from '../../kv/text.js'
-import { tokenFor } from '../../kv/tokens.js'
+import { tokenFor } from '../../kv/auth/tokens.js'
 import { wallNowOf } from '../../base/time/clock.js'
 import type { EtcdContext } from './context.js'
 import type { Methods } from './grpc.js'

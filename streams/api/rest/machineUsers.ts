@@ -3,7 +3,7 @@ import { noAuth } from '../../../src/kv/auth/state.js'
 import { present } from '../../base/rx/present.js'
 import type { ShardedServer } from '../../shards/shardedServer.js'
 import { authIn } from '../../shards/users.js'
-import type { WithUsers } from '../../kv/storeUsers.js'
+import type { WithUsers } from '../../kv/auth/storeUsers.js'
 
 /**
  * The users as the map of a sharded store has them. Each machine has the map, so this says who may operate a machine,

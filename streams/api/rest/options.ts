@@ -5,7 +5,7 @@ import { check, flag, fn, having, list, orNull, record, scheduler, text, whole }
 import { withDefaults } from '../../base/options/given.js'
 import { InvalidOption } from '../../base/options/invalidOption.js'
 import { defaultClock } from '../../raft/server/options.js'
-import { checkUsers, type KvUser } from '../../kv/access.js'
+import { checkUsers, type KvUser } from '../../kv/auth/access.js'
 import type { ShardedServer } from '../../shards/shardedServer.js'
 import type { KvServer } from '../../kv/server/kvServer.js'
 import { warn } from '../../base/warn.js'

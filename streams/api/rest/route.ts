@@ -2,7 +2,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Observable } from 'rxjs'
 import type { HttpAnswer } from '../../base/http/answer.js'
 import { reply } from '../../base/http/send.js'
-import type { Right } from '../../kv/access.js'
+import type { Right } from '../../kv/auth/access.js'
 import type { HttpContext } from './httpContext.js'
 import { subscribeFor } from '../../base/http/requestScope.js'
 

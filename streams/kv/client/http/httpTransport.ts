@@ -1,7 +1,7 @@
 import { map, type ObservableInput } from 'rxjs'
 import { check, orNull, text, whole } from '../../../base/options/checks.js'
 import { withDefaults } from '../../../base/options/given.js'
-import { readsHistory } from '../../../former/registered.js'
+import { readsHistory } from '../../former/registered.js'
 import { encodeRequests } from '../../batchCodec.js'
 import { checkCredentials, type Credentials } from '../../../base/tls/credentials.js'
 import type { ReadOptions } from '../../../raft/sinks/reads.js'

@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto'
-import { isRead, type KvCommand } from '../../src/kv/command.js'
+import { isRead, type KvCommand } from '../../../src/kv/command.js'
 import type { Subscription } from 'rxjs'
-import { type Check, list, oneOf, record, text } from '../base/options/checks.js'
-import { type Renewable, renewals } from '../base/tls/credentials.js'
+import { type Check, list, oneOf, record, text } from '../../base/options/checks.js'
+import { type Renewable, renewals } from '../../base/tls/credentials.js'
 
 /*
  * The rights of users. Every face of the store asks here, so that all have the same answer.

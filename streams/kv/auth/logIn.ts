@@ -1,8 +1,8 @@
 import { defer, map, type Observable, of } from 'rxjs'
 import { either } from 'fp-ts'
-import type { Store } from '../../src/kv/store.js'
+import type { Store } from '../../../src/kv/store.js'
 import { fits } from './passwords.js'
-import { keyOfName } from './text.js'
+import { keyOfName } from '../text.js'
 import { tokenFor } from './tokens.js'
 
 /** A user who says who it is. */

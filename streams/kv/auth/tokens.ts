@@ -1,8 +1,8 @@
 import { createHmac, timingSafeEqual } from 'node:crypto'
-import type { RequestUser } from '../../src/kv/auth/commands.js'
-import { type Auth, editionOf } from '../../src/kv/auth/state.js'
-import { bytesOfKey, type Key, keyOfBytes } from '../../src/kv/key.js'
-import type { Store } from '../../src/kv/store.js'
+import type { RequestUser } from '../../../src/kv/auth/commands.js'
+import { type Auth, editionOf } from '../../../src/kv/auth/state.js'
+import { bytesOfKey, type Key, keyOfBytes } from '../../../src/kv/key.js'
+import type { Store } from '../../../src/kv/store.js'
 
 /*
  * Tokens of the users in the store. A token names a user, and a key in the store signs it. So every server can check

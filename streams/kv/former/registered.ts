@@ -1,5 +1,5 @@
-import { encodeReplies } from '../kv/batchCodec.js'
-import type { KvReply } from '../kv/reply.js'
+import { encodeReplies } from '../batchCodec.js'
+import type { KvReply } from '../reply.js'
 
 /** A client that sends this reads the history in the answer to `Register`. */
 export const readsHistory = { 'rxraft-client': '2' } as const

@@ -18,14 +18,14 @@ import {
   timeout,
   timer,
 } from 'rxjs'
-import type { RequestUser } from '../../src/kv/auth/commands.js'
-import { type RefusalOfRange, refusalToRead } from '../../src/kv/auth/rights.js'
-import { type Auth, editionOf } from '../../src/kv/auth/state.js'
-import type { KeyRange } from '../../src/kv/key.js'
-import { refusalMessage } from '../../src/kv/result.js'
-import type { Store } from '../../src/kv/store.js'
-import { wallNowOf } from '../base/time/clock.js'
-import { WatchError } from './watchError.js'
+import type { RequestUser } from '../../../src/kv/auth/commands.js'
+import { type RefusalOfRange, refusalToRead } from '../../../src/kv/auth/rights.js'
+import { type Auth, editionOf } from '../../../src/kv/auth/state.js'
+import type { KeyRange } from '../../../src/kv/key.js'
+import { refusalMessage } from '../../../src/kv/result.js'
+import type { Store } from '../../../src/kv/store.js'
+import { wallNowOf } from '../../base/time/clock.js'
+import { WatchError } from '../watchError.js'
 import { editionIn, userOf } from './tokens.js'
 
 /** Where users and roles are replicated: the store of a group, or the map of a sharded store. */
