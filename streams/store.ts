@@ -5,7 +5,7 @@
  * @module rxraft/store
  */
 export type { StoreCommand } from '../src/store/entry.js'
-export type { HashAlarm } from './hashCheck/alarm.js'
+export type { HashAlarm } from './kv/hashCheck/alarm.js'
 export { createStore, type Store } from './store/createStore.js'
 export { Dispatched, DispatchError, type DispatchEvent, type DispatchFailure } from './store/dispatch.js'
 export {

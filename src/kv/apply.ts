@@ -7,7 +7,7 @@ import { type Caller, type CompareAndSet, type Delete, isRead, type KvCommand, t
 import { compact } from './compaction.js'
 import { crc32 } from '../crc32.js'
 import { changesOf, type Edit, isChange } from './edit.js'
-import { checkAfter } from './hashCheck.js'
+import { checkAfter } from './hashCheck/commands.js'
 import { beginHistory, isOther } from './histories.js'
 import { givingUp } from './giveUp.js'
 import type { Change } from './keyValue.js'

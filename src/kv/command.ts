@@ -1,4 +1,4 @@
-import type { HashCommand } from '../hashCheck/hashCheck.js'
+import type { HashCommand } from './hashCheck/hashCheck.js'
 import type { Decline, SetAlarm } from './alarmCommands.js'
 import type { ChangeAuth, RequestUser } from './auth/commands.js'
 import type { Compare } from './compare.js'

@@ -1,4 +1,4 @@
-export type { CheckHashes, ReportHash } from '../hashCheck/hashCheck.js'
+export type { CheckHashes, ReportHash } from './hashCheck/hashCheck.js'
 export type { Decline, SetAlarm } from './alarmCommands.js'
 export { apply, applyAll, type CommandEntry, type KvApplied } from './apply.js'
 export type { AuthChange, AuthRefusal, ChangeAuth, Permission, RequestUser } from './auth/commands.js'

@@ -1,6 +1,6 @@
 import { type Auth, noAuth } from './auth/state.js'
 import type { Edit, Sweep } from './edit.js'
-import type { KeysCheck } from './hashCheck.js'
+import type { KeysCheck } from './hashCheck/commands.js'
 import { append, dropBelow, emptyHistory, firstThatFits, type History } from './history.js'
 import { type HistoryId, nextRevision, type Revision, revision } from './ids.js'
 import type { Key, KeyRange } from './key.js'

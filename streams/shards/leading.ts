@@ -1,5 +1,5 @@
 import { concat, distinctUntilChanged, EMPTY, filter, map, merge, mergeMap, type Observable, type SchedulerLike, skip, timer } from 'rxjs'
-import { isOutvoted } from '../../src/hashCheck/hashCheck.js'
+import { isOutvoted } from '../../src/kv/hashCheck/hashCheck.js'
 import { editionOf } from '../../src/kv/auth/state.js'
 import { anonymous } from '../../src/kv/command.js'
 import { hasKeysWith } from '../../src/kv/giveUp.js'

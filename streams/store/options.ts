@@ -1,4 +1,4 @@
-import { defaultHashCheckMs } from '../hashCheck/checking.js'
+import { defaultHashCheckMs } from '../kv/hashCheck/checking.js'
 import { check, type Check, flag, orNull, record, whole } from '../base/options/checks.js'
 import { checkedStep } from '../../src/raft/invariants.js'
 import { withDefaults } from '../base/options/given.js'

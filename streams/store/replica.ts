@@ -1,7 +1,7 @@
 import type { Patch } from 'immer'
 import * as either from '../../src/either.js'
 import { crc32 } from '../../src/crc32.js'
-import { beginCheck, type HashCheck, type HashCommand, withReport } from '../../src/hashCheck/hashCheck.js'
+import { beginCheck, type HashCheck, type HashCommand, withReport } from '../../src/kv/hashCheck/hashCheck.js'
 import { serial, type SessionId, sessionId } from '../../src/kv/ids.js'
 import { defaultLimits } from '../../src/kv/limits.js'
 import { emptyList } from '../../src/kv/sortedList.js'

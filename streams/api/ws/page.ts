@@ -16,7 +16,7 @@ import {
   timer,
 } from 'rxjs'
 import type { RawData, WebSocket } from 'ws'
-import { isAlarmed } from '../../../src/hashCheck/hashCheck.js'
+import { isAlarmed } from '../../../src/kv/hashCheck/hashCheck.js'
 import { Serial, sessionId } from '../../../src/kv/ids.js'
 import { defaultLimits } from '../../../src/kv/limits.js'
 import { type BatchName, closeCodes, messageIn, PageMessage, type ServerMessage } from '../../store/page/messages.js'

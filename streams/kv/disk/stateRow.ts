@@ -1,7 +1,7 @@
 import { Writer } from '../../../src/kv/bytes.js'
 import { natural, struct } from '../../../src/kv/codec.js'
 import type { Revision } from '../../../src/kv/ids.js'
-import { keysCheckCodec } from '../../../src/kv/hashCheck.js'
+import { keysCheckCodec } from '../../../src/kv/hashCheck/commands.js'
 import { headCodec, type StoreHead } from '../../../src/kv/head.js'
 import type { Term } from '../../../src/raft/ids.js'
 import { storageError } from '../../raft/storage/disk/errors.js'

@@ -5,8 +5,8 @@ import { encodeRequest } from '../../../src/kv/requestCodec.js'
 import type { InSlices } from '../../../src/kv/slices.js'
 import type { Store } from '../../../src/kv/store.js'
 import { versionOf } from '../../../src/kv/versions.js'
-import type { Advice } from '../../hashCheck/alarm.js'
-import { type HashChecks, hashChecks, type HashChecksOptions } from '../../hashCheck/hashChecks.js'
+import type { Advice } from '../hashCheck/alarm.js'
+import { type HashChecks, hashChecks, type HashChecksOptions } from '../hashCheck/hashChecks.js'
 import { present } from '../../base/rx/present.js'
 
 export interface KeyChecksOptions extends Pick<

@@ -1,7 +1,7 @@
 import type { KvLimits } from '../../../src/kv/limits.js'
 import type { KvResult } from '../../../src/kv/result.js'
 import { checkedStep } from '../../../src/raft/invariants.js'
-import { defaultHashCheckMs } from '../../hashCheck/checking.js'
+import { defaultHashCheckMs } from '../hashCheck/checking.js'
 import { check, type Check, fn, orNull, record, whole } from '../../base/options/checks.js'
 import { withDefaults } from '../../base/options/given.js'
 import { defaultClock, type RaftOptions } from '../../raft/server/options.js'

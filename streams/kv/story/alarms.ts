@@ -1,5 +1,5 @@
 import { distinctUntilChanged, from, map, merge, mergeMap, type Observable, pairwise, skipWhile, startWith } from 'rxjs'
-import type { HashAlarm } from '../../hashCheck/alarm.js'
+import type { HashAlarm } from '../hashCheck/alarm.js'
 import type { ShardedServer } from '../../shards/shardedServer.js'
 import type { KvServer } from '../server/kvServer.js'
 import type { Happened } from './happened.js'

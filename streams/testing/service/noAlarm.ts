@@ -1,6 +1,6 @@
 import type { Observable } from 'rxjs'
-import { isAlarmed } from '../../../src/hashCheck/hashCheck.js'
-import type { HashChecked } from '../../hashCheck/checking.js'
+import { isAlarmed } from '../../../src/kv/hashCheck/hashCheck.js'
+import type { HashChecked } from '../../kv/hashCheck/checking.js'
 import type { SimulationContext } from '../simulate/context.js'
 
 /** No fault of a simulation makes replicas differ. So the run fails if any store ever says so, however briefly. */

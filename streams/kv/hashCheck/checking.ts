@@ -18,14 +18,14 @@ import {
   take,
   timer,
 } from 'rxjs'
-import { type CheckHashes, type HashCheck, type HashCommand, isAlarmed, isSameReplica } from '../../src/hashCheck/hashCheck.js'
-import type { InSlices } from '../../src/kv/slices.js'
-import type { NodeId } from '../../src/raft/ids.js'
-import { answers } from '../../src/raft/rules/checkQuorum.js'
-import { type Configuration, membersOf, voterSets } from '../../src/raft/state/configuration.js'
-import { leads } from '../../src/raft/state/server.js'
-import { present } from '../base/rx/present.js'
-import type { Raft } from '../raft/server/raftServer.js'
+import { type CheckHashes, type HashCheck, type HashCommand, isAlarmed, isSameReplica } from '../../../src/kv/hashCheck/hashCheck.js'
+import type { InSlices } from '../../../src/kv/slices.js'
+import type { NodeId } from '../../../src/raft/ids.js'
+import { answers } from '../../../src/raft/rules/checkQuorum.js'
+import { type Configuration, membersOf, voterSets } from '../../../src/raft/state/configuration.js'
+import { leads } from '../../../src/raft/state/server.js'
+import { present } from '../../base/rx/present.js'
+import type { Raft } from '../../raft/server/raftServer.js'
 import { paced } from './paced.js'
 
 /** The state of a state machine that takes part in hash checks. */

@@ -1,6 +1,6 @@
 import { Observable, type SchedulerLike, type Subscription } from 'rxjs'
-import type { InSlices } from '../../src/kv/slices.js'
-import { wallNowOf } from '../base/time/clock.js'
+import type { InSlices } from '../../../src/kv/slices.js'
+import { wallNowOf } from '../../base/time/clock.js'
 
 /** A pause is so many times as long as the work before it. */
 const pauseFactor = 9

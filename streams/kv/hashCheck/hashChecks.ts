@@ -14,12 +14,12 @@ import {
   takeUntil,
   tap,
 } from 'rxjs'
-import { isOutvoted } from '../../src/hashCheck/hashCheck.js'
-import { membersOf } from '../../src/raft/state/configuration.js'
-import { IterableObservable } from '../base/rx/iterable.js'
-import { present } from '../base/rx/present.js'
-import type { Raft } from '../raft/server/raftServer.js'
-import { warn } from '../base/warn.js'
+import { isOutvoted } from '../../../src/kv/hashCheck/hashCheck.js'
+import { membersOf } from '../../../src/raft/state/configuration.js'
+import { IterableObservable } from '../../base/rx/iterable.js'
+import { present } from '../../base/rx/present.js'
+import type { Raft } from '../../raft/server/raftServer.js'
+import { warn } from '../../base/warn.js'
 import { type Advice, alarmOf, type HashAlarm } from './alarm.js'
 import { checking, type CheckingOptions, type HashChecked } from './checking.js'
 import { handingOver } from './outvoted.js'

@@ -1,4 +1,4 @@
-import { type HashCheck, isSameReplica, type ReplicaName } from '../../src/hashCheck/hashCheck.js'
+import { type HashCheck, isSameReplica, type ReplicaName } from '../../../src/kv/hashCheck/hashCheck.js'
 
 /**
  * Replicas that have applied the same log have different states (docs/hash-checks.md).

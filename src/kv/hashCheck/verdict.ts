@@ -1,4 +1,4 @@
-import { isQuorum } from '../raft/quorum.js'
+import { isQuorum } from '../../raft/quorum.js'
 
 /**
  * What the hashes say about a replica:

@@ -1,7 +1,7 @@
-import { beginCheck, type CheckedReplica, type HashCheck, type HashCommand, withReport } from '../hashCheck/hashCheck.js'
-import type { Standing } from '../hashCheck/verdict.js'
-import { array, ascii, flag, natural, naturalOrNull, nullable, oneOf, struct } from './codec.js'
-import type { Revision } from './ids.js'
+import { beginCheck, type CheckedReplica, type HashCheck, type HashCommand, withReport } from './hashCheck.js'
+import type { Standing } from './verdict.js'
+import { array, ascii, flag, natural, naturalOrNull, nullable, oneOf, struct } from '../codec.js'
+import type { Revision } from '../ids.js'
 
 /** The last hash check of a store. */
 export interface KeysCheck extends HashCheck {

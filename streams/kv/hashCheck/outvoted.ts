@@ -1,13 +1,13 @@
 import { defer, EMPTY, filter, ignoreElements, type Observable, repeat, type SchedulerLike, subscribeOn, timer } from 'rxjs'
-import { type HashCheck, isOutvoted } from '../../src/hashCheck/hashCheck.js'
-import type { NodeId } from '../../src/raft/ids.js'
-import { isSilent } from '../../src/raft/rules/checkQuorum.js'
-import { voterSets } from '../../src/raft/state/configuration.js'
-import type { Server } from '../../src/raft/state/server.js'
-import { whileLeading } from '../kv/server/leaderWork.js'
-import type { Network } from '../raft/network/network.js'
-import { present } from '../base/rx/present.js'
-import type { Raft } from '../raft/server/raftServer.js'
+import { type HashCheck, isOutvoted } from '../../../src/kv/hashCheck/hashCheck.js'
+import type { NodeId } from '../../../src/raft/ids.js'
+import { isSilent } from '../../../src/raft/rules/checkQuorum.js'
+import { voterSets } from '../../../src/raft/state/configuration.js'
+import type { Server } from '../../../src/raft/state/server.js'
+import { whileLeading } from '../server/leaderWork.js'
+import type { Network } from '../../raft/network/network.js'
+import { present } from '../../base/rx/present.js'
+import type { Raft } from '../../raft/server/raftServer.js'
 
 /*
  * The Raft server of an outvoted replica. Its log is whole, so it goes on to vote and to acknowledge entries. It may
