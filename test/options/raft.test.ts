@@ -20,7 +20,7 @@ import { bootstrap, type Bootstrap } from '../../streams/raft/storage/disk/boots
 import { bootstrapToJoin, type BootstrapToJoin } from '../../streams/raft/storage/disk/bootstrapToJoin.js'
 import { type DiskOptions, diskStorage } from '../../streams/raft/storage/disk/diskStorage.js'
 import { nodeFileSystem } from '../../streams/raft/storage/disk/fileSystem.js'
-import { recoverCluster, type Recovery } from '../../streams/raft/storage/disk/recoverCluster.js'
+import { recoverCluster, type Recovery } from '../../streams/shards/recovery/recoverCluster.js'
 import { memoryStorage, type MemoryStorageOptions } from '../../streams/raft/storage/memory/memoryStorage.js'
 import { createClock, realClock } from '../../streams/base/time/clock.js'
 import { bytes } from '../../streams/raft/wire/codec.js'

@@ -9,7 +9,7 @@ import { givenBy, keptBy, mapMembersChange, membersChange, successor } from '../
 import type { ShardMap } from '../../src/shards/map.js'
 import { stepsBetween } from '../../src/shards/steps.js'
 import type { StoreCommand } from '../../src/store/entry.js'
-import { Shards, shardsOf } from '../../streams/kv/json/shards.js'
+import { Shards, shardsOf } from '../../streams/shards/json.js'
 import { keyOfName } from '../../streams/kv/text.js'
 import { membershipRequest } from '../../streams/raft/server/membershipRequest.js'
 import { serverOn } from '../../streams/shards/mapLeading.js'

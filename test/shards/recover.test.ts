@@ -21,7 +21,7 @@ import { newerUsers } from '../../streams/shards/users.js'
 import { bootstrapWith } from '../../streams/raft/storage/disk/bootstrapWith.js'
 import { diskStorage } from '../../streams/raft/storage/disk/diskStorage.js'
 import { readOtherGroups } from '../../streams/raft/storage/disk/holdings.js'
-import { recoverCluster } from '../../streams/raft/storage/disk/recoverCluster.js'
+import { recoverCluster } from '../../streams/shards/recovery/recoverCluster.js'
 import { right } from '../kv/right.js'
 
 let cwd: string

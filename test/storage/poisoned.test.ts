@@ -8,7 +8,7 @@ import { leaderAmong } from '../../streams/raft/server/leaderAmong.js'
 import { memoryNetwork } from '../../streams/raft/network/memory/memoryNetwork.js'
 import { bootstrapToJoin } from '../../streams/raft/storage/disk/bootstrapToJoin.js'
 import { diskStorage } from '../../streams/raft/storage/disk/diskStorage.js'
-import { recoverCluster } from '../../streams/raft/storage/disk/recoverCluster.js'
+import { recoverCluster } from '../../streams/shards/recovery/recoverCluster.js'
 import { remembering } from '../streams/remembering.js'
 import { command, dataDirectory, done, found, hardState, hasty, persist, pointer, temporaryDirectory, withDisk } from './support.js'
 

@@ -7,7 +7,7 @@ import { votersOnly, withIncarnations } from '../../src/raft/state/configuration
 import type { Persist, SnapshotPointer } from '../../src/raft/effect.js'
 import { configurationEntry, noopEntry } from '../../src/raft/state/entry.js'
 import { type Incarnation, maxTerm, maxTermLead, nodeId, term } from '../../src/raft/ids.js'
-import { recoverCluster, type RecoveredCluster, type Recovery } from '../../streams/raft/storage/disk/recoverCluster.js'
+import { recoverCluster, type RecoveredCluster, type Recovery } from '../../streams/shards/recovery/recoverCluster.js'
 import { type DiskStorage, diskStorage, type OpenDisk } from '../../streams/raft/storage/disk/diskStorage.js'
 import type { FileSystem } from '../../streams/raft/storage/disk/fileSystem.js'
 import { handlesOn, readWhole } from '../../streams/raft/storage/disk/handles.js'

@@ -4,7 +4,7 @@ import { type Configuration, noMembers } from '../../../src/raft/state/configura
 import { wallNowOf } from '../../base/time/clock.js'
 import { Feed, type News, settle } from '../../kv/dashboard/feed.js'
 import type { Dashboard } from '../../kv/dashboard/state.js'
-import { shardsOf } from '../../kv/json/shards.js'
+import { shardsOf } from '../../shards/json.js'
 import { randomId } from '../../kv/randomId.js'
 import { toldByAlarms } from '../../kv/story/alarms.js'
 import { note } from '../../kv/story/happened.js'

@@ -1,5 +1,5 @@
 import * as t from 'io-ts'
-import type { Shards } from '../json/shards.js'
+import type { Shards } from '../../shards/json.js'
 import type { Note } from '../story/happened.js'
 
 const Durations = t.strict({

@@ -1,12 +1,12 @@
 import { concatMap, defer, filter, from, last, map, mergeMap, type Observable, of, toArray } from 'rxjs'
-import { rootGroup } from '../../../../src/kv/part.js'
-import { type Configuration, isVoter } from '../../../../src/raft/state/configuration.js'
-import { groupIn, mapGroup, type ShardMap } from '../../../../src/shards/map.js'
-import { storedMap } from '../../../shards/storedMap.js'
-import type { HostStorage } from '../hostStorage.js'
-import type { DiskStorage } from './diskStorage.js'
-import { groupOnDisk, type Holdings, holdingsOf, readHoldings } from './holdings.js'
-import { lastly } from './lastly.js'
+import { rootGroup } from '../../../src/kv/part.js'
+import { type Configuration, isVoter } from '../../../src/raft/state/configuration.js'
+import { groupIn, mapGroup, type ShardMap } from '../../../src/shards/map.js'
+import { storedMap } from '../storedMap.js'
+import type { HostStorage } from '../../raft/storage/hostStorage.js'
+import type { DiskStorage } from '../../raft/storage/disk/diskStorage.js'
+import { groupOnDisk, type Holdings, holdingsOf, readHoldings } from '../../raft/storage/disk/holdings.js'
+import { lastly } from '../../raft/storage/disk/lastly.js'
 
 /** The groups of a data directory from which a new cluster can begin. */
 export interface Usable {
