@@ -21,7 +21,7 @@ import {
 import { join } from 'node:path'
 import { urlAt } from '../../streams/base/http/connector.js'
 import { kvHttp } from '../../streams/api/rest/http.js'
-import { hashEventsOfGroups } from '../../streams/kv/story/alarms.js'
+import { hashEventsOfGroups } from '../../streams/api/eventLog/alarms.js'
 import type { TcpNetworkOptions } from '../../streams/raft/network/tcp/options.js'
 import { type TcpNetwork, tcpNetwork } from '../../streams/raft/network/tcp/tcpNetwork.js'
 import { flightRecorder } from '../../streams/recorder/flightRecorder.js'

@@ -1,6 +1,6 @@
 import { expect, it } from '@jest/globals'
 import { groupIn } from '../../src/shards/map.js'
-import { hashEventsOfGroups } from '../../streams/kv/story/alarms.js'
+import { hashEventsOfGroups } from '../../streams/api/eventLog/alarms.js'
 import { ids, last, record } from '../kvService/cluster.js'
 import { machinesOf } from '../shards/cluster.js'
 import { put, spoiling } from './spoiling.js'

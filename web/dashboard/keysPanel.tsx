@@ -1,5 +1,5 @@
 import { useEffect, useState } from 'preact/hooks'
-import { count, size } from '../../streams/kv/story/format.js'
+import { count, size } from '../../streams/api/eventLog/format.js'
 import { Panel } from '../look/panel.js'
 import { addressOf, hexOf, type Item, type Page, type Place, placeAfter, readKeys, textOf } from './keys.js'
 

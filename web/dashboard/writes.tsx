@@ -1,6 +1,6 @@
 import type { ComponentChildren } from 'preact'
-import type { Dashboard } from '../../streams/kv/dashboard/state.js'
-import { count } from '../../streams/kv/story/format.js'
+import type { Dashboard } from '../../streams/api/dashboard/state.js'
+import { count } from '../../streams/api/eventLog/format.js'
 import { Panel } from '../look/panel.js'
 import { maxMoments, type Moment, ratesOf } from './figures.js'
 

@@ -1,7 +1,7 @@
 import { distinctUntilChanged, from, map, merge, mergeMap, type Observable, pairwise, skipWhile, startWith } from 'rxjs'
-import type { HashAlarm } from '../hashCheck/alarm.js'
+import type { HashAlarm } from '../../kv/hashCheck/alarm.js'
 import type { ShardedServer } from '../../shards/shardedServer.js'
-import type { KvServer } from '../server/kvServer.js'
+import type { KvServer } from '../../kv/server/kvServer.js'
 import type { Happened } from './happened.js'
 
 /** The alarms of the cluster as events, as this server learns of them. `now` is the wall clock. */
