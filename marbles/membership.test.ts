@@ -6,7 +6,7 @@ import { logIndex, messageSeq, nodeId, term, writeSeq } from '../src/raft/ids.js
 import { type Simple, votersOnly } from '../src/raft/state/configuration.js'
 import type { Server } from '../src/raft/state/server.js'
 import { membership } from '../streams/raft/sinks/membership.js'
-import type { MembershipStage } from '../streams/raft/sinks/membershipStory.js'
+import type { MembershipStage } from '../streams/raft/sinks/membershipProgress.js'
 import { marblesWith } from '../streams/testing.js'
 import { after, newServer, started, timedOut } from './servers.js'
 

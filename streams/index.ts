@@ -25,7 +25,7 @@ export type { Founders, HostStorage } from './raft/storage/hostStorage.js'
 // The values in the streams of a server.
 export type { Inspection } from './raft/loop/run.js'
 export type { MembershipRequest, NewServer } from './raft/sinks/membershipPlan.js'
-export { MembershipError, type MembershipFailure, type MembershipStage, MembershipStory } from './raft/sinks/membershipStory.js'
+export { MembershipError, type MembershipFailure, type MembershipStage, MembershipStory } from './raft/sinks/membershipProgress.js'
 export { LeadershipTransfer, TransferError, type TransferEvent, type TransferFailure } from './raft/sinks/leadershipTransfer.js'
 export { Proposal, ProposalError, type ProposalEvent, type ProposalFailure } from './raft/sinks/proposal.js'
 export type { Stopped } from './raft/sinks/stopped.js'

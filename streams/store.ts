@@ -19,7 +19,7 @@ export {
 export { fromSlice, type FromSliceOptions, type ReduxSlice } from './store/fromSlice.js'
 export type { StoreOptions } from './store/options.js'
 export { type ConnectedStore, connectStore } from './store/page/connectStore.js'
-export type { Connection } from './store/page/line.js'
+export type { Connection } from './store/page/connection.js'
 export type { ConnectOptions, ConnectTuning, PageSocket } from './store/page/options.js'
 export { InvalidCommand } from './store/reducing.js'
 export type { Migration, StoreChange } from './store/replica.js'

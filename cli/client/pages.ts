@@ -1,7 +1,7 @@
 import { key, keyOfBytes, type KeyValue, revision as asRevision, withPrefix } from '../../src/kv/index.js'
 import type { Client, KvReadOptions, RangeOptions } from '../../streams/kv.js'
 import { rangeCommand } from '../../streams/kv/rangeOptions.js'
-import { carryOut } from './carryOut.js'
+import { carryOut } from './execute.js'
 
 export interface Listing {
   readonly prefix: string

@@ -1,6 +1,6 @@
 import { either } from 'fp-ts'
 import { revision as asRevision } from '../../src/kv/index.js'
-import { carryOut } from '../client/carryOut.js'
+import { carryOut } from '../client/execute.js'
 import { wholeIn } from '../client/values.js'
 import { withClient } from '../client/withClient.js'
 import type { Command } from '../command.js'

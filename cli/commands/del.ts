@@ -1,5 +1,5 @@
 import { keyOfBytes, withPrefix } from '../../src/kv/index.js'
-import { carryOut } from '../client/carryOut.js'
+import { carryOut } from '../client/execute.js'
 import { deletedLine } from '../client/values.js'
 import { withClient } from '../client/withClient.js'
 import type { Command } from '../command.js'

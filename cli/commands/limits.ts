@@ -1,6 +1,6 @@
 import { either } from 'fp-ts'
 import type { KvLimits } from '../../src/kv/index.js'
-import { carryOut } from '../client/carryOut.js'
+import { carryOut } from '../client/execute.js'
 import { wholeOption } from '../client/values.js'
 import { withClient } from '../client/withClient.js'
 import type { Command } from '../command.js'

@@ -2,7 +2,7 @@ import type { ObservableInput, SchedulerLike } from 'rxjs'
 import { type LabNetwork, labNetwork, type MemoryPersister, memoryPersister, type PeerEnd } from '../../streams/lab.js'
 import { checkedReply, toldEnds } from './ends.js'
 import { all, type Script, Task } from './script.js'
-import type { Call } from './story.js'
+import type { Call } from './transcript.js'
 import { LabFailure, type Setting } from './subject.js'
 
 /** A server that runs. */

@@ -3,7 +3,7 @@ import { Observable } from 'rxjs'
 import { behaviours } from './behaviours.js'
 import type { Order, Run, Told } from './order.js'
 import { type LabResult, reasonOf } from './run.js'
-import { Story } from './story.js'
+import { Story } from './transcript.js'
 import { Unusable } from './unusable.js'
 
 /** The result of a run, and its story: that of a failure, or every one if it was asked for. */

@@ -4,7 +4,7 @@ import { realClock } from '../../streams/base/time/clock.js'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 import type { Behaviour, Figures } from './behaviour.js'
 import type { Cluster, Running } from './cluster.js'
-import { Story } from './story.js'
+import { Story } from './transcript.js'
 import { LabFailure, type Setting, type Subject } from './subject.js'
 
 /** The result of one behaviour. */

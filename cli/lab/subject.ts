@@ -1,6 +1,6 @@
 import type { ObservableInput, SchedulerLike } from 'rxjs'
 import type { LabKvServer, MakeEnd, MakeRaft, PeerEnd, Persister, ShardConfig } from '../../streams/lab.js'
-import type { Story } from './story.js'
+import type { Story } from './transcript.js'
 
 /** The commands that the services of a lab replicate. */
 export type Command = number | string

@@ -6,7 +6,7 @@ import { behaviours } from './behaviours.js'
 import { isOurs, load } from './load.js'
 import type { Order, Told } from './order.js'
 import { reasonOf, runReally, runVirtually } from './run.js'
-import { Story } from './story.js'
+import { Story } from './transcript.js'
 import type { Subject } from './subject.js'
 import { enterVirtualTime } from './virtualTime.js'
 

@@ -14,7 +14,7 @@ import { groupOnDisk, type Holdings, readHoldings } from '../../streams/raft/sto
 import type { Founders, HostStorage } from '../../streams/raft/storage/hostStorage.js'
 import type { Told } from '../view/reduce.js'
 import { stepText } from '../view/stepText.js'
-import { toldBy } from '../view/tell.js'
+import { toldBy } from '../view/serverEvents.js'
 import { firstLimits, snapshotsFor } from './firstLimits.js'
 import type { Memory } from './memory.js'
 import type { ServerTuning } from './tuning.js'

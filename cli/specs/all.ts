@@ -4,7 +4,7 @@ import { labSpec } from './lab.js'
 import { operating } from './operating.js'
 import { servers } from './servers.js'
 import { drawSpec, simSpec } from './sim.js'
-import { turns } from './turns.js'
+import { turns } from './concurrency.js'
 import { users } from './users.js'
 
 /** Every command, in the order of `rxraft --help`. */

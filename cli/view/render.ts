@@ -1,4 +1,4 @@
-import type { Mood, Note } from '../../streams/api/eventLog/happened.js'
+import type { Mood, Note } from '../../streams/api/eventLog/event.js'
 import { clock, count, duration, sparkline } from './format.js'
 import type { View } from './model.js'
 import { fit, harmless, type Line, type Paint, piece, printLine, spread } from './paint.js'

@@ -19,7 +19,7 @@ import { isAnswer, type KvResult } from './result.js'
 import { elsewhere } from './shard.js'
 import type { GiveUp } from './shardCommands.js'
 import { admit, expire, register, remember } from './sessions.js'
-import { atOnce, type InSlices, valuesIn } from './slices.js'
+import { atOnce, type InSlices, valuesIn } from './timeSlices.js'
 import { commit, type Draft, fork, rollingBack, seal, type Store } from './store.js'
 import { comparingAndSetting, perform, performing } from './txn.js'
 

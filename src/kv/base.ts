@@ -1,7 +1,7 @@
 import type { Revision } from './ids.js'
 import type { Key, KeyRange } from './key.js'
 import type { Change, KeyValue, Write } from './keyValue.js'
-import type { Pages } from './slices.js'
+import type { Pages } from './timeSlices.js'
 import type { SortedMap } from './tree.js'
 
 /**

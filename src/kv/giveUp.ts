@@ -3,7 +3,7 @@ import { type Key, withPrefix } from './key.js'
 import type { Part } from './part.js'
 import type { KvResult } from './result.js'
 import { isWhole, partOf } from './shard.js'
-import type { InSlices } from './slices.js'
+import type { InSlices } from './timeSlices.js'
 import type { Draft, Store } from './store.js'
 import { scanning } from './tree.js'
 

@@ -3,7 +3,7 @@ import { changesOf, countOf, type Edit, pastSizeOfAll } from './edit.js'
 import { nextRevision, type Revision, revision } from './ids.js'
 import { everything, type KeyRange } from './key.js'
 import type { Change } from './keyValue.js'
-import type { Pages } from './slices.js'
+import type { Pages } from './timeSlices.js'
 
 type Edits = ReadonlyArray<Edit>
 

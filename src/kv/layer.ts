@@ -1,7 +1,7 @@
 import { contains, from, type Key, type KeyRange } from './key.js'
 import type { KeyValue } from './keyValue.js'
 import { byString } from './order.js'
-import { type InSlices, valuesIn } from './slices.js'
+import { type InSlices, valuesIn } from './timeSlices.js'
 import {
   afterEveryKey,
   type Break,

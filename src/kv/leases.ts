@@ -5,7 +5,7 @@ import type { GrantLease, NoteLeases, RevokeLease } from './leaseCommands.js'
 import { keysOfLease } from './leaseTable.js'
 import { headRevision } from './query.js'
 import type { KvResult, LeaseNotFound } from './result.js'
-import type { InSlices } from './slices.js'
+import type { InSlices } from './timeSlices.js'
 import { changing, type Draft, type Store } from './store.js'
 import { deleteOf } from './write.js'
 

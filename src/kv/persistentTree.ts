@@ -1,4 +1,4 @@
-import type { InSlices } from './slices.js'
+import type { InSlices } from './timeSlices.js'
 import type { EmptyTree, Rest, SortedMap, SortedTree, Visit } from './tree.js'
 
 /**

@@ -7,7 +7,7 @@ import type { Change, KeyValue } from './keyValue.js'
 import { stateAt, unreadable, type Versions } from './past.js'
 import type { Compacted, FutureRevision, KvAnswer } from './result.js'
 import { selecting } from './selection.js'
-import { atOnce, type InSlices, valuesIn } from './slices.js'
+import { atOnce, type InSlices, valuesIn } from './timeSlices.js'
 import { countingIn, type SortedMap } from './tree.js'
 
 type Unreadable = Compacted | FutureRevision

@@ -2,7 +2,7 @@ import type { Revision } from './ids.js'
 import type { Key, KeyRange } from './key.js'
 import { type KeyValue, sizeOf } from './keyValue.js'
 import { byBytes, byNumber, byString } from './order.js'
-import type { InSlices } from './slices.js'
+import type { InSlices } from './timeSlices.js'
 import { scanning, type SortedMap } from './tree.js'
 
 /**

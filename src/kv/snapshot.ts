@@ -11,7 +11,7 @@ import { limitsCodec } from './limitsCodec.js'
 import { allKeys, isDivided, type Part, type Shard } from './part.js'
 import { readBody, type SnapshotSlice } from './snapshotReading.js'
 import { snapshotBody } from './snapshotWriting.js'
-import { atOnce } from './slices.js'
+import { atOnce } from './timeSlices.js'
 import { seal, type Store } from './store.js'
 
 /*

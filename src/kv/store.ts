@@ -14,7 +14,7 @@ import { sizeOfResult } from './result.js'
 import { type Clients, forkClients, noClients, sealClients } from './sessions.js'
 import { byString } from './order.js'
 import { allKeys, type Shard } from './part.js'
-import type { InSlices } from './slices.js'
+import type { InSlices } from './timeSlices.js'
 import { emptyTree, pagesOf, pairsPerSlice } from './tree.js'
 
 /**

@@ -1,6 +1,6 @@
 import { EmptyBTree } from 'sorted-btree'
 import type { KeyRange } from './key.js'
-import { atOnce, type InSlices, type Pages } from './slices.js'
+import { atOnce, type InSlices, type Pages } from './timeSlices.js'
 
 /** Sees a pair, and may end the visit. */
 export type Visit<K, V> = (key: K, value: V) => Break | undefined

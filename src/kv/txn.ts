@@ -8,7 +8,7 @@ import { headRevision, readingRange, readKey } from './query.js'
 import { answerTooLarge, isAnswer, type KvAnswer, type KvResult, sizeOfResult } from './result.js'
 import type { Draft } from './store.js'
 import { byBytes, byString } from './order.js'
-import type { InSlices } from './slices.js'
+import type { InSlices } from './timeSlices.js'
 import { scanning } from './tree.js'
 import { append, deletingRange, put } from './write.js'
 

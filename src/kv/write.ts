@@ -5,7 +5,7 @@ import { type Change, deleteAt, type KeyValue, sizeOf } from './keyValue.js'
 import { Layer } from './layer.js'
 import { headRevision } from './query.js'
 import { answerTooLarge, type KvResult } from './result.js'
-import type { InSlices } from './slices.js'
+import type { InSlices } from './timeSlices.js'
 import { change, changing, type Draft, growthOf, sweeping } from './store.js'
 import { scanning } from './tree.js'
 

@@ -1,6 +1,6 @@
 import type { BehaviorSubject, Observable, SchedulerLike } from 'rxjs'
 import { InvalidOption } from '../base/options/invalidOption.js'
-import type { Carry } from './carry.js'
+import type { Carry } from './executor.js'
 import type { Reducing } from './reducing.js'
 import type { Replica } from './replica.js'
 

@@ -1,6 +1,6 @@
 import { BehaviorSubject, skip } from 'rxjs'
 import { crc32 } from '../../src/crc32.js'
-import type { InSlices } from '../../src/kv/slices.js'
+import type { InSlices } from '../../src/kv/timeSlices.js'
 import { hashEntry } from '../../src/store/entry.js'
 import { type HashChecks, hashChecks, type HashChecksOptions } from '../kv/hashCheck/hashChecks.js'
 import { utf8 } from '../raft/wire/codec.js'

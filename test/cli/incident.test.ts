@@ -1,6 +1,6 @@
 import { expect, it } from '@jest/globals'
 import type { Fact } from '../../cli/incident/facts.js'
-import { electionsIn, type Happened, type Run, sentencesOf, slownessIn } from '../../cli/incident/story.js'
+import { electionsIn, type Happened, type Run, sentencesOf, slownessIn } from '../../cli/incident/timeline.js'
 
 const runs = (group: number): ReadonlyArray<Run> =>
   ['n1', 'n2', 'n3'].map((id) => {

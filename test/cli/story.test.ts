@@ -12,7 +12,7 @@ import { defaultSettings } from '../../src/raft/settings.js'
 import { writeSeq } from '../../src/raft/ids.js'
 import { lines } from '../../cli/view/lines.js'
 import type { Told } from '../../cli/view/reduce.js'
-import { noStory, tell } from '../../streams/api/eventLog/story.js'
+import { noStory, tell } from '../../streams/api/eventLog/stepEvents.js'
 
 const cluster = votersOnly(['n1', 'n2', 'n3'].map(nodeId))
 const base = { index: logIndex(0), term: term(0), configuration: cluster }

@@ -6,7 +6,7 @@ import { answerCall, type Method, streaming, unary } from '../../streams/api/etc
 import { HeaderReader } from '../../streams/api/etcd/http2/hpack.js'
 import type { Stream } from '../../streams/api/etcd/http2/stream.js'
 import { field, message, text } from '../../streams/api/etcd/protobuf.js'
-import { roomsOf } from '../../streams/api/etcd/room.js'
+import { roomsOf } from '../../streams/api/etcd/budget.js'
 import { failure, other } from '../../streams/api/etcd/status.js'
 
 const word = message({ word: field(1, text) })

@@ -6,7 +6,7 @@ import { authenticateResponse, passwordRequest } from '../../streams/api/etcd/me
 import * as members from '../../streams/api/etcd/messages/cluster.js'
 import { headerResponse, putRequest, putResponse, rangeRequest, rangeResponse } from '../../streams/api/etcd/messages/kv.js'
 import * as maintenance from '../../streams/api/etcd/messages/maintenance.js'
-import { lockRequest, lockResponse } from '../../streams/api/etcd/messages/turns.js'
+import { lockRequest, lockResponse } from '../../streams/api/etcd/messages/concurrency.js'
 import { watchRequest, watchResponse } from '../../streams/api/etcd/messages/watch.js'
 import type { KvUser } from '../../streams/kv/auth/access.js'
 import { createKvServer } from '../../streams/kv/server/kvServer.js'

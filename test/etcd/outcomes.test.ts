@@ -15,10 +15,10 @@ import {
   memberRequest,
   membersResponse,
 } from '../../streams/api/etcd/messages/cluster.js'
-import { leaderRequest } from '../../streams/api/etcd/messages/turns.js'
+import { leaderRequest } from '../../streams/api/etcd/messages/concurrency.js'
 import type { Message } from '../../streams/api/etcd/protobuf.js'
 import { clusterService } from '../../streams/api/etcd/services/cluster.js'
-import { electionService } from '../../streams/api/etcd/services/turns.js'
+import { electionService } from '../../streams/api/etcd/services/concurrency.js'
 import type { Status } from '../../streams/api/etcd/status.js'
 import type { KvServer } from '../../streams/kv/server/kvServer.js'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { Duplex, PassThrough } from 'node:stream'
 import { Subject, take, VirtualTimeScheduler } from 'rxjs'
 import { outlet } from '../../streams/api/etcd/outlet.js'
-import { requestRoom, Room, roomsOf } from '../../streams/api/etcd/room.js'
+import { requestRoom, Room, roomsOf } from '../../streams/api/etcd/budget.js'
 import { last } from '../kvService/cluster.js'
 
 const MiB = 1 << 20

@@ -1,5 +1,5 @@
 import { describe, expect, it, jest } from '@jest/globals'
-import { atOnce } from '../../src/kv/slices.js'
+import { atOnce } from '../../src/kv/timeSlices.js'
 import { anonymous, key, type KvCommand } from '../../src/kv/index.js'
 import { hashingKeys } from '../../src/kv/keysHash.js'
 import { paced } from '../../streams/kv/hashCheck/paced.js'

@@ -3,7 +3,7 @@ import { BehaviorSubject, NEVER } from 'rxjs'
 import { anonymous } from '../../src/kv/command.js'
 import { leaseId } from '../../src/kv/ids.js'
 import { emptyStore } from '../../src/kv/store.js'
-import { carrier } from '../../streams/kv/server/carrier.js'
+import { carrier } from '../../streams/kv/server/executor.js'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 import { record } from './cluster.js'
 

@@ -1,7 +1,7 @@
 import { expect, it } from '@jest/globals'
 import { nodeId } from '../../src/raft/ids.js'
 import { votersOnly } from '../../src/raft/state/configuration.js'
-import { ClientBook } from '../../streams/base/http/clientBook.js'
+import { ClientBook } from '../../streams/base/http/clientAddresses.js'
 
 const member = (id: string, host: string) => ({ id: nodeId(id), clientAddress: { host, port: 7401 } })
 

@@ -13,7 +13,7 @@ import { memoryNetwork, realClock, VirtualScheduler } from '../../streams/index.
 import { checkBeside } from '../../streams/kv/disk/checkBeside.js'
 import { type Database, openDatabase, type Table } from '../../streams/kv/disk/database.js'
 import { diskState } from '../../streams/kv/disk/diskState.js'
-import { placeOf, rowOf } from '../../streams/kv/disk/places.js'
+import { placeOf, rowOf } from '../../streams/kv/disk/rowKeys.js'
 import { checkState } from '../../streams/kv/disk/stateFiles.js'
 import { createKvServer, type KvServer } from '../../streams/kv/server/kvServer.js'
 import { bootstrap, diskStorage } from '../../streams/node.js'

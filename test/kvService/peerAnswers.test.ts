@@ -8,7 +8,7 @@ import { votersOnly } from '../../src/raft/state/configuration.js'
 import { decodeJson, decodeQuestion, encodeQuestion, type Question } from '../../streams/kv/question.js'
 import { peerAnswers } from '../../streams/kv/server/peerAnswers.js'
 import { LeadershipTransfer } from '../../streams/raft/sinks/leadershipTransfer.js'
-import { MembershipStory } from '../../streams/raft/sinks/membershipStory.js'
+import { MembershipStory } from '../../streams/raft/sinks/membershipProgress.js'
 import { record } from './cluster.js'
 
 const [n4, n5] = [nodeId('n4'), nodeId('n5')]

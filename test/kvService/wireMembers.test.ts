@@ -2,7 +2,7 @@ import { expect, it } from '@jest/globals'
 import { logIndex, nodeId } from '../../src/raft/ids.js'
 import { votersOnly } from '../../src/raft/state/configuration.js'
 import { lineOfStage } from '../../streams/kv/json/members.js'
-import { toldStage } from '../../streams/kv/toldStage.js'
+import { toldStage } from '../../streams/kv/reportedStage.js'
 
 it('a stage of a change of members is a line, with the members in place of the configuration', () => {
   const n1 = nodeId('n1')

@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import { type Configuration, votersOnly } from '../../src/raft/state/configuration.js'
 import { nodeId } from '../../src/raft/ids.js'
-import { addressBook } from '../../streams/raft/network/addressBook.js'
+import { addressBook } from '../../streams/raft/network/addressMap.js'
 
 const [n1, n2, n3, n4] = ['n1', 'n2', 'n3', 'n4'].map(nodeId) as never as readonly ReturnType<typeof nodeId>[]
 const at = (port: number) => ({ host: '10.0.0.1', port })

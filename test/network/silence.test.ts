@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import { signOfLife, writtenIn } from '../../streams/raft/network/tcp/signOfLife.js'
+import { signOfLife, writtenIn } from '../../streams/raft/network/tcp/keepAlive.js'
 import { FrameReader } from '../../streams/raft/network/tcp/frame.js'
 import { silence } from '../../streams/raft/network/silence.js'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'

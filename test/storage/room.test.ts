@@ -5,7 +5,7 @@ import { snapshotRef } from '../../src/raft/ids.js'
 import { diskStorage } from '../../streams/raft/storage/disk/diskStorage.js'
 import type { Done, FileSystem } from '../../streams/raft/storage/disk/fileSystem.js'
 import type { DiskNotice } from '../../streams/raft/storage/disk/notice.js'
-import { snapshotAgainMs, waitingForRoom } from '../../streams/raft/storage/disk/room.js'
+import { snapshotAgainMs, waitingForRoom } from '../../streams/raft/storage/disk/freeSpace.js'
 import { command, dataDirectory, done, errorOf, found, hardState, hasty, opened, persist, pointer, snapshotBytes } from './support.js'
 
 const noRoom = (code: string): NodeJS.ErrnoException => Object.assign(new Error(`${code}: as told`), { code })

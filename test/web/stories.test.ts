@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs'
 import { nodeId } from '../../src/raft/ids.js'
 import { utf8 } from '../../streams/raft/wire/codec.js'
 import { Session } from '../../web/playground/session.js'
-import { scriptFor, stories } from '../../web/playground/stories.js'
+import { scriptFor, stories } from '../../web/playground/presets.js'
 
 const n = (ordinal: number) => nodeId(`n${ordinal}`)
 

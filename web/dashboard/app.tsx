@@ -1,7 +1,7 @@
 import { useEffect, useState } from 'preact/hooks'
 import type { Dashboard } from '../../streams/api/dashboard/state.js'
 import { Events } from './events.js'
-import { type Moment, remembered } from './figures.js'
+import { type Moment, remembered } from './metrics.js'
 import { follow, type Heard } from './follow.js'
 import { Headline } from './headline.js'
 import { Keys } from './keysPanel.js'

@@ -1,7 +1,7 @@
 import { useEffect } from 'preact/hooks'
 import type { Dashboard } from '../../streams/api/dashboard/state.js'
 import { Lamp } from '../look/lamp.js'
-import { alarmsIn, leaderIn } from './figures.js'
+import { alarmsIn, leaderIn } from './metrics.js'
 
 interface HeadlineProps {
   readonly dashboard: Dashboard

@@ -2,8 +2,8 @@ import type { Dashboard, Member } from '../../streams/api/dashboard/state.js'
 import { count, size } from '../../streams/api/eventLog/format.js'
 import { Panel } from '../look/panel.js'
 import { Role } from '../look/role.js'
-import { behind } from './figures.js'
-import { pageAt } from './place.js'
+import { behind } from './metrics.js'
+import { pageAt } from './links.js'
 
 const columns: ReadonlyArray<{
   readonly title: string

@@ -1,7 +1,7 @@
 import { type Standing, standingOf } from '../../src/shards/standing.js'
 import type { Shards } from '../../streams/shards/json.js'
 import { Panel } from '../look/panel.js'
-import { pageOfGroup } from './place.js'
+import { pageOfGroup } from './links.js'
 
 type Group = Shards['groups'][number]
 

@@ -2,7 +2,7 @@ import type { Dashboard } from '../../streams/api/dashboard/state.js'
 import type { Durations } from '../../streams/raft/server/durations.js'
 import { count } from '../../streams/api/eventLog/format.js'
 import { Panel } from '../look/panel.js'
-import { barsOf, leaderIn, within } from './figures.js'
+import { barsOf, leaderIn, within } from './metrics.js'
 
 const height = 28
 

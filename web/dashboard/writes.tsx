@@ -2,7 +2,7 @@ import type { ComponentChildren } from 'preact'
 import type { Dashboard } from '../../streams/api/dashboard/state.js'
 import { count } from '../../streams/api/eventLog/format.js'
 import { Panel } from '../look/panel.js'
-import { maxMoments, type Moment, ratesOf } from './figures.js'
+import { maxMoments, type Moment, ratesOf } from './metrics.js'
 
 interface WritesProps {
   readonly dashboard: Dashboard

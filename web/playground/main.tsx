@@ -14,8 +14,8 @@ import { Scenarios, scenariosOf } from './scenarios.js'
 import { Session, type Tool, tools } from './session.js'
 import { Setup } from './setup.js'
 import { Share } from './share.js'
-import { scriptFor, type Story } from './stories.js'
-import { StoryChoice } from './storyChoice.js'
+import { scriptFor, type Story } from './presets.js'
+import { StoryChoice } from './presetChoice.js'
 import { isTrace, type OpenedTrace, Trace, traceOf } from './trace.js'
 
 /** A page that was hidden or slow does not run the lost time at once. */

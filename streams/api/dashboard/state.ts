@@ -1,6 +1,6 @@
 import * as t from 'io-ts'
 import type { Shards } from '../../shards/json.js'
-import type { Note } from '../eventLog/happened.js'
+import type { Note } from '../eventLog/event.js'
 
 const Durations = t.strict({
   count: t.number,

@@ -1,5 +1,5 @@
 import type { Server } from 'node:net'
-import type { ClientBook } from '../../base/http/clientBook.js'
+import type { ClientBook } from '../../base/http/clientAddresses.js'
 import { originOf, urlAt } from '../../base/http/connector.js'
 import type { TunedEtcd } from './options.js'
 

@@ -4,7 +4,7 @@ import { headerBlock } from './http2/hpack.js'
 import type { Stream } from './http2/stream.js'
 import { framed, MessageReader } from './framing.js'
 import type { Message } from './protobuf.js'
-import { AnswerRoom, requestRoom, type Rooms } from './room.js'
+import { AnswerRoom, requestRoom, type Rooms } from './budget.js'
 import { other, Status } from './status.js'
 import type { ReportBug } from '../../base/http/bugs.js'
 

@@ -1,7 +1,7 @@
 import { mergeMap, type Observable } from 'rxjs'
 import type { Gateway } from '../../kv/gateway/gateway.js'
 import type { StoreUsers } from '../../kv/auth/storeUsers.js'
-import type { ToldStage } from '../../kv/toldStage.js'
+import type { ToldStage } from '../../kv/reportedStage.js'
 import type { Membership } from '../../raft/server/membershipRequest.js'
 import { failure } from './status.js'
 

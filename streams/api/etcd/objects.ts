@@ -1,6 +1,6 @@
 import type { IncomingMessage } from 'node:http'
 import { Observable } from 'rxjs'
-import { requestRoom, type Rooms } from './room.js'
+import { requestRoom, type Rooms } from './budget.js'
 import { failure } from './status.js'
 
 const [opening, closing, quote, backslash] = Buffer.from('{}"\\')

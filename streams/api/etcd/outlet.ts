@@ -1,7 +1,7 @@
 import type { Readable, Writable } from 'node:stream'
 import { BehaviorSubject, type Observable } from 'rxjs'
-import { slicesOf } from '../../base/http/slices.js'
-import { AnswerRoom, type Rooms } from './room.js'
+import { slicesOf } from '../../base/http/chunks.js'
+import { AnswerRoom, type Rooms } from './budget.js'
 
 /** Where the answers to a call go. */
 export interface Outlet {

@@ -2,7 +2,7 @@ import { distinctUntilChanged, from, map, merge, mergeMap, type Observable, pair
 import type { HashAlarm } from '../../kv/hashCheck/alarm.js'
 import type { ShardedServer } from '../../shards/shardedServer.js'
 import type { KvServer } from '../../kv/server/kvServer.js'
-import type { Happened } from './happened.js'
+import type { Happened } from './event.js'
 
 /** The alarms of the cluster as events, as this server learns of them. `now` is the wall clock. */
 export const toldByAlarms = (

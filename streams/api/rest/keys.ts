@@ -7,7 +7,7 @@ import { type HttpAnswer, json, jsonInPieces, problem } from '../../base/http/an
 import { refused } from './refused.js'
 import { readBody } from '../../base/http/body.js'
 import { callerOf } from './caller.js'
-import { badRequest, carryOut } from './carryOut.js'
+import { badRequest, carryOut } from './execute.js'
 import { type Condition, conditionOf } from './condition.js'
 import { consistencyIn } from './consistency.js'
 import { appendCommand, deleteCommand, putCommand, readAnswer, writeAnswer } from './keyCommands.js'

@@ -16,7 +16,7 @@ import { operatorIn } from './rights.js'
 import { reply } from '../../base/http/send.js'
 import type { Asked, Route } from './route.js'
 import { isFailure, lineOfStage, membershipProblem } from '../../kv/json/members.js'
-import { jsonOfMembers, type ToldStage } from '../../kv/toldStage.js'
+import { jsonOfMembers, type ToldStage } from '../../kv/reportedStage.js'
 import { subscribeFor } from '../../base/http/requestScope.js'
 
 /* The members of the cluster (§6): their list, and changes, which are answered stage by stage. */

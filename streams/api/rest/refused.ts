@@ -1,7 +1,7 @@
 import type { AuthRefusal } from '../../../src/kv/auth/commands.js'
 import type { KvRefusal } from '../../../src/kv/result.js'
 import { type HttpAnswer, problem, soon } from '../../base/http/answer.js'
-import type { ClientBook } from '../../base/http/clientBook.js'
+import type { ClientBook } from '../../base/http/clientAddresses.js'
 import { indeterminate, type NotLeader } from '../../kv/gateway/outcome.js'
 import { refusalStatus, userStatus } from '../../kv/json/refusals.js'
 import { replyMessage } from '../../kv/reply.js'

@@ -1,6 +1,6 @@
 import { problem } from '../../base/http/answer.js'
 import { reply } from '../../base/http/send.js'
-import { slicesOf } from '../../base/http/slices.js'
+import { slicesOf } from '../../base/http/chunks.js'
 import { contentsOf } from '../../recorder/ring.js'
 import type { Route } from './route.js'
 

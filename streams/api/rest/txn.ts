@@ -5,12 +5,12 @@ import { type HttpAnswer, jsonInPieces, noRoom } from '../../base/http/answer.js
 import { outcomeUnknown, refused } from './refused.js'
 import { readBody } from '../../base/http/body.js'
 import { callerOf } from './caller.js'
-import { badRequest, carryOut } from './carryOut.js'
+import { badRequest, carryOut } from './execute.js'
 import type { HttpContext } from './httpContext.js'
 import { refusedCommands } from './rights.js'
 import { reply } from '../../base/http/send.js'
 import type { Route } from './route.js'
-import { sliceBytes } from '../../base/http/slices.js'
+import { sliceBytes } from '../../base/http/chunks.js'
 import { listsIn, piecesOfDone, txnIn } from '../../kv/json/txn.js'
 
 /** A transaction: JSON in and out. */

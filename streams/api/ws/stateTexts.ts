@@ -1,5 +1,5 @@
 import { concat, defer, finalize, map, NEVER, type Observable, type SchedulerLike, shareReplay } from 'rxjs'
-import { inSlices } from '../../raft/stateMachine/inSlices.js'
+import { inSlices } from '../../raft/stateMachine/inTimeSlices.js'
 import type { Place } from '../../store/page/messages.js'
 import type { Replica } from '../../store/replica.js'
 import { partsOf } from '../../store/text.js'

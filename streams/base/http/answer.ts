@@ -1,5 +1,5 @@
 import type { IncomingMessage } from 'node:http'
-import { inSlicesOf, sliceBytes } from './slices.js'
+import { inSlicesOf, sliceBytes } from './chunks.js'
 
 /** An answer over HTTP. */
 export interface HttpAnswer {

@@ -1,5 +1,5 @@
 import type { Server, Socket } from 'node:net'
-import type { Door } from './door.js'
+import type { Door } from './listenerLimits.js'
 import { spareFiles } from './openFiles.js'
 
 /** The bounds, and what counts the connections. */

@@ -1,7 +1,7 @@
 import type { IncomingMessage } from 'node:http'
 import { isIP } from 'node:net'
 import { type HttpAnswer, problem } from './answer.js'
-import type { ClientBook } from './clientBook.js'
+import type { ClientBook } from './clientAddresses.js'
 import { originOf } from './connector.js'
 
 /*

@@ -1,5 +1,5 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import type { Door } from './door.js'
+import type { Door } from './listenerLimits.js'
 
 /** The most that is read and thrown away, as a multiple of the longest body. */
 const times = 4

@@ -1,6 +1,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
-import type { Door } from './door.js'
+import type { Door } from './listenerLimits.js'
 
 export type Handle = (req: IncomingMessage, res: ServerResponse) => void
 

@@ -1,11 +1,11 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { type Body, type HttpAnswer, noRoom, type PassedOn } from './answer.js'
-import type { Door } from './door.js'
+import type { Door } from './listenerLimits.js'
 import { comingBack } from './live.js'
 import { hasUnreadBody, lingeringClose } from './lingeringClose.js'
 import { stallTimer, type StallTimer } from './stallTimer.js'
-import { writeSlices } from './writeSlices.js'
-import { sliceBytes, slicesOf } from './slices.js'
+import { writeSlices } from './writeChunks.js'
+import { sliceBytes, slicesOf } from './chunks.js'
 
 /**
  * Sends an answer, unless the client has left or has an answer already. A read gets 503 if there is no room for its

@@ -15,7 +15,7 @@ import { compareAndSet, op } from './op.js'
 import { type ClientOptions, type ClientTuning, tunedClient } from './options.js'
 import { Shards } from './shards.js'
 import { staleReads } from './staleReads.js'
-import { turnsOf } from './turns.js'
+import { turnsOf } from './concurrency.js'
 import { deleteIf, txnOf } from './txn.js'
 
 /**

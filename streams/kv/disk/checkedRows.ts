@@ -1,7 +1,7 @@
 import { Damage } from './damage.js'
 import type { Database, Table } from './database.js'
 import type { Row } from './pages.js'
-import { placeIn } from './places.js'
+import { placeIn } from './rowKeys.js'
 import { versionOf } from './record.js'
 import { checkVersion } from './row.js'
 

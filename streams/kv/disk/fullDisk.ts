@@ -2,7 +2,7 @@ import { rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { defer, lastValueFrom, type Observable, type SchedulerLike, timer } from 'rxjs'
 import type { Notify } from '../../raft/storage/disk/notice.js'
-import { waitingForRoom, writeAgainMs } from '../../raft/storage/disk/room.js'
+import { waitingForRoom, writeAgainMs } from '../../raft/storage/disk/freeSpace.js'
 
 /** Does some work. If the disk has no room for it, does it again, as a whole, until there is room. */
 export type UntilRoom = <A>(work: () => Promise<A>) => Promise<A>

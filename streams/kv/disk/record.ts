@@ -2,7 +2,7 @@ import { Reader, Writer } from '../../../src/kv/bytes.js'
 import type { Key } from '../../../src/kv/key.js'
 import { keyValueCodec } from '../../../src/kv/keyCodec.js'
 import type { KeyValue, Write } from '../../../src/kv/keyValue.js'
-import { rowOf } from './places.js'
+import { rowOf } from './rowKeys.js'
 import { readRow, takeRow } from './row.js'
 
 /** Sums over all changes before one of them. */

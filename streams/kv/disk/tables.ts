@@ -13,7 +13,7 @@ import type { Used } from '../../../src/kv/usedTable.js'
 import { Damage } from './damage.js'
 import type { Database } from './database.js'
 import type { Row } from './pages.js'
-import { nameOf } from './places.js'
+import { nameOf } from './rowKeys.js'
 import { readRow, takeRow } from './row.js'
 
 /* What a store remembers for clients and leases. It is in memory, and each change is a row in `others`. */

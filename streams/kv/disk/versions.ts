@@ -3,7 +3,7 @@ import { nextRevision, type Revision, revision } from '../../../src/kv/ids.js'
 import { contains, type Key } from '../../../src/kv/key.js'
 import { type Change, deleteAt, type KeyValue } from '../../../src/kv/keyValue.js'
 import { byString } from '../../../src/kv/order.js'
-import type { InSlices, Pages } from '../../../src/kv/slices.js'
+import type { InSlices, Pages } from '../../../src/kv/timeSlices.js'
 import { type Break, pairsPerSlice, type Rest, SlicedMap, type Visit } from '../../../src/kv/tree.js'
 import { changesFrom, versionsFrom } from './checkedRows.js'
 import { Damage } from './damage.js'
@@ -25,7 +25,7 @@ import {
   placeOf,
   revisionIn,
   rowsFrom,
-} from './places.js'
+} from './rowKeys.js'
 import { type ChangeRecord, readRecord, readSums, type Sums } from './record.js'
 
 /** So many rows of versions that do not count are passed one by one. Beyond that, a search is faster. */

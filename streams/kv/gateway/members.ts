@@ -21,7 +21,7 @@ import { type Configuration, isVoter, membersOf } from '../../../src/raft/state/
 import { present } from '../../base/rx/present.js'
 import type { Membership } from '../../raft/server/membershipRequest.js'
 import type { Raft } from '../../raft/server/raftServer.js'
-import { type ToldStage, toldStage } from '../toldStage.js'
+import { type ToldStage, toldStage } from '../reportedStage.js'
 import { type GatewayOutcome, type Indeterminate, indeterminate, type Overloaded } from './outcome.js'
 import { isUnderWay, type Peers, type Refused } from './peers.js'
 import type { Operator } from './request.js'

@@ -12,7 +12,7 @@ import type { NotRearranged } from '../notRearranged.js'
 import { decodeJson, encodeQuestion, type Question } from '../question.js'
 import type { KvReply } from '../reply.js'
 import type { KvServer } from '../server/kvServer.js'
-import type { ToldStage } from '../toldStage.js'
+import type { ToldStage } from '../reportedStage.js'
 import { indeterminate } from './outcome.js'
 import type { Operator } from './request.js'
 

@@ -19,7 +19,7 @@ import {
   timer,
 } from 'rxjs'
 import { type CheckHashes, type HashCheck, type HashCommand, isAlarmed, isSameReplica } from '../../../src/kv/hashCheck/hashCheck.js'
-import type { InSlices } from '../../../src/kv/slices.js'
+import type { InSlices } from '../../../src/kv/timeSlices.js'
 import type { NodeId } from '../../../src/raft/ids.js'
 import { answers } from '../../../src/raft/rules/checkQuorum.js'
 import { type Configuration, membersOf, voterSets } from '../../../src/raft/state/configuration.js'

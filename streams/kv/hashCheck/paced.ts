@@ -1,5 +1,5 @@
 import { Observable, type SchedulerLike, type Subscription } from 'rxjs'
-import type { InSlices } from '../../../src/kv/slices.js'
+import type { InSlices } from '../../../src/kv/timeSlices.js'
 import { wallNowOf } from '../../base/time/clock.js'
 
 /** A pause is so many times as long as the work before it. */

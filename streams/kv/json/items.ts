@@ -2,7 +2,7 @@ import { bytesOfKey, type Key } from '../../../src/kv/key.js'
 import type { Change, KeyValue } from '../../../src/kv/keyValue.js'
 import type { KvAnswer } from '../../../src/kv/result.js'
 import { isText, textOfKey } from '../text.js'
-import { commaSeparated, sliceBytes } from '../../base/http/slices.js'
+import { commaSeparated, sliceBytes } from '../../base/http/chunks.js'
 
 /* Keys and values as JSON. A value is base64. A key is text; a key that is not UTF-8 is base64 under another name. */
 

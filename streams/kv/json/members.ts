@@ -1,6 +1,6 @@
-import { membershipFailure } from '../../raft/sinks/membershipStory.js'
+import { membershipFailure } from '../../raft/sinks/membershipProgress.js'
 import { type HttpAnswer, json, problem } from '../../base/http/answer.js'
-import type { ToldFailure, ToldStage } from '../toldStage.js'
+import type { ToldFailure, ToldStage } from '../reportedStage.js'
 
 /* The stages of a change of members, as HTTP tells them. */
 

@@ -8,7 +8,7 @@ import type { KvAnswer } from '../../../src/kv/result.js'
 import { rangeCommand } from '../rangeOptions.js'
 import { bytesOfValue, keyOfText } from '../text.js'
 import type { BadText } from '../../base/http/path.js'
-import { commaSeparated } from '../../base/http/slices.js'
+import { commaSeparated } from '../../base/http/chunks.js'
 import { base64, bytesOf, piecesOfKeyValue, piecesOfRange } from './items.js'
 
 /*

@@ -5,14 +5,14 @@ import { refusalForRoot, userNow } from '../../../src/kv/auth/rights.js'
 import type { Store } from '../../../src/kv/store.js'
 import type { HashAlarm } from '../hashCheck/alarm.js'
 import type { Raft } from '../../raft/server/raftServer.js'
-import { isNewsOf, type MembershipStory } from '../../raft/sinks/membershipStory.js'
+import { isNewsOf, type MembershipStory } from '../../raft/sinks/membershipProgress.js'
 import { encodeReplies } from '../batchCodec.js'
 import { Figures } from '../../api/dashboard/state.js'
 import { ledByMap, undoneByMap } from '../notRearranged.js'
 import { decodeQuestion, encodeJson, type Question } from '../question.js'
 import type { KvReply } from '../reply.js'
-import type { SubmitOptions } from './carrier.js'
-import { type ToldStage, toldStage } from '../toldStage.js'
+import type { SubmitOptions } from './executor.js'
+import { type ToldStage, toldStage } from '../reportedStage.js'
 
 export interface PeerAnswersOptions {
   readonly raft: Pick<Raft, 'changeMembership' | 'transferLeadership' | 'metrics$'>

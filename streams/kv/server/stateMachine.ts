@@ -8,7 +8,7 @@ import { check, scheduler as isScheduler, whole } from '../../base/options/check
 import { withDefaults } from '../../base/options/given.js'
 import { defaultClock } from '../../raft/server/options.js'
 import { kvLimits } from './limits.js'
-import { inSlicesMachine } from '../../raft/stateMachine/inSlicesMachine.js'
+import { inSlicesMachine } from '../../raft/stateMachine/timeSlicedMachine.js'
 import { snapshotOf, storeOf } from './storeSnapshots.js'
 
 /**

@@ -5,7 +5,7 @@ import { type SnapshotError, snapshotErrorMessage, snapshotPieces, snapshotReadi
 import type { Store } from '../../../src/kv/store.js'
 import { logIndex } from '../../../src/raft/ids.js'
 import { type Snapshot, stateMachineFailed } from '../../raft/stateMachine/stateMachine.js'
-import { inSlices } from '../../raft/stateMachine/inSlices.js'
+import { inSlices } from '../../raft/stateMachine/inTimeSlices.js'
 
 /** The pieces that are joined before other work gets a turn. */
 const piecesPerSlice = 16

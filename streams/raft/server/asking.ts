@@ -1,7 +1,7 @@
 import type { LogIndex, NodeId } from '../../../src/raft/ids.js'
 import type { MembershipRequest } from '../sinks/membershipPlan.js'
 import type { MembershipSink } from '../sinks/membership.js'
-import { MembershipStory } from '../sinks/membershipStory.js'
+import { MembershipStory } from '../sinks/membershipProgress.js'
 import { LeadershipTransfer } from '../sinks/leadershipTransfer.js'
 import { Proposal } from '../sinks/proposal.js'
 import type { ProposalsSink } from '../sinks/proposals.js'

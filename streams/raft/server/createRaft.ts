@@ -27,7 +27,7 @@ import { leasing } from './leasing.js'
 import { membershipRequest } from './membershipRequest.js'
 import { checkParts, defaultClock, type RaftOptions, tuned, type Tuning } from './options.js'
 import type { Raft } from './raftServer.js'
-import { statePlace } from './statePlace.js'
+import { statePlace } from './stateLocation.js'
 import { views } from './views.js'
 
 export type { Raft } from './raftServer.js'

@@ -6,7 +6,7 @@ import { type Sink, sinkOf } from '../loop/sink.js'
 import { Following } from '../../base/rx/following.js'
 import { present } from '../../base/rx/present.js'
 import { MembershipPlan, type MembershipRequest } from './membershipPlan.js'
-import { MembershipStory } from './membershipStory.js'
+import { MembershipStory } from './membershipProgress.js'
 
 /**
  * The options of `membership`.

@@ -8,7 +8,7 @@ import { living, type Reading, readingOf } from '../reading.js'
 import { Reducing } from '../reducing.js'
 import type { AnySlice, StateOf } from '../slice.js'
 import { type Followed, hasBatch, notYet } from './followed.js'
-import { type Connection, Line } from './line.js'
+import { type Connection, Line } from './connection.js'
 import { type ConnectOptions, tunedConnect } from './options.js'
 
 /**

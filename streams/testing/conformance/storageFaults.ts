@@ -1,5 +1,5 @@
 import { perform } from './use.js'
-import { partsOf } from './story.js'
+import { partsOf } from './writeHistory.js'
 import { storyOf } from './storageTests.js'
 import { errorOf, isState, type StorageTrial, type StorageUse } from './storageTrial.js'
 import { holds, same } from './testIt.js'

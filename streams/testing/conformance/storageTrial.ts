@@ -7,7 +7,7 @@ import type { VirtualScheduler } from '../../base/time/heapScheduler.js'
 import { holds, same, sameBytes } from './testIt.js'
 import { bytesOf, done, type Opened, opened, perform } from './use.js'
 import { snapshotBytes } from './values.js'
-import type { Chapter } from './story.js'
+import type { Chapter } from './writeHistory.js'
 
 /**
  * A new storage for one test of `storageConformance`.

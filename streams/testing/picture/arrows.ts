@@ -1,4 +1,4 @@
-import type { Places } from './places.js'
+import type { Places } from './layout.js'
 import type { Arrow } from './scene.js'
 import { kinds } from './style.js'
 import { rounded } from './svg.js'

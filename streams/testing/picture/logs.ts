@@ -1,5 +1,5 @@
 import type { NodeId } from '../../../src/raft/ids.js'
-import type { Places } from './places.js'
+import type { Places } from './layout.js'
 import { text } from './svg.js'
 
 /** The terms in a server's log, at the start and at the end of a picture. */

@@ -4,7 +4,7 @@ import { isAnswer, refusalMessage } from '../../../src/kv/result.js'
 import type { ReadOptions } from '../../raft/sinks/reads.js'
 import { indeterminate, type Outcome } from '../../kv/client/outcome.js'
 import type { GatewayOutcome } from '../../kv/gateway/outcome.js'
-import { type Range, whole } from '../simulate/dice.js'
+import { type Range, whole } from '../simulate/random.js'
 import type { ServiceNetwork } from './network.js'
 import { waits } from './transport.js'
 

@@ -1,6 +1,6 @@
 import { Observable, type SchedulerLike, Subscription } from 'rxjs'
-import { type Range, whole } from '../simulate/dice.js'
-import type { Door } from './door.js'
+import { type Range, whole } from '../simulate/random.js'
+import type { Door } from './endpoint.js'
 
 /** Why a connection ended. With `NeverSent` the server heard nothing. */
 export interface ConnectionEnd {

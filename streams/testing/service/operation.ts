@@ -4,7 +4,7 @@ import { type Revision, revision } from '../../../src/kv/ids.js'
 import { contains, type Key, key, type KeyRange, single, withPrefix } from '../../../src/kv/key.js'
 import type { KeyValue } from '../../../src/kv/keyValue.js'
 import type { KeyValueInput } from '../linearizability/keyValueModel.js'
-import { oneOf } from '../simulate/dice.js'
+import { oneOf } from '../simulate/random.js'
 import { pairOf, type TxnInput } from './pairModel.js'
 
 /** Two groups of keys, so that a watch of one group skips the revisions of the other. */

@@ -6,7 +6,7 @@ import type { BatchOutcome } from '../../kv/gateway/gateway.js'
 import { deliveryOf, messageOf } from '../../kv/memoryTransport.js'
 import { WatchError } from '../../kv/watchError.js'
 import type { Delivery, Transport, WatchMessage } from '../../kv/transport.js'
-import type { Door } from './door.js'
+import type { Door } from './endpoint.js'
 import type { ConnectionEnd, ServiceNetwork } from './network.js'
 
 /** The waits of a server, as our HTTP server has them. */

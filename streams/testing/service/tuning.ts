@@ -1,6 +1,6 @@
 import type { KvServerOptions } from '../../kv/server/options.js'
 import type { Tuning } from '../../raft/server/options.js'
-import { oneOf } from '../simulate/dice.js'
+import { oneOf } from '../simulate/random.js'
 
 /** Sessions that end while their clients are cut off, in a quarter of the runs. */
 export const sessionTtls = [600_000, 600_000, 600_000, 4_000] as const

@@ -1,5 +1,5 @@
 import type { Tuning } from '../../raft/server/options.js'
-import { oneOf, type Range } from './dice.js'
+import { oneOf, type Range } from './random.js'
 
 /** The speed of disks and networks without faults. */
 const calmWrites: ReadonlyArray<Range> = [

@@ -7,7 +7,7 @@ import { SimulatedDirectory } from '../../raft/storage/simulated/simulatedDirect
 import { type DiskCall, type Fate, SimulatedFiles, simulatedPath } from '../../raft/storage/simulated/simulatedFiles.js'
 import type { OpenStorage } from '../../raft/storage/storage.js'
 import { atOnce, decayed } from './decay.js'
-import { oneOf, whole } from './dice.js'
+import { oneOf, whole } from './random.js'
 import type { Gate } from './gate.js'
 import type { DiskFaults, DiskOwner, MachineDisk, MakeDisk } from './machineDisk.js'
 

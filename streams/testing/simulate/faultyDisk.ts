@@ -5,7 +5,7 @@ import { refuse } from '../../raft/storage/refuse.js'
 import { noMembers } from '../../../src/raft/state/configuration.js'
 import { memoryStorage } from '../../raft/storage/memory/memoryStorage.js'
 import type { Alarm } from './alarm.js'
-import { whole } from './dice.js'
+import { whole } from './random.js'
 import type { Gate } from './gate.js'
 import type { DiskFaults, DiskOwner, MachineDisk, MakeDisk } from './machineDisk.js'
 

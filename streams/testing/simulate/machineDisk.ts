@@ -1,6 +1,6 @@
 import type { Incarnation, NodeId } from '../../../src/raft/ids.js'
 import type { Storage } from '../../raft/storage/storage.js'
-import type { Range } from './dice.js'
+import type { Range } from './random.js'
 import type { Gate } from './gate.js'
 
 /** The present faults of a disk. */

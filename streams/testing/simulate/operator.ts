@@ -1,4 +1,4 @@
-import type { MembershipStage } from '../../raft/sinks/membershipStory.js'
+import type { MembershipStage } from '../../raft/sinks/membershipProgress.js'
 import { type Change, isAsAsked, type Newcomer } from './change.js'
 import { hasLostDisk, latestMembers, leavesMajority, outsiders } from './members.js'
 import type { SimulatedCluster } from './simulatedCluster.js'

@@ -1,5 +1,5 @@
 import { seeded } from '../random.js'
-import { oneOf, type Range, whole } from './dice.js'
+import { oneOf, type Range, whole } from './random.js'
 import { type FaultName, faultNames, faults } from './faults/index.js'
 
 /** A planned fault: its beginning within the round, its length, and the seed of the dice that choose its servers. */

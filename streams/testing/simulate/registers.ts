@@ -4,7 +4,7 @@ import type { ApplyMsg, Snapshot } from '../../raft/stateMachine/stateMachine.js
 import { type Codec, json } from '../../raft/wire/codec.js'
 import { keyValueModel } from '../linearizability/keyValueModel.js'
 import { erased } from '../linearizability/model.js'
-import { oneOf } from './dice.js'
+import { oneOf } from './random.js'
 import type { SnapshotMachine, Workload, WorkloadModel } from './workload.js'
 
 /** The writer of a value. Each command of a client writes a different value. */

@@ -1,6 +1,6 @@
 import { seeded } from '../random.js'
 import { checkOptions } from './checkOptions.js'
-import { oneOf, seedsFrom } from './dice.js'
+import { oneOf, seedsFrom } from './random.js'
 import { memoryDisk } from './faultyDisk.js'
 import { replacingFaults } from './faults/index.js'
 import { searchHistory } from './history.js'

@@ -1,5 +1,5 @@
 import { defaultTuning } from '../../raft/server/options.js'
-import { oneOf } from './dice.js'
+import { oneOf } from './random.js'
 import { longestMs, settleDown, within } from './recovery.js'
 import type { SimulatedCluster } from './simulatedCluster.js'
 import type { SimulatedServer } from './simulatedServer.js'

@@ -1,7 +1,7 @@
 import { LogCompacted } from '../../raft/server/applyFrom.js'
 import { WatchInOrder } from '../checkers/watchInOrder.js'
 import type { SimulationContext } from './context.js'
-import { oneOf } from './dice.js'
+import { oneOf } from './random.js'
 import type { SimulatedServer } from './simulatedServer.js'
 
 const retryMs = 20

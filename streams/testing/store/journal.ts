@@ -4,7 +4,7 @@ import type { StoreCommand } from '../../../src/store/entry.js'
 import type { Migration } from '../../store/replica.js'
 import { reducer, slice } from '../../store/slice.js'
 import { utf8 } from '../../raft/wire/codec.js'
-import { oneOf } from '../simulate/dice.js'
+import { oneOf } from '../simulate/random.js'
 
 /** What the store of a simulation holds. It stays small, and yet shows every command and their order. */
 interface Journal {

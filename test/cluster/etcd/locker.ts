@@ -1,7 +1,7 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { headerResponse, rangeRequest, rangeResponse } from '../../../streams/api/etcd/messages/kv.js'
 import { leaseGrantRequest, leaseGrantResponse, leaseRequest } from '../../../streams/api/etcd/messages/lease.js'
-import { lockRequest, lockResponse } from '../../../streams/api/etcd/messages/turns.js'
+import { lockRequest, lockResponse } from '../../../streams/api/etcd/messages/concurrency.js'
 import { txnRequest, txnResponse } from '../../../streams/api/etcd/messages/txn.js'
 import { failure } from '../../../streams/api/etcd/status.js'
 import type { EtcdPorts } from './ports.js'

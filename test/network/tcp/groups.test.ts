@@ -8,7 +8,7 @@ import type { LastRun } from '../../../src/raft/state/runs.js'
 import type { Message } from '../../../src/raft/messages.js'
 import type { NetworkEvent, NetworkUser } from '../../../streams/raft/network/network.js'
 import { frameType } from '../../../streams/raft/network/tcp/frame.js'
-import { signOfLife } from '../../../streams/raft/network/tcp/signOfLife.js'
+import { signOfLife } from '../../../streams/raft/network/tcp/keepAlive.js'
 import {
   closeAll,
   connected,

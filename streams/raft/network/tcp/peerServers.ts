@@ -6,9 +6,9 @@ import type { NetworkUser } from '../network.js'
 import { readAnnouncement } from './announcement.js'
 import { frameType, groupIn, messageIn, readPacked } from './frame.js'
 import type { Greeting, Objection } from './greeting.js'
-import type { Seat } from './seat.js'
+import type { Seat } from './groupEndpoint.js'
 import type { TcpSession } from './session.js'
-import { writtenIn } from './signOfLife.js'
+import { writtenIn } from './keepAlive.js'
 
 interface PeerServer {
   readonly incarnation: Incarnation

@@ -2,7 +2,7 @@ import type { Socket } from 'node:net'
 import { BehaviorSubject, filter, map, merge, type Observable, Subject, Subscription } from 'rxjs'
 import type { Address } from '../../../../src/raft/state/address.js'
 import { byCodeUnit, type Incarnation, type NodeId } from '../../../../src/raft/ids.js'
-import { type AddressBook, addressBook } from '../addressBook.js'
+import { type AddressBook, addressBook } from '../addressMap.js'
 import { Ends } from '../ends.js'
 import type { NetworkEvent, NetworkUser, Rejected } from '../network.js'
 import { silence } from '../silence.js'
@@ -13,8 +13,8 @@ import { type Greeting, greetingTo, knowsGroups, type Objection } from './greeti
 import type { TcpSettings } from './options.js'
 import { Outboxes } from './outboxes.js'
 import { closeFrame, kindOf, refusalBy, type RefusalCode } from './refusal.js'
-import { type Listener, Seat } from './seat.js'
-import { signOfLife, type Written } from './signOfLife.js'
+import { type Listener, Seat } from './groupEndpoint.js'
+import { signOfLife, type Written } from './keepAlive.js'
 
 /**
  * The state of a running network, from its first server to its last. The calling half and the called half share it, and

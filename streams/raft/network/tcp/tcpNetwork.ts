@@ -1,6 +1,6 @@
 import { filter, interval, map, merge, type Observable, startWith } from 'rxjs'
 import type { Address } from '../../../../src/raft/state/address.js'
-import { addressBook } from '../addressBook.js'
+import { addressBook } from '../addressMap.js'
 import type { HostNetwork } from '../hostNetwork.js'
 import type { Network } from '../network.js'
 import { Counts } from './counts.js'

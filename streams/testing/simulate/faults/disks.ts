@@ -1,4 +1,4 @@
-import { whole } from '../dice.js'
+import { whole } from '../random.js'
 import type { DiskFaults, MachineDisk } from '../machineDisk.js'
 import { mayLoseDisk } from '../members.js'
 import { type Fault, grown } from './fault.js'

@@ -1,4 +1,4 @@
-import type { Range } from '../dice.js'
+import type { Range } from '../random.js'
 import type { SimulatedCluster } from '../simulatedCluster.js'
 
 /** A fault that has begun. */

@@ -1,4 +1,4 @@
-import { oneOf, some, whole } from '../dice.js'
+import { oneOf, some, whole } from '../random.js'
 import type { SimulatedServer } from '../simulatedServer.js'
 import type { SimulatedCluster } from '../simulatedCluster.js'
 import { type Fault, grown } from './fault.js'

@@ -1,5 +1,5 @@
 import type { Simple } from '../../../../src/raft/state/configuration.js'
-import { oneOf, some, whole } from '../dice.js'
+import { oneOf, some, whole } from '../random.js'
 import { latestMembers, mayLoseDisk, outsiders } from '../members.js'
 import { type Change, type Newcomer, told } from '../change.js'
 import { newcomer, requestChange } from '../operator.js'

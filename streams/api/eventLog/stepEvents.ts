@@ -5,7 +5,7 @@ import type { Progress } from '../../../src/raft/state/progress.js'
 import type { Leader } from '../../../src/raft/state/role.js'
 import { leaderOf, type Server } from '../../../src/raft/state/server.js'
 import { count, counted } from './format.js'
-import type { Mood } from './happened.js'
+import type { Mood } from './event.js'
 
 /** The events of a step, for a reader at the screen. */
 export interface Tale {

@@ -1,6 +1,6 @@
 import { type Configuration, isVoter, membersOf } from '../../src/raft/state/configuration.js'
 import type { ShardStep } from '../../src/shards/steps.js'
-import type { MembershipFailure, MembershipStage } from '../raft/sinks/membershipStory.js'
+import type { MembershipFailure, MembershipStage } from '../raft/sinks/membershipProgress.js'
 import type { NotRearranged } from './notRearranged.js'
 
 /** The members by name. `joint` is true while old and new voters decide together (§6). */

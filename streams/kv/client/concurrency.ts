@@ -11,7 +11,7 @@ import { keyIn, valueIn } from './commands.js'
 import type { Core } from './core.js'
 import { itemOrNull } from './items.js'
 import { leasing, type LeasingOptions } from './lease.js'
-import { type Held, headOf, type LineOptions, standing } from './line.js'
+import { type Held, headOf, type LineOptions, standing } from './waitQueue.js'
 import type { ClientTuning } from './options.js'
 import { ClientError, historyEnded } from './outcome.js'
 

@@ -1,6 +1,6 @@
 import { auditTime, catchError, EMPTY, map, merge, type Observable, type SchedulerLike } from 'rxjs'
 import { leaderOf, type Server } from '../../src/raft/state/server.js'
-import { happenings } from '../../streams/api/eventLog/happenings.js'
+import { happenings } from '../../streams/api/eventLog/serverEvents.js'
 import type { Raft } from '../../streams/raft/server/createRaft.js'
 import { defaultClock } from '../../streams/raft/server/options.js'
 import type { Row } from './model.js'

@@ -1,9 +1,9 @@
 import { catchError, EMPTY, map, merge, mergeMap, type Observable, type SchedulerLike, scan } from 'rxjs'
 import type { Raft } from '../../raft/server/createRaft.js'
 import { defaultClock } from '../../raft/server/options.js'
-import type { Happened } from './happened.js'
+import type { Happened } from './event.js'
 import { refusals } from './refusals.js'
-import { noStory, tell } from './story.js'
+import { noStory, tell } from './stepEvents.js'
 
 /** The events of a server as sentences: its story, and the callers that it refused. `now` is the wall clock. */
 export const happenings = <C, R>(

@@ -17,7 +17,7 @@ import {
 } from 'rxjs'
 import { sessionId } from '../../../src/kv/ids.js'
 import { Backoff } from '../../raft/network/tcp/backoff.js'
-import type { Carried, Carry } from '../carry.js'
+import type { Carried, Carry } from '../executor.js'
 import type { Refused } from '../outbox.js'
 import type { Reducing } from '../reducing.js'
 import type { StoreResult } from '../replica.js'

@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks'
 import { Page } from './page.js'
-import { stories, type Story } from './stories.js'
+import { stories, type Story } from './presets.js'
 
 /** A choice of runs. The chosen one begins at once. */
 export const StoryChoice = ({ onWatch }: { readonly onWatch: (story: Story) => void }) => {

@@ -5,7 +5,7 @@ import { Clocks, runOf } from './clocks.js'
 import { type Fact, factsIn } from './facts.js'
 import { followsOn } from './pauses.js'
 import type { Part } from './rings.js'
-import type { Happened, Run } from './story.js'
+import type { Happened, Run } from './timeline.js'
 
 /** A server that runs makes a step at least at each heartbeat and each election timeout. */
 const gapMs = 250

@@ -1,6 +1,6 @@
 import { BehaviorSubject, EMPTY, Observable, type SchedulerLike, type Subscription, tap } from 'rxjs'
 import { type Applied, type ApplyMsg, hadBefore, type Snapshot, type StateMachine } from './stateMachine.js'
-import { Slices } from './slices.js'
+import { Slices } from './timeSlices.js'
 
 /** A state machine whose state is an immutable value: how it goes on, and how it becomes a snapshot. */
 export interface InSlicesMachineOptions<S, R> {
