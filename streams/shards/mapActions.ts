@@ -3,7 +3,7 @@ import { divideProblem, joinProblem, knownNameProblem, moveProblem } from '../..
 import { addressesIn, type NewMachine, type ShardMap } from '../../src/shards/map.js'
 import type { StoreCommand } from '../../src/store/entry.js'
 import { mapSlice } from './mapSlice.js'
-import { prefixOf } from './prefix.js'
+import { prefixOf } from '../kv/prefix.js'
 
 /* The actions of operators as commands of the map. Each is checked, and has no other fields than the map knows. */
 

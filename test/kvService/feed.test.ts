@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import { applyPatches, enablePatches } from 'immer'
 import fc from 'fast-check'
-import { Feed, type News, settle } from '../../streams/api/dashboard/feed.js'
+import { Feed, type News, settle } from '../../streams/kv/dashboard/feed.js'
 
 enablePatches()
 

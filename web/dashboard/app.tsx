@@ -1,5 +1,5 @@
 import { useEffect, useState } from 'preact/hooks'
-import type { Dashboard } from '../../streams/api/dashboard/state.js'
+import type { Dashboard } from '../../streams/kv/dashboard/state.js'
 import { Events } from './events.js'
 import { type Moment, remembered } from './metrics.js'
 import { follow, type Heard } from './follow.js'

@@ -1,5 +1,5 @@
 import { useEffect } from 'preact/hooks'
-import type { Dashboard } from '../../streams/api/dashboard/state.js'
+import type { Dashboard } from '../../streams/kv/dashboard/state.js'
 import { Lamp } from '../look/lamp.js'
 import { alarmsIn, leaderIn } from './metrics.js'
 

@@ -1,4 +1,4 @@
-import type { Dashboard, Member } from '../../streams/api/dashboard/state.js'
+import type { Dashboard, Member } from '../../streams/kv/dashboard/state.js'
 import type { Durations } from '../../streams/raft/server/durations.js'
 
 /** The leader of the highest term among those that answer. An old leader may not know yet that it leads no more. */

@@ -1,4 +1,4 @@
-import type { Dashboard, Member } from '../../streams/api/dashboard/state.js'
+import type { Dashboard, Member } from '../../streams/kv/dashboard/state.js'
 import { count, size } from '../../streams/api/eventLog/format.js'
 import { Panel } from '../look/panel.js'
 import { Role } from '../look/role.js'

@@ -1,5 +1,5 @@
 import { type Standing, standingOf } from '../../src/shards/standing.js'
-import type { Shards } from '../../streams/shards/json.js'
+import type { Shards } from '../../streams/kv/json/shards.js'
 import { Panel } from '../look/panel.js'
 import { pageOfGroup } from './links.js'
 

@@ -1,4 +1,4 @@
-import type { Dashboard } from '../../streams/api/dashboard/state.js'
+import type { Dashboard } from '../../streams/kv/dashboard/state.js'
 import type { Durations } from '../../streams/raft/server/durations.js'
 import { count } from '../../streams/api/eventLog/format.js'
 import { Panel } from '../look/panel.js'

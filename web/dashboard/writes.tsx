@@ -1,5 +1,5 @@
 import type { ComponentChildren } from 'preact'
-import type { Dashboard } from '../../streams/api/dashboard/state.js'
+import type { Dashboard } from '../../streams/kv/dashboard/state.js'
 import { count } from '../../streams/api/eventLog/format.js'
 import { Panel } from '../look/panel.js'
 import { maxMoments, type Moment, ratesOf } from './metrics.js'

@@ -2,7 +2,7 @@ import { combineLatest, distinctUntilChanged, map, type Observable, of, switchMa
 import * as either from '../../../src/either.js'
 import { isBinary } from '../../../src/shards/checks.js'
 import { InvalidOption } from '../../base/options/invalidOption.js'
-import { prefixOf } from '../../shards/prefix.js'
+import { prefixOf } from '../../kv/prefix.js'
 import type { ShardedServer } from '../../shards/shardedServer.js'
 import { type EtcdListening, kvEtcd } from './kvEtcd.js'
 import type { KvEtcdOptions } from './options.js'

@@ -1,6 +1,6 @@
 import { catchError, defaultIfEmpty, forkJoin, map, type Observable, of, timeout } from 'rxjs'
 import { type Configuration, isVoter, membersOf } from '../../../src/raft/state/configuration.js'
-import type { Figures, Member } from '../dashboard/state.js'
+import type { Figures, Member } from '../../kv/dashboard/state.js'
 import type { HttpContext } from './httpContext.js'
 
 /** A member that does not answer within this time counts as silent. */

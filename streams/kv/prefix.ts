@@ -1,7 +1,7 @@
 import * as either from '../../src/either.js'
 import { type Key, keyOfBytes } from '../../src/kv/key.js'
 import { isBinary } from '../../src/shards/checks.js'
-import { isText, keyOfText, textOfKey } from '../kv/text.js'
+import { isText, keyOfText, textOfKey } from './text.js'
 
 /** The prefix that a text stands for: its UTF-8, as for the keys of clients. Left: a sentence. */
 export const prefixOfText = (text: string): either.Either<string, Key> =>

@@ -1,6 +1,6 @@
 import * as t from 'io-ts'
-import { addressesIn, type Machine, type ShardMap } from '../../src/shards/map.js'
-import { prefixText } from './prefix.js'
+import { addressesIn, type Machine, type ShardMap } from '../../../src/shards/map.js'
+import { prefixText } from '../prefix.js'
 
 const ShardGroup = t.type({
   group: t.number,

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import type { Dashboard, Figures, Member } from '../../streams/api/dashboard/state.js'
+import type { Dashboard, Figures, Member } from '../../streams/kv/dashboard/state.js'
 import { Histogram } from '../../streams/raft/server/durations.js'
 import { alarmsIn, barsOf, behind, leaderIn, maxMoments, type Moment, ratesOf, remembered, within } from '../../web/dashboard/metrics.js'
 import { addressOf, hexOf, placeAfter, textOf } from '../../web/dashboard/keys.js'
