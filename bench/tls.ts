@@ -70,16 +70,16 @@ export const tls = async (): Promise<Record<string, Readonly<Record<'plain' | 't
     ...(await certify(authority, { name: id, proves: [id] }, validity)),
   })
   const links = { plain: await link(null), tls: await link({ n1: await credentialsOf('n1'), n2: await credentialsOf('n2') }) }
-  const rateOf = async ({ exchange }: Link, entries: number, underWay: number, total: number): Promise<number> => {
+  const rateOf = async ({ exchange }: Link, entries: number, inFlight: number, total: number): Promise<number> => {
     const startMs = performance.now()
-    await keepUnderWay(underWay, total, (done) => () => exchange(entries, done))
+    await keepUnderWay(inFlight, total, (done) => () => exchange(entries, done))
     return (total / (performance.now() - startMs)) * 1_000
   }
-  const measured = async (entries: number, underWay: number, total: number) => {
+  const measured = async (entries: number, inFlight: number, total: number) => {
     const rounds: { readonly plain: number; readonly tls: number }[] = []
     for (let round = 0; round < 12; round++) {
-      const plain = await rateOf(links.plain, entries, underWay, total)
-      rounds.push({ plain, tls: await rateOf(links.tls, entries, underWay, total) })
+      const plain = await rateOf(links.plain, entries, inFlight, total)
+      rounds.push({ plain, tls: await rateOf(links.tls, entries, inFlight, total) })
     }
     const warm = rounds.slice(1)
     return {

@@ -1,7 +1,7 @@
 import { key, keyOfBytes, type KeyValue, revision as asRevision, withPrefix } from '../../src/kv/index.js'
 import type { Client, KvReadOptions, RangeOptions } from '../../streams/kv.js'
 import { rangeCommand } from '../../streams/kv/rangeOptions.js'
-import { carryOut } from './execute.js'
+import { execute } from './execute.js'
 
 export interface Listing {
   readonly prefix: string
@@ -39,7 +39,7 @@ export async function* pagesOf(
   for (let left = limit; ;) {
     const most = inOrder ? Math.min(left, maxPage) : left
     const command = rangeCommand(range, { ...select, ...(most < Infinity && { limit: most }), ...(at !== null && { revision: at }) })
-    const { kvs, more, revision } = await carryOut(client, command, 'Ranged', { consistency })
+    const { kvs, more, revision } = await execute(client, command, 'Ranged', { consistency })
     at ??= revision
     left -= kvs.length
     yield { revision: at, kvs, more }

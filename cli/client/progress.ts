@@ -47,7 +47,7 @@ const linePart = 0.02
 const lineEveryMs = 10_000
 
 /** Shows progress on stderr. In a terminal it redraws one line; elsewhere it prints a line now and then. */
-export class ProgressTeller {
+export class ProgressReporter {
   private drawnAt = -Infinity
   private toldStep = 0
 

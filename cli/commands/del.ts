@@ -1,5 +1,5 @@
 import { keyOfBytes, withPrefix } from '../../src/kv/index.js'
-import { carryOut } from '../client/execute.js'
+import { execute } from '../client/execute.js'
 import { deletedLine } from '../client/values.js'
 import { withClient } from '../client/withClient.js'
 import type { Command } from '../command.js'
@@ -10,7 +10,7 @@ export const del: Command = ({ args: [key = ''], options, settings }) =>
   withClient(settings, async (client) => {
     if (options['prefix'] === true) {
       const range = withPrefix(keyOfBytes(Buffer.from(key)))
-      const { revision, deleted } = await carryOut(client, { _tag: 'Delete', range, prevKv: false }, 'Deleted')
+      const { revision, deleted } = await execute(client, { _tag: 'Delete', range, prevKv: false }, 'Deleted')
       return done({ prefix: key, revision, deleted }, deletedLine({ revision, deleted }))
     }
     const { revision, deleted } = await client.delete(key)

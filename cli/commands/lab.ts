@@ -6,7 +6,7 @@ import { done, interrupted, type Outcome, refused } from '../outcome.js'
 import type { Report } from '../lab/inWorker.js'
 import { judge } from '../lab/judge.js'
 import { commandFor, labSettings, type LabSettings } from '../lab/options.js'
-import { LabTeller } from '../lab/reporter.js'
+import { LabReporter } from '../lab/reporter.js'
 import { greatest, heading, row } from '../lab/table.js'
 import { javaScriptOf, type Module } from '../lab/typescript.js'
 import { count, counted } from '../view/format.js'
@@ -39,7 +39,7 @@ const secondsSince = (startMs: number): number => Math.round(performance.now() -
 /** Each behaviour once, as a table. */
 const once: Way = async (settings, files, { io, json }) => {
   const startMs = performance.now()
-  const teller = new LabTeller(settings, json ? io.stderr : io.stdout, io.env['NO_COLOR'] === undefined)
+  const teller = new LabReporter(settings, json ? io.stderr : io.stdout, io.env['NO_COLOR'] === undefined)
   const results = new Map<string, Report['result']>()
   const add = (report: Report): void => {
     results.set(report.name, report.result)

@@ -4,7 +4,7 @@ import { type LeaseId, leaseId } from '../../src/kv/index.js'
 import type { Client } from '../../streams/kv.js'
 import { randomId } from '../../streams/kv/randomId.js'
 import { textOfKey } from '../../streams/kv/text.js'
-import { carryOut } from '../client/execute.js'
+import { execute } from '../client/execute.js'
 import { deletedLine, leaseIn, wholeIn } from '../client/values.js'
 import { withClient } from '../client/withClient.js'
 import type { Command, CommandCall } from '../command.js'
@@ -32,12 +32,12 @@ export const lease: Command = async (call) => {
 }
 
 const grant = async (client: Client, ttlMs: number): Promise<Outcome> => {
-  const { id } = await carryOut(client, { _tag: 'GrantLease', id: leaseId(randomId(Math.random)), ttlMs }, 'LeaseGranted')
+  const { id } = await execute(client, { _tag: 'GrantLease', id: leaseId(randomId(Math.random)), ttlMs }, 'LeaseGranted')
   return done({ lease: id, ttlMs }, `${id}\n`)
 }
 
 const revoke: Action = async (client, id) => {
-  const { revision, deleted } = await carryOut(client, { _tag: 'RevokeLease', id }, 'LeaseRevoked')
+  const { revision, deleted } = await execute(client, { _tag: 'RevokeLease', id }, 'LeaseRevoked')
   return done({ lease: id, revision, deleted }, deletedLine({ revision, deleted }))
 }
 
@@ -46,7 +46,7 @@ const renewalsPerLife = 3
 
 /** With `--keep` it goes on until it is interrupted, or the lease has ended. */
 const renew: Action = async (client, id, { options, io }) => {
-  const once$ = defer(() => carryOut(client, { _tag: 'RenewLease', id }, 'LeaseRenewed'))
+  const once$ = defer(() => execute(client, { _tag: 'RenewLease', id }, 'LeaseRenewed'))
   const again$ = once$.pipe(
     expand(({ ttlMs }) => timer(ttlMs / renewalsPerLife).pipe(switchMap(() => once$))),
     takeUntil(io.interrupt$),
@@ -56,7 +56,7 @@ const renew: Action = async (client, id, { options, io }) => {
 }
 
 const show: Action = async (client, id) => {
-  const { ttlMs, leftMs, keys } = await carryOut(client, { _tag: 'ShowLease', id, keys: true }, 'LeaseShown')
+  const { ttlMs, leftMs, keys } = await execute(client, { _tag: 'ShowLease', id, keys: true }, 'LeaseShown')
   const names = keys.map(textOfKey)
   return done(
     { lease: id, ttlMs, leftMs, keys: names },

@@ -1,6 +1,6 @@
 import { either } from 'fp-ts'
 import type { KvLimits } from '../../src/kv/index.js'
-import { carryOut } from '../client/execute.js'
+import { execute } from '../client/execute.js'
 import { wholeOption } from '../client/values.js'
 import { withClient } from '../client/withClient.js'
 import type { Command } from '../command.js'
@@ -21,7 +21,7 @@ export const limits: Command = async (call) => {
     if (value.right !== null) wanted[limit] = value.right
   }
   return withClient(call.settings, async (client) => {
-    const { limits } = await carryOut(client, { _tag: 'SetLimits', limits: wanted }, 'LimitsSet')
+    const { limits } = await execute(client, { _tag: 'SetLimits', limits: wanted }, 'LimitsSet')
     const lines = Object.entries(named).map(([option, limit]) => [option, limits[limit]] as const)
     return done(Object.fromEntries(lines), lines.map(([option, value]) => `${option}\t${count(value)}\n`).join(''))
   })

@@ -5,7 +5,7 @@ import { exit } from 'node:process'
 import { lastValueFrom, tap } from 'rxjs'
 import { type Client, ClientError } from '../../streams/kv.js'
 import { unreadable } from '../../streams/base/text/file.js'
-import { type Progress, ProgressTeller } from '../client/progress.js'
+import { type Progress, ProgressReporter } from '../client/progress.js'
 import { type LineFormat, Reading } from '../client/reading.js'
 import { wholeOption } from '../client/values.js'
 import { endpointsOf, outcomeOf, withClient } from '../client/withClient.js'
@@ -46,7 +46,7 @@ const open = async (file: string, format: LineFormat): Promise<either.Either<Out
 }
 
 const loadFrom = async (reading: Reading, client: Client, maxInFlight: number, { io, settings }: CommandCall): Promise<Outcome> => {
-  const teller = new ProgressTeller(io.stderr)
+  const teller = new ProgressReporter(io.stderr)
   const beganAt = performance.now()
   let reached = { done: 0, retries: 0 }
   const progress = (): Progress => ({ ...reached, part: reading.part(reached.done), elapsedMs: performance.now() - beganAt })

@@ -3,7 +3,7 @@ import type { KvAnswer } from '../../src/kv/index.js'
 import { itemOf } from '../../streams/kv/client/items.js'
 import { listsIn, piecesOfDone, shape, txnIn } from '../../streams/kv/json/txn.js'
 import { textIn } from '../../streams/base/text/file.js'
-import { carryOut } from '../client/execute.js'
+import { execute } from '../client/execute.js'
 import { deletedLine, keyLine, valueOf } from '../client/values.js'
 import { withClient } from '../client/withClient.js'
 import type { Command } from '../command.js'
@@ -26,7 +26,7 @@ export const txn: Command = async ({ args: [argument = ''], settings, io }) => {
   )
   if (either.isLeft(command)) return usage('Usage', command.left)
   return withClient(settings, async (client) => {
-    const answer = await carryOut(client, command.right, 'TxnDone')
+    const answer = await execute(client, command.right, 'TxnDone')
     const told = answer.succeeded ? 'then: all conditions hold' : 'else: not all conditions hold'
     return done(JSON.parse([...piecesOfDone(answer)].join('')) as Details, `${told}\n${answer.answers.map(lineOf).join('')}`)
   })

@@ -163,7 +163,7 @@ export abstract class Cluster<Server extends Running> {
   /** The ends of place `i` to all servers. */
   protected endsOf(i: number): ReadonlyArray<PeerEnd> {
     const ends = this.network.ends(i).slice(0, this.servers)
-    return toldEnds(ends, i, this.setting.tellsCalls ? (line) => this.tell(line) : null)
+    return toldEnds(ends, i, this.setting.reportsCalls ? (line) => this.tell(line) : null)
   }
 
   /** Calls the code that is judged. */

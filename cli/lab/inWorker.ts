@@ -50,8 +50,8 @@ class Silence {
  */
 export const inWorker = (order: Order, deadlineMs: number): Observable<Report> =>
   new Observable((subscriber) => {
-    const { runs, tellsCalls } = order
-    const story = Story.withRoomFor(tellsCalls ? storyBytes.long : storyBytes.short)
+    const { runs, reportsCalls } = order
+    const story = Story.withRoomFor(reportsCalls ? storyBytes.long : storyBytes.short)
     let done = 0
     // The worker is beside the bundle that this file is part of (tools/bundle.js).
     const worker = new Worker(new URL('./labWorker.js', import.meta.url), {
@@ -75,7 +75,7 @@ export const inWorker = (order: Order, deadlineMs: number): Observable<Report> =
     const watch = setInterval(() => {
       silence.look()
       const limitMs = story.beats === 0 ? Math.max(deadlineMs, maxLoadMs) : deadlineMs
-      if (silence.silentMs > limitMs) giveUp(`a loop without an end? For ${limitMs / 1_000} s there was no way back from ${story.underWay}`)
+      if (silence.silentMs > limitMs) giveUp(`a loop without an end? For ${limitMs / 1_000} s there was no way back from ${story.inFlight}`)
       else if (silence.ranMs > maxRunMs) giveUp(`it takes longer than ${maxRunMs / 1_000} s of real time`)
     }, lookEveryMs)
     const stop = (): void => {

@@ -19,6 +19,6 @@ export const judge = (
   const runs = Array.from({ length: seeds ?? 1 }, (_, i) => seed + i).flatMap((of) => behaviours.map(({ name }) => ({ name, seed: of })))
   const count = isOurs(files) && !isReal ? jobs : runs.length
   return from(batches(runs, count)).pipe(
-    mergeMap((batch) => inWorker({ runs: batch, files, isReal, tellsCalls: transcript }, deadlineMs), jobs),
+    mergeMap((batch) => inWorker({ runs: batch, files, isReal, reportsCalls: transcript }, deadlineMs), jobs),
   )
 }

@@ -14,7 +14,7 @@ export interface Order {
   readonly files: SubjectFiles
   readonly isReal: boolean
   /** True: the stories are kept, also of runs that pass, and have every request and reply. */
-  readonly tellsCalls: boolean
+  readonly reportsCalls: boolean
 }
 
 /** What a worker tells. */

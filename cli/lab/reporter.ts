@@ -9,7 +9,7 @@ import { heading, row } from './table.js'
 const maxStoryLines = 25
 
 /** Prints the table line by line, in the order of the behaviours, and then the story of a failure. */
-export class LabTeller {
+export class LabReporter {
   private readonly reports = new Map<string, Report>()
   private told = 0
 

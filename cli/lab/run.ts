@@ -20,7 +20,7 @@ export interface LabResult extends Figures {
 export interface LabRunOptions {
   readonly seed: number
   readonly story?: Story
-  readonly tellsCalls?: boolean
+  readonly reportsCalls?: boolean
 }
 
 /** A behaviour under way. */
@@ -87,12 +87,12 @@ const begin = ({ name, servers, begin: setUp }: Behaviour, setting: Setting): Pl
   return { result, giveUp }
 }
 
-const settingFor = (subject: Subject, scheduler: SchedulerLike, { seed, story, tellsCalls = false }: LabRunOptions): Setting => ({
+const settingFor = (subject: Subject, scheduler: SchedulerLike, { seed, story, reportsCalls = false }: LabRunOptions): Setting => ({
   ...subject,
   scheduler,
   random: seeded(seed),
   story: story ?? Story.withRoomFor(defaultStoryBytes),
-  tellsCalls,
+  reportsCalls,
 })
 
 const defaultStoryBytes = 65_536

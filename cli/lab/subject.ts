@@ -6,7 +6,7 @@ import type { Story } from './transcript.js'
 export type Command = number | string
 
 /** What a service and a clerk are given, so that their runs can be repeated. */
-export interface ClockAndDice {
+export interface ClockAndRandom {
   readonly scheduler: SchedulerLike
   /** Uniform in [0, 1). All random choices of a run come from it. */
   readonly random: () => number
@@ -27,7 +27,7 @@ export interface JudgedCtrlerClerk {
   query(num: number): ObservableInput<ShardConfig>
 }
 
-type ServerOptions = ClockAndDice & { readonly make: MakeRaft<string> }
+type ServerOptions = ClockAndRandom & { readonly make: MakeRaft<string> }
 
 /** A key/value service as the lab describes it. */
 export interface KvSubject {
@@ -38,13 +38,13 @@ export interface KvSubject {
     maxRaftStateBytes: number | null,
     options: ServerOptions,
   ) => LabKvServer
-  readonly makeClerk: (servers: ReadonlyArray<PeerEnd>, options: ClockAndDice) => JudgedClerk
+  readonly makeClerk: (servers: ReadonlyArray<PeerEnd>, options: ClockAndRandom) => JudgedClerk
 }
 
 /** A shard controller, and the groups that serve the shards. */
 export interface ShardSubject {
   readonly startShardCtrler: (peers: ReadonlyArray<PeerEnd>, me: number, persister: Persister, options: ServerOptions) => LabKvServer
-  readonly makeShardCtrlerClerk: (ctrlers: ReadonlyArray<PeerEnd>, options: ClockAndDice) => JudgedCtrlerClerk
+  readonly makeShardCtrlerClerk: (ctrlers: ReadonlyArray<PeerEnd>, options: ClockAndRandom) => JudgedCtrlerClerk
   readonly startShardKv: (
     servers: ReadonlyArray<PeerEnd>,
     me: number,
@@ -55,7 +55,7 @@ export interface ShardSubject {
     makeEnd: MakeEnd,
     options: ServerOptions,
   ) => LabKvServer
-  readonly makeShardKvClerk: (ctrlers: ReadonlyArray<PeerEnd>, makeEnd: MakeEnd, options: ClockAndDice) => JudgedClerk
+  readonly makeShardKvClerk: (ctrlers: ReadonlyArray<PeerEnd>, makeEnd: MakeEnd, options: ClockAndRandom) => JudgedClerk
 }
 
 /** The code that is judged. */
@@ -64,10 +64,10 @@ export interface Subject extends KvSubject, ShardSubject {
 }
 
 /** What a run gives to a behaviour: the code that is judged, time and dice, and a place for the story. */
-export interface Setting extends Subject, ClockAndDice {
+export interface Setting extends Subject, ClockAndRandom {
   readonly story: Story
   /** True: the story has every request and reply. */
-  readonly tellsCalls: boolean
+  readonly reportsCalls: boolean
 }
 
 /** The code that is judged did not behave as it must. */

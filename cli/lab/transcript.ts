@@ -57,7 +57,7 @@ export class Story {
     return Atomics.load(this.numbers, beatsAt)
   }
 
-  /** Calls the code that is judged. Should it never return, `underWay` says what was called. */
+  /** Calls the code that is judged. Should it never return, `inFlight` says what was called. */
   during<A>(call: Call, server: number, act: () => A): A {
     const { numbers } = this
     const [before, of] = [numbers[callAt]!, numbers[serverAt]!]
@@ -72,7 +72,7 @@ export class Story {
   }
 
   /** The call that has not returned yet. */
-  get underWay(): string {
+  get inFlight(): string {
     const call = this.numbers[callAt]!
     return call === 0 ? calls[0] : `\`${calls[call]!}\` of server ${this.numbers[serverAt]!}`
   }

@@ -11,7 +11,7 @@ import type { Subject } from './subject.js'
 import { enterVirtualTime } from './virtualTime.js'
 
 /** A thread that judges, started by `inWorker`. */
-const { runs, files, isReal, tellsCalls, memory } = workerData as Order & { readonly memory: SharedArrayBuffer }
+const { runs, files, isReal, reportsCalls, memory } = workerData as Order & { readonly memory: SharedArrayBuffer }
 const story = new Story(memory)
 const tell = (told: Told): void => parentPort!.postMessage(told)
 
@@ -30,12 +30,12 @@ Object.assign(console, { log: print, info: print, debug: print, warn: print, err
 const judge = async (subject: Subject): Promise<void> => {
   for (const { name, seed } of runs) {
     const behaviour = behaviours.find((known) => known.name === name)!
-    const options = { seed, story, tellsCalls }
+    const options = { seed, story, reportsCalls }
     story.clear()
     const result = isReal
       ? await runReally(behaviour, subject, options)
       : await runVirtually(behaviour, subject, { ...options, ...(scheduler === null ? {} : { scheduler }) })
-    tell({ _tag: 'Ran', result, story: result.ok && !tellsCalls ? [] : story.lines })
+    tell({ _tag: 'Ran', result, story: result.ok && !reportsCalls ? [] : story.lines })
   }
 }
 

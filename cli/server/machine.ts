@@ -5,7 +5,7 @@ import type { ShardStep } from '../../src/shards/steps.js'
 import { createHost, type HostOptions } from '../../streams/raft/host/host.js'
 import { refusedByMap } from '../../streams/api/rest/shards.js'
 import { createKvServer, type KvServer } from '../../streams/kv/server/kvServer.js'
-import { toldByAlarms } from '../../streams/api/eventLog/alarms.js'
+import { alarmEvents } from '../../streams/api/eventLog/alarms.js'
 import { present } from '../../streams/base/rx/present.js'
 import type { Raft } from '../../streams/raft/server/createRaft.js'
 import { createShardedServer, type ShardedServer } from '../../streams/shards/shardedServer.js'
@@ -87,7 +87,7 @@ const alone = ({ id, network, storage, tuning, memory }: MachineOptions): Machin
     raft: server.raft,
     told$: merge(
       toldBy(server.raft, Date.now),
-      toldByAlarms(server, Date.now),
+      alarmEvents(server, Date.now),
       memoryWarnings(of([server]), memory, tuning).pipe(map((text) => happened(id, 'Bad', text))),
     ),
     handOver: () => void server.raft.transferLeadership().subscribe(),

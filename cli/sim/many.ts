@@ -8,7 +8,7 @@ import { commitHere, firstSeedOf, type Ledger, type LedgerLine, writeLedger } fr
 import { commandFor, passed, violated } from './one.js'
 import type { SimSettings } from './options.js'
 import { pool } from './pool.js'
-import { SimTeller } from './progress.js'
+import { SimReporter } from './progress.js'
 import { runOptionsOf, type RunReport } from './run.js'
 import { add, figuresOf, hoursOf, linearizableOf, nothing, speedOf, type Tally, withoutEffect } from './tally.js'
 
@@ -34,7 +34,7 @@ export const many = async (settings: SimSettings, ledger: Ledger, io: Io): Promi
   const partBefore = part()
   const isDone = (): boolean => part() >= 1
   const nextSeed = (): number | null => (isDone() ? null : first + Math.floor(given++ / runs))
-  const teller = new SimTeller(io.stderr)
+  const teller = new SimReporter(io.stderr)
   if (hoursBefore > 0) io.stderr.write(`${settings.ledger}: ${hoursBefore.toFixed(2)} hours so far, of ${ledger.commits.join(', ')}\n`)
   const same = sameTwice()
 

@@ -43,7 +43,7 @@ const drawEveryMs = 100
 const lineEveryMs = 10_000
 
 /** Shows it on stderr. In a terminal it redraws one line; elsewhere it prints one now and then. */
-export class SimTeller {
+export class SimReporter {
   private toldAt = -Infinity
 
   constructor(private readonly stderr: Io['stderr']) {}

@@ -1,5 +1,5 @@
 import { EMPTY, map, mergeMap, type Observable } from 'rxjs'
-import type { Happened } from '../../streams/api/eventLog/event.js'
+import type { Happened } from '../../streams/kv/dashboard/event.js'
 import { type LogFormat, logLine } from './logLine.js'
 import type { Told } from './reduce.js'
 

@@ -1,5 +1,5 @@
 import { harmless } from './paint.js'
-import type { Happened } from '../../streams/api/eventLog/event.js'
+import type { Happened } from '../../streams/kv/dashboard/event.js'
 
 /** Text for people and grep, or JSON for programs. */
 export type LogFormat = 'text' | 'json'

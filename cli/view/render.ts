@@ -1,4 +1,4 @@
-import type { Mood, Note } from '../../streams/api/eventLog/event.js'
+import type { Severity, Note } from '../../streams/kv/dashboard/event.js'
 import { clock, count, duration, sparkline } from './format.js'
 import type { View } from './model.js'
 import { fit, harmless, type Line, type Paint, piece, printLine, spread } from './paint.js'
@@ -42,7 +42,7 @@ const rate = ({ commits }: View, columns: number): Line => {
   ]
 }
 
-const moods: Readonly<Record<Mood, Paint>> = { Plain: 'plain', Good: 'green', Bad: 'red' }
+const moods: Readonly<Record<Severity, Paint>> = { Plain: 'plain', Good: 'green', Bad: 'red' }
 
 const history = (notes: ReadonlyArray<Note>, room: number): ReadonlyArray<Line> => {
   const latest = notes.slice(-room).reverse()

@@ -19,7 +19,7 @@ import { isAnswer, type KvResult } from './result.js'
 import { elsewhere } from './shard.js'
 import type { GiveUp } from './shardCommands.js'
 import { admit, expire, register, remember } from './sessions.js'
-import { atOnce, type InSlices, valuesIn } from './timeSlices.js'
+import { atOnce, type TimeSliced, valuesIn } from './timeSlices.js'
 import { commit, type Draft, fork, rollingBack, seal, type Store } from './store.js'
 import { comparingAndSetting, perform, performing } from './txn.js'
 
@@ -94,7 +94,7 @@ interface Edited extends Omit<KvApplied, 'events'> {
  * `applyAll` in slices, which end within a command that changes or compares many keys. The former store can be read
  * meanwhile, but nothing else may be applied to it.
  */
-export function* applying(store: Store, entries: ReadonlyArray<CommandEntry>): InSlices<Applied<Edited>> {
+export function* applying(store: Store, entries: ReadonlyArray<CommandEntry>): TimeSliced<Applied<Edited>> {
   const draft = fork(store)
   const applied: Edited[] = []
   for (const entry of entries) {
@@ -151,7 +151,7 @@ type Long = Range | Delete | Txn | CompareAndSet | RevokeLease | GiveUp
 const longOnes: ReadonlySet<KvCommand['_tag']> = new Set(['Range', 'Delete', 'Txn', 'CompareAndSet', 'RevokeLease', 'GiveUp'])
 const isLong = (command: KvCommand): command is Long => longOnes.has(command._tag)
 
-const changingMany = (draft: Draft, command: Long): InSlices<KvResult> => {
+const changingMany = (draft: Draft, command: Long): TimeSliced<KvResult> => {
   if (command._tag === 'RevokeLease') return revokingLease(draft, command)
   if (command._tag === 'GiveUp') return givingUp(draft, command)
   return command._tag === 'CompareAndSet' ? comparingAndSetting(draft, command) : performing(draft, command)

@@ -3,12 +3,12 @@ import { type Key, withPrefix } from './key.js'
 import type { Part } from './part.js'
 import type { KvResult } from './result.js'
 import { isWhole, partOf } from './shard.js'
-import type { InSlices } from './timeSlices.js'
+import type { TimeSliced } from './timeSlices.js'
 import type { Draft, Store } from './store.js'
 import { scanning } from './tree.js'
 
 /** Gives a part without keys to another group. A second time it changes nothing. */
-export function* givingUp(draft: Draft, { prefix, group }: GiveUp): InSlices<KvResult> {
+export function* givingUp(draft: Draft, { prefix, group }: GiveUp): TimeSliced<KvResult> {
   const { shard, revision } = draft
   const part: Part = { prefix, group }
   const given: KvResult = { _tag: 'GivenUp', revision, ...part }
@@ -22,7 +22,7 @@ export function* givingUp(draft: Draft, { prefix, group }: GiveUp): InSlices<KvR
 }
 
 /** True if a key has this prefix. A store on a disk passes all that were deleted there, which may be millions. */
-export function* hasKeysWith({ keys }: Pick<Store, 'keys'>, prefix: Key): InSlices<boolean> {
+export function* hasKeysWith({ keys }: Pick<Store, 'keys'>, prefix: Key): TimeSliced<boolean> {
   let isFound = false
   yield* scanning(keys.copy(), withPrefix(prefix), () => !(isFound = true))
   return isFound

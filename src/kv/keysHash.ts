@@ -7,7 +7,7 @@ import { stateAt } from './past.js'
 import type { Store } from './store.js'
 import { pagesOf } from './tree.js'
 
-const sliceBytes = 64 * 1024
+const chunkBytes = 64 * 1024
 
 /**
  * The CRC-32 of all keys as they were at revision `at`, which the store must still know. It is the same on every
@@ -19,7 +19,7 @@ export function* hashingKeys(store: Store, at: Revision): Generator<void, number
   for (const page of pagesOf(stateAt(store, at, everything), everything)) {
     for (const kv of page) {
       keyValueCodec.write(writer, kv)
-      if (writer.length < sliceBytes) continue
+      if (writer.length < chunkBytes) continue
       sum = crc32(writer.take(), sum)
       yield
     }

@@ -1,7 +1,7 @@
 import { contains, from, type Key, type KeyRange } from './key.js'
 import type { KeyValue } from './keyValue.js'
 import { byString } from './order.js'
-import { type InSlices, valuesIn } from './timeSlices.js'
+import { type TimeSliced, valuesIn } from './timeSlices.js'
 import {
   afterEveryKey,
   type Break,
@@ -79,7 +79,7 @@ export class Layer extends SlicedMap<Key, KeyValue> implements SortedTree<Key, K
     return undefined
   }
 
-  *counting(low: Key, high: Key): InSlices<number> {
+  *counting(low: Key, high: Key): TimeSliced<number> {
     let count = 0
     for (const [start, end] of this.unswept(low, high)) count += yield* counting(this.below, start, end)
     this.changed.forRange(low, high, false, (_, { kv, isBelow }) => {

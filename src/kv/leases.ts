@@ -5,7 +5,7 @@ import type { GrantLease, NoteLeases, RevokeLease } from './leaseCommands.js'
 import { keysOfLease } from './leaseTable.js'
 import { headRevision } from './query.js'
 import type { KvResult, LeaseNotFound } from './result.js'
-import type { InSlices } from './timeSlices.js'
+import type { TimeSliced } from './timeSlices.js'
 import { changing, type Draft, type Store } from './store.js'
 import { deleteOf } from './write.js'
 
@@ -19,7 +19,7 @@ export const grantLease = ({ revision, appliedIndex, leases: table, limits }: Dr
   return { _tag: 'LeaseGranted', revision, id, ttlMs }
 }
 
-export function* revokingLease(draft: Draft, { id }: RevokeLease): InSlices<KvResult> {
+export function* revokingLease(draft: Draft, { id }: RevokeLease): TimeSliced<KvResult> {
   const { leases: table, keys } = draft
   if (table.leases.get(id) === undefined) return { _tag: 'LeaseNotFound', id }
   const attached = keysOfLease(table, id)

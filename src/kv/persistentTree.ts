@@ -1,4 +1,4 @@
-import type { InSlices } from './timeSlices.js'
+import type { TimeSliced } from './timeSlices.js'
 import type { EmptyTree, Rest, SortedMap, SortedTree, Visit } from './tree.js'
 
 /**
@@ -98,7 +98,7 @@ export class PersistentTree<K, V> implements SortedMap<K, V> {
   }
 
   /** Between two slices this version may take edits. So a tree that counts in slices is copied. */
-  *counting(low: K, high: K): InSlices<number> {
+  *counting(low: K, high: K): TimeSliced<number> {
     const tree = this.current()
     return tree.counting === undefined ? tree.forRange(low, high, false) : yield* tree.clone().counting!(low, high)
   }

@@ -7,7 +7,7 @@ import type { Change, KeyValue } from './keyValue.js'
 import { stateAt, unreadable, type Versions } from './past.js'
 import type { Compacted, FutureRevision, KvAnswer } from './result.js'
 import { selecting } from './selection.js'
-import { atOnce, type InSlices, valuesIn } from './timeSlices.js'
+import { atOnce, type TimeSliced, valuesIn } from './timeSlices.js'
 import { countingIn, type SortedMap } from './tree.js'
 
 type Unreadable = Compacted | FutureRevision
@@ -32,7 +32,7 @@ export const readKey = (versions: Versions, { key, revision }: Get): Got | Unrea
 const readRange = (versions: Versions, query: Range): Ranged | Unreadable => atOnce(readingRange(versions, query))
 
 /** Reads a range in slices: it may have to visit all of its keys. It ends with the key that exceeds `maxBytes`. */
-export function* readingRange(versions: Versions, query: Range, maxBytes = Infinity): InSlices<Ranged | Unreadable> {
+export function* readingRange(versions: Versions, query: Range, maxBytes = Infinity): TimeSliced<Ranged | Unreadable> {
   const { range, revision } = query
   const refusal = revision === null ? null : unreadable(versions, revision)
   if (refusal !== null) return refusal

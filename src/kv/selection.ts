@@ -2,7 +2,7 @@ import type { Revision } from './ids.js'
 import type { Key, KeyRange } from './key.js'
 import { type KeyValue, sizeOf } from './keyValue.js'
 import { byBytes, byNumber, byString } from './order.js'
-import type { InSlices } from './timeSlices.js'
+import type { TimeSliced } from './timeSlices.js'
 import { scanning, type SortedMap } from './tree.js'
 
 /**
@@ -75,7 +75,7 @@ export function* selecting(
   keys: SortedMap<Key, KeyValue>,
   query: Wanted & { readonly range: KeyRange },
   maxBytes = Infinity,
-): InSlices<Selected> {
+): TimeSliced<Selected> {
   const selection = selectionOf(query, maxBytes)
   yield* scanning(keys, query.range, selection.visit)
   return selection.selected()

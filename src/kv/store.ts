@@ -14,7 +14,7 @@ import { sizeOfResult } from './result.js'
 import { type Clients, forkClients, noClients, sealClients } from './sessions.js'
 import { byString } from './order.js'
 import { allKeys, type Shard } from './part.js'
-import type { InSlices } from './timeSlices.js'
+import type { TimeSliced } from './timeSlices.js'
 import { emptyTree, pagesOf, pairsPerSlice } from './tree.js'
 
 /**
@@ -156,7 +156,7 @@ export const change = (draft: Draft, changed: Change): void => {
 }
 
 /** Changes many keys, in slices. Readers of the former store do not wait for them. */
-export function* changing<T>(draft: Draft, all: ReadonlyArray<T>, changeOf: (one: T) => Change): InSlices<void> {
+export function* changing<T>(draft: Draft, all: ReadonlyArray<T>, changeOf: (one: T) => Change): TimeSliced<void> {
   for (const [i, one] of all.entries()) {
     if ((i + 1) % pairsPerSlice === 0) yield* pausing(draft)
     change(draft, changeOf(one))
@@ -164,7 +164,7 @@ export function* changing<T>(draft: Draft, all: ReadonlyArray<T>, changeOf: (one
 }
 
 /** Deletes all keys of a range without keeping them in memory. `before` is a copy of the keys. Gives their number. */
-export function* sweeping(draft: Draft, before: Layer, range: KeyRange): InSlices<number> {
+export function* sweeping(draft: Draft, before: Layer, range: KeyRange): TimeSliced<number> {
   let [count, bytes] = [0, 0]
   for (const page of pagesOf(before, range)) {
     for (const kv of page) {
@@ -187,7 +187,7 @@ export function* sweeping(draft: Draft, before: Layer, range: KeyRange): InSlice
   return count
 }
 
-function* undoingSweep(draft: Draft, { before, range }: Sweep): InSlices<void> {
+function* undoingSweep(draft: Draft, { before, range }: Sweep): TimeSliced<void> {
   for (const page of pagesOf(before, range)) {
     for (const kv of page) {
       moveKey(draft.leases, null, kv)
@@ -199,14 +199,14 @@ function* undoingSweep(draft: Draft, { before, range }: Sweep): InSlices<void> {
 }
 
 /** Ends a slice in the middle of a command. */
-export function* pausing(draft: Draft): InSlices<void> {
+export function* pausing(draft: Draft): TimeSliced<void> {
   draft.keys.part()
   draft.leases.keys.part()
   yield
 }
 
 /** Undoes the pending changes. */
-export function* rollingBack(draft: Draft): InSlices<void> {
+export function* rollingBack(draft: Draft): TimeSliced<void> {
   for (const [i, changed] of draft.pending.reverse().entries()) {
     if ((i + 1) % pairsPerSlice === 0) yield* pausing(draft)
     if (changed._tag === 'Sweep') {

@@ -1,5 +1,5 @@
 /** Long work. Each slice ends where it yields, and other work can run between two slices. */
-export type InSlices<T> = Generator<void, T>
+export type TimeSliced<T> = Generator<void, T>
 
 /** Does all the work now. */
 export const atOnce = <T>(work: Generator<unknown, T>): T => {

@@ -1,6 +1,6 @@
 import { EmptyBTree } from 'sorted-btree'
 import type { KeyRange } from './key.js'
-import { atOnce, type InSlices, type Pages } from './timeSlices.js'
+import { atOnce, type TimeSliced, type Pages } from './timeSlices.js'
 
 /** Sees a pair, and may end the visit. */
 export type Visit<K, V> = (key: K, value: V) => Break | undefined
@@ -25,7 +25,7 @@ export interface SortedMap<K, V> {
    */
   walk?(low: K, high: K, visit: Visit<K, V>, rest: Rest<K>): number
   /** The number of pairs with `low <= key < high`, in slices. Left out: `forRange` counts fast. */
-  counting?(low: K, high: K): InSlices<number>
+  counting?(low: K, high: K): TimeSliced<number>
 }
 
 /** The part of sorted-btree that we use. `SortedList` has it too. */
@@ -74,7 +74,7 @@ export abstract class SlicedMap<K extends string, V> implements SortedMap<K, V> 
   abstract readonly size: number
   abstract get(key: K): V | undefined
   abstract walk(low: K, high: K, visit: Visit<K, V>, rest: Rest<K>): number
-  abstract counting(low: K, high: K): InSlices<number>
+  abstract counting(low: K, high: K): TimeSliced<number>
 
   forRange(low: K, high: K, includeHigh: boolean, visit?: Visit<K, V>): number {
     const end = includeHigh ? (`${high}\0` as K) : high
@@ -87,7 +87,7 @@ export function* scanning<K extends string, V>(
   tree: SortedMap<K, V>,
   { start, end }: KeyRange,
   visit: (value: V) => boolean,
-): InSlices<void> {
+): TimeSliced<void> {
   const high = (end ?? afterEveryKey) as K
   let low = start as string as K
   let left = 0
@@ -113,12 +113,12 @@ export function* pagesOf<K extends string, V>(tree: SortedMap<K, V>, range: KeyR
 }
 
 /** The number of keys in a range. */
-export function* countingIn<K extends string, V>(tree: SortedMap<K, V>, { start, end }: KeyRange): InSlices<number> {
+export function* countingIn<K extends string, V>(tree: SortedMap<K, V>, { start, end }: KeyRange): TimeSliced<number> {
   const high = end ?? afterEveryKey
   return start < high ? yield* counting(tree, start as string as K, high as K) : 0
 }
 
 /** The number of pairs with `low <= key < high`. */
-export function* counting<K, V>(tree: SortedMap<K, V>, low: K, high: K): InSlices<number> {
+export function* counting<K, V>(tree: SortedMap<K, V>, low: K, high: K): TimeSliced<number> {
   return tree.counting === undefined ? tree.forRange(low, high, false) : yield* tree.counting(low, high)
 }

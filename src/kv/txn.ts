@@ -8,7 +8,7 @@ import { headRevision, readingRange, readKey } from './query.js'
 import { answerTooLarge, isAnswer, type KvAnswer, type KvResult, sizeOfResult } from './result.js'
 import type { Draft } from './store.js'
 import { byBytes, byString } from './order.js'
-import type { InSlices } from './timeSlices.js'
+import type { TimeSliced } from './timeSlices.js'
 import { scanning } from './tree.js'
 import { append, deletingRange, put } from './write.js'
 
@@ -20,13 +20,13 @@ interface Decided {
 }
 
 /** Executes a transaction. If one operation is refused, all are refused, and the caller rolls back. */
-function* transacting(draft: Draft, txn: Txn): InSlices<KvResult> {
+function* transacting(draft: Draft, txn: Txn): TimeSliced<KvResult> {
   const { maxTxnOps } = draft.limits
   return sizeOfTxn(txn) > maxTxnOps ? { _tag: 'TxnTooLarge', maxTxnOps } : yield* performing(draft, yield* deciding(draft, txn))
 }
 
 /** A small transaction: one comparison, one put, and one get for the other case. */
-export function* comparingAndSetting(draft: Draft, { key, modRevision, value, prevKv }: CompareAndSet): InSlices<KvResult> {
+export function* comparingAndSetting(draft: Draft, { key, modRevision, value, prevKv }: CompareAndSet): TimeSliced<KvResult> {
   const result = yield* transacting(draft, {
     _tag: 'Txn',
     compares: [{ _tag: 'ModRevision', range: single(key), relation: '=', operand: modRevision }],
@@ -56,7 +56,7 @@ export const perform = (draft: Draft, op: Exclude<TxnOp, Range | Delete | Txn>):
 const roomIn = ({ areLimitsSet }: Draft): number => (areLimitsSet ? answerTooLarge.maxBytes : Infinity)
 
 /** Executes any operation. Its answer may have `room` bytes. */
-export function* performing(draft: Draft, op: TxnOp | Decided, room = roomIn(draft)): InSlices<KvResult> {
+export function* performing(draft: Draft, op: TxnOp | Decided, room = roomIn(draft)): TimeSliced<KvResult> {
   switch (op._tag) {
     case 'Range': {
       const result = yield* readingRange(draft, op, room)
@@ -73,7 +73,7 @@ export function* performing(draft: Draft, op: TxnOp | Decided, room = roomIn(dra
   }
 }
 
-function* performingAll(draft: Draft, { succeeded, ops }: Decided, room: number): InSlices<KvResult> {
+function* performingAll(draft: Draft, { succeeded, ops }: Decided, room: number): TimeSliced<KvResult> {
   const answers: KvAnswer[] = []
   let left = room
   for (const op of ops) {
@@ -92,7 +92,7 @@ export const sizeOfTxn = ({ compares, success, failure }: Txn): number =>
   )
 
 /** All comparisons see the state before the transaction, as in etcd. */
-function* deciding(draft: Draft, { compares, success, failure }: Txn): InSlices<Decided> {
+function* deciding(draft: Draft, { compares, success, failure }: Txn): TimeSliced<Decided> {
   let succeeded = true
   for (const compare of compares) succeeded &&= yield* holding(draft, compare)
   const ops: Decided['ops'][number][] = []
@@ -100,7 +100,7 @@ function* deciding(draft: Draft, { compares, success, failure }: Txn): InSlices<
   return { _tag: 'Decided', succeeded, ops }
 }
 
-function* holding({ keys }: Draft, compare: Compare): InSlices<boolean> {
+function* holding({ keys }: Draft, compare: Compare): TimeSliced<boolean> {
   let found = false
   let allHold = true
   yield* scanning<Key, KeyValue>(keys, compare.range, (kv) => {

@@ -5,7 +5,7 @@ import { type Change, deleteAt, type KeyValue, sizeOf } from './keyValue.js'
 import { Layer } from './layer.js'
 import { headRevision } from './query.js'
 import { answerTooLarge, type KvResult } from './result.js'
-import type { InSlices } from './timeSlices.js'
+import type { TimeSliced } from './timeSlices.js'
 import { change, changing, type Draft, growthOf, sweeping } from './store.js'
 import { scanning } from './tree.js'
 
@@ -46,7 +46,7 @@ export const append = (draft: Draft, op: Append): KvResult => {
 }
 
 /** `room` is the most bytes of former versions that the answer may have. */
-export function* deletingRange(draft: Draft, { range, prevKv }: Delete, room: number): InSlices<KvResult> {
+export function* deletingRange(draft: Draft, { range, prevKv }: Delete, room: number): TimeSliced<KvResult> {
   const prevKvs = yield* victims(draft, range, prevKv ? room : (draft.history.base?.sweepsFromBytes ?? Infinity))
   if (prevKvs === null) {
     if (prevKv) return answerTooLarge
@@ -75,7 +75,7 @@ export const putOf = (draft: Draft, named: Key, value: Uint8Array, lease?: Lease
 export const deleteOf = (draft: Draft, prevKv: KeyValue): Change => deleteAt(nextRevision(draft.revision), prevKv)
 
 /** The keys of a range; null if they have more than `maxBytes`. */
-function* victims({ keys }: Draft, range: KeyRange, maxBytes: number): InSlices<ReadonlyArray<KeyValue> | null> {
+function* victims({ keys }: Draft, range: KeyRange, maxBytes: number): TimeSliced<ReadonlyArray<KeyValue> | null> {
   const found: KeyValue[] = []
   let bytes = 0
   yield* scanning<Key, KeyValue>(keys, range, (kv) => found.push(kv) > 0 && (bytes += sizeOf(kv)) <= maxBytes)

@@ -13,11 +13,11 @@ export const jsonOfMembers = (configuration: Configuration) => ({
  * A stage of a change of members as servers tell it to each other and to clients: as JSON, with the members in place of
  * a configuration. In a sharded store, the steps of its groups are stages too.
  */
-export type ToldStage = ToldFailure | { readonly _tag: Exclude<MembershipStage, MembershipFailure>['_tag'] } | ShardStep
+export type ReportedStage = ReportedFailure | { readonly _tag: Exclude<MembershipStage, MembershipFailure>['_tag'] } | ShardStep
 
-export type ToldFailure = MembershipFailure | NotRearranged
+export type ReportedFailure = MembershipFailure | NotRearranged
 
-export const toldStage = (stage: MembershipStage): ToldStage => {
+export const reportedStage = (stage: MembershipStage): ReportedStage => {
   if (stage._tag !== 'Joint' && stage._tag !== 'Committed') return stage
   const { configuration, ...told } = stage
   return { ...told, ...jsonOfMembers(configuration) }

@@ -36,12 +36,12 @@ interface Peer {
  * The most calls, and the most unanswered requests. The next one ends the oldest, which is lost. A cut-off peer gets a
  * heartbeat every 120 ms, and each fails within 7 s: a quarter of this number.
  */
-const maxUnderWay = 256
+const maxInFlight = 256
 
 /**
  * Turns request and response into one-way messages. A message of the core is either a request, which calls a peer, or
  * the reply to a peer's request, found by `(to, re)`. Both may have to wait for a disk. Nothing here answers within the
- * call. `maxUnderWay` bounds both directions.
+ * call. `maxInFlight` bounds both directions.
  */
 export class RequestResponse {
   private readonly peers = new Map<NodeId, Peer>()
@@ -95,7 +95,7 @@ export class RequestResponse {
       const { seq } = event.message
       // An older request with the same number came before the peer restarted. Its caller is gone.
       peer.asked.get(seq)?.complete()
-      if (peer.asked.size === maxUnderWay) peer.asked.values().next().value?.complete()
+      if (peer.asked.size === maxInFlight) peer.asked.values().next().value?.complete()
       peer.asked.set(seq, caller)
       caller.add(() => {
         if (peer.asked.get(seq) === caller) peer.asked.delete(seq)
@@ -107,7 +107,7 @@ export class RequestResponse {
   private call(peer: Peer, request: Request): void {
     const { to, seq } = request
     const { calls } = peer
-    if (calls.size === maxUnderWay) {
+    if (calls.size === maxInFlight) {
       const [oldest, call] = calls.entries().next().value!
       calls.delete(oldest)
       call.unsubscribe()

@@ -12,7 +12,7 @@ import type { Server } from '../../src/raft/state/server.js'
 import { givenBy, heirs, type Members, membersChange, successor } from '../../src/shards/duties.js'
 import { groupIn, type NewMachine, type ShardMap } from '../../src/shards/map.js'
 import { type Report, reported } from '../../src/shards/reports.js'
-import { inSlices } from '../raft/stateMachine/inTimeSlices.js'
+import { inTimeSlices } from '../raft/stateMachine/inTimeSlices.js'
 import type { KvServer } from '../kv/server/kvServer.js'
 import { whileLeading } from '../kv/server/leaderWork.js'
 import { present } from '../base/rx/present.js'
@@ -55,7 +55,7 @@ export const leading = ({ group, server, map$, memberOf, report, maxCommandBytes
   }
 
   const give = (command: GiveUp): Observable<unknown> =>
-    inSlices(scheduler, () => hasKeysWith(server.store(), command.prefix)).pipe(
+    inTimeSlices(scheduler, () => hasKeysWith(server.store(), command.prefix)).pipe(
       filter((hasKeys) => !hasKeys && present(raft.stateMachineVersion$)! >= versionOf(command)),
       mergeMap(() => raft.propose(encodeRequest({ caller: anonymous, command }))),
       filter((event) => event._tag === 'Applied' && event.result._tag === 'GivenUp'),

@@ -39,12 +39,12 @@ export const rearranging =
     const step$ = new ReplaySubject<ShardStep>(Infinity)
     const steps = (before: ShardMap): Observable<ShardStep> => {
       const changed = groupsChanged(before, getState().shards)
-      const isUnderWay = (shards: ShardMap): boolean =>
+      const isInFlight = (shards: ShardMap): boolean =>
         changed.some((number) => {
           const group = groupIn(shards, number)
           return group !== undefined && (!isComplete(group) || group.keys !== 'Held')
         })
-      return stepsOf(map$.pipe(takeWhile(isUnderWay, true), startWith(before), takeUntil(forsaken$)))
+      return stepsOf(map$.pipe(takeWhile(isInFlight, true), startWith(before), takeUntil(forsaken$)))
     }
     // A machine that stops does not see the end of an action.
     const map$ = concat(state$, unknownEnd$).pipe(map(({ shards }) => shards))

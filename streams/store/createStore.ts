@@ -2,7 +2,7 @@ import { merge, type Observable, type SchedulerLike, type Subscription, takeUnti
 import type { StoreCommand } from '../../src/store/entry.js'
 import type { HashAlarm } from '../kv/hashCheck/alarm.js'
 import { withholdingSnapshots } from '../kv/hashCheck/outvoted.js'
-import { inSlicesMachine } from '../raft/stateMachine/timeSlicedMachine.js'
+import { timeSlicedMachine } from '../raft/stateMachine/timeSlicedMachine.js'
 import { shrinking } from '../kv/server/shrinking.js'
 import type { IterableObservable } from '../base/rx/iterable.js'
 import { createRaft } from '../raft/server/createRaft.js'
@@ -87,7 +87,7 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
   const { maxCommandBytes = defaultTuning.maxCommandBytes } = tuned
   const reducing = new Reducing(slices)
   const rules = { reducing, version, migrations }
-  const { stateMachine, store$, take, check, isRestoring } = inSlicesMachine<Replica, StoreResult>({
+  const { stateMachine, store$, take, check, isRestoring } = timeSlicedMachine<Replica, StoreResult>({
     initial: emptyReplica(reducing),
     applying: (replica, msgs) => ({ next: () => ({ done: true, value: applyEntries(rules, replica, msgs) }) }),
     write: (replica) => snapshotOf(replica, scheduler),

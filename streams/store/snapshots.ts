@@ -7,7 +7,7 @@ import { sealClients } from '../../src/kv/sessions.js'
 import { logIndex } from '../../src/raft/ids.js'
 import { Hash, replicaName, Voters } from '../../src/store/entry.js'
 import { partsOf, valueOf } from './text.js'
-import { inSlices } from '../raft/stateMachine/inTimeSlices.js'
+import { inTimeSlices } from '../raft/stateMachine/inTimeSlices.js'
 import type { Snapshot } from '../raft/stateMachine/stateMachine.js'
 import { utf8 } from '../raft/wire/codec.js'
 import { type BatchAnswer, CannotApply, checkVersion, emptyClients, type Replica, replaced, type Rules } from './replica.js'
@@ -35,7 +35,7 @@ const StoreSnapshot = t.type({
 
 /** The replica as a snapshot, some of it a turn. It is an immutable value, so commands may be reduced meanwhile. */
 export const snapshotOf = (replica: Replica, scheduler: SchedulerLike): Observable<Snapshot> =>
-  inSlices(scheduler, () => writing(replica)).pipe(map((text) => ({ index: logIndex(replica.appliedIndex), data: utf8.encode(text) })))
+  inTimeSlices(scheduler, () => writing(replica)).pipe(map((text) => ({ index: logIndex(replica.appliedIndex), data: utf8.encode(text) })))
 
 function* writing({ appliedIndex, version, state, clients, pagesKey, hashCheck, checkedState }: Replica): Generator<void, string> {
   const sessions = [...clients.sessions.inOrderOfUse().entries].map(

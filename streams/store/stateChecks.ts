@@ -1,6 +1,6 @@
 import { BehaviorSubject, skip } from 'rxjs'
 import { crc32 } from '../../src/crc32.js'
-import type { InSlices } from '../../src/kv/timeSlices.js'
+import type { TimeSliced } from '../../src/kv/timeSlices.js'
 import { hashEntry } from '../../src/store/entry.js'
 import { type HashChecks, hashChecks, type HashChecksOptions } from '../kv/hashCheck/hashChecks.js'
 import { utf8 } from '../raft/wire/codec.js'
@@ -41,7 +41,7 @@ const advice = 'A reducer may read the clock or random numbers, or the servers r
 const charactersPerSlice = 1 << 14
 
 /** A `Buffer` counts as its bytes: the snapshot of an older release does not say that it was one. */
-function* hashing({ checkedState }: Replica): InSlices<number | null> {
+function* hashing({ checkedState }: Replica): TimeSliced<number | null> {
   if (checkedState === null) return null
   let [sum, text] = [0, '']
   for (const piece of piecesOf(checkedState, 4, textOf)) {

@@ -61,7 +61,7 @@ export function* piecesOf(value: unknown, depth = 3, write = stateTextOf): Gener
 /** The characters that are written before other work gets a turn. */
 const charactersPerPart = 1 << 16
 
-/** The text of `stateTextOf` in parts. It yields after each part; so `inSlices` can write a large value slowly. */
+/** The text of `stateTextOf` in parts. It yields after each part; so `inTimeSlices` can write a large value slowly. */
 export function* partsOf(value: unknown, depth: number): Generator<void, ReadonlyArray<string>> {
   const parts: string[] = []
   let part = ''

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { Duplex, PassThrough } from 'node:stream'
 import { Subject, take, VirtualTimeScheduler } from 'rxjs'
 import { outlet } from '../../streams/api/etcd/outlet.js'
-import { requestRoom, Room, roomsOf } from '../../streams/api/etcd/budget.js'
+import { requestBudget, Room, budgetsOf } from '../../streams/api/etcd/budget.js'
 import { last } from '../kvService/cluster.js'
 
 const MiB = 1 << 20
@@ -65,10 +65,10 @@ describe('a room for long answers', () => {
 })
 
 it('the rest of a request comes when there is room for it', () => {
-  const rooms = roomsOf(40, new VirtualTimeScheduler())
+  const rooms = budgetsOf(40, new VirtualTimeScheduler())
   const held: string[] = []
   const requestOf = (name: string) =>
-    requestRoom(rooms, { left: () => 0, cut: () => undefined }, (isHeld) => held.push(`${name} ${isHeld ? 'waits' : 'goes on'}`))
+    requestBudget(rooms, { left: () => 0, cut: () => undefined }, (isHeld) => held.push(`${name} ${isHeld ? 'waits' : 'goes on'}`))
   const [a, b] = [requestOf('a'), requestOf('b')]
   a(8)
   b(8)
@@ -86,7 +86,7 @@ it('while a client does not read, its requests wait, and it is known', async () 
     writableHighWaterMark: 3,
   })
   const requests = new PassThrough().resume()
-  const { write, end, paused$, room } = outlet(answers, requests, roomsOf(4, new VirtualTimeScheduler()))
+  const { write, end, paused$, room } = outlet(answers, requests, budgetsOf(4, new VirtualTimeScheduler()))
   const seen = () => [last(paused$), requests.isPaused()]
   let hasRoom = 0
   const ask = () => room(1).subscribe(() => hasRoom++)
@@ -115,7 +115,7 @@ it('a long answer is written as its client reads, and then ended', async () => {
     read: () => undefined,
     write: (chunk: Buffer, _, done) => void (written.push(chunk.length), setImmediate(done)),
   })
-  const { write, end } = outlet(answers, new PassThrough(), roomsOf(4, new VirtualTimeScheduler()))
+  const { write, end } = outlet(answers, new PassThrough(), budgetsOf(4, new VirtualTimeScheduler()))
   write(Buffer.alloc(MiB))
   expect(written.length).toBe(1)
   end('last')

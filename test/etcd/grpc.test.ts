@@ -6,7 +6,7 @@ import { answerCall, type Method, streaming, unary } from '../../streams/api/etc
 import { HeaderReader } from '../../streams/api/etcd/http2/hpack.js'
 import type { Stream } from '../../streams/api/etcd/http2/stream.js'
 import { field, message, text } from '../../streams/api/etcd/protobuf.js'
-import { roomsOf } from '../../streams/api/etcd/budget.js'
+import { budgetsOf } from '../../streams/api/etcd/budget.js'
 import { failure, other } from '../../streams/api/etcd/status.js'
 
 const word = message({ word: field(1, text) })
@@ -38,7 +38,7 @@ const called = (method: Method, headers: Readonly<Record<string, string | undefi
     reset: (code: number) => told.push(`reset ${code}`),
   }
   const bugs: unknown[] = []
-  const bounds = { maxRequestBytes: 40, rooms: roomsOf(4_000, asapScheduler), reportBug: (bug: unknown) => void bugs.push(bug) }
+  const bounds = { maxRequestBytes: 40, rooms: budgetsOf(4_000, asapScheduler), reportBug: (bug: unknown) => void bugs.push(bug) }
   answerCall(new Map([['/say', method]]), bounds, stream as unknown as Stream)
   return { bugs, told, stream, listener: stream.listener }
 }

@@ -6,7 +6,7 @@ import { allKeys } from '../../src/kv/part.js'
 import { logIndex, nodeId } from '../../src/raft/ids.js'
 import { type Configuration, votersOnly } from '../../src/raft/state/configuration.js'
 import { Access } from '../../streams/kv/auth/access.js'
-import { carryOut, type EtcdContext, idOf, idsOf } from '../../streams/api/etcd/context.js'
+import { execute, type EtcdContext, idOf, idsOf } from '../../streams/api/etcd/context.js'
 import { type Call, protobuf } from '../../streams/api/etcd/grpc.js'
 import {
   memberAddRequest,
@@ -84,7 +84,7 @@ describe('a command', () => {
   it.each([...refusals, ...replies.map(([sentence, result]) => [sentence, { _tag: 'Replied', result }] as const)])(
     'fails with "%s" for %j',
     (sentence, outcome) => {
-      expect(sentenceOf(record(carryOut(server({ outcome }).context, call, put)))).toBe(sentence)
+      expect(sentenceOf(record(execute(server({ outcome }).context, call, put)))).toBe(sentence)
     },
   )
 
@@ -93,14 +93,14 @@ describe('a command', () => {
     const agreed$ = new BehaviorSubject(2)
     const { context, runUntil } = server({ outcome, agreed$ })
     const revoke = { _tag: 'RevokeLease', id: 'a' as never } as const
-    const answered = record(carryOut(context, call, revoke))
+    const answered = record(execute(context, call, revoke))
     runUntil(timeoutMs - 1)
     expect(answered).toMatchObject({ values: [], error: undefined })
     agreed$.next(3)
     expect(answered.values).toEqual([outcome.result])
 
     agreed$.next(2)
-    const refused = record(carryOut(context, call, revoke))
+    const refused = record(execute(context, call, revoke))
     runUntil(2 * timeoutMs)
     expect(sentenceOf(refused)).toContain('some servers run an older release')
   })

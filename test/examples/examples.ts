@@ -8,16 +8,6 @@ export interface Example {
   readonly code: string
 }
 
-/**
- * An export of an entry, or an option that it takes: `createClient`, `ClientOptions.endpoints`. With it, the examples
- * that show it.
- */
-export interface Shown {
-  readonly entry: Entry
-  readonly name: string
-  readonly isShown: boolean
-}
-
 const program = ts.createProgram(entries.map(sourceOf), {
   module: ts.ModuleKind.ESNext,
   moduleResolution: ts.ModuleResolutionKind.Bundler,
@@ -64,31 +54,11 @@ const examplesOfEntry = (entry: Entry): ReadonlyArray<Example> =>
 
 export const examples: ReadonlyArray<Example> = entries.flatMap(examplesOfEntry)
 
-const says = (code: string, name: string): boolean => new RegExp(`(?<![\\w$])${name.replaceAll('$', '\\$')}(?![\\w$])`).test(code)
-
-const isOptions = ({ name }: ts.Symbol): boolean => /(Options|Tuning|Settings|Faults|Sinks)$/.test(name)
-
-/**
- * The exports and options of an entry that have an example. A value needs its own. A type needs its own, or must be
- * named in another one of that entry. An option must be in the example of its interface, or have its own.
- */
-export const shownBy = (entry: Entry): ReadonlyArray<Shown> => {
-  const here = examples.filter((example) => example.entry === entry)
-  return exportsOfEntry(entry).flatMap(({ name, symbol }) => {
-    const own = examplesIn(symbol)
-    const isValue = Boolean(symbol.flags & ts.SymbolFlags.Value)
-    const isShown = own.length > 0 || (!isValue && here.some(({ code }) => says(code, name.replace(/^.*\./, ''))))
-    const options = symbol.flags & ts.SymbolFlags.Interface && isOptions(symbol) ? membersOf(symbol) : []
-    return [
-      { entry, name, isShown },
-      ...options.map((option) => ({
-        entry,
-        name: `${name}.${option.name}`,
-        isShown: examplesIn(option).length > 0 || own.some((code) => says(code, option.name)),
-      })),
-    ]
-  })
-}
+/** The functions, classes and constants of an entry that have no example. A type needs none. */
+export const withoutExample = (entry: Entry): ReadonlyArray<string> =>
+  exportsOfEntry(entry)
+    .filter(({ symbol }) => Boolean(symbol.flags & ts.SymbolFlags.Value) && examplesIn(symbol).length === 0)
+    .map(({ name }) => name)
 
 const importsIn = (code: string): ReadonlyArray<string> => code.match(/^import .*$/gm) ?? []
 

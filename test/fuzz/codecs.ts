@@ -24,7 +24,7 @@ import { greetingTo, helloFrame, readGreeting, welcomeFrame } from '../../stream
 import { unknownUser } from '../../streams/raft/network/network.js'
 import { settingsFor, tcpSettings } from '../../streams/raft/network/tcp/options.js'
 import { closeFrame, readClose } from '../../streams/raft/network/tcp/refusal.js'
-import { signOfLife, writtenIn } from '../../streams/raft/network/tcp/keepAlive.js'
+import { keepAlive, writtenIn } from '../../streams/raft/network/tcp/keepAlive.js'
 import { admit } from '../../streams/raft/network/inbound.js'
 import { messageIn as pageMessageIn, PageMessage, ServerMessage } from '../../streams/store/page/messages.js'
 import { textOf } from '../../streams/store/text.js'
@@ -131,7 +131,7 @@ export const codecs: ReadonlyArray<Codec> = [
       helloFrame(greeting),
       welcomeFrame({ ...greeting, named: false }),
       closeFrame('frame'),
-      signOfLife([
+      keepAlive([
         [0, 5],
         [7, 6],
       ]),

@@ -9,9 +9,9 @@ import type { Change, KeyValue } from '../../src/kv/keyValue.js'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 import { decodeReplies, repliesInPieces } from '../../streams/kv/batchCodec.js'
 import { eventBudget } from '../../streams/api/rest/eventBudget.js'
-import { writeSlices } from '../../streams/base/http/writeChunks.js'
+import { writeChunks } from '../../streams/base/http/writeChunks.js'
 import { byteBudget } from '../../streams/base/http/byteBudget.js'
-import { commaSeparated, inSlicesOf, sliceBytes, slicesOf } from '../../streams/base/http/chunks.js'
+import { commaSeparated, inChunksOf, chunkBytes, slicesOf } from '../../streams/base/http/chunks.js'
 import { jsonOfChange, jsonOfKeyValue, piecesOfChange, piecesOfKeyValue } from '../../streams/kv/json/items.js'
 import type { KvReply } from '../../streams/kv/reply.js'
 
@@ -50,10 +50,10 @@ describe('pieces', () => {
       modRevision: revision(3),
       version: revision(4),
     }
-    const slices = [...inSlicesOf(commaSeparated([large, large], piecesOfKeyValue))]
-    expect(Math.max(...slices.map(({ length }) => length))).toBeLessThan(2 * sliceBytes)
-    expect(Math.min(...slices.slice(0, -1).map(({ length }) => length))).toBeGreaterThanOrEqual(sliceBytes)
-    expect([...slicesOf(value)].map(({ length }) => length)).toEqual(new Array(16).fill(sliceBytes))
+    const slices = [...inChunksOf(commaSeparated([large, large], piecesOfKeyValue))]
+    expect(Math.max(...slices.map(({ length }) => length))).toBeLessThan(2 * chunkBytes)
+    expect(Math.min(...slices.slice(0, -1).map(({ length }) => length))).toBeGreaterThanOrEqual(chunkBytes)
+    expect([...slicesOf(value)].map(({ length }) => length)).toEqual(new Array(16).fill(chunkBytes))
   })
 
   it('of a batch of replies can be read when they are joined', () => {
@@ -91,7 +91,7 @@ describe('slices', () => {
       while (seen.made < 4) yield String(++seen.made)
     }
     const client = { begin: () => void seen.begun++, end: () => undefined }
-    writeSlices(scheduler, asked, made(), client, () => (seen.ended = true))
+    writeChunks(scheduler, asked, made(), client, () => (seen.ended = true))
     return { scheduler, res, written, seen }
   }
 

@@ -1,13 +1,13 @@
 import { expect, it } from '@jest/globals'
 import { nodeId } from '../../src/raft/ids.js'
 import { votersOnly } from '../../src/raft/state/configuration.js'
-import { ClientBook } from '../../streams/base/http/clientAddresses.js'
+import { ClientAddresses } from '../../streams/base/http/clientAddresses.js'
 
 const member = (id: string, host: string) => ({ id: nodeId(id), clientAddress: { host, port: 7401 } })
 
 it('has the address from the operator, otherwise the one in the latest configuration', () => {
   const peers: Record<string, string> = { n1: 'http://10.0.0.1:7401' }
-  const book = new ClientBook(peers)
+  const book = new ClientAddresses(peers)
   expect([book.urlOf('n1'), book.urlOf('n4'), book.urlOf('constructor')]).toEqual([peers['n1'], null, null])
   book.follow(votersOnly([member('n1', '10.0.0.9'), member('n4', '::1'), nodeId('n5')]))
   expect(['n1', 'n4', 'n5'].map((id) => book.urlOf(id))).toEqual([peers['n1'], 'http://[::1]:7401', null])

@@ -8,7 +8,7 @@ import { digest } from '../../src/kv/snapshot.js'
 import { nodeId } from '../../src/raft/ids.js'
 import { diskState } from '../../streams/kv/disk/diskState.js'
 import type { FollowerMetrics } from '../../streams/raft/server/metrics.js'
-import { type DiskFigures, dueAlarms } from '../../streams/kv/server/diskAlarms.js'
+import { type DiskMetrics, dueAlarms } from '../../streams/kv/server/diskAlarms.js'
 import { realClock } from '../../streams/base/time/clock.js'
 import { last, record, type VirtualCluster, virtualCluster } from './cluster.js'
 
@@ -93,7 +93,7 @@ it('a store on the disk makes room as fast: the log and the old versions go', as
 describe('the alarms that are due', () => {
   const [n1, n2] = [nodeId('n1'), nodeId('n2')]
   const heard = (silentMs: number): FollowerMetrics => ({ id: n2, behind: 0, silentMs })
-  const figures = (needed: number, more: Partial<DiskFigures> = {}): DiskFigures => ({
+  const figures = (needed: number, more: Partial<DiskMetrics> = {}): DiskMetrics => ({
     id: n1,
     role: 'Follower',
     followers: [],

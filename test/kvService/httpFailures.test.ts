@@ -341,11 +341,11 @@ describe('listening', () => {
     const watching = cluster.ask(leader, { path: '/v1/watch?from=1' })
     await untilMetric(cluster, leader, 'rxraft_http_watches 1')
     cluster.network.isolate(leader)
-    const underWay = cluster.ask(leader, put)
+    const inFlight = cluster.ask(leader, put)
     await untilMetric(cluster, leader, 'rxraft_http_requests 1')
     const closed = new Promise<void>((resolve) => face.close().subscribe({ complete: resolve }))
     expect((await watching).status).toBe(200)
-    expect((await underWay).status).toBe(504)
+    expect((await inFlight).status).toBe(504)
     await closed
     const again = await listen({ server: cluster.servers.get(leader)!, port: face.port }, new Subscription())
     expect(again.port).toBe(face.port)

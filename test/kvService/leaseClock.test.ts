@@ -19,7 +19,7 @@ const clockOn = (scheduler: SchedulerLike, log: { isSlow: boolean } = { isSlow: 
   const store$ = new BehaviorSubject(emptyStore())
   const role$ = new BehaviorSubject<Role['_tag']>('Follower')
   const proposed: string[] = []
-  const carryOut = (command: KvCommand) => {
+  const execute = (command: KvCommand) => {
     const bytes = encodeRequest({ caller: anonymous, command })
     const { store, result } = apply(store$.value, store$.value.appliedIndex + 1, bytes)
     store$.next(store)
@@ -30,7 +30,7 @@ const clockOn = (scheduler: SchedulerLike, log: { isSlow: boolean } = { isSlow: 
     if (either.isLeft(decoded)) throw new TypeError(decoded.left.reason)
     const { command } = decoded.right
     proposed.push(`${scheduler.now()} ${command._tag}`)
-    return log.isSlow ? NEVER : of({ _tag: 'Applied', result: carryOut(command) })
+    return log.isSlow ? NEVER : of({ _tag: 'Applied', result: execute(command) })
   }
   const options = { scheduler, store$, role$, store: () => store$.value, propose, graceMs } as unknown as LeaseClockOptions
   const clock = leaseClock(options)
@@ -40,7 +40,7 @@ const clockOn = (scheduler: SchedulerLike, log: { isSlow: boolean } = { isSlow: 
     clock.renew(id).subscribe((answer) => answers.push(answer))
     return answers
   }
-  return { role$, proposed, carryOut, clock, renewed }
+  return { role$, proposed, execute, clock, renewed }
 }
 
 const aClock = () => {
@@ -51,10 +51,10 @@ const aClock = () => {
 
 describe('the clock of the leases', () => {
   it('ends a lease one time to live after it was granted, or renewed', () => {
-    const { role$, carryOut, proposed, scheduler, renewed, clock } = aClock()
+    const { role$, execute, proposed, scheduler, renewed, clock } = aClock()
     role$.next('Leader')
-    carryOut({ _tag: 'GrantLease', id: a, ttlMs: 1_000 })
-    carryOut({ _tag: 'GrantLease', id: b, ttlMs: 1_000 })
+    execute({ _tag: 'GrantLease', id: a, ttlMs: 1_000 })
+    execute({ _tag: 'GrantLease', id: b, ttlMs: 1_000 })
     scheduler.runUntil(600)
     expect([clock.leftMs(a), renewed(a), clock.leftMs(a), clock.leftMs(b)]).toEqual([400, [true], 1_000, 400])
     scheduler.runUntil(5_000)
@@ -63,8 +63,8 @@ describe('the clock of the leases', () => {
   })
 
   it('does not run on a server that does not lead, and a new leader gives all of the time again, and more', () => {
-    const { role$, carryOut, proposed, scheduler, renewed, clock } = aClock()
-    carryOut({ _tag: 'GrantLease', id: a, ttlMs: 1_000 })
+    const { role$, execute, proposed, scheduler, renewed, clock } = aClock()
+    execute({ _tag: 'GrantLease', id: a, ttlMs: 1_000 })
     scheduler.runUntil(5_000)
     expect([clock.leftMs(a), renewed(a), proposed]).toEqual([null, [false], []])
     role$.next('Leader')
@@ -76,10 +76,10 @@ describe('the clock of the leases', () => {
   })
 
   it('notes what a long lease has left, for the next leader; a renewal ends the note before it is answered', () => {
-    const { role$, carryOut, proposed, scheduler, renewed, clock } = aClock()
+    const { role$, execute, proposed, scheduler, renewed, clock } = aClock()
     role$.next('Leader')
-    carryOut({ _tag: 'GrantLease', id: a, ttlMs: 1_000_000 })
-    carryOut({ _tag: 'GrantLease', id: b, ttlMs: 300_000 })
+    execute({ _tag: 'GrantLease', id: a, ttlMs: 1_000_000 })
+    execute({ _tag: 'GrantLease', id: b, ttlMs: 300_000 })
     scheduler.runUntil(299_000)
     renewed(b)
     scheduler.runUntil(400_000)
@@ -95,10 +95,10 @@ describe('the clock of the leases', () => {
   })
   it('gives more time if this process stood still, because no client could renew', () => {
     const { clock, now, pass, turn } = eventLoop()
-    const { role$, carryOut, proposed, renewed } = clockOn(clock)
+    const { role$, execute, proposed, renewed } = clockOn(clock)
     role$.next('Leader')
-    carryOut({ _tag: 'GrantLease', id: a, ttlMs: 1_000 })
-    carryOut({ _tag: 'GrantLease', id: b, ttlMs: 1_000 })
+    execute({ _tag: 'GrantLease', id: a, ttlMs: 1_000 })
+    execute({ _tag: 'GrantLease', id: b, ttlMs: 1_000 })
     turn()
     pass(5_000)
     turn()
@@ -108,9 +108,9 @@ describe('the clock of the leases', () => {
     expect([now(), proposed]).toEqual([5_100, ['5100 RevokeLease']])
   })
   it('ends at most a thousand leases at a time; the others wait, and can be renewed meanwhile', () => {
-    const { role$, carryOut, proposed, scheduler, clock, log } = aClock()
+    const { role$, execute, proposed, scheduler, clock, log } = aClock()
     const ids = Array.from({ length: 1_500 }, (_, i) => leaseId((i + 1).toString(16).padStart(16, '0')))
-    for (const id of ids) carryOut({ _tag: 'GrantLease', id, ttlMs: 1_000 })
+    for (const id of ids) execute({ _tag: 'GrantLease', id, ttlMs: 1_000 })
     role$.next('Leader')
     log.isSlow = true
     scheduler.runUntil(1_000 + graceMs)

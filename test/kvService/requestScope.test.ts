@@ -7,7 +7,7 @@ import { readBody } from '../../streams/base/http/body.js'
 import { bugReporter } from '../../streams/base/http/bugs.js'
 import type { Handle } from '../../streams/base/http/pipelining.js'
 import { scoped, subscribeFor } from '../../streams/base/http/requestScope.js'
-import { writeSlices } from '../../streams/base/http/writeChunks.js'
+import { writeChunks } from '../../streams/base/http/writeChunks.js'
 import { ask, errorOf } from './httpCluster.js'
 
 const bug = (): never => {
@@ -32,7 +32,7 @@ const handlers: Readonly<Record<string, Handle>> = {
       yield 'a'
       bug()
     })()
-    writeSlices(asyncScheduler, res, slices, { begin: () => undefined, end: () => undefined }, () => res.end())
+    writeChunks(asyncScheduler, res, slices, { begin: () => undefined, end: () => undefined }, () => res.end())
   },
 }
 

@@ -321,7 +321,7 @@ describe('request and response', () => {
 
   it('so does a call that never ends, for each peer; kill() ends all of them', () => {
     const { rf, given, scheduler, asked } = alone(1)
-    let underWay = 0
+    let inFlight = 0
     let most = 0
     given.answer = (request) =>
       request._tag === 'RequestVote'
@@ -330,16 +330,16 @@ describe('request and response', () => {
             // An observable from any other library.
             [Symbol.observable ?? '@@observable']: () => ({
               subscribe: () => {
-                most = Math.max(most, ++underWay)
-                return { unsubscribe: () => underWay-- }
+                most = Math.max(most, ++inFlight)
+                return { unsubscribe: () => inFlight-- }
               },
             }),
           } as unknown as ObservableInput<Uint8Array>)
     scheduler.runUntil(60_000)
     expect(asked.length).toBeGreaterThan(400)
-    expect([underWay, most]).toEqual([256, 256])
+    expect([inFlight, most]).toEqual([256, 256])
     rf.kill()
-    expect(underWay).toBe(0)
+    expect(inFlight).toBe(0)
   })
 
   it('works with promises and another network too', async () => {

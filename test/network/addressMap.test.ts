@@ -1,11 +1,11 @@
 import { describe, expect, it } from '@jest/globals'
 import { type Configuration, votersOnly } from '../../src/raft/state/configuration.js'
 import { nodeId } from '../../src/raft/ids.js'
-import { addressBook } from '../../streams/raft/network/addressMap.js'
+import { addressMap } from '../../streams/raft/network/addressMap.js'
 
 const [n1, n2, n3, n4] = ['n1', 'n2', 'n3', 'n4'].map(nodeId) as never as readonly ReturnType<typeof nodeId>[]
 const at = (port: number) => ({ host: '10.0.0.1', port })
-const book = (...args: Parameters<typeof addressBook>) => Object.fromEntries(addressBook(...args))
+const book = (...args: Parameters<typeof addressMap>) => Object.fromEntries(addressMap(...args))
 
 describe('the address book', () => {
   const configuration = votersOnly([{ id: n1!, peerAddress: at(1) }, { id: n2!, peerAddress: at(2), clientAddress: at(82) }, { id: n3! }])

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import { signOfLife, writtenIn } from '../../streams/raft/network/tcp/keepAlive.js'
+import { keepAlive, writtenIn } from '../../streams/raft/network/tcp/keepAlive.js'
 import { FrameReader } from '../../streams/raft/network/tcp/frame.js'
 import { silence } from '../../streams/raft/network/silence.js'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
@@ -43,12 +43,12 @@ describe('a sign of life', () => {
       ],
     ],
   ] as const)('tells how much the servers have written: %s', (_, written) => {
-    expect(writtenIn(payloadOf(signOfLife(written)))).toEqual(written)
+    expect(writtenIn(payloadOf(keepAlive(written)))).toEqual(written)
   })
 
   it('leaves out what no server counts to, and half a group', () => {
     const payload = payloadOf(
-      signOfLife([
+      keepAlive([
         [0, 2 ** 53],
         [7, 6],
         [8, 7],

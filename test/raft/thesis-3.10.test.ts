@@ -3,7 +3,7 @@ import type { RaftEvent } from '../../src/raft/event.js'
 import { logIndex, maxTerm, type NodeId, term } from '../../src/raft/ids.js'
 import { checkedStep } from '../../src/raft/invariants.js'
 import type { Message } from '../../src/raft/messages.js'
-import { transferUnderWay } from '../../src/raft/rules/shared.js'
+import { transferInProgress } from '../../src/raft/rules/shared.js'
 import { votersOnly } from '../../src/raft/state/configuration.js'
 import { logFrom } from '../../src/raft/state/chunkedLog.js'
 import type { LeaderDraft, Server } from '../../src/raft/state/server.js'
@@ -181,8 +181,8 @@ describe('while a transfer is under way', () => {
     const { server, effects } = on(before, { _tag: 'MembershipRequested', request: 3, change })
     expect(effects).toEqual([{ _tag: 'MembershipRefused', request: 3, refusal: { _tag: 'Transferring', to: n2 } }])
     expect(server).toBe(before)
-    expect(transferUnderWay(draftOf(handing()) as LeaderDraft)).toEqual({ _tag: 'Transferring', to: n2 })
-    expect(transferUnderWay(draftOf(calm()) as LeaderDraft)).toBeNull()
+    expect(transferInProgress(draftOf(handing()) as LeaderDraft)).toEqual({ _tag: 'Transferring', to: n2 })
+    expect(transferInProgress(draftOf(calm()) as LeaderDraft)).toBeNull()
   })
 
   it('the leader still replicates, commits and sends heartbeats', () => {

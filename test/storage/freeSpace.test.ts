@@ -5,7 +5,7 @@ import { snapshotRef } from '../../src/raft/ids.js'
 import { diskStorage } from '../../streams/raft/storage/disk/diskStorage.js'
 import type { Done, FileSystem } from '../../streams/raft/storage/disk/fileSystem.js'
 import type { DiskNotice } from '../../streams/raft/storage/disk/notice.js'
-import { snapshotAgainMs, waitingForRoom } from '../../streams/raft/storage/disk/freeSpace.js'
+import { snapshotAgainMs, waitingForSpace } from '../../streams/raft/storage/disk/freeSpace.js'
 import { command, dataDirectory, done, errorOf, found, hardState, hasty, opened, persist, pointer, snapshotBytes } from './support.js'
 
 const noRoom = (code: string): NodeJS.ErrnoException => Object.assign(new Error(`${code}: as told`), { code })
@@ -102,7 +102,7 @@ it('a snapshot waits about as long as the disk was full, and at most 30 seconds'
   })
   const again = (tries: number) => timer(snapshotAgainMs(tries), scheduler)
   const written: string[] = []
-  write.pipe(waitingForRoom(() => undefined, again, NEVER)('a snapshot')).subscribe((value) => written.push(value))
+  write.pipe(waitingForSpace(() => undefined, again, NEVER)('a snapshot')).subscribe((value) => written.push(value))
   scheduler.flush()
   expect(triedAtMs).toEqual([0, 1_000, 3_000, 7_000, 15_000, 31_000, 61_000, 91_000])
   expect(written).toEqual(['written'])

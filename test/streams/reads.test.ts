@@ -107,12 +107,12 @@ describe('readIndex', () => {
     const { servers, elect, run } = cluster()
     expect(seen(servers[0]!.readIndex(), told)).toEqual(['NotLeader null', '|'])
     const { leader } = elect()
-    const underWay = seen(leader.readIndex(), told)
+    const inFlight = seen(leader.readIndex(), told)
     run(1)
     const read = seen(leader.readIndex(), told)
-    expect([underWay, read]).toEqual([[], []])
+    expect([inFlight, read]).toEqual([[], []])
     leader.kill()
-    expect([underWay, read]).toEqual([
+    expect([inFlight, read]).toEqual([
       ['Stopped', '|'],
       ['Stopped', '|'],
     ])

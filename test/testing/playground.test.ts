@@ -131,11 +131,11 @@ describe('a run of the playground', () => {
     const leader = playing.leader!.id
     const heartbeatAt = playing.happenings.findLast(({ _tag, id }) => _tag === 'Sent' && id === leader)!.at + 50
     playing.runUntil(heartbeatAt)
-    expect(playing.underWay.map(({ message, fromMs, untilMs }) => [message.from, fromMs, untilMs])).toEqual(
+    expect(playing.inFlight.map(({ message, fromMs, untilMs }) => [message.from, fromMs, untilMs])).toEqual(
       Array.from({ length: 4 }, () => [leader, heartbeatAt, heartbeatAt + 10]),
     )
     playing.runUntil(heartbeatAt + 30)
-    expect(playing.underWay).toEqual([])
+    expect(playing.inFlight).toEqual([])
   })
 
   it('does what is asked for at the beginning of its millisecond, by the script or by hand', () => {
@@ -144,7 +144,7 @@ describe('a run of the playground', () => {
     const heartbeatAt = playing.happenings.findLast(({ _tag, id }) => _tag === 'Sent' && id === leader)!.at + 50
     playing.runUntil(heartbeatAt - 1)
     expect(playing.act('crash', leader)).toBe(true)
-    expect([playing.nowMs, playing.underWay]).toEqual([heartbeatAt, []])
+    expect([playing.nowMs, playing.inFlight]).toEqual([heartbeatAt, []])
     playing.runUntil(2_000)
     expect(hashOf(`#seed=1&until=2000&${heartbeatAt}.crash.${leader}`)).toBe(playing.hash)
     expect(hashOf(textOf(playing.script))).toBe(playing.hash)

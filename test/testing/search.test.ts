@@ -76,11 +76,11 @@ describe('the parts that the search leaves out', () => {
     let kept = 0
     reached(exploring(bounds, { settings, forget: false, symmetry: false }), (state, successors) => {
       const { next, tables } = successors
-      const underWay = next.subarray(bounds.servers, bounds.servers + bounds.messages)
+      const inFlight = next.subarray(bounds.servers, bounds.servers + bounds.messages)
       const outlook = successors.outlookOf(next)
       const isSpentNow = (message: Message) => tables.isSpent(tables.message(message), next, outlook)
       for (const number of new Set(state.subarray(bounds.servers, bounds.servers + bounds.messages))) {
-        if (number === 0 || !underWay.includes(number) || !tables.isSpent(number, state, successors.outlookOf(state))) continue
+        if (number === 0 || !inFlight.includes(number) || !tables.isSpent(number, state, successors.outlookOf(state))) continue
         kept++
         const site = next[tables.receiver(number)]!
         const { site: after, sent } = tables.outcome(site, 'deliver', number)

@@ -20,7 +20,7 @@ export interface Proof {
 }
 
 /** The commands of one page that are under way at a time. */
-const underWay = 200
+const inFlight = 200
 
 const totalOf = (state: State): number => Object.values(state.tally).reduce((sum, n) => sum + n, 0)
 
@@ -51,7 +51,7 @@ const count = (page: ConnectedStore<State>, name: string, commands: number, tell
   new Promise((resolve, reject) => {
     range(1, commands)
       .pipe(
-        mergeMap((n) => page.dispatch(tally.counted({ page: name, n })), underWay),
+        mergeMap((n) => page.dispatch(tally.counted({ page: name, n })), inFlight),
         map(({ _tag }) => tell(_tag)),
         scan((ended) => ended + 1, 0),
         takeLast(1),

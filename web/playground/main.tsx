@@ -15,7 +15,7 @@ import { Session, type Tool, tools } from './session.js'
 import { Setup } from './setup.js'
 import { Share } from './share.js'
 import { scriptFor, type Story } from './presets.js'
-import { StoryChoice } from './presetChoice.js'
+import { PresetChoice } from './presetChoice.js'
 import { isTrace, type OpenedTrace, Trace, traceOf } from './trace.js'
 
 /** A page that was hidden or slow does not run the lost time at once. */
@@ -150,7 +150,7 @@ const Playground = () => {
       )}
       {other === null ? (
         <>
-          <StoryChoice onWatch={watch} />
+          <PresetChoice onWatch={watch} />
           <Controls
             {...{ session, isRunning, speed }}
             onRun={setRunning}

@@ -3,7 +3,7 @@ import { Page } from './page.js'
 import { stories, type Story } from './presets.js'
 
 /** A choice of runs. The chosen one begins at once. */
-export const StoryChoice = ({ onWatch }: { readonly onWatch: (story: Story) => void }) => {
+export const PresetChoice = ({ onWatch }: { readonly onWatch: (story: Story) => void }) => {
   const [story, choose] = useState<Story | null>(null)
   return (
     <div class="stories">

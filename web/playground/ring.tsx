@@ -2,7 +2,7 @@ import type { NodeId } from '../../src/raft/ids.js'
 import { signOf } from '../../streams/testing/scenario/results.js'
 import { kinds } from '../../streams/testing/picture/style.js'
 import type { Machine } from '../../streams/testing/playground/machine.js'
-import type { Playing, UnderWay } from '../../streams/testing/playground/playing.js'
+import type { Playing, InFlight } from '../../streams/testing/playground/playing.js'
 import { nameOf } from '../../streams/testing/simulate/names.js'
 import { Links, type Point } from './links.js'
 import { type Session, type Tool } from './session.js'
@@ -36,7 +36,7 @@ interface RingProps {
  */
 export const Ring = ({ session, run, tool, isCalm, onUse, onCut }: RingProps) => {
   const { clockMs, script, runs } = session
-  const { machines, underWay } = run
+  const { machines, inFlight } = run
   const ids = machines.map(({ id }) => id)
   /** A machine has the same place in all groups. */
   const all = runs.length === 1 ? ids : Array.from({ length: script.servers }, (_, i) => nameOf(i + 1))
@@ -47,7 +47,7 @@ export const Ring = ({ session, run, tool, isCalm, onUse, onCut }: RingProps) =>
         {ids.flatMap((a, i) =>
           ids.slice(i + 1).map((b) => <Link key={`${a} ${b}`} from={place(a)} to={place(b)} isCut={run.isCut(a, b)} />),
         )}
-        {underWay.map((message, i) => (
+        {inFlight.map((message, i) => (
           <Letter key={i} {...message} {...{ place, clockMs, isCalm }} isLost={isLost(run, message)} />
         ))}
         {machines.map((machine) => (
@@ -65,14 +65,14 @@ export const Ring = ({ session, run, tool, isCalm, onUse, onCut }: RingProps) =>
 /** The role of a server, or that it does not run. */
 export const roleOf = (run: Playing, { id, running }: Machine) => (running === null ? 'Down' : (run.stateOf(id)?.role._tag ?? 'Follower'))
 
-const isLost = (run: Playing, { message: { from, to } }: UnderWay): boolean =>
+const isLost = (run: Playing, { message: { from, to } }: InFlight): boolean =>
   run.isCut(from, to) || run.machines.find(({ id }) => id === to)?.running === null
 
 const Link = ({ from, to, isCut }: { readonly from: Point; readonly to: Point; readonly isCut: boolean }) => (
   <line class={isCut ? 'link cut' : 'link'} x1={from.x} y1={from.y} x2={to.x} y2={to.y} />
 )
 
-interface LetterProps extends UnderWay {
+interface LetterProps extends InFlight {
   readonly place: (id: NodeId) => Point
   readonly clockMs: number
   readonly isCalm: boolean

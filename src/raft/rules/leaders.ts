@@ -12,7 +12,7 @@ import { becomeFollower } from './followers.js'
 import { awaitsAnswer, confirmReads } from './leaderReads.js'
 import { others } from './membership.js'
 import { heartbeat, replicate, withoutEntries } from './replication.js'
-import { armHeartbeat, scheduleFlush, transferUnderWay } from './shared.js'
+import { armHeartbeat, scheduleFlush, transferInProgress } from './shared.js'
 import { mustGiveWay } from './stalledDisk.js'
 import { endInTime, tellAgain } from './transfer.js'
 import { areNewest, raiseVersions } from './versions.js'
@@ -60,7 +60,7 @@ type Taken = Pick<ProposeReply, 'firstIndex' | 'count' | 'refusal'>
 
 /** Appends the commands that fit. */
 export const appendCommands = (leader: LeaderDraft, commands: ReadonlyArray<Uint8Array>): Taken => {
-  const transferring = transferUnderWay(leader)
+  const transferring = transferInProgress(leader)
   if (transferring !== null) return { firstIndex: logIndex(0), count: 0, refusal: transferring }
   const { count, limit } = admissible(leader, commands)
   const firstIndex = count === 0 ? logIndex(0) : after(leader.log.lastIndex)

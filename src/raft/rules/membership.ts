@@ -22,7 +22,7 @@ import type { Progress } from '../state/progress.js'
 import { leaderOf, type LeaderDraft, type ServerDraft } from '../state/server.js'
 import { answers } from './checkQuorum.js'
 import { becomeFollower } from './followers.js'
-import { scheduleFlush, transferUnderWay } from './shared.js'
+import { scheduleFlush, transferInProgress } from './shared.js'
 import { nameSuccessor } from './transfer.js'
 
 /**
@@ -33,8 +33,8 @@ import { nameSuccessor } from './transfer.js'
 /** A leader appends the configuration that results from `change`, one change at a time. */
 export const changeMembership = (leader: LeaderDraft, request: RequestId, change: MembershipChange, at: number): Decisions => {
   const { configuration } = leader.log
-  const underWay = transferUnderWay(leader)
-  if (underWay !== null) return [membershipRefused(request, underWay)]
+  const inFlight = transferInProgress(leader)
+  if (inFlight !== null) return [membershipRefused(request, inFlight)]
   const early = tooEarly(leader)
   if (early !== null) return [membershipRefused(request, early), ...openTerm(leader)]
   const next = changed(configuration as Simple, change, leader.role.followers)

@@ -7,7 +7,7 @@ import type { Progress } from '../state/progress.js'
 import type { Transfer } from '../state/transfer.js'
 import { type LeaderDraft, leaderOf, leads, type ServerDraft } from '../state/server.js'
 import { answers, isSilent } from './checkQuorum.js'
-import { nextMessage, scheduleFlush, transferUnderWay } from './shared.js'
+import { nextMessage, scheduleFlush, transferInProgress } from './shared.js'
 
 /**
  * Thesis §3.10, "Leadership transfer extension", the leader's part:
@@ -24,8 +24,8 @@ import { nextMessage, scheduleFlush, transferUnderWay } from './shared.js'
 export const requestTransfer = (server: ServerDraft, request: RequestId, to: NodeId | null, at: number): Decisions => {
   const refused = (refusal: TransferRefusal): Decisions => [{ _tag: 'TransferRefused', request, refusal }]
   if (!leads(server)) return refused({ _tag: 'NotLeader', leader: leaderOf(server) })
-  const underWay = transferUnderWay(server)
-  if (underWay !== null) return refused(underWay)
+  const inFlight = transferInProgress(server)
+  if (inFlight !== null) return refused(inFlight)
   if (to === server.id) return refused({ _tag: 'LeadsAlready' })
   if (to !== null && !isVoting(server, to)) return refused({ _tag: 'NotVoter', to })
   const target = to ?? mostUpToDate(server)

@@ -4,7 +4,7 @@ import { lastRunOf } from '../state/runs.js'
 import type { LeaderDraft } from '../state/server.js'
 import { allows, commonVersions, newestVersion, type Versions } from '../state/version.js'
 import { appendConfiguration, hasRoom, tooEarly } from './membership.js'
-import { scheduleFlush, transferUnderWay } from './shared.js'
+import { scheduleFlush, transferInProgress } from './shared.js'
 
 /**
  * Servers are replaced one after another, so builds of several versions run together for a while. Each server tells the
@@ -19,7 +19,7 @@ export const areNewest = ({ log: { configuration }, settings }: LeaderDraft): bo
 /** A change of versions begins under the same conditions as a change of members (§6). If it must wait, so be it. */
 export const raiseVersions = (leader: LeaderDraft): Decisions => {
   const { configuration } = leader.log
-  if (configuration._tag === 'Joint' || tooEarly(leader) !== null || transferUnderWay(leader) !== null) return []
+  if (configuration._tag === 'Joint' || tooEarly(leader) !== null || transferInProgress(leader) !== null) return []
   const next = raised(withLearned(leader, configuration), commonVersions(versionsOfAll(leader)))
   if (next === configuration || !hasRoom(leader, next)) return []
   appendConfiguration(leader, next)

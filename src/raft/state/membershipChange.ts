@@ -99,7 +99,7 @@ export const changed = (
   change: MembershipChange,
   learned: ReadonlyArray<Member> = [],
 ): either.Either<InvalidChange, Configuration> => {
-  const objection = objectionTo(before, change)
+  const objection = rejectionOf(before, change)
   if (objection !== null) return either.left(objection)
   const { add = [], promote = [], demote = [], remove = [], move = [] } = change
   const old = withIncarnations(before, learned) as Simple
@@ -134,7 +134,7 @@ const byName = (members: ReadonlyArray<Member>): ReadonlyArray<Member> => [...me
 const votersChanged = (a: Simple, b: Simple): number => onlyIn(a, b) + onlyIn(b, a)
 const onlyIn = (a: Simple, b: Simple): number => a.voters.filter(({ id }) => !b.voters.some((voter) => voter.id === id)).length
 
-const objectionTo = (
+const rejectionOf = (
   before: Simple,
   { add = [], promote = [], demote = [], remove = [], move = [] }: MembershipChange,
 ): InvalidChange | null => {

@@ -75,13 +75,13 @@ export class Room {
 }
 
 /** The memory of all calls, in parts: neither requests nor long answers keep the others waiting. */
-export interface Rooms {
+export interface Budgets {
   readonly requests: Room
   readonly answers: Room
   readonly longAnswers: Room
 }
 
-export const roomsOf = (maxBytes: number, scheduler: SchedulerLike): Rooms => ({
+export const budgetsOf = (maxBytes: number, scheduler: SchedulerLike): Budgets => ({
   requests: new Room(maxBytes / 4, scheduler),
   answers: new Room(maxBytes / 4, scheduler),
   longAnswers: new Room(maxBytes / 2, scheduler),
@@ -90,12 +90,12 @@ export const roomsOf = (maxBytes: number, scheduler: SchedulerLike): Rooms => ({
 const longBytes = 1 << 20
 
 /** The room for the answers to one call. */
-export class AnswerRoom {
+export class AnswerBudget {
   private readonly entered: (() => void)[] = []
 
   /** `pause` is called with true while an answer waits, and then with false. */
   constructor(
-    private readonly rooms: Rooms,
+    private readonly rooms: Budgets,
     private readonly client: Slow,
     private readonly pause: (isPaused: boolean) => void,
   ) {}
@@ -129,7 +129,7 @@ export class AnswerRoom {
  * Lets a client send the rest of a request only when there is room for it. The returned function is told how long a
  * request is whose rest is missing; 0: there is none.
  */
-export const requestRoom = ({ requests }: Rooms, client: Slow, hold: (isHeld: boolean) => void): ((bytes: number) => void) => {
+export const requestBudget = ({ requests }: Budgets, client: Slow, hold: (isHeld: boolean) => void): ((bytes: number) => void) => {
   let expected = 0
   let leave = (): void => undefined
   return (bytes) => {

@@ -1,5 +1,5 @@
 import type { Server } from 'node:net'
-import type { ClientBook } from '../../base/http/clientAddresses.js'
+import type { ClientAddresses } from '../../base/http/clientAddresses.js'
 import { originOf, urlAt } from '../../base/http/connector.js'
 import type { TunedEtcd } from './options.js'
 
@@ -12,7 +12,7 @@ export type ClientUrls = (id: string) => string | null
  */
 export const clientUrlsOf = (
   { server: { id: self }, clientUrls, host, port, tls }: Pick<TunedEtcd, 'server' | 'clientUrls' | 'host' | 'port' | 'tls'>,
-  book: Pick<ClientBook, 'urlOf'>,
+  book: Pick<ClientAddresses, 'urlOf'>,
   door: Pick<Server, 'address'>,
 ): ClientUrls => {
   const isSecure = tls !== null

@@ -70,7 +70,7 @@ export const idsOf = (server: Pick<KvServer, 'id' | 'store'>): EtcdContext['ids'
 }
 
 /** Carries out a command for the user of this call, here or at the leader. Fails with a `Status`. */
-export const carryOut = (
+export const execute = (
   context: EtcdContext,
   call: Call,
   command: KvCommand,
@@ -81,7 +81,7 @@ export const carryOut = (
   const version = isQuery(command) ? 1 : versionOf(command)
   const token = tokenIn(call)
   const rights = (): ReadonlyArray<Right> => rightsFor(command)
-  const carryOutFor = (user: RequestUser | undefined): Observable<GatewayOutcome> => {
+  const executeFor = (user: RequestUser | undefined): Observable<GatewayOutcome> => {
     const request = { ...asWhole(context.server), caller: anonymous, command, ...(user !== undefined && { user }) }
     return gateway.execute({ request, token, consistency, timeoutMs })
   }
@@ -90,11 +90,11 @@ export const carryOut = (
     const user = users.userOf(token)
     const refusal = refusalOfRights(context, token, rights)
     if (refusal !== null) return throwError(() => refusal)
-    if (user !== 'InvalidToken') return carryOutFor(user).pipe(map(answerIn))
+    if (user !== 'InvalidToken') return executeFor(user).pipe(map(answerIn))
   }
   const known$ = defer(() => userOf(context, call, rights()))
   const user$ = version === 1 ? known$ : agreedOn(context, version).pipe(mergeMap(() => known$))
-  return user$.pipe(mergeMap(carryOutFor), map(answerIn))
+  return user$.pipe(mergeMap(executeFor), map(answerIn))
 }
 
 /** Its own port makes a shard a whole etcd, which takes any key: Kubernetes keeps one beside its prefix. */

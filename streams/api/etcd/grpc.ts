@@ -4,7 +4,7 @@ import { headerBlock } from './http2/hpack.js'
 import type { Stream } from './http2/stream.js'
 import { framed, MessageReader } from './framing.js'
 import type { Message } from './protobuf.js'
-import { AnswerRoom, requestRoom, type Rooms } from './budget.js'
+import { AnswerBudget, requestBudget, type Budgets } from './budget.js'
 import { other, Status } from './status.js'
 import type { ReportBug } from '../../base/http/bugs.js'
 
@@ -107,7 +107,7 @@ const decoded = <A>({ codec }: Call, message: Message<A>, bytes: Uint8Array): A 
 export interface CallBounds {
   /** The most bytes of a request. */
   readonly maxRequestBytes: number
-  readonly rooms: Rooms
+  readonly rooms: Budgets
   readonly reportBug: ReportBug
 }
 
@@ -150,10 +150,10 @@ export const answerCall = (methods: Methods, bounds: CallBounds, stream: Stream)
   const sending = { left: () => requests.missing, cut }
   const requests: MessageReader = new MessageReader(
     maxRequestBytes,
-    requestRoom(rooms, sending, (isHeld) => stream.hold(isHeld)),
+    requestBudget(rooms, sending, (isHeld) => stream.hold(isHeld)),
   )
   let paused$: BehaviorSubject<boolean> | undefined
-  const answers = new AnswerRoom(rooms, { left: () => stream.waitingBytes, cut }, (isPaused) =>
+  const answers = new AnswerBudget(rooms, { left: () => stream.waitingBytes, cut }, (isPaused) =>
     paused$?.next(isPaused || stream.waitingBytes > 0),
   )
   const call: Call = {

@@ -4,7 +4,7 @@ import { Access } from '../../kv/auth/access.js'
 import { gateway } from '../../kv/gateway/gateway.js'
 import { peersOf } from '../../kv/gateway/peers.js'
 import { peersOverHttp } from '../../kv/former/peers/peersOverHttp.js'
-import { ClientBook } from '../../base/http/clientAddresses.js'
+import { ClientAddresses } from '../../base/http/clientAddresses.js'
 import { boundConnections } from '../../base/http/connections.js'
 import type { Connector } from '../../base/http/connector.js'
 import { type Ends, endsOf } from '../../base/http/ends.js'
@@ -22,7 +22,7 @@ import { answerHttp } from './jsonGateway.js'
 import { memberChanges } from './memberChanges.js'
 import { type KvEtcdOptions, tunedEtcd, type TunedEtcd } from './options.js'
 import { requiringLeader } from './requireLeader.js'
-import { roomsOf } from './budget.js'
+import { budgetsOf } from './budget.js'
 import { unlessOutvoted } from './outvoted.js'
 import { mayWait } from './routes.js'
 import { authService } from './services/auth.js'
@@ -89,7 +89,7 @@ const listen = (
   subscriber: Subscriber<EtcdListening>,
 ): TeardownLogic => {
   const living = new Subscription()
-  const book = new ClientBook(options.peers, options.tls !== null)
+  const book = new ClientAddresses(options.peers, options.tls !== null)
   const access = new Access()
   if (options.users !== null) living.add(access.follow(options.users, (why) => subscriber.error(unusable('The users', why))))
   const context = contextOf(options, { connector, book, clientUrls: clientUrlsOf(options, book, server), access }, living)
@@ -101,7 +101,7 @@ const listen = (
     methodsOfClients.set(client, its)
     return its
   }
-  const bounds = { ...options, rooms: roomsOf(options.maxBufferedBytes, options.scheduler), reportBug: bugReporter(options.onTrouble) }
+  const bounds = { ...options, rooms: budgetsOf(options.maxBufferedBytes, options.scheduler), reportBug: bugReporter(options.onTrouble) }
   const maxCalls = options.maxRequests + options.maxWatches
   let calls = 0
   boundConnections(server, { options, counted: { connections: 0, connectionsRefused: { ...noneRefused } } })
@@ -168,7 +168,7 @@ const contextOf = (
     book,
     clientUrls,
     access,
-  }: Pick<EtcdContext, 'access' | 'clientUrls'> & { readonly connector: Connector; readonly book: ClientBook },
+  }: Pick<EtcdContext, 'access' | 'clientUrls'> & { readonly connector: Connector; readonly book: ClientAddresses },
   living: Subscription,
 ): EtcdContext => {
   const { server, answerTimeoutMs: timeoutMs, scheduler } = options

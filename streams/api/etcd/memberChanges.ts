@@ -1,12 +1,12 @@
 import { mergeMap, type Observable } from 'rxjs'
 import type { Gateway } from '../../kv/gateway/gateway.js'
 import type { StoreUsers } from '../../kv/auth/storeUsers.js'
-import type { ToldStage } from '../../kv/reportedStage.js'
+import type { ReportedStage } from '../../kv/reportedStage.js'
 import type { Membership } from '../../raft/server/membershipRequest.js'
 import { failure } from './status.js'
 
 /** Begins a change of members for the user of a token. Emits its stages. Fails with a `Status` if no leader took it. */
-export type ChangeMembers = (change: Membership, token: string | null) => Observable<ToldStage>
+export type ChangeMembers = (change: Membership, token: string | null) => Observable<ReportedStage>
 
 export interface MemberChangesOptions {
   readonly gateway: Pick<Gateway, 'changeMembers'>
@@ -21,7 +21,7 @@ export const memberChanges =
     const user = users.userOf(token) ?? null
     if (user === 'InvalidToken') throw failure('InvalidAuthToken')
     return gateway.changeMembers({ change, by: { user, token }, timeoutMs }).pipe(
-      mergeMap((outcome): Observable<ToldStage> => {
+      mergeMap((outcome): Observable<ReportedStage> => {
         switch (outcome._tag) {
           case 'Begun':
             return outcome.story

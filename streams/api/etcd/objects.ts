@@ -1,6 +1,6 @@
 import type { IncomingMessage } from 'node:http'
 import { Observable } from 'rxjs'
-import { requestRoom, type Rooms } from './budget.js'
+import { requestBudget, type Budgets } from './budget.js'
 import { failure } from './status.js'
 
 const [opening, closing, quote, backslash] = Buffer.from('{}"\\')
@@ -34,10 +34,10 @@ class ObjectEnd {
  * object. What is no whole object at the end comes too, as it is. An object that comes in pieces waits until there is
  * room for it.
  */
-export const objectsIn = (req: IncomingMessage, maxBytes: number, rooms: Rooms): Observable<Uint8Array> =>
+export const objectsIn = (req: IncomingMessage, maxBytes: number, rooms: Budgets): Observable<Uint8Array> =>
   new Observable((subscriber) => {
     const client = { left: () => maxBytes - held, cut: () => req.destroy() }
-    const expect = requestRoom(rooms, client, (isHeld) => (isHeld ? req.pause() : req.resume()))
+    const expect = requestBudget(rooms, client, (isHeld) => (isHeld ? req.pause() : req.resume()))
     const end = new ObjectEnd()
     let pieces: Uint8Array[] = []
     let held = 0

@@ -1,7 +1,7 @@
 import type { Readable, Writable } from 'node:stream'
 import { BehaviorSubject, type Observable } from 'rxjs'
 import { slicesOf } from '../../base/http/chunks.js'
-import { AnswerRoom, type Rooms } from './budget.js'
+import { AnswerBudget, type Budgets } from './budget.js'
 
 /** Where the answers to a call go. */
 export interface Outlet {
@@ -17,14 +17,14 @@ export interface Outlet {
  * Writes answers to a client, in slices, so that it can be seen whether it reads a long one. While it does not read,
  * its further requests wait too.
  */
-export const outlet = (answers: Writable, requests: Readable, rooms: Rooms): Outlet => {
+export const outlet = (answers: Writable, requests: Readable, rooms: Budgets): Outlet => {
   const paused$ = new BehaviorSubject(false)
   const slices: Uint8Array[] = []
   let left = 0
   let finish: (() => void) | null = null
   const isTaken = (): boolean => slices.length === 0 && !answers.writableNeedDrain
   const client = { left: () => left + answers.writableLength, cut: () => answers.destroy() }
-  const waiting = new AnswerRoom(rooms, client, (isPaused) => paused$.next(isPaused || !isTaken()))
+  const waiting = new AnswerBudget(rooms, client, (isPaused) => paused$.next(isPaused || !isTaken()))
   const writeOn = (): void => {
     while (slices.length > 0 && !answers.writableNeedDrain) {
       const slice = slices.shift()!

@@ -4,7 +4,7 @@ import { isSingle } from '../../../src/kv/key.js'
 import type { KeyValue } from '../../../src/kv/keyValue.js'
 import { selectAmong } from '../../../src/kv/selection.js'
 import { type Answer, allPages } from '../../kv/client/asking.js'
-import { carryOut, type EtcdContext } from './context.js'
+import { execute, type EtcdContext } from './context.js'
 import type { Call } from './grpc.js'
 
 /**
@@ -13,7 +13,7 @@ import type { Call } from './grpc.js'
  */
 export const wholeRange = (context: EtcdContext, call: Call, command: Range, isSerializable: boolean): Observable<Answer<'Ranged'>> => {
   const read = (query: Range, consistency: 'stale' | 'linearizable'): Observable<Answer<'Ranged'>> =>
-    carryOut(context, call, query, consistency) as Observable<Answer<'Ranged'>>
+    execute(context, call, query, consistency) as Observable<Answer<'Ranged'>>
   const first$ = read(command, isSerializable ? 'stale' : 'linearizable')
   // Most reads are of one key, and that needs no other page.
   if (isSingle(command.range)) return first$

@@ -2,10 +2,10 @@ import { distinctUntilChanged, from, map, merge, mergeMap, type Observable, pair
 import type { HashAlarm } from '../../kv/hashCheck/alarm.js'
 import type { ShardedServer } from '../../shards/shardedServer.js'
 import type { KvServer } from '../../kv/server/kvServer.js'
-import type { Happened } from './event.js'
+import type { Happened } from '../../kv/dashboard/event.js'
 
 /** The alarms of the cluster as events, as this server learns of them. `now` is the wall clock. */
-export const toldByAlarms = (
+export const alarmEvents = (
   { id: server, store$, hashAlarm$ }: Pick<KvServer, 'id' | 'store$' | 'hashAlarm$'>,
   now: () => number,
 ): Observable<Happened> =>

@@ -1,7 +1,7 @@
 import { catchError, EMPTY, map, merge, mergeMap, type Observable, type SchedulerLike, scan } from 'rxjs'
 import type { Raft } from '../../raft/server/createRaft.js'
 import { defaultClock } from '../../raft/server/options.js'
-import type { Happened } from './event.js'
+import type { Happened } from '../../kv/dashboard/event.js'
 import { refusals } from './refusals.js'
 import { noStory, tell } from './stepEvents.js'
 

@@ -5,11 +5,11 @@ import type { Progress } from '../../../src/raft/state/progress.js'
 import type { Leader } from '../../../src/raft/state/role.js'
 import { leaderOf, type Server } from '../../../src/raft/state/server.js'
 import { count, counted } from './format.js'
-import type { Mood } from './event.js'
+import type { Severity } from '../../kv/dashboard/event.js'
 
 /** The events of a step, for a reader at the screen. */
 export interface Tale {
-  readonly mood: Mood
+  readonly mood: Severity
   readonly text: string
 }
 

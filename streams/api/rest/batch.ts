@@ -17,7 +17,7 @@ import { parameters } from '../../base/http/path.js'
 import { refusedInBatch, userIn } from './rights.js'
 import { reply } from '../../base/http/send.js'
 import type { Route } from './route.js'
-import { sliceBytes } from '../../base/http/chunks.js'
+import { chunkBytes } from '../../base/http/chunks.js'
 import { subscribeFor } from '../../base/http/requestScope.js'
 
 /**
@@ -69,9 +69,9 @@ const answerOf = (context: HttpContext, res: ServerResponse, outcome: BatchOutco
 /** Sends short replies at once. Long ones go in slices if there is room for them, otherwise without their values. */
 const bodyOf = ({ answerBudget }: HttpContext, res: ServerResponse, replies: ReadonlyArray<KvReply>): Body => {
   const holds = replies.reduce((bytes, one) => bytes + sizeOfReply(one), 0)
-  if (holds <= sliceBytes) return encodeRepliesFor(res.req, replies)
+  if (holds <= chunkBytes) return encodeRepliesFor(res.req, replies)
   const release = answerBudget.take(holds)
   if (release === null) return encodeReplies(replies.map((one) => withoutRoom(one, 'maxAnswerBytes')))
   res.once('close', release)
-  return { _tag: 'Sliced', holds: 0, slices: repliesInPieces(replies, sliceBytes) }
+  return { _tag: 'Sliced', holds: 0, slices: repliesInPieces(replies, chunkBytes) }
 }

@@ -6,8 +6,8 @@ import { Feed, type News, settle } from '../../kv/dashboard/feed.js'
 import type { Dashboard } from '../../kv/dashboard/state.js'
 import { shardsOf } from '../../kv/json/shards.js'
 import { randomId } from '../../kv/randomId.js'
-import { toldByAlarms } from '../eventLog/alarms.js'
-import { note } from '../eventLog/event.js'
+import { alarmEvents } from '../eventLog/alarms.js'
+import { note } from '../../kv/dashboard/event.js'
 import { happenings } from '../eventLog/serverEvents.js'
 import { type HttpAnswer, problem } from '../../base/http/answer.js'
 import { noSuchPath, notRunning } from './refused.js'
@@ -45,7 +45,7 @@ export const liveDashboard = (context: HttpContext): LiveDashboard => {
   const followers = new Set<IncomingMessage>()
   let configuration: Configuration = noMembers
 
-  const happened$ = merge(happenings(server.raft, now, scheduler), toldByAlarms(server, now))
+  const happened$ = merge(happenings(server.raft, now, scheduler), alarmEvents(server, now))
   const collecting = happened$.subscribe((happened) => feed.change(({ notes }) => note(notes, happened, maxNotes)))
   collecting.add(server.raft.configuration$.subscribe((latest) => (configuration = latest)))
   collecting.add(groups?.map$.subscribe((shards) => feed.change((draft) => settle(draft, { shards: shardsOf(shards) }))))

@@ -9,9 +9,9 @@ import { partsIn } from '../../../src/kv/shard.js'
 import type { Changes } from '../../kv/server/watch.js'
 import type { HttpContext } from './httpContext.js'
 import { stallTimer } from '../../base/http/stallTimer.js'
-import { writeSlices } from '../../base/http/writeChunks.js'
+import { writeChunks } from '../../base/http/writeChunks.js'
 import type { Release } from '../../base/http/byteBudget.js'
-import { commaSeparated, inSlicesOf, sliceBytes } from '../../base/http/chunks.js'
+import { commaSeparated, inChunksOf, chunkBytes } from '../../base/http/chunks.js'
 import { jsonOfParts } from '../../kv/json/events.js'
 import { jsonOfChange, piecesOfChange } from '../../kv/json/items.js'
 
@@ -64,7 +64,7 @@ export const eventStream = (
   const sendLong = (changes: Changes, bytes: number): void => {
     paused$.next(true)
     release = eventBudget.hold(changes.revision, bytes, cut)
-    writeSlices(scheduler, res, inSlicesOf(eventPieces(changes)), client, () => {
+    writeChunks(scheduler, res, inChunksOf(eventPieces(changes)), client, () => {
       release?.()
       release = undefined
       if (isEnding) res.end()
@@ -78,7 +78,7 @@ export const eventStream = (
     tell: (changes: Changes): void => {
       if (res.destroyed) return
       const bytes = sizeOfEvent(changes)
-      if (bytes > sliceBytes) return sendLong(changes, bytes)
+      if (bytes > chunkBytes) return sendLong(changes, bytes)
       const isLife = changes.changes.length === 0
       const text = isLife
         ? lifeOf(changes.revision, range === null ? [] : partsIn(options.server.store().shard, range))

@@ -8,7 +8,7 @@ import { storeUsers } from '../../kv/auth/storeUsers.js'
 import { gateway } from '../../kv/gateway/gateway.js'
 import { problem } from '../../base/http/answer.js'
 import { rootGroup } from '../../../src/kv/part.js'
-import { ClientBook } from '../../base/http/clientAddresses.js'
+import { ClientAddresses } from '../../base/http/clientAddresses.js'
 import { boundConnections } from '../../base/http/connections.js'
 import { liveDashboard } from './dashboard.js'
 import { type Ends, endsOf, type ServerMaker } from '../../base/http/ends.js'
@@ -143,7 +143,7 @@ const faceOf = (context: HttpContext, groups: ShardedServer | null = null): Face
 }
 
 const contextOf = ({ connector, isCertified }: Ends<Server>, options: TunedHttp): HttpContext => {
-  const book = new ClientBook(options.peers, options.tls !== null)
+  const book = new ClientAddresses(options.peers, options.tls !== null)
   const former = peersOverHttp({ ...options, connector, book })
   return {
     options,

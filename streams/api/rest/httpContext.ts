@@ -4,10 +4,10 @@ import type { ShardedServer } from '../../shards/shardedServer.js'
 import type { Access } from '../../kv/auth/access.js'
 import type { StoreUsers } from '../../kv/auth/storeUsers.js'
 import type { Buffered } from '../../base/http/body.js'
-import type { ClientBook } from '../../base/http/clientAddresses.js'
+import type { ClientAddresses } from '../../base/http/clientAddresses.js'
 import type { Gateway } from '../../kv/gateway/gateway.js'
 import type { TunedHttp } from './options.js'
-import type { Door, DoorCounts } from '../../base/http/listenerLimits.js'
+import type { Door, ListenerCounts } from '../../base/http/listenerLimits.js'
 import type { EventBudget } from './eventBudget.js'
 import type { Change } from '../../../src/kv/keyValue.js'
 import type { Once } from '../../kv/oncePerTurn.js'
@@ -18,7 +18,7 @@ export interface HttpContext extends Door {
   /** The machine of a sharded store, if the requests are about all groups that it has; else null. */
   readonly machine: ShardedServer | null
   /** Where each server answers clients. */
-  readonly book: ClientBook
+  readonly book: ClientAddresses
   /** Knows the users, and what each may do. */
   readonly access: Access
   /** The users in the store. While they are enabled, they count instead of those in `access`. */
@@ -35,7 +35,7 @@ export interface HttpContext extends Door {
 }
 
 /** What the routes count, beside the door. */
-export interface Counted extends DoorCounts {
+export interface Counted extends ListenerCounts {
   /** By the method of the request. */
   readonly answerTimes: Readonly<Record<TimedMethod, Histogram>>
   watchesCut: number

@@ -7,7 +7,7 @@ import { type HttpAnswer, json, jsonInPieces, problem } from '../../base/http/an
 import { refused } from './refused.js'
 import { readBody } from '../../base/http/body.js'
 import { callerOf } from './caller.js'
-import { badRequest, carryOut } from './execute.js'
+import { badRequest, execute } from './execute.js'
 import { type Condition, conditionOf } from './condition.js'
 import { consistencyIn } from './consistency.js'
 import { appendCommand, deleteCommand, putCommand, readAnswer, writeAnswer } from './keyCommands.js'
@@ -29,7 +29,7 @@ export const onGet: Route['answer'] = ({ context, req, res, name, query }) => {
   if (at === null && asked.right.revision !== undefined) return refuse(badRequest('revision is a whole number.'))
   const consistency = consistencyIn(asked.right.consistency)
   if (either.isLeft(consistency)) return refuse(badRequest(consistency.left))
-  carryOut(context, req, res, {
+  execute(context, req, res, {
     caller: anonymous,
     command: { _tag: 'Get', key: key.right, revision: at === null ? null : revision(at) },
     consistency: consistency.right,
@@ -60,7 +60,7 @@ export const onDelete: Route['answer'] = (asked) => {
   const write = writeIn(asked, [])
   if (either.isLeft(write)) return reply(context, res, write.left)
   const { key, caller, condition } = write.right
-  carryOut(context, req, res, { caller, command: deleteCommand(key, condition), render: writeAnswer })
+  execute(context, req, res, { caller, command: deleteCommand(key, condition), render: writeAnswer })
 }
 
 const onValue =
@@ -73,7 +73,7 @@ const onValue =
     const { key, caller, condition, lease } = write.right
     const { maxBodyBytes: maxBytes, maxBufferedBytes } = context.options
     const run = (body: Buffer): void =>
-      carryOut(context, req, res, { caller, command: commandOf(key, body, condition, lease), render: writeAnswer })
+      execute(context, req, res, { caller, command: commandOf(key, body, condition, lease), render: writeAnswer })
     readBody(req, res, { maxBytes, maxBufferedBytes, buffered: context.buffered }, run, refuse)
   }
 
@@ -92,7 +92,7 @@ export const onRange: Route['answer'] = ({ context, req, res, query }) => {
   // A HEAD request needs only the status.
   const { select: _, ...plain } = asked.right.command
   const command: KvCommand = req.method === 'HEAD' ? { ...plain, limit: 0, count: false } : asked.right.command
-  carryOut(context, req, res, { caller: anonymous, command, consistency: consistency.right, render: rangeAnswer })
+  execute(context, req, res, { caller: anonymous, command, consistency: consistency.right, render: rangeAnswer })
 }
 
 const rangeAnswer = (result: KvResult): HttpAnswer => {
@@ -102,7 +102,7 @@ const rangeAnswer = (result: KvResult): HttpAnswer => {
 }
 
 export const onSession: Route['answer'] = ({ context, req, res }) =>
-  carryOut(context, req, res, { caller: anonymous, command: { _tag: 'Register' }, render: sessionAnswer })
+  execute(context, req, res, { caller: anonymous, command: { _tag: 'Register' }, render: sessionAnswer })
 
 const sessionAnswer = (result: KvResult): HttpAnswer => {
   if (!isAnswer(result)) return refused(result)

@@ -6,7 +6,7 @@ import { textOfKey } from '../../kv/text.js'
 import { type HttpAnswer, json } from '../../base/http/answer.js'
 import { refused } from './refused.js'
 import { callerOf } from './caller.js'
-import { badRequest, carryOut } from './execute.js'
+import { badRequest, execute } from './execute.js'
 import { type BadText, naturalIn, parameters } from '../../base/http/path.js'
 import type { Route } from './route.js'
 import { reply } from '../../base/http/send.js'
@@ -40,7 +40,7 @@ export const onLease =
     if (either.isLeft(command)) return refuse(command.left)
     const caller = callerOf(req.headers)
     if (either.isLeft(caller)) return refuse(caller.left)
-    carryOut(context, req, res, { caller: caller.right, command: command.right, render: leaseAnswer })
+    execute(context, req, res, { caller: caller.right, command: command.right, render: leaseAnswer })
   }
 
 const leaseAnswer = (result: KvResult): HttpAnswer => {

@@ -12,7 +12,7 @@ import type { Gateway } from '../../kv/gateway/gateway.js'
 import { type ChangeOutcome, Members, type MembersOptions } from '../../kv/gateway/members.js'
 import { indeterminate } from '../../kv/gateway/outcome.js'
 import type { NotRearranged } from '../../kv/notRearranged.js'
-import { type ToldStage, toldStage } from '../../kv/reportedStage.js'
+import { type ReportedStage, reportedStage } from '../../kv/reportedStage.js'
 import { unreachable } from './newcomers.js'
 import { refusedByMap } from './shards.js'
 import { unknownEnd$ } from '../../shards/rearranging.js'
@@ -42,7 +42,7 @@ export const machineMembers = (
   }
 }
 
-const storyOf = (groups: ShardedServer, peers: Readonly<Record<string, string>>, change: Membership): Observable<ToldStage> => {
+const storyOf = (groups: ShardedServer, peers: Readonly<Record<string, string>>, change: Membership): Observable<ReportedStage> => {
   const { add = [], promote = [], demote = [], remove = [], move = [] } = change
   const added = add.map((server) => (typeof server === 'string' ? { id: server, learner: false } : server))
   if (promote.length + demote.length + move.length > 0 || added.some(({ learner }) => learner === true)) return of(onlyMachines)
@@ -70,7 +70,7 @@ const onlyMachines: NotRearranged = {
 }
 
 /** Emits once, when the map's group has the machines. */
-const committed = ({ raft, map$ }: ShardedServer, { add = [], remove = [] }: Membership): Observable<ToldStage> => {
+const committed = ({ raft, map$ }: ShardedServer, { add = [], remove = [] }: Membership): Observable<ReportedStage> => {
   const added = add.map((server) => (typeof server === 'string' ? server : server.id))
   return concat(raft.state$, unknownEnd$).pipe(
     first((state) => {
@@ -79,6 +79,6 @@ const committed = ({ raft, map$ }: ShardedServer, { add = [], remove = [] }: Mem
       const isIn = (id: string): boolean => ids.includes(id) && present(map$)?.machines[id]?.isNew !== true
       return ids.length > 0 && added.every(isIn) && remove.every((id) => added.includes(id) || !ids.includes(id))
     }),
-    map(({ log }) => toldStage({ _tag: 'Committed', index: log.configurationIndex, configuration: log.configuration })),
+    map(({ log }) => reportedStage({ _tag: 'Committed', index: log.configurationIndex, configuration: log.configuration })),
   )
 }

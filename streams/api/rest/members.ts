@@ -16,7 +16,7 @@ import { operatorIn } from './rights.js'
 import { reply } from '../../base/http/send.js'
 import type { Asked, Route } from './route.js'
 import { isFailure, lineOfStage, membershipProblem } from '../../kv/json/members.js'
-import { jsonOfMembers, type ToldStage } from '../../kv/reportedStage.js'
+import { jsonOfMembers, type ReportedStage } from '../../kv/reportedStage.js'
 import { subscribeFor } from '../../base/http/requestScope.js'
 
 /* The members of the cluster (§6): their list, and changes, which are answered stage by stage. */
@@ -77,12 +77,12 @@ const lifeMs = 1_000
 const tellStages = (
   { options: { scheduler }, counted, closing$ }: HttpContext,
   res: ServerResponse,
-  story: Observable<ToldStage>,
+  story: Observable<ReportedStage>,
 ): void => {
   counted.answers['2xx'] = (counted.answers['2xx'] ?? 0) + 1
   res.writeHead(200, { 'content-type': 'application/x-ndjson', ...liveHeaders })
   let isOver = false
-  const tell = (stage: ToldStage): void => {
+  const tell = (stage: ReportedStage): void => {
     isOver = stage._tag === 'Committed' || isFailure(stage)
     if (stage._tag !== 'CatchingUp' || !res.writableNeedDrain) res.write(lineOfStage(stage))
   }

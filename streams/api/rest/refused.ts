@@ -1,7 +1,7 @@
 import type { AuthRefusal } from '../../../src/kv/auth/commands.js'
 import type { KvRefusal } from '../../../src/kv/result.js'
 import { type HttpAnswer, problem, soon } from '../../base/http/answer.js'
-import type { ClientBook } from '../../base/http/clientAddresses.js'
+import type { ClientAddresses } from '../../base/http/clientAddresses.js'
 import { indeterminate, type NotLeader } from '../../kv/gateway/outcome.js'
 import { refusalStatus, userStatus } from '../../kv/json/refusals.js'
 import { replyMessage } from '../../kv/reply.js'
@@ -26,7 +26,7 @@ const refusedUser = (reason: AuthRefusal, message: string): HttpAnswer => {
  * For another server or a client of ours: both know what to do. The requests of other clients are forwarded, or wait
  * for a leader.
  */
-export const misdirected = (notLeader: NotLeader, book: ClientBook): HttpAnswer => {
+export const misdirected = (notLeader: NotLeader, book: ClientAddresses): HttpAnswer => {
   const { leader } = notLeader
   const url = leader === null ? null : book.urlOf(leader)
   return problem(421, 'NotLeader', replyMessage(notLeader), url === null ? {} : { 'rxraft-leader': url }, { leader })

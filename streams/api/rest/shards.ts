@@ -12,7 +12,7 @@ import type { ShardedServer } from '../../shards/shardedServer.js'
 import { DispatchError } from '../../store/dispatch.js'
 import { membershipProblem } from '../../kv/json/members.js'
 import { shardsOf } from '../../kv/json/shards.js'
-import type { ToldFailure } from '../../kv/reportedStage.js'
+import type { ReportedFailure } from '../../kv/reportedStage.js'
 import { hostProblem, unreachable } from './newcomers.js'
 import { noSuchPath } from './refused.js'
 import type { Asked, Route } from './route.js'
@@ -68,7 +68,7 @@ const begin = (groups: ShardedServer, peers: Readonly<Record<string, string>>, a
 const refusing = (message: string): Observable<ShardStep> => throwError(() => new DispatchError({ _tag: 'Refused', message }))
 
 /** Why an action failed. A check has refused it, or the reducer of the map. */
-export const refusedByMap = (error: unknown): ToldFailure => {
+export const refusedByMap = (error: unknown): ReportedFailure => {
   if (!(error instanceof DispatchError)) throw error
   const { reason, message } = error
   if (reason._tag === 'Indeterminate') return { _tag: 'Indeterminate', index: null }

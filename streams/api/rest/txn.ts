@@ -5,12 +5,12 @@ import { type HttpAnswer, jsonInPieces, noRoom } from '../../base/http/answer.js
 import { outcomeUnknown, refused } from './refused.js'
 import { readBody } from '../../base/http/body.js'
 import { callerOf } from './caller.js'
-import { badRequest, carryOut } from './execute.js'
+import { badRequest, execute } from './execute.js'
 import type { HttpContext } from './httpContext.js'
 import { refusedCommands } from './rights.js'
 import { reply } from '../../base/http/send.js'
 import type { Route } from './route.js'
-import { sliceBytes } from '../../base/http/chunks.js'
+import { chunkBytes } from '../../base/http/chunks.js'
 import { listsIn, piecesOfDone, txnIn } from '../../kv/json/txn.js'
 
 /** A transaction: JSON in and out. */
@@ -27,7 +27,7 @@ export const onTxn: Route['answer'] = ({ context, req, res }) => {
     const command = txn.right
     const refusal = refusedCommands(context, req, [command])
     if (refusal !== null) return answer(refusal)
-    carryOut(context, req, res, { caller: caller.right, command, render: (result) => answerOf(context, command, result) })
+    execute(context, req, res, { caller: caller.right, command, render: (result) => answerOf(context, command, result) })
   }
   readBody(req, res, { maxBytes, maxBufferedBytes, buffered }, run, answer)
 }
@@ -47,7 +47,7 @@ const answerOf = ({ answerBudget }: HttpContext, txn: Txn, result: KvResult): Ht
   if (!isAnswer(result)) return refused(result)
   if (result._tag !== 'TxnDone') throw new TypeError(`A transaction was answered with ${result._tag}.`)
   const holds = sizeOfResult(result)
-  if (holds > sliceBytes) {
+  if (holds > chunkBytes) {
     const release = answerBudget.take(holds)
     if (release === null) return isRead(txn) ? noRoom() : outcomeUnknown()
     release() // `reply` counts it again.

@@ -11,7 +11,7 @@ import { keyOfName } from '../../kv/text.js'
 import { type HttpAnswer, json, overloaded, problem } from '../../base/http/answer.js'
 import { refused } from './refused.js'
 import { readBody } from '../../base/http/body.js'
-import { badRequest, carryOut } from './execute.js'
+import { badRequest, execute } from './execute.js'
 import type { HttpContext } from './httpContext.js'
 import { answerOfOther } from './outcome.js'
 import { parameters } from '../../base/http/path.js'
@@ -70,7 +70,7 @@ export const onChangeAuth: Route['answer'] = ({ context, req, res }) => {
     if (either.isLeft(asked)) return answer(badRequest(asked.left))
     const { password, change } = asked.right
     const carry = (hash: Uint8Array | null): void =>
-      carryOut(context, req, res, { caller: anonymous, command: { _tag: 'ChangeAuth', change: change(hash) }, render: changeAnswer })
+      execute(context, req, res, { caller: anonymous, command: { _tag: 'ChangeAuth', change: change(hash) }, render: changeAnswer })
     if (password === null) return carry(null)
     subscribeFor(res, hashOf(password), (hash) => (hash === null ? answer(busy) : carry(hash)))
   }

@@ -3,7 +3,7 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { concatMap, filter, Observable, type Subscriber, Subscription, take } from 'rxjs'
 import type { WebSocket } from 'ws'
-import { type Objection, objectionTo } from '../../base/http/hosts.js'
+import { type HandshakeRejection, rejectionOf } from '../../base/http/hosts.js'
 import { listenError } from '../../base/http/listenError.js'
 import type { Store } from '../../store/createStore.js'
 import { closeCodes } from '../../store/page/messages.js'
@@ -60,7 +60,7 @@ const listen = (store: StoreParts, options: TunedServeStore, subscriber: Subscri
     verifyClient: () => sockets.clients.size < maxConnections + maxRefused,
   })
   sockets.on('connection', (socket, req) => {
-    const objection = objectionTo(req, options, { urls: () => [] })
+    const objection = rejectionOf(req, options, { urls: () => [] })
     if (objection !== null) return refuse(socket, closeCodes.pageRefused, objections[objection._tag])
     if (store.isStopped$.value) return refuse(socket, closeCodes.noMajority, outvoted)
     if (pages.size >= maxConnections) return refuse(socket, closeCodes.full, 'The server has maxConnections pages: come back later.')
@@ -108,7 +108,7 @@ const sendAway = (socket: WebSocket): void => {
 const maxRefused = 16
 
 /** For the developer of the page. A close frame has room for 123 bytes. */
-const objections: Readonly<Record<Objection['_tag'], string>> = {
+const objections: Readonly<Record<HandshakeRejection['_tag'], string>> = {
   BadHost: 'The header host is no host name.',
   UnknownHost: 'The server does not know itself by this host name: add it to hostNames.',
   ForeignOrigin: 'Pages of this origin may not connect: serve the page from here, or add its origin to corsOrigins.',

@@ -1,5 +1,5 @@
 import { concat, defer, finalize, map, NEVER, type Observable, type SchedulerLike, shareReplay } from 'rxjs'
-import { inSlices } from '../../raft/stateMachine/inTimeSlices.js'
+import { inTimeSlices } from '../../raft/stateMachine/inTimeSlices.js'
 import type { Place } from '../../store/page/messages.js'
 import type { Replica } from '../../store/replica.js'
 import { partsOf } from '../../store/text.js'
@@ -36,7 +36,7 @@ export class StateTexts {
     const { ring, scheduler } = this.options
     const replica = this.options.replica()
     const { end: position, place } = ring
-    const written$ = inSlices(scheduler, () => partsOf(replica.state, 4)).pipe(map((parts) => ({ replica, position, place, parts })))
+    const written$ = inTimeSlices(scheduler, () => partsOf(replica.state, 4)).pipe(map((parts) => ({ replica, position, place, parts })))
     const forget = (): void => {
       if (this.latest === latest) this.latest = null
     }

@@ -1,5 +1,5 @@
 import type { IncomingMessage } from 'node:http'
-import { inSlicesOf, sliceBytes } from './chunks.js'
+import { inChunksOf, chunkBytes } from './chunks.js'
 
 /** An answer over HTTP. */
 export interface HttpAnswer {
@@ -38,11 +38,11 @@ export const json = (
 
 /** An answer in JSON that keeps values of so many bytes in memory. A long one is made while it is sent. */
 export const jsonInPieces = (holds: number, pieces: Iterable<string>): HttpAnswer => {
-  const slices = inSlicesOf(withNewline(pieces))
+  const slices = inChunksOf(withNewline(pieces))
   return {
     status: 200,
     headers: { 'content-type': 'application/json' },
-    body: holds <= sliceBytes ? [...slices].join('') : { _tag: 'Sliced', holds, slices },
+    body: holds <= chunkBytes ? [...slices].join('') : { _tag: 'Sliced', holds, slices },
   }
 }
 

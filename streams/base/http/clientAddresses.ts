@@ -5,7 +5,7 @@ import { urlAt } from './connector.js'
  * The addresses at which servers answer clients, as `http://host:port` or `https://host:port`. The operator gives
  * `peers`; other members have the client address in the configuration. `peers` is read again at each use.
  */
-export class ClientBook {
+export class ClientAddresses {
   private configured: ReadonlyMap<string, string> = new Map()
 
   /** With `isSecure`, servers answer HTTPS at the addresses in the configuration. */

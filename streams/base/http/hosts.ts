@@ -1,7 +1,7 @@
 import type { IncomingMessage } from 'node:http'
 import { isIP } from 'node:net'
 import { type HttpAnswer, problem } from './answer.js'
-import type { ClientBook } from './clientAddresses.js'
+import type { ClientAddresses } from './clientAddresses.js'
 import { originOf } from './connector.js'
 
 /*
@@ -19,13 +19,13 @@ export interface HostOptions {
 }
 
 /** What is wrong with the host that a request names, or with the page that sent it. */
-export type Objection =
+export type HandshakeRejection =
   | { readonly _tag: 'BadHost' | 'ForeignOrigin' }
   /** With the name that this server does not know as its own. */
   | { readonly _tag: 'UnknownHost'; readonly name: string }
 
 /** The objection to a request because of its host or of the page that sent it; null if there is none. */
-export const objectionTo = (req: IncomingMessage, options: HostOptions, book: Pick<ClientBook, 'urls'>): Objection | null => {
+export const rejectionOf = (req: IncomingMessage, options: HostOptions, book: Pick<ClientAddresses, 'urls'>): HandshakeRejection | null => {
   const { origin } = req.headers
   const host = hostIn(req)
   // HTTP/1.0 allows a request without it, but every browser sends it.
@@ -37,8 +37,8 @@ export const objectionTo = (req: IncomingMessage, options: HostOptions, book: Pi
 }
 
 /** The same objection as an answer. */
-export const refusedBySender = (req: IncomingMessage, options: HostOptions, book: Pick<ClientBook, 'urls'>): HttpAnswer | null => {
-  const objection = objectionTo(req, options, book)
+export const refusedBySender = (req: IncomingMessage, options: HostOptions, book: Pick<ClientAddresses, 'urls'>): HttpAnswer | null => {
+  const objection = rejectionOf(req, options, book)
   switch (objection?._tag) {
     case undefined:
       return null
@@ -83,7 +83,7 @@ const plain = (name: string): string =>
 
 const isLoopback = (address: string | undefined): boolean => address !== undefined && /^(::ffff:)?127\.|^::1$/.test(address)
 
-const isKnown = (name: string, req: IncomingMessage, { host, hostNames }: HostOptions, book: Pick<ClientBook, 'urls'>): boolean =>
+const isKnown = (name: string, req: IncomingMessage, { host, hostNames }: HostOptions, book: Pick<ClientAddresses, 'urls'>): boolean =>
   isIP(name) !== 0 ||
   (name === 'localhost' && isLoopback(req.socket.localAddress)) ||
   name === plain(host) ||

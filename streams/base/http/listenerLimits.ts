@@ -2,7 +2,7 @@ import type { BehaviorSubject, SchedulerLike } from 'rxjs'
 import type { ByteBudget } from './byteBudget.js'
 
 /** What every HTTP face shares: the bounds of its connections, bodies and answers. docs/http.md explains each. */
-export interface DoorOptions {
+export interface ListenerLimitsOptions {
   readonly scheduler: SchedulerLike
   readonly maxRequests: number
   readonly maxBodyBytes: number
@@ -15,7 +15,7 @@ export interface DoorOptions {
 }
 
 /** Counted since the server began to listen. `connections` is the number that is open. */
-export interface DoorCounts {
+export interface ListenerCounts {
   /** By the first digit of the status. */
   readonly answers: Record<string, number>
   answersCut: number
@@ -26,8 +26,8 @@ export interface DoorCounts {
 
 /** The door of an HTTP server, behind which its routes answer. */
 export interface Door {
-  readonly options: DoorOptions
-  readonly counted: DoorCounts
+  readonly options: ListenerLimitsOptions
+  readonly counted: ListenerCounts
   /** The bytes that answers keep in memory until they are sent. */
   readonly answerBudget: ByteBudget
   /** Becomes true once. Then no more requests are accepted, connections end after their answer, and watches end. */

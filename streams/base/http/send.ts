@@ -4,8 +4,8 @@ import type { Door } from './listenerLimits.js'
 import { comingBack } from './live.js'
 import { hasUnreadBody, lingeringClose } from './lingeringClose.js'
 import { stallTimer, type StallTimer } from './stallTimer.js'
-import { writeSlices } from './writeChunks.js'
-import { sliceBytes, slicesOf } from './chunks.js'
+import { writeChunks } from './writeChunks.js'
+import { chunkBytes, slicesOf } from './chunks.js'
 
 /**
  * Sends an answer, unless the client has left or has an answer already. A read gets 503 if there is no room for its
@@ -37,16 +37,16 @@ const sendBody = (door: Door, res: ServerResponse, body: Body): void => {
     if (hasUnreadBody(res.req)) lingeringClose(door, res, body)
     else res.end(body)
   } else if (body instanceof Uint8Array) {
-    if (body.length > sliceBytes) sendSlices(door, res, slicesOf(body))
+    if (body.length > chunkBytes) sendChunks(door, res, slicesOf(body))
     else sendAtOnce(door, res, body)
-  } else sendSlices(door, res, body.slices)
+  } else sendChunks(door, res, body.slices)
 }
 
 /** The bytes that a body keeps in memory until it is sent: its values, and the bytes that wait for the socket. */
 const heldBy = (body: Body): number => {
   if (typeof body === 'string') return Buffer.byteLength(body)
   if (body instanceof Uint8Array) return body.length
-  return body._tag === 'Sliced' ? body.holds + sliceBytes : 2 * sliceBytes
+  return body._tag === 'Sliced' ? body.holds + chunkBytes : 2 * chunkBytes
 }
 
 const lengthOf = ({ status, body }: HttpAnswer): Readonly<Record<string, number | string>> => {
@@ -78,11 +78,11 @@ const sendAtOnce = (door: Door, res: ServerResponse, body: Uint8Array): void => 
  * Sends slices as the client takes them, and lets other work run between two slices. A slice is made only when it is
  * sent.
  */
-const sendSlices = (door: Door, res: ServerResponse, slices: Iterable<string | Uint8Array>): void => {
+const sendChunks = (door: Door, res: ServerResponse, slices: Iterable<string | Uint8Array>): void => {
   const { scheduler } = door.options
   const slice = slices[Symbol.iterator]()
   const client = stallTimerOf(door, res)
-  writeSlices(scheduler, res, slice, client, () => {
+  writeChunks(scheduler, res, slice, client, () => {
     res.end()
     client.begin()
   })

@@ -4,7 +4,7 @@ import type { StallTimer } from './stallTimer.js'
 import { guarded } from './requestScope.js'
 
 /** Writes one slice a turn while the socket takes them. Then calls `ended`. */
-export const writeSlices = (
+export const writeChunks = (
   scheduler: SchedulerLike,
   res: ServerResponse,
   slice: Iterator<string | Uint8Array>,

@@ -15,14 +15,14 @@ import { type Held, headOf, type LineOptions, standing } from './waitQueue.js'
 import type { ClientTuning } from './options.js'
 import { ClientError, historyEnded } from './outcome.js'
 
-interface TurnsOptions extends ClientTuning, Pick<Asking, 'begin' | 'pages'>, Pick<Core, 'watch'> {
+interface ConcurrencyOptions extends ClientTuning, Pick<Asking, 'begin' | 'pages'>, Pick<Core, 'watch'> {
   readonly closed$: Observable<unknown>
 }
 
 /** The methods of a client that take turns with others: leases, locks and elections. */
-export const turnsOf = (
+export const concurrencyOf = (
   client: () => Client,
-  { begin, pages, watch, closed$, ...options }: TurnsOptions,
+  { begin, pages, watch, closed$, ...options }: ConcurrencyOptions,
 ): Pick<Client, 'lease' | 'lock' | 'campaign' | 'leaderOf'> => {
   const reached = (given: CallOptions): Pick<LineOptions, 'pages' | 'watch'> => ({
     pages: (prefix) => pages(withPrefix(prefix), given),

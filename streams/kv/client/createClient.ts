@@ -15,7 +15,7 @@ import { compareAndSet, op } from './op.js'
 import { type ClientOptions, type ClientTuning, tunedClient } from './options.js'
 import { Shards } from './shards.js'
 import { staleReads } from './staleReads.js'
-import { turnsOf } from './concurrency.js'
+import { concurrencyOf } from './concurrency.js'
 import { deleteIf, txnOf } from './txn.js'
 
 /**
@@ -91,7 +91,7 @@ export const clientOf = (core: Core, shared: Shared): Client => {
         core.watch(range.start, fromRevision === undefined ? null : revision(fromRevision), timeoutMs ?? null).pipe(map(changesOf))
       return new IterableObservable(defer(() => inRange(prefix, watched)).pipe(takeUntil(closed$)))
     },
-    ...turnsOf(() => client, { ...options, watch: core.watch, begin, pages, closed$ }),
+    ...concurrencyOf(() => client, { ...options, watch: core.watch, begin, pages, closed$ }),
     load: (entries, { maxInFlight = options.maxInFlight, ...given } = {}) => {
       const timeoutMs = timeoutOf(given, options.timeoutMs)
       whole()('maxInFlight', maxInFlight)

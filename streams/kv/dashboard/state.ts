@@ -1,6 +1,6 @@
 import * as t from 'io-ts'
 import type { Shards } from '../json/shards.js'
-import type { Note } from '../../api/eventLog/event.js'
+import type { Note } from './event.js'
 
 const Durations = t.strict({
   count: t.number,

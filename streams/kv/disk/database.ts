@@ -1,5 +1,5 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import type { UntilRoom } from './fullDisk.js'
+import type { UntilSpace } from './fullDisk.js'
 
 /** A sorted table of the engine. Reads are answered at once. */
 export interface Table {
@@ -70,7 +70,7 @@ export interface Database {
 const engine: string = 'lmdb'
 
 /** With `noSync` no write waits for the disk, and a power loss may damage the file. */
-export const openDatabase = async (file: string, untilRoom: UntilRoom, { noSync = false } = {}): Promise<Database> => {
+export const openDatabase = async (file: string, untilSpace: UntilSpace, { noSync = false } = {}): Promise<Database> => {
   const { open } = (await import(engine)) as Engine
   /** The writes of the batch that is being gathered. Each returns a promise of the engine. */
   let gathered: (() => unknown)[] = []
@@ -82,7 +82,7 @@ export const openDatabase = async (file: string, untilRoom: UntilRoom, { noSync 
       remove: (key: Uint8Array): void => void gathered.push(() => remove.call(rows, key)),
     })
   }
-  const { root, tables } = await untilRoom(async () => {
+  const { root, tables } = await untilSpace(async () => {
     const root = open({ ...binary, ...environment, noSync, path: file })
     try {
       return { root, tables: { changes: tableIn(root, 'changes'), versions: tableIn(root, 'versions'), others: tableIn(root, 'others') } }
@@ -117,7 +117,7 @@ export const openDatabase = async (file: string, untilRoom: UntilRoom, { noSync 
         slice()
         gathered = []
       }
-      return untilRoom(() => commitUnlessLost(batch))
+      return untilSpace(() => commitUnlessLost(batch))
     },
     isWriting: () => commits > 0,
     usedBytes: () => Object.values(tables).reduce((bytes, one) => bytes + usedBy(one.getStats()), 0),

@@ -9,7 +9,7 @@ import { stateDirectory } from '../../raft/storage/disk/layout.js'
 import type { DiskNotice } from '../../raft/storage/disk/notice.js'
 import type { KvState } from '../server/state.js'
 import { unreadable } from './damage.js'
-import { untilRoomIn } from './fullDisk.js'
+import { untilSpaceIn } from './fullDisk.js'
 import { OpenState } from './openState.js'
 import { progressTo } from './progress.js'
 
@@ -48,7 +48,7 @@ export const diskState =
         if (place === undefined) return subscriber.error(noPlace)
         return using(place, (there, closing$, stop) =>
           OpenState.open(there, options, store$, {
-            untilRoom: untilRoomIn(there, { ...options, notify, closing$ }),
+            untilSpace: untilSpaceIn(there, { ...options, notify, closing$ }),
             progress: progressTo(notify, options.scheduler),
             stop,
           }),

@@ -2,10 +2,10 @@ import { rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { defer, lastValueFrom, type Observable, type SchedulerLike, timer } from 'rxjs'
 import type { Notify } from '../../raft/storage/disk/notice.js'
-import { waitingForRoom, writeAgainMs } from '../../raft/storage/disk/freeSpace.js'
+import { waitingForSpace, writeAgainMs } from '../../raft/storage/disk/freeSpace.js'
 
 /** Does some work. If the disk has no room for it, does it again, as a whole, until there is room. */
-export type UntilRoom = <A>(work: () => Promise<A>) => Promise<A>
+export type UntilSpace = <A>(work: () => Promise<A>) => Promise<A>
 
 export interface FullDiskOptions {
   readonly notify: Notify
@@ -15,8 +15,8 @@ export interface FullDiskOptions {
 }
 
 /** How the state in a directory waits on a full disk: like the log beside it. */
-export const untilRoomIn = (directory: string, { notify, scheduler, closing$ }: FullDiskOptions): UntilRoom => {
-  const waitForRoom = waitingForRoom(notify, () => timer(writeAgainMs, scheduler), closing$)
+export const untilSpaceIn = (directory: string, { notify, scheduler, closing$ }: FullDiskOptions): UntilSpace => {
+  const waitForSpace = waitingForSpace(notify, () => timer(writeAgainMs, scheduler), closing$)
   return (work) => {
     let wasFull = false
     const attempt = async (): ReturnType<typeof work> => {
@@ -30,7 +30,7 @@ export const untilRoomIn = (directory: string, { notify, scheduler, closing$ }: 
         return work()
       }
     }
-    return lastValueFrom(defer(attempt).pipe(waitForRoom(directory, meanwhile)))
+    return lastValueFrom(defer(attempt).pipe(waitForSpace(directory, meanwhile)))
   }
 }
 

@@ -1,8 +1,8 @@
-import type { UntilRoom } from './fullDisk.js'
+import type { UntilSpace } from './fullDisk.js'
 
 /** What an open state needs of its server. */
 export interface Life {
-  readonly untilRoom: UntilRoom
+  readonly untilSpace: UntilSpace
   /** Begins long work. Gives a function that hears how far it is, and tells the operator now and then. */
   readonly progress: (work: string) => (reached: string) => void
   /** Stops the server. */

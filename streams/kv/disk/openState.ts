@@ -5,14 +5,14 @@ import { type Edit, isChange } from '../../../src/kv/edit.js'
 import { beginLayer, withBase } from '../../../src/kv/layers.js'
 import { sizeOfChange } from '../../../src/kv/keyValue.js'
 import type { KvResult } from '../../../src/kv/result.js'
-import type { InSlices } from '../../../src/kv/timeSlices.js'
+import type { TimeSliced } from '../../../src/kv/timeSlices.js'
 import { snapshotPieces } from '../../../src/kv/snapshot.js'
 import type { Store } from '../../../src/kv/store.js'
 import { logIndex, type Term } from '../../../src/raft/ids.js'
 import type { AppliedCommand, OpenStateMachine, Pieces } from '../../raft/stateMachine/durableStateMachine.js'
 import { type ApplyMsg, stateMachineFailed } from '../../raft/stateMachine/stateMachine.js'
 import { messageOf } from '../../raft/storage/disk/errors.js'
-import { inSlices } from '../../raft/stateMachine/inTimeSlices.js'
+import { inTimeSlices } from '../../raft/stateMachine/inTimeSlices.js'
 import type { KvStateOptions } from '../server/state.js'
 import { sliceFrom } from './commandBatch.js'
 import { damageInRead, isDamage, unreadable } from './damage.js'
@@ -82,7 +82,7 @@ export class OpenState implements OpenStateMachine<Uint8Array, KvResult> {
       },
     )
     const report = life.progress('Checking the store')
-    const { isChecked, ...file } = await openState(directory, life.untilRoom, (rows) => report(`${rows} rows`))
+    const { isChecked, ...file } = await openState(directory, life.untilSpace, (rows) => report(`${rows} rows`))
     const { written, store, term } = await WrittenStore.open(file, readers, options.limits).catch(async (error: unknown) => {
       await file.database.close()
       throw error
@@ -118,7 +118,7 @@ export class OpenState implements OpenStateMachine<Uint8Array, KvResult> {
     }).pipe(ignoreElements())
     return concat(
       room$,
-      inSlices(this.options.scheduler, () => this.applying(commands)),
+      inTimeSlices(this.options.scheduler, () => this.applying(commands)),
     )
   }
 
@@ -150,7 +150,7 @@ export class OpenState implements OpenStateMachine<Uint8Array, KvResult> {
   replace(pieces: AsyncIterable<Uint8Array>): Observable<unknown> {
     return defer(async () => {
       await this.writeAll()
-      await receive(pieces, this.directory, this.life.untilRoom)
+      await receive(pieces, this.directory, this.life.untilSpace)
       this.mustBeOpen()
       await (this.building = this.takeOver())
     })
@@ -165,7 +165,7 @@ export class OpenState implements OpenStateMachine<Uint8Array, KvResult> {
       directory,
       readers,
       written: former,
-      life: { untilRoom, progress },
+      life: { untilSpace, progress },
       options: { limits },
     } = this
     const tell = progress('Building the store from a snapshot')
@@ -173,7 +173,7 @@ export class OpenState implements OpenStateMachine<Uint8Array, KvResult> {
       this.mustBeOpen()
       tell(`${Math.floor(part * 100)} %`)
     }
-    const { written, store } = await build({ directory, number: former.file.number + 1, readers, limits, untilRoom, onProgress })
+    const { written, store } = await build({ directory, number: former.file.number + 1, readers, limits, untilSpace, onProgress })
     this.scrub?.unsubscribe()
     this.lastWritten = store
     this.written = written
@@ -208,7 +208,7 @@ export class OpenState implements OpenStateMachine<Uint8Array, KvResult> {
     for (const former of this.former.splice(0)) await former.close()
   }
 
-  private *applying(commands: ReadonlyArray<ApplyMsg>): InSlices<ReadonlyArray<KvResult>> {
+  private *applying(commands: ReadonlyArray<ApplyMsg>): TimeSliced<ReadonlyArray<KvResult>> {
     const results: KvResult[] = []
     while (results.length < commands.length) {
       if (results.length > 0) yield

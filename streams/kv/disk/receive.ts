@@ -4,7 +4,7 @@ import type { KvLimits } from '../../../src/kv/limits.js'
 import { inFile } from '../../raft/storage/disk/largeBytes.js'
 import { unfit } from '../server/storeSnapshots.js'
 import { fill } from './fill.js'
-import type { UntilRoom } from './fullDisk.js'
+import type { UntilSpace } from './fullDisk.js'
 import type { Readers } from './readers.js'
 import { SnapshotFile } from './snapshotFile.js'
 import { buildState, receivedFile } from './stateFiles.js'
@@ -16,20 +16,20 @@ export interface Building {
   readonly number: number
   readonly readers: Readers
   readonly limits: Partial<KvLimits>
-  readonly untilRoom: UntilRoom
+  readonly untilSpace: UntilSpace
   /** Hears how much of the snapshot is in the database, from 0 to 1. What it throws ends the work. */
   readonly onProgress: (part: number) => void
 }
 
 /** Keeps the snapshot in these pieces as a file, for `build`. */
-export const receive = async (pieces: AsyncIterable<Uint8Array>, directory: string, untilRoom: UntilRoom): Promise<void> => {
+export const receive = async (pieces: AsyncIterable<Uint8Array>, directory: string, untilSpace: UntilSpace): Promise<void> => {
   const path = receivedFile(directory)
-  const handle = await untilRoom(() => open(path, 'w', 0o600))
+  const handle = await untilSpace(() => open(path, 'w', 0o600))
   try {
     let end = 0
     for await (const piece of pieces) {
       const from = end
-      await untilRoom(() => writeAll(handle, piece, from))
+      await untilSpace(() => writeAll(handle, piece, from))
       end += piece.length
     }
   } finally {
@@ -38,11 +38,11 @@ export const receive = async (pieces: AsyncIterable<Uint8Array>, directory: stri
 }
 
 /** Makes a database of the snapshot that was received. It counts when all of it is on the disk, and was checked. */
-export const build = async ({ directory, number, readers, limits, untilRoom, onProgress }: Building): Promise<Opened> => {
+export const build = async ({ directory, number, readers, limits, untilSpace, onProgress }: Building): Promise<Opened> => {
   const path = receivedFile(directory)
   const handle = await open(path)
   try {
-    const file = await buildState(directory, number, untilRoom, async (database) => {
+    const file = await buildState(directory, number, untilSpace, async (database) => {
       const store = await fill(WrittenStore.begin({ number, database }, readers), new SnapshotFile(inFile(handle.fd)), limits, onProgress)
       if (either.isLeft(store)) throw unfit(store.left)
     })

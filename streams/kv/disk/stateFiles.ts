@@ -6,7 +6,7 @@ import type { StorageError } from '../../raft/storage/storage.js'
 import { checkFile, isUnfinished, type OnChecked, type StateHoldings } from './checkFile.js'
 import { unreadable } from './damage.js'
 import { type Database, openDatabase } from './database.js'
-import { probeFile, type UntilRoom } from './fullDisk.js'
+import { probeFile, type UntilSpace } from './fullDisk.js'
 import { checkAtStart, markerOf } from './scrub.js'
 import { readState, type StateRow } from './stateRow.js'
 
@@ -59,10 +59,10 @@ export const checkState = (directory: string, onChecked?: OnChecked): either.Eit
 /** Opens the state in a directory, or begins one. What a crash left unfinished is removed. */
 export const openState = async (
   directory: string,
-  untilRoom: UntilRoom,
+  untilSpace: UntilSpace,
   onChecked: OnChecked,
 ): Promise<StateFile & { readonly isChecked: boolean }> => {
-  await untilRoom(() => mkdir(directory, { recursive: true, mode: 0o700 }))
+  await untilSpace(() => mkdir(directory, { recursive: true, mode: 0o700 }))
   for (const unfinished of [receivedFile(directory), probeFile(directory)]) await rm(unfinished, { force: true })
   await removeDatabase(unfinishedFile(directory))
   await syncDirectory(dirname(directory))
@@ -71,19 +71,19 @@ export const openState = async (
     const file = fileOf(directory, number)
     const isBegun = !isUnfinished(file)
     const isChecked = isBegun && (await checkAtStart(file, onChecked))
-    const found = isBegun ? await openFile(file, untilRoom) : null
+    const found = isBegun ? await openFile(file, untilSpace) : null
     if (found !== null) {
       for (const other of numbers) if (other < number) await removeState(directory, other)
       return { number, ...found, isChecked }
     }
     await removeState(directory, number)
   }
-  return { number: 1, database: await createState(directory, 1, untilRoom), state: null, isChecked: true }
+  return { number: 1, database: await createState(directory, 1, untilSpace), state: null, isChecked: true }
 }
 
 /** Null if the file was not completed. */
-const openFile = async (file: string, untilRoom: UntilRoom): Promise<Omit<StateFile, 'number'> | null> => {
-  const database = await openDatabase(file, untilRoom)
+const openFile = async (file: string, untilSpace: UntilSpace): Promise<Omit<StateFile, 'number'> | null> => {
+  const database = await openDatabase(file, untilSpace)
   try {
     const state = readState(database, file)
     if (state !== null) return { database, state }
@@ -96,9 +96,9 @@ const openFile = async (file: string, untilRoom: UntilRoom): Promise<Omit<StateF
 }
 
 /** Begins a database. It counts when its state was written. */
-const createState = async (directory: string, number: number, untilRoom: UntilRoom): Promise<Database> => {
+const createState = async (directory: string, number: number, untilSpace: UntilSpace): Promise<Database> => {
   await removeState(directory, number)
-  const database = await openDatabase(fileOf(directory, number), untilRoom)
+  const database = await openDatabase(fileOf(directory, number), untilSpace)
   await syncDirectory(directory)
   return database
 }
@@ -107,12 +107,12 @@ const createState = async (directory: string, number: number, untilRoom: UntilRo
 export const buildState = async (
   directory: string,
   number: number,
-  untilRoom: UntilRoom,
+  untilSpace: UntilSpace,
   fill: (database: Database) => Promise<void>,
 ): Promise<StateFile> => {
   const [unfinished, file] = [unfinishedFile(directory), fileOf(directory, number)]
   try {
-    const database = await openDatabase(unfinished, untilRoom, { noSync: true })
+    const database = await openDatabase(unfinished, untilSpace, { noSync: true })
     await fill(database).finally(() => database.close())
     await sync(unfinished, 'r+')
     await rename(unfinished, file)
@@ -120,7 +120,7 @@ export const buildState = async (
     await removeDatabase(unfinished)
   }
   await syncDirectory(directory)
-  return { number, ...(await openFile(file, untilRoom))! }
+  return { number, ...(await openFile(file, untilSpace))! }
 }
 
 export const removeState = (directory: string, number: number): Promise<void> => removeDatabase(fileOf(directory, number))

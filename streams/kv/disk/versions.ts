@@ -3,7 +3,7 @@ import { nextRevision, type Revision, revision } from '../../../src/kv/ids.js'
 import { contains, type Key } from '../../../src/kv/key.js'
 import { type Change, deleteAt, type KeyValue } from '../../../src/kv/keyValue.js'
 import { byString } from '../../../src/kv/order.js'
-import type { InSlices, Pages } from '../../../src/kv/timeSlices.js'
+import type { TimeSliced, Pages } from '../../../src/kv/timeSlices.js'
 import { type Break, pairsPerSlice, type Rest, SlicedMap, type Visit } from '../../../src/kv/tree.js'
 import { changesFrom, versionsFrom } from './checkedRows.js'
 import { Damage } from './damage.js'
@@ -123,7 +123,7 @@ export class Versions {
   }
 
   /** The number of keys in a range. It reads no values, unless long keys may stand at its ends. */
-  *counting(low: Key, high: Key, at: Revision): InSlices<number> {
+  *counting(low: Key, high: Key, at: Revision): TimeSliced<number> {
     if (isLongKey(low) || isLongKey(high)) return this.walk(low, high, at, goOn, goOn)
     let [count, passed] = [0, 0]
     for (let from: Buffer | null = boundOf(low, false); from !== null;) {
@@ -261,7 +261,7 @@ class KeysAt extends SlicedMap<Key, KeyValue> {
     return this.versions.telling(() => this.versions.walk(low, high, this.at, visit, rest))
   }
 
-  *counting(low: Key, high: Key): InSlices<number> {
+  *counting(low: Key, high: Key): TimeSliced<number> {
     const slices = this.versions.counting(low, high, this.at)
     for (;;) {
       const slice = this.versions.telling(() => slices.next())

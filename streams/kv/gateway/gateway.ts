@@ -68,7 +68,7 @@ export const gateway = (options: GatewayOptions): Gateway => {
     defer(() => of(refusal())),
   )
   const notLeader: Gateway['notLeader'] = (how) => (how?.consistency === 'stale' || refusal() === null ? of(null) : afterElection$)
-  const carryOut: Gateway['batch'] = (batch, timeoutMs, how) =>
+  const executeBatch: Gateway['batch'] = (batch, timeoutMs, how) =>
     server.submitAll(batch, how).pipe(
       map((replies): BatchOutcome => ({ _tag: 'Replied', replies })),
       timeout({ first: timeoutMs, scheduler, with: () => of(indeterminate) }),
@@ -77,7 +77,7 @@ export const gateway = (options: GatewayOptions): Gateway => {
   return {
     execute: (request) => requests.execute(request),
     batch: (batch, timeoutMs, how) =>
-      defer(() => notLeader(how)).pipe(mergeMap((refused) => (refused === null ? carryOut(batch, timeoutMs, how) : of(refused)))),
+      defer(() => notLeader(how)).pipe(mergeMap((refused) => (refused === null ? executeBatch(batch, timeoutMs, how) : of(refused)))),
     transfer: (request) => defer(() => transferThrough(options.peers, request, requests.leader)),
     watch: (request) => watches.watch(request),
     members: (timeoutMs) => members.list(timeoutMs),

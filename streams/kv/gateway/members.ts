@@ -21,9 +21,9 @@ import { type Configuration, isVoter, membersOf } from '../../../src/raft/state/
 import { present } from '../../base/rx/present.js'
 import type { Membership } from '../../raft/server/membershipRequest.js'
 import type { Raft } from '../../raft/server/raftServer.js'
-import { type ToldStage, toldStage } from '../reportedStage.js'
+import { type ReportedStage, reportedStage } from '../reportedStage.js'
 import { type GatewayOutcome, type Indeterminate, indeterminate, type Overloaded } from './outcome.js'
-import { isUnderWay, type Peers, type Refused } from './peers.js'
+import { isInFlight, type Peers, type Refused } from './peers.js'
 import type { Operator } from './request.js'
 
 export interface MembersOptions {
@@ -45,7 +45,7 @@ export interface ChangeRequest {
 /** The beginning of a change of members. */
 export type ChangeOutcome =
   /** `story` emits the stages. `first` is the first one, which may be a refusal. */
-  | { readonly _tag: 'Begun'; readonly first: ToldStage; readonly story: Observable<ToldStage> }
+  | { readonly _tag: 'Begun'; readonly first: ReportedStage; readonly story: Observable<ReportedStage> }
   | Refused
   | Overloaded
   | Indeterminate
@@ -111,19 +111,19 @@ export class Members {
   private withEnd(story: ReturnType<Peers['changeMembers']>, change: Membership): typeof story {
     if (story === null) return null
     let isOver = false
-    const told$ = story.pipe(tap(({ _tag }) => (isOver = !isUnderWay(_tag))))
+    const told$ = story.pipe(tap(({ _tag }) => (isOver = !isInFlight(_tag))))
     return concat(
       told$,
       defer(() => (isOver ? EMPTY : this.committed(change))),
     )
   }
 
-  private committed(change: Membership): Observable<ToldStage> {
+  private committed(change: Membership): Observable<ReportedStage> {
     const { raft } = this.options.server
     return this.list(this.options.leaderWaitMs).pipe(
       withLatestFrom(raft.state$),
       filter(([outcome]) => outcome._tag === 'Listed' && isMadeIn(change, outcome.configuration)),
-      map(([, { log }]) => toldStage({ _tag: 'Committed', index: log.configurationIndex, configuration: log.configuration })),
+      map(([, { log }]) => reportedStage({ _tag: 'Committed', index: log.configurationIndex, configuration: log.configuration })),
     )
   }
 
@@ -167,7 +167,7 @@ const isMadeIn = ({ add = [], promote = [], demote = [], remove = [], move = [] 
 }
 
 /** Null if nothing was done. */
-const begun = (first: ToldStage | Refused, story: Observable<ToldStage | Refused>): ChangeOutcome | null => {
+const begun = (first: ReportedStage | Refused, story: Observable<ReportedStage | Refused>): ChangeOutcome | null => {
   if (first._tag === 'AuthRefused') return first
-  return first._tag === 'NotLeader' || first._tag === 'Stopped' ? null : { _tag: 'Begun', first, story: story as Observable<ToldStage> }
+  return first._tag === 'NotLeader' || first._tag === 'Stopped' ? null : { _tag: 'Begun', first, story: story as Observable<ReportedStage> }
 }

@@ -12,7 +12,7 @@ import type { NotRearranged } from '../notRearranged.js'
 import { decodeJson, encodeQuestion, type Question } from '../question.js'
 import type { KvReply } from '../reply.js'
 import type { KvServer } from '../server/kvServer.js'
-import type { ToldStage } from '../reportedStage.js'
+import type { ReportedStage } from '../reportedStage.js'
 import { indeterminate } from './outcome.js'
 import type { Operator } from './request.js'
 
@@ -35,7 +35,7 @@ export interface Peers {
   /** Brings a request to the server that leads. Emits the reply, which is `Indeterminate` if the answer was lost. */
   execute(leader: string, request: KvRequest, token: string | null): Observable<KvReply> | null
   /** Emits the stages of the change. Completes before the last one if an answer was lost. */
-  changeMembers(leader: string, change: Membership, by: Operator): Observable<ToldStage | Refused> | null
+  changeMembers(leader: string, change: Membership, by: Operator): Observable<ReportedStage | Refused> | null
   transfer(leader: string, to: string | null, by: Operator): Observable<TransferEnd | Refused> | null
   /** Emits the figures of that server once, or completes without them. */
   figures(server: string, token: string | null): Observable<Figures> | null
@@ -87,7 +87,7 @@ export const peersOf = ({ server, scheduler, former, isRebuilding = () => false 
       return first$.pipe(
         map(stagesIn),
         expand((stages) =>
-          isUnderWay(stages.at(-1)?._tag) ? (ask(leader, { _tag: 'NextStages', name })?.pipe(map(stagesIn)) ?? EMPTY) : EMPTY,
+          isInFlight(stages.at(-1)?._tag) ? (ask(leader, { _tag: 'NextStages', name })?.pipe(map(stagesIn)) ?? EMPTY) : EMPTY,
         ),
         mergeMap((stages) => stages),
       )
@@ -115,11 +115,11 @@ export const replyIn = (answer: Uint8Array): KvReply => {
   return either.isRight(replies) ? (replies.right[0] ?? indeterminate) : indeterminate
 }
 
-const stagesIn = (answer: Uint8Array): ReadonlyArray<ToldStage | Refused> => {
+const stagesIn = (answer: Uint8Array): ReadonlyArray<ReportedStage | Refused> => {
   const stages = decodeJson(answer)
-  return Array.isArray(stages) ? (stages as ReadonlyArray<ToldStage | Refused>) : []
+  return Array.isArray(stages) ? (stages as ReadonlyArray<ReportedStage | Refused>) : []
 }
 
-const underWay: ReadonlySet<string> = new Set<ToldStage['_tag']>(['Added', 'CatchingUp', 'CaughtUp', 'Joint'])
+const inFlight: ReadonlySet<string> = new Set<ReportedStage['_tag']>(['Added', 'CatchingUp', 'CaughtUp', 'Joint'])
 /** True for the stages that another one follows. */
-export const isUnderWay = (tag: string | undefined): boolean => tag !== undefined && underWay.has(tag)
+export const isInFlight = (tag: string | undefined): boolean => tag !== undefined && inFlight.has(tag)

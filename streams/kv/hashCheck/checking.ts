@@ -19,7 +19,7 @@ import {
   timer,
 } from 'rxjs'
 import { type CheckHashes, type HashCheck, type HashCommand, isAlarmed, isSameReplica } from '../../../src/kv/hashCheck/hashCheck.js'
-import type { InSlices } from '../../../src/kv/timeSlices.js'
+import type { TimeSliced } from '../../../src/kv/timeSlices.js'
 import type { NodeId } from '../../../src/raft/ids.js'
 import { answers } from '../../../src/raft/rules/checkQuorum.js'
 import { type Configuration, membersOf, voterSets } from '../../../src/raft/state/configuration.js'
@@ -44,7 +44,7 @@ export interface CheckingOptions<S extends HashChecked> {
   /** True if the state is not that of the last check. */
   readonly hasChanged: (store: S) => boolean
   /** The hash of the state at the last check. Null, or an error: this replica does not have that state any more. */
-  readonly hashing: (store: S) => InSlices<number | null>
+  readonly hashing: (store: S) => TimeSliced<number | null>
   readonly encode: (command: HashCommand) => Uint8Array
   /** Null: only while an alarm stands, so that it can end. */
   readonly hashCheckMs: number | null

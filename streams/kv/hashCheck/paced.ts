@@ -1,5 +1,5 @@
 import { Observable, type SchedulerLike, type Subscription } from 'rxjs'
-import type { InSlices } from '../../../src/kv/timeSlices.js'
+import type { TimeSliced } from '../../../src/kv/timeSlices.js'
 import { wallNowOf } from '../../base/time/clock.js'
 
 /** A pause is so many times as long as the work before it. */
@@ -16,7 +16,7 @@ const pausedUntil = new WeakMap<SchedulerLike, number>()
  *   work    ww------------------w---------w
  *   result  -------------------------------(r|)
  */
-export const paced = <T>(scheduler: SchedulerLike, work: () => InSlices<T>): Observable<T> =>
+export const paced = <T>(scheduler: SchedulerLike, work: () => TimeSliced<T>): Observable<T> =>
   new Observable((subscriber) => {
     // The other time of a scheduler stands still while it works.
     const wallNow = wallNowOf(scheduler)

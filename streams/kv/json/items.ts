@@ -2,7 +2,7 @@ import { bytesOfKey, type Key } from '../../../src/kv/key.js'
 import type { Change, KeyValue } from '../../../src/kv/keyValue.js'
 import type { KvAnswer } from '../../../src/kv/result.js'
 import { isText, textOfKey } from '../text.js'
-import { commaSeparated, sliceBytes } from '../../base/http/chunks.js'
+import { commaSeparated, chunkBytes } from '../../base/http/chunks.js'
 
 /* Keys and values as JSON. A value is base64. A key is text; a key that is not UTF-8 is base64 under another name. */
 
@@ -23,7 +23,7 @@ export const jsonOfChange = (change: Change): Json =>
  * The bytes of a value that are encoded at once. Base64 makes four characters of three bytes, so a multiple of three
  * lets the pieces join.
  */
-const encodedBytes = (sliceBytes / 4) * 3
+const encodedBytes = (chunkBytes / 4) * 3
 
 /** `JSON.stringify` of a value among other fields, in pieces. */
 function* fields(before: Json, { key: _, value, ...about }: KeyValue): Generator<string> {

@@ -1,10 +1,10 @@
 import { membershipFailure } from '../../raft/sinks/membershipProgress.js'
 import { type HttpAnswer, json, problem } from '../../base/http/answer.js'
-import type { ToldFailure, ToldStage } from '../reportedStage.js'
+import type { ReportedFailure, ReportedStage } from '../reportedStage.js'
 
 /* The stages of a change of members, as HTTP tells them. */
 
-const membershipStatus: Readonly<Record<ToldFailure['_tag'], number>> = {
+const membershipStatus: Readonly<Record<ReportedFailure['_tag'], number>> = {
   NotLeader: 421,
   ChangeInFlight: 409,
   Transferring: 409,
@@ -19,10 +19,10 @@ const membershipStatus: Readonly<Record<ToldFailure['_tag'], number>> = {
   Indeterminate: 504,
 }
 
-export const isFailure = (stage: ToldStage): stage is ToldFailure => Object.hasOwn(membershipStatus, stage._tag)
+export const isFailure = (stage: ReportedStage): stage is ReportedFailure => Object.hasOwn(membershipStatus, stage._tag)
 
 /** A change that ended early, as an answer of its own. */
-export const membershipProblem = (failure: ToldFailure): HttpAnswer & { readonly body: string } => {
+export const membershipProblem = (failure: ReportedFailure): HttpAnswer & { readonly body: string } => {
   const { _tag, ...details } = failure
   const status = membershipStatus[_tag]
   if (failure._tag === 'NotRearranged') return problem(status, _tag, failure.message)
@@ -30,7 +30,7 @@ export const membershipProblem = (failure: ToldFailure): HttpAnswer & { readonly
 }
 
 /** A stage as a line of JSON. For a change that ends early, the last line is the body of the answer above. */
-export const lineOfStage = (stage: ToldStage): string => {
+export const lineOfStage = (stage: ReportedStage): string => {
   if (isFailure(stage)) return membershipProblem(stage).body
   const { _tag, ...details } = stage
   return json(200, { stage: _tag, ...details }).body

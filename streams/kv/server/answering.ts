@@ -9,7 +9,7 @@ import type { HistoryId } from '../../../src/kv/ids.js'
 import { readingRange, readKey } from '../../../src/kv/query.js'
 import { elsewhere, partsIn } from '../../../src/kv/shard.js'
 import type { KvResult } from '../../../src/kv/result.js'
-import { atOnce, type InSlices } from '../../../src/kv/timeSlices.js'
+import { atOnce, type TimeSliced } from '../../../src/kv/timeSlices.js'
 import type { Store } from '../../../src/kv/store.js'
 import { pairsPerSlice } from '../../../src/kv/tree.js'
 import type { KvReply } from '../reply.js'
@@ -38,7 +38,7 @@ interface Batch {
   /** The number of them that were answered. */
   answered: number
   /** The work for the next answer, if it takes several turns. */
-  work: InSlices<KvResult> | null
+  work: TimeSliced<KvResult> | null
 }
 
 /**
@@ -126,7 +126,7 @@ const refusalOf = ({ query, history, user, hasRoom, anyKey }: PendingRead, state
   return reason === null ? elsewhere(state.shard, { command: query, anyKey }) : { _tag: 'AuthRefused', reason }
 }
 
-function* rangeOf(state: Store, query: Range, maxKeys: number, maxBytes: number): InSlices<KvResult> {
+function* rangeOf(state: Store, query: Range, maxKeys: number, maxBytes: number): TimeSliced<KvResult> {
   const limit = Math.min(query.limit ?? maxKeys, maxKeys)
   const found = yield* readingRange(state, { ...query, limit }, maxBytes + limit * overheadBytes)
   if (found._tag !== 'Ranged') return found

@@ -21,19 +21,19 @@ const lostAfterMs = 30_000
 const snapshotEveryMs = 10_000
 
 /** What an alarm depends on. */
-export type DiskFigures = Pick<Metrics, 'id' | 'role' | 'followers' | 'storageBytes' | 'snapshotBytes' | 'logBytes' | 'stateMachineVersion'>
+export type DiskMetrics = Pick<Metrics, 'id' | 'role' | 'followers' | 'storageBytes' | 'snapshotBytes' | 'logBytes' | 'stateMachineVersion'>
 
 /**
  * The bytes that a data directory needs until its next snapshot is there. That one is written beside the present one,
  * and is at most as large as the present one and the log after it.
  */
-const neededBytes = ({ storageBytes, snapshotBytes, logBytes }: DiskFigures): number => storageBytes + snapshotBytes + logBytes
+const neededBytes = ({ storageBytes, snapshotBytes, logBytes }: DiskMetrics): number => storageBytes + snapshotBytes + logBytes
 
 /**
  * The alarms that a server must set or end: its own, and as leader also those of servers that are lost or were removed.
  * None while a member may not know the command.
  */
-export const dueAlarms = (figures: DiskFigures, alarms: ReadonlyArray<string>, quotaBytes: number): ReadonlyArray<SetAlarm> => {
+export const dueAlarms = (figures: DiskMetrics, alarms: ReadonlyArray<string>, quotaBytes: number): ReadonlyArray<SetAlarm> => {
   const { id, role, followers, stateMachineVersion } = figures
   if (stateMachineVersion < alarmVersion) return []
   const stood = alarms.includes(id)

@@ -15,7 +15,7 @@ import type { ReadOptions } from '../../raft/sinks/reads.js'
 import type { KvFailure, KvReply } from '../reply.js'
 import type { Read } from './reads.js'
 
-export interface CarrierOptions {
+export interface ExecutorOptions {
   readonly propose: (command: Uint8Array) => Proposal<KvResult>
   readonly read: Read
   readonly store: () => Store
@@ -64,7 +64,16 @@ const forServersAlone: Partial<Readonly<Record<KvCommand['_tag'], string>>> = {
  * Carries out requests, each at once and only once: reads by reading, everything else through the log. Replays the
  * reply.
  */
-export const carrier = ({ propose, read, onClock, store, scheduler, refusal, usersTaken = () => of(null), ...options }: CarrierOptions) => {
+export const carrier = ({
+  propose,
+  read,
+  onClock,
+  store,
+  scheduler,
+  refusal,
+  usersTaken = () => of(null),
+  ...options
+}: ExecutorOptions) => {
   const version$ = new BehaviorSubject(1)
   options.version$.subscribe(version$)
   const write = (request: KvRequest, bytes: Uint8Array, forwards = false): Observable<KvReply> => {

@@ -58,16 +58,16 @@ const whileAlarmed: CompactionPolicy = { everyMs: 5_000 }
 /** Makes the leader end unused sessions and forget old revisions. Emits nothing. */
 export const housekeeping = ({ propose, sessionTtlMs, compaction: policy, ...work }: HousekeepingOptions): Observable<never> => {
   /** Propose an `Expire` that reached its limit again: there may be more to end. */
-  const carryOut = (command: KvCommand): Observable<never> =>
+  const execute = (command: KvCommand): Observable<never> =>
     propose(encodeRequest({ caller: anonymous, command })).pipe(
       filter((event) => reachedLimit(command, event)),
-      mergeMap(() => carryOut(command)),
+      mergeMap(() => execute(command)),
     )
   return merge(
     expiry({ ...work, ttlMs: sessionTtlMs }),
     policy === null ? EMPTY : compaction({ ...work, ...policy }),
     compaction({ ...work, ...whileAlarmed }).pipe(filter(() => work.store().alarms.length > 0)),
-  ).pipe(mergeMap(carryOut))
+  ).pipe(mergeMap(execute))
 }
 
 const reachedLimit = (command: KvCommand, event: ProposalEvent<KvResult>): boolean => {

@@ -2,7 +2,7 @@ import { anonymous } from '../../../src/kv/command.js'
 import { hashingKeys } from '../../../src/kv/keysHash.js'
 import { unreadable } from '../../../src/kv/past.js'
 import { encodeRequest } from '../../../src/kv/requestCodec.js'
-import type { InSlices } from '../../../src/kv/timeSlices.js'
+import type { TimeSliced } from '../../../src/kv/timeSlices.js'
 import type { Store } from '../../../src/kv/store.js'
 import { versionOf } from '../../../src/kv/versions.js'
 import type { Advice } from '../hashCheck/alarm.js'
@@ -21,7 +21,7 @@ const checkVersion = versionOf({ _tag: 'CheckHashes', voters: [], members: [] })
 /** The hash checks of a key/value server. The hash is that of etcd's `HashKV`. */
 export const keyChecks = ({ group = 0, ...options }: KeyChecksOptions): HashChecks => {
   const { raft, store$ } = options
-  function* hashing(store: Store): InSlices<number | null> {
+  function* hashing(store: Store): TimeSliced<number | null> {
     const { revision } = store.hashCheck!
     if (unreadable(store, revision) !== null) return null
     for (const slices = hashingKeys(store, revision); ; yield) {

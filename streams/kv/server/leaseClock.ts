@@ -47,14 +47,14 @@ export interface LeaseClock {
  *   propose  ---------R----    R: RevokeLease a, one time to live after it was renewed
  */
 export const leaseClock = ({ role$, store, store$, scheduler, propose, graceMs }: LeaseClockOptions): LeaseClock => {
-  const carryOut = (command: KvCommand): Observable<KvResult> => {
+  const execute = (command: KvCommand): Observable<KvResult> => {
     const { isEnabled, revision: authRevision } = store().auth
     const user = isEnabled ? { user: { name: root, authRevision } } : {}
     return propose(encodeRequest({ ...user, caller: anonymous, command })).pipe(
       mergeMap((event) => (event._tag === 'Applied' ? of(event.result) : EMPTY)),
     )
   }
-  const end = (id: LeaseId): void => void carryOut({ _tag: 'RevokeLease', id }).subscribe()
+  const end = (id: LeaseId): void => void execute({ _tag: 'RevokeLease', id }).subscribe()
   /** Null while this server does not lead. */
   let times: LeaseTimes | null = null
   const leftMs = (id: LeaseId): number | null => times?.leftMs(id) ?? null
@@ -89,7 +89,7 @@ export const leaseClock = ({ role$, store, store$, scheduler, propose, graceMs }
       left: left.slice(i * maxNoted, (i + 1) * maxNoted),
     }))
   }
-  const noting$ = interval(noteEveryMs, scheduler).pipe(mergeMap(notes), mergeMap(carryOut))
+  const noting$ = interval(noteEveryMs, scheduler).pipe(mergeMap(notes), mergeMap(execute))
 
   return {
     run$: whileLeading(role$, running$),
@@ -100,7 +100,7 @@ export const leaseClock = ({ role$, store, store$, scheduler, propose, graceMs }
         if (lease === undefined || leftMs(id) === null) return of(false)
         times?.renew(id, lease)
         // The note would give a later leader less time than the client was promised.
-        return lease.leftMs === null ? of(true) : carryOut({ _tag: 'NoteLeases', left: [{ id, leftMs: null }] }).pipe(map(() => true))
+        return lease.leftMs === null ? of(true) : execute({ _tag: 'NoteLeases', left: [{ id, leftMs: null }] }).pipe(map(() => true))
       }),
   }
 }

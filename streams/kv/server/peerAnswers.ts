@@ -12,7 +12,7 @@ import { ledByMap, undoneByMap } from '../notRearranged.js'
 import { decodeQuestion, encodeJson, type Question } from '../question.js'
 import type { KvReply } from '../reply.js'
 import type { SubmitOptions } from './executor.js'
-import { type ToldStage, toldStage } from '../reportedStage.js'
+import { type ReportedStage, reportedStage } from '../reportedStage.js'
 
 export interface PeerAnswersOptions {
   readonly raft: Pick<Raft, 'changeMembership' | 'transferLeadership' | 'metrics$'>
@@ -82,11 +82,11 @@ export const peerAnswers = ({ raft, store, requests, hasMap, watches, hashAlarm 
   }
 }
 
-const forgotten: ReadonlyArray<ToldStage> = [{ _tag: 'Indeterminate', index: null }]
+const forgotten: ReadonlyArray<ReportedStage> = [{ _tag: 'Indeterminate', index: null }]
 
 /** The stages of a change of members that the server which asked for it was not told yet. */
 class Untold {
-  private stages: ReadonlyArray<Parameters<typeof toldStage>[0]> = []
+  private stages: ReadonlyArray<Parameters<typeof reportedStage>[0]> = []
   private readonly added$ = new Subject<null>()
 
   constructor(story: MembershipStory) {
@@ -97,11 +97,11 @@ class Untold {
   }
 
   /** Emits once, as soon as there is a stage. */
-  next(): Observable<ReadonlyArray<ToldStage>> {
+  next(): Observable<ReadonlyArray<ReportedStage>> {
     return defer(() => (this.stages.length > 0 ? of(null) : this.added$)).pipe(
       take(1),
       map(() => {
-        const told = this.stages.map(toldStage)
+        const told = this.stages.map(reportedStage)
         this.stages = []
         return told
       }),

@@ -8,7 +8,7 @@ import { check, scheduler as isScheduler, whole } from '../../base/options/check
 import { withDefaults } from '../../base/options/given.js'
 import { defaultClock } from '../../raft/server/options.js'
 import { kvLimits } from './limits.js'
-import { inSlicesMachine } from '../../raft/stateMachine/timeSlicedMachine.js'
+import { timeSlicedMachine } from '../../raft/stateMachine/timeSlicedMachine.js'
 import { snapshotOf, storeOf } from './storeSnapshots.js'
 
 /**
@@ -74,7 +74,7 @@ export const kvStateMachine = (options: KvStateMachineOptions = {}): KvStateMach
   const tuned = withDefaults({ limits: {}, scheduler: defaultClock, maxAppliesPerSlice: 512 }, options)
   check<KvStateMachineOptions>(tuned, { limits: kvLimits, scheduler: isScheduler, maxAppliesPerSlice: whole() })
   const { limits, scheduler, maxAppliesPerSlice } = tuned
-  return inSlicesMachine({
+  return timeSlicedMachine({
     initial: emptyStore(limits),
     *applying(store, msgs) {
       const { store: next, applied } = yield* applying(store, msgs)

@@ -5,7 +5,7 @@ import { type SnapshotError, snapshotErrorMessage, snapshotPieces, snapshotReadi
 import type { Store } from '../../../src/kv/store.js'
 import { logIndex } from '../../../src/raft/ids.js'
 import { type Snapshot, stateMachineFailed } from '../../raft/stateMachine/stateMachine.js'
-import { inSlices } from '../../raft/stateMachine/inTimeSlices.js'
+import { inTimeSlices } from '../../raft/stateMachine/inTimeSlices.js'
 
 /** The pieces that are joined before other work gets a turn. */
 const piecesPerSlice = 16
@@ -15,7 +15,7 @@ const piecesPerSlice = 16
  * meanwhile do not change the snapshot.
  */
 export const snapshotOf = (store: Store, scheduler: SchedulerLike): Observable<Snapshot> =>
-  inSlices(scheduler, () => encoding(store)).pipe(map((data) => ({ index: logIndex(store.appliedIndex), data })))
+  inTimeSlices(scheduler, () => encoding(store)).pipe(map((data) => ({ index: logIndex(store.appliedIndex), data })))
 
 function* encoding(store: Store): Generator<void, Uint8Array> {
   const pieces: Uint8Array[] = []
@@ -40,7 +40,7 @@ function* encoding(store: Store): Generator<void, Uint8Array> {
  * leader whose state is on disk sends it as it is. Fails with a `StateMachineError` that says what is wrong.
  */
 export const storeOf = ({ data }: Snapshot, limits: Partial<KvLimits>, scheduler: SchedulerLike): Observable<Store> =>
-  inSlices(scheduler, () => snapshotReading(data, limits)).pipe(
+  inTimeSlices(scheduler, () => snapshotReading(data, limits)).pipe(
     map(
       either.getOrElse((error: SnapshotError): Store => {
         throw unfit(error)

@@ -29,7 +29,7 @@ export class Session {
   private readonly clerk: number
   private serial = 0
   /** The call under way; null between two calls. */
-  private underWay: number | null = null
+  private inFlight: number | null = null
 
   constructor(random: () => number) {
     this.clerk = Math.floor(random() * 2 ** 48)
@@ -43,12 +43,12 @@ export class Session {
   /** Makes a call when it is subscribed to. Fails if another one is under way, since servers remember only the last. */
   call<A>(work: (stamp: Stamp) => Observable<A>): Observable<A> {
     return defer(() => {
-      if (this.underWay !== null) throw new Error('A clerk does one thing at a time: wait for its answer, or make another clerk.')
+      if (this.inFlight !== null) throw new Error('A clerk does one thing at a time: wait for its answer, or make another clerk.')
       const stamp = this.stamp()
       const { serial } = stamp
-      this.underWay = serial
+      this.inFlight = serial
       const end = (): void => {
-        if (this.underWay === serial) this.underWay = null
+        if (this.inFlight === serial) this.inFlight = null
       }
       // The caller may go on within its `next`.
       return work(stamp).pipe(tap(end), finalize(end))

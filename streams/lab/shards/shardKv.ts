@@ -57,13 +57,13 @@ const handOver = (group: Group, stay: Departed, makeEnd: MakeEnd, scheduler: Sch
 
 /** Sends all shards that belong to other groups. Each goes by itself: a dead group delays none but its own. */
 const handOverAll = (group: Group, makeEnd: MakeEnd, scheduler: SchedulerLike): Observable<unknown> => {
-  const underWay = new Set<string>()
+  const inFlight = new Set<string>()
   const nameOf = ({ shard, since }: Departed): string => `${shard} ${since}`
   return interval(lookEveryMs, scheduler).pipe(
-    mergeMap(() => departed(group.state).filter((stay) => !underWay.has(nameOf(stay)))),
+    mergeMap(() => departed(group.state).filter((stay) => !inFlight.has(nameOf(stay)))),
     mergeMap((stay) => {
-      underWay.add(nameOf(stay))
-      return handOver(group, stay, makeEnd, scheduler).pipe(finalize(() => underWay.delete(nameOf(stay))))
+      inFlight.add(nameOf(stay))
+      return handOver(group, stay, makeEnd, scheduler).pipe(finalize(() => inFlight.delete(nameOf(stay))))
     }),
   )
 }

@@ -3,18 +3,18 @@ import { type Configuration, memberOf, members } from '../../../src/raft/state/c
 import { NodeId } from '../../../src/raft/ids.js'
 
 /** The address of each server. */
-export type AddressBook = ReadonlyMap<NodeId, Address>
+export type AddressMap = ReadonlyMap<NodeId, Address>
 
 /**
  * The addresses that the server `id` calls: `peers` from its operator, and for other members the peer addresses in the
  * configurations of its groups. The book only says where to call. A server that is not in it is still heard (thesis
  * §4.1).
  */
-export const addressBook = (
+export const addressMap = (
   id: NodeId,
   peers: Readonly<Record<string, Address>>,
   ...configurations: ReadonlyArray<Configuration | null>
-): AddressBook => {
+): AddressMap => {
   const book = new Map<NodeId, Address>()
   for (const [peer, address] of Object.entries(peers)) if (NodeId.is(peer) && peer !== id) book.set(peer, address)
   for (const configuration of configurations) {

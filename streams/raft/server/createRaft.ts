@@ -27,7 +27,7 @@ import { leasing } from './leasing.js'
 import { membershipRequest } from './membershipRequest.js'
 import { checkParts, defaultClock, type RaftOptions, tuned, type Tuning } from './options.js'
 import type { Raft } from './raftServer.js'
-import { statePlace } from './stateLocation.js'
+import { stateLocation } from './stateLocation.js'
 import { views } from './views.js'
 
 export type { Raft } from './raftServer.js'
@@ -73,7 +73,7 @@ export function createRaft<C, R>(options: RaftOptions<C, R>): Raft<C, R> | Needs
   const id = checkedId(options.id)
   const { maxProposals, maxReads, maxCommandBytes, maxAppliesPerTurn, maxWaitingSends, maxEffectsPerTurn } = tuning
 
-  const place = statePlace(options, scheduler, () => lifecycle.storage!.snapshots)
+  const place = stateLocation(options, scheduler, () => lifecycle.storage!.snapshots)
   const observed = new Observed(scheduler, options.group)
   const machine: AppliedSink<C, R> = applied({ ...place, decode: (command) => codec.decode(command), scheduler, maxAppliesPerTurn })
   const clients = proposals<R>({ scheduler, maxProposals, maxCommandBytes, result$: machine.result$, forwards: forwardsOf(tuning) })

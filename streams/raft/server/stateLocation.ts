@@ -7,7 +7,7 @@ import type { SnapshotStorage, Storage } from '../storage/storage.js'
 import { isDurable, type RaftOptions } from './options.js'
 
 /** The parts of a server that depend on where its state machine keeps the state. */
-export interface StatePlace<C, R> {
+export interface StateLocation<C, R> {
   readonly storage: Storage
   readonly stateMachine: StateMachine<C, R> | null
   readonly policy: Omit<SnapshotPolicyOptions, 'scheduler' | 'maxEveryBytes'>
@@ -15,11 +15,11 @@ export interface StatePlace<C, R> {
   readonly readSnapshot?: (ref: SnapshotRef, size: number, index: LogIndex) => ObservableInput<Uint8Array>
 }
 
-export const statePlace = <C, R>(
+export const stateLocation = <C, R>(
   { storage, stateMachine, snapshots }: Pick<RaftOptions<C, R>, 'storage' | 'stateMachine' | 'snapshots'>,
   scheduler: SchedulerLike,
   opened: () => SnapshotStorage,
-): StatePlace<C, R> => {
+): StateLocation<C, R> => {
   if (isDurable<C, R>(stateMachine)) {
     const { take, ...parts } = durableParts(storage, stateMachine, scheduler)
     return { ...parts, policy: { ...snapshots, take, isTrailing: true } }

@@ -93,7 +93,7 @@ export class MembershipStory extends Observable<MembershipStage> {
     return new Promise((resolve, reject) => {
       this.subscribe((stage) => {
         if (stage._tag === 'Committed') resolve(stage.configuration)
-        else if (!isUnderWay(stage)) reject(new MembershipError(stage))
+        else if (!isInFlight(stage)) reject(new MembershipError(stage))
       })
     })
   }
@@ -101,7 +101,7 @@ export class MembershipStory extends Observable<MembershipStage> {
   /** @internal */
   tell(stage: MembershipStage): void {
     this.told = [...this.told.filter((former) => !isNewsOf(former, stage)), stage]
-    this.ended = !isUnderWay(stage)
+    this.ended = !isInFlight(stage)
     for (const watcher of [...this.watchers]) {
       watcher.next(stage)
       if (this.ended) watcher.complete()
@@ -109,7 +109,7 @@ export class MembershipStory extends Observable<MembershipStage> {
   }
 }
 
-const isUnderWay = (stage: MembershipStage): stage is Exclude<MembershipStage, { readonly _tag: 'Committed' } | MembershipFailure> =>
+const isInFlight = (stage: MembershipStage): stage is Exclude<MembershipStage, { readonly _tag: 'Committed' } | MembershipFailure> =>
   stage._tag === 'Added' || stage._tag === 'CatchingUp' || stage._tag === 'CaughtUp' || stage._tag === 'Joint'
 
 /** True if the stage replaces a former one, because it tells how much more of the log the same server has. */

@@ -52,7 +52,7 @@ export const transfers = (options: TransfersOptions): TransfersSink => {
 }
 
 /** A transfer that the core has not refused. */
-interface UnderWay {
+interface InFlight {
   readonly to: NodeId
   readonly transfer: LeadershipTransfer
   /** Set when this server no longer leads. It bounds the wait for news of a leader. */
@@ -63,7 +63,7 @@ class Operators {
   private requests = 0
   private readonly asked = new Map<RequestId, LeadershipTransfer>()
   /** The transfer under way, and those of earlier terms that wait for news of a leader. */
-  private readonly underWay = new Map<RequestId, UnderWay>()
+  private readonly inFlight = new Map<RequestId, InFlight>()
   private state$: Observable<Server> = EMPTY
   private readonly states = new Following<Server>((now) => this.onState(now))
   private out: Subscriber<RaftEvent> | null = null
@@ -98,7 +98,7 @@ class Operators {
     switch (effect._tag) {
       case 'TransferStarted':
         if (asked === undefined) return
-        this.underWay.set(request, { to: effect.to, transfer: asked, patience: null })
+        this.inFlight.set(request, { to: effect.to, transfer: asked, patience: null })
         asked.tell({ _tag: 'Started', to: effect.to })
         return this.states.follow(this.state$)
       case 'TransferRefused':
@@ -109,22 +109,22 @@ class Operators {
   }
 
   private onState(now: Server): void {
-    for (const [request, underWay] of [...this.underWay]) this.look(request, underWay, now)
+    for (const [request, inFlight] of [...this.inFlight]) this.look(request, inFlight, now)
   }
 
-  private look(request: RequestId, underWay: UnderWay, now: Server): void {
+  private look(request: RequestId, inFlight: InFlight, now: Server): void {
     const { role, currentTerm } = now
-    if (role._tag === 'Leader' && underWay.patience === null) return
+    if (role._tag === 'Leader' && inFlight.patience === null) return
     const leader = leaderOf(now)
-    if (leader !== null) this.end(request, { _tag: leader === underWay.to ? 'Transferred' : 'OtherLeader', leader, term: currentTerm })
-    else underWay.patience ??= this.options.scheduler.schedule(() => this.end(request, unknown), this.options.newLeaderWithinMs)
+    if (leader !== null) this.end(request, { _tag: leader === inFlight.to ? 'Transferred' : 'OtherLeader', leader, term: currentTerm })
+    else inFlight.patience ??= this.options.scheduler.schedule(() => this.end(request, unknown), this.options.newLeaderWithinMs)
   }
 
   private end(request: RequestId, event: TransferEvent): void {
-    const ended = this.underWay.get(request)
+    const ended = this.inFlight.get(request)
     if (ended === undefined) return
-    this.underWay.delete(request)
-    if (this.underWay.size === 0) this.states.leave()
+    this.inFlight.delete(request)
+    if (this.inFlight.size === 0) this.states.leave()
     ended.patience?.unsubscribe()
     ended.transfer.tell(event)
   }
@@ -135,7 +135,7 @@ class Operators {
     const asked = [...this.asked.values()]
     this.asked.clear()
     for (const transfer of asked) transfer.tell(unknown)
-    for (const request of [...this.underWay.keys()]) this.end(request, unknown)
+    for (const request of [...this.inFlight.keys()]) this.end(request, unknown)
   }
 }
 

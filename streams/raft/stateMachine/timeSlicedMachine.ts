@@ -3,7 +3,7 @@ import { type Applied, type ApplyMsg, hadBefore, type Snapshot, type StateMachin
 import { Slices } from './timeSlices.js'
 
 /** A state machine whose state is an immutable value: how it goes on, and how it becomes a snapshot. */
-export interface InSlicesMachineOptions<S, R> {
+export interface TimeSlicedMachineOptions<S, R> {
   readonly initial: S
   /**
    * Applies these commands. Other work gets a turn where it yields: a single command may take long. The server stops
@@ -23,7 +23,7 @@ export interface AppliedAll<S, R> {
   readonly results: ReadonlyArray<R>
 }
 
-export interface InSlicesMachine<S, R> {
+export interface TimeSlicedMachine<S, R> {
   readonly stateMachine: StateMachine<Uint8Array, R>
   /** The present store. It includes every command that was answered. */
   readonly store$: BehaviorSubject<S>
@@ -42,9 +42,9 @@ export interface InSlicesMachine<S, R> {
  *   store$   -----(2)(3)-
  *   Applied  -----(12)(3)
  */
-export const inSlicesMachine = <S extends { readonly appliedIndex: number }, R>(
-  options: InSlicesMachineOptions<S, R>,
-): InSlicesMachine<S, R> => {
+export const timeSlicedMachine = <S extends { readonly appliedIndex: number }, R>(
+  options: TimeSlicedMachineOptions<S, R>,
+): TimeSlicedMachine<S, R> => {
   const { applying, write, read, scheduler, maxAppliesPerSlice } = options
   const slices = new Slices(scheduler, maxAppliesPerSlice)
   const store$ = new BehaviorSubject(options.initial)

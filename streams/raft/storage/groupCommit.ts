@@ -65,7 +65,7 @@ export const groupCommit =
       let upstreamDone = false
       let waiting: Waiting[] = []
       let done = 0
-      let underWay: Subscription | undefined
+      let inFlight: Subscription | undefined
 
       const release = (seq: WriteSeq): void => {
         done = seq
@@ -100,15 +100,15 @@ export const groupCommit =
           // Most storages in memory answer with EMPTY, and then no subscription is needed.
           if (written$ === EMPTY) written()
           else {
-            underWay = from(written$).subscribe({ error: (error: unknown) => subscriber.error(error), complete: written })
-            if (subscriber.closed) underWay.unsubscribe()
+            inFlight = from(written$).subscribe({ error: (error: unknown) => subscriber.error(error), complete: written })
+            if (subscriber.closed) inFlight.unsubscribe()
           }
           returned = true
         }
         if (upstreamDone && !writing && gathered.length === 0) subscriber.complete()
       }
 
-      subscriber.add(() => underWay?.unsubscribe())
+      subscriber.add(() => inFlight?.unsubscribe())
       subscriber.add(
         effect$.subscribe({
           next: (effect) => {

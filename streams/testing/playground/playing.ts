@@ -20,7 +20,7 @@ import { type Action, type Deed, maxActions, maxRunMs, type Script } from './scr
 import { actionText } from './text.js'
 
 /** A message on its way, or lost on it: then it never arrives. */
-export interface UnderWay {
+export interface InFlight {
   readonly message: Message
   readonly fromMs: number
   readonly untilMs: number
@@ -62,7 +62,7 @@ export class Playing {
   private done = 0
   private readonly cutLinks = new Set<string>()
   /** In the order of their departure. All take the same time. */
-  private readonly messages = new Map<Message, UnderWay>()
+  private readonly messages = new Map<Message, InFlight>()
   /** The last things that happened, for a picture. */
   happenings: Happening[] = []
   /** The first property that did not hold. The run goes on. */
@@ -109,7 +109,7 @@ export class Playing {
     return leader === null ? null : this.byName.get(leader.id)!
   }
 
-  get underWay(): ReadonlyArray<UnderWay> {
+  get inFlight(): ReadonlyArray<InFlight> {
     return [...this.messages.values()].filter(({ untilMs }) => untilMs > this.nowMs)
   }
 

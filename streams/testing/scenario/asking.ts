@@ -3,7 +3,7 @@ import type { Player } from './player.js'
 import type { Request } from './setup.js'
 
 /** Stages that are not the last of their story. */
-const underWay = ['Appended', 'Committed', 'Started', 'Added', 'CatchingUp', 'CaughtUp', 'Joint']
+const inFlight = ['Appended', 'Committed', 'Started', 'Added', 'CatchingUp', 'CaughtUp', 'Joint']
 
 /** The sign of a refusal, or of an answer that says nothing. */
 const refusals: Readonly<Record<string, string>> = { Indeterminate: 'U' }
@@ -19,7 +19,7 @@ export const ask = (player: Player, { what, sign }: Pick<Request, 'what' | 'sign
     case 'propose':
       running.propose(sign).subscribe((event) => {
         if (event._tag === 'Applied') answer(event.result)
-        else if (!underWay.includes(event._tag)) refused(event._tag)
+        else if (!inFlight.includes(event._tag)) refused(event._tag)
       })
       return
     case 'read':
@@ -31,13 +31,13 @@ export const ask = (player: Player, { what, sign }: Pick<Request, 'what' | 'sign
     case 'transfer':
       running.transferLeadership(what.split(' ')[1]).subscribe((event) => {
         if (event._tag === 'Transferred') answer(sign)
-        else if (!underWay.includes(event._tag)) refused(event._tag)
+        else if (!inFlight.includes(event._tag)) refused(event._tag)
       })
       return
     default:
       running.changeMembership(changeIn(what.split(' '))).subscribe((event) => {
         if (event._tag === 'Committed') answer(sign)
-        else if (!underWay.includes(event._tag)) refused(event._tag)
+        else if (!inFlight.includes(event._tag)) refused(event._tag)
       })
   }
 }

@@ -190,25 +190,25 @@ export class Successors {
   }
 
   /** Calls `tell` with the messages under way. If there are too many, it calls `tell` for each choice that fits. */
-  private makeRoom(underWay: ReadonlyArray<number>): void {
+  private makeRoom(inFlight: ReadonlyArray<number>): void {
     const room = this.options.bounds.messages
-    const tooMany = underWay.length - room
+    const tooMany = inFlight.length - room
     if (tooMany <= 0) {
       this.move.lost = none
-      this.tell(underWay)
+      this.tell(inFlight)
       return
     }
     const sites = this.next.slice()
-    eachLoss(underWay, tooMany, (kept, lost) => {
+    eachLoss(inFlight, tooMany, (kept, lost) => {
       this.next.set(sites)
       this.move.lost = lost
       this.tell(kept)
     })
   }
 
-  private tell(underWay: ReadonlyArray<number>): void {
+  private tell(inFlight: ReadonlyArray<number>): void {
     const { next, servers, move, stride } = this
-    for (let i = servers; i < stride - 2; i++) next[i] = underWay[i - servers] ?? 0
+    for (let i = servers; i < stride - 2; i++) next[i] = inFlight[i - servers] ?? 0
     sort(next, servers, stride - 2)
     move.permutation = this.canonical.rename(next)
     this.told()

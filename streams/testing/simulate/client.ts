@@ -35,7 +35,7 @@ export interface ClientGroup {
   losesAnswer(): boolean
 }
 
-interface UnderWay {
+interface InFlight {
   readonly command: unknown
   readonly serial: number
   readonly call: number
@@ -53,7 +53,7 @@ export class Client {
   private readonly die: () => number
   private serial = 0
   private target: Machine
-  private operation: UnderWay | null = null
+  private operation: InFlight | null = null
   private timeout: Subscription | undefined
   private nextCallAt = 0
 
@@ -94,7 +94,7 @@ export class Client {
     this.attempt(this.operation)
   }
 
-  private attempt(operation: UnderWay): void {
+  private attempt(operation: InFlight): void {
     if (this.operation !== operation) return
     const attempt = ++operation.attempt
     const { offers } = this.group
@@ -117,7 +117,7 @@ export class Client {
     })
   }
 
-  private heard(operation: UnderWay, attempt: number, event: ProposalEvent): void {
+  private heard(operation: InFlight, attempt: number, event: ProposalEvent): void {
     if (refusals.has(event._tag)) this.group.offers.refused(operation.command)
     if (this.operation !== operation) return
     if (event._tag === 'Applied') {
@@ -146,7 +146,7 @@ export class Client {
     }
   }
 
-  private heardOfRead(operation: UnderWay, attempt: number, event: ReadEvent<unknown>): void {
+  private heardOfRead(operation: InFlight, attempt: number, event: ReadEvent<unknown>): void {
     if (this.operation !== operation) return
     if (event._tag === 'Read') {
       if (this.group.losesAnswer()) return
@@ -160,7 +160,7 @@ export class Client {
     this.askAnother(operation)
   }
 
-  private answered(operation: UnderWay, answer: Extract<ProposalEvent, { readonly _tag: 'Applied' }>): void {
+  private answered(operation: InFlight, answer: Extract<ProposalEvent, { readonly _tag: 'Applied' }>): void {
     this.timeout?.unsubscribe()
     this.operation = null
     this.context.observer.acknowledged({ client: this.id, ...operation }, answer)
@@ -168,7 +168,7 @@ export class Client {
   }
 
   /** The outcome is unknown: the client asks again, or goes on as another client. */
-  private unknown(operation: UnderWay): void {
+  private unknown(operation: InFlight): void {
     const { observer } = this.context
     this.timeout?.unsubscribe()
     operation.attempt++
@@ -184,7 +184,7 @@ export class Client {
     this.in(this.nextCallAt - this.context.scheduler.now(), () => this.call())
   }
 
-  private askAnother(operation: UnderWay): void {
+  private askAnother(operation: InFlight): void {
     this.target = oneOf(this.die, this.group.servers)
     this.in(whole(this.die, pauseMs), () => this.attempt(operation))
   }

@@ -12,7 +12,7 @@ import type { Gate } from './gate.js'
 import type { DiskFaults, DiskOwner, MachineDisk, MakeDisk } from './machineDisk.js'
 
 /** A call that the disk has not answered yet. */
-interface UnderWay {
+interface InFlight {
   readonly call: DiskCall
   /** Rings when it is done. Null while the disk hangs. */
   timer: Subscription | null
@@ -32,7 +32,7 @@ class DirectoryDisk implements MachineDisk {
   onClose: (() => void) | null = null
   private faults: DiskFaults
   private directory = new SimulatedDirectory()
-  private readonly underWay = new Set<UnderWay>()
+  private readonly inFlight = new Set<InFlight>()
   private readonly hasDsync: boolean
   private readonly sizes: { readonly segmentBytes: number; readonly growBytes: number }
 
@@ -51,7 +51,7 @@ class DirectoryDisk implements MachineDisk {
   setFaults(changed: Partial<DiskFaults>): void {
     this.faults = { ...this.faults, ...changed }
     if (this.faults.hung) return
-    for (const each of this.underWay) each.timer ??= this.finishIn(each, 1)
+    for (const each of this.inFlight) each.timer ??= this.finishIn(each, 1)
   }
 
   /** The directory is made at once, before the server begins. */
@@ -116,8 +116,8 @@ class DirectoryDisk implements MachineDisk {
 
   private begin(call: DiskCall): void {
     const { writeMs, hung } = this.faults
-    const each: UnderWay = { call, timer: null }
-    this.underWay.add(each)
+    const each: InFlight = { call, timer: null }
+    this.inFlight.add(each)
     const takesMs = call.kind === 'sync' ? whole(this.die, writeMs) : 0
     if (call.kind === 'other' || !hung) each.timer = this.finishIn(each, takesMs)
     else this.stats.hung++
@@ -125,9 +125,9 @@ class DirectoryDisk implements MachineDisk {
     if (takesMs > 0 || each.timer === null) this.onWrite?.()
   }
 
-  private finishIn(each: UnderWay, ms: number): Subscription {
+  private finishIn(each: InFlight, ms: number): Subscription {
     return this.gate.schedule(() => {
-      this.underWay.delete(each)
+      this.inFlight.delete(each)
       const { error, answer } = each.call.perform(this.fateOf(each.call))
       if (error === 'EIO') this.stats.failed++
       if (error === 'ENOSPC') this.stats.refused++
@@ -144,9 +144,9 @@ class DirectoryDisk implements MachineDisk {
   /** The process has ended, and perhaps the power has failed. */
   private crash(): void {
     const { onCrash } = this.faults
-    const writes = [...this.underWay].filter(({ call }) => call.kind !== 'other')
-    for (const { timer } of this.underWay) timer?.unsubscribe()
-    this.underWay.clear()
+    const writes = [...this.inFlight].filter(({ call }) => call.kind !== 'other')
+    for (const { timer } of this.inFlight) timer?.unsubscribe()
+    this.inFlight.clear()
     if (writes.length > 0) this.stats[onCrash]++
     if (onCrash !== 'lost') for (const { call } of writes) call.perform('killed')
     if (onCrash !== 'kept') this.directory.losePower(() => onCrash === 'torn' && this.die() < 0.5, this.die)

@@ -9,7 +9,7 @@ import { whole } from './random.js'
 import type { Gate } from './gate.js'
 import type { DiskFaults, DiskOwner, MachineDisk, MakeDisk } from './machineDisk.js'
 
-interface UnderWay {
+interface InFlight {
   readonly batch: ReadonlyArray<Persist>
   readonly writing: Subscriber<never>
 }
@@ -23,7 +23,7 @@ export class FaultyDisk implements MachineDisk {
   onWrite: (() => void) | null = null
   onClose: (() => void) | null = null
   private faults: DiskFaults
-  private underWay: UnderWay | null = null
+  private inFlight: InFlight | null = null
   private inner: OpenStorage | null = null
   /** Rings when the write under way is done. It is not set while the disk hangs. */
   private readonly done: Alarm
@@ -41,7 +41,7 @@ export class FaultyDisk implements MachineDisk {
   setFaults(changed: Partial<DiskFaults>): void {
     const wasHung = this.faults.hung
     this.faults = { ...this.faults, ...changed }
-    if (wasHung && !this.faults.hung && this.underWay !== null && !this.done.isSet) this.done.set(1)
+    if (wasHung && !this.faults.hung && this.inFlight !== null && !this.done.isSet) this.done.set(1)
   }
 
   replace(owner: DiskOwner): void {
@@ -49,7 +49,7 @@ export class FaultyDisk implements MachineDisk {
   }
 
   get isWriting(): boolean {
-    return this.underWay !== null
+    return this.inFlight !== null
   }
 
   open(): Observable<OpenStorage> {
@@ -91,7 +91,7 @@ export class FaultyDisk implements MachineDisk {
       return EMPTY
     }
     return new Observable((writing) => {
-      this.underWay = { batch, writing }
+      this.inFlight = { batch, writing }
       if (hung) this.stats.hung++
       else this.done.set(takesMs)
       if (takesMs > 0) this.stats.slowed++
@@ -100,11 +100,11 @@ export class FaultyDisk implements MachineDisk {
   }
 
   private finish(): void {
-    const { underWay } = this
-    if (underWay === null) return
-    this.underWay = null
-    this.store(underWay.batch)
-    underWay.writing.complete()
+    const { inFlight } = this
+    if (inFlight === null) return
+    this.inFlight = null
+    this.store(inFlight.batch)
+    inFlight.writing.complete()
   }
 
   /** Stores a piece of a snapshot, as slowly as a write. A crash loses the piece if no write points to it. */
@@ -139,14 +139,14 @@ export class FaultyDisk implements MachineDisk {
   }
 
   private crash(): void {
-    const { underWay } = this
-    this.underWay = null
-    if (underWay === null) return
+    const { inFlight } = this
+    this.inFlight = null
+    if (inFlight === null) return
     this.done.clear()
     const { onCrash } = this.faults
     this.stats[onCrash]++
-    if (onCrash === 'kept') this.store(underWay.batch)
-    else if (onCrash === 'torn') this.storePart(underWay.batch)
+    if (onCrash === 'kept') this.store(inFlight.batch)
+    else if (onCrash === 'torn') this.storePart(inFlight.batch)
   }
 
   /** Some of the first records: any number from none to all but the last. */

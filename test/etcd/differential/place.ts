@@ -20,7 +20,7 @@ export class Place {
   }
 
   /** `revision`: that of the store before the operation. */
-  async carryOut(operation: Operation, revision: number): Promise<unknown> {
+  async execute(operation: Operation, revision: number): Promise<unknown> {
     if (operation._tag === 'Call') {
       const answer = await this.call(operation.method, operation.request)
       const isDrawn = operation.method === 'LeaseGrant' && (operation.request as { readonly id: bigint }).id === 0n

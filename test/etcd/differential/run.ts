@@ -71,4 +71,4 @@ const parted = (etcd: string, ours: string): { readonly etcd: string; readonly o
 
 /** If there is no answer, a sentence about that. */
 const answerOf = (place: Place, operation: Operation, revision: number): Promise<unknown> =>
-  place.carryOut(operation, revision).catch((error: unknown) => `${place.name} gave no answer: ${String(error)}`)
+  place.execute(operation, revision).catch((error: unknown) => `${place.name} gave no answer: ${String(error)}`)

@@ -4,7 +4,7 @@ import { logIndex, nodeId } from '../../../src/raft/ids.js'
 import { votersOnly } from '../../../src/raft/state/configuration.js'
 import { Members } from '../../../streams/kv/gateway/members.js'
 import type { Refused } from '../../../streams/kv/gateway/peers.js'
-import type { ToldStage } from '../../../streams/kv/reportedStage.js'
+import type { ReportedStage } from '../../../streams/kv/reportedStage.js'
 import type { Membership } from '../../../streams/raft/server/membershipRequest.js'
 import { IterableObservable } from '../../../streams/base/rx/iterable.js'
 import { Reading } from '../../../streams/raft/sinks/reading.js'
@@ -13,8 +13,8 @@ import { follower } from '../../raft/servers.js'
 import { record } from '../cluster.js'
 
 const configuration = votersOnly([nodeId('n1')])
-const committed: ToldStage = { _tag: 'Committed' }
-const added: ToldStage = { _tag: 'Added' }
+const committed: ReportedStage = { _tag: 'Committed' }
+const added: ReportedStage = { _tag: 'Added' }
 
 /** The test decides who leads, and the stages of each change. n9 cannot be asked. */
 const scripted = ({ maxRequests = 3 } = {}) => {
@@ -22,7 +22,7 @@ const scripted = ({ maxRequests = 3 } = {}) => {
   const readings: Reading<unknown>[] = []
   const asked: string[] = []
   let leader: string | null = null
-  let stage$: Observable<ToldStage | Refused> = NEVER
+  let stage$: Observable<ReportedStage | Refused> = NEVER
   const members = new Members(
     {
       server: {
@@ -52,7 +52,7 @@ const scripted = ({ maxRequests = 3 } = {}) => {
   return {
     readings,
     asked,
-    lead: (id: string | null, its$: Observable<ToldStage | Refused> = NEVER): void => {
+    lead: (id: string | null, its$: Observable<ReportedStage | Refused> = NEVER): void => {
       leader = id
       stage$ = its$
     },
@@ -65,7 +65,7 @@ const scripted = ({ maxRequests = 3 } = {}) => {
 describe('a change of members', () => {
   it('begins at the leader, with its first stage; its story has all of them', () => {
     const { lead, change, asked } = scripted()
-    const stage$ = new Subject<ToldStage>()
+    const stage$ = new Subject<ReportedStage>()
     lead('n2', stage$)
     const outcome = change()
     expect(outcome.values).toEqual([])

@@ -8,7 +8,7 @@ import type { LastRun } from '../../../src/raft/state/runs.js'
 import type { Message } from '../../../src/raft/messages.js'
 import type { NetworkEvent, NetworkUser } from '../../../streams/raft/network/network.js'
 import { frameType } from '../../../streams/raft/network/tcp/frame.js'
-import { signOfLife } from '../../../streams/raft/network/tcp/keepAlive.js'
+import { keepAlive } from '../../../streams/raft/network/tcp/keepAlive.js'
 import {
   closeAll,
   connected,
@@ -257,7 +257,7 @@ describe('several groups on one port', () => {
     const n2 = call(n1.address)
     n2.write(hello(greeting))
     n2.write(jsonFrame(frameType.group, { group: 7, incarnation, constants: {}, run }))
-    for (const written of [5, 6]) n2.write(signOfLife([0, 7].map((group) => [group, written] as const)))
+    for (const written of [5, 6]) n2.write(keepAlive([0, 7].map((group) => [group, written] as const)))
     n2.write(messageFrame(vote('n2', 'n1', 72), 7))
     await until(() => heard(here).length > 0)
     expect(here.events).toMatchObject([{ _tag: 'RunHeard', heard: { run: { written: 6 } } }, { _tag: 'Received' }])

@@ -9,7 +9,7 @@ import type { Right } from '../../../kv/auth/access.js'
 import { logIn } from '../../../kv/auth/logIn.js'
 import { hashOf } from '../../../kv/auth/passwords.js'
 import { keyOfName, textOfKey } from '../../../kv/text.js'
-import { carryOut, type EtcdContext, headerAt } from '../context.js'
+import { execute, type EtcdContext, headerAt } from '../context.js'
 import { type Call, type Method, unary } from '../grpc.js'
 import {
   authenticateResponse,
@@ -137,7 +137,7 @@ const rolesOf = (context: EtcdContext): Readonly<Record<string, Method>> => ({
 })
 
 const change = (context: EtcdContext, call: Call, how: AuthChange): Observable<{ readonly header: Header }> =>
-  carryOut(context, call, { _tag: 'ChangeAuth', change: how }).pipe(map(({ revision }) => ({ header: headerAt(context, revision) })))
+  execute(context, call, { _tag: 'ChangeAuth', change: how }).pipe(map(({ revision }) => ({ header: headerAt(context, revision) })))
 
 /** A method that changes users or roles. */
 const changing = <Request>(context: EtcdContext, request: Message<Request>, howOf: (request: Request) => AuthChange): Method =>

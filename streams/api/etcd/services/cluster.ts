@@ -13,7 +13,7 @@ import {
 } from 'rxjs'
 import { type Configuration, isVoter, membersOf } from '../../../../src/raft/state/configuration.js'
 import { isFailure } from '../../../kv/json/members.js'
-import type { ToldFailure, ToldStage } from '../../../kv/reportedStage.js'
+import type { ReportedFailure, ReportedStage } from '../../../kv/reportedStage.js'
 import { present } from '../../../base/rx/present.js'
 import type { Membership } from '../../../raft/server/membershipRequest.js'
 import { membershipFailure } from '../../../raft/sinks/membershipProgress.js'
@@ -138,7 +138,7 @@ export const clusterService = (context: EtcdContext): Readonly<Record<string, Me
 /** Changes the members for the user of the call. Emits when the change has come to `end`. */
 const changesOf =
   ({ changeMembers, scheduler, timeoutMs }: EtcdContext) =>
-  (call: Call, change: Membership, end: ToldStage['_tag']): Observable<unknown> =>
+  (call: Call, change: Membership, end: ReportedStage['_tag']): Observable<unknown> =>
     defer(() => changeMembers(change, tokenIn(call))).pipe(
       map((stage) => {
         if (isFailure(stage)) throw statusOfChange(stage)
@@ -153,14 +153,14 @@ const changesOf =
     )
 
 const readyOrRefused =
-  (scheduler: SchedulerLike): MonoTypeOperatorFunction<ToldStage> =>
+  (scheduler: SchedulerLike): MonoTypeOperatorFunction<ReportedStage> =>
   (stage$) =>
     stage$.pipe(
       filter(({ _tag }) => _tag !== 'CatchingUp'),
       timeout({ first: readyMs, scheduler, with: () => throwError(() => failure('LearnerNotReady')) }),
     )
 
-const statusOfChange = (reason: ToldFailure): Status => {
+const statusOfChange = (reason: ReportedFailure): Status => {
   switch (reason._tag) {
     case 'InvalidChange': {
       const known = {

@@ -22,7 +22,7 @@ import { type Answer, allPages } from '../../../kv/client/asking.js'
 import { headOf, type LineOptions, type Place, placeIn, standing } from '../../../kv/client/waitQueue.js'
 import { WatchError } from '../../../kv/watchError.js'
 import { leaseOf } from '../commands.js'
-import { carryOut, type EtcdContext, headerAt } from '../context.js'
+import { execute, type EtcdContext, headerAt } from '../context.js'
 import { type Call, type Method, streaming, unary } from '../grpc.js'
 import { headerResponse } from '../messages/kv.js'
 import * as messages from '../messages/concurrency.js'
@@ -72,7 +72,7 @@ const linesOf = (context: EtcdContext, random: () => number) => {
     pages: (prefix) =>
       allPages(
         (range, revision) =>
-          carryOut(context, call, { _tag: 'Range', range, limit: null, revision, keysOnly: false, count: false }) as Observable<
+          execute(context, call, { _tag: 'Range', range, limit: null, revision, keysOnly: false, count: false }) as Observable<
             Answer<'Ranged'>
           >,
         withPrefix(prefix),
@@ -93,16 +93,16 @@ const linesOf = (context: EtcdContext, random: () => number) => {
       ),
   })
   const read = (call: Call, key: Key): Observable<Answer<'Got'>> =>
-    carryOut(context, call, { _tag: 'Get', key, revision: null }) as Observable<Answer<'Got'>>
+    execute(context, call, { _tag: 'Get', key, revision: null }) as Observable<Answer<'Got'>>
   const leased = (call: Call, lease: bigint): Observable<{ readonly lease: bigint; readonly id: LeaseId }> => {
     if (lease !== 0n) return of({ lease, id: leaseOf(lease) })
     const drawn = drawnId(random)
     const own = { lease: drawn, id: leaseOf(drawn) }
-    return carryOut(context, call, { _tag: 'GrantLease', id: own.id, ttlMs: ownLeaseMs }).pipe(map(() => own))
+    return execute(context, call, { _tag: 'GrantLease', id: own.id, ttlMs: ownLeaseMs }).pipe(map(() => own))
   }
   const remove = (call: Call, key: Key): void => {
     // If that fails, the key goes with its lease.
-    defer(() => carryOut(context, call, { _tag: 'Delete', range: single(key), prevKv: false })).subscribe({ error: () => undefined })
+    defer(() => execute(context, call, { _tag: 'Delete', range: single(key), prevKv: false })).subscribe({ error: () => undefined })
   }
   return {
     /** Emits once, at the head of the line. Before that, unsubscribing leaves the line. */
@@ -110,12 +110,12 @@ const linesOf = (context: EtcdContext, random: () => number) => {
       leased(call, given).pipe(
         mergeMap(({ lease, id }) => {
           const line = keyOfBytes(name)
-          const execute: LineOptions['execute'] = (command) => carryOut(context, call, command)
+          const executeHere: LineOptions['execute'] = (command) => execute(context, call, command)
           let isHeld = false
           const leave = (): void => {
             if (!isHeld) remove(call, placeIn(line, id))
           }
-          return standing({ ...reached(call), lease$: of({ id }), execute, name: line, value }).pipe(
+          return standing({ ...reached(call), lease$: of({ id }), execute: executeHere, name: line, value }).pipe(
             whileWriting(context, call, placeIn(line, id)),
             take(1),
             // The lease may have ended meanwhile, and the key with it.
@@ -144,7 +144,7 @@ export const lockService = (context: EtcdContext, random: () => number): Readonl
     ),
     Unlock: unary(messages.unlockRequest, headerResponse, ({ key }, call) => {
       if (key.length === 0) throw failure('EmptyKey')
-      return carryOut(context, call, { _tag: 'Delete', range: single(keyOfBytes(key)), prevKv: false }).pipe(
+      return execute(context, call, { _tag: 'Delete', range: single(keyOfBytes(key)), prevKv: false }).pipe(
         map(({ revision }) => ({ header: headerAt(context, revision) })),
       )
     }),
@@ -164,7 +164,7 @@ export const electionService = (context: EtcdContext, random: () => number): Rea
       success: [operation(key)],
       failure: [],
     }
-    return carryOut(context, call, txn) as Observable<Answer<'TxnDone'>>
+    return execute(context, call, txn) as Observable<Answer<'TxnDone'>>
   }
   const proclaim = (call: Call, leader: messages.LeaderKey | undefined, value: Uint8Array) =>
     asLeader(call, leader, (key) => ({ _tag: 'Put', key, value, prevKv: false, lease: leaseOf(leader!.lease) })).pipe(

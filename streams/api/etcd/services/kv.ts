@@ -3,7 +3,7 @@ import type { KvCommand } from '../../../../src/kv/command.js'
 import { revision } from '../../../../src/kv/ids.js'
 import { type KvAnswer, sizeOfResult } from '../../../../src/kv/result.js'
 import { commandOfDelete, commandOfPut, commandOfTxn } from '../commands.js'
-import { carryOut, type EtcdContext, headerAt } from '../context.js'
+import { execute, type EtcdContext, headerAt } from '../context.js'
 import { type Call, type Method, streaming, unary, whenRoom } from '../grpc.js'
 import {
   compactionRequest,
@@ -31,7 +31,7 @@ type Answer<Tag extends KvAnswer['_tag']> = Extract<KvAnswer, { readonly _tag: T
 export const kvService = (context: EtcdContext): Readonly<Record<string, Method>> => {
   const header = ({ revision }: KvAnswer): Header => headerAt(context, revision)
   const carriedOut = <Tag extends KvAnswer['_tag']>(call: Call, command: KvCommand): Observable<Answer<Tag>> =>
-    carryOut(context, call, command).pipe(whenRoom<KvAnswer>(call, sizeOfResult)) as Observable<Answer<Tag>>
+    execute(context, call, command).pipe(whenRoom<KvAnswer>(call, sizeOfResult)) as Observable<Answer<Tag>>
   return {
     Range: unary(rangeRequest, rangeResponse, (request, call) =>
       wholeRange(context, call, commandOfRange(request), request.serializable).pipe(
@@ -68,7 +68,7 @@ export const kvService = (context: EtcdContext): Readonly<Record<string, Method>
       ),
     ),
     Compact: unary(compactionRequest, headerResponse, (request, call) =>
-      carryOut(context, call, { _tag: 'Compact', revision: revision(Math.max(request.revision, 0)) }).pipe(
+      execute(context, call, { _tag: 'Compact', revision: revision(Math.max(request.revision, 0)) }).pipe(
         map((answer) => ({ header: header(answer) })),
       ),
     ),

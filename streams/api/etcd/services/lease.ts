@@ -5,7 +5,7 @@ import { bytesOfKey } from '../../../../src/kv/key.js'
 import type { KvAnswer } from '../../../../src/kv/result.js'
 import { randomId } from '../../../kv/randomId.js'
 import { leaseOf } from '../commands.js'
-import { carryOut, type EtcdContext, headerAt } from '../context.js'
+import { execute, type EtcdContext, headerAt } from '../context.js'
 import { type Method, streaming, unary } from '../grpc.js'
 import { headerResponse } from '../messages/kv.js'
 import {
@@ -85,12 +85,12 @@ export const leaseService = (context: EtcdContext, random: () => number): Readon
       if (ttl > maxTtl) throw failure('LeaseTtlTooLarge')
       const lease = leaseOf(id === 0n ? drawnId(random) : id)
       const granted = Math.max(ttl, minTtl)
-      return carryOut(context, call, { _tag: 'GrantLease', id: lease, ttlMs: granted * 1_000 }).pipe(
+      return execute(context, call, { _tag: 'GrantLease', id: lease, ttlMs: granted * 1_000 }).pipe(
         map(({ revision }) => ({ header: headerAt(context, revision), id: numberOf(lease), ttl: granted, error: '' })),
       )
     }),
     LeaseRevoke: unary(leaseRequest, headerResponse, ({ id }, call) =>
-      carryOut(context, call, { _tag: 'RevokeLease', id: leaseOf(id) }).pipe(
+      execute(context, call, { _tag: 'RevokeLease', id: leaseOf(id) }).pipe(
         map(({ revision }) => ({ header: headerAt(context, revision) })),
       ),
     ),
@@ -99,7 +99,7 @@ export const leaseService = (context: EtcdContext, random: () => number): Readon
         fewAtOnce(
           () => context.server.store().limits.maxLeases,
           ({ id }) =>
-            carryOut(context, call, { _tag: 'RenewLease', id: leaseOf(id) }).pipe(
+            execute(context, call, { _tag: 'RenewLease', id: leaseOf(id) }).pipe(
               map((answer) => seconds((answer as Extract<KvAnswer, { readonly _tag: 'LeaseRenewed' }>).ttlMs)),
               orEnded(() => 0),
               map((ttl) => ({ header: headerAt(context), id, ttl })),
@@ -108,7 +108,7 @@ export const leaseService = (context: EtcdContext, random: () => number): Readon
       ),
     ),
     LeaseTimeToLive: unary(leaseTimeToLiveRequest, leaseTimeToLiveResponse, ({ id, keys }, call) =>
-      carryOut(context, call, { _tag: 'ShowLease', id: leaseOf(id), keys }).pipe(
+      execute(context, call, { _tag: 'ShowLease', id: leaseOf(id), keys }).pipe(
         map((answer) => {
           const shown = answer as Extract<KvAnswer, { readonly _tag: 'LeaseShown' }>
           return { ttl: seconds(shown.leftMs), grantedTtl: seconds(shown.ttlMs), keys: shown.keys.map(bytesOfKey) } as typeof ended

@@ -4,7 +4,7 @@ import { hashingKeys } from '../../../../src/kv/keysHash.js'
 import { unreadable } from '../../../../src/kv/past.js'
 import { checkedBody, snapshotPieces } from '../../../../src/kv/snapshot.js'
 import type { Store } from '../../../../src/kv/store.js'
-import { inSlices } from '../../../raft/stateMachine/inTimeSlices.js'
+import { inTimeSlices } from '../../../raft/stateMachine/inTimeSlices.js'
 import { type EtcdContext, headerAt, statusOf } from '../context.js'
 import { type Call, type Method, streaming, unary } from '../grpc.js'
 import { empty, hashKvRequest, hashKvResponse, hashResponse, snapshotResponse } from '../messages/maintenance.js'
@@ -29,7 +29,7 @@ export const wholeStore = (context: EtcdContext): Readonly<Record<string, Method
     Hash: unary(empty, hashResponse, (_, call) =>
       storeFor(call).pipe(
         mergeMap((store) =>
-          inSlices(scheduler, () => checkedBody(store)).pipe(map((hash) => ({ header: headerAt(context, store.revision), hash }))),
+          inTimeSlices(scheduler, () => checkedBody(store)).pipe(map((hash) => ({ header: headerAt(context, store.revision), hash }))),
         ),
       ),
     ),
@@ -41,7 +41,7 @@ export const wholeStore = (context: EtcdContext): Readonly<Record<string, Method
           if (refusal !== null) throw statusOf(refusal)
           const { revision: present, compactRevision } = store
           const answer = { header: headerAt(context, present), compactRevision, hashRevision: at }
-          return inSlices(scheduler, () => hashingKeys(store, at)).pipe(map((hash) => ({ ...answer, hash })))
+          return inTimeSlices(scheduler, () => hashingKeys(store, at)).pipe(map((hash) => ({ ...answer, hash })))
         }),
       ),
     ),

@@ -3,7 +3,7 @@ import type { IncomingMessage } from 'node:http'
 import { catchError, defer, finalize, from, map, Observable, of, Subscription, timeout } from 'rxjs'
 import type { NodeId } from '../../../../src/raft/ids.js'
 import { unusable } from '../../../raft/network/tcp/listener.js'
-import type { Objection } from '../../../raft/network/tcp/greeting.js'
+import type { HandshakeRejection } from '../../../raft/network/tcp/greeting.js'
 import { kindOf } from '../../../raft/network/tcp/refusal.js'
 import { SocketServer } from '../socketServer.js'
 import type { Connections } from './connections.js'
@@ -22,7 +22,7 @@ export const accepting = (connections: Connections): Observable<never> =>
     let judged = 0
 
     const judge = ({ req }: { readonly req: IncomingMessage }, decide: Decide): void => {
-      const refuse = ({ code, reason }: Objection, caller: string | null = req.socket.remoteAddress ?? null): void => {
+      const refuse = ({ code, reason }: HandshakeRejection, caller: string | null = req.socket.remoteAddress ?? null): void => {
         connections.rejected$.next({ _tag: 'Rejected', from: caller, kind: kindOf(code), reason })
         decide(false, 403, 'This server takes only servers of its cluster.', refusalHeaders(code))
       }
@@ -79,12 +79,12 @@ const isAuthentic = (token: string | null, caller: NodeId, { settings }: Connect
   )
 }
 
-const tooMany = (id: NodeId): Objection => ({
+const tooMany = (id: NodeId): HandshakeRejection => ({
   code: 'limit',
   reason: `${id} has maxConnections connections: see who calls it, or raise that.`,
 })
 
-const badToken = (caller: NodeId): Objection => ({
+const badToken = (caller: NodeId): HandshakeRejection => ({
   code: 'token',
   reason: `the token of ${caller} is refused: give ${caller} one that authenticate accepts.`,
 })

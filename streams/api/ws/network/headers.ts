@@ -1,7 +1,14 @@
 import { either } from 'fp-ts'
 import type { IncomingMessage } from 'node:http'
 import type { NodeId } from '../../../../src/raft/ids.js'
-import { type Greeting, type GreetingSettings, greetingTo, objection, type Objection, readGreeting } from '../../../raft/network/tcp/greeting.js'
+import {
+  type Greeting,
+  type GreetingSettings,
+  greetingTo,
+  objection,
+  type HandshakeRejection,
+  readGreeting,
+} from '../../../raft/network/tcp/greeting.js'
 import { readClose, type RefusalCode } from '../../../raft/network/tcp/refusal.js'
 
 /*
@@ -19,7 +26,7 @@ export const greetingHeaders = (peer: NodeId, settings: GreetingSettings & { rea
 })
 
 /** The greeting of a caller that belongs to the cluster. Left with the objection to any other. */
-export const greetingIn = ({ headers }: IncomingMessage, settings: GreetingSettings): either.Either<Objection, Greeting> => {
+export const greetingIn = ({ headers }: IncomingMessage, settings: GreetingSettings): either.Either<HandshakeRejection, Greeting> => {
   const greeting = readGreeting(Buffer.from(String(headers[greetingHeader] ?? ''), 'base64url'), settings)
   const wrong = either.isLeft(greeting) ? greeting.left : objection(greeting.right, settings)
   return wrong === null ? greeting : either.left(wrong)

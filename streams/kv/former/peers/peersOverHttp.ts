@@ -3,7 +3,7 @@ import { createInterface } from 'node:readline'
 import { either } from 'fp-ts'
 import { defaultIfEmpty, finalize, from, map, mergeMap, type MonoTypeOperatorFunction, type Observable, of, tap } from 'rxjs'
 import { encodeRequest } from '../../../../src/kv/requestCodec.js'
-import type { ClientBook } from '../../../base/http/clientAddresses.js'
+import type { ClientAddresses } from '../../../base/http/clientAddresses.js'
 import { type Connector, originOf } from '../../../base/http/connector.js'
 import { type Begun, begin, exchange } from '../../../base/http/exchange.js'
 import { sender } from '../../client/http/httpTransport.js'
@@ -13,7 +13,7 @@ import type { FormerPeers, Refused, TransferEnd } from '../../gateway/peers.js'
 import { decodeJson } from '../../question.js'
 import type { KvReply } from '../../reply.js'
 import type { KvServer } from '../../server/kvServer.js'
-import type { ToldStage } from '../../reportedStage.js'
+import type { ReportedStage } from '../../reportedStage.js'
 import type { Delivery } from '../../transport.js'
 import { present } from '../../../base/rx/present.js'
 
@@ -23,7 +23,7 @@ export interface PeersOverHttpOptions {
   readonly server: Pick<KvServer, 'id' | 'carriesAsk'> & { readonly raft: Pick<KvServer['raft'], 'state$' | 'readIndex'> }
   readonly connector: Connector
   /** Where the other servers answer HTTP. */
-  readonly book: Pick<ClientBook, 'urlOf'>
+  readonly book: Pick<ClientAddresses, 'urlOf'>
 }
 
 /**
@@ -74,8 +74,8 @@ export const peersOverHttp = ({ server: { id, raft, carriesAsk = true }, connect
       post(leader, '/v1/members', token, JSON.stringify(change))?.pipe(
         mergeMap((begun) => {
           const refusal = refusalIn(begun)
-          if (refusal !== null) return of<ToldStage | Refused>(refusal._tag === 'Indeterminate' ? { ...refusal, index: null } : refusal)
-          return linesOf(begun).pipe(map(({ stage, error, ...details }) => ({ ...details, _tag: stage ?? error?.tag }) as ToldStage))
+          if (refusal !== null) return of<ReportedStage | Refused>(refusal._tag === 'Indeterminate' ? { ...refusal, index: null } : refusal)
+          return linesOf(begun).pipe(map(({ stage, error, ...details }) => ({ ...details, _tag: stage ?? error?.tag }) as ReportedStage))
         }),
       ) ?? null,
     transfer: (leader, to, { token }) =>

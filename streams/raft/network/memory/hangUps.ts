@@ -1,6 +1,6 @@
 import type { Run } from '../../../../src/raft/state/runs.js'
 import { Ends } from '../ends.js'
-import { type Link, passes, type Ports, type Seat } from './ports.js'
+import { type Link, passes, type Ports, type GroupEndpoint } from './ports.js'
 
 /**
  * What servers see of each other's connections. This network has none, so each pair gets two for a moment, as
@@ -14,7 +14,7 @@ export class HangUps {
   ) {}
 
   /** The process at `left` has ended. The servers that it reached see it; a cut network closes nothing. */
-  ended(left: Seat): void {
+  ended(left: GroupEndpoint): void {
     for (const { id } of this.ports.all())
       if (passes(this.ports.link(id, left.port.id)) && passes(this.ports.link(left.port.id, id))) this.see(id, left, 'refused')
   }
@@ -28,7 +28,7 @@ export class HangUps {
       for (const seat of this.ports.port(other).seats.values()) if (seat.events !== null) this.see(one, seat, next)
   }
 
-  private see(id: string, { port, group, run }: Seat, next: 'answered' | 'refused'): void {
+  private see(id: string, { port, group, run }: GroupEndpoint, next: 'answered' | 'refused'): void {
     if (id === port.id || (this.ports.port(id).seats.get(group)?.events ?? null) === null) return
     const present: Run | null = run === null ? null : run()
     const ends = new Ends(() => this.tell(this.ports.link(id, port.id), group))

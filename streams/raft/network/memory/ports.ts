@@ -10,14 +10,14 @@ export interface Port {
   readonly id: NodeId
   readonly links: Map<string, Link>
   /** By group. */
-  readonly seats: Map<number, Seat>
+  readonly seats: Map<number, GroupEndpoint>
   isolated: boolean
   /** The messages that wait because the port is held. */
   held: Parcel[] | null
 }
 
 /** The place of one group at a port. */
-export interface Seat {
+export interface GroupEndpoint {
   readonly port: Port
   readonly group: number
   events: Subscriber<NetworkEvent> | null
@@ -78,7 +78,7 @@ export class Ports {
     return port
   }
 
-  seat(id: string, group: number): Seat {
+  seat(id: string, group: number): GroupEndpoint {
     const port = this.port(id)
     let seat = port.seats.get(group)
     if (seat === undefined) port.seats.set(group, (seat = { port, group, events: null, incarnation: null, run: null }))

@@ -5,7 +5,7 @@ import type { Run } from '../../../../src/raft/state/runs.js'
 import type { NetworkEvent } from '../network.js'
 import { changedFaults } from './options.js'
 import { areFaults, Fates, type Faults, noFaults } from './faults.js'
-import { type Link, type Parcel, passes, type Port, type Ports, type Seat } from './ports.js'
+import { type Link, type Parcel, passes, type Port, type Ports, type GroupEndpoint } from './ports.js'
 import type { StatsDraft } from './stats.js'
 
 export interface TransitOptions {
@@ -37,7 +37,7 @@ export class Transit {
     this.isFaulty = areFaults(this.faults)
   }
 
-  send(from: Seat, message: Message): void {
+  send(from: GroupEndpoint, message: Message): void {
     const link = this.ports.linkFrom(from.port, message.to)
     this.stats.sent++
     if (!passes(link)) this.stats.cut++
@@ -58,7 +58,7 @@ export class Transit {
     for (const parcel of parcels) this.deliver(parcel)
   }
 
-  private sendThroughFaults(link: Link, from: Seat, message: Message): void {
+  private sendThroughFaults(link: Link, from: GroupEndpoint, message: Message): void {
     let copies = 0
     for (const { delayMs, isOvertaken, isSlowed } of this.fates.copies(this.faults, link.slowMs)) {
       if (isSlowed) this.stats.slowed++
@@ -71,7 +71,7 @@ export class Transit {
     if (copies === 0) this.stats.lost++
   }
 
-  private enter(link: Link, from: Seat, message: Message, delayMs: number, isOvertaken: boolean): boolean {
+  private enter(link: Link, from: GroupEndpoint, message: Message, delayMs: number, isOvertaken: boolean): boolean {
     const { group, incarnation } = from
     if (link.inFlight >= this.options.maxInFlight) {
       this.stats.overflowed++

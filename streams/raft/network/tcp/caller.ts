@@ -9,7 +9,15 @@ import { Backoff } from './backoff.js'
 import type { PeerCounts } from './counts.js'
 import { unnamed } from './dataDirectories.js'
 import { FrameReader, frameType } from './frame.js'
-import { commonVersion, helloFrame, knowsGroups, maxGreetingBytes, objection, type Objection, protocolVersions } from './greeting.js'
+import {
+  commonVersion,
+  helloFrame,
+  knowsGroups,
+  maxGreetingBytes,
+  objection,
+  type HandshakeRejection,
+  protocolVersions,
+} from './greeting.js'
 import { processOf, readGreeting, versionsOf } from './greeting.js'
 import type { Outbox } from './outbox.js'
 import { PeerServers } from './peerServers.js'
@@ -156,7 +164,7 @@ class Call {
   }
 
   /** We hang up. */
-  private refuse(objection: Objection): void {
+  private refuse(objection: HandshakeRejection): void {
     this.hungUp = true
     this.backoff.exhaust()
     this.subscriber.next(this.session.reject(this.socket, this.peer, objection))
@@ -187,7 +195,7 @@ class Call {
     const welcome = readGreeting(payload, settings)
     if (either.isLeft(welcome)) return this.refuse(welcome.left)
     const { from, incarnation, run = null } = welcome.right
-    const wrong: Objection | null =
+    const wrong: HandshakeRejection | null =
       from !== peer
         ? { code: 'name', reason: `${place} should be ${peer}, but ${from} answers there: correct the address.` }
         : (objection(welcome.right, settings) ?? directories.copied(peer, incarnation, run))

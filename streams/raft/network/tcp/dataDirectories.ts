@@ -3,7 +3,7 @@ import { type Configuration, incarnationOf, isNamed, memberOf } from '../../../.
 import type { Incarnation, NodeId } from '../../../../src/raft/ids.js'
 import { isCopy, type LastRun, lastRunOf, type Run } from '../../../../src/raft/state/runs.js'
 import { isReplicaIn } from '../../storage/replica.js'
-import type { Objection } from './greeting.js'
+import type { HandshakeRejection } from './greeting.js'
 import { keepOne, readmit } from './refusal.js'
 
 /** The data directory that answered at each peer's configured address. A caller's own claim is not recorded. */
@@ -62,13 +62,13 @@ export class DataDirectories {
    * Why a caller with this data directory is refused; null if it is accepted. It is refused only if the configuration
    * names none yet and our own call reached another one: the vote of either could count.
    */
-  objection(peer: NodeId, incarnation: Incarnation): Objection | null {
+  objection(peer: NodeId, incarnation: Incarnation): HandshakeRejection | null {
     const known = this.known(peer)
     return known === null || known === incarnation || this.named(peer) !== null ? null : reachedAnother(peer, incarnation, known)
   }
 
   /** The reason to refuse a server that runs from a copy of its data directory (decision 0018), otherwise null. */
-  copied(peer: NodeId, incarnation: Incarnation, run: Run | null): Objection | null {
+  copied(peer: NodeId, incarnation: Incarnation, run: Run | null): HandshakeRejection | null {
     const last = lastRunOf(this.lastRuns$.value, peer, incarnation)
     return run !== null && last !== null && isCopy(run, last) ? runsFromCopy(peer) : null
   }
@@ -82,7 +82,7 @@ export class DataDirectories {
   }
 
   /** Emits once, as soon as the configuration names another data directory. The operator of this server is told. */
-  superseded(peer: NodeId, incarnation: Incarnation): Observable<Objection> {
+  superseded(peer: NodeId, incarnation: Incarnation): Observable<HandshakeRejection> {
     return this.configuration$.pipe(
       filter(() => this.isOther(peer, incarnation)),
       map(() => namedAnother(peer, incarnation, this.named(peer)!)),
@@ -91,14 +91,14 @@ export class DataDirectories {
   }
 }
 
-const reachedAnother = (peer: NodeId, incarnation: Incarnation, reached: Incarnation): Objection => ({
+const reachedAnother = (peer: NodeId, incarnation: Incarnation, reached: Incarnation): HandshakeRejection => ({
   code: 'incarnation',
   reason:
     `${peer} calls with the data directory ${incarnation}, but ${reached} answered at the address of ${peer}: ` +
     `stop one of two servers called ${peer}, or correct that address.`,
 })
 
-const namedAnother = (peer: NodeId, incarnation: Incarnation, named: Incarnation): Objection => ({
+const namedAnother = (peer: NodeId, incarnation: Incarnation, named: Incarnation): HandshakeRejection => ({
   code: 'incarnation',
   reason:
     `${peer} comes with the data directory ${incarnation}, but the configuration names ${named}. No vote and no acknowledgement of it counts: ` +
@@ -106,14 +106,14 @@ const namedAnother = (peer: NodeId, incarnation: Incarnation, named: Incarnation
 })
 
 /** Advice for the operator of the server `id`, whose data directory `peer` does not count. */
-export const unnamed = (id: NodeId, peer: NodeId): Objection => ({
+export const unnamed = (id: NodeId, peer: NodeId): HandshakeRejection => ({
   code: 'incarnation',
   reason:
     `${peer} knows ${id} with another data directory. No vote and no acknowledgement of this one counts there. ` +
     `Start ${id} with its former data directory. If that is lost, ${readmit(id)}`,
 })
 
-const runsFromCopy = (peer: NodeId): Objection => ({
+const runsFromCopy = (peer: NodeId): HandshakeRejection => ({
   code: 'copy',
   reason: `${peer} runs from a copy of its data directory, and lacks what the other one wrote since: perhaps votes, perhaps entries. ${keepOne(peer)}`,
 })

@@ -120,8 +120,8 @@ const parsed = (payload: Uint8Array): either.Either<string, unknown> =>
   )
 
 /** The greeting in a hello or a welcome. Left with the objection if this version cannot understand it. */
-export const readGreeting = (payload: Uint8Array, { id }: GreetingSettings): either.Either<Objection, Greeting> =>
-  either.chain((json: unknown): either.Either<Objection, Greeting> => {
+export const readGreeting = (payload: Uint8Array, { id }: GreetingSettings): either.Either<HandshakeRejection, Greeting> =>
+  either.chain((json: unknown): either.Either<HandshakeRejection, Greeting> => {
     if (Versions.is(json) && commonVersion(protocolVersions, versionsOf(json)) === null) {
       return either.left({
         code: 'version',
@@ -133,19 +133,19 @@ export const readGreeting = (payload: Uint8Array, { id }: GreetingSettings): eit
 
 const printRange = ({ min, max }: VersionRange): string => (min === max ? `version ${max}` : `versions ${min} to ${max}`)
 
-const notUnderstood = (why: string): Objection => ({ code: 'frame', reason: `the greeting is not understood: ${why}` })
+const notUnderstood = (why: string): HandshakeRejection => ({ code: 'frame', reason: `the greeting is not understood: ${why}` })
 
 /**
  * The server `peer` has no address, and no leader has recorded its data directory. So its messages could never be
  * trusted.
  */
-export const unreachableStranger = (id: NodeId, peer: NodeId): Objection => ({
+export const unreachableStranger = (id: NodeId, peer: NodeId): HandshakeRejection => ({
   code: 'name',
   reason: `${id} has no address of ${peer}, whose data directory no leader has named yet: add ${peer} to the peers of ${id}.`,
 })
 
 /** Why a server refuses another. The other end gets only `code`; `reason` is for the operator here. */
-export interface Objection {
+export interface HandshakeRejection {
   readonly code: RefusalCode
   readonly reason: string
 }
@@ -154,7 +154,7 @@ export interface Objection {
  * Why `greeting` is refused; null if it is accepted. Data directories are checked in dataDirectories.ts, because a
  * greeting alone does not prove them.
  */
-export const objection = (greeting: Greeting, settings: GreetingSettings): Objection | null => {
+export const objection = (greeting: Greeting, settings: GreetingSettings): HandshakeRejection | null => {
   const { id, clusterId } = settings
   const { from } = greeting
   if (greeting.clusterId !== clusterId) {

@@ -13,7 +13,7 @@ export interface Listener {
 }
 
 /** The place of one group in this network. It stays when the group's server leaves. */
-export class Seat {
+export class GroupEndpoint {
   /** The latest configuration in the log of the group; null while no server is here. */
   readonly configuration$ = new BehaviorSubject<Configuration | null>(null)
   /** Which data directories belong to the members of this group. */

@@ -16,7 +16,7 @@ const writtenBytes = 8
 export type Written = readonly [group: number, written: number]
 
 /** Group 0 comes first. Without it there is no other group either. */
-export const signOfLife = (groups: ReadonlyArray<Written>): Uint8Array => {
+export const keepAlive = (groups: ReadonlyArray<Written>): Uint8Array => {
   const payload = Buffer.alloc(groups.length === 0 ? 0 : groups.length * (groupBytes + writtenBytes) - groupBytes)
   let at = 0
   for (const [group, written] of groups) {

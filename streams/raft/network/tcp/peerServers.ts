@@ -5,8 +5,8 @@ import { admit } from '../inbound.js'
 import type { NetworkUser } from '../network.js'
 import { readAnnouncement } from './announcement.js'
 import { frameType, groupIn, messageIn, readPacked } from './frame.js'
-import type { Greeting, Objection } from './greeting.js'
-import type { Seat } from './groupEndpoint.js'
+import type { Greeting, HandshakeRejection } from './greeting.js'
+import type { GroupEndpoint } from './groupEndpoint.js'
 import type { TcpSession } from './session.js'
 import { writtenIn } from './keepAlive.js'
 
@@ -48,7 +48,7 @@ export class PeerServers {
   }
 
   /** Takes a frame that follows the greetings. Answers null, or why the connection must end. */
-  take(type: number, payload: Uint8Array): Objection | null {
+  take(type: number, payload: Uint8Array): HandshakeRejection | null {
     if (type === frameType.message) return this.framed(payload)
     if (type === frameType.packed) return this.packed(payload)
     if (type === frameType.alive) for (const [group, written] of writtenIn(payload)) this.wrote(group, written)
@@ -57,24 +57,24 @@ export class PeerServers {
     return null
   }
 
-  private framed(payload: Uint8Array): Objection | null {
+  private framed(payload: Uint8Array): HandshakeRejection | null {
     this.session.counts.of(this.peer).framesIn++
     const group = groupIn(payload)
     if (group === null) return { code: 'message', reason: `${payload.length} bytes end in the middle of a group` }
     return this.message(group, messageIn(payload))
   }
 
-  private packed(payload: Uint8Array): Objection | null {
+  private packed(payload: Uint8Array): HandshakeRejection | null {
     this.session.counts.of(this.peer).framesIn++
-    let objection: Objection | null = null
+    let objection: HandshakeRejection | null = null
     const isWhole = readPacked(payload, (group, message) => (objection ??= this.message(group, message)))
     return isWhole ? objection : { code: 'message', reason: `${payload.length} bytes end in the middle of a message` }
   }
 
-  private message(group: number, message: Uint8Array): Objection | null {
+  private message(group: number, message: Uint8Array): HandshakeRejection | null {
     const { session, peer } = this
     const counts = session.counts.of(peer)
-    const seat = session.seatOf(group)
+    const seat = session.endpointOf(group)
     const server = this.servers.get(group)
     if (seat === undefined || server === undefined) {
       counts.unknownGroup++
@@ -92,14 +92,14 @@ export class PeerServers {
     return null
   }
 
-  private announced(payload: Uint8Array): Objection | null {
+  private announced(payload: Uint8Array): HandshakeRejection | null {
     const announcement = readAnnouncement(payload)
     if (announcement === null) return { code: 'frame', reason: 'the announcement of a group is not understood' }
     const { group, incarnation, constants, run = null } = announcement
     if (this.servers.size >= maxGroups && !this.servers.has(group)) return { code: 'limit', reason: `it has more than ${maxGroups} groups` }
     const server: PeerServer = { incarnation, constants, run, compared: null }
     this.servers.set(group, server)
-    const seat = this.session.seatOf(group)
+    const seat = this.session.endpointOf(group)
     const different = seat === undefined || !this.isCaller ? null : this.differing(seat, server)
     if (different !== null) seat!.tell(this.session.object(this.peer, { code: 'constants', reason: `group ${group}: ${different}` }))
     this.hear(group)
@@ -115,18 +115,18 @@ export class PeerServers {
 
   private hear(group: number): void {
     const { session, peer: id } = this
-    const [seat, server] = [session.seatOf(group), this.servers.get(group)!]
+    const [seat, server] = [session.endpointOf(group), this.servers.get(group)!]
     const { incarnation, run } = server
     if (run === null || seat === undefined || !this.isHeard(seat, server)) return
     const heard = { id, incarnation, run }
     if (!seat.knows(heard)) seat.tell({ _tag: 'RunHeard', heard })
   }
 
-  private isHeard(seat: Seat, server: PeerServer): boolean {
+  private isHeard(seat: GroupEndpoint, server: PeerServer): boolean {
     return seat.isAuthenticated(this.peer, this.directory) && this.differing(seat, server) === null
   }
 
-  private differing({ user }: Seat, server: PeerServer): string | null {
+  private differing({ user }: GroupEndpoint, server: PeerServer): string | null {
     if (server.constants === null) return null
     if (server.compared?.user !== user) {
       const different = differingConstant(this.session.settings.id, user.constants ?? {}, this.peer, server.constants)

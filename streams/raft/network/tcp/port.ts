@@ -36,7 +36,7 @@ export class Port {
           const { options, counts, outboxes } = this
           const isFirst = this.session === null
           const session = (this.session ??= new TcpSession(settingsFor(user, options, group), counts, outboxes))
-          if (session.seatOf(group) !== undefined) return subscriber.error(taken(options.id, group))
+          if (session.endpointOf(group) !== undefined) return subscriber.error(taken(options.id, group))
           const seat = session.join(group, user, subscriber)
           const send = (message: Message): void => {
             const wrong = refusalOf(message, options)

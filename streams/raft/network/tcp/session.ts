@@ -2,19 +2,19 @@ import type { Socket } from 'node:net'
 import { BehaviorSubject, filter, map, merge, type Observable, Subject, Subscription } from 'rxjs'
 import type { Address } from '../../../../src/raft/state/address.js'
 import { byCodeUnit, type Incarnation, type NodeId } from '../../../../src/raft/ids.js'
-import { type AddressBook, addressBook } from '../addressMap.js'
+import { type AddressMap, addressMap } from '../addressMap.js'
 import { Ends } from '../ends.js'
 import type { NetworkEvent, NetworkUser, Rejected } from '../network.js'
 import { silence } from '../silence.js'
 import { announcementFrame } from './announcement.js'
 import type { Counts } from './counts.js'
 import type { DataDirectories } from './dataDirectories.js'
-import { type Greeting, greetingTo, knowsGroups, type Objection } from './greeting.js'
+import { type Greeting, greetingTo, knowsGroups, type HandshakeRejection } from './greeting.js'
 import type { TcpSettings } from './options.js'
 import { Outboxes } from './outboxes.js'
 import { closeFrame, kindOf, refusalBy, type RefusalCode } from './refusal.js'
-import { type Listener, Seat } from './groupEndpoint.js'
-import { signOfLife, type Written } from './keepAlive.js'
+import { type Listener, GroupEndpoint } from './groupEndpoint.js'
+import { keepAlive, type Written } from './keepAlive.js'
 
 /**
  * The state of a running network, from its first server to its last. The calling half and the called half share it, and
@@ -27,14 +27,14 @@ export class TcpSession {
   /** All that ends with this session. */
   readonly life = new Subscription()
   /** The addresses to call, from now on. */
-  readonly addresses$: Observable<AddressBook>
+  readonly addresses$: Observable<AddressMap>
   private readonly sockets = new Set<Socket>()
   private readonly reached$ = new BehaviorSubject<ReadonlyMap<NodeId, Incarnation>>(new Map())
-  private readonly seats = new Map<number, Seat>()
+  private readonly seats = new Map<number, GroupEndpoint>()
   /** Emits when a configuration has changed, and when a group has joined or left. */
   private readonly changed$ = new BehaviorSubject(null)
   /** Emits a seat of which the open connections must be told. */
-  private readonly news$ = new Subject<Seat>()
+  private readonly news$ = new Subject<GroupEndpoint>()
   private firstRun: number | undefined
   /** What group 0 knows of data directories, and of servers that run from a copy. The core knows it for the others. */
   readonly directories: DataDirectories
@@ -44,13 +44,13 @@ export class TcpSession {
     readonly counts: Counts,
     readonly outboxes: Outboxes = new Outboxes(settings),
   ) {
-    this.directories = this.seatAt(0).directories
+    this.directories = this.endpointAt(0).directories
     this.addresses$ = this.changed$.pipe(map(() => this.addresses))
   }
 
   /** The server `user` of a group joins, until its seat is left. */
-  join(group: number, user: NetworkUser, listener: Listener): Seat {
-    const seat = this.seatAt(group)
+  join(group: number, user: NetworkUser, listener: Listener): GroupEndpoint {
+    const seat = this.endpointAt(group)
     seat.take(user, listener)
     if (group === 0) this.settings = { ...this.settings, first: user.constants ?? {} }
     this.news$.next(seat)
@@ -61,7 +61,7 @@ export class TcpSession {
    * The others end a connection when they hear of a later run of group 0 than its own. So they are told that this run
    * is over, before another one can begin.
    */
-  leave(seat: Seat): void {
+  leave(seat: GroupEndpoint): void {
     seat.leave()
     if (seat.group !== 0) return
     this.settings = { ...this.settings, first: null }
@@ -70,13 +70,13 @@ export class TcpSession {
 
   /** The server of group 0, which a greeting describes. */
   get first(): NetworkUser | null {
-    return this.seatOf(0)?.user ?? null
+    return this.endpointOf(0)?.user ?? null
   }
 
-  private seatAt(group: number): Seat {
+  private endpointAt(group: number): GroupEndpoint {
     let seat = this.seats.get(group)
     if (seat === undefined) {
-      seat = new Seat(group, this.settings.id, this.reached$, this.settings.scheduler)
+      seat = new GroupEndpoint(group, this.settings.id, this.reached$, this.settings.scheduler)
       this.seats.set(group, seat)
       this.life.add(seat.configuration$.subscribe(() => this.changed$.next(null)))
     }
@@ -89,18 +89,18 @@ export class TcpSession {
   }
 
   /** The place of a group whose server is here. */
-  seatOf(group: number): Seat | undefined {
+  endpointOf(group: number): GroupEndpoint | undefined {
     const seat = this.seats.get(group)
     return seat?.isTaken === true ? seat : undefined
   }
 
-  private get taken(): ReadonlyArray<Seat> {
+  private get taken(): ReadonlyArray<GroupEndpoint> {
     return [...this.seats.values()].filter(({ isTaken }) => isTaken).sort((a, b) => a.group - b.group)
   }
 
-  private get addresses(): AddressBook {
+  private get addresses(): AddressMap {
     const { id, peers } = this.settings
-    return addressBook(id, peers, ...this.taken.map(({ configuration$ }) => configuration$.value))
+    return addressMap(id, peers, ...this.taken.map(({ configuration$ }) => configuration$.value))
   }
 
   /**
@@ -145,12 +145,12 @@ export class TcpSession {
    * of `greetedFor`. Version 4 learns of another server of group 0 only from a new connection.
    */
   announcing(socket: Socket, greeting: Greeting, greetedFor = this.first): Subscription {
-    const announce = ({ group, isTaken, user: { incarnation, constants = {}, run } }: Seat): void => {
+    const announce = ({ group, isTaken, user: { incarnation, constants = {}, run } }: GroupEndpoint): void => {
       const server = { group, incarnation: incarnation ?? this.settings.incarnation, constants, run: isTaken ? run?.() : undefined }
       if (knowsGroups(greeting)) socket.write(announcementFrame(server))
       else if (group === 0 && isTaken) socket.destroy()
     }
-    if (this.first !== greetedFor) announce(this.seatAt(0))
+    if (this.first !== greetedFor) announce(this.endpointAt(0))
     for (const seat of this.taken) if (seat.group !== 0) announce(seat)
     return this.news$.subscribe(announce)
   }
@@ -175,13 +175,13 @@ export class TcpSession {
   }
 
   /** Why a caller with this data directory is refused; null if one group accepts it. */
-  objection(peer: NodeId, directory: Incarnation): Objection | null {
+  objection(peer: NodeId, directory: Incarnation): HandshakeRejection | null {
     const objections = this.taken.map(({ directories }) => directories.objection(peer, directory))
     return objections.includes(null) ? null : (objections[0] ?? null)
   }
 
   /** Emits as soon as there is an objection. */
-  contradicted(peer: NodeId, directory: Incarnation): Observable<Objection> {
+  contradicted(peer: NodeId, directory: Incarnation): Observable<HandshakeRejection> {
     return merge(this.changed$, this.reached$).pipe(
       map(() => this.objection(peer, directory)),
       filter((objection) => objection !== null),
@@ -210,13 +210,13 @@ export class TcpSession {
   }
 
   /** Counts a rejection and tells it to the other end, whose connection then ends. */
-  reject(socket: Socket, from: string, objection: Objection): Rejected {
+  reject(socket: Socket, from: string, objection: HandshakeRejection): Rejected {
     this.hangUp(socket, objection.code)
     return this.object(from, objection)
   }
 
   /** Counts an objection that ends no connection. */
-  object(from: string, { code, reason }: Objection): Rejected {
+  object(from: string, { code, reason }: HandshakeRejection): Rejected {
     const kind = kindOf(code)
     this.counts.reject(kind)
     return { _tag: 'Rejected', from, kind, reason }
@@ -232,7 +232,7 @@ export class TcpSession {
   /** Emits when nothing has arrived for `idleTimeoutMs`. Until then it sends signs of life. */
   silence(socket: Socket, greeting: Greeting): Observable<void> {
     return silence(socket, this.settings, () => {
-      if (!socket.writableNeedDrain) socket.write(signOfLife(this.written(knowsGroups(greeting))))
+      if (!socket.writableNeedDrain) socket.write(keepAlive(this.written(knowsGroups(greeting))))
     })
   }
 

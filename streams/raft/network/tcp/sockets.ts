@@ -2,7 +2,7 @@ import { connect, type Socket } from 'node:net'
 import { type Observable, of } from 'rxjs'
 import type { Address } from '../../../../src/raft/state/address.js'
 import type { NodeId } from '../../../../src/raft/ids.js'
-import type { Objection } from './greeting.js'
+import type { HandshakeRejection } from './greeting.js'
 
 /** How the connections of a network are made, and what proves which server is at the other end. */
 export interface Sockets {
@@ -12,7 +12,7 @@ export interface Sockets {
   /** Emits the socket to speak over with an accepted caller. Fails if there will be none. */
   accept(accepted: Socket): Observable<Socket>
   /** Why we do not believe that `peer` is at the other end, or for null, that any server is. Null if we do. */
-  objection(socket: Socket, peer: NodeId | null): Objection | null
+  objection(socket: Socket, peer: NodeId | null): HandshakeRejection | null
 }
 
 /** Plain TCP. It believes what a greeting says. */

@@ -1,6 +1,6 @@
 import { filter, interval, map, merge, type Observable, startWith } from 'rxjs'
 import type { Address } from '../../../../src/raft/state/address.js'
-import { addressBook } from '../addressMap.js'
+import { addressMap } from '../addressMap.js'
 import type { HostNetwork } from '../hostNetwork.js'
 import type { Network } from '../network.js'
 import { Counts } from './counts.js'
@@ -58,7 +58,7 @@ export const tcpNetwork = (options: TcpNetworkOptions): TcpNetwork => {
   const { id, peers, scheduler, metricsMs } = settings
   const counts = new Counts()
   const outboxes = new Outboxes(settings)
-  for (const peer of addressBook(id, peers).keys()) counts.of(peer)
+  for (const peer of addressMap(id, peers).keys()) counts.of(peer)
   const { group, address$ } = new Port(settings, counts, outboxes)
   return Object.assign(group(0), {
     group,

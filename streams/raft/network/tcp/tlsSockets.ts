@@ -5,7 +5,7 @@ import type { Address } from '../../../../src/raft/state/address.js'
 import type { NodeId } from '../../../../src/raft/ids.js'
 import { type Credentials, renewals } from '../../../base/tls/credentials.js'
 import type { NetworkError } from '../network.js'
-import type { Objection } from './greeting.js'
+import type { HandshakeRejection } from './greeting.js'
 import type { TcpSettings } from './options.js'
 import { plainSockets, type Sockets } from './sockets.js'
 
@@ -80,7 +80,7 @@ class TlsSockets implements Sockets {
     })
   }
 
-  objection(socket: Socket, peer: NodeId | null): Objection | null {
+  objection(socket: Socket, peer: NodeId | null): HandshakeRejection | null {
     if (!(socket instanceof TLSSocket)) return refused('it does not speak TLS')
     const certificate = socket.getPeerX509Certificate()
     if (certificate === undefined) return refused('it shows no certificate')
@@ -93,7 +93,7 @@ class TlsSockets implements Sockets {
 /** A TCP connection is known by its two ends. */
 const endsOf = ({ remoteAddress, remotePort, localAddress }: Socket): string => `${remoteAddress} ${remotePort} ${localAddress}`
 
-const refused = (why: string): Objection => ({
+const refused = (why: string): HandshakeRejection => ({
   code: 'certificate',
   reason: `${why}: a server needs a valid certificate of the cluster's authority, with its name as DNS name.`,
 })

@@ -19,7 +19,7 @@ export class Calls {
   private readonly end$ = new AsyncSubject<null>()
   private readonly released$ = new AsyncSubject<never>()
   private readonly cleanups: (() => void)[] = []
-  private underWay = 0
+  private inFlight = 0
   private isEnding = false
   /** The calls that wait for a file descriptor. */
   private waiting = 0
@@ -38,11 +38,11 @@ export class Calls {
   call<A>(perform: Perform<A>): Observable<A> {
     return new Observable((subscriber) => {
       if (this.isEnding) return
-      this.underWay++
+      this.inFlight++
       const answer: Done<A> = (error, value) => {
-        this.underWay--
+        this.inFlight--
         if (this.isEnding) {
-          if (this.underWay === 0) this.closeAll()
+          if (this.inFlight === 0) this.closeAll()
         } else if (error) subscriber.error(error)
         else {
           subscriber.next(value as A)
@@ -79,7 +79,7 @@ export class Calls {
       this.isEnding = true
       this.end$.next(null)
       this.end$.complete()
-      if (this.underWay === 0) this.closeAll()
+      if (this.inFlight === 0) this.closeAll()
     }
     return this.released$
   }

@@ -3,7 +3,7 @@ import { isFull } from './errors.js'
 import type { Notify } from './notice.js'
 
 /** How a write waits on a full disk. The operator is told `path`, and what happens until there is room. */
-export type WaitForRoom = <A>(path: string, meanwhile?: string) => MonoTypeOperatorFunction<A>
+export type WaitForSpace = <A>(path: string, meanwhile?: string) => MonoTypeOperatorFunction<A>
 
 /** On a full disk, a write is tried again after this time. */
 export const writeAgainMs = 1_000
@@ -23,8 +23,8 @@ export const snapshotAgainMs = (tries: number): number => Math.min(writeAgainMs 
  *   again       ---i ---i
  *   notify     f               f: Full
  */
-export const waitingForRoom =
-  (notify: Notify, again: (tries: number) => Observable<unknown>, closing$: Observable<unknown>): WaitForRoom =>
+export const waitingForSpace =
+  (notify: Notify, again: (tries: number) => Observable<unknown>, closing$: Observable<unknown>): WaitForSpace =>
   (path, meanwhile = 'this server acknowledges nothing and gives no vote') =>
   (write) =>
     defer(() => {

@@ -29,7 +29,7 @@ import type { DiskNotice } from './notice.js'
 import { DirectoryLock } from './directoryLock.js'
 import { raiseFormat } from './raiseFormat.js'
 import { type Found, recover } from './recover.js'
-import { snapshotAgainMs, waitingForRoom, writeAgainMs } from './freeSpace.js'
+import { snapshotAgainMs, waitingForSpace, writeAgainMs } from './freeSpace.js'
 import { serialQueues } from './serialQueue.js'
 import { SnapshotFiles } from './snapshotFiles.js'
 import { Writer } from './writer.js'
@@ -166,17 +166,18 @@ const run = (
   const newRow = serialQueues()
   const closing$ = new ReplaySubject<null>(1)
   if (!waits) closing$.next(null)
-  const waitForRoom = waitingForRoom(notify, () => after(writeAgainMs), closing$)
-  const waitLonger = waitingForRoom(notify, (tries) => after(snapshotAgainMs(tries)), closing$)
+  const waitForSpace = waitingForSpace(notify, () => after(writeAgainMs), closing$)
+  const waitLonger = waitingForSpace(notify, (tries) => after(snapshotAgainMs(tries)), closing$)
   const idle$ = after(markAfterMs)
   const row = newRow()
-  const writer = new Writer(handles, found, { directory, identity, segmentBytes, growBytes, idle$, row, notify, waitForRoom })
+  const writer = new Writer(handles, found, { directory, identity, segmentBytes, growBytes, idle$, row, notify, waitForSpace })
   const files = new SnapshotFiles(handles, directory, identity, found.snapshot, newRow(), notify, waitLonger)
   const remembering = newRow()
   const closed$ = new AsyncSubject<never>()
   let closing = false
   let isFormer = found.format < presentFormat
-  const raise = (): Observable<never> => raiseFormat(handles, directory, identity, presentFormat).pipe(waitForRoom(identityFile(directory)))
+  const raise = (): Observable<never> =>
+    raiseFormat(handles, directory, identity, presentFormat).pipe(waitForSpace(identityFile(directory)))
   const disk: OpenDisk = {
     identity,
     path: directory,
@@ -187,7 +188,7 @@ const run = (
       return writer.append(batch)
     },
     run: () => ({ ...began, ...writer.progress }),
-    remember: (runs) => remembering(() => writeLastRuns(handles, directory, identity, runs).pipe(waitForRoom(runsFile(directory)))),
+    remember: (runs) => remembering(() => writeLastRuns(handles, directory, identity, runs).pipe(waitForSpace(runsFile(directory)))),
     snapshots: {
       store: (piece) => files.store(piece),
       read: (ref, offset, maxBytes) => files.read(ref, offset, maxBytes),

@@ -8,7 +8,7 @@ import type { Identity } from './identity.js'
 import { snapshotFile } from './layout.js'
 import type { Notify } from './notice.js'
 import { removeFile } from './removal.js'
-import type { WaitForRoom } from './freeSpace.js'
+import type { WaitForSpace } from './freeSpace.js'
 import type { SerialQueue } from './serialQueue.js'
 import { blockOrigin, encodeHeader, fileBytes } from './snapshotFormat.js'
 import { readRange, type SnapshotFile } from './snapshotReader.js'
@@ -40,7 +40,7 @@ export class SnapshotFiles {
     current: SnapshotFile | null,
     private readonly row: SerialQueue,
     private readonly notify: Notify,
-    private readonly waitForRoom: WaitForRoom,
+    private readonly waitForSpace: WaitForSpace,
   ) {
     if (current !== null) this.whole.set(current.ref, current)
   }
@@ -88,7 +88,7 @@ export class SnapshotFiles {
           throwError(() => error),
         ),
       ),
-      this.waitForRoom(snapshotFile(this.directory, piece.ref)),
+      this.waitForSpace(snapshotFile(this.directory, piece.ref)),
     )
   }
 

@@ -12,7 +12,7 @@ import type { FormerSegment } from './readLog.js'
 import type { Found } from './recover.js'
 import { removeFile } from './removal.js'
 import { segmentOrigin } from './replay.js'
-import type { WaitForRoom } from './freeSpace.js'
+import type { WaitForSpace } from './freeSpace.js'
 import type { SerialQueue } from './serialQueue.js'
 import { encodeSegment, type SegmentState } from './segment.js'
 import { encodeSlot, slotOffset, voteFileBytes } from './vote.js'
@@ -27,7 +27,7 @@ export interface WriterOptions {
   /** The queue of its work. Each piece begins after the one before it. */
   readonly row: SerialQueue
   readonly notify: Notify
-  readonly waitForRoom: WaitForRoom
+  readonly waitForSpace: WaitForSpace
 }
 
 const { O_WRONLY, O_CREAT, O_EXCL } = constants
@@ -174,7 +174,7 @@ export class Writer {
     const target = this.bufferOf(written).subarray(0, written)
     encodeBatch(batch, size, { origin, offset: end, write }, target)
     target.fill(0, size.bytes)
-    const logged = handles.writeDurably(fd, target, end, this.options.waitForRoom(this.path)).pipe(whileWriting(this.path))
+    const logged = handles.writeDurably(fd, target, end, this.options.waitForSpace(this.path)).pipe(whileWriting(this.path))
     return concat(
       size.hardState === null ? logged : merge(logged, this.saveVote(size.hardState)),
       defer(() => {
@@ -206,30 +206,30 @@ export class Writer {
     const {
       handles,
       voteFd,
-      options: { identity, directory, waitForRoom },
+      options: { identity, directory, waitForSpace },
     } = this
     const path = voteFile(directory)
     const number = ++this.slot
     this.marked = this.write
     const slot = encodeSlot(identity, { number, hardState: { currentTerm, votedFor }, durable: this.marked })
-    return handles.writeDurably(voteFd, slot, slotOffset(number), waitForRoom(path)).pipe(whileWriting(path))
+    return handles.writeDurably(voteFd, slot, slotOffset(number), waitForSpace(path)).pipe(whileWriting(path))
   }
 
   /** Makes a new segment: first its header, then its name, then the first record. */
   private rotate(): Observable<never> {
     const {
       handles,
-      options: { directory, identity, waitForRoom },
+      options: { directory, identity, waitForSpace },
     } = this
     const segment = this.segment + 1
     const write = this.write + 1
     const header = encodeSegment(identity, segment, write, this.state)
     const path = segmentFile(directory, segment)
     return handles.openDurable(path, O_WRONLY | O_CREAT | O_EXCL).pipe(
-      waitForRoom(path),
+      waitForSpace(path),
       mergeMap((fd) =>
         concat(
-          handles.writeDurably(fd, header, 0, waitForRoom(path)),
+          handles.writeDurably(fd, header, 0, waitForSpace(path)),
           handles.fsyncDirectory(directory),
           handles.close(this.fd),
           defer(() => {

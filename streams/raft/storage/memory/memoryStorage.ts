@@ -170,11 +170,11 @@ class Memory implements GroupMemory<Memory> {
       this.runs.begin()
       let failed: StorageError | null = null
       /** The write under way, if it is not kept when the storage is abandoned. */
-      let underWay: ReadonlyArray<Write> | null = null
+      let inFlight: ReadonlyArray<Write> | null = null
 
       const finish = (): void => {
-        if (underWay !== null) this.store(underWay)
-        underWay = null
+        if (inFlight !== null) this.store(inFlight)
+        inFlight = null
       }
 
       const write = (batch: ReadonlyArray<Persist>): Observable<never> => {
@@ -185,7 +185,7 @@ class Memory implements GroupMemory<Memory> {
         if (failed !== null) return refuse(failed)
         const { writeMs = 0, onAbandon = 'kept' } = this.options
         if (writeMs === 0 || onAbandon === 'kept') this.store(writes)
-        else underWay = writes
+        else inFlight = writes
         if (writeMs === 0) return EMPTY
         return this.afterAWhile(subscriber, finish)
       }
@@ -203,7 +203,7 @@ class Memory implements GroupMemory<Memory> {
       }
 
       subscriber.add(() => {
-        if (underWay !== null) this.abandon(underWay)
+        if (inFlight !== null) this.abandon(inFlight)
         this.isOpen = false
       })
       subscriber.next({

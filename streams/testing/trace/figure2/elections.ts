@@ -63,8 +63,8 @@ const mayStand = (server: ModelServer): void => {
   )
 }
 
-const stand = (server: ModelServer, isToldToStand = false): Done => {
-  server.isToldToStand = isToldToStand
+const stand = (server: ModelServer, isAskedToStand = false): Done => {
+  server.isAskedToStand = isAskedToStand
   server.currentTerm++
   server.votedFor = server.id
   server.heardLeader = null

@@ -18,7 +18,7 @@ export interface ModelServer {
   lastApplied: number
   role: 'Follower' | 'PreCandidate' | 'Candidate' | 'Leader'
   /** For a candidate: true if its leader has told it to stand (thesis §3.10). */
-  isToldToStand: boolean
+  isAskedToStand: boolean
   /** For a candidate: the servers that granted it their vote, each with the name of its disk. */
   votes: ReadonlyMap<string, string | null>
   /** "Volatile state on leaders": "index of highest log entry known to be replicated on server". */

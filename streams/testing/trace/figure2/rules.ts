@@ -99,7 +99,7 @@ export const restarted = (model: Model, id: string, { recovered, settings }: Tra
     applyingIndex: snapshot === null ? base.index : 0,
     lastApplied: snapshot === null ? base.index : 0,
     role: 'Follower',
-    isToldToStand: false,
+    isAskedToStand: false,
     votes: new Map(),
     matchIndex: new Map(),
     disks: new Map(),

@@ -18,7 +18,7 @@ export const maySend = (server: ModelServer, message: TraceMessage, after: numbe
   switch (message._tag) {
     case 'RequestVote':
       must(role === 'Candidate' && message.candidateId === id, 'it asks for votes and is no candidate')
-      must(message.transfer === server.isToldToStand, 'it says falsely whether its leader has told it to stand')
+      must(message.transfer === server.isAskedToStand, 'it says falsely whether its leader has told it to stand')
       must(isOwnLog(log, message), 'it asks for votes with a log that is not its own')
       must(remembers(disk, currentTerm, id), 'it asks for votes before its own is on disk')
       return

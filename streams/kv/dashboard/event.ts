@@ -1,5 +1,5 @@
 /** `Good`: the cluster can serve; `Bad`: an operator should look. */
-export type Mood = 'Plain' | 'Good' | 'Bad'
+export type Severity = 'Plain' | 'Good' | 'Bad'
 
 /** An event of a server, for people. */
 export interface Happened {
@@ -7,7 +7,7 @@ export interface Happened {
   /** Milliseconds since the Unix epoch. */
   readonly at: number
   readonly server: string
-  readonly mood: Mood
+  readonly mood: Severity
   readonly text: string
 }
 
