@@ -73,29 +73,22 @@ export function createRaft<C, R>(options: RaftOptions<C, R>): Raft<C, R> | Needs
   const id = checkedId(options.id)
   const { maxProposals, maxReads, maxCommandBytes, maxAppliesPerTurn, maxWaitingSends, maxEffectsPerTurn } = tuning
 
-  const place = stateLocation(options, scheduler, () => lifecycle.storage!.snapshots)
+  const location = stateLocation(options, scheduler, () => lifecycle.storage!.snapshots)
   const observed = new Observed(scheduler, options.group)
-  const machine: AppliedSink<C, R> = applied({ ...place, decode: (command) => codec.decode(command), scheduler, maxAppliesPerTurn })
+  const machine: AppliedSink<C, R> = applied({ ...location, decode: (command) => codec.decode(command), scheduler, maxAppliesPerTurn })
   const clients = proposals<R>({ scheduler, maxProposals, maxCommandBytes, result$: machine.result$, forwards: forwardsOf(tuning) })
   const leases = leasing(tuning, scheduler)
   const readers = reads({ scheduler, maxReads, ...leases.readers })
   const members = membership({ scheduler, catchUpTimeoutMs: tuning.catchUpTimeoutMs })
   const operators = transfers({ scheduler, newLeaderWithinMs: tuning.electionTimeoutMs.max })
-  const policy = snapshotPolicy({ ...place.policy, scheduler, maxEveryBytes: Math.max(1, tuning.maxLogBytes - maxCommandBytes) })
+  const policy = snapshotPolicy({ ...location.policy, scheduler, maxEveryBytes: Math.max(1, tuning.maxLogBytes - maxCommandBytes) })
   const asks = options.answer && new Asks({ id, server: () => observed.state$.value, answer: options.answer, maxAsked: maxReads })
-  const sinks = [
+  const timers = [
     electionTimer({ timeoutMs: tuning.electionTimeoutMs, priority: tuning.electionPriority, random, scheduler }),
     heartbeat({ heartbeatMs: tuning.heartbeatMs, scheduler, isTogether: options.group !== undefined }),
-    clients.sink,
-    readers.sink,
-    members.sink,
-    ...leases.sinks,
-    operators.sink,
-    flush({ scheduler }),
-    policy.sink,
-    lastRuns({ storage: () => lifecycle.storage!, scheduler }),
-    machine.sink,
   ]
+  const sinks = [clients.sink, readers.sink, members.sink, ...leases.sinks, operators.sink, flush({ scheduler })]
+  const stateMachine = [policy.sink, lastRuns({ storage: () => lifecycle.storage!, scheduler }), machine.sink]
 
   const loop = (recovered: Recovered, opened: LoopStorage): Observable<Inspection> => {
     const initial = frozen(restart(id, settingsOf(tuning), recovered, { firstMessage: drawnFrom(random), lost: options.lost }))
@@ -104,7 +97,9 @@ export function createRaft<C, R>(options: RaftOptions<C, R>): Raft<C, R> | Needs
       scheduler,
       maxEffectsPerTurn,
       step,
+      timers,
       sinks,
+      stateMachine,
       network,
       user: observed.user(initial, lifecycle.storage!, leases.constants, asks !== undefined),
       beside: asks,
@@ -113,7 +108,7 @@ export function createRaft<C, R>(options: RaftOptions<C, R>): Raft<C, R> | Needs
     })
   }
   const completes = [observed.state$, machine.apply$, machine.restore$, observed.rejected$, observed.inspect$]
-  const lifecycle: Lifecycle = new Lifecycle({ storage: place.storage, loop, onStep: observed.onStep, completes })
+  const lifecycle: Lifecycle = new Lifecycle({ storage: location.storage, loop, onStep: observed.onStep, completes })
   const ask = asking({ hasStopped: () => lifecycle.isEnding, clients, readers, members, operators })
   const close = closing({ lifecycle, operators, state$: observed.state$, scheduler, handOverWithinMs: tuning.electionTimeoutMs.max })
 

@@ -1,0 +1,74 @@
+import { defer, EMPTY, merge, type Observable } from 'rxjs'
+import type { RaftEvent } from '../../../src/raft/event.js'
+import type { Message } from '../../../src/raft/messages.js'
+import { filterMap } from '../../base/rx/hotInternals.js'
+import type { Network, NetworkEvent, NetworkUser, Rejected } from '../network/network.js'
+import { outbound } from '../network/outbound.js'
+import { groupCommit, type GroupCommitOptions } from '../storage/groupCommit.js'
+import { refuse } from '../storage/refuse.js'
+import { type SnapshotCheck, snapshotStore } from '../storage/snapshotStore.js'
+import type { SnapshotStorage, StorageError } from '../storage/storage.js'
+import type { Routing } from './routing.js'
+import type { Sink } from './sink.js'
+
+/* The incoming half of the loop. Each function connects sinks to their effects, and returns their events. */
+
+/** A protocol that shares the connections of the log with Raft. */
+export interface Beside {
+  /** Its messages to other servers. */
+  readonly message$: Observable<Message>
+  /** True if an event of the network is for it alone. */
+  takes(event: NetworkEvent): boolean
+}
+
+export interface NetworkSink {
+  readonly network: Network
+  /** Takes the messages that are not Raft's, and sends its own. Default: there are none. */
+  readonly beside?: Beside | undefined
+  /** The facts about this server that the network may use. Default: none. */
+  readonly user?: NetworkUser
+  /** Called for each message and each snapshot that was refused. */
+  readonly rejected: (what: Rejected) => void
+}
+
+export interface StorageSink {
+  /** `snapshots` may be left out if the server never takes any. */
+  readonly storage: GroupCommitOptions & { readonly snapshots?: SnapshotStorage; readonly checkSnapshot?: SnapshotCheck | undefined }
+}
+
+export const fromSinks = ({ effect$, state$ }: Routing, sinks: ReadonlyArray<Sink> = []): Observable<RaftEvent> =>
+  merge(
+    ...sinks.map((sink) => (sink.byTag === undefined ? sink(effect$, state$) : sink.byTag.sink(effect$.ofTag(sink.byTag.tags), state$))),
+  )
+
+export const fromNetwork = ({ toNetwork$ }: Routing, { network, beside, user, rejected }: NetworkSink): Observable<RaftEvent> => {
+  const outbound$ = toNetwork$.pipe(outbound())
+  return defer(() => network(beside === undefined ? outbound$ : merge(outbound$, beside.message$), user)).pipe(
+    filterMap((event) => {
+      if (beside?.takes(event) === true) return null
+      if (event._tag !== 'Rejected') return event
+      rejected(event)
+      return null
+    }),
+  )
+}
+
+export const fromStorage = ({ toDisk$, toSnapshots$, perform }: Routing, { storage }: StorageSink): Observable<RaftEvent> =>
+  merge(
+    toDisk$.pipe(
+      groupCommit(storage),
+      filterMap((answer) => {
+        if (answer._tag === 'Persisted') return answer
+        perform(answer) // Its write is done, so it waits for nothing.
+        return null
+      }),
+    ),
+    toSnapshots$.pipe(snapshotStore(storage.snapshots ?? noSnapshots, storage.checkSnapshot)),
+  )
+
+const keepsNone: StorageError = { _tag: 'StorageFailed', message: 'This storage keeps no snapshots: give the server one that does.' }
+const noSnapshots: SnapshotStorage = {
+  store: () => refuse(keepsNone),
+  read: () => refuse(keepsNone),
+  discard: () => EMPTY,
+}
