@@ -3,6 +3,7 @@ import jest from 'eslint-plugin-jest'
 import rxjs from 'eslint-plugin-rxjs-x'
 import { defineConfig, globalIgnores } from 'eslint/config'
 import tseslint from 'typescript-eslint'
+import { houseRules } from './tools/houseRules.js'
 
 export default defineConfig(
   globalIgnores(['dist/**', 'dist-*/**', 'docs-api/**', 'site/**', 'coverage/**', 'data/**', 'test/package/**', 'examples/nest/**']),
@@ -29,12 +30,12 @@ export default defineConfig(
       // There are no enums, and these rules would look at the types of all values.
       '@typescript-eslint/no-unsafe-enum-assignment': 'off',
       '@typescript-eslint/no-unsafe-enum-comparison': 'off',
-      'no-restricted-syntax': ['error', { selector: 'TSEnumDeclaration', message: 'Write a union of `_tag`s or of string literals.' }],
       // `interface Name extends t.TypeOf<typeof Name> {}` gives what a codec infers a name, by which declarations and errors call it.
       '@typescript-eslint/no-empty-object-type': ['error', { allowInterfaces: 'with-single-extends' }],
       eqeqeq: 'error',
     },
   },
+  houseRules,
   {
     files: ['{test,marbles}/**/*.ts'],
     extends: [jest.configs['flat/recommended']],

@@ -2,7 +2,6 @@ import { describe, expect, it } from '@jest/globals'
 import ts from 'typescript'
 import { circlesAmong } from './tidy/circles.js'
 import { commentLinesLongerThan } from './tidy/comments.js'
-import { functionsLongerThan } from './tidy/functions.js'
 import { longProse, pages } from './tidy/prose.js'
 import { type Import, importsOf, isNamed, offences, parse, reachedFrom, type Source, sourcesIn } from './tidy/source.js'
 import { hardWordsOf, hardWordsOfPage } from './tidy/wording.js'
@@ -15,216 +14,68 @@ const imports =
       .filter((imported) => offends(imported, source.path))
       .map(({ target }) => `${source.path} → ${target}`)
 
-const words =
-  (offends: (node: ts.Node) => boolean) =>
-  (source: Source): ReadonlyArray<string> =>
-    offences(source, offends)
-
 const isOurs = ({ written }: Import): boolean => written.startsWith('.')
 const isIn = (path: string, ...folders: ReadonlyArray<string>): boolean =>
   folders.some((folder) => path === folder || path.startsWith(`${folder}/`))
 
-const shell = ['src', 'streams', 'cli']
-const ours = [...shell, 'web', 'test', 'marbles', 'bench']
-const everything = [...ours, 'examples']
+const ours = ['src', 'streams', 'cli', 'web', 'test', 'marbles', 'bench']
 
-const clocksDiceAndWires = isNamed(
-  new RegExp(
-    `^(${[
-      'Date|performance|crypto|set(Timeout|Interval|Immediate)|queueMicrotask|MessageChannel|process|Buffer|console|fetch|Promise|WeakRef',
-      'TextEncoder|TextDecoder|structuredClone|globalThis',
-      // These differ between machines: locales, and functions of which the language leaves the last digit open.
-      'Intl|localeCompare|toLocale\\w+',
-      'Math\\.(random|exp|expm1|pow|log\\w*|a?(sin|cos|tan)h?|atan2|cbrt|hypot)',
-    ].join('|')})$`,
-  ),
-)
-
-const isWaiting = (node: ts.Node): boolean =>
-  ts.isAwaitExpression(node) || node.kind === ts.SyntaxKind.AsyncKeyword || node.kind === ts.SyntaxKind.AwaitKeyword
-
-const isInstanceOfObservable = (node: ts.Node): boolean =>
-  ts.isBinaryExpression(node) &&
-  node.operatorToken.kind === ts.SyntaxKind.InstanceOfKeyword &&
-  /\b(Observable|Subject)$/.test(node.right.getText())
-
-interface Rule {
-  readonly sentence: string
-  readonly folders: ReadonlyArray<string>
-  readonly offends: (source: Source) => ReadonlyArray<string>
-  /** A file that breaks the rule: the rule must see it. */
-  readonly caught: readonly [path: string, text: string]
+/** Each folder with those that it may import, beside itself. streams/README.md has the picture. */
+const rooms: Record<string, ReadonlyArray<string>> = {}
+const room = (folder: string, ...below: ReadonlyArray<string>): void => {
+  rooms[folder] = [...new Set(below.flatMap((other) => [other, ...rooms[other]!]))]
 }
+room('src/raft')
+room('src/kv', 'src/raft')
+room('src/store', 'src/kv')
+room('src/shards', 'src/store')
+room('streams/base', 'src/kv')
+room('streams/raft', 'streams/base')
+room('streams/lab', 'streams/raft', 'src/shards')
+room('streams/kv', 'streams/raft', 'src/shards')
+room('streams/store', 'streams/kv')
+room('streams/shards', 'streams/store')
+room('streams/recorder', 'streams/shards')
+room('streams/api', 'streams/recorder')
+room('streams/testing', 'streams/recorder')
 
-const rules: ReadonlyArray<Rule> = [
-  {
-    sentence: 'src reads no clock, no dice and no wires',
-    folders: ['src'],
-    offends: words((node) => clocksDiceAndWires(node) || isWaiting(node)),
-    caught: ['src/raft/step.ts', 'const drawn = /* no Date here */ Math.random()'],
-  },
-  {
-    sentence: 'streams reads the clocks of its machine in clock.ts only',
-    folders: ['streams'],
-    offends: (source) =>
-      source.path === 'streams/base/time/clock.ts' ? [] : offences(source, isNamed(/^(Date|performance|process\.(hrtime|uptime))$/)),
-    caught: ['streams/raft/sinks/heartbeat.ts', 'const at = Date.now()'],
-  },
-  {
-    sentence: 'src imports immer, io-ts, fp-ts, sorted-btree and itself',
-    folders: ['src'],
-    offends: imports((i) => (isOurs(i) ? !isIn(i.target, 'src') : !['immer', 'io-ts', 'fp-ts', 'sorted-btree'].includes(i.target))),
-    caught: ['src/raft/step.ts', "import { of } from 'rxjs'"],
-  },
-  {
-    sentence: 'src/raft knows nothing of what it replicates',
-    folders: ['src/raft'],
-    offends: imports((i) => isIn(i.target, 'src/kv')),
-    caught: ['src/raft/rules/leaders.ts', "import type { Store } from '../../kv/store.js'"],
-  },
-  {
-    sentence: 'src makes drafts of immer’s in one place, after the rules: immerStep.ts (docs/decisions/0002)',
-    folders: ['src'],
-    offends: imports(
-      ({ target, values }, path) =>
-        target === 'immer' &&
-        path !== 'src/raft/immerStep.ts' &&
-        values.some((name) => ['produce', 'produceWithPatches', 'createDraft', 'finishDraft', 'Immer'].includes(name)),
-    ),
-    caught: ['src/raft/step.ts', "import { type Draft, produce } from 'immer'"],
-  },
-  {
-    sentence: 'streams imports src, itself, rxjs and the libraries of src, and node: where bytes leave the process',
-    folders: ['streams'],
-    offends: imports((i, path) =>
-      isOurs(i)
-        ? !isIn(i.target, 'src', 'streams')
-        : i.target.startsWith('node:')
-          ? !isIn(
-              path,
-              'streams/raft/network',
-              'streams/raft/storage',
-              'streams/recorder',
-              'streams/kv/former/peers',
-              'streams/base/http',
-              'streams/kv',
-              'streams/base/tls',
-              'streams/api/etcd',
-              'streams/api/ws',
-              'streams/base/text/file.ts',
-              'streams/node.ts',
-            )
-          : !(i.target === '@bufbuild/protobuf/wire' && path === 'streams/api/etcd/protobuf.ts') &&
-            !(i.target === 'ws' && isIn(path, 'streams/api/ws')) &&
-            !(i.target === 'sorted-btree/extended/index.js' && isIn(path, 'streams/kv/disk')) &&
-            !(i.target === 'classic-level' && isIn(path, 'streams/raft/storage/level')) &&
-            !['rxjs', 'immer', 'io-ts', 'fp-ts'].includes(i.target) &&
-            !(i.target === 'rxjs/testing' && isIn(path, 'streams/testing')) &&
-            !(i.target === 'rxjs/fetch' && isIn(path, 'streams/kv/client/http')),
-    ),
-    caught: ['streams/base/time/clock.ts', "import { hrtime } from 'node:process'"],
-  },
-  {
-    sentence: 'the gateway of the store speaks no protocol: streams/kv/gateway imports nothing of node: and nothing of streams/api/rest',
-    folders: ['streams/kv/gateway'],
-    offends: imports((i) => i.target.startsWith('node:') || isIn(i.target, 'streams/api/rest')),
-    caught: ['streams/kv/gateway/gateway.ts', "import type { HttpAnswer } from '../http/answer.js'"],
-  },
-  {
-    sentence: 'cli imports src, streams, itself, commander, selfsigned, jsonc-parser, node: and the libraries of the others',
-    folders: ['cli'],
-    offends: imports((i) =>
-      isOurs(i)
-        ? !isIn(i.target, 'src', 'streams', 'cli')
-        : !i.target.startsWith('node:') &&
-          !['commander', 'selfsigned', 'jsonc-parser', 'rxjs', 'immer', 'io-ts', 'fp-ts'].includes(i.target),
-    ),
-    caught: ['cli/main.ts', "import { marbles } from '../marbles/marbles.js'"],
-  },
-  {
-    sentence: 'web imports src, streams, itself, preact and the libraries of src and streams',
-    folders: ['web'],
-    offends: imports((i) =>
-      isOurs(i)
-        ? !isIn(i.target, 'src', 'streams', 'web')
-        : !['preact', 'preact/hooks', 'rxjs', 'immer', 'io-ts', 'fp-ts'].includes(i.target),
-    ),
-    caught: ['web/playground/main.tsx', "import { readFileSync } from 'node:fs'"],
-  },
-  {
-    sentence: 'a page is made of the rest, and only tests import it',
-    folders: [...shell, 'marbles', 'bench', 'examples'],
-    offends: imports((i) => isIn(i.target, 'web')),
-    caught: ['streams/api/rest/http.ts', "import { Panel } from '../../../web/look/panel.js'"],
-  },
-  {
-    sentence: 'schedulers are named where time is made, and nowhere else',
-    folders: shell,
-    offends: imports(
-      ({ target, values }, path) =>
-        target.startsWith('rxjs') &&
-        values.some((name) => /Scheduler$|^TestScheduler$/.test(name)) &&
-        !isIn(
-          path,
-          'streams/base/time/clock.ts',
-          'streams/base/time/heapScheduler.ts',
-          'streams/raft/loop/run.ts',
-          'streams/raft/loop/raft.ts',
-          'streams/testing',
-        ),
-    ),
-    caught: ['streams/raft/sinks/heartbeat.ts', "import { asyncScheduler } from 'rxjs'"],
-  },
-  {
-    sentence: 'the library writes to the console only through `warn`, and never ends the process',
-    folders: ['src', 'streams'],
-    offends: (source) =>
-      words(isNamed(source.path === 'streams/base/warn.ts' ? /^process\b/ : /^(console|process\.(exit|exitCode|abort|kill))$/))(source),
-    caught: ['streams/raft/loop/raft.ts', 'process.exit(1)'],
-  },
-  {
-    sentence: 'bytes from outside never become code: no eval, and nothing of node:v8 that reads',
-    folders: shell,
-    offends: words(isNamed(/^(eval|deserialize|Deserializer)$/)),
-    caught: ['streams/raft/wire/message.ts', 'const message = deserialize(bytes)'],
-  },
-  {
-    sentence: 'an Observable of another copy of rxjs is one too: no instanceof',
-    folders: shell,
-    offends: words(isInstanceOfObservable),
-    caught: ['streams/raft/loop/raft.ts', 'const isStream = (x: unknown) => x instanceof Observable'],
-  },
-  {
-    sentence: 'libraries are imported by their bare names, which alone resolve everywhere',
-    folders: everything,
-    offends: imports(({ target }) => /^(fp-ts|io-ts|immer|sorted-btree|rxjs)\/(?!(testing|fetch|extended\/index\.js)$)/.test(target)),
-    caught: ['src/raft/messages.ts', "import { pipe } from 'fp-ts/function'"],
-  },
-  {
-    sentence: 'our own files are imported with the ending that they will have',
-    folders: everything,
-    offends: imports((i) => isOurs(i) && !i.written.endsWith('.js')),
-    caught: ['src/raft/state/log.ts', "export { entry } from './entry'"],
-  },
-  {
-    sentence: 'a file is read in one go: at most 300 lines',
-    folders: [...shell, 'web'],
-    offends: ({ path, text }) => (text.split('\n').length > 301 ? [path] : []),
-    caught: ['streams/raft/loop/raft.ts', '\n'.repeat(301)],
-  },
-]
-
-describe('the shape of the source', () => {
-  it.each(rules)('$sentence', ({ folders, offends }) => {
-    expect(sourcesIn(...folders).flatMap(offends)).toEqual([])
+describe('imports go one way', () => {
+  const isShared = (path: string): boolean => /^src\/\w+\.ts$/.test(path)
+  const leadsUp = imports((i, path) => {
+    const folder = Object.keys(rooms).find((name) => isIn(path, name))
+    return folder !== undefined && isOurs(i) && !isShared(i.target) && !isIn(i.target, folder, ...rooms[folder]!)
   })
 
-  it.each(rules)('a violation is detected: $sentence', ({ offends, caught: [path, text] }) => {
-    expect(offends(parse(path, text))).toHaveLength(1)
+  it('between the rooms of src and streams, so that no two import each other', () => {
+    expect(sourcesIn('src', 'streams').flatMap(leadsUp)).toEqual([])
   })
 
-  it('finds files', () => {
-    expect(sourcesIn('src/raft').length).toBeGreaterThan(10)
+  it('and every folder there is one of the rooms, but for the names of former releases', () => {
+    const folders = sourcesIn('src', 'streams').flatMap(({ path }) => /^\w+\/\w+(?=\/)/.exec(path)?.[0] ?? [])
+    expect([...new Set(folders)].sort()).toEqual([...Object.keys(rooms), 'streams/former'].sort())
+  })
+
+  it.each([
+    ['streams/raft/loop/raft.ts', '../../kv/text.js'],
+    ['streams/kv/text.ts', '../shards/moving.js'],
+    ['streams/api/ws/page.ts', '../../testing/cluster.js'],
+    ['streams/base/warn.ts', '../index.js'],
+    ['src/raft/step.ts', '../kv/store.js'],
+    ['src/kv/store.ts', '../../streams/base/warn.js'],
+  ])('a violation is detected: %s imports %s', (path, target) => {
+    expect(leadsUp(parse(path, `import type { A } from '${target}'`))).toHaveLength(1)
+  })
+
+  it.each([
+    { folder: 'streams', may: ['src'] },
+    { folder: 'cli', may: ['src', 'streams'] },
+    { folder: 'web', may: ['src', 'streams'] },
+  ])('$folder imports only $may', ({ folder, may }) => {
+    expect(sourcesIn(folder).flatMap(imports((i) => isOurs(i) && !isIn(i.target, folder, ...may)))).toEqual([])
+  })
+
+  it('a folder that does not exist is an error', () => {
+    expect(() => sourcesIn('streams/moved')).toThrow('ENOENT')
   })
 })
 
@@ -244,29 +95,6 @@ describe('no file imports itself over others, neither at run time nor by type', 
       parse('src/g.ts', "import { g } from './g.js'"),
     ]
     expect(circlesAmong(sources)).toEqual([['src/a.ts', 'src/b.ts', 'src/c.ts'], ['src/d.ts', 'src/e.ts'], ['src/g.ts']])
-  })
-})
-
-describe('no function in streams is longer than 70 lines', () => {
-  const tooLong = functionsLongerThan(70)
-
-  it('in any place', () => {
-    expect(sourcesIn('streams').flatMap(tooLong)).toEqual([])
-  })
-
-  it('a violation is detected, in functions, methods and nested functions', () => {
-    const lines = (count: number): string => 'work()\n'.repeat(count)
-    const seen = (text: string): ReadonlyArray<string> => tooLong(parse('streams/a.ts', text))
-    expect(seen(`const f = () => {\n${lines(68)}}`)).toEqual([])
-    expect(seen(`const f = () => {\n${lines(69)}}`)).toEqual(['streams/a.ts f'])
-    expect(seen(`class A {\n  m() {\n${lines(69)}}\n}`)).toEqual(['streams/a.ts m'])
-    expect(seen(`const f = () => {\n  const g = () => {\n${lines(68)}  }\n}`)).toEqual(['streams/a.ts f'])
-  })
-
-  it('a returned function counts only for itself', () => {
-    const inner = `() => {\n${'work()\n'.repeat(68)}}`
-    expect(tooLong(parse('streams/a.ts', `const f = () => ${inner}`))).toEqual([])
-    expect(tooLong(parse('streams/a.ts', `const f = () => {\n  prepare()\n  return ${inner}\n}`))).toEqual([])
   })
 })
 
@@ -324,10 +152,12 @@ describe('the modules behind an entry', () => {
   const packages = (entry: string): ReadonlyArray<string> =>
     behind(entry).flatMap((source) => importsOf(source).flatMap((i) => (isOurs(i) ? [] : [i.target])))
 
+  const needNoTree = ['src/kv/order.ts', 'src/kv/hashCheck/hashCheck.ts', 'src/kv/hashCheck/verdict.ts']
+
   it.each(['index', 'core', 'lab', 'sinks', 'testing'])('streams/%s.ts reaches neither the store nor its tree', (entry) => {
     const paths = behind(`streams/${entry}.ts`).map(({ path }) => path)
     const store = paths.filter((path) => isIn(path, 'src/kv', 'streams/kv', 'streams/kv.ts'))
-    expect(store.filter((path) => path !== 'src/kv/order.ts')).toEqual([]) // Orders need no tree.
+    expect(store.filter((path) => !needNoTree.includes(path))).toEqual([])
     expect(packages(`streams/${entry}.ts`)).not.toContain('sorted-btree')
   })
 

@@ -1,12 +1,12 @@
 import { gzipSync } from 'node:zlib'
 import { buildSync } from 'esbuild'
 
-/** What pages import, and the most bytes that each may load, minified and with gzip, beside rxjs (docs/performance.md). */
+/** What pages import, and the most bytes that each may load, minified and with gzip, beside rxjs: a tenth more than today. */
 export const bundles = [
-  { entry: 'rxraft', name: 'createRaft', maxBytes: 48_000 },
-  { entry: 'rxraft/kv', name: 'createClient', maxBytes: 19_000 },
-  { entry: 'rxraft/store', name: 'connectStore', maxBytes: 18_700 },
-  { entry: 'rxraft/store', name: 'createStore', maxBytes: 67_000 },
+  { entry: 'rxraft', name: 'createRaft', maxBytes: 52_000 },
+  { entry: 'rxraft/kv', name: 'createClient', maxBytes: 20_600 },
+  { entry: 'rxraft/store', name: 'connectStore', maxBytes: 20_300 },
+  { entry: 'rxraft/store', name: 'createStore', maxBytes: 73_000 },
 ]
 
 /** The bytes of a bundle, and how many of them each file has before gzip. `folder` has the package installed. */

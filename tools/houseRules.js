@@ -1,0 +1,119 @@
+/*
+ * The rules of the house that ESLint can check in one file (CONTRIBUTING.md). Those that need the whole tree, such as
+ * the order of the rooms, are in test/tidy.test.ts.
+ *
+ * A later block replaces the list of an earlier one for the same rule, so each block names all that holds there.
+ */
+
+const files = (...folders) => folders.map((folder) => (folder.endsWith('.ts') ? folder : `${folder}/**/*.{ts,tsx}`))
+
+// Imports
+
+const everywhere = [
+  {
+    regex: String.raw`^(fp-ts|io-ts|immer|sorted-btree|rxjs)/(?!(testing|fetch|extended/index\.js)$)`,
+    message: 'Import a library by its bare name: nothing else resolves in Node and in bundlers alike.',
+  },
+  { regex: String.raw`^\..*(?<!\.js)$`, message: 'Import our own files with the ending .js.' },
+]
+
+const onlyPackages = (...names) => ({
+  regex: String.raw`^(?!\.|(${names.join('|')})$)`,
+  message: `This folder may import only ${names.join(', ')}.`,
+})
+
+const noDrafts = {
+  regex: '^immer$',
+  importNames: ['produce', 'produceWithPatches', 'createDraft', 'finishDraft', 'Immer'],
+  allowTypeImports: true,
+  message: 'src makes drafts in one place, after the rules: immerStep.ts.',
+}
+
+const noSchedulers = {
+  regex: '^rxjs',
+  importNamePattern: 'Scheduler$',
+  allowTypeImports: true,
+  message: 'Take the scheduler as an option, so that a test can pass virtual time.',
+}
+
+const pure = ['immer', 'io-ts', 'fp-ts', 'sorted-btree']
+const reactive = ['rxjs', 'immer', 'io-ts', 'fp-ts']
+const node = [...reactive, 'node:.*']
+
+const imports = (folders, ...patterns) => ({
+  files: files(...folders),
+  rules: { 'no-restricted-imports': ['error', { patterns: [...everywhere, ...patterns] }] },
+})
+
+const importRules = [
+  imports(['test', 'marbles', 'bench', 'examples']),
+  imports(['src'], onlyPackages(...pure), noDrafts),
+  imports(['src/raft/immerStep.ts'], onlyPackages(...pure)),
+  imports(['streams'], onlyPackages(...reactive), noSchedulers),
+  // Node's modules are used only where bytes leave the process.
+  imports(
+    ['streams/base/{http,tls}', 'streams/base/text/file.ts', 'streams/raft/{network,storage}', 'streams/{kv,api,recorder}'],
+    onlyPackages(...node),
+    noSchedulers,
+  ),
+  imports(['streams/shards/recovery', 'streams/node.ts'], onlyPackages(...node), noSchedulers),
+  imports(['streams/kv/gateway'], onlyPackages(...reactive), noSchedulers), // It speaks no protocol.
+  imports(['streams/kv/client/http'], onlyPackages(...node, 'rxjs/fetch'), noSchedulers),
+  imports(['streams/kv/disk'], onlyPackages(...node, 'lmdb', 'sorted-btree/extended/index.js'), noSchedulers),
+  imports(['streams/raft/storage/level'], onlyPackages(...node, 'classic-level'), noSchedulers),
+  imports(['streams/api/etcd/protobuf.ts'], onlyPackages(...node, '@bufbuild/protobuf/wire'), noSchedulers),
+  imports(['streams/api/ws'], onlyPackages(...node, 'ws'), noSchedulers),
+  imports(['streams/base/time'], onlyPackages(...reactive)),
+  imports(['streams/testing'], onlyPackages(...reactive, 'rxjs/testing')),
+  imports(['cli'], onlyPackages(...node, 'commander', 'selfsigned', 'jsonc-parser'), noSchedulers),
+  imports(['web'], onlyPackages(...reactive, 'preact', 'preact/hooks')),
+]
+
+// Syntax
+
+const named = (names, message) => ({ selector: `Identifier[name=/^(${names})$/]`, message })
+const member = (object, names, message) => ({ selector: `MemberExpression[object.name=${object}][property.name=/^(${names})$/]`, message })
+
+const noEnums = { selector: 'TSEnumDeclaration', message: 'Write a union of `_tag`s or of string literals.' }
+
+const published = [
+  noEnums,
+  named('eval|deserialize|Deserializer', 'Bytes from outside never become code.'),
+  {
+    selector: 'BinaryExpression[operator=instanceof][right.name=/^(Observable|Subject)$/]',
+    message: 'An Observable of another copy of rxjs is one too: use isObservable.',
+  },
+]
+
+const impure = 'src is pure: it reads no clock, no random numbers and no input, and it does not wait.'
+const differs = 'This differs between machines, so replicas would differ.'
+const purity = [
+  named('Date|performance|crypto|set(Timeout|Interval|Immediate)|queueMicrotask|MessageChannel|process|Buffer|console|fetch', impure),
+  named('Promise|WeakRef|TextEncoder|TextDecoder|structuredClone|globalThis', impure),
+  member('Math', 'random', impure),
+  { selector: 'AwaitExpression, [async=true], ForOfStatement[await=true]', message: impure },
+  named(String.raw`Intl|localeCompare|toLocale\w+`, differs),
+  member('Math', String.raw`exp|expm1|pow|log\w*|a?(sin|cos|tan)h?|atan2|cbrt|hypot`, differs),
+]
+
+const clock = 'The clocks of the machine are read in base/time/clock.ts only.'
+const noClock = [named('Date|performance', clock), member('process', 'hrtime|uptime', clock)]
+const noConsole = named('console', 'The library writes to the console through `warn` only.')
+const noExit = member('process', 'exit|exitCode|abort|kill', 'The library never ends the process.')
+
+const syntax = (folders, ...selectors) => ({ files: files(...folders), rules: { 'no-restricted-syntax': ['error', ...selectors] } })
+
+const syntaxRules = [
+  syntax(['web', 'test', 'marbles', 'bench', 'examples'], noEnums),
+  syntax(['cli'], ...published),
+  syntax(['src'], ...published, ...purity),
+  syntax(['streams'], ...published, ...noClock, noConsole, noExit),
+  syntax(['streams/base/time/clock.ts'], ...published, noConsole, noExit),
+  syntax(['streams/base/warn.ts'], ...published, ...noClock, noExit),
+]
+
+const lengthRules = [
+  { files: files('streams'), rules: { 'max-lines-per-function': ['error', { max: 70, skipBlankLines: true, skipComments: true }] } },
+]
+
+export const houseRules = [...importRules, ...syntaxRules, ...lengthRules]
