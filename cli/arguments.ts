@@ -11,12 +11,12 @@ const isUtf8In = (file: string): boolean => {
   }
 }
 
-type Texts = ReadonlyArray<readonly [place: string, text: string]>
+type Texts = ReadonlyArray<readonly [source: string, text: string]>
 
 /** Node writes U+FFFD for bytes that are not UTF-8. A text may also have that character itself. */
 const misread = (texts: Texts, file: string): string | undefined => {
-  const [place] = texts.find(([, text]) => text.includes('\uFFFD')) ?? []
-  return place !== undefined && isUtf8In(file) ? undefined : place
+  const [source] = texts.find(([, text]) => text.includes('\uFFFD')) ?? []
+  return source !== undefined && isUtf8In(file) ? undefined : source
 }
 
 /**
@@ -26,8 +26,8 @@ const misread = (texts: Texts, file: string): string | undefined => {
 export const notUtf8 = (argv: ReadonlyArray<string>, env: NodeJS.ProcessEnv): Outcome | null => {
   const args: Texts = argv.map((text, i) => [`argument ${i + 1}`, text])
   const settings: Texts = Object.entries(env).flatMap(([name, text = '']) => (name.startsWith('RXRAFT_') ? [[name, text]] : []))
-  const place = misread(args, '/proc/self/cmdline') ?? misread(settings, '/proc/self/environ')
-  return place === undefined
+  const source = misread(args, '/proc/self/cmdline') ?? misread(settings, '/proc/self/environ')
+  return source === undefined
     ? null
-    : usage('NotUtf8', `${place} is not UTF-8: convert it. A value of any bytes can come from stdin: rxraft put KEY - <FILE`)
+    : usage('NotUtf8', `${source} is not UTF-8: convert it. A value of any bytes can come from stdin: rxraft put KEY - <FILE`)
 }

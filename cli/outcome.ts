@@ -31,7 +31,7 @@ export const unansweredCode = 5
 
 const exitCodes: Readonly<Record<Exclude<Outcome['_tag'], 'Done'>, number>> = { Refused: 1, Usage: 2, Unknown: unknownCode }
 
-/** The refusals that scripts must tell from others: there is no such key, and no server can answer now. */
+/** The refusals that scripts must distinguish from others: there is no such key, and no server can answer now. */
 const codesOfRefusals: Readonly<Partial<Record<string, number>>> = {
   NotFound: 4,
   Unavailable: unansweredCode,

@@ -47,7 +47,7 @@ export const run = async (
   }
 }
 
-/** A mistake that is a command of etcdctl is told our name for it. */
+/** If the unknown command is one of etcdctl, the message gives our name for it. */
 const named = (outcome: Outcome, argv: ReadonlyArray<string>): Outcome => {
   const hint = outcome._tag === 'Usage' ? nameHere(argv) : null
   return outcome._tag === 'Done' || hint === null ? outcome : { ...outcome, message: `${outcome.message}\n${hint}` }

@@ -17,7 +17,7 @@ const todos = slice({
       (draft: Todo[], { id, text }) => {
         draft.push({ id, text, done: false })
       },
-      { prepare: (text: string) => ({ id: crypto.randomUUID(), text }) }, // dice belong here: it runs once
+      { prepare: (text: string) => ({ id: crypto.randomUUID(), text }) }, // random numbers belong here: it runs once
     ),
     toggled: reducer(t.string, (draft: Todo[], id) => {
       for (const todo of draft) if (todo.id === id) todo.done = !todo.done

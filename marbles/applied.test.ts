@@ -80,8 +80,8 @@ describe('applied', () => {
     effect$.next(apply(4))
     seen.push('called')
     scheduler.runUntil(0)
-    const turns = ['tap 1', 'settle 1 undefined', 'tap 2', 'settle 2 undefined', '> Applied 2', 'tap 3', 'settle 3 undefined']
-    expect(seen).toEqual(['called', ...turns, 'tap 4', 'settle 4 undefined', '> Applied 4'])
+    const order = ['tap 1', 'settle 1 undefined', 'tap 2', 'settle 2 undefined', '> Applied 2', 'tap 3', 'settle 3 undefined']
+    expect(seen).toEqual(['called', ...order, 'tap 4', 'settle 4 undefined', '> Applied 4'])
   })
 
   it('hands over nothing within the call that caused it', () => {
@@ -163,7 +163,7 @@ describe('applied', () => {
   })
 
   it('hands over at most `maxAppliesPerTurn` commands, then lets others have a turn', () => {
-    const turns = (maxAppliesPerTurn: number): ReadonlyArray<string> => {
+    const order = (maxAppliesPerTurn: number): ReadonlyArray<string> => {
       const scheduler = new VirtualScheduler()
       const effect$ = new Subject<Effect>()
       const seen: string[] = []
@@ -176,9 +176,9 @@ describe('applied', () => {
       scheduler.runUntil(0)
       return seen
     }
-    expect(turns(4)).toEqual(['1', '2', '3', '4', 'Applied 4', 'other'])
-    expect(turns(3)).toEqual(['1', '2', '3', 'Applied 3', 'other', '4', 'Applied 4'])
-    expect(turns(1)).toEqual(['1', 'Applied 1', 'other', '2', 'Applied 2', '3', 'Applied 3', '4', 'Applied 4'])
+    expect(order(4)).toEqual(['1', '2', '3', '4', 'Applied 4', 'other'])
+    expect(order(3)).toEqual(['1', '2', '3', 'Applied 3', 'other', '4', 'Applied 4'])
+    expect(order(1)).toEqual(['1', 'Applied 1', 'other', '2', 'Applied 2', '3', 'Applied 3', '4', 'Applied 4'])
   })
 
   marbles('passes an error of its effects on', ({ hot, scheduler, expectObservable }) => {

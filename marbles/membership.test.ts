@@ -77,11 +77,11 @@ describe('membership', () => {
     const state = '  l--a-A----u----b-C----'
     const effect = ' ---e-----------f------'
     const event = '  --m-------p-----------'
-    const told = '   -----(Ac)-(du)---(C|)-'
+    const reported = '   -----(Ac)-(du)---(C|)-'
     const operators = membership({ scheduler, catchUpTimeoutMs: 50 })
     const state$ = replayed(hot(state, states))
     expectObservable(operators.sink(hot(effect, effects), state$)).toBe(event, { m: adding, p: promoting })
-    hot(request).subscribe(() => expectObservable(operators.changeMembership(add)).toBe(told, stages))
+    hot(request).subscribe(() => expectObservable(operators.changeMembership(add)).toBe(reported, stages))
   })
 
   marbles('gives up when a new server receives nothing for too long', ({ hot, scheduler, expectObservable }) => {

@@ -47,16 +47,19 @@ describe('memoryNetwork', () => {
 
   marbles('delivers nothing within the call that sent it', ({ cold, hot, scheduler, expectObservable }) => {
     const network = memoryNetwork({ scheduler })
-    const story: string[] = []
-    const message$ = hot('--(ab)', sent).pipe(tap(({ _tag }) => story.push(`calling ${_tag}`)))
-    expectObservable(join(network.join('n2'), cold<Message>('-')).pipe(tap(() => story.push('delivered')))).toBe('--(ab)', arrived)
+    const timeline: string[] = []
+    const message$ = hot('--(ab)', sent).pipe(tap(({ _tag }) => timeline.push(`calling ${_tag}`)))
+    expectObservable(join(network.join('n2'), cold<Message>('-')).pipe(tap(() => timeline.push('delivered')))).toBe('--(ab)', arrived)
     expectObservable(join(network.join('n1'), message$)).toBe('-')
-    scheduler.schedule(() => expect(story).toEqual(['calling RequestVoteReply', 'calling RequestVoteReply', 'delivered', 'delivered']), 9)
+    scheduler.schedule(
+      () => expect(timeline).toEqual(['calling RequestVoteReply', 'calling RequestVoteReply', 'delivered', 'delivered']),
+      9,
+    )
   })
 
   marbles('takes its time, and a slow message delays those behind it', ({ cold, hot, scheduler, expectObservable }) => {
-    const dice = [0.99, 0, 0.5]
-    const network = memoryNetwork({ scheduler, delayMs: { min: 2, max: 6 }, random: () => dice.shift() ?? 0 })
+    const draws = [0.99, 0, 0.5]
+    const network = memoryNetwork({ scheduler, delayMs: { min: 2, max: 6 }, random: () => draws.shift() ?? 0 })
     const message$ = hot('--a-b-----c--', sent) // a takes 6 ms, b would take 2, c takes 4
     const atN2 = '        --------(ab)--c--'
     expectObservable(join(network.join('n2'), cold<Message>('-'))).toBe(atN2, arrived)
@@ -64,8 +67,8 @@ describe('memoryNetwork', () => {
   })
 
   marbles('lets messages overtake each other if `reordering` is set', ({ cold, hot, scheduler, expectObservable }) => {
-    const dice = [0, 0.5, 0.9] // a is held back, for 3 of 1 to 5 ms; b is not
-    const network = memoryNetwork({ scheduler, reordering: 0.1, delayMs: { min: 5, max: 5 }, random: () => dice.shift() ?? 0.9 })
+    const draws = [0, 0.5, 0.9] // a is held back, for 3 of 1 to 5 ms; b is not
+    const network = memoryNetwork({ scheduler, reordering: 0.1, delayMs: { min: 5, max: 5 }, random: () => draws.shift() ?? 0.9 })
     const message$ = hot('--ab---------', sent)
     const atN2 = '        --------b-a--'
     expectObservable(join(network.join('n2'), cold<Message>('-'))).toBe(atN2, arrived)
@@ -74,8 +77,8 @@ describe('memoryNetwork', () => {
   })
 
   marbles('loses and doubles messages by the dice, without a word', ({ cold, hot, scheduler, expectObservable }) => {
-    const dice = [0, /* b: */ 0.5, 0, /* c: */ 0.5, 0.5]
-    const network = memoryNetwork({ scheduler, loss: 0.1, duplication: 0.2, random: () => dice.shift()! })
+    const draws = [0, /* b: */ 0.5, 0, /* c: */ 0.5, 0.5]
+    const network = memoryNetwork({ scheduler, loss: 0.1, duplication: 0.2, random: () => draws.shift()! })
     const message$ = hot('--a--b---c--', sent)
     const atN2 = '        -----(bb)c--'
     expectObservable(join(network.join('n2'), cold<Message>('-'))).toBe(atN2, arrived)
@@ -84,10 +87,10 @@ describe('memoryNetwork', () => {
   })
 
   marbles(
-    'loses messages that meet a cut, under way or at the start, and none after it has healed',
+    'loses messages that meet a cut, in flight or at the start, and none after it has healed',
     ({ cold, hot, scheduler, expectObservable }) => {
       const network = memoryNetwork({ scheduler, delayMs: { min: 2, max: 2 } })
-      const message$ = hot('--a-b--c--', sent) // a is under way when the link is cut
+      const message$ = hot('--a-b--c--', sent) // a is in flight when the link is cut
       const atN2 = '        ---------c'
       scheduler.schedule(() => network.cut('n1', 'n2'), 3)
       scheduler.schedule(() => network.heal(), 6)

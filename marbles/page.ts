@@ -2,7 +2,7 @@ import type { PlayedFile } from './files.js'
 import { pictureOf } from '../streams/testing/picture/played.js'
 
 /** The name of the picture of a scenario: `elections-1.svg`. */
-const pictureName = (file: string, place: number): string => `${file}-${place + 1}.svg`
+const pictureName = (file: string, position: number): string => `${file}-${position + 1}.svg`
 
 /** The chapters of docs/raft-in-marbles.md: files with scenarios of a cluster. */
 const chapters: Readonly<Record<string, string>> = {
@@ -66,13 +66,13 @@ const pageOf = (files: ReadonlyArray<PlayedFile>): string =>
       const { played } = files.find((file) => file.name === name)!
       return [
         `## ${title}\n`,
-        ...played.map(({ scenario: { title, section, story, rows } }, place) => {
+        ...played.map(({ scenario: { title, section, description, rows } }, position) => {
           const width = Math.max(...rows.map((row) => row.name.length)) + 2
           const lines = rows.flatMap((row) => [...(row.name === 'time' ? [''] : []), `${row.name.padEnd(width)}${row.text}`.trimEnd()])
           return [
             `### ${title}\n`,
-            `${story}\n`,
-            `![${title}](marbles/${pictureName(name, place)})\n`,
+            `${description}\n`,
+            `![${title}](marbles/${pictureName(name, position)})\n`,
             `<details><summary>${section}, as text</summary>\n`,
             `\`\`\`text\n${lines.join('\n')}\n\`\`\`\n`,
             '</details>\n',
@@ -89,5 +89,7 @@ export const documents = (files: ReadonlyArray<PlayedFile>): ReadonlyMap<string,
     ['raft-in-marbles.md', pageOf(files)],
     ...files
       .filter(({ name }) => name in chapters)
-      .flatMap(({ name, played }) => played.map((one, place): [string, string] => [`marbles/${pictureName(name, place)}`, pictureOf(one)])),
+      .flatMap(({ name, played }) =>
+        played.map((one, position): [string, string] => [`marbles/${pictureName(name, position)}`, pictureOf(one)]),
+      ),
   ])

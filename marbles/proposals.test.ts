@@ -50,7 +50,7 @@ describe('proposals', () => {
   const forwards = { maxCommands: 9, maxBytes: 9 }
   const following$ = merge(of(followerOf('n2')), NEVER)
 
-  marbles('a follower has one batch under way, and gathers the next meanwhile', ({ hot, scheduler, expectObservable }) => {
+  marbles('a follower has one batch in flight, and gathers the next meanwhile', ({ hot, scheduler, expectObservable }) => {
     const propose = '--(ab)--c--d-------'
     const events = ' --p---------q------'
     const answers = '------------A-----B'
@@ -63,11 +63,11 @@ describe('proposals', () => {
   marbles('a follower may apply a command before the leader says where it stands', ({ hot, scheduler, expectObservable }) => {
     const results = '-----r--'
     const answers = '-------A'
-    const story = '  -------(aci|)'
+    const progress = '  -------(aci|)'
     const result$ = hot<Result<string>>(results, { r: { _tag: 'Applied', index: logIndex(2), term: term(1), result: 'X' } })
     const clients = proposals<string>({ ...options(scheduler), result$, forwards })
     clients.sink(hot(answers, { A: appended(1, 2, 1) }), following$).subscribe()
-    expectObservable(clients.propose(bytes('x'))).toBe(story, {
+    expectObservable(clients.propose(bytes('x'))).toBe(progress, {
       a: { _tag: 'Appended', index: 2, term: 1 },
       c: { _tag: 'Committed', index: 2 },
       i: { _tag: 'Applied', index: 2, result: 'X' },
@@ -77,11 +77,11 @@ describe('proposals', () => {
   marbles('of a command inside a snapshot the result is unknown', ({ hot, scheduler, expectObservable }) => {
     const results = '-----r--'
     const answers = '-------A'
-    const story = '  -------(au|)'
+    const progress = '  -------(au|)'
     const result$ = hot<Result<string>>(results, { r: { _tag: 'Restored', index: logIndex(2) } })
     const clients = proposals<string>({ ...options(scheduler), result$, forwards })
     clients.sink(hot(answers, { A: appended(1, 2, 1) }), following$).subscribe()
-    expectObservable(clients.propose(bytes('x'))).toBe(story, {
+    expectObservable(clients.propose(bytes('x'))).toBe(progress, {
       a: { _tag: 'Appended', index: 2, term: 1 },
       u: { _tag: 'Indeterminate', index: 2 },
     })
@@ -89,10 +89,10 @@ describe('proposals', () => {
 
   marbles('without an answer of the leader the outcome is unknown', ({ hot, scheduler, expectObservable }) => {
     const answers = '-------U'
-    const story = '  -------(u|)'
+    const progress = '  -------(u|)'
     const clients = proposals(options(scheduler, { forwards }))
     clients.sink(hot(answers, { U: { _tag: 'Unanswered', request: 1 } }), following$).subscribe()
-    expectObservable(clients.propose(bytes('x'))).toBe(story, { u: { _tag: 'Indeterminate', index: null } })
+    expectObservable(clients.propose(bytes('x'))).toBe(progress, { u: { _tag: 'Indeterminate', index: null } })
   })
 
   marbles('is silent where no client proposes', ({ cold, scheduler, expectObservable }) => {
@@ -116,7 +116,7 @@ describe('proposals', () => {
 
   marbles('tells the story of a command: appended, committed when it is on disk, applied', ({ cold, scheduler, expectObservable }) => {
     const disk = ' --|'
-    const story = '----------a-(ci|)'
+    const progress = '----------a-(ci|)'
     const machine = applied<Uint8Array, string>({
       stateMachine: map(({ index, command }) => ({ index, result: `${command.length} bytes` })),
       decode: (command) => command,
@@ -132,9 +132,9 @@ describe('proposals', () => {
       scheduler,
       maxEffectsPerTurn: 99,
     }).subscribe()
-    const story$ = new Subject<ProposalEvent<string>>()
-    scheduler.schedule(() => clients.propose(bytes('hello')).subscribe(story$), 10)
-    expectObservable(story$).toBe(story, {
+    const progress$ = new Subject<ProposalEvent<string>>()
+    scheduler.schedule(() => clients.propose(bytes('hello')).subscribe(progress$), 10)
+    expectObservable(progress$).toBe(progress, {
       a: { _tag: 'Appended', index: 2, term: 1 },
       c: { _tag: 'Committed', index: 2 },
       i: { _tag: 'Applied', index: 2, result: '5 bytes' },

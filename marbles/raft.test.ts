@@ -239,11 +239,11 @@ describe('raft', () => {
 
   it("the network's input never fails, whatever the disk does", () => {
     const scheduler = new VirtualScheduler()
-    const told: string[] = []
-    const network: Network = (message$) => new Observable(() => message$.subscribe({ error: () => told.push('network') }))
+    const emitted: string[] = []
+    const network: Network = (message$) => new Observable(() => message$.subscribe({ error: () => emitted.push('network') }))
     const storage = { write: () => throwError(() => new Error('EIO')), maxWaitingSends: 9 }
-    raft(newServer('n1'), options(scheduler, { network, storage })).subscribe({ error: () => told.push('server') })
+    raft(newServer('n1'), options(scheduler, { network, storage })).subscribe({ error: () => emitted.push('server') })
     scheduler.runUntil(9)
-    expect(told).toEqual(['server'])
+    expect(emitted).toEqual(['server'])
   })
 })

@@ -18,8 +18,8 @@ const maxEffectsPerTurn = 1_024
 
 const steps = { a: timedOut(1), b: heartbeatDue(1), s: heartbeatDue(7) }
 /** The effects of a, its write and b, in order. */
-const story = ['persist #1 T1 vote n1', 'ArmElectionTimer 2', 'persist #2 entries 1… [1]', 'ArmHeartbeat 1', 'ArmHeartbeat 2']
-const number = (effect: Effect): string => String(story.indexOf(printEffect(effect)) + 1)
+const timeline = ['persist #1 T1 vote n1', 'ArmElectionTimer 2', 'persist #2 entries 1… [1]', 'ArmHeartbeat 1', 'ArmHeartbeat 2']
+const number = (effect: Effect): string => String(timeline.indexOf(printEffect(effect)) + 1)
 const acknowledge = (effect: Effect, answer$: Subject<RaftEvent>): void => {
   if (effect._tag === 'Persist' && effect.seq === 1) answer$.next(persistedEvent(1))
 }

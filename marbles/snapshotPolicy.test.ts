@@ -141,7 +141,7 @@ describe('snapshotPolicy', () => {
     })
   })
 
-  marbles('unsubscribing cancels the one under way', ({ hot, cold, scheduler, expectObservable, expectSubscriptions }) => {
+  marbles('unsubscribing cancels the one in flight', ({ hot, cold, scheduler, expectObservable, expectSubscriptions }) => {
     const taking$ = cold<Snapshot>('------s')
     const state$ = new ReplaySubject<Server>(1)
     const log = snapshotPolicy(options(scheduler, { take: () => taking$ }))
@@ -158,8 +158,8 @@ describe('snapshotPolicy', () => {
     expect(offer(1)).toBe('NotGiven')
     state$.next(applied(3, 2))
     expect(offer(3)).toBe('NotGiven')
-    const told: RaftEvent[] = []
-    const running = log.sink(noEffect$, state$).subscribe((event) => told.push(event))
+    const emitted: RaftEvent[] = []
+    const running = log.sink(noEffect$, state$).subscribe((event) => emitted.push(event))
     expect([4, 2.5, NaN, 2, 1, 3].map(offer)).toEqual(['NotGiven', 'NotGiven', 'NotGiven', 'NotNewer', 'NotNewer', 'Taking'])
     state$.next(applied(3, 2, { taking: held }))
     expect([4, 2, 3].map(offer)).toEqual(['NotGiven', 'NotNewer', 'Busy'])
@@ -167,6 +167,6 @@ describe('snapshotPolicy', () => {
     expect([2, 3].map(offer)).toEqual(['NotNewer', 'NotGiven'])
     running.unsubscribe()
     expect(offer(3)).toBe('NotGiven')
-    expect(told).toEqual([taken(3)])
+    expect(emitted).toEqual([taken(3)])
   })
 })

@@ -16,7 +16,7 @@ export interface Question extends ExchangeRequest {
 }
 
 /**
- * Asks one server after another until one has an answer, for at most `timeoutMs`. `read` turns the answer into an
+ * Asks one server after another until one has an answer, for at most `timeoutMs`. `read` converts the answer into an
  * outcome.
  */
 export const asking = (

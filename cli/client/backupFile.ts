@@ -60,7 +60,7 @@ export const backupFrom = async (
       if (isWhole) parts.push(...store.right.shard.given)
     }
   } catch (error) {
-    return either.left(withoutRoom(name, scratch, error))
+    return either.left(withoutSpace(name, scratch, error))
   }
   const framing = groups.length === 1 ? 0 : header.length + groups.length * lengthBytes
   return either.right({ groups, bytes: groups.reduce((sum, { bytes }) => sum + bytes.size, framing) })
@@ -98,7 +98,7 @@ const sourceIn = (name: string, file: LargeBytes): Source => {
   return { name, isWhole, read: () => Promise.resolve(isWhole ? next() : either.right(file)) }
 }
 
-export const withoutRoom = (name: string, { folder }: Scratch, error: unknown): Outcome =>
+export const withoutSpace = (name: string, { folder }: Scratch, error: unknown): Outcome =>
   refused(
     'Unreadable',
     `${name} could not be read to its end (${messageOf(error)}). A large backup needs room in ${folder}: check that disk.`,

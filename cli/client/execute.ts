@@ -3,7 +3,7 @@ import type { KvAnswer, KvCommand } from '../../src/kv/index.js'
 import type { Client, KvReadOptions } from '../../streams/kv.js'
 import { type Answer, answerIn, expecting } from '../../streams/kv/client/asking.js'
 
-/** Carries out a command that has no method of its own. Rejects with a `ClientError`, as the methods do. */
+/** Executes a command that has no method of its own. Rejects with a `ClientError`, as the methods do. */
 export const execute = <Tag extends KvAnswer['_tag']>(
   client: Client,
   command: KvCommand,

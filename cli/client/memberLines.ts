@@ -26,7 +26,7 @@ const ids = t.readonlyArray(t.string)
 
 const aStep = t.keyof({ Wanted: null, Ready: null, Member: null, Left: null, Given: null, Held: null })
 
-/** A line of the answer to a change. In a sharded store, its groups tell their steps. */
+/** A line of the answer to a change. In a sharded store, its groups report their steps. */
 export const Stage = t.union([
   t.type({ stage: t.literal('Added'), ids }),
   t.intersection([

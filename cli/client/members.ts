@@ -35,14 +35,14 @@ export const changeMembers = ({ settings, json, io }: CommandCall, change: Membe
   return asking(settings, request, settings.timeoutMs ?? changeMs, (body) => follow(body, (line) => print(out, `${line}\n`)))
 }
 
-/** An empty line is a sign of life. */
-const follow = async (body: Readable, tell: (line: string) => Promise<void>): Promise<Outcome> => {
+/** An empty line is a keep-alive. */
+const follow = async (body: Readable, report: (line: string) => Promise<void>): Promise<Outcome> => {
   for await (const line of createInterface({ input: body })) {
     if (line === '') continue
     const stage = decoded(Stage, line)
     if (stage?.stage === 'Committed') return done(committed(stage), `${stageText(stage)}\n${memberTable(stage.members)}`)
     if (stage === null) return failed(shownBy, decoded(Problem, line))
-    await tell(stageText(stage))
+    await report(stageText(stage))
   }
   return failed(shownBy, null)
 }

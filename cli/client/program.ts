@@ -20,7 +20,7 @@ export const graceMs = 5_000
 const lookMs = 50
 
 /**
- * Runs a program with the inputs and outputs of this process. Emits its exit code once, as a shell tells it. After a
+ * Runs a program with the inputs and outputs of this process. Emits its exit code once, as a shell reports it. After a
  * signal it waits until everything that the program has started is gone too. Fails if the program cannot be started.
  */
 export const program = (

@@ -15,15 +15,15 @@ export interface Progress {
 /** A line for a terminal of this width: ` 42 % ██████░░░░  115,200 keys  12,340/s  17 s left`. */
 export const progressLine = (progress: Progress, columns: number): string => {
   const { done, part, elapsedMs } = progress
-  const figures = [
+  const metrics = [
     counted(done, 'key'),
     `${count((done * 1_000) / Math.max(elapsedMs, 1))}/s`,
     ...left(progress),
     ...repeated(progress),
   ].join('  ')
   const percent = part === null ? '' : `${String(Math.floor(part * 100)).padStart(3)} % `
-  const room = Math.min(40, columns - percent.length - figures.length - 3)
-  return `${percent}${part === null || room < 8 ? '' : `${bar(part, room)}  `}${figures}`.slice(0, Math.max(0, columns - 1))
+  const barWidth = Math.min(40, columns - percent.length - metrics.length - 3)
+  return `${percent}${part === null || barWidth < 8 ? '' : `${bar(part, barWidth)}  `}${metrics}`.slice(0, Math.max(0, columns - 1))
 }
 
 /** The same, without a terminal. */
@@ -49,13 +49,13 @@ const lineEveryMs = 10_000
 /** Shows progress on stderr. In a terminal it redraws one line; elsewhere it prints a line now and then. */
 export class ProgressReporter {
   private drawnAt = -Infinity
-  private toldStep = 0
+  private reportedStep = 0
 
   constructor(private readonly stderr: Io['stderr']) {}
 
-  tell(progress: Progress): void {
+  report(progress: Progress): void {
     const { stderr } = this
-    if (!stderr.isTTY) return this.tellLine(progress)
+    if (!stderr.isTTY) return this.reportLine(progress)
     if (progress.elapsedMs - this.drawnAt < drawEveryMs) return
     this.drawnAt = progress.elapsedMs
     stderr.write(`\r${progressLine(progress, stderr.columns)}\u001b[K`)
@@ -65,12 +65,12 @@ export class ProgressReporter {
     if (this.stderr.isTTY) this.stderr.write('\r\u001b[K')
   }
 
-  private tellLine(progress: Progress): void {
+  private reportLine(progress: Progress): void {
     const { part, elapsedMs } = progress
     const step = Math.floor(part === null ? elapsedMs / lineEveryMs : part / linePart)
-    // The summary tells the end.
-    if (step <= this.toldStep || (part ?? 0) >= 1) return
-    this.toldStep = step
+    // The summary reports the end.
+    if (step <= this.reportedStep || (part ?? 0) >= 1) return
+    this.reportedStep = step
     this.stderr.write(`${progressText(progress)}\n`)
   }
 }
@@ -81,6 +81,6 @@ export const longWork = (io: Pick<Io, 'stderr'>, work: string): ((reached: strin
 
 /** The same for the check of a store on the disk. */
 export const checkingStore = (io: Pick<Io, 'stderr'>): OnChecked => {
-  const tell = longWork(io, 'Checking the store')
-  return (rows) => tell(counted(rows, 'row'))
+  const report = longWork(io, 'Checking the store')
+  return (rows) => report(counted(rows, 'row'))
 }

@@ -49,7 +49,7 @@ export class Reading {
   }
 
   /**
-   * The part of the input whose keys are put when `done` lines are, from 0 to 1. Lines that are still under way do not
+   * The part of the input whose keys are put when `done` lines are, from 0 to 1. Lines that are still in flight do not
    * count.
    */
   part(done: number): number | null {

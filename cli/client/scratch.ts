@@ -18,7 +18,7 @@ import { longWork } from './progress.js'
 /** So many bytes of backups are read in the memory. As a store they take several times as much. */
 const memoryBytes = 32 << 20
 
-/** Runs `use` with room in `folder`, and gives the room back. */
+/** Runs `use` with scratch space in `folder`, and frees it afterwards. */
 export const withScratch = async <A>(io: Pick<Io, 'stderr'>, use: (scratch: Scratch) => Promise<A>, folder = tmpdir()): Promise<A> => {
   const isWritable = await access(folder, constants.W_OK).then(
     () => true,
@@ -28,7 +28,7 @@ export const withScratch = async <A>(io: Pick<Io, 'stderr'>, use: (scratch: Scra
   return use(scratch).finally(() => scratch.close())
 }
 
-/** Temporary room for backups and their stores: the memory for the first `maxBytes`, and files for the rest. */
+/** Scratch space for backups and their stores: the memory for the first `maxBytes`, and files for the rest. */
 export class Scratch {
   /** Begins long work, whose progress goes to stderr. */
   readonly progress = (work: string): ReturnType<typeof longWork> => longWork(this.io, work)
@@ -50,13 +50,13 @@ export class Scratch {
 
   /** Keeps bytes that come only once. */
   async keep(pieces: Iterable<Uint8Array> | AsyncIterable<Uint8Array>, work: string): Promise<LargeBytes> {
-    const tell = this.progress(work)
+    const report = this.progress(work)
     const waiting: Uint8Array[] = []
     let file: FileHandle | undefined
     let length = 0
     for await (const piece of pieces) {
       waiting.push(piece)
-      tell(size((length += piece.length)))
+      report(size((length += piece.length)))
       if (length <= this.maxBytes) continue
       file ??= await this.temporary((path) => open(path, 'w+', 0o600))
       await file.writeFile(Buffer.concat(waiting.splice(0)))
@@ -78,9 +78,9 @@ export class Scratch {
         () => undefined,
       ),
     )
-    const tell = this.progress('Checking the backup')
+    const report = this.progress('Checking the backup')
     const reader = needed === 'outline' ? new SnapshotOutline(snapshot) : new SnapshotFile(snapshot)
-    return fill(written, reader, {}, (part) => tell(`${Math.floor(part * 100)} %`))
+    return fill(written, reader, {}, (part) => report(`${Math.floor(part * 100)} %`))
   }
 
   async close(): Promise<void> {

@@ -40,19 +40,19 @@ export const inTurn = async ({ client, what, turn$, interrupt$ }: Turn, work: Wo
   const lost = lostOf(what)
   const outcome$ = turn$.pipe(
     materialize(),
-    connect((told$) => {
-      const lost$ = told$.pipe(
+    connect((shared$) => {
+      const lost$ = shared$.pipe(
         filter(({ kind }) => kind === 'E'),
         map(() => lost),
       )
-      const worked$ = told$.pipe(
+      const worked$ = shared$.pipe(
         take(1),
         dematerialize(),
         mergeMap((held) => work(held, lost$)),
       )
       const interrupted$ = interrupt$.pipe(
         map(() => interrupted),
-        takeUntil(told$),
+        takeUntil(shared$),
       )
       return merge(worked$, interrupted$)
     }),
@@ -68,7 +68,7 @@ export const inTurn = async ({ client, what, turn$, interrupt$ }: Turn, work: Wo
   }
 }
 
-/** Tells that it is held, and holds it until the command is interrupted. */
+/** Reports that it is held, and holds it until the command is interrupted. */
 export const holding =
   ({ io, json }: CommandCall): Work =>
   ({ key, token }, lost$) => {

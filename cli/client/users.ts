@@ -6,7 +6,7 @@ import { done, type Json, type Outcome } from '../outcome.js'
 import { asking, failed } from './asking.js'
 import { decoded } from './memberLines.js'
 
-/* The users and roles in the store, as servers tell them (docs/http.md). */
+/* The users and roles in the store, as servers report them (docs/http.md). */
 
 const askMs = 10_000
 
@@ -24,14 +24,14 @@ export const readAuth = <A extends { readonly [name: string]: Json }>(
   })
 }
 
-/** Changes users and roles. `told` is printed when it is done. */
-export const changeAuth = ({ settings }: CommandCall, change: object, told: string): Promise<Outcome> => {
+/** Changes users and roles. `message` is printed when it is done. */
+export const changeAuth = ({ settings }: CommandCall, change: object, message: string): Promise<Outcome> => {
   const shownBy = 'rxraft user list'
   const headers = { 'content-type': 'application/json' }
   const question = { method: 'POST', path: '/v1/auth', headers, body: Buffer.from(JSON.stringify(change)), shownBy }
   return asking(settings, question, settings.timeoutMs ?? askMs, async (body) => {
     const changed = decoded(AuthChanged, await text(body))
-    return changed === null ? failed(shownBy, null) : done(changed, `${told}\n`)
+    return changed === null ? failed(shownBy, null) : done(changed, `${message}\n`)
   })
 }
 

@@ -21,8 +21,8 @@ export const endpointsOf = (settings: Settings): ReadonlyArray<string> => {
 const urlsOf = (settings: Settings): ReadonlyArray<string> => {
   const { endpoints, peers, portBase = 7400 } = settings
   const scheme = isSecure(settings) ? 'https' : 'http'
-  const places = endpoints ?? (peers ?? localPeers(portBase)).map(endpointOf)
-  return places.map((place) => (place.includes('://') ? place : `${scheme}://${place}`))
+  const addresses = endpoints ?? (peers ?? localPeers(portBase)).map(endpointOf)
+  return addresses.map((address) => (address.includes('://') ? address : `${scheme}://${address}`))
 }
 
 /** Does `work` with a client and closes it afterwards. Turns the client's errors into outcomes. */

@@ -26,7 +26,7 @@ export const cert: Command = async (call) => {
     const authority = await authorityIn(directory)
     const made: CertifiedFiles[] = []
     for (const holder of holders) made.push(await certifyInto(directory, authority, holder, days.right))
-    return told(directory, authority.isNew, made)
+    return summaryOf(directory, authority.isNew, made)
   } catch (error) {
     return refused('NotMade', `The certificates cannot be made in ${directory} (${(error as Error).message}).`)
   }
@@ -50,7 +50,7 @@ const mistakeIn = (peers: ReadonlyArray<Peer>, hostNames: ReadonlyArray<string>,
 
 const dateOf = (date: Date): string => date.toISOString().slice(0, 10)
 
-const told = (directory: string, isNew: boolean, made: ReadonlyArray<CertifiedFiles>): Outcome => {
+const summaryOf = (directory: string, isNew: boolean, made: ReadonlyArray<CertifiedFiles>): Outcome => {
   const certificates = made.map(({ name, cert, key, validUntil }) => ({ name, cert, key, validUntil: validUntil.toISOString() }))
   const lines = [
     isNew

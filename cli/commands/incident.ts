@@ -8,7 +8,7 @@ import { endpointsOf } from '../client/withClient.js'
 import type { Command, CommandCall } from '../command.js'
 import { type Collected, fromServers, inDirectories, type Part } from '../incident/rings.js'
 import { type Election, electionsIn, type Run, sentencesOf, slownessIn } from '../incident/timeline.js'
-import { tell, type Told } from '../incident/summary.js'
+import { summarize, type IncidentSummary } from '../incident/summary.js'
 import { linesOf, stepsWithin, type Window, type WindowStep } from '../incident/window.js'
 import { listed } from '../view/holdings.js'
 import { done, type Outcome, refused, usage } from '../outcome.js'
@@ -26,12 +26,12 @@ export const incident: Command = async (call) => {
     .filter(({ group }) => settings.group === undefined || group === settings.group)
     .sort((a, b) => a.wallMs - b.wallMs)
   if (parts.length === 0) return noSteps(collected)
-  const told = tell(parts)
-  const elections = electionsIn(told.happened, told.runs)
-  const window = windowIn(call, told, elections)
+  const summary = summarize(parts)
+  const elections = electionsIn(summary.happened, summary.runs)
+  const window = windowIn(call, summary, elections)
   if (either.isLeft(window)) return window.left
   const isChecked = options['check'] === true
-  const { group, steps, violations } = shownOf({ parts, told, elections, window: window.right, isChecked })
+  const { group, steps, violations } = shownOf({ parts, summary, elections, window: window.right, isChecked })
   if (steps.length === 0) return refused('NoSteps', nothingThen(window.right))
   const file =
     typeof options['out'] === 'string'
@@ -45,13 +45,13 @@ export const incident: Command = async (call) => {
   const isSeveral = parts.some((part) => part.group !== group)
   const text = [
     ...collected.missing,
-    ...told.troubles,
-    ...coveredBy(told.runs),
-    ...(told.absent.length === 0
+    ...summary.warnings,
+    ...coveredBy(summary.runs),
+    ...(summary.absent.length === 0
       ? []
-      : [`There are no steps of ${listed(told.absent)}. Add a data directory, or an address to --endpoints.`]),
+      : [`There are no steps of ${listed(summary.absent)}. Add a data directory, or an address to --endpoints.`]),
     '',
-    ...storyOf(told, elections),
+    ...timelineOf(summary, elections),
     '',
     `${file} has ${steps.length.toLocaleString('en')} steps${isSeveral ? ` of group ${group}` : ''}: open it in the playground, or draw it with \`rxraft draw ${file}\`.`,
     ...(isSeveral ? ['For another group, add --group.'] : []),
@@ -72,18 +72,18 @@ export const incident: Command = async (call) => {
 
 interface Asked {
   readonly parts: ReadonlyArray<Part>
-  readonly told: Told
+  readonly summary: IncidentSummary
   readonly elections: ReadonlyArray<Election>
   readonly window: Window
   readonly isChecked: boolean
 }
 
 /** A picture has one group: the first in which a property is broken, else that of the last election in the window. */
-const shownOf = ({ parts, told, elections, window, isChecked }: Asked) => {
+const shownOf = ({ parts, summary, elections, window, isChecked }: Asked) => {
   const groups = [...new Set(parts.map(({ group }) => group))]
   const stepsOf = (one: number): ReadonlyArray<WindowStep> => {
     const ofGroup = parts.filter(({ group }) => group === one)
-    return stepsWithin(ofGroup, told.offsets, window).slice(-maxSteps)
+    return stepsWithin(ofGroup, summary.offsets, window).slice(-maxSteps)
   }
   const broken = isChecked ? groups.flatMap((group) => violationsIn(stepsOf(group)).map((violation) => ({ group, violation }))) : []
   const last = elections.findLast(({ from, until }) => from <= window.until && (until ?? window.until) >= window.from)
@@ -106,7 +106,7 @@ const noSteps = ({ missing, parts }: Collected): Outcome =>
   )
 
 /** The time around `--at`, otherwise around the last election, otherwise the end. */
-const windowIn = (call: CommandCall, { runs }: Told, elections: ReadonlyArray<Election>): either.Either<Outcome, Window> => {
+const windowIn = (call: CommandCall, { runs }: IncidentSummary, elections: ReadonlyArray<Election>): either.Either<Outcome, Window> => {
   const spanMs = wholeOption(call, 'spanMs', 10_000)
   if (either.isLeft(spanMs)) return spanMs
   const end = Math.max(...runs.map(({ until }) => until))
@@ -145,7 +145,7 @@ const coveredBy = (runs: ReadonlyArray<Run>): ReadonlyArray<string> => {
   })
 }
 
-const storyOf = ({ happened }: Told, elections: ReadonlyArray<Election>): ReadonlyArray<string> => {
-  const story = [...sentencesOf(elections), ...slownessIn(happened)].sort((a, b) => a.at - b.at)
-  return story.length === 0 ? ['Nothing was slow, and no election took place.'] : story.map(({ text }) => text)
+const timelineOf = ({ happened }: IncidentSummary, elections: ReadonlyArray<Election>): ReadonlyArray<string> => {
+  const timeline = [...sentencesOf(elections), ...slownessIn(happened)].sort((a, b) => a.at - b.at)
+  return timeline.length === 0 ? ['Nothing was slow, and no election took place.'] : timeline.map(({ text }) => text)
 }

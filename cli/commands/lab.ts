@@ -39,16 +39,16 @@ const secondsSince = (startMs: number): number => Math.round(performance.now() -
 /** Each behaviour once, as a table. */
 const once: Way = async (settings, files, { io, json }) => {
   const startMs = performance.now()
-  const teller = new LabReporter(settings, json ? io.stderr : io.stdout, io.env['NO_COLOR'] === undefined)
+  const reporter = new LabReporter(settings, json ? io.stderr : io.stdout, io.env['NO_COLOR'] === undefined)
   const results = new Map<string, Report['result']>()
   const add = (report: Report): void => {
     results.set(report.name, report.result)
-    teller.add(report)
+    reporter.add(report)
   }
   await lastValueFrom(judge(settings, files).pipe(tap(add), takeUntil(io.interrupt$)), { defaultValue: null })
   const { behaviours, seed } = settings
   if (results.size < behaviours.length) return interrupted
-  teller.end()
+  reporter.end()
   const seconds = secondsSince(startMs)
   const tests = behaviours.map(({ name }) => {
     const { warnings: _, ...result } = results.get(name)!
@@ -61,7 +61,7 @@ const once: Way = async (settings, files, { io, json }) => {
   return holds === tests.length ? done({ seconds, tests }, `\n${summary}\n`) : refused('Misbehaves', summary, { seconds, tests })
 }
 
-/** Each behaviour with many seeds: the failures, and the greatest figures. */
+/** Each behaviour with many seeds: the failures, and the greatest metrics. */
 const sweep: Way = async (settings, files, { io, json }) => {
   const startMs = performance.now()
   const { behaviours, seeds, seed } = settings

@@ -42,13 +42,13 @@ const revoke: Action = async (client, id) => {
 }
 
 /** So many renewals fit into one time to live, so that one may fail. */
-const renewalsPerLife = 3
+const renewalsPerTtl = 3
 
 /** With `--keep` it goes on until it is interrupted, or the lease has ended. */
 const renew: Action = async (client, id, { options, io }) => {
   const once$ = defer(() => execute(client, { _tag: 'RenewLease', id }, 'LeaseRenewed'))
   const again$ = once$.pipe(
-    expand(({ ttlMs }) => timer(ttlMs / renewalsPerLife).pipe(switchMap(() => once$))),
+    expand(({ ttlMs }) => timer(ttlMs / renewalsPerTtl).pipe(switchMap(() => once$))),
     takeUntil(io.interrupt$),
   )
   const last = await lastValueFrom(options['keep'] === true ? again$ : once$, { defaultValue: null })

@@ -46,7 +46,7 @@ const open = async (file: string, format: LineFormat): Promise<either.Either<Out
 }
 
 const loadFrom = async (reading: Reading, client: Client, maxInFlight: number, { io, settings }: CommandCall): Promise<Outcome> => {
-  const teller = new ProgressReporter(io.stderr)
+  const reporter = new ProgressReporter(io.stderr)
   const beganAt = performance.now()
   let reached = { done: 0, retries: 0 }
   const progress = (): Progress => ({ ...reached, part: reading.part(reached.done), elapsedMs: performance.now() - beganAt })
@@ -54,31 +54,31 @@ const loadFrom = async (reading: Reading, client: Client, maxInFlight: number, {
     if (reading.cut !== null) exit(130)
     reading.stop()
   })
-  const told$ = client.load(reading.entries(), { maxInFlight }).pipe(
+  const reported$ = client.load(reading.entries(), { maxInFlight }).pipe(
     tap((now) => {
       reached = now
-      teller.tell(progress())
+      reporter.report(progress())
     }),
   )
   try {
-    await lastValueFrom(told$)
-    teller.end()
+    await lastValueFrom(reported$)
+    reporter.end()
     const { cut } = reading
     return cut === null
       ? summary(progress())
-      : refused(cut.reason, `${cut.message} Before it, ${counted(reached.done, 'key')} went in.`, figures(progress()))
+      : refused(cut.reason, `${cut.message} Before it, ${counted(reached.done, 'key')} went in.`, metrics(progress()))
   } catch (error) {
-    teller.end()
+    reporter.end()
     if (!(error instanceof ClientError)) throw error
     const outcome = outcomeOf(error.reason, endpointsOf(settings))
     const doubt = `${counted(reached.done, 'key')} went in for certain, up to ${count(reading.lines - reached.done)} more may have been: load the file again to be sure.`
-    return { ...outcome, message: `${outcome.message} ${doubt}`, details: figures(progress()) }
+    return { ...outcome, message: `${outcome.message} ${doubt}`, details: metrics(progress()) }
   } finally {
     interrupts.unsubscribe()
   }
 }
 
-const figures = ({ done: keys, retries, elapsedMs }: Progress) => ({
+const metrics = ({ done: keys, retries, elapsedMs }: Progress) => ({
   keys,
   seconds: Math.round(elapsedMs) / 1_000,
   perSecond: Math.round((keys * 1_000) / Math.max(1, elapsedMs)),
@@ -86,7 +86,7 @@ const figures = ({ done: keys, retries, elapsedMs }: Progress) => ({
 })
 
 const summary = (progress: Progress): Outcome => {
-  const details = figures(progress)
+  const details = metrics(progress)
   const { keys, seconds, perSecond, retries } = details
   const repeated = retries === 0 ? '' : `; ${count(retries)} attempts were repeated, and each key was put once`
   return done(details, `${counted(keys, 'key')} in ${seconds} s, ${count(perSecond)} a second${repeated}\n`)

@@ -49,7 +49,7 @@ export const recover: Command = async ({ args: [from = '', directory = ''], sett
     const details = { id, cluster: clusterId, incarnation, directory, from, groups, mayLackWritesOf: machines ?? others(former) }
     return done(
       { ...details, former: holdingsDetails(root) },
-      story(from, directory, recovered, { configuration: former.configuration, machines, moved }),
+      summaryOf(from, directory, recovered, { configuration: former.configuration, machines, moved }),
     )
   } catch (error) {
     return refusedBy(error)
@@ -101,7 +101,7 @@ interface Circumstances extends Pick<Holdings, 'configuration'> {
 }
 
 /** What is kept, what may be gone, and the next steps. */
-const story = (
+const summaryOf = (
   from: string,
   directory: string,
   { id, clusterId, former, groups }: RecoveredCluster,
@@ -111,7 +111,7 @@ const story = (
   const gone = others(former)
   const self = moved === undefined ? membersOf(configuration).find((member) => member.id === id) : addressesOf(moved)
   const [peers, clients] = [self?.peerAddress, self?.clientAddress]
-  const place = peers && clients ? `${inUrl(peers.host)}:${peers.port}/${clients.port}` : 'HOST:PEER-PORT/HTTP-PORT'
+  const address = peers && clients ? `${inUrl(peers.host)}:${peers.port}/${clients.port}` : 'HOST:PEER-PORT/HTTP-PORT'
   const ofRoot = [
     `${holdingsText(from, former)} It has not changed.`,
     gone.length === 0
@@ -127,7 +127,7 @@ const story = (
       : [`THE KEYS OF GROUP 0 ARE LOST: ${id} has no replica of it. It begins with the users and no keys.`]),
     '',
     `${directory} is ${id} of the new cluster ${clusterId}, and its only member. Next:`,
-    `  rxraft serve --id ${id} --cluster ${clusterId} --peers ${id}=${place} --data ${directory}`,
+    `  rxraft serve --id ${id} --cluster ${clusterId} --peers ${id}=${address} --data ${directory}`,
     ...(machines === null ? [] : shardsText(groups, machines)),
     'Then add other servers, each with a new directory:',
     `  rxraft init --join --id NAME --cluster ${clusterId} --data DIR`,

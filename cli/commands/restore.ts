@@ -14,7 +14,7 @@ import { mapWith, shardIn } from '../../src/shards/restored.js'
 import { firstMap } from '../../streams/shards/firstMap.js'
 import { type BootstrapWith, bootstrapWith, type FirstSnapshot } from '../../streams/raft/storage/disk/bootstrapWith.js'
 import { stateDirectory } from '../../streams/raft/storage/disk/layout.js'
-import { damaged, readBackup, type SavedGroup, withoutRoom } from '../client/backupFile.js'
+import { damaged, readBackup, type SavedGroup, withoutSpace } from '../client/backupFile.js'
 import { backupDetails, backupText } from '../client/backupText.js'
 import { type Scratch, withScratch } from '../client/scratch.js'
 import type { Command, CommandCall } from '../command.js'
@@ -56,7 +56,7 @@ const restoreWith = async ({ args: [name = ''], settings }: CommandCall, scratch
     const details = { id, cluster: clusterId, incarnation, directory, ...backupDetails(backup.right) }
     return done(details, `${backupText(name, backup.right)}\n${made(directory, clusterId, id, peers)}`)
   } catch (error) {
-    return error instanceof Error && 'code' in error ? withoutRoom(name, scratch, error) : refusedBy(error)
+    return error instanceof Error && 'code' in error ? withoutSpace(name, scratch, error) : refusedBy(error)
   }
 }
 
@@ -96,12 +96,12 @@ const snapshotOf = async ({ group, store }: SavedGroup, { groups, scratch, clust
 
 /** `digest`, with its progress. */
 const digestOf = (store: Store, { progress }: Scratch): number => {
-  const tell = progress('Computing the name of the cluster')
+  const report = progress('Computing the name of the cluster')
   const pieces = checkedBody(store)
   for (let bytes = 0; ;) {
     const piece = pieces.next()
     if (piece.done === true) return piece.value
-    tell(size((bytes += piece.value.length)))
+    report(size((bytes += piece.value.length)))
   }
 }
 

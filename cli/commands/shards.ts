@@ -96,14 +96,14 @@ const act = ({ settings, json, io }: CommandCall, action: unknown): Promise<Outc
   return asking(settings, request, settings.timeoutMs ?? changeMs, (body) => follow(body, (line) => print(out, `${line}\n`)))
 }
 
-/** An empty line is a sign of life. */
-const follow = async (body: Readable, tell: (line: string) => Promise<void>): Promise<Outcome> => {
+/** An empty line is a keep-alive. */
+const follow = async (body: Readable, report: (line: string) => Promise<void>): Promise<Outcome> => {
   for await (const line of createInterface({ input: body })) {
     if (line === '') continue
     const step = decoded(t.UnknownRecord, line)
     if (step?.['done'] === true) return done({}, 'done\n')
     if (step === null || typeof step['_tag'] !== 'string') return failed(shownBy, decoded(Problem, line))
-    await tell(stepText(step as unknown as ShardStep))
+    await report(stepText(step as unknown as ShardStep))
   }
   return failed(shownBy, null)
 }

@@ -7,7 +7,7 @@ import { one } from '../sim/one.js'
 import { played } from '../sim/played.js'
 import { simSettings, type SimSettings } from '../sim/options.js'
 import { WorkerEnded } from '../sim/pool.js'
-import { figuresOf, nothing } from '../sim/tally.js'
+import { metricsOf, nothing } from '../sim/tally.js'
 
 /** `rxraft sim`: clusters in virtual time, with every kind of fault. */
 export const sim: Command = async (call) => {
@@ -42,7 +42,7 @@ const alreadyKnown = ({ until, hours, ledger: file }: SimSettings, ledger: Ledge
   return ledger.hours < hours
     ? null
     : done(
-        { ...figuresOf(nothing), ledgerHours: ledger.hours },
+        { ...metricsOf(nothing), ledgerHours: ledger.hours },
         `${file ?? ''} holds ${ledger.hours.toFixed(2)} hours without a violation, of ${ledger.commits.join(', ')}: nothing is left to do\n`,
       )
 }

@@ -27,8 +27,8 @@ export const txn: Command = async ({ args: [argument = ''], settings, io }) => {
   if (either.isLeft(command)) return usage('Usage', command.left)
   return withClient(settings, async (client) => {
     const answer = await execute(client, command.right, 'TxnDone')
-    const told = answer.succeeded ? 'then: all conditions hold' : 'else: not all conditions hold'
-    return done(JSON.parse([...piecesOfDone(answer)].join('')) as Details, `${told}\n${answer.answers.map(lineOf).join('')}`)
+    const branch = answer.succeeded ? 'then: all conditions hold' : 'else: not all conditions hold'
+    return done(JSON.parse([...piecesOfDone(answer)].join('')) as Details, `${branch}\n${answer.answers.map(lineOf).join('')}`)
   })
 }
 

@@ -12,9 +12,9 @@ interface Action {
 }
 
 /** Asks for a new password, and then for the change. */
-const withPassword = async (call: CommandCall, name: string, type: string, told: string): Promise<Outcome> => {
+const withPassword = async (call: CommandCall, name: string, type: string, message: string): Promise<Outcome> => {
   const password = await newPassword(call.io, name)
-  return either.isLeft(password) ? password.left : changeAuth(call, { type, name, password: password.right }, told)
+  return either.isLeft(password) ? password.left : changeAuth(call, { type, name, password: password.right }, message)
 }
 
 const actions: Readonly<Record<string, Action>> = {

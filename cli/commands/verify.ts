@@ -15,7 +15,7 @@ import { done, type Outcome } from '../outcome.js'
 import { count } from '../view/format.js'
 import { groupText, holdingsDetails, holdingsText } from '../view/holdings.js'
 
-/** `rxraft verify`: reads and checks all of a data directory or of a backup, and tells what it holds. */
+/** `rxraft verify`: reads and checks all of a data directory or of a backup, and reports what it holds. */
 export const verify: Command = async ({ args: [path = ''], io }) => {
   const isFile = await stat(path).then(
     (found) => found.isFile(),

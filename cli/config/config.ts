@@ -19,7 +19,7 @@ export interface Sources {
   readonly flags: Texts
 }
 
-/** Merges the file, the environment and the flags, in this order. Left: every mistake as a sentence with its place. */
+/** Merges the file, the environment and the flags, in this order. Left: every mistake as a sentence with its source. */
 export const configOf = ({ file, env: all, flags }: Sources): either.Either<ReadonlyArray<string>, Settings> => {
   const env = withoutLinks(all)
   const layers = [
@@ -48,7 +48,10 @@ const located =
       ]),
     )
 
-/** Kubernetes tells each container the services around it. For one named `rxraft-etcd` it sets `RXRAFT_ETCD_PORT`. */
+/**
+ * Kubernetes gives each container the addresses of the services around it. For one named `rxraft-etcd` it sets
+ * `RXRAFT_ETCD_PORT`.
+ */
 const withoutLinks = (env: Sources['env']): Sources['env'] =>
   Object.fromEntries(Object.entries(env).filter(([name, value]) => !(name.endsWith('_PORT') && /^(tcp|udp|sctp):/.test(value ?? ''))))
 
@@ -70,11 +73,11 @@ const misspelt = (env: Sources['env']): Layer => {
   return mistakes.length > 0 ? either.left(mistakes) : either.right({})
 }
 
-const fromTexts = (texts: Texts, placeOf: (name: SettingName) => string): Layer =>
+const fromTexts = (texts: Texts, sourceOf: (name: SettingName) => string): Layer =>
   decodeAll(
     settingNames.flatMap((name) => {
       const text = texts[name]
-      return text === undefined ? [] : [{ name, place: placeOf(name), value: fromText(name, text) }]
+      return text === undefined ? [] : [{ name, source: sourceOf(name), value: fromText(name, text) }]
     }),
   )
 
@@ -90,23 +93,23 @@ const fromFile = (file: string, text: string): Layer => {
   const decoded = decodeAll(
     given
       .filter(([name]) => Object.hasOwn(codecs, name))
-      .map(([name, value]) => ({ name: name as SettingName, place: `${file}: ${name}`, value })),
+      .map(([name, value]) => ({ name: name as SettingName, source: `${file}: ${name}`, value })),
   )
   return strange.length === 0 ? decoded : either.left([...strange, ...(either.isLeft(decoded) ? decoded.left : [])])
 }
 
 interface Given {
   readonly name: SettingName
-  readonly place: string
+  readonly source: string
   readonly value: unknown
 }
 
 const decodeAll = (given: ReadonlyArray<Given>): Layer => {
-  const decoded = given.map(({ name, place, value }) =>
+  const decoded = given.map(({ name, source, value }) =>
     F.pipe(
       (codecs[name] as t.Type<unknown, unknown>).decode(value),
       either.bimap(
-        (errors) => errors.map((error) => sentence(place, error)),
+        (errors) => errors.map((error) => sentence(source, error)),
         (right) => [name, right] as const,
       ),
     ),
@@ -118,10 +121,10 @@ const decodeAll = (given: ReadonlyArray<Given>): Layer => {
 }
 
 /** `rxraft.config.json: peers/1 is "n2", not NAME=HOST:PEER-PORT/HTTP-PORT`. */
-const sentence = (place: string, { value, context }: t.ValidationError): string => {
+const sentence = (source: string, { value, context }: t.ValidationError): string => {
   const path = context.slice(1).map(({ key }) => key)
   const expected = context[context.length - 1]?.type.name ?? 'a setting'
-  return `${[place, ...path].join('/')} is ${shown(value)}, not ${expected}`
+  return `${[source, ...path].join('/')} is ${shown(value)}, not ${expected}`
 }
 
 const shown = (value: unknown): string => {

@@ -12,7 +12,7 @@ export interface Wanted extends Omit<Sources, 'file'> {
   readonly file: string | undefined
 }
 
-/** The settings in force. Left: every mistake in them as a sentence with its place. */
+/** The settings in force. Left: every mistake in them as a sentence with its source. */
 export const settingsFor = async ({ file, env, flags }: Wanted): Promise<either.Either<ReadonlyArray<string>, Settings>> => {
   const wanted = file ?? (env['RXRAFT_CONFIG'] || undefined)
   const name = wanted ?? defaultFile

@@ -42,8 +42,8 @@ const host = parsed('a host name or an address', (text) => (/^[^\s/]+$/.test(tex
 
 /** The scheme may be missing: it depends on other settings. */
 const endpoint = (text: string): string | null => {
-  const [, scheme = 'http://', place = ''] = /^(https?:\/\/)?([^/\s]+:\d{1,5})\/?$/.exec(text) ?? []
-  return place !== '' && URL.canParse(`${scheme}${place}`) ? text.replace(/\/$/, '') : null
+  const [, scheme = 'http://', address = ''] = /^(https?:\/\/)?([^/\s]+:\d{1,5})\/?$/.exec(text) ?? []
+  return address !== '' && URL.canParse(`${scheme}${address}`) ? text.replace(/\/$/, '') : null
 }
 
 /** Half of a surrogate pair has no UTF-8. */

@@ -8,7 +8,7 @@ export type Fact =
   /** It led, and does no more. */
   | { readonly _tag: 'StepsDown' }
   /** It asks for votes, or whether it would get them. `silentMs` is null if it never heard a leader. */
-  | { readonly _tag: 'Stands'; readonly leader: string | null; readonly silentMs: number | null; readonly isTold: boolean }
+  | { readonly _tag: 'Stands'; readonly leader: string | null; readonly silentMs: number | null; readonly isTransfer: boolean }
   /** It stood, and follows a leader again. */
   | { readonly _tag: 'Follows' }
   | { readonly _tag: 'Paused'; readonly forMs: number }
@@ -16,7 +16,7 @@ export type Fact =
   | { readonly _tag: 'SlowAnswer'; readonly peer: string; readonly forMs: number }
   | { readonly _tag: 'WritesWaited'; readonly count: number; readonly forMs: number }
 
-export type Tell = (fact: Fact, at: number) => void
+export type EmitFact = (fact: Fact, at: number) => void
 
 /** Longer than any healthy disk or network of a cluster takes. */
 const slowMs = 250
@@ -24,7 +24,7 @@ const slowMs = 250
 const waitedMs = 500
 
 /** Reads the steps of one run of a server. */
-export const factsIn = (tell: Tell): ((step: Inspection) => void) => {
+export const factsIn = (emit: EmitFact): ((step: Inspection) => void) => {
   /** The last index of each batch that a leader appended, and when. */
   let waiting: { readonly lastIndex: number; readonly at: number }[] = []
 
@@ -33,8 +33,8 @@ export const factsIn = (tell: Tell): ((step: Inspection) => void) => {
     if (after.role._tag === _tag || (after.role._tag !== 'PreCandidate' && after.role._tag !== 'Candidate') || _tag === 'PreCandidate')
       return
     const { heardLeaderAt } = before.counters
-    const isTold = event._tag === 'Received' && event.message._tag === 'TimeoutNow'
-    tell({ _tag: 'Stands', leader: leaderOf(before), silentMs: heardLeaderAt === null ? null : at - heardLeaderAt, isTold }, at)
+    const isTransfer = event._tag === 'Received' && event.message._tag === 'TimeoutNow'
+    emit({ _tag: 'Stands', leader: leaderOf(before), silentMs: heardLeaderAt === null ? null : at - heardLeaderAt, isTransfer }, at)
   }
 
   const writes = ({ at, before, after }: Inspection): void => {
@@ -47,27 +47,27 @@ export const factsIn = (tell: Tell): ((step: Inspection) => void) => {
     const done = waiting.findIndex(({ lastIndex }) => lastIndex > after.commitIndex)
     const [oldest] = waiting
     if (oldest !== undefined && oldest.lastIndex <= after.commitIndex && at - oldest.at > waitedMs)
-      tell({ _tag: 'WritesWaited', count: after.commitIndex - before.commitIndex, forMs: at - oldest.at }, at)
+      emit({ _tag: 'WritesWaited', count: after.commitIndex - before.commitIndex, forMs: at - oldest.at }, at)
     waiting = done < 0 ? [] : waiting.slice(done)
   }
 
   return (step) => {
     const { at, event, before, after } = step
-    if (event._tag === 'Started') tell({ _tag: 'Started' }, at)
-    if (event._tag === 'Paused') tell({ _tag: 'Paused', forMs: event.forMs }, at)
+    if (event._tag === 'Started') emit({ _tag: 'Started' }, at)
+    if (event._tag === 'Paused') emit({ _tag: 'Paused', forMs: event.forMs }, at)
     if (event._tag === 'Persisted') {
       const [oldest] = before.writeProgress.pending
-      if (oldest !== undefined && at - oldest.askedAt > slowMs) tell({ _tag: 'SlowDisk', forMs: at - oldest.askedAt }, at)
+      if (oldest !== undefined && at - oldest.askedAt > slowMs) emit({ _tag: 'SlowDisk', forMs: at - oldest.askedAt }, at)
     }
     if (event._tag === 'Received' && event.message._tag === 'AppendEntriesReply' && before.role._tag === 'Leader') {
       const { from, re } = event.message
       const request = before.role.follower(from)?.inflight.find(({ seq }) => seq === re)
-      if (request !== undefined && at - request.sentAt > slowMs) tell({ _tag: 'SlowAnswer', peer: from, forMs: at - request.sentAt }, at)
+      if (request !== undefined && at - request.sentAt > slowMs) emit({ _tag: 'SlowAnswer', peer: from, forMs: at - request.sentAt }, at)
     }
     stands(step)
-    if (before.role._tag !== 'Leader' && after.role._tag === 'Leader') tell({ _tag: 'Leads', term: after.currentTerm }, at)
-    if (before.role._tag === 'Leader' && after.role._tag !== 'Leader') tell({ _tag: 'StepsDown' }, at)
-    if (leaderOf(after) !== null && (before.role._tag === 'PreCandidate' || before.role._tag === 'Candidate')) tell({ _tag: 'Follows' }, at)
+    if (before.role._tag !== 'Leader' && after.role._tag === 'Leader') emit({ _tag: 'Leads', term: after.currentTerm }, at)
+    if (before.role._tag === 'Leader' && after.role._tag !== 'Leader') emit({ _tag: 'StepsDown' }, at)
+    if (leaderOf(after) !== null && (before.role._tag === 'PreCandidate' || before.role._tag === 'Candidate')) emit({ _tag: 'Follows' }, at)
     writes(step)
   }
 }

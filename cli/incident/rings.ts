@@ -17,7 +17,7 @@ export interface Part extends Required<PartHead> {
 
 export interface Collected {
   readonly parts: ReadonlyArray<Part>
-  /** A sentence for each place that gave nothing. */
+  /** A sentence for each source that had no steps. */
   readonly missing: ReadonlyArray<string>
 }
 
@@ -31,8 +31,8 @@ const partsOf = (files: ReadonlyArray<Buffer>): ReadonlyArray<Part> =>
 export const inDirectories = (directories: ReadonlyArray<string>): Collected => {
   const found = directories.map((directory) => {
     const steps = join(directory, 'steps')
-    const place = existsSync(steps) ? steps : directory
-    const parts = existsSync(place) ? partsOf([...contentsOf(place)]) : []
+    const folder = existsSync(steps) ? steps : directory
+    const parts = existsSync(folder) ? partsOf([...contentsOf(folder)]) : []
     return { parts, missing: parts.length > 0 ? [] : [`${directory} has no recorded steps.`] }
   })
   return { parts: found.flatMap(({ parts }) => parts), missing: found.flatMap(({ missing }) => missing) }

@@ -11,12 +11,12 @@ import type { Happened, Run } from './timeline.js'
 const gapMs = 250
 
 /** What all recorded steps say. */
-export interface Told {
+export interface IncidentSummary {
   readonly happened: ReadonlyArray<Happened>
   readonly runs: ReadonlyArray<Run>
   /** For each process, what must be added to its time to get the common one. */
   readonly offsets: ReadonlyMap<string, number>
-  readonly troubles: ReadonlyArray<string>
+  readonly warnings: ReadonlyArray<string>
   /** The members whose steps are missing. */
   readonly absent: ReadonlyArray<string>
 }
@@ -32,10 +32,10 @@ interface Span {
   readonly see: ReturnType<typeof factsIn>
 }
 
-/** Repeats all steps, and tells what happened in the common time of all servers. */
-export const tell = (parts: ReadonlyArray<Part>): Told => {
+/** Replays all steps, and summarizes what happened in the common time of all servers. */
+export const summarize = (parts: ReadonlyArray<Part>): IncidentSummary => {
   const clocks = new Clocks()
-  const troubles: string[] = []
+  const warnings: string[] = []
   const facts: { readonly run: string; readonly id: string; readonly group: number; readonly at: number; readonly fact: Fact }[] = []
   const spans: Span[] = []
   for (const part of parts) {
@@ -54,7 +54,7 @@ export const tell = (parts: ReadonlyArray<Part>): Told => {
       span.last = step
       span.see(step)
     })
-    if (why !== null) troubles.push(why)
+    if (why !== null) warnings.push(why)
   }
   const offsets = clocks.offsets()
   const common = (run: string, at: number): number => at + (offsets.get(run) ?? 0)
@@ -71,7 +71,7 @@ export const tell = (parts: ReadonlyArray<Part>): Told => {
       gaps: gaps.map((gap) => ({ from: common(run, gap.from), until: common(run, gap.until) })),
     })),
     offsets,
-    troubles,
+    warnings,
     absent: absentFrom(spans),
   }
 }

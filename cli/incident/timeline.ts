@@ -69,7 +69,7 @@ interface Scene {
   readonly happened: ReadonlyArray<Happened>
   readonly runs: ReadonlyArray<Run>
   /** Names the group in a sentence, if there are several. */
-  readonly place: string
+  readonly inGroup: string
 }
 
 /** The elections of all groups with their causes, in plain words. */
@@ -78,8 +78,8 @@ export const electionsIn = (happened: ReadonlyArray<Happened>, runs: ReadonlyArr
   return groups
     .flatMap((group) => {
       const isHere = (one: { readonly group: number }): boolean => one.group === group
-      const place = groups.length === 1 ? '' : ` in group ${group}${group === mapGroup ? ' (the map)' : ''}`
-      return electionsOf({ group, happened: happened.filter(isHere), runs: runs.filter(isHere), place })
+      const inGroup = groups.length === 1 ? '' : ` in group ${group}${group === mapGroup ? ' (the map)' : ''}`
+      return electionsOf({ group, happened: happened.filter(isHere), runs: runs.filter(isHere), inGroup })
     })
     .sort((a, b) => a.from - b.from)
 }
@@ -88,7 +88,7 @@ export const electionsIn = (happened: ReadonlyArray<Happened>, runs: ReadonlyArr
 type Stood = Omit<Happened, 'fact'> & Extract<Fact, { readonly _tag: 'Stands' }>
 
 const electionsOf = (scene: Scene): ReadonlyArray<Election> => {
-  const { group, happened, runs, place } = scene
+  const { group, happened, runs, inGroup } = scene
   const elections: Election[] = []
   /** The servers that stand, in the order in which they began. */
   const standing = new Map<string, Stood>()
@@ -108,7 +108,7 @@ const electionsOf = (scene: Scene): ReadonlyArray<Election> => {
     const leads = `${time(at)} ${id} leads`
     const text =
       begun === undefined
-        ? `${leads}${place} in term ${fact.term}.`
+        ? `${leads}${inGroup} in term ${fact.term}.`
         : `${why(begun, scene)} ${leads} in term ${fact.term}, ${ms(at - begun.at)} later.`
     elections.push({
       group,
@@ -128,16 +128,16 @@ const electionsOf = (scene: Scene): ReadonlyArray<Election> => {
 }
 
 const why = (stood: Stood, scene: Scene): string => {
-  const { id, at, leader, silentMs, isTold } = stood
-  const stands = `${time(at)} ${id} stands for election${scene.place}`
-  if (isTold) return `${stands}: the leader handed over to it.`
+  const { id, at, leader, silentMs, isTransfer } = stood
+  const stands = `${time(at)} ${id} stands for election${scene.inGroup}`
+  if (isTransfer) return `${stands}: the leader handed over to it.`
   if (silentMs === null) return `${stands}: it had heard no leader since its start.`
   if (leader === null) return `${stands}: it knew no leader.`
   return `${stands}: it had heard nothing of ${leader} for ${ms(silentMs)}. ${lostBefore(stood, scene)?.cause}`
 }
 
-const lostBefore = ({ at, leader, silentMs, isTold }: Stood, { happened, runs }: Scene): Election['lost'] =>
-  isTold || silentMs === null || leader === null ? null : { id: leader, cause: causeOf(leader, at, silentMs, happened, runs) }
+const lostBefore = ({ at, leader, silentMs, isTransfer }: Stood, { happened, runs }: Scene): Election['lost'] =>
+  isTransfer || silentMs === null || leader === null ? null : { id: leader, cause: causeOf(leader, at, silentMs, happened, runs) }
 
 /** Elections that begin within this time may have one cause. */
 const togetherMs = 10_000

@@ -3,7 +3,7 @@ import type { Script } from './script.js'
 import type { Setting } from './subject.js'
 
 /** The cost of a run, as in the lab's own table. */
-export interface Figures {
+export interface LabMetrics {
   readonly seconds: number
   readonly rpcs: number
   readonly bytes: number
@@ -22,7 +22,7 @@ export interface Behaviour {
   /** Sets up a cluster and the script to play on it. */
   readonly begin: (setting: Setting) => { readonly cluster: Cluster<Running>; readonly script: Script }
   /** The handout's example; the newer tests have none. */
-  readonly handout: Figures | null
-  /** The figures of the handout that are limits for the Raft of this package. */
+  readonly handout: LabMetrics | null
+  /** The metrics of the handout that are limits for the Raft of this package. */
   readonly limits: ReadonlyArray<'rpcs' | 'bytes'>
 }

@@ -61,8 +61,8 @@ export abstract class ClerkCluster extends Cluster<LabKvServer> {
     return this.history.filter((operation) => operation.client === client).length
   }
 
-  /** Its place on the network. */
-  place(client: number): number {
+  /** The client's address on the network. */
+  addressOf(client: number): number {
     return this.servers + client
   }
 
@@ -101,7 +101,7 @@ export abstract class ClerkCluster extends Cluster<LabKvServer> {
     const clerk = this.clerks[client]!
     const call = ++this.moment
     const question = `client ${client} asks: ${keyValueModel.print(input, undefined)} of ${key}`
-    this.tell(question)
+    this.log(question)
     this.asked.add(question)
     const answer =
       input._tag === 'Get' ? clerk.get(key) : input._tag === 'Put' ? clerk.put(key, input.value) : clerk.append(key, input.value)
@@ -110,7 +110,7 @@ export abstract class ClerkCluster extends Cluster<LabKvServer> {
     if (input._tag === 'Get' && typeof (heard ?? '') !== 'string') this.fail(`\`get\` of a clerk answers a text. It was ${kindOf(heard)}`)
     // An empty text stands for a key that is not there.
     const output = input._tag === 'Get' && typeof heard === 'string' && heard !== '' ? heard : null
-    this.tell(`client ${client} hears: ${keyValueModel.print(input, output)}`)
+    this.log(`client ${client} hears: ${keyValueModel.print(input, output)}`)
     this.history.push({ client, key, call, return: ++this.moment, input, output })
     return output
   }

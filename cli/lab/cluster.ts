@@ -1,6 +1,6 @@
 import type { ObservableInput, SchedulerLike } from 'rxjs'
 import { type LabNetwork, labNetwork, type MemoryPersister, memoryPersister, type PeerEnd } from '../../streams/lab.js'
-import { checkedReply, toldEnds } from './ends.js'
+import { checkedReply, loggedEnds } from './ends.js'
 import { all, type Script, Task } from './script.js'
 import type { Call } from './transcript.js'
 import { LabFailure, type Setting } from './subject.js'
@@ -11,7 +11,7 @@ export interface Running {
   kill(): void
 }
 
-interface Place<Server> {
+interface Slot<Server> {
   /** Null while it is crashed. */
   server: Server | null
   persister: MemoryPersister
@@ -19,7 +19,7 @@ interface Place<Server> {
 
 export interface ClusterSetup {
   readonly servers: number
-  /** Other places on the network, for clients. */
+  /** The number of further addresses on the network, for clients. */
   readonly clients?: number
   readonly reliable: boolean
 }
@@ -35,7 +35,7 @@ export abstract class Cluster<Server extends Running> {
   readonly network: LabNetwork
   readonly scheduler: SchedulerLike
   readonly warnings: string[] = []
-  private readonly places: ReadonlyArray<Place<Server>>
+  private readonly slots: ReadonlyArray<Slot<Server>>
   private breach: Error | null = null
   private readonly sinceMs: number
 
@@ -48,10 +48,10 @@ export abstract class Cluster<Server extends Running> {
     this.sinceMs = scheduler.now()
     this.network = labNetwork({ servers: servers + clients, scheduler, random })
     this.network.reliable = reliable
-    this.places = Array.from({ length: servers }, () => ({ server: null, persister: memoryPersister() }))
+    this.slots = Array.from({ length: servers }, () => ({ server: null, persister: memoryPersister() }))
   }
 
-  /** Starts the next life of server `i`, from what its former one saved. */
+  /** Starts server `i` from the state that it saved before it stopped. */
   protected abstract launch(i: number, persister: MemoryPersister): Server
 
   /** What the run has committed so far, for the table. */
@@ -60,25 +60,25 @@ export abstract class Cluster<Server extends Running> {
   // Servers.
 
   get servers(): number {
-    return this.places.length
+    return this.slots.length
   }
 
   get all(): ReadonlyArray<number> {
-    return this.places.map((_, i) => i)
+    return this.slots.map((_, i) => i)
   }
 
-  /** Starts server `i` in its next life, from the state that it saved in the former; it is as connected as it was. */
+  /** Restarts server `i` from the state that it saved. It stays connected, or cut off, as it was. */
   start(i: number): void {
     this.stop(i)
-    this.tell(`${this.nameOf(i)} starts`)
-    const place = this.places[i]!
-    const server = this.launch(i, place.persister)
-    place.server = server
+    this.log(`${this.nameOf(i)} starts`)
+    const slot = this.slots[i]!
+    const server = this.launch(i, slot.persister)
+    slot.server = server
     this.network.serve(i, (request) =>
       checkedReply(
         () => this.calling('receive', i, () => server.receive(request)),
         (error) => {
-          if (place.server === server)
+          if (slot.server === server)
             this.breach ??= error instanceof Error ? error : new LabFailure(`\`receive\` failed: ${String(error)}`)
         },
       ),
@@ -88,32 +88,32 @@ export abstract class Cluster<Server extends Running> {
   /** Cuts server `i` off and kills it. When it starts again, it finds the state that it has saved by now. */
   crash(i: number): void {
     this.cut(i)
-    this.tell(`${this.nameOf(i)} crashes`)
+    this.log(`${this.nameOf(i)} crashes`)
     this.stop(i)
   }
 
   private stop(i: number): void {
-    const place = this.places[i]!
+    const slot = this.slots[i]!
     this.network.remove(i)
-    place.persister = place.persister.copy()
-    const { server } = place
-    place.server = null
+    slot.persister = slot.persister.copy()
+    const { server } = slot
+    slot.server = null
     if (server !== null) this.calling('kill', i, () => server.kill())
   }
 
   connect(...servers: ReadonlyArray<number>): void {
-    this.tell(`${servers.join(', ')} connected`)
+    this.log(`${servers.join(', ')} connected`)
     for (const i of servers) this.network.connect(i)
   }
 
   cut(...servers: ReadonlyArray<number>): void {
-    this.tell(`${servers.join(', ')} cut off`)
+    this.log(`${servers.join(', ')} cut off`)
     for (const i of servers) this.network.cut(i)
   }
 
-  /** Splits the network into groups of places. Without groups it is whole again. */
+  /** Splits the network into groups of addresses. Without groups it is whole again. */
   split(...groups: ReadonlyArray<ReadonlyArray<number>>): void {
-    this.tell(
+    this.log(
       groups.length === 0 ? 'the network is whole' : `the network splits: ${groups.map((group) => group.join(' ') || '–').join(' | ')}`,
     )
     this.network.split(...groups)
@@ -128,7 +128,7 @@ export abstract class Cluster<Server extends Running> {
   }
 
   isUp(i: number): boolean {
-    return this.places[i]!.server !== null
+    return this.slots[i]!.server !== null
   }
 
   isConnected(i: number): boolean {
@@ -136,12 +136,12 @@ export abstract class Cluster<Server extends Running> {
   }
 
   server(i: number): Server {
-    return this.places[i]!.server ?? this.fail(`server ${i} is crashed`)
+    return this.slots[i]!.server ?? this.fail(`server ${i} is crashed`)
   }
 
   /** The bytes that server `i` has saved. */
   savedBytes(i: number): { readonly state: number; readonly snapshot: number } {
-    const { persister } = this.places[i]!
+    const { persister } = this.slots[i]!
     return { state: persister.raftStateSize(), snapshot: persister.readSnapshot().length }
   }
 
@@ -150,28 +150,28 @@ export abstract class Cluster<Server extends Running> {
     return Math.max(...this.all.map((i) => this.savedBytes(i).state))
   }
 
-  /** Server `i` in the story. */
+  /** The name of server `i` in the transcript. */
   protected nameOf(i: number): string {
     return `server ${i}`
   }
 
-  /** The server `n` places after `i`, round the circle. */
+  /** The `n`th server after `i`. The first follows the last. */
   next(i: number, n = 1): number {
     return (i + n) % this.servers
   }
 
-  /** The ends of place `i` to all servers. */
+  /** The ends of address `i` to all servers. */
   protected endsOf(i: number): ReadonlyArray<PeerEnd> {
     const ends = this.network.ends(i).slice(0, this.servers)
-    return toldEnds(ends, i, this.setting.reportsCalls ? (line) => this.tell(line) : null)
+    return loggedEnds(ends, i, this.setting.reportsCalls ? (line) => this.log(line) : null)
   }
 
   /** Calls the code that is judged. */
   protected calling<A>(call: Call, i: number, act: () => A): A {
-    return this.setting.story.during(call, i, act)
+    return this.setting.transcript.during(call, i, act)
   }
 
-  // Dice and time.
+  // Random numbers and time.
 
   /** A whole number in [0, n). */
   below(n: number): number {
@@ -194,9 +194,9 @@ export abstract class Cluster<Server extends Running> {
 
   // Verdicts.
 
-  /** Adds a line to the story. */
-  tell(line: string): void {
-    this.setting.story.add(`${String(this.now()).padStart(6)} ms  ${line}`)
+  /** Adds a line to the transcript. */
+  log(line: string): void {
+    this.setting.transcript.add(`${String(this.now()).padStart(6)} ms  ${line}`)
   }
 
   fail(message: string): never {

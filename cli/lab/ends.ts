@@ -3,7 +3,7 @@ import type { PeerEnd } from '../../streams/lab.js'
 import { kindOf } from './shape.js'
 import { LabFailure } from './subject.js'
 
-/** The bytes as a reader of the story wants them: JSON as text. */
+/** The bytes as the transcript shows them: JSON as text. */
 const shown = (bytes: Uint8Array): string => {
   const isText = bytes[0] === 0x7b || bytes[0] === 0x5b
   return isText ? Buffer.from(bytes.buffer, bytes.byteOffset, Math.min(bytes.length, maxShownBytes)).toString() : `${bytes.length} bytes`
@@ -26,23 +26,23 @@ const streamOf = (replies: ObservableInput<unknown>): Observable<unknown> => {
   throw new LabFailure(`\`receive\` must return a promise or an Observable of bytes. It returned ${kindOf(replies)}`)
 }
 
-/** The ends of server `me`. They refuse what is not bytes, and tell each request and its reply. */
-export const toldEnds = (ends: ReadonlyArray<PeerEnd>, me: number, tell: ((line: string) => void) | null): ReadonlyArray<PeerEnd> =>
+/** The ends of server `me`. They refuse what is not bytes, and log each request and its reply. */
+export const loggedEnds = (ends: ReadonlyArray<PeerEnd>, me: number, log: ((line: string) => void) | null): ReadonlyArray<PeerEnd> =>
   ends.map((end, peer) => ({
     call: (request) => {
       checked(request, 'what `call` sends')
-      if (tell === null) return end.call(request)
+      if (log === null) return end.call(request)
       return defer(() => {
-        tell(`${me} → ${peer}  ${shown(request)}`)
+        log(`${me} → ${peer}  ${shown(request)}`)
         let replied = false
         return from(end.call(request)).pipe(
           tap({
             next: (reply) => {
               replied = true
-              tell(`${me} ← ${peer}  ${shown(reply)}`)
+              log(`${me} ← ${peer}  ${shown(reply)}`)
             },
             complete: () => {
-              if (!replied) tell(`${me} ← ${peer}  lost`)
+              if (!replied) log(`${me} ← ${peer}  lost`)
             },
           }),
         )

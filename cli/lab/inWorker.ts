@@ -1,15 +1,15 @@
 import { Worker } from 'node:worker_threads'
 import { Observable } from 'rxjs'
 import { behaviours } from './behaviours.js'
-import type { Order, Run, Told } from './order.js'
+import type { Order, Run, WorkerMessage } from './order.js'
 import { type LabResult, reasonOf } from './run.js'
-import { Story } from './transcript.js'
+import { Transcript } from './transcript.js'
 import { Unusable } from './unusable.js'
 
-/** The result of a run, and its story: that of a failure, or every one if it was asked for. */
+/** The result of a run, and its transcript. Only a failed run has one, unless all were asked for. */
 export interface Report extends Run {
   readonly result: LabResult
-  readonly story: ReadonlyArray<string>
+  readonly transcript: ReadonlyArray<string>
 }
 
 const lookEveryMs = 250
@@ -17,10 +17,10 @@ const lookEveryMs = 250
 const maxRunMs = 150_000
 /** The time in which a thread must have loaded the code. */
 const maxLoadMs = 20_000
-const storyBytes = { short: 65_536, long: 64 * 1_024 * 1_024 } as const
+const transcriptBytes = { short: 65_536, long: 64 * 1_024 * 1_024 } as const
 
 /**
- * The time for which a worker has given no sign of life. It counts only while this process gets the processor, so that
+ * The time for which a worker has sent no heartbeat. It counts only while this process gets the processor, so that
  * a busy machine does not look like a loop without an end.
  */
 class Silence {
@@ -30,7 +30,7 @@ class Silence {
   silentMs = 0
   ranMs = 0
 
-  constructor(private readonly story: Story) {}
+  constructor(private readonly transcript: Transcript) {}
 
   look(): void {
     const [{ user, system }, now] = [process.cpuUsage(this.cpu), performance.now()]
@@ -38,44 +38,45 @@ class Silence {
     this.cpu = process.cpuUsage()
     this.ranMs += now - this.at
     this.at = now
-    const { beats } = this.story
+    const { beats } = this.transcript
     this.silentMs = beats === this.beats ? this.silentMs + passedMs : 0
     this.beats = beats
   }
 }
 
 /**
- * Does the runs of `order` in a worker. A run that hangs ends after `deadlineMs` without a sign of life, and another
+ * Does the runs of `order` in a worker. A run that hangs ends after `deadlineMs` without a heartbeat, and another
  * worker goes on. Unsubscribing ends the worker. Fails with `Unusable`.
  */
 export const inWorker = (order: Order, deadlineMs: number): Observable<Report> =>
   new Observable((subscriber) => {
     const { runs, reportsCalls } = order
-    const story = Story.withRoomFor(reportsCalls ? storyBytes.long : storyBytes.short)
+    const transcript = Transcript.withCapacity(reportsCalls ? transcriptBytes.long : transcriptBytes.short)
     let done = 0
     // The worker is beside the bundle that this file is part of (tools/bundle.js).
     const worker = new Worker(new URL('./labWorker.js', import.meta.url), {
-      workerData: { ...order, memory: story.memory },
+      workerData: { ...order, memory: transcript.memory },
       resourceLimits: { maxOldGenerationSizeMb: 1_024 },
     })
 
-    /** Reports the failure of the run under way, and lets another worker do the rest. */
+    /** Reports the failure of the current run, and lets another worker do the rest. */
     const giveUp = (failure: string): void => {
       stop()
       const run = runs[done]!
       const { servers } = behaviours.find(({ name }) => name === run.name)!
       const result = { name: run.name, servers, seconds: 0, rpcs: 0, bytes: 0, commits: 0, ok: false, failure, warnings: [] }
-      subscriber.next({ ...run, result, story: story.lines })
+      subscriber.next({ ...run, result, transcript: transcript.lines })
       const rest = runs.slice(done + 1)
       if (rest.length === 0) subscriber.complete()
       else subscriber.add(inWorker({ ...order, runs: rest }, deadlineMs).subscribe(subscriber))
     }
 
-    let silence = new Silence(story)
+    let silence = new Silence(transcript)
     const watch = setInterval(() => {
       silence.look()
-      const limitMs = story.beats === 0 ? Math.max(deadlineMs, maxLoadMs) : deadlineMs
-      if (silence.silentMs > limitMs) giveUp(`a loop without an end? For ${limitMs / 1_000} s there was no way back from ${story.inFlight}`)
+      const limitMs = transcript.beats === 0 ? Math.max(deadlineMs, maxLoadMs) : deadlineMs
+      if (silence.silentMs > limitMs)
+        giveUp(`a loop without an end? For ${limitMs / 1_000} s there was no way back from ${transcript.inFlight}`)
       else if (silence.ranMs > maxRunMs) giveUp(`it takes longer than ${maxRunMs / 1_000} s of real time`)
     }, lookEveryMs)
     const stop = (): void => {
@@ -84,10 +85,10 @@ export const inWorker = (order: Order, deadlineMs: number): Observable<Report> =
       void worker.terminate()
     }
 
-    worker.on('message', (told: Told) => {
-      if (told._tag === 'Unusable') return subscriber.error(new Unusable(told.reason))
-      subscriber.next({ ...runs[done]!, result: told.result, story: told.story })
-      silence = new Silence(story)
+    worker.on('message', (message: WorkerMessage) => {
+      if (message._tag === 'Unusable') return subscriber.error(new Unusable(message.reason))
+      subscriber.next({ ...runs[done]!, result: message.result, transcript: message.transcript })
+      silence = new Silence(transcript)
       if (++done === runs.length) subscriber.complete()
     })
     // Errors outside of every call come here, and promises that fail unheard.

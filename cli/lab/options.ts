@@ -18,12 +18,12 @@ export interface LabSettings {
   /** The same for the sharded service. */
   readonly shards: { readonly file: string | null } | null
   readonly seed: number
-  /** Null: one run of each behaviour, each told in a line. */
+  /** Null: one run of each behaviour, each reported in one line. */
   readonly seeds: number | null
   readonly isReal: boolean
-  /** Print the whole story of each run. */
+  /** Print the whole transcript of each run. */
   readonly transcript: boolean
-  /** After so much time without a sign of life, a run has hung. */
+  /** A run counts as hung after this time without a heartbeat. */
   readonly deadlineMs: number
   readonly jobs: number
 }

@@ -13,12 +13,12 @@ export interface Order {
   readonly runs: ReadonlyArray<Run>
   readonly files: SubjectFiles
   readonly isReal: boolean
-  /** True: the stories are kept, also of runs that pass, and have every request and reply. */
+  /** True: the transcripts are kept, also of runs that pass, and have every request and reply. */
   readonly reportsCalls: boolean
 }
 
-/** What a worker tells. */
-export type Told =
-  | { readonly _tag: 'Ran'; readonly result: LabResult; readonly story: ReadonlyArray<string> }
+/** A message from a worker to the command. */
+export type WorkerMessage =
+  | { readonly _tag: 'Ran'; readonly result: LabResult; readonly transcript: ReadonlyArray<string> }
   /** The code that is to be judged cannot be loaded. */
   | { readonly _tag: 'Unusable'; readonly reason: string }

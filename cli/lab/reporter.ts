@@ -5,13 +5,13 @@ import type { Report } from './inWorker.js'
 import { commandFor, type LabSettings } from './options.js'
 import { heading, row } from './table.js'
 
-/** The lines of a failure's story that are printed without --transcript. */
-const maxStoryLines = 25
+/** The lines of a failure's transcript that are printed without --transcript. */
+const maxTranscriptLines = 25
 
-/** Prints the table line by line, in the order of the behaviours, and then the story of a failure. */
+/** Prints the table line by line, in the order of the behaviours, and then the transcript of a failure. */
 export class LabReporter {
   private readonly reports = new Map<string, Report>()
-  private told = 0
+  private reported = 0
 
   constructor(
     private readonly settings: LabSettings,
@@ -25,16 +25,16 @@ export class LabReporter {
     this.reports.set(report.name, report)
     for (let next = this.next(); next !== null; next = this.next()) {
       this.print(row(...next))
-      this.told++
+      this.reported++
     }
   }
 
-  /** The story of the first failure, and how to repeat the others. With --transcript, every story. */
+  /** Prints the transcript of the first failure, and how to repeat the others. With --transcript, prints all. */
   end(): void {
     const { behaviours, transcript, seed } = this.settings
     const reports = behaviours.map(({ name }) => this.reports.get(name)!)
     const failed = reports.filter(({ result }) => !result.ok)
-    for (const report of transcript ? reports : failed.slice(0, 1)) this.tellStory(report)
+    for (const report of transcript ? reports : failed.slice(0, 1)) this.printTranscript(report)
     if (failed.length === 0) return
     if (transcript) return void this.output.write('\n')
     const names = failed.map(({ name }) => name)
@@ -43,16 +43,16 @@ export class LabReporter {
     this.output.write('\n')
   }
 
-  private tellStory({ name, result, story }: Report): void {
-    const left = this.settings.transcript ? 0 : Math.max(0, story.length - maxStoryLines)
+  private printTranscript({ name, result, transcript }: Report): void {
+    const left = this.settings.transcript ? 0 : Math.max(0, transcript.length - maxTranscriptLines)
     const { failure } = result
     const { section } = this.settings.behaviours.find((behaviour) => behaviour.name === name)!
     const head = `${name}${failure === null || section === null ? '' : `, ${section} of the paper`}: ${failure ?? 'it holds'}`
-    this.output.write(`\n${head}\n${left === 0 ? '' : `      …     ${left} lines before\n`}${story.slice(left).join('\n')}\n`)
+    this.output.write(`\n${head}\n${left === 0 ? '' : `      …     ${left} lines before\n`}${transcript.slice(left).join('\n')}\n`)
   }
 
   private next(): readonly [Behaviour, Report['result']] | null {
-    const behaviour = this.settings.behaviours[this.told]
+    const behaviour = this.settings.behaviours[this.reported]
     const report = this.reports.get(behaviour?.name ?? '')
     return behaviour === undefined || report === undefined ? null : [behaviour, report.result]
   }

@@ -2,13 +2,13 @@ import type { SchedulerLike } from 'rxjs'
 import { seeded } from '../../streams/testing/random.js'
 import { realClock } from '../../streams/base/time/clock.js'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
-import type { Behaviour, Figures } from './behaviour.js'
+import type { Behaviour, LabMetrics } from './behaviour.js'
 import type { Cluster, Running } from './cluster.js'
-import { Story } from './transcript.js'
+import { Transcript } from './transcript.js'
 import { LabFailure, type Setting, type Subject } from './subject.js'
 
 /** The result of one behaviour. */
-export interface LabResult extends Figures {
+export interface LabResult extends LabMetrics {
   readonly name: string
   readonly servers: number
   readonly ok: boolean
@@ -19,11 +19,11 @@ export interface LabResult extends Figures {
 
 export interface LabRunOptions {
   readonly seed: number
-  readonly story?: Story
+  readonly transcript?: Transcript
   readonly reportsCalls?: boolean
 }
 
-/** A behaviour under way. */
+/** A behaviour that is running. */
 interface Play {
   readonly result: Promise<LabResult>
   /** Ends it early, with a reason. */
@@ -31,17 +31,17 @@ interface Play {
 }
 
 /**
- * A breach in one sentence. Any other error is a mistake in the code that is judged, so lines with its place follow.
+ * A breach in one sentence. Any other error is a mistake in the code that is judged, so its stack frames follow.
  */
 export const reasonOf = (error: unknown): string => {
   // An error of another thread has lost its class.
   if (error instanceof Error && error.name === LabFailure.name) return error.message
   if (!(error instanceof Error)) return `something was thrown that is no error: ${String(error)}`
-  const places = (error.stack ?? '').split('\n').filter((line) => /^\s+at /.test(line) && !/node:internal|\/dist\/cli\//.test(line))
-  return [`${error.name}: ${error.message}`, ...places.slice(0, maxPlaces).map((place) => place.trim())].join('\n')
+  const frames = (error.stack ?? '').split('\n').filter((line) => /^\s+at /.test(line) && !/node:internal|\/dist\/cli\//.test(line))
+  return [`${error.name}: ${error.message}`, ...frames.slice(0, maxFrames).map((frame) => frame.trim())].join('\n')
 }
 
-const maxPlaces = 4
+const maxFrames = 4
 
 const begin = ({ name, servers, begin: setUp }: Behaviour, setting: Setting): Play => {
   const { scheduler } = setting
@@ -61,7 +61,7 @@ const begin = ({ name, servers, begin: setUp }: Behaviour, setting: Setting): Pl
     try {
       cluster?.end()
     } catch {
-      // The first failure is the one to tell.
+      // The first failure is the one that is reported.
     }
   }
   const attempt = (act: () => void): void => {
@@ -87,15 +87,15 @@ const begin = ({ name, servers, begin: setUp }: Behaviour, setting: Setting): Pl
   return { result, giveUp }
 }
 
-const settingFor = (subject: Subject, scheduler: SchedulerLike, { seed, story, reportsCalls = false }: LabRunOptions): Setting => ({
+const settingFor = (subject: Subject, scheduler: SchedulerLike, { seed, transcript, reportsCalls = false }: LabRunOptions): Setting => ({
   ...subject,
   scheduler,
   random: seeded(seed),
-  story: story ?? Story.withRoomFor(defaultStoryBytes),
+  transcript: transcript ?? Transcript.withCapacity(defaultTranscriptBytes),
   reportsCalls,
 })
 
-const defaultStoryBytes = 65_536
+const defaultTranscriptBytes = 65_536
 
 /**
  * A bound on the actions in a millisecond. Without delays, a cluster could exchange messages forever within one
@@ -109,8 +109,8 @@ const settled = (): Promise<void> => new Promise((resolve) => queueMicrotask(() 
 /** The one of Node, also where timers are virtual. */
 const { setImmediate: afterEvents } = globalThis
 
-/** Node has told the errors of promises that nothing handles. It does so only between two turns of its event loop. */
-const errorsTold = (): Promise<void> => new Promise((resolve) => afterEvents(resolve))
+/** Resolves when Node has reported unhandled rejections. It does so only between two turns of its event loop. */
+const errorsReported = (): Promise<void> => new Promise((resolve) => afterEvents(resolve))
 
 /** Runs a behaviour in virtual time: the same seed gives the same result. Promises go on between two actions. */
 export const runVirtually = async (
@@ -127,15 +127,15 @@ export const runVirtually = async (
   for (;;) {
     await settled()
     if (isOver) {
-      await errorsTold()
+      await errorsReported()
       return over
     }
-    setting.story.beat()
+    setting.transcript.beat()
     try {
       if (!scheduler.step()) throw new LabFailure('it waits for something that never comes')
       if (scheduler.now() > now) {
         actions = 0
-        await errorsTold()
+        await errorsReported()
       } else if (++actions > maxActionsPerMs) throw new LabFailure(`time stands still at ${now} ms: the servers go round in circles`)
       now = scheduler.now()
     } catch (error) {
@@ -147,7 +147,7 @@ export const runVirtually = async (
 /** Runs a behaviour on the real clock. The seed fixes the random numbers, but not the order in which they are drawn. */
 export const runReally = async (behaviour: Behaviour, subject: Subject, options: LabRunOptions): Promise<LabResult> => {
   const setting = settingFor(subject, realClock, options)
-  const beat = setInterval(() => setting.story.beat(), beatMs)
+  const beat = setInterval(() => setting.transcript.beat(), beatMs)
   try {
     return await begin(behaviour, setting).result
   } finally {

@@ -12,11 +12,11 @@ export interface Waitable {
   onDone(callback: () => void): void
 }
 
-type Outcome<T> = { readonly value: T } | { readonly error: unknown }
+type Settled<T> = { readonly value: T } | { readonly error: unknown }
 
 /** A running script. */
 export class Task<T = void> implements Waitable {
-  private outcome: Outcome<T> | null = null
+  private outcome: Settled<T> | null = null
   private readonly waiting: (() => void)[] = []
 
   /** Begins in the next turn of `scheduler`. `check` throws to end the script early. */
@@ -57,7 +57,7 @@ export class Task<T = void> implements Waitable {
     else next.value.onDone(this.resume)
   }
 
-  private end(outcome: Outcome<T>): void {
+  private end(outcome: Settled<T>): void {
     this.outcome = outcome
     for (const callback of this.waiting) callback()
   }
@@ -71,9 +71,9 @@ export function* all<T>(tasks: ReadonlyArray<Task<T>>): Script<ReadonlyArray<T>>
 
 /** Waits for the first value, and looks in between whether the script may go on. Throws the error of the source. */
 export function* answerOf<T>(source: ObservableInput<T>, scheduler: SchedulerLike): Script<T> {
-  let outcome: Outcome<T> | null = null
+  let outcome: Settled<T> | null = null
   let wake: () => void = () => undefined
-  const end = (how: Outcome<T>): void => {
+  const end = (how: Settled<T>): void => {
     outcome ??= how
     wake()
   }

@@ -1,6 +1,6 @@
 import type { ObservableInput, SchedulerLike } from 'rxjs'
 import type { LabKvServer, MakeEnd, MakeRaft, PeerEnd, Persister, ShardConfig } from '../../streams/lab.js'
-import type { Story } from './transcript.js'
+import type { Transcript } from './transcript.js'
 
 /** The commands that the services of a lab replicate. */
 export type Command = number | string
@@ -63,10 +63,10 @@ export interface Subject extends KvSubject, ShardSubject {
   readonly make: MakeRaft<Command>
 }
 
-/** What a run gives to a behaviour: the code that is judged, time and dice, and a place for the story. */
+/** What a run gives to a behaviour: the code that is judged, time, random numbers, and the transcript. */
 export interface Setting extends Subject, ClockAndRandom {
-  readonly story: Story
-  /** True: the story has every request and reply. */
+  readonly transcript: Transcript
+  /** True: the transcript has every request and reply. */
   readonly reportsCalls: boolean
 }
 

@@ -1,5 +1,5 @@
 import { type Line, piece, widthOf } from '../view/paint.js'
-import type { Behaviour, Figures } from './behaviour.js'
+import type { Behaviour, LabMetrics } from './behaviour.js'
 import type { LabResult } from './run.js'
 
 const nameWidth = 25
@@ -13,20 +13,20 @@ const cells = (texts: ReadonlyArray<string>): string =>
     .join('')
     .trimEnd()
 
-const figuresOf = ({ seconds, rpcs, bytes, commits }: Figures): ReadonlyArray<string> => [
+const metricsOf = ({ seconds, rpcs, bytes, commits }: LabMetrics): ReadonlyArray<string> => [
   seconds.toFixed(1),
   whole(rpcs),
   whole(bytes),
   whole(commits),
 ]
 
-/** The line above the table. On the right are the figures of the handout's example. */
+/** The line above the table. On the right are the metrics of the handout's example. */
 export const heading: Line = [
   piece(`  ${' '.repeat(nameWidth)}${cells(['s', 'RPCs', 'bytes', 'commits', 'handout: RPCs', 'bytes'])}`, 'dim'),
 ]
 
 /**
- * A line of the lab's own table: our figures, and the handout's on the right; or the section of the paper and the
+ * A line of the lab's own table: our metrics, and the handout's on the right; or the section of the paper and the
  * reason of a failure.
  */
 export const row = ({ name, section, handout }: Behaviour, result: LabResult): Line => {
@@ -35,11 +35,11 @@ export const row = ({ name, section, handout }: Behaviour, result: LabResult): L
   if (result.failure !== null)
     return [mark, named, piece(`  ${(section ?? '').padEnd(6)}`, 'dim'), piece(`  ${result.failure.split('\n')[0]!}`, 'red')]
   const beside = handout === null ? [] : [whole(handout.rpcs), whole(handout.bytes)]
-  const figures = piece(cells([...figuresOf(result), ...beside]))
-  return result.warnings.length === 0 ? [mark, named, figures] : [mark, named, figures, piece(`  ${result.warnings.join('; ')}`, 'yellow')]
+  const metrics = piece(cells([...metricsOf(result), ...beside]))
+  return result.warnings.length === 0 ? [mark, named, metrics] : [mark, named, metrics, piece(`  ${result.warnings.join('; ')}`, 'yellow')]
 }
 
-/** The greatest figures of two results. */
+/** The greatest metrics of two results. */
 export const greatest = (a: LabResult, b: LabResult): LabResult => ({
   ...a,
   seconds: Math.max(a.seconds, b.seconds),

@@ -17,10 +17,10 @@ const headerBytes = 16
 const [beatsAt, lengthAt, callAt, serverAt] = [0, 1, 2, 3] as const
 
 /**
- * The story of a run, line by line. It stands in memory that two threads share. So the command can read it when the run
- * hangs. Only the end of a long story is kept.
+ * The transcript of a run, line by line. It is in memory that two threads share. So the command can read it when the
+ * run hangs. Only the end of a long transcript is kept.
  */
-export class Story {
+export class Transcript {
   private readonly numbers: Int32Array
   private readonly text: Buffer
 
@@ -29,8 +29,8 @@ export class Story {
     this.text = Buffer.from(memory, headerBytes)
   }
 
-  static withRoomFor(bytes: number): Story {
-    return new Story(new SharedArrayBuffer(headerBytes + bytes))
+  static withCapacity(bytes: number): Transcript {
+    return new Transcript(new SharedArrayBuffer(headerBytes + bytes))
   }
 
   add(line: string): void {
@@ -48,7 +48,7 @@ export class Story {
     return this.text.toString('utf8', 0, this.length).split('\n').slice(0, -1)
   }
 
-  /** A sign of life. */
+  /** A heartbeat: the run does not hang. */
   beat(): void {
     Atomics.add(this.numbers, beatsAt, 1)
   }

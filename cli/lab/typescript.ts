@@ -16,7 +16,7 @@ const esbuildFor = (file: string): Esbuild => {
     try {
       return requireFrom(from)('esbuild') as Esbuild
     } catch {
-      // Look in the next place.
+      // Try the next location.
     }
   }
   throw new Unusable(`${basename(file)} is TypeScript, which needs esbuild: npm install --save-dev esbuild`)

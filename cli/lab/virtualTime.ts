@@ -51,8 +51,8 @@ class VirtualTimer {
 }
 
 /**
- * Replaces the timers, the clocks and the dice of this thread. So code that never heard of a scheduler also runs in
- * virtual time, and its runs can be repeated. It cannot be undone.
+ * Replaces the timers, the clocks and the random numbers of this thread. So code that never heard of a scheduler also
+ * runs in virtual time, and its runs can be repeated. It cannot be undone.
  */
 export const enterVirtualTime = (scheduler: VirtualScheduler, random: () => number): void => {
   const timer =

@@ -3,7 +3,7 @@ import type { Incarnation } from '../../src/raft/ids.js'
 import { groupsDirectory, removedReplica, replicaDirectory, replicasAmong } from '../../streams/raft/storage/disk/layout.js'
 import { replicaIn } from '../../streams/raft/storage/replica.js'
 
-/** The place of a replica that was moved out of a data directory, and the name that the next one will have. */
+/** The path of a replica that was moved out of a data directory, and the name that the next one will have. */
 export interface SetAside {
   readonly kept: string
   readonly incarnation: Incarnation

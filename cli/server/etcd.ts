@@ -5,7 +5,7 @@ import type * as etcdEntry from '../../streams/etcd.js'
 import type { KvEtcdOptions } from '../../streams/api/etcd/options.js'
 import type { Settings } from '../config/settings.js'
 import { type Outcome, refused } from '../outcome.js'
-import type { Machine } from './machine.js'
+import type { RunningMachine } from './machine.js'
 
 /** What needs a package that may not be installed. */
 type Etcd = typeof etcdEntry
@@ -69,9 +69,9 @@ const retryMs = 5_000
  */
 export const servingEtcd = (
   { kvEtcd, shardEtcd, ports, options }: EtcdPorts,
-  { server, groups }: Pick<Machine, 'server' | 'groups'>,
+  { server, groups }: Pick<RunningMachine, 'server' | 'groups'>,
   forClients: Partial<KvEtcdOptions>,
-  onTrouble: (trouble: string) => void,
+  onTrouble: (warning: string) => void,
 ): Observable<Pick<EtcdListening, 'close'>> => {
   if (groups === null) return kvEtcd({ ...forClients, ...options, server, port: ports[0]!.port })
   const served = ports.map(({ prefix, port }) => {

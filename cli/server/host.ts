@@ -21,7 +21,7 @@ import type { Io } from '../io.js'
 import { done, type Outcome, refused } from '../outcome.js'
 import { refusedBy, type CommandError, expected } from '../commandError.js'
 import type { LogFormat } from '../view/logLine.js'
-import type { Told } from '../view/reduce.js'
+import type { ViewEvent } from '../view/reduce.js'
 import { show } from '../view/show.js'
 import { serving, type Serving, type Setup } from './serving.js'
 
@@ -43,41 +43,41 @@ const stopWithinMs = 10_000
  * interrupt stops them in good order, the second at once.
  */
 export const host = async ({ title, hint, setups, json, log, io }: Hosting): Promise<Outcome> => {
-  const life = new Subscription()
+  const lifetime = new Subscription()
   const interrupted$ = new ReplaySubject<null>(1)
   let interrupts = 0
   const interrupt = (): void => {
     if (++interrupts > 1) exit(130)
     interrupted$.next(null)
   }
-  life.add(io.interrupt$.subscribe(interrupt))
-  const hosted = setups.map((setup) => hostOne(setup, life))
+  lifetime.add(io.interrupt$.subscribe(interrupt))
+  const hosted = setups.map((setup) => hostOne(setup, lifetime))
   try {
     const begun = await firstValueFrom(race(combineLatest(hosted.map(({ serving$ }) => unlessDamaged(serving$))), interrupted$))
     if (begun === null) return done()
     const up = begun.filter((one) => one !== null)
     const servers = up.map(({ id, url }) => ({ server: id, endpoint: url }))
-    const told$ = merge(
-      ...up.map((one) => one.told$),
-      ...up.map(({ id, trouble$ }) => trouble$.pipe(map((text) => happened(id, text)))),
-      ...hosted.map(({ told$ }) => told$),
+    const events$ = merge(
+      ...up.map((one) => one.events$),
+      ...up.map(({ id, warning$ }) => warning$.pipe(map((text) => happened(id, text)))),
+      ...hosted.map(({ events$ }) => events$),
     )
-    if (up.length > 0) life.add(show(told$, { title, hint, servers, at: Date.now() }, { io, json, log, interrupt }))
+    if (up.length > 0) lifetime.add(show(events$, { title, hint, servers, at: Date.now() }, { io, json, log, interrupt }))
 
     const ended = await firstValueFrom(race(interrupted$, forkJoin(hosted.map(({ ended$ }) => ended$))))
-    const trouble = ended?.find((one) => one !== null)
-    if (trouble) return refused(trouble._tag, trouble.message)
+    const failure = ended?.find((one) => one !== null)
+    if (failure) return refused(failure._tag, failure.message)
     await firstValueFrom(race(concat(merge(...up.map((one) => one.stop())), of(null)), timer(stopWithinMs)))
     return done({ servers: servers.map(({ server }) => server) }, 'Stopped. All data is there again at the next start.\n')
   } catch (error) {
     return refusedBy(error)
   } finally {
-    life.unsubscribe()
+    lifetime.unsubscribe()
   }
 }
 
 /** Something that an operator should see. */
-const happened = (server: string, text: string): Told => ({ _tag: 'Happened', at: Date.now(), server, mood: 'Bad', text })
+const happened = (server: string, text: string): ViewEvent => ({ _tag: 'Happened', at: Date.now(), server, mood: 'Bad', text })
 
 /**
  * Null if the data directory is damaged. That stops only its own server, and the others go on without it. Everything
@@ -86,21 +86,21 @@ const happened = (server: string, text: string): Told => ({ _tag: 'Happened', at
 const unlessDamaged = (serving$: Observable<Serving>): Observable<Serving | null> =>
   serving$.pipe(catchError((error: unknown) => (expected(error)._tag === 'Corrupt' ? of(null) : throwError(() => error))))
 
-const hostOne = (setup: Setup, life: Subscription) => {
+const hostOne = (setup: Setup, lifetime: Subscription) => {
   const server = setup.self.id
   const serving$ = new ReplaySubject<Serving>(1)
-  life.add(serving(setup).subscribe(serving$))
+  lifetime.add(serving(setup).subscribe(serving$))
   /** The error that ended it; null if it was stopped on purpose. */
   const ended$: Observable<CommandError | null> = serving$.pipe(
     ignoreElements(),
     (ended$) => concat(ended$, of(null)),
     catchError((error: unknown) => of(expected(error))),
   )
-  const told$ = ended$.pipe(
-    mergeMap((trouble): ReadonlyArray<Told> => [
+  const events$ = ended$.pipe(
+    mergeMap((failure): ReadonlyArray<ViewEvent> => [
       { _tag: 'Standing', server, standing: { role: 'Stopped', leader: null } },
-      ...(trouble === null ? [] : [happened(server, `stopped: ${trouble.message}`)]),
+      ...(failure === null ? [] : [happened(server, `stopped: ${failure.message}`)]),
     ]),
   )
-  return { serving$, ended$, told$ }
+  return { serving$, ended$, events$ }
 }

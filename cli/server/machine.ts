@@ -12,23 +12,23 @@ import { createShardedServer, type ShardedServer } from '../../streams/shards/sh
 import type { DiskStorage } from '../../streams/raft/storage/disk/diskStorage.js'
 import { groupOnDisk, type Holdings, readHoldings } from '../../streams/raft/storage/disk/holdings.js'
 import type { Founders, HostStorage } from '../../streams/raft/storage/hostStorage.js'
-import type { Told } from '../view/reduce.js'
+import type { ViewEvent } from '../view/reduce.js'
 import { stepText } from '../view/stepText.js'
-import { toldBy } from '../view/serverEvents.js'
+import { viewEventsOf } from '../view/serverEvents.js'
 import { firstLimits, snapshotsFor } from './firstLimits.js'
 import type { Memory } from './memory.js'
 import type { ServerTuning } from './tuning.js'
 import { memoryWarnings, usersWarnings } from './warnings.js'
 
 /** What runs in a data directory: one server, or a machine of a sharded store. */
-export interface Machine {
+export interface RunningMachine {
   readonly server: KvServer
   /** Null if the store has no shards. */
   readonly groups: ShardedServer | null
   /** It runs for as long as the machine. */
   readonly raft: Pick<Raft, 'state$' | 'stopped$'>
   /** What an operator should see. */
-  readonly told$: Observable<Told>
+  readonly events$: Observable<ViewEvent>
   /** Another machine leads from now on, where that is possible. */
   handOver(): void
   start(): void
@@ -46,7 +46,7 @@ export interface MachineOptions extends HostOptions {
 }
 
 /** A store that has shards keeps them: the data directory then has the group of the map. */
-export const machineIn = (options: MachineOptions): Observable<Machine> => {
+export const machineIn = (options: MachineOptions): Observable<RunningMachine> => {
   const { storage, shards, tuning, memory } = options
   const isOnDisk = tuning.state !== undefined
   const forGroups = (count: number): MachineOptions => {
@@ -77,16 +77,22 @@ export const machineIn = (options: MachineOptions): Observable<Machine> => {
 /** True for a map that was founded here and never had a leader, as if the other servers were not given --shards. */
 const hasNotBegun = ({ lastIndex, configuration }: Holdings): boolean => lastIndex === 0 && members(configuration).length > 0
 
-const happened = (server: string, mood: 'Plain' | 'Bad', text: string): Told => ({ _tag: 'Happened', at: Date.now(), server, mood, text })
+const happened = (server: string, mood: 'Plain' | 'Bad', text: string): ViewEvent => ({
+  _tag: 'Happened',
+  at: Date.now(),
+  server,
+  mood,
+  text,
+})
 
-const alone = ({ id, network, storage, tuning, memory }: MachineOptions): Machine => {
+const alone = ({ id, network, storage, tuning, memory }: MachineOptions): RunningMachine => {
   const server = createKvServer({ ...createHost({ id, network, storage }).group(0), ...tuning })
   return {
     server,
     groups: null,
     raft: server.raft,
-    told$: merge(
-      toldBy(server.raft, Date.now),
+    events$: merge(
+      viewEventsOf(server.raft, Date.now),
       alarmEvents(server, Date.now),
       memoryWarnings(of([server]), memory, tuning).pipe(map((text) => happened(id, 'Bad', text))),
     ),
@@ -97,9 +103,9 @@ const alone = ({ id, network, storage, tuning, memory }: MachineOptions): Machin
   }
 }
 
-const withShards = ({ id, network, storage, tuning, memory, shards = [] }: MachineOptions, machines: Founders): Machine => {
+const withShards = ({ id, network, storage, tuning, memory, shards = [] }: MachineOptions, machines: Founders): RunningMachine => {
   const groups = createShardedServer({ ...tuning, host: createHost({ id, network, storage }), machines })
-  // Each step is told once: by the machine that it is about, or by the leader of the map.
+  // Each step is reported once: by the machine that it is about, or by the leader of the map.
   const isOwn = (step: ShardStep): boolean => ('machine' in step ? step.machine === id : present(groups.raft.role$) === 'Leader')
   const own$ = groups.steps$.pipe(filter(isOwn))
   const servers$ = groups.servers$.pipe(map((servers) => [...servers.values()]))
@@ -115,8 +121,8 @@ const withShards = ({ id, network, storage, tuning, memory, shards = [] }: Machi
     server: groups.server(0)!,
     groups,
     raft: groups.raft,
-    told$: merge(
-      toldBy(groups.raft, Date.now),
+    events$: merge(
+      viewEventsOf(groups.raft, Date.now),
       own$.pipe(map((step) => happened(id, 'Plain', stepText(step)))),
       merge(refused$, memoryWarnings(servers$, memory, tuning), usersWarnings(groups)).pipe(map((text) => happened(id, 'Bad', text))),
     ),

@@ -38,14 +38,14 @@ import type { TlsFiles } from './credentials.js'
 import { disablingAuth } from './disablingAuth.js'
 import { type EtcdPorts, servingEtcd } from './etcd.js'
 import { version } from '../version.js'
-import { type Machine, machineIn } from './machine.js'
+import { type RunningMachine, machineIn } from './machine.js'
 import { memoryHere, shareOf } from './memory.js'
 import { removal } from './removal.js'
 import { keepHeapSmall, stateIn } from './state.js'
 import { userFile } from './users.js'
 import { withoutShards } from './withoutShards.js'
 import type { ServerTuning } from './tuning.js'
-import type { Told } from '../view/reduce.js'
+import type { ViewEvent } from '../view/reduce.js'
 
 export interface Setup extends Partial<TlsFiles> {
   readonly self: Peer
@@ -74,7 +74,7 @@ export interface Setup extends Partial<TlsFiles> {
   readonly serversInProcess?: number
   /** Where the store is kept. Undefined: as the data directory has it. */
   readonly state?: Settings['state']
-  /** The room for its last steps; 0: they are not recorded. Default 64 MiB. */
+  /** The disk space for its last steps; 0: they are not recorded. Default 64 MiB. */
   readonly recorderBytes?: number | undefined
 }
 
@@ -83,9 +83,9 @@ export interface Serving {
   readonly id: string
   readonly url: string
   /** What an operator should see. */
-  readonly told$: Observable<Told>
-  /** Troubles that do not stop it, as sentences. */
-  readonly trouble$: Observable<string>
+  readonly events$: Observable<ViewEvent>
+  /** Warnings, as sentences. They do not stop the server. */
+  readonly warning$: Observable<string>
   /** Finishes requests, then writes, then closes everything. Completes when that is done. */
   stop(): Observable<never>
 }
@@ -98,17 +98,17 @@ export interface Serving {
 export const serving = (setup: Setup): Observable<Serving> =>
   readIdentity(setup.directory).pipe(mergeMap((identity) => run(setup, identity)))
 
-/** The troubles of a server that starts are kept until it is shown. */
-const maxTroubles = 16
+/** The warnings of a server that starts are kept until it is shown. */
+const maxWarnings = 16
 
 const run = (setup: Setup, identity: Identity): Observable<Serving> =>
   defer(() => {
     const { self, directory, cluster, shards } = setup
     const { id } = self
-    const trouble$ = new ReplaySubject<string>(maxTroubles)
-    const onTrouble = (trouble: string): void => trouble$.next(trouble)
+    const warning$ = new ReplaySubject<string>(maxWarnings)
+    const onTrouble = (warning: string): void => warning$.next(warning)
     const network = tcpNetwork(networkOptions(setup, identity, onTrouble))
-    const progress$ = new Subject<Told>()
+    const progress$ = new Subject<ViewEvent>()
     const full$ = new Subject<void>()
     const notify = ({ _tag, message }: DiskNotice): void => {
       if (_tag === 'Progress') progress$.next({ _tag: 'Happened', at: Date.now(), server: id, mood: 'Plain', text: message })
@@ -131,24 +131,29 @@ const run = (setup: Setup, identity: Identity): Observable<Serving> =>
           tap(() => machine.handOver()),
           ignoreElements(),
         )
-        return serve(setup, machine, network, { trouble$, onTrouble, progress$ }).pipe((serving$) =>
+        return serve(setup, machine, network, { warning$, onTrouble, progress$ }).pipe((serving$) =>
           merge(serving$, handingOver$.pipe(takeUntil(machine.raft.stopped$))),
         )
       }),
     )
   })
 
-/** What the parts of a server tell its operator. */
+/** What the parts of a server report to its operator. */
 interface Notices {
-  readonly progress$: Observable<Told>
-  readonly trouble$: Observable<string>
-  readonly onTrouble: (trouble: string) => void
+  readonly progress$: Observable<ViewEvent>
+  readonly warning$: Observable<string>
+  readonly onTrouble: (warning: string) => void
 }
 
-const serve = (setup: Setup, machine: Machine, network: TcpNetwork, { trouble$, onTrouble, progress$ }: Notices): Observable<Serving> => {
+const serve = (
+  setup: Setup,
+  machine: RunningMachine,
+  network: TcpNetwork,
+  { warning$, onTrouble, progress$ }: Notices,
+): Observable<Serving> => {
   const { self, peers, listen = self.host, hostNames = [], corsOrigins = [], dashboard = true, users, etcd, clientTls = null } = setup
   const { directory, recorderBytes } = setup
-  const { server, groups, told$ } = machine
+  const { server, groups, events$ } = machine
   const { state$, stopped$ } = machine.raft
   const forClients = {
     users: users === undefined ? null : userFile(users, onTrouble).pipe(shareReplay({ bufferSize: 1, refCount: true })),
@@ -188,8 +193,8 @@ const serve = (setup: Setup, machine: Machine, network: TcpNetwork, { trouble$, 
           return {
             id: self.id,
             url: http.url,
-            told$: merge(told$, progress$, groups === null ? EMPTY : hashEventsOfGroups(groups, Date.now)),
-            trouble$,
+            events$: merge(events$, progress$, groups === null ? EMPTY : hashEventsOfGroups(groups, Date.now)),
+            warning$,
             stop,
           }
         }),
@@ -216,7 +221,7 @@ const growBytesFor = ({ quotaBytes }: ServerTuning): number => Math.min(1 << 20,
 const networkOptions = (
   { self, peers, listen = self.host, peerTls = null, tuning: { electionTimeoutMs } }: Setup,
   { clusterId, incarnation }: Identity,
-  onTrouble: (trouble: string) => void,
+  onTrouble: (warning: string) => void,
 ): TcpNetworkOptions => ({
   id: self.id,
   clusterId,

@@ -35,9 +35,9 @@ const usersIn = (file: string, json: unknown): either.Either<string, ReadonlyArr
   const users = Users.decode(json)
   if (either.isRight(users)) return either.right(Object.entries(users.right).map(([name, user]) => ({ name, ...user })))
   // The message must not show a token.
-  const place = users.left[0]?.context.map(({ key }) => key).filter((key) => key !== '')
+  const path = users.left[0]?.context.map(({ key }) => key).filter((key) => key !== '')
   return either.left(
-    `${file} has a mistake at ${place?.join('/') || 'its beginning'}: give each user a "token" of ${minTokenLength} characters or more, ` +
+    `${file} has a mistake at ${path?.join('/') || 'its beginning'}: give each user a "token" of ${minTokenLength} characters or more, ` +
       'without spaces, and in "may" a list of "read", "write" and "operate".',
   )
 }

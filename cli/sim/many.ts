@@ -10,7 +10,7 @@ import type { SimSettings } from './options.js'
 import { pool } from './pool.js'
 import { SimReporter } from './progress.js'
 import { runOptionsOf, type RunReport } from './run.js'
-import { add, figuresOf, hoursOf, linearizableOf, nothing, speedOf, type Tally, withoutEffect } from './tally.js'
+import { add, metricsOf, hoursOf, linearizableOf, nothing, speedOf, type Tally, withoutEffect } from './tally.js'
 
 /** Runs as many seeds as asked for, on all cores. It ends at the first violation. */
 export const many = async (settings: SimSettings, ledger: Ledger, io: Io): Promise<Outcome> => {
@@ -34,7 +34,7 @@ export const many = async (settings: SimSettings, ledger: Ledger, io: Io): Promi
   const partBefore = part()
   const isDone = (): boolean => part() >= 1
   const nextSeed = (): number | null => (isDone() ? null : first + Math.floor(given++ / runs))
-  const teller = new SimReporter(io.stderr)
+  const reporter = new SimReporter(io.stderr)
   if (hoursBefore > 0) io.stderr.write(`${settings.ledger}: ${hoursBefore.toFixed(2)} hours so far, of ${ledger.commits.join(', ')}\n`)
   const same = sameTwice()
 
@@ -45,7 +45,7 @@ export const many = async (settings: SimSettings, ledger: Ledger, io: Io): Promi
     scan(add, nothing),
     tap((now) => {
       tally = now
-      teller.tell({ tally, part: part(), partBefore, elapsedMs: elapsedMs() })
+      reporter.report({ tally, part: part(), partBefore, elapsedMs: elapsedMs() })
     }),
     takeWhile(({ violations }) => violations.length === 0, true),
     takeUntil(io.interrupt$.pipe(tap(() => (interrupted = true)))),
@@ -53,7 +53,7 @@ export const many = async (settings: SimSettings, ledger: Ledger, io: Io): Promi
   try {
     await lastValueFrom(run$, { defaultValue: nothing })
   } finally {
-    teller.end()
+    reporter.end()
     if (settings.ledger !== null && tally.seeds > 0)
       writeLedger(settings.ledger, lineOf(settings, first, first + Math.ceil(given / runs), tally))
   }
@@ -85,7 +85,7 @@ const cutShort = ({ ledger }: SimSettings, tally: Tally): Outcome =>
   refused(
     'Interrupted',
     `Interrupted after ${hoursOf(tally).toFixed(2)} hours of ${counted(tally.seeds, 'cluster')}: no violation so far.${ledger === null || tally.seeds === 0 ? '' : ` ${ledger} has them.`}`,
-    figuresOf(tally),
+    metricsOf(tally),
   )
 
 /**
@@ -106,17 +106,17 @@ const sameTwice = (): ((run: RunReport) => RunReport | null) => {
 }
 
 const outcomeOf = (settings: SimSettings, tally: Tally): Outcome => {
-  const figures = figuresOf(tally)
+  const metrics = metricsOf(tally)
   const [violation] = tally.violations
-  if (violation !== undefined) return violated(settings, violation, figures)
+  if (violation !== undefined) return violated(settings, violation, metrics)
   const without = tally.seeds >= 50 ? withoutEffect(tally) : []
   if (without.length > 0)
     return refused(
       'Toothless',
       `${without.join(', ')} never had an effect in ${counted(tally.seeds, 'run')}: nothing was tested with it.`,
-      figures,
+      metrics,
     )
-  return passed(tally, summary(tally, settings.twice), figures)
+  return passed(tally, summary(tally, settings.twice), metrics)
 }
 
 const summary = (tally: Tally, twice: boolean): string => {

@@ -4,7 +4,7 @@ import { type Details, done, type Outcome, refused, unknown } from '../outcome.j
 import { count, counted } from '../view/format.js'
 import type { SimSettings } from './options.js'
 import { reportOf, runOptionsOf, type RunReport, type RunSettings, simulateOptionsOf, simulatorFor } from './run.js'
-import { add, figuresOf, linearizableOf, nothing, type Tally } from './tally.js'
+import { add, metricsOf, linearizableOf, nothing, type Tally } from './tally.js'
 
 /** The command that repeats a run. */
 export const commandFor = ({ forMs, servers, operationsPerSecond, clients, disk, workload, faults }: RunSettings, seed: number): string => {
@@ -45,7 +45,7 @@ export const one = (settings: SimSettings, seed: number, { io, json }: Pick<Comm
   const run = simulate(seed, options)
   const { user, system } = process.cpuUsage(before)
   const report = reportOf(run, (user + system) / 1_000)
-  const details = { ...figuresOf(add(nothing, report)), hash: report.hash }
+  const details = { ...metricsOf(add(nothing, report)), hash: report.hash }
   if (settings.explain) {
     const shrunk = run.violation === null ? null : shrink(seed, options)
     ;(json ? io.stderr : io.stdout).write(`${explain(seed, shrunk?.options ?? options)}\n${madeSmall(shrunk)}`)

@@ -14,8 +14,8 @@ export class WorkerEnded extends Error {
 }
 
 /**
- * Nearly all objects here live only briefly. Room for them saves a third of the collector's time. There is one worker
- * for each core, so helper threads of V8 in one worker would take time from the others.
+ * Nearly all objects here live only briefly. A large young generation saves a third of the collector's time. There is
+ * one worker for each core, so helper threads of V8 in one worker would take time from the others.
  */
 const execArgv = ['--max-semi-space-size=32', '--single-threaded']
 

@@ -13,13 +13,13 @@ export interface Reached {
 }
 
 /**
- * ` 42 % ██████░░░░ 12.3 h 350 seeds 1,204× per core 40,123 operations 0 violations 17 s left`. If there is no room for
- * everything, the bar is left out first, and then whole figures, the least important first.
+ * ` 42 % ██████░░░░ 12.3 h 350 seeds 1,204× per core 40,123 operations 0 violations 17 s left`. If there is no space
+ * for everything, the bar is left out first, and then whole metrics, the least important first.
  */
 export const simLine = ({ tally, part, partBefore, elapsedMs }: Reached, columns: number): string => {
   const partHere = part - partBefore
   const percent = `${String(Math.floor(Math.min(1, part) * 100)).padStart(3)} % `
-  const figures = [
+  const metrics = [
     { text: `${hoursOf(tally).toFixed(1)} h`, need: 4 },
     { text: counted(tally.seeds, 'seed'), need: 3 },
     { text: `${count(speedOf(tally))}× per core`, need: 2 },
@@ -29,13 +29,13 @@ export const simLine = ({ tally, part, partBefore, elapsedMs }: Reached, columns
     ...(partHere < 0.01 ? [] : [{ text: `${duration((elapsedMs / partHere) * Math.max(0, 1 - part))} left`, need: 5 }]),
   ]
   const line = (need: number): string =>
-    figures
-      .filter((figure) => figure.need >= need)
+    metrics
+      .filter((metric) => metric.need >= need)
       .map(({ text }) => text)
       .join('  ')
-  const room = columns - percent.length - 1
-  const shown = [0, 1, 2, 3, 4, 5, 6].map(line).find((text) => text.length <= room) ?? ''
-  const bars = Math.min(40, room - shown.length - 2)
+  const width = columns - percent.length - 1
+  const shown = [0, 1, 2, 3, 4, 5, 6].map(line).find((text) => text.length <= width) ?? ''
+  const bars = Math.min(40, width - shown.length - 2)
   return `${percent}${bars < 8 ? '' : `${bar(part, bars)}  `}${shown}`.slice(0, Math.max(0, columns - 1))
 }
 
@@ -44,14 +44,14 @@ const lineEveryMs = 10_000
 
 /** Shows it on stderr. In a terminal it redraws one line; elsewhere it prints one now and then. */
 export class SimReporter {
-  private toldAt = -Infinity
+  private reportedAt = -Infinity
 
   constructor(private readonly stderr: Io['stderr']) {}
 
-  tell(reached: Reached): void {
+  report(reached: Reached): void {
     const { stderr } = this
-    if (reached.elapsedMs - this.toldAt < (stderr.isTTY ? drawEveryMs : lineEveryMs)) return
-    this.toldAt = reached.elapsedMs
+    if (reached.elapsedMs - this.reportedAt < (stderr.isTTY ? drawEveryMs : lineEveryMs)) return
+    this.reportedAt = reached.elapsedMs
     if (stderr.isTTY) stderr.write(`\r${simLine(reached, stderr.columns)}\u001b[K`)
     else stderr.write(`${simLine(reached, 160)}\n`)
   }

@@ -73,7 +73,7 @@ export const linearizableOf = ({ checked, unknown }: SimulatedLinearizability): 
   `${count(checked)} are linearizable${unknown === 0 ? '' : ` and ${count(unknown)} unknown: too many at the same time for the search`}`
 
 /** The result for `--json`, and for the summary. */
-export const figuresOf = (tally: Tally) => ({
+export const metricsOf = (tally: Tally) => ({
   hours: Math.round(hoursOf(tally) * 1_000) / 1_000,
   speed: Math.round(speedOf(tally)),
   seeds: tally.seeds,

@@ -4,8 +4,8 @@ import { labSpec } from './lab.js'
 import { operating } from './operating.js'
 import { servers } from './servers.js'
 import { drawSpec, simSpec } from './sim.js'
-import { turns } from './concurrency.js'
+import { concurrency } from './concurrency.js'
 import { users } from './users.js'
 
 /** Every command, in the order of `rxraft --help`. */
-export const specs: ReadonlyArray<CommandSpec> = [...servers, ...keys, ...turns, ...users, ...operating, simSpec, drawSpec, labSpec]
+export const specs: ReadonlyArray<CommandSpec> = [...servers, ...keys, ...concurrency, ...users, ...operating, simSpec, drawSpec, labSpec]

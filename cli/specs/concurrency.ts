@@ -3,8 +3,8 @@ import { client } from './settings.js'
 
 const ttlMs = ['--ttl-ms <MS>', 'when it expires if this process is killed (default: 10,000)'] as const
 
-/** The commands with which programs take turns: locks, elections, and the leases under both. */
-export const turns: ReadonlyArray<CommandSpec> = [
+/** The commands that coordinate programs: locks, elections, and the leases under both. */
+export const concurrency: ReadonlyArray<CommandSpec> = [
   {
     usage: 'lock <name> [command...]',
     summary: 'wait for a lock, and hold it while COMMAND runs',

@@ -8,7 +8,7 @@ export const labSpec: CommandSpec = {
     'Without --make it judges the Raft of this package. A `make` of yours takes what `make` of rxraft/lab takes, and gives',
     'an object with start, getState, snapshot, kill and receive.',
     'Time is virtual, also that of setTimeout and Date: the seed decides everything, so a failure can be repeated.',
-    'The story of the first failure is printed, with all that your code wrote to the console.',
+    'The transcript of the first failure is printed, with all that your code wrote to the console.',
   ],
   examples: [
     'rxraft lab --make ./myRaft.js',
@@ -29,7 +29,7 @@ export const labSpec: CommandSpec = {
     ['--test <NAMES>', 'only these behaviours, or parts of the lab: BasicAgree,3C'],
     ['--seed <N>', 'the seed of all random choices (default: 1)'],
     ['--seeds <N>', 'so many seeds, from --seed on: each failure, and the greatest figures'],
-    ['--transcript', 'print the whole story of each run, with every request and reply'],
+    ['--transcript', 'print the whole transcript of each run, with every request and reply'],
     ['--real', 'on the real clock, all at the same time'],
     ['--deadline <S>', 'seconds without a way back from your code, after which it has hung (default: 10)'],
     ['--jobs <N>', 'threads (default: one for each core; with --real, one for each behaviour)'],

@@ -1,7 +1,7 @@
 import { EMPTY, map, mergeMap, type Observable } from 'rxjs'
 import type { Happened } from '../../streams/kv/dashboard/event.js'
 import { type LogFormat, logLine } from './logLine.js'
-import type { Told } from './reduce.js'
+import type { ViewEvent } from './reduce.js'
 
 /** The time after which a line is printed again although nothing has changed. */
 const againMs = 60_000
@@ -11,7 +11,7 @@ const maxTimes = 10
 const maxRemembered = 1_000
 
 /** The events as lines, for use without a terminal: a log for grep. */
-export const lines = (told$: Observable<Told>, format: LogFormat = 'text'): Observable<string> => {
+export const lines = (events$: Observable<ViewEvent>, format: LogFormat = 'text'): Observable<string> => {
   const printed = new Map<string, { readonly since: number; readonly times: number }>()
   const last = new Map<string, string>()
   const isNews = ({ at, server, text }: Happened): boolean => {
@@ -24,8 +24,8 @@ export const lines = (told$: Observable<Told>, format: LogFormat = 'text'): Obse
     last.set(server, text)
     return true
   }
-  return told$.pipe(
-    mergeMap((told) => (told._tag === 'Happened' && isNews(told) ? [told] : EMPTY)),
+  return events$.pipe(
+    mergeMap((event) => (event._tag === 'Happened' && isNews(event) ? [event] : EMPTY)),
     map((happened) => logLine(format, happened)),
   )
 }

@@ -38,7 +38,7 @@ export const fit = (line: Line, columns: number): Line => {
   return fitted
 }
 
-/** `left` and `right` at the two ends of a line. If there is no room for both, only `left`. */
+/** `left` and `right` at the two ends of a line. If both do not fit, only `left`. */
 export const spread = (left: Line, right: Line, columns: number): Line => {
   const gap = columns - widthOf(left) - widthOf(right)
   return gap < 2 ? left : [...left, piece(' '.repeat(gap)), ...right]

@@ -4,7 +4,7 @@ import { type Happened, note } from '../../streams/kv/dashboard/event.js'
 import { maxNotes, maxSeconds, type Row, type View } from './model.js'
 
 /** The input of the view. `at` is milliseconds since the Unix epoch. */
-export type Told =
+export type ViewEvent =
   /** The present state of a server. */
   | { readonly _tag: 'Standing'; readonly server: string; readonly standing: Partial<Omit<Row, 'server' | 'endpoint'>> }
   | Happened
@@ -12,17 +12,17 @@ export type Told =
   | { readonly _tag: 'Second'; readonly at: number }
 
 /** The view after an event. If nothing changed, it is the same object. */
-export const reduce = (view: View, told: Told): View =>
+export const reduce = (view: View, event: ViewEvent): View =>
   produce(view, (draft) => {
-    switch (told._tag) {
+    switch (event._tag) {
       case 'Standing':
-        return stand(draft, told.server, told.standing)
+        return stand(draft, event.server, event.standing)
       case 'Happened':
-        return note(draft.notes, told, maxNotes)
+        return note(draft.notes, event, maxNotes)
       case 'Second':
-        return second(draft, told.at)
+        return second(draft, event.at)
       default:
-        return absurd(told)
+        return absurd(event)
     }
   })
 

@@ -11,16 +11,16 @@ export interface Canvas {
 }
 
 /**
- * The view as lines: at most `rows`, none wider than `columns`. The servers come first, and the story gets the other
- * lines.
+ * The view as lines: at most `rows`, none wider than `columns`. The servers come first, and the event log gets the
+ * other lines.
  */
 export const render = (view: View, { columns, rows, colour }: Canvas): ReadonlyArray<string> => {
   const head = [heading(view, columns), blank, ...table(view.rows, columns), blank]
   const foot = [blank, footer(view, columns)]
-  const room = Math.max(0, rows - head.length - foot.length - 1)
-  const events = room === 0 ? [] : [rate(view, columns), ...history(view.notes, room)]
-  const all = [...head, ...events, ...Array.from({ length: room + 1 - events.length }, () => blank), ...foot]
-  // The terminal is too low for everything: show the servers, and as much of the story as there is room for.
+  const freeRows = Math.max(0, rows - head.length - foot.length - 1)
+  const events = freeRows === 0 ? [] : [rate(view, columns), ...history(view.notes, freeRows)]
+  const all = [...head, ...events, ...Array.from({ length: freeRows + 1 - events.length }, () => blank), ...foot]
+  // The terminal is too low for everything: show the servers, and as much of the event log as fits.
   const shown = all.length <= rows ? all : [...table(view.rows, columns), blank, ...history(view.notes, rows)].slice(0, rows)
   return shown.map((line) => printLine(fit(line, columns), colour))
 }
@@ -42,15 +42,15 @@ const rate = ({ commits }: View, columns: number): Line => {
   ]
 }
 
-const moods: Readonly<Record<Severity, Paint>> = { Plain: 'plain', Good: 'green', Bad: 'red' }
+const severityPaints: Readonly<Record<Severity, Paint>> = { Plain: 'plain', Good: 'green', Bad: 'red' }
 
-const history = (notes: ReadonlyArray<Note>, room: number): ReadonlyArray<Line> => {
-  const latest = notes.slice(-room).reverse()
+const history = (notes: ReadonlyArray<Note>, freeRows: number): ReadonlyArray<Line> => {
+  const latest = notes.slice(-freeRows).reverse()
   const width = Math.max(0, ...latest.map(({ server }) => Math.min(16, server.length)))
   return latest.map(({ at, server, mood, text, times }) => [
     piece(`${clock(at)}  `, 'dim'),
     piece(`${server.slice(0, 16).padEnd(width)}  `, 'bold'),
-    piece(harmless(text), moods[mood]),
+    piece(harmless(text), severityPaints[mood]),
     piece(times > 1 ? `  (${count(times)} times)` : '', 'dim'),
   ])
 }

@@ -4,17 +4,17 @@ import { happenings } from '../../streams/api/eventLog/serverEvents.js'
 import type { Raft } from '../../streams/raft/server/createRaft.js'
 import { defaultClock } from '../../streams/raft/server/options.js'
 import type { Row } from './model.js'
-import type { Told } from './reduce.js'
+import type { ViewEvent } from './reduce.js'
 
 /** The interval for looking at a server's state. Events come at once. */
 const standingMs = 100
 
 /** The streams of a server as events for the view. `now` is the wall clock, which is shown. */
-export const toldBy = <C, R>(
+export const viewEventsOf = <C, R>(
   raft: Pick<Raft<C, R>, 'id' | 'state$' | 'metrics$' | 'rejected$'>,
   now: () => number,
   scheduler: SchedulerLike = defaultClock,
-): Observable<Told> => {
+): Observable<ViewEvent> => {
   const { id: server, state$, metrics$ } = raft
   const standing$ = merge(
     state$.pipe(auditTime(standingMs, scheduler), map(standingOf)),
@@ -23,7 +23,7 @@ export const toldBy = <C, R>(
   return merge(
     happenings(raft, now, scheduler),
     standing$.pipe(
-      map((standing): Told => ({ _tag: 'Standing', server, standing })),
+      map((standing): ViewEvent => ({ _tag: 'Standing', server, standing })),
       catchError(() => EMPTY),
     ),
   )

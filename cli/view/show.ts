@@ -5,7 +5,7 @@ import { lines } from './lines.js'
 import { Log } from './log.js'
 import { type LogFormat, logLine } from './logLine.js'
 import { type Beginning, initialView } from './model.js'
-import { reduce, type Told } from './reduce.js'
+import { reduce, type ViewEvent } from './reduce.js'
 import { Screen } from './screen.js'
 
 export interface Showing {
@@ -25,15 +25,19 @@ const frameMs = 100
  * Shows the servers. In a terminal it is a live view; elsewhere it prints the addresses for clients and a line for each
  * event. Ends when unsubscribed.
  */
-export const show = (told$: Observable<Told>, beginning: Beginning, showing: Showing): Subscription =>
+export const show = (events$: Observable<ViewEvent>, beginning: Beginning, showing: Showing): Subscription =>
   showing.io.stdout.isTTY && !showing.json && showing.log === undefined
-    ? showView(told$, beginning, showing)
-    : showLines(told$, beginning, showing)
+    ? showView(events$, beginning, showing)
+    : showLines(events$, beginning, showing)
 
-const showView = (told$: Observable<Told>, beginning: Beginning, { io: { env, stdin, stdout }, interrupt }: Showing): Subscription => {
-  const second$ = interval(1_000).pipe(map((): Told => ({ _tag: 'Second', at: Date.now() })))
+const showView = (
+  events$: Observable<ViewEvent>,
+  beginning: Beginning,
+  { io: { env, stdin, stdout }, interrupt }: Showing,
+): Subscription => {
+  const second$ = interval(1_000).pipe(map((): ViewEvent => ({ _tag: 'Second', at: Date.now() })))
   const first = initialView(beginning)
-  const view$ = merge(told$, second$).pipe(
+  const view$ = merge(events$, second$).pipe(
     scan(reduce, first),
     startWith(first),
     throttleTime(frameMs, undefined, { leading: true, trailing: true }),
@@ -44,7 +48,7 @@ const showView = (told$: Observable<Told>, beginning: Beginning, { io: { env, st
   return shown
 }
 
-const showLines = (told$: Observable<Told>, beginning: Beginning, { io, json, log: format = 'text' }: Showing): Subscription => {
+const showLines = (events$: Observable<ViewEvent>, beginning: Beginning, { io, json, log: format = 'text' }: Showing): Subscription => {
   const { title, hint, servers, at } = beginning
   const out = json ? io.stderr : io.stdout
   const note = (text: string): string => logLine('json', { at: Date.now(), server: servers[0]?.server ?? '', mood: 'Bad', text })
@@ -56,5 +60,5 @@ const showLines = (told$: Observable<Told>, beginning: Beginning, { io, json, lo
     const endpoints = servers.map(({ server, endpoint }) => `${server} takes requests at ${endpoint}\n`)
     log.write(`rxraft  ${title}\n${endpoints.join('')}try: ${hint}\n`)
   }
-  return lines(told$, format).subscribe((line) => log.write(line))
+  return lines(events$, format).subscribe((line) => log.write(line))
 }

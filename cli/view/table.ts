@@ -6,9 +6,9 @@ interface Column {
   readonly title: string
   readonly cell: (row: Row) => string
   readonly align: 'left' | 'right'
-  /** Room for growing numbers, so that the columns do not move. */
+  /** Space for growing numbers, so that the columns do not move. */
   readonly minWidth: number
-  /** If there is no room, the column with the highest rank is left out first. Rank 0 always stays. */
+  /** If the table is too wide, the column with the highest rank is left out first. Rank 0 always stays. */
   readonly rank: number
 }
 

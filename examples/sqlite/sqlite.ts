@@ -81,7 +81,7 @@ const markApplied = (db: Database, { index, term }: AppliedCommand): void =>
   void db.run('INSERT INTO applied VALUES (1, ?1, ?2) ON CONFLICT DO UPDATE SET "index" = ?1, term = ?2', [index, term])
 
 /**
- * Runs a command as one transaction, with its place in the log. A statement that fails changes nothing, on every server
+ * Runs a command as one transaction, with its index in the log. A statement that fails changes nothing, on every server
  * alike. A fault of this machine is thrown and stops this server, which would otherwise skip what the others apply.
  */
 const execute = (db: Database, applied: ApplyMsg<Sql>): Answer => {

@@ -23,7 +23,7 @@ const leads = { ...newServer('n1', ['n1', 'n2', 'n3']), role: new Leader(), curr
 const follows = (leader: typeof n2 | null): Server => ({ ...leads, role: new Follower(leader), currentTerm: term(2) })
 const requested = (request: number): RaftEvent => ({ _tag: 'TransferRequested', request, to: n2 })
 
-/** Operators that let values pass, choose among streams, or tell a story. */
+/** Operators that let values pass, choose among streams, or report progress. */
 export const streams: Operators = {
   ofTag: {
     values: { a: armed, m: paced, p: persist(7), s: send(1) },
@@ -78,7 +78,7 @@ export const streams: Operators = {
       const stopped$ = text('stopped') === undefined ? NEVER : hot('stopped')
       return {
         events: sink(hot<Effect>('effects'), hot<Server>('state')).pipe(takeUntil(stopped$)),
-        // A story that ends is followed by `|`; the others go on.
+        // A progress stream that ends is followed by `|`; the others go on.
         story: asked$.pipe(mergeMap(() => transfer(n2).pipe(endWith('|')))),
       }
     },

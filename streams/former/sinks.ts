@@ -11,7 +11,7 @@ import type { Snapshot } from '../raft/stateMachine/stateMachine.js'
  */
 
 /**
- * @deprecated `applied` of `rxraft/sinks` has the option `readSnapshot`, and tells snapshots in `restore$`.
+ * @deprecated `applied` of `rxraft/sinks` has the option `readSnapshot`, and emits snapshots in `restore$`.
  * @internal
  */
 export interface RestoreOptions {
@@ -21,7 +21,7 @@ export interface RestoreOptions {
 }
 
 /**
- * @deprecated `applied` of `rxraft/sinks` tells commands in `apply$` and answers in `result$`.
+ * @deprecated `applied` of `rxraft/sinks` emits commands in `apply$` and answers in `result$`.
  * @internal
  */
 export interface AppliedOptions<C, R> extends Omit<sinks.AppliedOptions<C, R>, 'readSnapshot'> {

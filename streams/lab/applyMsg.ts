@@ -22,14 +22,7 @@ export interface CommandMsg<C = unknown> {
   readonly commandIndex: number
 }
 
-/**
- * A snapshot that replaces the commands before it.
- *
- * @example
- * import { json } from 'rxraft'
- *
- * const stateOf = ({ snapshot }: SnapshotMsg) => json<Record<string, string>>().decode(snapshot)
- */
+/** A snapshot that replaces the commands before it. */
 export interface SnapshotMsg {
   readonly commandValid: false
   readonly snapshotValid: true

@@ -79,7 +79,7 @@ export class LabServer<C> implements Rf<C> {
     // Lab clients ask all servers until one accepts, so most calls reach a follower.
     if (!this.running || this.server.role._tag !== 'Leader') return refused
     this.proposed = []
-    // The step happens within the call, even if other work is under way.
+    // The step happens within the call, even if other work is in progress.
     this.client$.next({ _tag: 'Proposed', request: 0, commands: [commandBytes(this.codec, command)] })
     for (const effect of this.proposed) {
       if (effect._tag === 'Appended') return { index: effect.firstIndex, term: effect.term, isLeader: true }

@@ -42,7 +42,7 @@ export const make = <C = unknown>(
   const { scheduler, random, codec, step, heartbeatMs, electionTimeoutMs, commitNoticeMs } = tunedLab(options)
   if (peers[me] === undefined) throw new InvalidOption('me', `must be the place of one of the ${peers.length} peers, not ${me}`)
 
-  const ids = peers.map((_, place) => idOf(place))
+  const ids = peers.map((_, position) => idOf(position))
   const rpc = new RequestResponse(ids[me]!, ids, peers)
   const store = new LabStore(ids, persister)
   const machine = applied<C, undefined>({
@@ -75,5 +75,5 @@ export const make = <C = unknown>(
 const settings = { ...figure2Settings, leaderNoop: false, maxSnapshotChunkBytes: Number.MAX_SAFE_INTEGER }
 const maxAppliesPerTurn = 4_096
 
-/** The internal name of the peer at `place`. The lab knows its servers only by number. */
-const idOf = (place: number): NodeId => nodeId(`s${place}`)
+/** The internal name of the peer at `position`. The lab knows its servers only by number. */
+const idOf = (position: number): NodeId => nodeId(`s${position}`)

@@ -32,13 +32,7 @@ export interface LabNetworkOptions {
   readonly random?: () => number
 }
 
-/**
- * The faults of a lab network. They may change at any time.
- *
- * @example
- * const faults: LabFaults = { reliable: false, longReordering: true, longDelays: false }
- * Object.assign(labNetwork({ servers: 3 }), faults)
- */
+/** The faults of a lab network. They may change at any time. */
 export interface LabFaults {
   /**
    * True: no loss and no delay. False: requests take 0 to 26 ms, and a tenth of them and a tenth of the replies are
@@ -57,7 +51,7 @@ export interface LabFaults {
  * delivered within the call that caused it. It has no bound of its own: its callers bound their requests.
  *
  *   reliable     call --> request --> handler --> reply
- *   unreliable   call --0-26 ms, 10 % lost--> handler --10 % lost--> reply        a loss is told at once
+ *   unreliable   call --0-26 ms, 10 % lost--> handler --10 % lost--> reply        a loss is reported at once
  *   reordering   …                            handler --2/3: 200 ms + rand(rand(2 s))--> reply
  *   cut or dead  call --0-7 s--> lost
  *
@@ -78,7 +72,7 @@ export interface LabNetwork extends LabFaults {
   /** Disconnects `me`. It can neither send nor receive, but it goes on running. */
   cut(me: number): void
   /**
-   * Splits the network: places of different groups do not hear each other. A place in no group hears all. Without
+   * Splits the network: addresses of different groups do not hear each other. An address in no group hears all. Without
    * groups the network is whole again.
    */
   split(...groups: ReadonlyArray<ReadonlyArray<number>>): void
@@ -102,7 +96,7 @@ export const labNetwork = (options: LabNetworkOptions): LabNetwork => new Networ
 
 interface Server {
   /** The number of its restarts. */
-  life: number
+  generation: number
   handler: Handler | null
   connected: boolean
   /** The part of a split network that it is in; null: in all of them. */
@@ -118,7 +112,7 @@ class Network implements LabNetwork {
   longReordering = false
   longDelays = true
 
-  private readonly places: ReadonlyArray<Server>
+  private readonly nodes: ReadonlyArray<Server>
   private readonly scheduler: SchedulerLike
   private readonly random: () => number
   private requests = 0
@@ -127,45 +121,45 @@ class Network implements LabNetwork {
   constructor(options: LabNetworkOptions) {
     const { servers, scheduler, random } = withDefaults({ scheduler: defaultClock, random: Math.random }, options)
     check<LabNetworkOptions>({ servers, scheduler, random }, { servers: whole(), scheduler: isScheduler, random: fn })
-    this.places = Array.from({ length: servers }, () => ({ life: 0, handler: null, connected: true, group: null, received: 0 }))
+    this.nodes = Array.from({ length: servers }, () => ({ generation: 0, handler: null, connected: true, group: null, received: 0 }))
     this.scheduler = scheduler
     this.random = random
   }
 
   ends(me: number): ReadonlyArray<PeerEnd> {
-    const caller = this.places[me]!
-    const life = ++caller.life
-    return this.places.map((called) => {
-      const isThere = (): boolean => caller.life === life && caller.connected && hear(caller, called)
+    const caller = this.nodes[me]!
+    const generation = ++caller.generation
+    return this.nodes.map((called) => {
+      const isThere = (): boolean => caller.generation === generation && caller.connected && hear(caller, called)
       return { call: (request) => new Observable<Uint8Array>((subscriber) => this.call(isThere, called, request, subscriber)) }
     })
   }
 
   serve(me: number, handler: Handler): void {
-    this.places[me]!.handler = handler
+    this.nodes[me]!.handler = handler
   }
 
   remove(me: number): void {
-    this.places[me]!.handler = null
+    this.nodes[me]!.handler = null
   }
 
   connect(me: number): void {
-    this.places[me]!.connected = true
+    this.nodes[me]!.connected = true
   }
 
   cut(me: number): void {
-    this.places[me]!.connected = false
+    this.nodes[me]!.connected = false
   }
 
   split(...groups: ReadonlyArray<ReadonlyArray<number>>): void {
-    this.places.forEach((place, i) => {
+    this.nodes.forEach((node, i) => {
       const group = groups.findIndex((members) => members.includes(i))
-      place.group = group === -1 ? null : group
+      node.group = group === -1 ? null : group
     })
   }
 
   isConnected(me: number): boolean {
-    return this.places[me]!.connected
+    return this.nodes[me]!.connected
   }
 
   counts(): { readonly requests: number; readonly bytes: number } {
@@ -173,7 +167,7 @@ class Network implements LabNetwork {
   }
 
   requestsTo(me: number): number {
-    return this.places[me]!.received
+    return this.nodes[me]!.received
   }
 
   private call(callerIsThere: () => boolean, called: Server, request: Uint8Array, subscriber: Subscriber<Uint8Array>): void {

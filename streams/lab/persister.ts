@@ -1,9 +1,6 @@
 /**
  * Keeps the persistent state of a lab's Raft (Figure 2, "persistent state") and the service's snapshot. It is
  * synchronous: when `save` returns, both are stored together.
- *
- * @example
- * const bytesOf = (persister: Persister) => persister.raftStateSize() + persister.readSnapshot().length
  */
 export interface Persister {
   /** The last saved state, unchanged; empty if there is none. */

@@ -10,8 +10,8 @@ import { entryHeaderBytes, readEntries, writeEntries } from '../raft/wire/entrie
  *
  *   version u8 | currentTerm u48 | votedFor u8 | commitIndex u48 | base index u48 | base term u48 | entries
  *
- * `votedFor` is the place of the candidate among the peers, from 1; 0 is none. The configuration is not written: it is
- * always the peers. Entries are laid out as on the wire (wire/entries.ts).
+ * `votedFor` is the position of the candidate among the peers, from 1; 0 is none. The configuration is not written: it
+ * is always the peers. Entries are laid out as on the wire (wire/entries.ts).
  */
 
 const version = 1

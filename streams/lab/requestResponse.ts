@@ -5,12 +5,7 @@ import { admit } from '../raft/network/inbound.js'
 import type { Network, NetworkEvent } from '../raft/network/network.js'
 import { encodeMessage } from '../raft/wire/message.js'
 
-/**
- * The sending end of a link to another server. It takes a request and gives the reply.
- *
- * @example
- * const dead: PeerEnd = { call: () => EMPTY } // the way to a server that never answers
- */
+/** The sending end of a link to another server. It takes a request and gives the reply. */
 export interface PeerEnd {
   /**
    * Calls the other server when it is subscribed to. Emits the bytes that its `receive` emitted. If the request or the
@@ -52,10 +47,10 @@ export class RequestResponse {
     ids: ReadonlyArray<NodeId>,
     ends: ReadonlyArray<PeerEnd>,
   ) {
-    ids.forEach((peer, place) => {
+    ids.forEach((peer, position) => {
       if (peer === id) return
       this.peers.set(peer, {
-        end: ends[place]!,
+        end: ends[position]!,
         calls: new Map(),
         asked: new Map(),
         answered: 0,

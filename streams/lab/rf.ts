@@ -18,7 +18,7 @@ import type { PeerEnd } from './requestResponse.js'
 export interface LabRaft<C = unknown> {
   /**
    * Proposes a command. `isLeader` says whether it was appended, at `index` in `term`. If it is ever committed, it is
-   * at that index. If it was not appended (no leader, too much under way, killed), `index` is -1, and you can safely
+   * at that index. If it was not appended (no leader, too much in flight, killed), `index` is -1, and you can safely
    * propose it again.
    */
   start(command: C): { readonly index: number; readonly term: number; readonly isLeader: boolean }
@@ -38,15 +38,6 @@ export interface LabRaft<C = unknown> {
 /**
  * The shape of `make`: of the one here, and of one that you write yourself. `scheduler` and `random` make a run
  * repeatable.
- *
- * @example
- * const make: MakeRaft = (peers, me, persister, applyCh, { scheduler }) => ({
- *   start: () => ({ index: -1, term: 0, isLeader: false }),
- *   getState: () => ({ term: 0, isLeader: false }),
- *   snapshot: () => undefined,
- *   kill: () => undefined,
- *   receive: () => EMPTY,
- * })
  */
 export type MakeRaft<C = unknown> = (
   peers: ReadonlyArray<PeerEnd>,
@@ -56,12 +47,7 @@ export type MakeRaft<C = unknown> = (
   options: { readonly scheduler: SchedulerLike; readonly random: () => number },
 ) => LabRaft<C>
 
-/**
- * The Raft that `make` gives: the calls of the lab, and some streams.
- *
- * @example
- * const whyItStopped = (rf: Rf<string>) => rf.stopped$.pipe(map((reason) => reason._tag))
- */
+/** The Raft that `make` gives: the calls of the lab, and some streams. */
 export interface Rf<C = unknown> extends LabRaft<C> {
   /** True after `kill`. */
   killed(): boolean

@@ -20,7 +20,7 @@ import { StepWriter } from './stepWriter.js'
  *
  * @example
  * const options: FlightRecorderOptions = { directory: './data/n1/steps', build: '1.4.0', maxBytes: 16 << 20, scheduler }
- * flightRecorder(server, options).subscribe((trouble) => alarm(trouble))
+ * flightRecorder(server, options).subscribe((warning) => alarm(warning))
  */
 export interface FlightRecorderOptions {
   /** Its own directory. It is made if it is missing. */
@@ -39,7 +39,7 @@ const defaults = { build: '', maxBytes: 64 << 20, scheduler: defaultClock }
 const gatherMs = 50
 const gatherBytes = 256 << 10
 const maxWaitingBytes = 4 << 20
-/** The pause after a trouble. */
+/** The pause after a failure. */
 const pauseMs = 60_000
 
 type Recorded = Pick<Raft, 'inspect$' | 'stopped$'>
@@ -47,11 +47,11 @@ type Recorded = Pick<Raft, 'inspect$' | 'stopped$'>
 /**
  * Keeps the last steps of a server on its disk, like the flight recorder of an aircraft: `rxraft incident` reads them.
  * It has the kinds, terms and lengths of commands, and neither their contents nor addresses. A machine of
- * `createShardedServer` is recorded with all its groups. Subscribe before it starts. It emits troubles as sentences and
+ * `createShardedServer` is recorded with all its groups. Subscribe before it starts. It emits warnings as sentences and
  * never fails, because a server does not need it. Unsubscribing ends it.
  *
  * @example
- * flightRecorder(server, { directory: './data/n1/steps' }).subscribe((trouble) => console.warn(trouble))
+ * flightRecorder(server, { directory: './data/n1/steps' }).subscribe((warning) => console.warn(warning))
  * server.start()
  */
 export const flightRecorder = (
@@ -61,7 +61,7 @@ export const flightRecorder = (
   const tuned = withDefaults(defaults, options)
   check(tuned, { directory: text, build: text, maxBytes: whole(1 << 20), scheduler: aScheduler })
   return new Observable((subscriber) => {
-    const recording = new Recording(tuned, (trouble) => subscriber.next(trouble))
+    const recording = new Recording(tuned, (warning) => subscriber.next(warning))
     const groups$ = 'servers$' in server ? groupsOf(server) : of({ group: rootGroup, raft: server })
     return groups$.pipe(mergeMap(({ group, raft }) => recorded(raft, new Recorder(recording, group)))).subscribe(subscriber)
   })
@@ -103,7 +103,7 @@ class Recording {
 
   constructor(
     readonly options: Required<FlightRecorderOptions>,
-    private readonly tell: (trouble: string) => void,
+    private readonly warn: (warning: string) => void,
   ) {
     this.ring = new Ring({ ...options, maxWaitingBytes })
     this.wallNow = wallNowOf(options.scheduler)
@@ -123,12 +123,12 @@ class Recording {
     }
   }
 
-  /** One trouble may end the files of several groups. */
+  /** One failure may end the files of several groups. */
   private readonly pause = (why: string): void => {
     const now = this.options.scheduler.now()
     if (now < this.resumesAt) return
     this.resumesAt = now + pauseMs
-    this.tell(`The last steps of this server are not recorded for a minute (${why}). It serves on.`)
+    this.warn(`The last steps of this server are not recorded for a minute (${why}). It serves on.`)
   }
 }
 
@@ -152,7 +152,7 @@ class Recorder {
     }
     this.writer.write(step)
     this.last = step.after
-    if (this.writer.length >= Math.min(gatherBytes, this.file.room - this.file.length)) this.flush()
+    if (this.writer.length >= Math.min(gatherBytes, this.file.fileBytes - this.file.length)) this.flush()
     else if (this.gathering.closed) this.gathering = this.recording.options.scheduler.schedule(() => this.flush(), gatherMs)
   }
 
@@ -169,7 +169,7 @@ class Recorder {
     const digest = Buffer.alloc(4)
     digest.writeUInt32LE(digestOf(last))
     file.add(blockOf(digest, writer.take()))
-    if (file.length >= file.room) file.end()
+    if (file.length >= file.fileBytes) file.end()
   }
 }
 

@@ -9,7 +9,7 @@ export const masked = (json: string): string =>
 
 let zeros = new Uint8Array(1 << 16)
 
-/** In place of a command: only its length is recorded. All share one piece of memory, so none may be written to. */
+/** A stand-in for a command: only its length is recorded. All share one piece of memory, so none may be written to. */
 export const unknownBytes = (length: number): Uint8Array => {
   if (length > zeros.length) zeros = new Uint8Array(2 * length)
   return zeros.subarray(0, length)

@@ -63,7 +63,7 @@ export interface RingOptions {
 /** The number of files for a single server. Several have smaller ones. */
 const files = 8
 
-/** Files of several writers, which share the room. */
+/** Files of several writers, which share the disk budget. */
 export class Ring {
   /** The files that have ended, in that order. Null until the directory was read. */
   private ended: ReadonlyArray<Pick<RingFile, 'path' | 'bytes'>> | null = null
@@ -73,22 +73,22 @@ export class Ring {
   constructor(private readonly options: RingOptions) {}
 
   /**
-   * Begins a file with a block. The files that ended first go, so that it has room. `onBroken` is called if a write
+   * Begins a file with a block. The files that ended first go, to free space for it. `onBroken` is called if a write
    * fails, or the disk is too slow: the file ends there. Throws if the directory cannot be used, or has too little
-   * room.
+   * space.
    */
   begin(first: Buffer, onBroken: (why: string) => void): OpenFile {
     const { directory, maxBytes, maxWaitingBytes } = this.options
     this.ended ??= this.found()
     const most = Math.floor(maxBytes / files)
-    const room = Math.max(Math.floor(most / (this.open.size + 1)), 2 * first.length)
-    let total = [...this.open].reduce((sum, file) => sum + file.room, room)
-    if (room > most || total > maxBytes) throw new Error(`the log is too long for ${maxBytes} bytes`)
+    const fileBytes = Math.max(Math.floor(most / (this.open.size + 1)), 2 * first.length)
+    let total = [...this.open].reduce((sum, file) => sum + file.fileBytes, fileBytes)
+    if (fileBytes > most || total > maxBytes) throw new Error(`the log is too long for ${maxBytes} bytes`)
     const kept = this.ended.toReversed().filter(({ bytes }) => (total += bytes) <= maxBytes)
     for (const file of this.ended) if (!kept.includes(file)) unlink(file.path, () => undefined)
     this.ended = kept.toReversed()
     const path = join(directory, `${++this.last}.steps`)
-    const file = new OpenFile(path, room, {
+    const file = new OpenFile(path, fileBytes, {
       onBroken,
       onEnd: () => {
         this.open.delete(file)
@@ -124,7 +124,7 @@ export class OpenFile {
 
   constructor(
     path: string,
-    readonly room: number,
+    readonly fileBytes: number,
     private readonly listeners: Listeners,
   ) {
     this.stream = createWriteStream(path, { mode: 0o600 })
@@ -135,7 +135,7 @@ export class OpenFile {
     return this.stream.writableLength
   }
 
-  /** Adds a block. `block` has room for its header, and belongs to the file from now on. */
+  /** Adds a block. `block` has space for its header, and belongs to the file from now on. */
   add(block: Buffer): void {
     if (!this.isOpen) return
     const payload = block.subarray(blockHeaderBytes)

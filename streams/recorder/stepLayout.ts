@@ -7,7 +7,7 @@ import type { RaftEvent } from '../../src/raft/event.js'
  *
  * A number has seven bits in each byte, the lowest first; the eighth bit says that more follow. Messages have the
  * layout of the wire, but commands and pieces of snapshots are kept as their lengths. Names are written once, and then
- * stand for their place in that list.
+ * stand for their position in that list.
  */
 
 /** An event, and the time of the server's clock at which it was taken up. */

@@ -60,7 +60,7 @@ export class StepWriter {
   }
 
   private begin(tag: number, at: number): void {
-    this.room(1)
+    this.reserve(1)
     this.bytes[this.at++] = tag
     this.number(at - this.lastAt)
     this.lastAt = at
@@ -72,7 +72,7 @@ export class StepWriter {
     const text = masked(JSON.stringify(event, lengthOfBytes))
     const bytes = encoder.encode(text)
     this.number(bytes.length)
-    this.room(bytes.length)
+    this.reserve(bytes.length)
     this.bytes.set(bytes, this.at)
     this.at += bytes.length
   }
@@ -81,7 +81,7 @@ export class StepWriter {
     const bare = withoutCommands(message)
     const length = messageByteLength(bare)
     this.number(length)
-    this.room(length)
+    this.reserve(length)
     this.at = writeMessage(bare, this.bytes, this.at)
     if (message._tag === 'AppendEntries') this.entries(message.entries)
     if (message._tag === 'Propose') this.lengths(message.commands)
@@ -94,7 +94,7 @@ export class StepWriter {
       this.number(term)
       this.number(size)
       if (kind !== 'configuration') continue
-      this.room(size)
+      this.reserve(size)
       this.bytes.set(encoder.encode(masked(ascii.decode(command))), this.at)
       this.at += size
     }
@@ -124,12 +124,12 @@ export class StepWriter {
     this.names.set(name, number)
     this.number(number)
     this.number(name.length)
-    this.room(name.length)
+    this.reserve(name.length)
     for (let i = 0; i < name.length; i++) this.bytes[this.at++] = name.charCodeAt(i)
   }
 
   private number(n: number): void {
-    this.room(8)
+    this.reserve(8)
     let rest = n
     while (rest > 0x7f) {
       this.bytes[this.at++] = (rest % 128) | 0x80
@@ -138,7 +138,7 @@ export class StepWriter {
     this.bytes[this.at++] = rest
   }
 
-  private room(length: number): void {
+  private reserve(length: number): void {
     if (this.at + length <= this.bytes.length) return
     const larger = new Uint8Array(2 * (this.at + length))
     larger.set(this.bytes.subarray(0, this.at))

@@ -76,7 +76,7 @@ export class ClusterByHand {
     return this.restart(id)
   }
 
-  /** The server loses its disk, and starts with a new, empty one. Messages under way from it are lost. */
+  /** The server loses its disk, and starts with a new, empty one. Messages in flight from it are lost. */
   wipe(id: NodeId): Step {
     this.crash(id)
     for (const other of this.ids) while (this.between(id, other).length > 0) this.take(id, other)
@@ -102,7 +102,7 @@ export class ClusterByHand {
     return server
   }
 
-  /** Steps the server at `id`, and carries out the effects that need no further call. */
+  /** Steps the server at `id`, and performs the effects that need no further call. */
   happens(id: NodeId, event: RaftEvent): Step {
     const handServer = this.at(id)
     // A message arrives with the name of its sender's data directory, or null.
@@ -124,7 +124,7 @@ export class ClusterByHand {
     return ++this.requests
   }
 
-  /** Messages under way, oldest first. */
+  /** Messages in flight, oldest first. */
   between(from: NodeId, to: NodeId): ReadonlyArray<Message> {
     return this.network.between(from, to)
   }
@@ -139,7 +139,7 @@ export class ClusterByHand {
     return this.network.post(message)
   }
 
-  /** Cuts all links between the two groups. Messages under way on them are lost. */
+  /** Cuts all links between the two groups. Messages in flight on them are lost. */
   cut(some: ReadonlyArray<NodeId>, others: ReadonlyArray<NodeId>): void {
     for (const id of [...some, ...others]) this.at(id)
     this.network.cut(some, others)
@@ -157,7 +157,7 @@ export class ClusterByHand {
 
   /**
    * The disk has done every write up to `seq`, by default all of them: messages that waited are sent, and the server is
-   * told.
+   * notified.
    */
   persist(
     id: NodeId,

@@ -1,12 +1,12 @@
 import type { NodeId } from '../../src/raft/ids.js'
 import type { Message } from '../../src/raft/messages.js'
 
-/** The links of a cluster by hand: the messages under way, and the cuts. */
+/** The links of a cluster by hand: the messages in flight, and the cuts. */
 export class HandNetwork {
   private readonly links = new Map<string, ReadonlyArray<Message>>()
   private readonly cuts = new Set<string>()
 
-  /** Messages under way, oldest first. */
+  /** Messages in flight, oldest first. */
   between(from: NodeId, to: NodeId): ReadonlyArray<Message> {
     return this.links.get(link(from, to)) ?? []
   }
@@ -15,7 +15,7 @@ export class HandNetwork {
   take(from: NodeId, to: NodeId, n: number): Message {
     const messages = this.between(from, to)
     const message = messages[n - 1]
-    if (message === undefined) throw new Error(`${messages.length} messages are under way from ${from} to ${to}: there is no #${n}`)
+    if (message === undefined) throw new Error(`${messages.length} messages are in flight from ${from} to ${to}: there is no #${n}`)
     const others = messages.filter((_, i) => i !== n - 1)
     this.links.set(link(from, to), others)
     return message
@@ -29,7 +29,7 @@ export class HandNetwork {
     return true
   }
 
-  /** Cuts all links between the two groups. Messages under way on them are lost. */
+  /** Cuts all links between the two groups. Messages in flight on them are lost. */
   cut(some: ReadonlyArray<NodeId>, others: ReadonlyArray<NodeId>): void {
     for (const [from, to] of [...pairs(some, others), ...pairs(others, some)]) {
       this.cuts.add(link(from, to))

@@ -62,7 +62,7 @@ const isSame = (a: Entry | undefined, b: Entry | undefined): boolean =>
     a.size === b.size &&
     a.command.every((byte, i) => byte === b.command[i]))
 
-/** From the last place with equal terms down to the first, everything must be equal. */
+/** From the last index with equal terms down to the first, everything must be equal. */
 const match = (a: Log, b: Log): boolean => {
   let agreed = false
   for (let index = minIndex(a.lastIndex, b.lastIndex); index > a.base.index && index > b.base.index; index = after(index, -1)) {

@@ -1,9 +1,9 @@
 import { InvalidOption } from '../base/options/invalidOption.js'
 
 /**
- * Dice for a test or a simulation: uniform in [0, 1). The same seed gives the same numbers on every platform, because
- * it uses only 32-bit integers and one exact division. A seed is a whole number from 0 to 2⁵³ − 1. Neighbouring seeds
- * give unrelated numbers. Do not use it for secrets.
+ * A random number generator for a test or a simulation: uniform in [0, 1). The same seed gives the same numbers on
+ * every platform, because it uses only 32-bit integers and one exact division. A seed is a whole number from 0 to 2⁵³ −
+ * 1. Neighbouring seeds give unrelated numbers. Do not use it for secrets.
  *
  * It is sfc32 ("small fast counter", Chris Doty-Humphrey, PractRand): its counter guarantees a period of at least 2³².
  *

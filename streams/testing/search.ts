@@ -4,7 +4,7 @@ import { figure2Settings, type Settings } from '../../src/raft/settings.js'
 import { checkSpelling } from '../base/options/misspelt.js'
 import { checkBounds, defaultBounds, type SearchBounds } from './search/bounds.js'
 import { explore, type SearchProgress } from './search/explore.js'
-import { retell } from './search/retell.js'
+import { transcribe } from './search/retell.js'
 import { silencesOf } from './search/site.js'
 
 export type { SearchBounds } from './search/bounds.js'
@@ -44,12 +44,7 @@ export interface SearchResult extends SearchProgress {
   readonly counterexample: Counterexample | null
 }
 
-/**
- * A shortest way to a state that breaks an invariant or a property.
- *
- * @example
- * const told = ({ violation, transcript }: Counterexample): string => `${transcript}\n${violation.invariant}`
- */
+/** A shortest way to a state that breaks an invariant or a property. */
 export interface Counterexample {
   readonly violation: InvariantViolation
   /** The way as a transcript (`transcript`), and then the broken invariant or property. */
@@ -103,6 +98,6 @@ export function* searching({
     forget: true,
   }
   const { way, violation, ...explored } = yield* explore(options)
-  const counterexample = way === null || violation === null ? null : { violation, transcript: retell(options, way, violation) }
+  const counterexample = way === null || violation === null ? null : { violation, transcript: transcribe(options, way, violation) }
   return { ...explored, bounds, counterexample }
 }

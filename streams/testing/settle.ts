@@ -60,7 +60,7 @@ const moveOf = (cluster: ClusterByHand, id: NodeId): boolean => {
 }
 
 /**
- * Lets a cluster go on without a new fault: everything under way arrives, and then heartbeats are due. If there is
+ * Lets a cluster go on without a new fault: everything in flight arrives, and then heartbeats are due. If there is
  * still no leader, one server after the other times out. At the end, all servers that the leader can reach follow it
  * and have the same log, committed and applied (a slow disk may delay that). Returns the leader. Throws if the cluster
  * does not reach this state, which is a failure of liveness. (A leader without a no-op and without a command in its
@@ -89,7 +89,7 @@ export const settle = (cluster: ClusterByHand): NodeId => {
 }
 
 /**
- * A follower accepts no more entries when its log is full. Its state machine then makes room with a snapshot (§7), if
+ * A follower accepts no more entries when its log is full. Its state machine then frees space with a snapshot (§7), if
  * it can.
  */
 const isFull = ({ log, settings, applyingIndex, snapshots }: Server): boolean =>

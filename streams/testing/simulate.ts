@@ -9,9 +9,9 @@ const simulator = simulating(({ workload }) => overRaft((workload?.() ?? registe
 
 /**
  * Runs a whole cluster in one virtual time: the real core and the real streams, with a network, disks, clients and
- * clocks, and with every die cast from the seed. In each round there are faults for a while; then everything is healed,
- * and the cluster must recover. After every step all properties are checked. A violation ends the run and is part of
- * the result; the same seed shows it again. Throws `InvalidOption` if an option cannot work.
+ * clocks, and with every random number drawn from the seed. In each round there are faults for a while; then everything
+ * is healed, and the cluster must recover. After every step all properties are checked. A violation ends the run and is
+ * part of the result; the same seed shows it again. Throws `InvalidOption` if an option cannot work.
  *
  * @example
  * const { violation, hash } = simulate(7, { servers: 5, forMs: 60_000 })
@@ -31,7 +31,7 @@ export const shrink = <C, R>(seed: number, options: SimulateOptions<C, R> = {}, 
   simulator.shrink(seed, options as SimulateOptions, maxRuns)
 
 /**
- * Tells a run as lines that a person can read: its faults, its leaders, and, if it fails, its last steps one by one.
+ * Reports a run as lines that a person can read: its faults, its leaders, and, if it fails, its last steps one by one.
  *
  * @example
  * explain(7, { servers: 3, forMs: 10_000 }).split('\n').at(-1) // 'nothing is wrong'

@@ -5,7 +5,7 @@ import { clusterOf, commands } from './transcriptCommands.js'
 /**
  * Plays a transcript and answers it again: the same text, with the present result of each command.
  *
- * A transcript is a story in blocks, with empty lines between them. A block has narration (`#`), commands, `----`, and
+ * A transcript is a text in blocks, with empty lines between them. A block has narration (`#`), commands, `----`, and
  * the answer. A test compares the answer with the text; to accept a new answer, write it to the file. After each
  * command that moves the cluster, the invariants of its servers and the properties of Figure 3 are checked; if one does
  * not hold, it throws `InvariantViolation`. A line that cannot be played throws an `Error` that names it.
@@ -27,16 +27,16 @@ import { clusterOf, commands } from './transcriptCommands.js'
  *     pause n1 900                        it stood still for so many milliseconds
  *     flush n1                            its turn ends: what gathered is sent
  *     persist n1 #2                       its disk has done the writes up to #2; all of them, without a number
- *     slow n1                             from now on, its disk does something only when told by `persist` …
+ *     slow n1                             from now on, its disk does something only when asked by `persist` …
  *     fast n1                             … until now
  *     apply n1                            its state machine answers for all it was given
  *     snapshot n1 5                       its state machine gives its state after index 5
  *     store n1                            its disk does what it has to do about snapshots: stores pieces, reads chunks
- *     deliver n1 → n2 #2                  the second oldest message under way; the oldest, without a number
+ *     deliver n1 → n2 #2                  the second oldest message in flight; the oldest, without a number
  *     drop n1 → n2                        it never arrives
  *     duplicate n1 → n2                   it will arrive once more, after all others
- *     ended n1 n2                         n1 is told that the process of n2 has ended
- *     unreachable n1 n2                   n1 is told that what it sent to n2 may be lost
+ *     ended n1 n2                         n1 is notified that the process of n2 has ended
+ *     unreachable n1 n2                   n1 is notified that what it sent to n2 may be lost
  *     crash n1 #3                         it is gone, with all it wrote after #3; after the acknowledged, without one
  *     restart n1                          from its disk
  *     wipe n1                             it loses its disk, and starts with a new, empty one
@@ -45,7 +45,7 @@ import { clusterOf, commands } from './transcriptCommands.js'
  *     settle                              all goes on without a new fault; says who leads and where all are
  *     state n1 n2                         a line for each; all, without a name
  *     followers n1                        what n1 knows of those it leads
- *     network                             what is under way
+ *     network                             what is in flight
  *
  * @example
  * transcript('cluster 3\n\ntimeout n2\n----\n')

@@ -17,7 +17,7 @@ import { changeIn, count, server, settingsIn } from './words.js'
  * The function of each command of a transcript (transcript.ts describes them for authors), and the words in commands.
  */
 
-/** Carries out a command with these words, and answers the result. */
+/** Executes a command with these words, and answers the result. */
 export type Command = (cluster: ClusterByHand, words: ReadonlyArray<string>) => ReadonlyArray<string>
 
 /** `3 named leaderNoop=false electionTimeoutMs=300…600` */

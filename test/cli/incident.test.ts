@@ -8,7 +8,7 @@ const runs = (group: number): ReadonlyArray<Run> =>
     return { run: id, id, group, isWhole: true, from: 0, until, ended: until, gaps: [] }
   })
 const at = (time: number, id: string, group: number, fact: Fact): Happened => ({ id, group, at: time, fact })
-const stands: Fact = { _tag: 'Stands', leader: 'n2', silentMs: 510, isTold: false }
+const stands: Fact = { _tag: 'Stands', leader: 'n2', silentMs: 510, isTransfer: false }
 
 it('groups that lose their leader by one cause have one sentence', () => {
   const happened = [
@@ -16,7 +16,7 @@ it('groups that lose their leader by one cause have one sentence', () => {
     at(1_550, 'n1', 2, { _tag: 'Leads', term: 3 }),
     at(1_600, 'n3', 5, stands),
     at(1_700, 'n3', 5, { _tag: 'Leads', term: 2 }),
-    at(5_000, 'n1', 5, { ...stands, leader: 'n3', isTold: true }),
+    at(5_000, 'n1', 5, { ...stands, leader: 'n3', isTransfer: true }),
     at(5_010, 'n1', 5, { _tag: 'Leads', term: 3 }),
   ]
   expect(sentencesOf(electionsIn(happened, [...runs(2), ...runs(5)])).map(({ text }) => text)).toEqual([

@@ -3,7 +3,7 @@ import { EMPTY, map, range } from 'rxjs'
 import { initialView } from '../../cli/view/model.js'
 import { reduce } from '../../cli/view/reduce.js'
 import { type Refusal, refusals } from '../../streams/api/eventLog/refusals.js'
-import { toldBy } from '../../cli/view/serverEvents.js'
+import { viewEventsOf } from '../../cli/view/serverEvents.js'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 import { marblesWith } from '../../streams/testing.js'
 import { seen } from '../streams/cluster.js'
@@ -47,7 +47,11 @@ describe('refusals', () => {
     const scheduler = new VirtualScheduler()
     const rejected$ = range(0, 4_571).pipe(map((port) => ({ _tag: 'Rejected' as const, ...refusal(`127.0.0.1:${port}`) })))
     const told = seen(
-      toldBy({ id: 'n1' as never, state$: EMPTY as never, metrics$: EMPTY as never, rejected$: rejected$ as never }, () => 0, scheduler),
+      viewEventsOf(
+        { id: 'n1' as never, state$: EMPTY as never, metrics$: EMPTY as never, rejected$: rejected$ as never },
+        () => 0,
+        scheduler,
+      ),
     )
     const happened = told.filter((one) => typeof one !== 'string')
     expect(happened).toHaveLength(11)

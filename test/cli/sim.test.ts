@@ -11,7 +11,7 @@ import type { FaultName } from '../../streams/testing/simulate/faults/index.js'
 import { simSettings } from '../../cli/sim/options.js'
 import { simLine } from '../../cli/sim/progress.js'
 import type { RunReport } from '../../cli/sim/run.js'
-import { add, figuresOf, linearizableOf, nothing, withoutEffect } from '../../cli/sim/tally.js'
+import { add, metricsOf, linearizableOf, nothing, withoutEffect } from '../../cli/sim/tally.js'
 import type { CommandCall } from '../../cli/command.js'
 import { exitCodeOf } from '../../cli/outcome.js'
 
@@ -37,7 +37,7 @@ describe('the sum of many runs', () => {
   const tally = [run(), run({ seed: 2, cpuMs: 500 })].reduce(add, nothing)
 
   it('is added up', () => {
-    expect(figuresOf(tally)).toEqual({
+    expect(metricsOf(tally)).toEqual({
       hours: 1,
       speed: 1_800,
       seeds: 2,
@@ -60,7 +60,7 @@ describe('the sum of many runs', () => {
   })
 
   it('is neither done nor refused if that is unknown: it exits with 3, and prints the same', () => {
-    const outcome = passed(tally, 'the summary\n', figuresOf(tally))
+    const outcome = passed(tally, 'the summary\n', metricsOf(tally))
     expect(exitCodeOf(outcome)).toBe(3)
     expect(outcome).toMatchObject({
       reason: 'LinearizabilityUnknown',
@@ -68,7 +68,7 @@ describe('the sum of many runs', () => {
       details: { linearizable: { checked: 180, unknown: 20 }, violations: 0 },
     })
     const known = [run({ linearizable: { checked: 100, unknown: 0 } })].reduce(add, nothing)
-    expect(passed(known, 'the summary\n', figuresOf(known))).toEqual({ _tag: 'Done', text: 'the summary\n', details: figuresOf(known) })
+    expect(passed(known, 'the summary\n', metricsOf(known))).toEqual({ _tag: 'Done', text: 'the summary\n', details: metricsOf(known) })
   })
 
   it('is shown in one line, however narrow', () => {

@@ -11,8 +11,8 @@ import { Snapshots, Sending } from '../../src/raft/state/snapshots.js'
 import { defaultSettings } from '../../src/raft/settings.js'
 import { writeSeq } from '../../src/raft/ids.js'
 import { lines } from '../../cli/view/lines.js'
-import type { Told } from '../../cli/view/reduce.js'
-import { noStory, tell } from '../../streams/api/eventLog/stepEvents.js'
+import type { ViewEvent } from '../../cli/view/reduce.js'
+import { emptyEventLog, afterStep } from '../../streams/api/eventLog/stepEvents.js'
 
 const cluster = votersOnly(['n1', 'n2', 'n3'].map(nodeId))
 const base = { index: logIndex(0), term: term(0), configuration: cluster }
@@ -40,10 +40,10 @@ const n3 = (matchIndex: number, silentHeartbeats = 0, flow: 'Probe' | 'Replicate
 
 /** The lines of the story after each of these states. */
 const told = (...states: ReadonlyArray<Server>) => {
-  let story = noStory
+  let story = emptyEventLog
   return states.map((state) => {
-    story = tell(story, state)
-    return story.tales.map(({ text }) => text)
+    story = afterStep(story, state)
+    return story.events.map(({ text }) => text)
   })
 }
 
@@ -176,7 +176,7 @@ describe('of snapshots', () => {
 })
 
 describe('lines, without a terminal', () => {
-  const happened = (at: number, text: string): Told => ({ _tag: 'Happened', at, server: 'n1', mood: 'Plain', text })
+  const happened = (at: number, text: string): ViewEvent => ({ _tag: 'Happened', at, server: 'n1', mood: 'Plain', text })
 
   it('repeat an event only once a minute, unless something else has happened between', async () => {
     const told = [
@@ -203,7 +203,7 @@ describe('lines, without a terminal', () => {
   })
 
   it('are objects with --log json, and have a level', async () => {
-    const bad = { ...happened(0, 'a "word"\n'), mood: 'Bad' } as Told
+    const bad = { ...happened(0, 'a "word"\n'), mood: 'Bad' } as ViewEvent
     const printed = await lastValueFrom(lines(from([bad]), 'json'))
     expect(printed).toBe('{"time":"1970-01-01T00:00:00.000Z","level":"warn","server":"n1","message":"a \\"word\\"\\n"}\n')
   })

@@ -2,23 +2,23 @@ import { describe, expect, it } from '@jest/globals'
 import { bar, count, duration, size, sparkline } from '../../cli/view/format.js'
 import { initialView, maxNotes, maxSeconds, type Row, type View } from '../../cli/view/model.js'
 import { fit, piece, printLine, widthOf } from '../../cli/view/paint.js'
-import { reduce, type Told } from '../../cli/view/reduce.js'
+import { reduce, type ViewEvent } from '../../cli/view/reduce.js'
 import { render } from '../../cli/view/render.js'
 import { paint } from '../../cli/view/screen.js'
 
 const servers = ['n1', 'n2', 'n3'].map((server, i) => ({ server, endpoint: `http://127.0.0.1:${7401 + i}` }))
 const beginning = initialView({ title: 'three servers, data in ./data', hint: 'npx rxraft put greeting hello', at: 0, servers })
 
-const standing = (server: string, row: Partial<Row>): Told => ({ _tag: 'Standing', server, standing: row })
-const happened = (server: string, text: string, mood: 'Plain' | 'Good' | 'Bad' = 'Plain'): Told => ({
+const standing = (server: string, row: Partial<Row>): ViewEvent => ({ _tag: 'Standing', server, standing: row })
+const happened = (server: string, text: string, mood: 'Plain' | 'Good' | 'Bad' = 'Plain'): ViewEvent => ({
   _tag: 'Happened',
   at: 0,
   server,
   mood,
   text,
 })
-const second = (at: number): Told => ({ _tag: 'Second', at })
-const after = (...told: ReadonlyArray<Told>): View => told.reduce(reduce, beginning)
+const second = (at: number): ViewEvent => ({ _tag: 'Second', at })
+const after = (...told: ReadonlyArray<ViewEvent>): View => told.reduce(reduce, beginning)
 
 const log = { term: 12, leader: 'n1', lastApplied: 102_334, snapshotIndex: 99_999, logBytes: 9_940_000, diskBytes: 67_108_864 }
 const busy = after(

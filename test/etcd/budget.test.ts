@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { Duplex, PassThrough } from 'node:stream'
 import { Subject, take, VirtualTimeScheduler } from 'rxjs'
 import { outlet } from '../../streams/api/etcd/outlet.js'
-import { requestBudget, Room, budgetsOf } from '../../streams/api/etcd/budget.js'
+import { requestBudget, Budget, budgetsOf } from '../../streams/api/etcd/budget.js'
 import { last } from '../kvService/cluster.js'
 
 const MiB = 1 << 20
@@ -11,7 +11,7 @@ const MiB = 1 << 20
 /** Clients that enter a room of ten bytes. `left` has what each still has to take. */
 const entering = () => {
   const scheduler = new VirtualTimeScheduler(undefined, 0)
-  const room = new Room(10, scheduler)
+  const room = new Budget(10, scheduler)
   const [inside, cut]: [string[], string[]] = [[], []]
   const left: Record<string, number> = {}
   return {
@@ -86,10 +86,10 @@ it('while a client does not read, its requests wait, and it is known', async () 
     writableHighWaterMark: 3,
   })
   const requests = new PassThrough().resume()
-  const { write, end, paused$, room } = outlet(answers, requests, budgetsOf(4, new VirtualTimeScheduler()))
+  const { write, end, paused$, reserve } = outlet(answers, requests, budgetsOf(4, new VirtualTimeScheduler()))
   const seen = () => [last(paused$), requests.isPaused()]
   let hasRoom = 0
-  const ask = () => room(1).subscribe(() => hasRoom++)
+  const ask = () => reserve(1).subscribe(() => hasRoom++)
   ask()
   write(Buffer.from('ab'))
   expect(seen()).toEqual([false, false])

@@ -38,7 +38,7 @@ const called = (method: Method, headers: Readonly<Record<string, string | undefi
     reset: (code: number) => told.push(`reset ${code}`),
   }
   const bugs: unknown[] = []
-  const bounds = { maxRequestBytes: 40, rooms: budgetsOf(4_000, asapScheduler), reportBug: (bug: unknown) => void bugs.push(bug) }
+  const bounds = { maxRequestBytes: 40, budgets: budgetsOf(4_000, asapScheduler), reportBug: (bug: unknown) => void bugs.push(bug) }
   answerCall(new Map([['/say', method]]), bounds, stream as unknown as Stream)
   return { bugs, told, stream, listener: stream.listener }
 }

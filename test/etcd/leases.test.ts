@@ -10,7 +10,7 @@ import { leaseRequest } from '../../streams/api/etcd/messages/lease.js'
 import { leaseService } from '../../streams/api/etcd/services/lease.js'
 import { storeUsers } from '../../streams/kv/auth/storeUsers.js'
 
-/** The service, where `answers` has a renewal under way each. */
+/** The service, where `answers` has a renewal in flight each. */
 const leases = (maxLeases: number) => {
   const store = { ...emptyStore({ maxLeases }), historyId: historyId('0123456789abcdef') }
   const raft = { stateMachineVersion$: of(commandVersion), read$: () => of({ _tag: 'Read' }) }
@@ -36,7 +36,7 @@ const leases = (maxLeases: number) => {
   const told: string[] = []
   const keepAlive = (count: number) => {
     const request$ = new Subject<Uint8Array>()
-    const calling = LeaseKeepAlive!(request$, { headers: {}, codec: protobuf, paused$: NEVER, room: () => of(undefined) }).subscribe({
+    const calling = LeaseKeepAlive!(request$, { headers: {}, codec: protobuf, paused$: NEVER, reserve: () => of(undefined) }).subscribe({
       next: () => told.push('renewed'),
       error: (error: unknown) => told.push((error as Error).message),
     })
@@ -51,7 +51,7 @@ const leases = (maxLeases: number) => {
   return { keepAlive, answers, answer, told }
 }
 
-it('a client that renews thousands of leases at once has 256 renewals under way', () => {
+it('a client that renews thousands of leases at once has 256 renewals in flight', () => {
   const { keepAlive, answers, answer, told } = leases(10_000)
   keepAlive(9_000)
   expect(answers.length).toBe(256)

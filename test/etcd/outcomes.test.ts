@@ -27,7 +27,7 @@ import { record } from '../kvService/cluster.js'
 /* What etcd's clients are told when a server has no plain answer. */
 
 const timeoutMs = 5_000
-const call: Call = { headers: {}, codec: protobuf, paused$: of(false), room: () => of(undefined) }
+const call: Call = { headers: {}, codec: protobuf, paused$: of(false), reserve: () => of(undefined) }
 const n4 = { id: nodeId('n4'), incarnation: null, peerAddress: { host: '10.0.0.4', port: 7501 } }
 const members: Configuration = { ...votersOnly([nodeId('n1')]), learners: [n4] }
 

@@ -36,7 +36,7 @@ const watching = (begun: ReturnType<EtcdContext['gateway']['watch']>[], decode: 
     headers: {},
     codec: { ...protobuf, decode },
     paused$: NEVER,
-    room: () => of(undefined),
+    reserve: () => of(undefined),
   }).subscribe((response) => {
     const { watchId, header, events, fragment } = watchResponse.decode(response)
     told.push(`${watchId} at ${header?.revision}`)

@@ -11,7 +11,7 @@ it('a call that wants a leader does not begin without one, and ends after three 
   const ends: string[] = []
   const call = (): void => {
     for (const headers of [{ hasleader: 'true' }, {}])
-      method(NEVER, { headers, paused$: NEVER, room: () => of(undefined), codec: protobuf }).subscribe({
+      method(NEVER, { headers, paused$: NEVER, reserve: () => of(undefined), codec: protobuf }).subscribe({
         error: (error: unknown) => ends.push(`${(error as Error).message} at ${scheduler.now()}`),
       })
   }

@@ -28,7 +28,7 @@ const watching = (count: number) => {
   } as unknown as EtcdContext
   const request$ = new Subject<Uint8Array>()
   const told: number[] = []
-  watchService(context)['Watch']!(request$, { headers: {}, paused$: NEVER, room: () => of(undefined), codec: protobuf }).subscribe(
+  watchService(context)['Watch']!(request$, { headers: {}, paused$: NEVER, reserve: () => of(undefined), codec: protobuf }).subscribe(
     (response) => {
       const { watchId, events } = watchResponse.decode(response)
       if (events.length > 0) told.push(watchId)

@@ -26,7 +26,7 @@ it('a client that takes nothing loses its snapshot, and the next one gets its ow
   } as unknown as EtcdContext)
   const told: string[] = []
   const ask = (name: string, isPaused: boolean): void => {
-    const call = { headers: {}, codec: protobuf, paused$: new BehaviorSubject(isPaused), room: () => of(undefined) }
+    const call = { headers: {}, codec: protobuf, paused$: new BehaviorSubject(isPaused), reserve: () => of(undefined) }
     methods['Snapshot']!(of(new Uint8Array(0)), call).subscribe({
       error: (error: unknown) => told.push(`${name}: ${(error as Error).message}`),
       complete: () => told.push(`${name} has it`),

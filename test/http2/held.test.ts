@@ -1,9 +1,9 @@
 import { describe, expect, it } from '@jest/globals'
-import { Held } from '../../streams/api/etcd/http2/held.js'
+import { PendingBytes } from '../../streams/api/etcd/http2/held.js'
 
 describe('bytes that wait', () => {
   it('are put together', () => {
-    const held = new Held()
+    const held = new PendingBytes()
     for (const piece of ['a', 'bc', '', 'def']) held.add(Buffer.from(piece))
     expect(held.length).toBe(6)
     expect(held.take(Buffer.from('g')).toString()).toBe('abcdefg')
@@ -11,7 +11,7 @@ describe('bytes that wait', () => {
   })
 
   it('take no more than twice their length, however small the pieces are', () => {
-    const held = new Held()
+    const held = new PendingBytes()
     const chunk = Buffer.alloc(1 << 16)
     for (let at = 0; at < 1_000; at++) held.add(chunk.subarray(at, at + 1))
     expect(held.size).toBeLessThanOrEqual(2_000)
@@ -20,6 +20,6 @@ describe('bytes that wait', () => {
 
   it('are not copied if all of them come at once', () => {
     const piece = Buffer.from('all')
-    expect(new Held().take(piece)).toBe(piece)
+    expect(new PendingBytes().take(piece)).toBe(piece)
   })
 })

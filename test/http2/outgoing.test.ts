@@ -8,11 +8,11 @@ it('answers without room on their own streams cost nothing until there may be so
   const senderOf = (name: string): Sender => ({ push: () => pushed.push(name) })
   out.wait(senderOf('stuck'), false)
   out.wait(senderOf('waiting'), true)
-  out.pushLine()
+  out.pushQueue()
   out.streamWindow--
-  out.pushLine()
+  out.pushQueue()
   expect(pushed).toEqual(['waiting'])
   out.streamWindow++
-  out.pushLine()
+  out.pushQueue()
   expect(pushed).toEqual(['waiting', 'stuck'])
 })

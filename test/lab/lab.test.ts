@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import type { Behaviour, Figures } from '../../cli/lab/behaviour.js'
+import type { Behaviour, LabMetrics } from '../../cli/lab/behaviour.js'
 import { raftBehaviours } from '../../cli/lab/raft/behaviours.js'
 import { runVirtually } from '../../cli/lab/run.js'
 import { ours } from '../../cli/lab/load.js'
@@ -8,7 +8,7 @@ import { ours } from '../../cli/lab/load.js'
 const seed = Number(process.env['SEED'] ?? 1)
 
 /** The handout's limits that a run exceeded, as `rpcs 18 > 16`. */
-const exceeded = ({ limits, handout }: Behaviour, result: Figures): ReadonlyArray<string> =>
+const exceeded = ({ limits, handout }: Behaviour, result: LabMetrics): ReadonlyArray<string> =>
   handout === null
     ? []
     : limits.filter((limit) => result[limit] > handout[limit]).map((limit) => `${limit} ${result[limit]} > ${handout[limit]}`)

@@ -110,7 +110,7 @@ describe('the lab network', () => {
     expect(Math.max(...many(lab).lost)).toBeLessThanOrEqual(100)
   })
 
-  it.each(nobody)('a call under way when there is %s is lost, and the handler is not called', (_, happens) => {
+  it.each(nobody)('a call in flight when there is %s is lost, and the handler is not called', (_, happens) => {
     const lab = setup()
     lab.call(1)
     happens(lab.network)

@@ -297,14 +297,14 @@ const breaches: ReadonlyArray<Breach> = [
     message: 'n1 takes a proposal, and has 4 entries that are not committed; the bound is 3',
   },
   {
-    what: 'I18: a proposal taken with as many writes under way as there may be',
+    what: 'I18: a proposal taken with as many writes in flight as there may be',
     check: bounded,
     steps: [
       ((server) => becomes(server, { log: longer(server, 2).log }, { _tag: 'Proposed', request: 1, commands: [ascii('x')] }))(
         leads('n1', { T: 2, log: [1, 1], settings: { maxPendingWrites: 0 } }),
       ),
     ],
-    message: 'n1 takes a proposal with 0 writes under way; the bound is 0',
+    message: 'n1 takes a proposal with 0 writes in flight; the bound is 0',
   },
   {
     what: 'I18: requests to a follower that never end',
@@ -318,7 +318,7 @@ const breaches: ReadonlyArray<Breach> = [
         })
       })(leaderOf2),
     ],
-    message: 'n1 has 1000 requests under way to n2; the bound is 64',
+    message: 'n1 has 1000 requests in flight to n2; the bound is 64',
   },
   {
     what: 'I18: the state machine gets commands beyond the bound',

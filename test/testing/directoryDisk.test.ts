@@ -42,7 +42,7 @@ const aDisk = (faults: Partial<DiskFaults>, seed = 1) => {
 }
 
 describe('the data directory of a simulated server', () => {
-  it.each(['kept', 'lost', 'torn'] as const)('has everything that was acknowledged; a write under way is %s', (onCrash) => {
+  it.each(['kept', 'lost', 'torn'] as const)('has everything that was acknowledged; a write in flight is %s', (onCrash) => {
     let under = 0
     const seen = Array.from({ length: 40 }, (_, seed) => {
       const { disk, start, told, scheduler } = aDisk({ writeMs: { min: 0, max: 5 }, onCrash }, seed)
@@ -51,10 +51,10 @@ describe('the data directory of a simulated server', () => {
       scheduler.runUntil(scheduler.now() + 3)
       crash()
       under += disk.stats[onCrash]
-      return `${told.length > 0 ? 'acknowledged' : 'under way'}: ${start().found()}`
+      return `${told.length > 0 ? 'acknowledged' : 'in flight'}: ${start().found()}`
     })
-    // Of a write under way, the log may be there, and the vote file not yet.
-    expect([...new Set(seen)].sort()).toEqual(['acknowledged: 2', 'under way: 0', 'under way: 2'])
+    // Of a write in flight, the log may be there, and the vote file not yet.
+    expect([...new Set(seen)].sort()).toEqual(['acknowledged: 2', 'in flight: 0', 'in flight: 2'])
     expect(under).toBeGreaterThan(5)
   })
 

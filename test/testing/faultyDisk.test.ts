@@ -15,10 +15,10 @@ const persist = (write: Parameters<typeof persistOf>[0]): Persist => persistOf({
 const first = persist({ hardState: hardState(1, 'n1'), entries: [command(1, 'a'), command(1, 'b')] })
 
 /** An open disk, and the result of each write. */
-const opened = (faults: Partial<DiskFaults>, die = () => 0.5) => {
+const opened = (faults: Partial<DiskFaults>, random = () => 0.5) => {
   const scheduler = new VirtualScheduler()
   const storage = memoryStorage(['n1'])
-  const disk = new FaultyDisk(storage, new Gate(scheduler), die, faults)
+  const disk = new FaultyDisk(storage, new Gate(scheduler), random, faults)
   const told: string[] = []
   let open: OpenStorage | null = null
   const subscription = disk.open().subscribe((value) => {

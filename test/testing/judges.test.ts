@@ -219,7 +219,7 @@ describe('the model of two keys', () => {
     expected,
     values,
   })
-  const one = (place: 0 | 1, value: string): PairInput => ({ _tag: 'One', place, input: { _tag: 'Put', value } })
+  const one = (side: 0 | 1, value: string): PairInput => ({ _tag: 'One', side, input: { _tag: 'Put', value } })
   const { step, print, partition, explains, onlyReads } = pairModel
 
   it('a transaction writes both keys or none', () => {
@@ -238,7 +238,7 @@ describe('the model of two keys', () => {
 
   it('knows what writes nothing, and which keys belong together', () => {
     expect([onlyReads!(txn(['x', null], ['1', '2']), ['x', 'y']), onlyReads!(txn(['x', null], ['1', '2']), true)]).toEqual([true, false])
-    expect([onlyReads!(one(0, '1'), null), onlyReads!({ _tag: 'One', place: 0, input: { _tag: 'Get' } }, '1')]).toEqual([false, true])
+    expect([onlyReads!(one(0, '1'), null), onlyReads!({ _tag: 'One', side: 0, input: { _tag: 'Get' } }, '1')]).toEqual([false, true])
     const put = { client: 1, call: 0, return: 1, input: one(0, '1'), output: null }
     expect([partition!({ ...put, key: 'a/1' }), partition!({ ...put, key: 'b/1' }), partition!({ ...put, key: 'a/2' })]).toEqual([
       '1',
@@ -255,7 +255,7 @@ describe('the model of two keys', () => {
 
   it('knows which write a reader may have seen: one of the same key', () => {
     const done = (input: PairInput, output: PairOutput) => ({ client: 1, key: 'a/1', call: 0, return: 1, input, output })
-    const reads = (place: 0 | 1, value: string) => done({ _tag: 'One', place, input: { _tag: 'Get' } }, value)
+    const reads = (side: 0 | 1, value: string) => done({ _tag: 'One', side, input: { _tag: 'Get' } }, value)
     const both = done(txn([null, null], ['1', '2']), true)
     expect([reads(0, '1'), reads(1, '2'), reads(1, '1'), reads(0, '2')].map((reader) => explains!(both, reader))).toEqual([
       true,
@@ -263,7 +263,7 @@ describe('the model of two keys', () => {
       false,
       false,
     ])
-    expect([0, 1].map((place) => explains!(done(one(place as 0 | 1, '1'), null), reads(0, '1')))).toEqual([true, false])
+    expect([0, 1].map((side) => explains!(done(one(side as 0 | 1, '1'), null), reads(0, '1')))).toEqual([true, false])
     expect(explains!(done(one(1, 'y'), null), done(txn([null, null], ['1', '2']), [null, 'y']))).toBe(true)
     expect(explains!(done(txn([null, null], ['1', null]), true), reads(1, ''))).toBe(false)
   })

@@ -6,7 +6,7 @@ import type { Message } from '../../src/raft/messages.js'
 import { figure2Settings } from '../../src/raft/settings.js'
 import { defaultBounds, type SearchBounds } from '../../streams/testing/search/bounds.js'
 import { isInVain } from '../../streams/testing/search/explore.js'
-import { retell } from '../../streams/testing/search/retell.js'
+import { transcribe } from '../../streams/testing/search/retell.js'
 import { keyOfMessage } from '../../streams/testing/search/messages.js'
 import { keyOfSite, silencesOf } from '../../streams/testing/search/site.js'
 import { type ExploreOptions, Successors } from '../../streams/testing/search/successors.js'
@@ -123,7 +123,7 @@ describe('the parts that the search leaves out', () => {
           way.push(choice % following.length)
           state = following[choice % following.length]!
         }
-        expect(retell(options, way, violation)).toContain('the end')
+        expect(transcribe(options, way, violation)).toContain('the end')
       }),
       { numRuns: 25 },
     )

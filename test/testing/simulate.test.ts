@@ -96,9 +96,9 @@ describe('the registers that are simulated by default', () => {
 
   it('and their twin agree on a command that a stalled server applied after its client went on (CI found it: seed 1795623432442)', () => {
     const { stateMachine, model, command } = registers()
-    const die = seeded(3)
+    const random = seeded(3)
     const commands = [1, 2, 2, 1, 3, 1, 3].map((serial) => ({
-      ...command(die, 7, serial),
+      ...command(random, 7, serial),
       op: 'CompareAndSet' as const,
       expected: null,
       key: 0,
@@ -120,7 +120,7 @@ const adding = (result: (sum: number, index: number) => number, retries = false)
   return () => ({
     codec: json<number>(),
     retries,
-    command: (die) => Math.floor(die() * 10),
+    command: (random) => Math.floor(random() * 10),
     stateMachine: () => {
       let sum = 0
       return map(({ index, command }: ApplyMsg<number>) => ({ index, result: result((sum += command), index) }))

@@ -160,7 +160,7 @@ const lies: Readonly<Record<string, Lie>> = {
     line.store.length === 0 ? null : { ...line, store: line.store.map((piece) => ({ ...piece, data: `${piece.data}00` })) },
   'more of a snapshot is stored than was given': (line) =>
     line.event._tag === 'SnapshotStored' && line.write !== null ? { ...line, event: { ...line.event, size: line.event.size + 1 } } : null,
-  'a snapshot is said to be installed that is under way': ofSent('InstallSnapshotReply', (m) =>
+  'a snapshot is said to be installed that is in flight': ofSent('InstallSnapshotReply', (m) =>
     m.matchIndex === 0 ? { matchIndex: 9_999 } : null,
   ),
   'a log forgets more': ofState(({ base }) => ({ base: { ...base, index: base.index + 1 } })),

@@ -2,7 +2,7 @@ import { describe, expect, it } from '@jest/globals'
 import type { Dashboard, Figures, Member } from '../../streams/kv/dashboard/state.js'
 import { Histogram } from '../../streams/raft/server/durations.js'
 import { alarmsIn, barsOf, behind, leaderIn, maxMoments, type Moment, ratesOf, remembered, within } from '../../web/dashboard/metrics.js'
-import { addressOf, hexOf, placeAfter, textOf } from '../../web/dashboard/keys.js'
+import { addressOf, hexOf, cursorAfter, textOf } from '../../web/dashboard/keys.js'
 
 const member = (id: string, figures: Partial<Figures> | null): Member => ({
   id,
@@ -55,10 +55,10 @@ describe('the key browser', () => {
   const item = (key: string) => ({ key, value: '', modRevision: 1 })
 
   it('goes on after the last key, at the revision of the first page', () => {
-    const next = placeAfter({ prefix: 'a/' }, { revision: 7, kvs: [item('a/1'), item('a/ü')], more: true })
+    const next = cursorAfter({ prefix: 'a/' }, { revision: 7, kvs: [item('a/1'), item('a/ü')], more: true })
     expect(addressOf(next!)).toBe('v1/kv?prefix=a%2F&start=a%2F%C3%BC%00&revision=7&limit=20')
-    expect(placeAfter({ prefix: '' }, { revision: 7, kvs: [item('a')], more: false })).toBeNull()
-    expect(placeAfter({ prefix: '' }, { revision: 7, kvs: [{ keyBase64: '/w==', value: '', modRevision: 1 }], more: true })).toBeNull()
+    expect(cursorAfter({ prefix: '' }, { revision: 7, kvs: [item('a')], more: false })).toBeNull()
+    expect(cursorAfter({ prefix: '' }, { revision: 7, kvs: [{ keyBase64: '/w==', value: '', modRevision: 1 }], more: true })).toBeNull()
   })
 
   it('shows bytes as text if they are text, also where it cuts them', () => {

@@ -3,13 +3,13 @@ import { existsSync } from 'node:fs'
 import { nodeId } from '../../src/raft/ids.js'
 import { utf8 } from '../../streams/raft/wire/codec.js'
 import { Session } from '../../web/playground/session.js'
-import { scriptFor, stories } from '../../web/playground/presets.js'
+import { scriptFor, presets } from '../../web/playground/presets.js'
 
 const n = (ordinal: number) => nodeId(`n${ordinal}`)
 
 /** What a reader sees at a time: who leads in which term, and the commands in a log. */
 const seenIn = (title: string) => {
-  const session = new Session(scriptFor(stories.find((story) => story.title === title)!))
+  const session = new Session(scriptFor(presets.find((story) => story.title === title)!))
   const state = (ordinal: number) => session.run.stateOf(n(ordinal))!
   return {
     session,
@@ -75,7 +75,7 @@ it('three groups on five machines', () => {
 })
 
 it('each begins before its first action, and names a page that is there', () => {
-  for (const story of stories) {
+  for (const story of presets) {
     const { untilMs, actions } = scriptFor(story)
     expect(untilMs).toBeLessThan(actions[0]?.atMs ?? Number.POSITIVE_INFINITY)
     expect(existsSync(`docs/${story.page}.md`)).toBe(true)

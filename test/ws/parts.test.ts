@@ -107,7 +107,7 @@ describe('the connections of a server', () => {
     [undefined, 0],
   ])('tell mistakes of the other end, and not that a connection broke: %s', (code, times) => {
     const { connections, told } = open()
-    connections.tellMistake(n2, 'frame', Object.assign(new Error('why'), code === undefined ? {} : { code }))
+    connections.reportMistake(n2, 'frame', Object.assign(new Error('why'), code === undefined ? {} : { code }))
     expect(told).toEqual(Array(times).fill({ _tag: 'Rejected', from: 'n2', kind: 'frame', reason: 'why' }))
   })
 })

@@ -19,7 +19,7 @@ export interface Proof {
   readonly states: ReadonlyArray<State>
 }
 
-/** The commands of one page that are under way at a time. */
+/** The commands of one page that are in flight at a time. */
 const inFlight = 200
 
 const totalOf = (state: State): number => Object.values(state.tally).reduce((sum, n) => sum + n, 0)

@@ -202,7 +202,7 @@ describe('what a page sends', () => {
 
   it.each([
     ['two greetings', [hello]],
-    ['a request while another one is under way', [register, register]],
+    ['a request while another one is in flight', [register, register]],
     ['an entry that is not for pages', [{ _tag: 'Propose', proof: null, entry: { _tag: 'Expire', unusedSince: 1_000, limit: 9 } }]],
   ])('%s: the connection ends, and the server goes on', async (_, messages) => {
     const { url, store } = await serverWith()

@@ -22,7 +22,7 @@ const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout
 export const follow = async (
   authorization: Readonly<Record<string, string>>,
   signal: AbortSignal,
-  tell: (heard: Heard) => void,
+  emit: (heard: Heard) => void,
 ): Promise<void> => {
   let dashboard: Dashboard | null = null
   let lastSeen: string | null = null
@@ -31,7 +31,7 @@ export const follow = async (
       const headers = { ...authorization, ...(lastSeen !== null && { 'last-event-id': lastSeen }) }
       const response: Response = await fetch('v1/dashboard', { headers, signal, cache: 'no-store' })
       if (response.status === 401 || response.status === 403) {
-        tell({ _tag: 'Denied', message: await messageOf(response) })
+        emit({ _tag: 'Denied', message: await messageOf(response) })
         return
       }
       if (!response.ok || response.body === null) throw new Error(await messageOf(response))
@@ -42,12 +42,12 @@ export const follow = async (
           dashboard = heard(dashboard, event)
           lastSeen = event.id
         }
-        if (dashboard !== null) tell({ _tag: 'Live', dashboard })
+        if (dashboard !== null) emit({ _tag: 'Live', dashboard })
       }
-      tell({ _tag: 'Lost', message: 'The server has closed the connection.' })
+      emit({ _tag: 'Lost', message: 'The server has closed the connection.' })
     } catch (error) {
       if (signal.aborted) return
-      tell({ _tag: 'Lost', message: error instanceof TypeError ? 'The server does not answer.' : (error as Error).message })
+      emit({ _tag: 'Lost', message: error instanceof TypeError ? 'The server does not answer.' : (error as Error).message })
     }
     await pause(againMs)
   }

@@ -17,29 +17,29 @@ export interface Page {
 export const pageSize = 20
 
 /** Where a page begins. All pages after the first show the same revision as it. */
-export interface Place {
+export interface Cursor {
   readonly prefix: string
   readonly start?: string
   readonly revision?: number
 }
 
 /** The address of a page of keys. */
-export const addressOf = ({ prefix, start, revision }: Place): string => {
+export const addressOf = ({ prefix, start, revision }: Cursor): string => {
   const asked = { prefix, start, revision, limit: pageSize }
   const given = Object.entries(asked).filter(([, value]) => value !== undefined)
   return `v1/kv?${given.map(([name, value]) => `${name}=${encodeURIComponent(String(value))}`).join('&')}`
 }
 
-/** The place after this page. Null if it is the last one, or if its last key cannot stand in an address. */
-export const placeAfter = ({ prefix }: Place, { kvs, more, revision }: Page): Place | null => {
+/** The cursor after this page. Null if it is the last one, or if its last key cannot stand in an address. */
+export const cursorAfter = ({ prefix }: Cursor, { kvs, more, revision }: Page): Cursor | null => {
   const last = kvs.at(-1)?.key
   return more && last !== undefined ? { prefix, start: `${last}\0`, revision } : null
 }
 
 /** A page of keys, or a sentence that says why there is none. */
-export const readKeys = async (place: Place, authorization: HeadersInit): Promise<Page | string> => {
+export const readKeys = async (cursor: Cursor, authorization: HeadersInit): Promise<Page | string> => {
   try {
-    const response = await fetch(addressOf(place), { headers: authorization, cache: 'no-store' })
+    const response = await fetch(addressOf(cursor), { headers: authorization, cache: 'no-store' })
     return response.ok ? ((await response.json()) as Page) : await messageOf(response)
   } catch {
     return 'The server does not answer.'

@@ -1,7 +1,7 @@
 import { useEffect, useState } from 'preact/hooks'
 import { count, size } from '../../streams/api/eventLog/format.js'
 import { Panel } from '../look/panel.js'
-import { addressOf, hexOf, type Item, type Page, type Place, placeAfter, readKeys, textOf } from './keys.js'
+import { addressOf, hexOf, type Item, type Page, type Cursor, cursorAfter, readKeys, textOf } from './keys.js'
 
 /**
  * The bytes of a value that are shown at first, as text and as hex. Four characters of base64 stand for three bytes.
@@ -64,34 +64,34 @@ const Table = ({ page: { revision, kvs }, isHex }: { readonly page: Page; readon
 /** The keys of the store, page by page. They are read when the user asks, not live. */
 export const Keys = ({ authorization }: { readonly authorization: HeadersInit }) => {
   const [prefix, setPrefix] = useState('')
-  /** The places of the pages up to the one that is shown. */
-  const [places, setPlaces] = useState<ReadonlyArray<Place>>([{ prefix: '' }])
+  /** The cursors of the pages up to the one that is shown. */
+  const [cursors, setCursors] = useState<ReadonlyArray<Cursor>>([{ prefix: '' }])
   const [page, setPage] = useState<Page | string | null>(null)
   const [isHex, setHex] = useState(false)
-  const place = places.at(-1)!
+  const cursor = cursors.at(-1)!
 
   useEffect(() => {
     let isLate = false
-    void readKeys(place, authorization).then((read) => isLate || setPage(read))
+    void readKeys(cursor, authorization).then((read) => isLate || setPage(read))
     return () => void (isLate = true)
-  }, [place, authorization])
+  }, [cursor, authorization])
 
   const submit = (event: SubmitEvent): void => {
     event.preventDefault()
-    setPlaces([{ prefix }])
+    setCursors([{ prefix }])
   }
   const read = page === null || typeof page === 'string' ? null : page
-  const next = read && placeAfter(place, read)
+  const next = read && cursorAfter(cursor, read)
   return (
     <Panel title="Keys" wide>
       <form class="asked" onSubmit={submit}>
         <label for="prefix">Begin with</label>
         <input id="prefix" class="code" value={prefix} onInput={({ currentTarget }) => setPrefix(currentTarget.value)} />
         <button type="submit">Read</button>
-        <button type="button" disabled={places.length === 1} onClick={() => setPlaces(places.slice(0, -1))}>
+        <button type="button" disabled={cursors.length === 1} onClick={() => setCursors(cursors.slice(0, -1))}>
           Back
         </button>
-        <button type="button" disabled={next === null} onClick={() => next && setPlaces([...places, next])}>
+        <button type="button" disabled={next === null} onClick={() => next && setCursors([...cursors, next])}>
           More
         </button>
         <button type="button" aria-pressed={isHex} onClick={() => setHex(!isHex)}>
@@ -99,7 +99,7 @@ export const Keys = ({ authorization }: { readonly authorization: HeadersInit })
         </button>
       </form>
       {typeof page === 'string' && <p role="alert">{page}</p>}
-      {read !== null && <Table key={`${read.revision} ${addressOf(place)}`} page={read} isHex={isHex} />}
+      {read !== null && <Table key={`${read.revision} ${addressOf(cursor)}`} page={read} isHex={isHex} />}
     </Panel>
   )
 }

@@ -55,7 +55,7 @@ const Replica = ({ is }: { readonly is: Standing | null }) => (
   </td>
 )
 
-/** `n1 → n4`, while n4 takes the place of n1. */
+/** `n1 → n4`, while n4 replaces n1. */
 const moveOf = (group: Group, names: ReadonlyArray<string>): string => {
   const are = (...standings: ReadonlyArray<Standing>): string =>
     names.filter((name) => standings.some((one) => one === standingOf(group, name))).join(', ')

@@ -11,7 +11,7 @@ const atMost = (ms: number | null): string => (ms === null ? 'over 10 s' : ms < 
 interface HistogramProps {
   readonly of: string
   readonly kind: 'commit' | 'disk'
-  /** Null if they are not known now. The picture keeps its place. */
+  /** Null if they are not known now. The picture keeps its space. */
   readonly durations: Durations | null
 }
 

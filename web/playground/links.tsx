@@ -1,7 +1,7 @@
 import type { NodeId } from '../../src/raft/ids.js'
 import type { Playing } from '../../streams/testing/playground/playing.js'
 
-/** A place in the ring. */
+/** The position of a server in the ring. */
 export interface Point {
   readonly x: number
   readonly y: number
@@ -9,21 +9,21 @@ export interface Point {
 
 interface LinksProps {
   readonly run: Playing
-  readonly place: (id: NodeId) => Point
+  readonly positionOf: (id: NodeId) => Point
   /** The radius of a server: a line begins at its edge, so that it covers no server. */
   readonly radius: number
   readonly onCut: (a: NodeId, b: NodeId) => void
 }
 
 /** A line between each two servers that can be clicked. It lies above the picture, and is wider than the line there. */
-export const Links = ({ run, place, radius, onCut }: LinksProps) => {
+export const Links = ({ run, positionOf, radius, onCut }: LinksProps) => {
   const ids = run.machines.map(({ id }) => id)
   return (
     <svg class="links" viewBox="0 0 200 200">
       {ids.flatMap((a, i) =>
         ids.slice(i + 1).map((b) => {
           const words = `${run.hasCutLink(a, b) ? 'Heal' : 'Cut'} the link between ${a} and ${b}`
-          const [from, to] = [towards(place(a), place(b), radius), towards(place(b), place(a), radius)]
+          const [from, to] = [towards(positionOf(a), positionOf(b), radius), towards(positionOf(b), positionOf(a), radius)]
           const onKeyDown = (event: KeyboardEvent): void => {
             if (event.key !== 'Enter' && event.key !== ' ') return
             event.preventDefault()

@@ -14,7 +14,7 @@ import { Scenarios, scenariosOf } from './scenarios.js'
 import { Session, type Tool, tools } from './session.js'
 import { Setup } from './setup.js'
 import { Share } from './share.js'
-import { scriptFor, type Story } from './presets.js'
+import { scriptFor, type Preset } from './presets.js'
 import { PresetChoice } from './presetChoice.js'
 import { isTrace, type OpenedTrace, Trace, traceOf } from './trace.js'
 
@@ -47,11 +47,11 @@ const Playground = () => {
   const [isRunning, setRunning] = useState(!isCalm && location.hash === '')
   const [speed, setSpeed] = useState<Speed>(0.025)
   const [tool, setTool] = useState<Tool>('crash')
-  /** Scenarios or a trace that were opened. They take the place of the cluster. */
+  /** Scenarios or a trace that were opened. They replace the cluster. */
   const [other, setOther] = useState<ComponentChildren>(null)
   const [, redraw] = useReducer((n: number) => n + 1, 0)
 
-  /** Writes the run into the address. A fork gets a place of its own, so that `Back` leads to the old run. */
+  /** Writes the run into the address. A fork gets its own entry in the history, so that `Back` leads to the old run. */
   const keep = useCallback(
     (isFork = false): void => {
       const { link } = session
@@ -117,8 +117,8 @@ const Playground = () => {
     setError(null)
     setSession(new Session(script))
   }
-  const watch = (story: Story): void => {
-    start(scriptFor(story))
+  const watch = (preset: Preset): void => {
+    start(scriptFor(preset))
     setRunning(!isCalm)
   }
   const showGroup = (group: number): void => {

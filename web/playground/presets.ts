@@ -3,7 +3,7 @@ import type { Script } from '../../streams/testing/playground/script.js'
 import { scriptOf } from '../../streams/testing/playground/text.js'
 
 /** A run that is worth watching. */
-export interface Story {
+export interface Preset {
   readonly title: string
   /** What happens in it. */
   readonly says: string
@@ -14,7 +14,7 @@ export interface Story {
 }
 
 /** The runs to choose from. In all of them n1 is the first leader, except in that of the split votes. */
-export const stories: ReadonlyArray<Story> = [
+export const presets: ReadonlyArray<Preset> = [
   {
     title: 'The leader crashes',
     says: 'n1 leads and crashes. The others hear nothing, and after a while one of them is elected. n1 comes back as a follower.',
@@ -65,7 +65,7 @@ export const stories: ReadonlyArray<Story> = [
   },
 ]
 
-export const scriptFor = ({ run }: Story): Script =>
+export const scriptFor = ({ run }: Preset): Script =>
   either.getOrElse<Error, Script>((error) => {
     throw error
   })(scriptOf(run))

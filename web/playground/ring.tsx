@@ -1,12 +1,12 @@
 import type { NodeId } from '../../src/raft/ids.js'
 import { signOf } from '../../streams/testing/scenario/results.js'
 import { kinds } from '../../streams/testing/picture/style.js'
-import type { Machine } from '../../streams/testing/playground/machine.js'
+import type { PlaygroundMachine } from '../../streams/testing/playground/machine.js'
 import type { Playing, InFlight } from '../../streams/testing/playground/playing.js'
 import { nameOf } from '../../streams/testing/simulate/names.js'
 import { Links, type Point } from './links.js'
 import { type Session, type Tool } from './session.js'
-import { told } from './words.js'
+import { describeDeed } from './words.js'
 
 /** Half the side of the picture, and the distance of the servers from its middle. */
 const half = 100
@@ -14,7 +14,7 @@ const radius = 72
 const serverRadius = 17
 
 /** The first server stands at the top, and the next ones follow clockwise. */
-const placeOf = (id: NodeId, ids: ReadonlyArray<NodeId>): Point => {
+const positionIn = (id: NodeId, ids: ReadonlyArray<NodeId>): Point => {
   const angle = (2 * Math.PI * ids.indexOf(id)) / ids.length - Math.PI / 2
   return { x: half + radius * Math.cos(angle), y: half + radius * Math.sin(angle) }
 }
@@ -38,32 +38,38 @@ export const Ring = ({ session, run, tool, isCalm, onUse, onCut }: RingProps) =>
   const { clockMs, script, runs } = session
   const { machines, inFlight } = run
   const ids = machines.map(({ id }) => id)
-  /** A machine has the same place in all groups. */
+  /** A machine has the same position in all groups. */
   const all = runs.length === 1 ? ids : Array.from({ length: script.servers }, (_, i) => nameOf(i + 1))
-  const place = (id: NodeId): Point => placeOf(id, all)
+  const positionOf = (id: NodeId): Point => positionIn(id, all)
   return (
     <div class="ring">
       <svg viewBox={`0 0 ${2 * half} ${2 * half}`} aria-hidden="true">
         {ids.flatMap((a, i) =>
-          ids.slice(i + 1).map((b) => <Link key={`${a} ${b}`} from={place(a)} to={place(b)} isCut={run.isCut(a, b)} />),
+          ids.slice(i + 1).map((b) => <Link key={`${a} ${b}`} from={positionOf(a)} to={positionOf(b)} isCut={run.isCut(a, b)} />),
         )}
         {inFlight.map((message, i) => (
-          <Letter key={i} {...message} {...{ place, clockMs, isCalm }} isLost={isLost(run, message)} />
+          <Letter key={i} {...message} {...{ positionOf, clockMs, isCalm }} isLost={isLost(run, message)} />
         ))}
         {machines.map((machine) => (
-          <TimerArc key={machine.id} at={place(machine.id)} {...{ machine, clockMs, isCalm }} leads={roleOf(run, machine) === 'Leader'} />
+          <TimerArc
+            key={machine.id}
+            at={positionOf(machine.id)}
+            {...{ machine, clockMs, isCalm }}
+            leads={roleOf(run, machine) === 'Leader'}
+          />
         ))}
       </svg>
       {machines.map((machine) => (
-        <ServerButton key={machine.id} at={place(machine.id)} {...{ session, run, machine, tool, onUse }} />
+        <ServerButton key={machine.id} at={positionOf(machine.id)} {...{ session, run, machine, tool, onUse }} />
       ))}
-      <Links {...{ run, place, onCut }} radius={serverRadius + 3} />
+      <Links {...{ run, positionOf, onCut }} radius={serverRadius + 3} />
     </div>
   )
 }
 
 /** The role of a server, or that it does not run. */
-export const roleOf = (run: Playing, { id, running }: Machine) => (running === null ? 'Down' : (run.stateOf(id)?.role._tag ?? 'Follower'))
+export const roleOf = (run: Playing, { id, running }: PlaygroundMachine) =>
+  running === null ? 'Down' : (run.stateOf(id)?.role._tag ?? 'Follower')
 
 const isLost = (run: Playing, { message: { from, to } }: InFlight): boolean =>
   run.isCut(from, to) || run.machines.find(({ id }) => id === to)?.running === null
@@ -73,15 +79,15 @@ const Link = ({ from, to, isCut }: { readonly from: Point; readonly to: Point; r
 )
 
 interface LetterProps extends InFlight {
-  readonly place: (id: NodeId) => Point
+  readonly positionOf: (id: NodeId) => Point
   readonly clockMs: number
   readonly isCalm: boolean
   readonly isLost: boolean
 }
 
 /** A message on its way: full for a request, a ring for an answer. A lost one fades. */
-const Letter = ({ message, fromMs, untilMs, place, clockMs, isCalm, isLost }: LetterProps) => {
-  const [from, to] = [place(message.from), place(message.to)]
+const Letter = ({ message, fromMs, untilMs, positionOf, clockMs, isCalm, isLost }: LetterProps) => {
+  const [from, to] = [positionOf(message.from), positionOf(message.to)]
   const part = isCalm ? 0.5 : Math.min(1, Math.max(0, (clockMs - fromMs) / (untilMs - fromMs)))
   const sign = signOf(message)
   const kind = kinds.find(({ signs }) => signs.includes(sign))?.name ?? 'beat'
@@ -98,7 +104,7 @@ const Letter = ({ message, fromMs, untilMs, place, clockMs, isCalm, isLost }: Le
 
 interface TimerArcProps {
   readonly at: Point
-  readonly machine: Machine
+  readonly machine: PlaygroundMachine
   readonly clockMs: number
   readonly isCalm: boolean
   readonly leads: boolean
@@ -126,7 +132,7 @@ interface ServerButtonProps {
   readonly at: Point
   readonly session: Session
   readonly run: Playing
-  readonly machine: Machine
+  readonly machine: PlaygroundMachine
   readonly tool: Tool
   readonly onUse: (id: NodeId) => void
 }
@@ -145,14 +151,14 @@ const ServerButton = ({ at, session, run, machine, tool, onUse }: ServerButtonPr
       type="button"
       class={`server ${role}${isMember ? '' : ' outside'}`}
       style={{ left: `${at.x / 2}%`, top: `${at.y / 2}%`, width: `${serverRadius}%` }}
-      title={`${id}: ${told(deed, detail)}`}
+      title={`${id}: ${describeDeed(deed, detail)}`}
       onClick={() => onUse(id)}
     >
       <b>{id}</b>
       <span>term {term}</span>
       {marks.length > 0 && <small>{marks.join(', ')}</small>}
       <span class="unseen">
-        {role}: {told(deed, detail)}
+        {role}: {describeDeed(deed, detail)}
       </span>
     </button>
   )

@@ -35,7 +35,7 @@ const Result = ({ played }: { readonly played: Played }) => {
   const picture = useMemo(() => (isBroken ? null : pictureOf(played)), [played])
   return (
     <Panel title={scenario.title} wide>
-      <p>{scenario.story}</p>
+      <p>{scenario.description}</p>
       {picture !== null && <Drawn svg={picture} label={`${scenario.title}: the picture`} />}
       <Lamp shows={difference === null ? 'good' : 'bad'}>
         {difference === null ? 'All rows are as they were written.' : 'The rows differ.'}

@@ -118,14 +118,14 @@ export class Session {
     }
   }
 
-  /** False if the run has no room for more. */
+  /** False if the run is full. */
   use(tool: Tool, id: NodeId, run = this.run): boolean {
     const isDone = this.act(id, ...this.deedOf(tool, id, run))
     if (isDone && tool === 'propose') this.proposals++
     return isDone
   }
 
-  /** Cuts the link between two servers, or heals it. False if the run has no room for more. */
+  /** Cuts the link between two servers, or heals it. False if the run is full. */
   cutLink(a: NodeId, b: NodeId, run = this.run): boolean {
     return this.act(a, run.hasCutLink(a, b) ? 'heal' : 'cut', b)
   }

@@ -2,7 +2,7 @@ import { either } from 'fp-ts'
 import { scenarioOf } from '../../streams/testing/playground/scenario.js'
 import { actionText } from '../../streams/testing/playground/text.js'
 import type { Session } from './session.js'
-import { told } from './words.js'
+import { describeDeed } from './words.js'
 
 /** The most actions that are listed: the last ones. */
 const shownActions = 30
@@ -11,7 +11,7 @@ interface ShareProps {
   readonly session: Session
   readonly onGoTo: (timeMs: number) => void
   readonly onOpen: (file: File | undefined) => void
-  /** Told why something cannot be saved; null when it was. */
+  /** Called with the reason why something cannot be saved, or with null when it was saved. */
   readonly onError: (message: string | null) => void
 }
 
@@ -40,7 +40,7 @@ export const Share = ({ session, onGoTo, onOpen, onError }: ShareProps) => {
               <button type="button" onClick={() => onGoTo(action.atMs - 1)}>
                 {action.atMs.toLocaleString('en')} ms
               </button>{' '}
-              {action.server}: {told(action.deed, action.detail)}
+              {action.server}: {describeDeed(action.deed, action.detail)}
             </li>
           ))}
         </ol>

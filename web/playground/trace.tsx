@@ -25,7 +25,7 @@ export const traceOf = (text: string): either.Either<string, OpenedTrace> => {
   return wrong === null ? either.right({ lines: inOneTime, verdict: repeated(lines.right) }) : either.left(wrong)
 }
 
-/** What has room in a picture, from `fromMs` on; null: the end of the trace. */
+/** What fits into a picture, from `fromMs` on; null: the end of the trace. */
 const partOf = (lines: ReadonlyArray<TraceLine>, fromMs: number | null) => {
   const part = RecordedRun.of(lines, { fromMs: fromMs ?? 0, untilMs: Number.POSITIVE_INFINITY }).part(fromMs === null)
   return { ...part, svg: RecordedRun.of(lines, part).draw(`From ${part.fromMs} to ${part.untilMs} ms`) }

@@ -1,7 +1,7 @@
 import type { Deed } from '../../streams/testing/playground/script.js'
 
 /** What is done, in words. */
-export const told = (deed: Deed, detail = ''): string => {
+export const describeDeed = (deed: Deed, detail = ''): string => {
   switch (deed) {
     case 'cut':
       return detail === '' ? 'cut off' : `cut from ${detail}`

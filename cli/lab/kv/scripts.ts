@@ -35,7 +35,7 @@ export function* oneKey(lab: KvLab): Script {
 export function* oneSplit(lab: KvLab): Script {
   yield* lab.put(0, '1', '13')
   const [larger, smaller] = [lab.all.slice(0, 3), lab.all.slice(3)]
-  lab.split([...larger, lab.place(0)], [...smaller, lab.place(1), lab.place(2)])
+  lab.split([...larger, lab.addressOf(0)], [...smaller, lab.addressOf(1), lab.addressOf(2)])
   yield* lab.put(0, '1', '14')
   const waiting = [lab.fork(lab.put(1, '1', '15')), lab.fork(lab.get(2, '1'))]
   yield 2_000
@@ -50,14 +50,14 @@ export function* oneSplit(lab: KvLab): Script {
 /** A server that was away so long that its entries are gone catches up from a snapshot, and then serves. */
 export function* snapshotForOne(lab: KvLab): Script {
   yield* lab.put(0, 'a', 'A')
-  lab.split([0, 1, lab.place(0)], [2])
+  lab.split([0, 1, lab.addressOf(0)], [2])
   for (let n = 0; n < 50; n++) yield* lab.put(0, String(n), String(n))
   yield 1_000
   yield* lab.put(0, 'b', 'B')
   lab.expectShortStates()
 
   // Now a majority needs the one that was away.
-  lab.split([0, 2, lab.place(0)], [1])
+  lab.split([0, 2, lab.addressOf(0)], [1])
   yield* lab.put(0, 'c', 'C')
   for (const [key, value] of [
     ['a', 'A'],

@@ -23,8 +23,8 @@ const returns = {
 export class Lab extends Cluster<LabRaft<Command>> {
   private readonly services: Services
   private readonly snapshots: boolean
-  /** The number of each server's life. */
-  private readonly lives: number[] = []
+  /** How often each server has started. */
+  private readonly starts: number[] = []
 
   constructor(setting: Setting, { snapshots, ...setup }: LabSetup) {
     super(setting, setup)
@@ -35,13 +35,13 @@ export class Lab extends Cluster<LabRaft<Command>> {
 
   protected launch(i: number, persister: MemoryPersister): LabRaft<Command> {
     const { make, scheduler, random } = this.setting
-    const life = (this.lives[i] = (this.lives[i] ?? 0) + 1)
+    const startNumber = (this.starts[i] = (this.starts[i] ?? 0) + 1)
     const snapshot = persister.readSnapshot()
     this.judge(this.services.restart(i, this.snapshots && snapshot.length > 0 ? snapshot : null))
     const applyCh = {
       // Ignore a late message from before a restart.
       next: (msg: ApplyMsg<Command>) => {
-        if (this.lives[i] === life) this.apply(i, msg)
+        if (this.starts[i] === startNumber) this.apply(i, msg)
       },
       error: (error: unknown) => this.breaks(`\`applyCh\` of server ${i} failed: ${String(error)}`),
       complete: () => undefined,
@@ -50,11 +50,11 @@ export class Lab extends Cluster<LabRaft<Command>> {
     ;(raft as Partial<Rf>).stopped$?.subscribe((why) => {
       if (why._tag !== 'Killed' && why._tag !== 'Closed') this.breaks(`server ${i} stopped: ${why.message}`)
     })
-    return this.told(i, raft)
+    return this.logged(i, raft)
   }
 
   override crash(i: number): void {
-    this.lives[i]!++
+    this.starts[i]!++
     super.crash(i)
   }
 
@@ -89,7 +89,7 @@ export class Lab extends Cluster<LabRaft<Command>> {
         leaderOfTerm.set(term, i)
       }
       if (leaderOfTerm.size > 0) return leaderOfTerm.get(Math.max(...leaderOfTerm.keys()))!
-      this.tell(`no leader: ${this.all.map((i) => this.describe(i)).join(', ')}`)
+      this.log(`no leader: ${this.all.map((i) => this.describe(i)).join(', ')}`)
     }
     return this.fail('expected one leader, got none')
   }
@@ -176,12 +176,12 @@ export class Lab extends Cluster<LabRaft<Command>> {
 
   // The services.
 
-  /** The calls of server `i`, which tell what it accepts. */
-  private told(i: number, raft: LabRaft<Command>): LabRaft<Command> {
+  /** The calls of server `i`. They log the commands that it accepts. */
+  private logged(i: number, raft: LabRaft<Command>): LabRaft<Command> {
     return {
       start: (command) => {
         const started = this.asking('start', i, () => raft.start(command))
-        if (started.isLeader) this.tell(`server ${i} accepts ${show(command)} at index ${started.index} in term ${started.term}`)
+        if (started.isLeader) this.log(`server ${i} accepts ${show(command)} at index ${started.index} in term ${started.term}`)
         return started
       },
       getState: () => this.asking('getState', i, () => raft.getState()),
@@ -204,7 +204,7 @@ export class Lab extends Cluster<LabRaft<Command>> {
     const isSnapshot = (msg as ApplyMsg | undefined)?.snapshotValid === true
     const unfit = misfit(msg, isSnapshot ? { snapshotIndex: 'number' } : { commandIndex: 'number' })
     if (unfit !== null) return this.breaks(`\`applyCh\` takes { commandValid, command, commandIndex }, and server ${i} gave it ${unfit}`)
-    this.tell(
+    this.log(
       `server ${i} applies ${msg.snapshotValid ? `a snapshot of ${msg.snapshotIndex}` : `${show(msg.command)} at index ${msg.commandIndex}`}`,
     )
     const wrong = this.services.take(i, msg)

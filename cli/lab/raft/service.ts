@@ -84,7 +84,7 @@ export class Services {
     const { last } = this.applied[i]!
     if (claimed !== null && claimed !== index) return `server ${i} installed a snapshot of ${index} as one of ${claimed}`
     if (index <= last) return `server ${i} went back from ${last} to a snapshot of ${index}`
-    return values.map((command, place) => this.apply(i, place + 1, command)).find((wrong) => wrong !== null) ?? null
+    return values.map((command, position) => this.apply(i, position + 1, command)).find((wrong) => wrong !== null) ?? null
   }
 }
 

@@ -120,9 +120,9 @@ export function* sharedKeys(lab: ShardLab): Script {
   const client = function* (me: number): Script {
     for (let n = 0; !isOver; n++) {
       const [key, part] = [names[lab.below(names.length)]!, ` ${me}.${n}`]
-      const dice = lab.below(100)
-      if (dice < 50) yield* lab.append(me, key, part)
-      else if (dice < 60) yield* lab.put(me, key, part)
+      const roll = lab.below(100)
+      if (roll < 50) yield* lab.append(me, key, part)
+      else if (roll < 60) yield* lab.put(me, key, part)
       else yield* lab.get(me, key)
       yield 10
     }

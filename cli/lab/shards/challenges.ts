@@ -5,7 +5,7 @@ import type { ShardLab } from './shardLab.js'
 const [values, valueBytes] = [30, 1_000] as const
 
 /**
- * Three copies of each value. The handout allows three values more to each group, since something may be under way, and
+ * Three copies of each value. The handout allows three values more to each group, since something may be in flight, and
  * 2,000 bytes for the rest.
  */
 const maxStoredBytes = 3 * ((values - 3) * valueBytes + 3 * 2 * valueBytes + 6_000)

@@ -14,18 +14,18 @@ const textOf = ({ shards, groups }: ShardConfig): string =>
 function* expectGroups(lab: ShardLab, gids: ReadonlyArray<number>): Script<ShardConfig> {
   const config = yield* lab.query(0)
   const { num, shards, groups } = config
-  const told = `configuration ${num}`
+  const label = `configuration ${num}`
   const there = gidsIn(config)
   if (there.join() !== [...gids].sort((a, b) => a - b).join())
-    lab.fail(`${told} has the groups ${there.join(', ') || '–'}, and not ${gids.join(', ') || '–'}`)
+    lab.fail(`${label} has the groups ${there.join(', ') || '–'}, and not ${gids.join(', ') || '–'}`)
   for (const gid of gids)
     if (String(groups[gid]) !== String(namesOf(gid)))
-      lab.fail(`${told}: group ${gid} joined with the servers ${namesOf(gid).join(', ')}, and now has ${String(groups[gid])}`)
+      lab.fail(`${label}: group ${gid} joined with the servers ${namesOf(gid).join(', ')}, and now has ${String(groups[gid])}`)
   const stray = shards.findIndex((gid) => (gids.length === 0 ? gid !== 0 : !gids.includes(gid)))
-  if (stray !== -1) lab.fail(`${told} gives shard ${stray} to group ${shards[stray]!}, which is not there`)
+  if (stray !== -1) lab.fail(`${label} gives shard ${stray} to group ${shards[stray]!}, which is not there`)
   const loads = gids.map((gid) => shards.filter((at) => at === gid).length)
   if (Math.max(...loads) > Math.min(...loads) + 1)
-    lab.fail(`${told}: the groups ${gids.join(', ')} have ${loads.join(', ')} shards. No group may have two more than another`)
+    lab.fail(`${label}: the groups ${gids.join(', ')} have ${loads.join(', ')} shards. No group may have two more than another`)
   return config
 }
 
@@ -57,17 +57,17 @@ function* expectPast(lab: ShardLab): Script {
   }
 }
 
-/** A move goes where it is told to, and makes a new configuration. */
+/** A move puts the shard into the given group, and makes a new configuration. */
 function* expectMoves(lab: ShardLab, gids: readonly [number, number]): Script {
-  const places = (yield* lab.query(0)).shards.map((_, shard) => gids[shard % 2]!)
-  for (const [shard, gid] of places.entries()) {
+  const owners = (yield* lab.query(0)).shards.map((_, shard) => gids[shard % 2]!)
+  for (const [shard, gid] of owners.entries()) {
     const before = yield* lab.query(0)
     yield* lab.move(0, shard, gid)
     const after = yield* lab.query(0)
     if (before.shards[shard] !== gid && after.num <= before.num) lab.fail(`a move left the configuration at number ${after.num}`)
   }
   const { num, shards } = yield* lab.query(0)
-  if (shards.join() !== places.join()) lab.fail(`configuration ${num} has the shards at ${shards.join(' ')}, moved to ${places.join(' ')}`)
+  if (shards.join() !== owners.join()) lab.fail(`configuration ${num} has the shards at ${shards.join(' ')}, moved to ${owners.join(' ')}`)
 }
 
 /** All clients at once: each adds groups and removes some of them. */

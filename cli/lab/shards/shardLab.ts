@@ -30,7 +30,7 @@ export const namesOf = (gid: number): ReadonlyArray<string> => Array.from({ leng
 export class ShardLab extends ClerkCluster {
   protected readonly clerks: ReadonlyArray<JudgedClerk>
   private readonly ctrlers: ReadonlyArray<JudgedCtrlerClerk>
-  /** The place of the first server of a group. */
+  /** The address of the first server of a group. */
   private readonly groupsFrom: number
 
   static serversIn({ groups, clients }: ShardSetup): number {
@@ -44,7 +44,7 @@ export class ShardLab extends ClerkCluster {
     for (const i of this.all) this.start(i)
     const { makeShardCtrlerClerk, makeShardKvClerk, scheduler, random } = setting
     const made = clients.map((controller, client) => {
-      const ends = this.endsOf(this.place(client))
+      const ends = this.endsOf(this.addressOf(client))
       const asked = this.peersAt(controller * groupSize, ends)
       const changes = { join: 'function', leave: 'function', move: 'function', query: 'function' } as const
       return {
@@ -108,7 +108,7 @@ export class ShardLab extends ClerkCluster {
       this.fail(`\`shards\` of a configuration is an array with the group of each of the ${shardCount} shards. It was ${kindOf(shards)}`)
     if (kindOf(groups) !== 'an object')
       this.fail(`\`groups\` of a configuration is an object, from the number of a group to its servers. It was ${kindOf(groups)}`)
-    this.tell(`client ${client} reads configuration ${config.num}: shards ${shards.join(' ')}`)
+    this.log(`client ${client} reads configuration ${config.num}: shards ${shards.join(' ')}`)
     return config
   }
 
@@ -138,9 +138,9 @@ export class ShardLab extends ClerkCluster {
   }
 
   private *change(client: number, what: string, act: (ctrler: JudgedCtrlerClerk) => ObservableInput<unknown>): Script {
-    this.tell(`client ${client} asks: ${what}`)
+    this.log(`client ${client} asks: ${what}`)
     yield* answerOf(act(this.ctrlers[client]!), this.scheduler)
-    this.tell(`client ${client} hears: done`)
+    this.log(`client ${client} hears: done`)
   }
 
   private peersAt(first: number, ends: ReadonlyArray<PeerEnd>): ReadonlyArray<PeerEnd> {
@@ -148,7 +148,7 @@ export class ShardLab extends ClerkCluster {
   }
 
   private makeEnd(ends: ReadonlyArray<PeerEnd>): (name: string) => PeerEnd {
-    const places = new Map(this.storing.map((i) => [nameIn(this.gidOf(i), i % groupSize), i]))
-    return (name) => ends[places.get(name) ?? -1] ?? this.fail(`\`makeEnd\` was given ${JSON.stringify(name)}, which is no server`)
+    const addresses = new Map(this.storing.map((i) => [nameIn(this.gidOf(i), i % groupSize), i]))
+    return (name) => ends[addresses.get(name) ?? -1] ?? this.fail(`\`makeEnd\` was given ${JSON.stringify(name)}, which is no server`)
   }
 }

@@ -8,16 +8,16 @@ export type ClientUrls = (id: string) => string | null
 
 /**
  * The addresses that the operator gives. For other servers: the port is as far from the one for HTTP as it is here,
- * unless any port would do. `door` is where this server listens.
+ * unless any port would do. `listener` is where this server listens.
  */
 export const clientUrlsOf = (
   { server: { id: self }, clientUrls, host, port, tls }: Pick<TunedEtcd, 'server' | 'clientUrls' | 'host' | 'port' | 'tls'>,
-  book: Pick<ClientAddresses, 'urlOf'>,
-  door: Pick<Server, 'address'>,
+  addresses: Pick<ClientAddresses, 'urlOf'>,
+  listener: Pick<Server, 'address'>,
 ): ClientUrls => {
   const isSecure = tls !== null
   const httpOf = (id: string) => {
-    const url = book.urlOf(id)
+    const url = addresses.urlOf(id)
     return url === null ? null : originOf(url)
   }
   return (id) => {
@@ -27,7 +27,7 @@ export const clientUrlsOf = (
       return own === null || theirs === null || port === 0
         ? null
         : urlAt({ host: theirs.host, port: theirs.port + port - own.port, isSecure })
-    const address = door.address()
+    const address = listener.address()
     const reached = own?.host ?? (everywhere.has(host) ? null : host)
     return reached === null || address === null || typeof address === 'string'
       ? null
@@ -35,5 +35,5 @@ export const clientUrlsOf = (
   }
 }
 
-/** A server that listens there cannot tell by which address its clients reach it. */
+/** A server that listens there cannot know by which address its clients reach it. */
 const everywhere: ReadonlySet<string> = new Set(['0.0.0.0', '::'])

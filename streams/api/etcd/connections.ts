@@ -7,7 +7,7 @@ import { Connection, type ConnectionOptions } from './http2/connection.js'
 import type { Stream } from './http2/stream.js'
 
 /** Takes the connections of etcd's clients. */
-export const door: ServerMaker<Server> = {
+export const etcdListener: ServerMaker<Server> = {
   plain: () => createPlain({ noDelay: true }),
   secure: (tls) => createSecure({ ...tls, noDelay: true, ALPNProtocols: ['h2', 'http/1.1'] }),
 }
@@ -40,7 +40,7 @@ export interface ConnectionsOptions extends Pick<ConnectionOptions, 'onStreamEnd
   readonly onStream: (stream: Stream, client: Socket) => void
 }
 
-/** The connections that come in at a door. */
+/** The connections that a listener accepts. */
 export const connectionsOf = (server: Server, { scheduler, onStream, ...options }: ConnectionsOptions): Connections => {
   const http = createHttp({ headersTimeout: headersTimeoutMs })
   const sockets = new Set<Socket>()

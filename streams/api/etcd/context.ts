@@ -69,7 +69,7 @@ export const idsOf = (server: Pick<KvServer, 'id' | 'store'>): EtcdContext['ids'
   }
 }
 
-/** Carries out a command for the user of this call, here or at the leader. Fails with a `Status`. */
+/** Executes a command for the user of this call, here or at the leader. Fails with a `Status`. */
 export const execute = (
   context: EtcdContext,
   call: Call,

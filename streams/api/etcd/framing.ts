@@ -1,7 +1,7 @@
 import { kMaxLength } from 'node:buffer'
 import { gunzipSync } from 'node:zlib'
 import { Observable, type Subscriber } from 'rxjs'
-import { Held } from './http2/held.js'
+import { PendingBytes } from './http2/held.js'
 import { failure, other, Status } from './status.js'
 
 /* How gRPC sends messages: each has a flag for compression and its length in front of it. */
@@ -20,12 +20,12 @@ const none = Buffer.alloc(0)
 
 /** Finds the messages in what the other side sends. */
 export class MessageReader {
-  private readonly held = new Held()
+  private readonly held = new PendingBytes()
   private needed = headBytes
   private hasEnded = false
   private subscriber: Subscriber<Uint8Array> | null = null
 
-  /** `expect` is told how many bytes a message has whose rest is missing; 0: there is none. */
+  /** `expect` is called with the length of an incomplete message, or with 0 if there is none. */
   constructor(
     private readonly maxBytes: number,
     private readonly expect: (bytes: number) => void = () => undefined,

@@ -10,7 +10,7 @@ import type { ReportBug } from '../../base/http/bugs.js'
 
 /**
  * gRPC on HTTP/2, as far as etcd's API needs it. A call is a stream of requests that becomes a stream of
- * responses. Each message has five bytes in front of it: a flag for compression, and its length. Trailers tell how the
+ * responses. Each message has five bytes in front of it: a flag for compression, and its length. Trailers say how the
  * call ended.
  */
 export type Method = (requests$: Observable<Uint8Array>, call: Call) => Observable<Uint8Array>
@@ -35,18 +35,18 @@ export interface Call {
   readonly codec: Codec
   /** True while the client takes no more bytes. */
   readonly paused$: Observable<boolean>
-  /** Emits once, when there is room in memory for an answer of so many bytes. `whenRoom` asks for long ones. */
-  readonly room: (bytes: number) => Observable<void>
+  /** Reserves memory for an answer, and emits once when it has it. `whenReserved` calls it for long answers. */
+  readonly reserve: (bytes: number) => Observable<void>
 }
 
-/** Shorter answers wait for no room. */
+/** Shorter answers need no reservation. */
 const shortBytes = 4_096
 
-/** Passes on what answers are made of, in its order. What makes a long answer waits until there is room for it. */
-export const whenRoom = <A>({ room }: Call, bytesOf: (value: A) => number): MonoTypeOperatorFunction<A> =>
+/** Passes on the values from which answers are made, in order. A value for a long answer waits for its memory. */
+export const whenReserved = <A>({ reserve }: Call, bytesOf: (value: A) => number): MonoTypeOperatorFunction<A> =>
   concatMap((value) => {
     const bytes = bytesOf(value)
-    return bytes <= shortBytes ? of(value) : room(bytes).pipe(map(() => value))
+    return bytes <= shortBytes ? of(value) : reserve(bytes).pipe(map(() => value))
   })
 
 /** A method with one request and one response. Nearly all calls are of this kind, so no operator stands between. */
@@ -60,14 +60,14 @@ export const unary =
     new Observable((subscriber) => {
       let isAsked = false
       const fail = (error: unknown): void => subscriber.error(error)
-      const tell = (value: Response): void => {
+      const emit = (value: Response): void => {
         subscriber.next(call.codec.encode(response, value))
         subscriber.complete()
       }
       const ask = (bytes: Uint8Array): void => {
         if (isAsked) return
         isAsked = true
-        subscriber.add(answer(decoded(call, request, bytes), call).subscribe({ next: orFail(subscriber, tell), error: fail }))
+        subscriber.add(answer(decoded(call, request, bytes), call).subscribe({ next: orFail(subscriber, emit), error: fail }))
       }
       const complete = (): void => {
         if (!isAsked) fail(other('Internal', 'grpc: the call ended without a request'))
@@ -107,7 +107,7 @@ const decoded = <A>({ codec }: Call, message: Message<A>, bytes: Uint8Array): A 
 export interface CallBounds {
   /** The most bytes of a request. */
   readonly maxRequestBytes: number
-  readonly rooms: Budgets
+  readonly budgets: Budgets
   readonly reportBug: ReportBug
 }
 
@@ -129,7 +129,7 @@ const trailersOf = ({ code, message }: Status): Uint8Array =>
 
 /** Answers a call with the method that its path names. */
 export const answerCall = (methods: Methods, bounds: CallBounds, stream: Stream): void => {
-  const { maxRequestBytes, rooms } = bounds
+  const { maxRequestBytes, budgets } = bounds
   const { headers } = stream
   const refusal = headers[':method'] !== 'POST' ? 405 : headers['content-type']?.startsWith('application/grpc') !== true ? 415 : null
   if (refusal !== null) return stream.respond(headerBlock([[':status', `${refusal}`]]), true)
@@ -150,17 +150,17 @@ export const answerCall = (methods: Methods, bounds: CallBounds, stream: Stream)
   const sending = { left: () => requests.missing, cut }
   const requests: MessageReader = new MessageReader(
     maxRequestBytes,
-    requestBudget(rooms, sending, (isHeld) => stream.hold(isHeld)),
+    requestBudget(budgets, sending, (isHeld) => stream.hold(isHeld)),
   )
   let paused$: BehaviorSubject<boolean> | undefined
-  const answers = new AnswerBudget(rooms, { left: () => stream.waitingBytes, cut }, (isPaused) =>
+  const answers = new AnswerBudget(budgets, { left: () => stream.waitingBytes, cut }, (isPaused) =>
     paused$?.next(isPaused || stream.waitingBytes > 0),
   )
   const call: Call = {
     headers,
     codec: protobuf,
     paused$: defer(() => (paused$ ??= new BehaviorSubject(stream.waitingBytes > 0))),
-    room: (bytes) => answers.wait(bytes),
+    reserve: (bytes) => answers.wait(bytes),
   }
   const answering = new Subscription()
   stream.listener = {

@@ -2,7 +2,7 @@ import { forkJoin, map, type Observable, of } from 'rxjs'
 import { type EtcdContext, isLearner } from './context.js'
 import { failure } from './status.js'
 
-/** What a program is told that asks whether this server is well. */
+/** The answer to a health check. */
 export interface Health {
   readonly isWell: boolean
   readonly text: string
@@ -49,12 +49,12 @@ const probes: Readonly<Record<string, ReadonlyArray<keyof typeof checks>>> = {
 }
 
 const probed = (context: EtcdContext, names: ReadonlyArray<keyof typeof checks>, query: URLSearchParams): Observable<Health> => {
-  const told = names.map((name) =>
+  const results = names.map((name) =>
     query.getAll('exclude').includes(name)
       ? of('')
       : checks[name](context).pipe(map((ailment) => (ailment === '' ? `[+]${name} ok\n` : `[-]${name} failed: ${ailment}\n`))),
   )
-  return forkJoin(told).pipe(
+  return forkJoin(results).pipe(
     map((lines) => {
       const isWell = !lines.some((line) => line.startsWith('[-]'))
       return { isWell, text: `${isWell && !query.has('verbose') ? '' : lines.join('')}${isWell ? 'ok' : ''}\n` }

@@ -24,7 +24,7 @@ export const answerHttp = (context: EtcdContext, methods: Methods, bounds: CallB
   if (health$ === null && path !== '/version' && path !== '/metrics') return sendText(res, 404, '404 page not found')
   if (req.method !== 'GET') return sendText(res.setHeader('allow', 'GET'), 405, 'Method Not Allowed')
   if (path === '/version') return sendJson(res, 200, { etcdserver: apiVersion, etcdcluster: apiVersion, storage: apiVersion })
-  // `etcdctl check datascale` reads how much memory the process has. The port for HTTP has all figures.
+  // `etcdctl check datascale` reads how much memory the process has. The port for HTTP has all metrics.
   if (health$ === null) return send(res, 200, plainText, processText())
   subscribeFor(res, health$, ({ isWell, text }) => send(res, isWell ? 200 : 503, plainText, text))
 }
@@ -52,23 +52,23 @@ const json: Codec = {
 }
 
 const answerMethod = (methods: Methods, path: string, bounds: CallBounds, req: IncomingMessage, res: ServerResponse): void => {
-  const { maxRequestBytes, rooms } = bounds
+  const { maxRequestBytes, budgets } = bounds
   const name = methodAt(path)
   if (name === null) return sendStatus(res, other('NotFound', 'Not Found'))
   if (req.method !== 'POST') return sendStatus(res, other('Unimplemented', 'Method Not Allowed'))
   const method = methods.get(name)
   if (method === undefined) return sendStatus(res, other('Unimplemented', `unknown method ${name}`))
-  const answers = outlet(res, req, rooms)
+  const answers = outlet(res, req, budgets)
   const isOne = !isStream(name)
   const begin = (): void => {
     if (!res.headersSent) res.writeHead(200, { 'content-type': 'application/json', ...(isOne ? {} : liveHeaders) })
   }
-  const { paused$, room: roomForAnswer } = answers
-  const message$ = method(objectsIn(req, inJson(maxRequestBytes), rooms), {
+  const { paused$, reserve: reserveAnswer } = answers
+  const message$ = method(objectsIn(req, inJson(maxRequestBytes), budgets), {
     headers: req.headers,
     paused$,
     codec: json,
-    room: roomForAnswer,
+    reserve: reserveAnswer,
   })
   subscribeFor(res, message$, {
     next: (message) => {

@@ -15,7 +15,7 @@ import { wallNowOf } from '../../base/time/clock.js'
 import { asCertified } from './certificateUser.js'
 import { clientUrlsOf } from './clientUrls.js'
 import { type EtcdContext, idsOf } from './context.js'
-import { connectionsOf, door, headersTimeoutMs } from './connections.js'
+import { connectionsOf, etcdListener, headersTimeoutMs } from './connections.js'
 import { answerCall, type Method, type Methods } from './grpc.js'
 import { errorCodes } from './http2/frame.js'
 import { answerHttp } from './jsonGateway.js'
@@ -51,7 +51,7 @@ export interface EtcdListening {
   readonly host: string
   readonly port: number
   /**
-   * Accepts no more connections, ends watches, answers the requests under way, and completes. Clients that have not
+   * Accepts no more connections, ends watches, answers the requests in flight, and completes. Clients that have not
    * left after `answerTimeoutMs` are cut off.
    */
   close(): Observable<never>
@@ -70,7 +70,7 @@ export const kvEtcd = (etcdOptions: KvEtcdOptions): Observable<EtcdListening> =>
   return new Observable((subscriber) => {
     const begin = (ends: Ends<Server>): void => subscriber.add(listen(ends, options, subscriber))
     subscriber.add(
-      endsOf({ ...limits, tls: options.tls }, door).subscribe({
+      endsOf({ ...limits, tls: options.tls }, etcdListener).subscribe({
         next: begin,
         error: (error: unknown) => subscriber.error(unusable('The certificate for clients of etcd', error)),
       }),
@@ -88,11 +88,11 @@ const listen = (
   options: TunedEtcd,
   subscriber: Subscriber<EtcdListening>,
 ): TeardownLogic => {
-  const living = new Subscription()
-  const book = new ClientAddresses(options.peers, options.tls !== null)
+  const lifetime = new Subscription()
+  const addresses = new ClientAddresses(options.peers, options.tls !== null)
   const access = new Access()
-  if (options.users !== null) living.add(access.follow(options.users, (why) => subscriber.error(unusable('The users', why))))
-  const context = contextOf(options, { connector, book, clientUrls: clientUrlsOf(options, book, server), access }, living)
+  if (options.users !== null) lifetime.add(access.follow(options.users, (why) => subscriber.error(unusable('The users', why))))
+  const context = contextOf(options, { connector, addresses, clientUrls: clientUrlsOf(options, addresses, server), access }, lifetime)
   const stopped$ = new Subject<never>()
   const methods = untilStopped(methodsOf(context, options), stopped$)
   const methodsOfClients = new WeakMap<Socket, Methods>()
@@ -101,7 +101,7 @@ const listen = (
     methodsOfClients.set(client, its)
     return its
   }
-  const bounds = { ...options, rooms: budgetsOf(options.maxBufferedBytes, options.scheduler), reportBug: bugReporter(options.onTrouble) }
+  const bounds = { ...options, budgets: budgetsOf(options.maxBufferedBytes, options.scheduler), reportBug: bugReporter(options.onTrouble) }
   const maxCalls = options.maxRequests + options.maxWatches
   let calls = 0
   boundConnections(server, { options, counted: { connections: 0, connectionsRefused: { ...noneRefused } } })
@@ -115,7 +115,7 @@ const listen = (
     onStreamEnd: () => calls--,
   })
   const handle: Handle = (req, res) => {
-    const refusal = refusedBySender(req, { ...options, corsOrigins: [] }, book)
+    const refusal = refusedBySender(req, { ...options, corsOrigins: [] }, addresses)
     if (refusal === null) answerHttp(context, methodsFor(req.socket), bounds, req, res)
     else res.writeHead(refusal.status, refusal.headers).end(refusal.body as string)
   }
@@ -135,7 +135,7 @@ const listen = (
   const { port, host } = options
   server.listen(port, host, () => subscriber.next({ host, port: (server.address() as AddressInfo).port, close }))
   return () => {
-    living.unsubscribe()
+    lifetime.unsubscribe()
     server.close()
     connections.destroy()
   }
@@ -160,32 +160,32 @@ const withoutCertificate: Methods = {
     throwError(() => other('Unauthenticated', 'this server asks for a certificate that an authority of its clientCa has signed')),
 }
 
-/** What the services share, until `living` is unsubscribed. */
+/** What the services share, until `lifetime` is unsubscribed. */
 const contextOf = (
   options: TunedEtcd,
   {
     connector,
-    book,
+    addresses,
     clientUrls,
     access,
-  }: Pick<EtcdContext, 'access' | 'clientUrls'> & { readonly connector: Connector; readonly book: ClientAddresses },
-  living: Subscription,
+  }: Pick<EtcdContext, 'access' | 'clientUrls'> & { readonly connector: Connector; readonly addresses: ClientAddresses },
+  lifetime: Subscription,
 ): EtcdContext => {
   const { server, answerTimeoutMs: timeoutMs, scheduler } = options
   let term = 0
-  living.add(() => connector.destroy())
-  living.add(server.raft.configuration$.subscribe((configuration) => book.follow(configuration)))
-  living.add(server.raft.state$.subscribe(({ currentTerm }) => (term = currentTerm)))
+  lifetime.add(() => connector.destroy())
+  lifetime.add(server.raft.configuration$.subscribe((configuration) => addresses.follow(configuration)))
+  lifetime.add(server.raft.state$.subscribe(({ currentTerm }) => (term = currentTerm)))
   const through = gateway({
     ...options,
-    // A watch keeps only its place in the history, so it may fall as far behind as the history reaches.
+    // A watch keeps only its position in the history, so it may fall as far behind as the history reaches.
     maxWatchBehind: Number.MAX_SAFE_INTEGER,
     watchHeartbeatMs: options.progressMs,
-    peers: peersOf({ ...options, former: peersOverHttp({ server, connector, book }) }),
+    peers: peersOf({ ...options, former: peersOverHttp({ server, connector, book: addresses }) }),
   })
-  living.add(() => through.stop())
+  lifetime.add(() => through.stop())
   const users = storeUsers(options)
-  living.add(users.known$.subscribe())
+  lifetime.add(users.known$.subscribe())
   const changeMembers = memberChanges({ ...options, gateway: through, users })
   return { server, gateway: through, users, access, timeoutMs, scheduler, clientUrls, term: () => term, ids: idsOf(server), changeMembers }
 }

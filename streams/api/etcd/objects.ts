@@ -32,12 +32,12 @@ class ObjectEnd {
 /**
  * The JSON objects in the body of a request, one after another, each as soon as it is whole. An empty body is an empty
  * object. What is no whole object at the end comes too, as it is. An object that comes in pieces waits until there is
- * room for it.
+ * memory for it.
  */
-export const objectsIn = (req: IncomingMessage, maxBytes: number, rooms: Budgets): Observable<Uint8Array> =>
+export const objectsIn = (req: IncomingMessage, maxBytes: number, budgets: Budgets): Observable<Uint8Array> =>
   new Observable((subscriber) => {
     const client = { left: () => maxBytes - held, cut: () => req.destroy() }
-    const expect = requestBudget(rooms, client, (isHeld) => (isHeld ? req.pause() : req.resume()))
+    const expect = requestBudget(budgets, client, (isHeld) => (isHeld ? req.pause() : req.resume()))
     const end = new ObjectEnd()
     let pieces: Uint8Array[] = []
     let held = 0

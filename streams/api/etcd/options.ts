@@ -35,7 +35,7 @@ export interface KvEtcdOptions extends Partial<KvEtcdTuning> {
  *   maxRequestBytes: 1 << 20, maxBufferedBytes: 32 << 20, maxConnections: 1_024, maxConnectionsPerAddress: 256,
  *   maxRequests: 1_024, maxWatches: 1_000, maxCallsPerConnection: 100, progressMs: 5_000, hostNames: ['kv.example.org'],
  *   users: [{ name: 'grafana', token: 'f1a7c1e0b9d24d6e', may: ['read'] }], tokenTtlMs: 3_600_000, scheduler, random,
- *   onTrouble: (trouble) => console.error(trouble),
+ *   onTrouble: (warning) => console.error(warning),
  * }
  * kvEtcd({ server: kvServer, port: 7601, ...tuning }).subscribe()
  */
@@ -86,16 +86,16 @@ export interface KvEtcdTuning {
    * Default 2,048.
    */
   readonly maxConnectionsPerAddress: number
-  /** The most requests under way, without watches. Default 8,192. */
+  /** The most requests in flight, without watches. Default 8,192. */
   readonly maxRequests: number
   /** The most watches. Default 10,000. */
   readonly maxWatches: number
   /**
-   * The most calls on one connection, watches included. Clients are told, and keep the next one back until another has
-   * ended. Default 10,000.
+   * The most calls on one connection, watches included. Clients learn this limit, and keep the next one back until
+   * another has ended. Default 10,000.
    */
   readonly maxCallsPerConnection: number
-  /** The interval at which watches that ask for it are told their position. Default 600,000, as in etcd. */
+  /** The interval at which watches that ask for it are sent their position. Default 600,000, as in etcd. */
   readonly progressMs: number
   /**
    * How long a token is valid (`Authenticate`). It ends at once with a new password of its user. Default 86,400,000: a
@@ -103,7 +103,7 @@ export interface KvEtcdTuning {
    */
   readonly tokenTtlMs: number
   /** Gets a sentence if a request fails because of a bug. The server goes on. Default: a warning on the console. */
-  readonly onTrouble: (trouble: string) => void
+  readonly onTrouble: (warning: string) => void
   readonly scheduler: SchedulerLike
   /** Uniform in [0, 1), for the ids of leases. Default `Math.random`. */
   readonly random: () => number

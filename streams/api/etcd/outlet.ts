@@ -8,31 +8,31 @@ export interface Outlet {
   /** True while the client takes no more bytes. */
   readonly paused$: Observable<boolean>
   /** As `Call` has it. */
-  readonly room: (bytes: number) => Observable<void>
+  readonly reserve: (bytes: number) => Observable<void>
   readonly write: (bytes: Uint8Array) => void
   readonly end: (last?: string) => void
 }
 
 /**
- * Writes answers to a client, in slices, so that it can be seen whether it reads a long one. While it does not read,
+ * Writes answers to a client, in chunks, so that it can be seen whether it reads a long one. While it does not read,
  * its further requests wait too.
  */
-export const outlet = (answers: Writable, requests: Readable, rooms: Budgets): Outlet => {
+export const outlet = (answers: Writable, requests: Readable, budgets: Budgets): Outlet => {
   const paused$ = new BehaviorSubject(false)
-  const slices: Uint8Array[] = []
+  const chunks: Uint8Array[] = []
   let left = 0
   let finish: (() => void) | null = null
-  const isTaken = (): boolean => slices.length === 0 && !answers.writableNeedDrain
+  const isTaken = (): boolean => chunks.length === 0 && !answers.writableNeedDrain
   const client = { left: () => left + answers.writableLength, cut: () => answers.destroy() }
-  const waiting = new AnswerBudget(rooms, client, (isPaused) => paused$.next(isPaused || !isTaken()))
+  const waiting = new AnswerBudget(budgets, client, (isPaused) => paused$.next(isPaused || !isTaken()))
   const writeOn = (): void => {
-    while (slices.length > 0 && !answers.writableNeedDrain) {
-      const slice = slices.shift()!
-      left -= slice.length
-      answers.write(slice)
+    while (chunks.length > 0 && !answers.writableNeedDrain) {
+      const chunk = chunks.shift()!
+      left -= chunk.length
+      answers.write(chunk)
     }
     if (isTaken()) waiting.leave()
-    if (slices.length === 0) finish?.()
+    if (chunks.length === 0) finish?.()
   }
   answers.on('drain', () => {
     writeOn()
@@ -43,9 +43,9 @@ export const outlet = (answers: Writable, requests: Readable, rooms: Budgets): O
   answers.on('close', () => waiting.leave())
   return {
     paused$,
-    room: (bytes) => waiting.wait(bytes),
+    reserve: (bytes) => waiting.wait(bytes),
     write: (bytes) => {
-      slices.push(...slicesOf(bytes))
+      chunks.push(...slicesOf(bytes))
       left += bytes.length
       writeOn()
       if (isTaken()) return
@@ -61,7 +61,7 @@ export const outlet = (answers: Writable, requests: Readable, rooms: Budgets): O
         if (last === undefined) answers.end()
         else answers.end(last)
       }
-      if (slices.length === 0) finish()
+      if (chunks.length === 0) finish()
     },
   }
 }

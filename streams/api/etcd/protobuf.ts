@@ -124,7 +124,7 @@ export const field = <A>(
   read,
 })
 
-/** A field that tells a value that was not sent from the absent value, as in a `oneof`. */
+/** A field that distinguishes a value that was not sent from the absent value, as in a `oneof`. */
 export const optional = <A>(
   number: number,
   { wireType, write, read, toJson, fromJson }: Scalar<A>,

@@ -10,7 +10,7 @@ const withoutLeaderMs = 3_000
 /**
  * The method, for clients that want a leader (`WithRequireLeader`). A new call fails at once while this server knows no
  * leader, so that its client asks another server. A call that goes on fails when this server has known none for a
- * while: a watch would tell nothing new.
+ * while: a watch would report nothing new.
  */
 export const requiringLeader =
   ({ server, scheduler }: Pick<EtcdContext, 'server' | 'scheduler'>, method: Method): Method =>

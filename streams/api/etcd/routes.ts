@@ -79,9 +79,9 @@ const streams: ReadonlySet<string> = new Set(['Watch', 'LeaseKeepAlive', 'Snapsh
 /** True if the method may answer more than once. */
 export const isStream = (method: string): boolean => streams.has(nameOf(method))
 
-const inLine: ReadonlySet<string> = new Set(['Lock', 'Campaign'])
+const blocking: ReadonlySet<string> = new Set(['Lock', 'Campaign'])
 
 /** True if the method may go on for any time: it is a stream, or waits in a line. */
-export const mayWait = (method: string): boolean => isStream(method) || inLine.has(nameOf(method))
+export const mayWait = (method: string): boolean => isStream(method) || blocking.has(nameOf(method))
 
 const nameOf = (method: string): string => method.slice(method.lastIndexOf('/') + 1)

@@ -7,14 +7,7 @@ import type { ShardedServer } from '../../shards/shardedServer.js'
 import { type EtcdListening, kvEtcd } from './kvEtcd.js'
 import type { KvEtcdOptions } from './options.js'
 
-/**
- * The options of `shardEtcd`: those of `kvEtcd`, and the shard.
- *
- * @example
- * import type { ShardedServer } from 'rxraft/kv'
- *
- * const optionsOf = (groups: ShardedServer): ShardEtcdOptions => ({ groups, prefix: '/registry/events/', port: 2381 })
- */
+/** The options of `shardEtcd`: those of `kvEtcd`, and the shard. */
 export interface ShardEtcdOptions extends Omit<KvEtcdOptions, 'server'> {
   readonly groups: ShardedServer
   /** The boundary that the shard has. The empty text is group 0. */

@@ -1,5 +1,5 @@
 /**
- * How a call failed, as gRPC tells it: a code and a sentence. Clients of etcd compare the sentences, so these are
+ * How a call failed, as gRPC reports it: a code and a sentence. Clients of etcd compare the sentences, so these are
  * etcd's own.
  */
 export class Status extends Error {

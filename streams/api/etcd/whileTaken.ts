@@ -8,13 +8,13 @@ const stallMs = 30_000
 /** About so many bytes are in a piece of a long answer. */
 export const pieceBytes = 1 << 20
 
-/** Emits one piece a turn, while the client takes them. A piece is made when there is room for it. */
+/** Emits one piece a turn, while the client takes them. A piece is made when there is memory for it. */
 export const whileTaken = <Piece>(
   pieces: Iterator<Piece, void>,
-  { paused$, room }: Pick<Call, 'paused$' | 'room'>,
+  { paused$, reserve }: Pick<Call, 'paused$' | 'reserve'>,
   scheduler: SchedulerLike,
 ): Observable<Piece> =>
-  defer(() => room(pieceBytes)).pipe(
+  defer(() => reserve(pieceBytes)).pipe(
     map(() => pieces.next()),
     repeat({
       delay: () =>

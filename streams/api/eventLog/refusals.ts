@@ -29,10 +29,10 @@ export const refusals =
   ({ maxLines = 10, everyMs = 10_000, scheduler = defaultClock }: RefusalsOptions = {}): OperatorFunction<Refusal, string> =>
   (refusal$) =>
     new Observable((subscriber) => {
-      const told = new Set<string>()
+      const reported = new Set<string>()
       const more = new Map<string, number>()
-      const tellMore = (): void => {
-        told.clear()
+      const reportMore = (): void => {
+        reported.clear()
         if (more.size === 0) return
         const text = `refused ${count(sum(more.values()))} more within ${duration(everyMs)}: ${kindsIn(more)}`
         more.clear()
@@ -42,16 +42,16 @@ export const refusals =
         refusal$.subscribe({
           next: ({ from, kind, reason }) => {
             const text = `refused ${from ?? 'a stranger'}: ${reason}`
-            if (told.size === 0) subscriber.add(scheduler.schedule(tellMore, everyMs))
-            if (told.size === maxLines || told.has(text)) more.set(kind, (more.get(kind) ?? 0) + 1)
+            if (reported.size === 0) subscriber.add(scheduler.schedule(reportMore, everyMs))
+            if (reported.size === maxLines || reported.has(text)) more.set(kind, (more.get(kind) ?? 0) + 1)
             else {
-              told.add(text)
+              reported.add(text)
               subscriber.next(text)
             }
           },
           error: (error: unknown) => subscriber.error(error),
           complete: () => {
-            tellMore()
+            reportMore()
             subscriber.complete()
           },
         }),

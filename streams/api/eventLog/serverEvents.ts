@@ -3,9 +3,9 @@ import type { Raft } from '../../raft/server/createRaft.js'
 import { defaultClock } from '../../raft/server/options.js'
 import type { Happened } from '../../kv/dashboard/event.js'
 import { refusals } from './refusals.js'
-import { noStory, tell } from './stepEvents.js'
+import { emptyEventLog, afterStep } from './stepEvents.js'
 
-/** The events of a server as sentences: its story, and the callers that it refused. `now` is the wall clock. */
+/** The events of a server as sentences: its event log, and the callers that it refused. `now` is the wall clock. */
 export const happenings = <C, R>(
   { id: server, state$, rejected$ }: Pick<Raft<C, R>, 'id' | 'state$' | 'rejected$'>,
   now: () => number,
@@ -14,8 +14,8 @@ export const happenings = <C, R>(
   const happened = (mood: Happened['mood'], text: string): Happened => ({ _tag: 'Happened', at: now(), server, mood, text })
   return merge(
     state$.pipe(
-      scan(tell, noStory),
-      mergeMap(({ tales }) => (tales.length === 0 ? EMPTY : tales.map(({ mood, text }) => happened(mood, text)))),
+      scan(afterStep, emptyEventLog),
+      mergeMap(({ events }) => (events.length === 0 ? EMPTY : events.map(({ mood, text }) => happened(mood, text)))),
     ),
     rejected$.pipe(
       refusals({ scheduler }),

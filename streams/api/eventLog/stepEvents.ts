@@ -8,7 +8,7 @@ import { count, counted } from './format.js'
 import type { Severity } from '../../kv/dashboard/event.js'
 
 /** The events of a step, for a reader at the screen. */
-export interface Tale {
+export interface StepEvent {
   readonly mood: Severity
   readonly text: string
 }
@@ -16,15 +16,15 @@ export interface Tale {
 /** The state of a follower, as its leader sees it. It is `behind` until it holds the entry `until`. */
 type Pace = { readonly _tag: 'Level' } | { readonly _tag: 'Silent' } | { readonly _tag: 'Behind'; readonly until: number }
 
-/** The story so far: the last state, and the states of the followers. */
-export interface Story {
+/** The state of the event log: the last state of the server, and the states of its followers. */
+export interface EventLog {
   readonly server: Server | null
   readonly paces: ReadonlyMap<NodeId, Pace>
   /** The lines that the last step adds. */
-  readonly tales: ReadonlyArray<Tale>
+  readonly events: ReadonlyArray<StepEvent>
 }
 
-export const noStory: Story = { server: null, paces: new Map(), tales: [] }
+export const emptyEventLog: EventLog = { server: null, paces: new Map(), events: [] }
 
 /** The heartbeats without an answer after which a follower counts as silent: a third of a second with the defaults. */
 const silentAfter = 3
@@ -34,32 +34,35 @@ const behindBy = 10_000
 const level: Pace = { _tag: 'Level' }
 const silent: Pace = { _tag: 'Silent' }
 
-/** Continues the story: elections, new leaders, followers that fall behind, and snapshots. Most steps add nothing. */
-export const tell = (story: Story, server: Server): Story => {
-  const before = story.server
-  if (before === null) return { server, paces: new Map(), tales: [recovered(server)] }
+/**
+ * Finds the events of a step: elections, new leaders, followers that fall behind, and snapshots. Most steps add
+ * nothing.
+ */
+export const afterStep = (eventLog: EventLog, server: Server): EventLog => {
+  const before = eventLog.server
+  if (before === null) return { server, paces: new Map(), events: [recovered(server)] }
   const compacted = before.log.base === server.log.base ? nothing : [compaction(before, server)]
-  if (before.role === server.role && before.currentTerm === server.currentTerm) return { server, paces: story.paces, tales: compacted }
+  if (before.role === server.role && before.currentTerm === server.currentTerm) return { server, paces: eventLog.paces, events: compacted }
   if (before.role._tag !== 'Leader' || server.role._tag !== 'Leader')
-    return { server, paces: new Map(), tales: [...compacted, ...elections(before, server)] }
-  const { paces, tales } = followUp(story.paces, server.role.followers, server.log.lastIndex)
+    return { server, paces: new Map(), events: [...compacted, ...elections(before, server)] }
+  const { paces, events } = followUp(eventLog.paces, server.role.followers, server.log.lastIndex)
   const sent = transfers(before.role, server.role)
-  return { server, paces, tales: compacted === nothing && sent === nothing ? tales : [...compacted, ...tales, ...sent] }
+  return { server, paces, events: compacted === nothing && sent === nothing ? events : [...compacted, ...events, ...sent] }
 }
 
-const nothing: ReadonlyArray<Tale> = []
+const nothing: ReadonlyArray<StepEvent> = []
 
-const recovered = ({ currentTerm, log }: Server): Tale =>
+const recovered = ({ currentTerm, log }: Server): StepEvent =>
   log.lastIndex === 0 && currentTerm === 0
     ? { mood: 'Plain', text: 'starts with an empty log' }
     : { mood: 'Plain', text: `starts in term ${currentTerm} with ${held(log)}` }
 
-const compaction = (before: Server, { log, snapshots: { current } }: Server): Tale => ({
+const compaction = (before: Server, { log, snapshots: { current } }: Server): StepEvent => ({
   mood: 'Plain',
   text: `${before.snapshots.taking?.ref === current?.ref ? 'took' : 'was sent'} a snapshot up to ${count(log.base.index)}`,
 })
 
-const transfers = (before: Leader, now: Leader): ReadonlyArray<Tale> => {
+const transfers = (before: Leader, now: Leader): ReadonlyArray<StepEvent> => {
   if (before.sendings === now.sendings) return nothing
   const begun = now.sendings.filter(({ to, snapshot }) => before.sending(to)?.snapshot.ref !== snapshot.ref)
   return begun.map(({ to, base }) => ({ mood: 'Plain', text: `sends ${to} a snapshot up to ${count(base.index)}` }))
@@ -74,14 +77,14 @@ const question = ({ configuration }: Server['log'], incarnation: Server['incarna
 }
 
 /** Why a leader has stepped down. */
-const abdication = (before: Server, after: Server): Tale => {
+const abdication = (before: Server, after: Server): StepEvent => {
   if (before.currentTerm !== after.currentTerm) return { mood: 'Bad', text: `leads no more: it saw term ${after.currentTerm}` }
   return isVoter(after.log.configuration, after)
     ? { mood: 'Bad', text: 'leads no more: no majority answers' }
     : { mood: 'Plain', text: 'leads no more: it is no voter now' }
 }
 
-const elections = (before: Server, after: Server): ReadonlyArray<Tale> => {
+const elections = (before: Server, after: Server): ReadonlyArray<StepEvent> => {
   const { role, currentTerm, log, incarnation } = after
   switch (role._tag) {
     case 'PreCandidate':
@@ -101,30 +104,30 @@ const elections = (before: Server, after: Server): ReadonlyArray<Tale> => {
   }
 }
 
-const followUp = (paces: Story['paces'], followers: ReadonlyArray<Progress>, lastIndex: number): Omit<Story, 'server'> => {
+const followUp = (paces: EventLog['paces'], followers: ReadonlyArray<Progress>, lastIndex: number): Omit<EventLog, 'server'> => {
   let next: Map<NodeId, Pace> | null = null
-  const tales: Tale[] = []
+  const events: StepEvent[] = []
   for (const follower of followers) {
     const pace = paces.get(follower.id) ?? level
     const now = paceOf(pace, follower, lastIndex)
     if (now === pace) continue
     next ??= new Map(paces)
     next.set(follower.id, now)
-    tales.push(changed(pace, now, follower, lastIndex))
+    events.push(changed(pace, now, follower, lastIndex))
   }
-  return { paces: next ?? paces, tales: next === null ? nothing : tales }
+  return { paces: next ?? paces, events: next === null ? nothing : events }
 }
 
 const paceOf = (pace: Pace, { silentHeartbeats, flow, matchIndex }: Progress, lastIndex: number): Pace => {
   if (silentHeartbeats >= silentAfter) return silent
-  // The place where its log begins to differ from the leader's is not known yet.
+  // The index where its log begins to differ from the leader's is not known yet.
   if (flow === 'Probe' || silentHeartbeats > 0) return pace
   if (pace._tag === 'Behind') return matchIndex >= pace.until ? level : pace
   const behind = pace._tag === 'Silent' ? matchIndex < lastIndex : lastIndex - matchIndex >= behindBy
   return behind ? { _tag: 'Behind', until: lastIndex } : level
 }
 
-const changed = (was: Pace, now: Pace, { id, matchIndex }: Progress, lastIndex: number): Tale => {
+const changed = (was: Pace, now: Pace, { id, matchIndex }: Progress, lastIndex: number): StepEvent => {
   switch (now._tag) {
     case 'Silent':
       return { mood: 'Bad', text: `${id} does not answer` }

@@ -46,7 +46,7 @@ export const onBatch: Route['answer'] = ({ context, req, res, query }) => {
   // A batch may be long: refuse it before it is read.
   subscribeFor(res, gateway.notLeader(how), (notLeader) => {
     if (notLeader === null) readBody(req, res, { maxBytes, maxBufferedBytes, buffered }, run, answer)
-    else answer(misdirected(notLeader, context.book))
+    else answer(misdirected(notLeader, context.addresses))
   })
 }
 
@@ -58,7 +58,7 @@ const answerOf = (context: HttpContext, res: ServerResponse, outcome: BatchOutco
     case 'Replied':
       return { status: 200, headers: { 'content-type': 'application/octet-stream' }, body: bodyOf(context, res, outcome.replies) }
     case 'NotLeader':
-      return misdirected(outcome, context.book)
+      return misdirected(outcome, context.addresses)
     case 'Indeterminate':
       return outcomeUnknown()
     default:
@@ -66,7 +66,7 @@ const answerOf = (context: HttpContext, res: ServerResponse, outcome: BatchOutco
   }
 }
 
-/** Sends short replies at once. Long ones go in slices if there is room for them, otherwise without their values. */
+/** Sends short replies at once. Long ones go in chunks if there is memory for them, otherwise without their values. */
 const bodyOf = ({ answerBudget }: HttpContext, res: ServerResponse, replies: ReadonlyArray<KvReply>): Body => {
   const holds = replies.reduce((bytes, one) => bytes + sizeOfReply(one), 0)
   if (holds <= chunkBytes) return encodeRepliesFor(res.req, replies)

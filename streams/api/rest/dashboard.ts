@@ -59,13 +59,13 @@ export const liveDashboard = (context: HttpContext): LiveDashboard => {
   const follow = ({ req, res, route }: Asked): void => {
     if (followers.size >= maxFollowers) return reply(context, res, tooMany)
     followers.add(req)
-    const tell = teller(context, req, res, feed)
+    const send = senderFor(context, req, res, feed)
     const next = (): void => {
       // The user may have lost the right since the last look.
       const refusal = refusedByRights(context, req, route)
       if (refusal !== null) end(refusal)
       else if (req.method === 'HEAD') res.writeHead(200, eventHeaders).end()
-      else tell()
+      else send()
     }
     const end = (why: HttpAnswer): void => (res.headersSent ? void res.end() : reply(context, res, why))
     const complete = (): void => end(notRunning())
@@ -90,7 +90,7 @@ export const onPage =
  * Sends the news at each call, unless the client has not read the last ones. So a slow client gets later what it missed
  * in one piece, or the whole state. A client that reads nothing is disconnected after `watchStallMs`.
  */
-const teller = ({ options }: HttpContext, { headers }: IncomingMessage, res: ServerResponse, feed: Feed<Dashboard>): (() => void) => {
+const senderFor = ({ options }: HttpContext, { headers }: IncomingMessage, res: ServerResponse, feed: Feed<Dashboard>): (() => void) => {
   const lastSeen = headers['last-event-id']
   let seen = typeof lastSeen === 'string' ? lastSeen : null
   let isFull = false

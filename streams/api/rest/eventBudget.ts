@@ -10,13 +10,13 @@ export interface EventBudget {
   hold(revision: number, bytes: number, cut: () => void): Release
 }
 
-interface Held {
+interface BufferedEvent {
   bytes: number
   readonly cuts: Set<() => void>
 }
 
 export const eventBudget = (maxBytes: number): EventBudget => {
-  const held = new Map<number, Held>()
+  const held = new Map<number, BufferedEvent>()
   let bytes = 0
 
   const release = (revision: number, cut: () => void): void => {
@@ -27,7 +27,7 @@ export const eventBudget = (maxBytes: number): EventBudget => {
   }
 
   /** Keeps the newest event, even if it exceeds the bound alone: it must still be sent. */
-  const makeRoom = (): void => {
+  const evict = (): void => {
     while (bytes > maxBytes && held.size > 1) {
       const oldest = Math.min(...held.keys())
       for (const cut of held.get(oldest)!.cuts) {
@@ -47,7 +47,7 @@ export const eventBudget = (maxBytes: number): EventBudget => {
       at.cuts.add(cut)
       bytes += Math.max(0, size - at.bytes)
       at.bytes = Math.max(size, at.bytes)
-      makeRoom()
+      evict()
       return () => release(revision, cut)
     },
   }

@@ -15,8 +15,8 @@ import { commaSeparated, inChunksOf, chunkBytes } from '../../base/http/chunks.j
 import { jsonOfParts } from '../../kv/json/events.js'
 import { jsonOfChange, piecesOfChange } from '../../kv/json/items.js'
 
-/** A sign of life tells from where to resume, and which parts of the range other groups hold. */
-const lifeOf = (revision: Revision, parts: ReadonlyArray<Part>): string =>
+/** A keep-alive says from where to resume, and which parts of the range other groups hold. */
+const keepAliveOf = (revision: Revision, parts: ReadonlyArray<Part>): string =>
   `: alive\nid: ${revision}\n${parts.length === 0 ? '' : `event: parts\ndata: ${jsonOfParts(parts)}\n`}\n`
 
 /** A server-sent event with all changes of a revision, in pieces. */
@@ -31,7 +31,7 @@ const sizeOfEvent = ({ changes }: Changes): number =>
   changes.reduce((bytes, { key, kv }) => bytes + (kv === null ? key.length : sizeOf(kv)), 0)
 
 /**
- * Sends events to a client as fast as it reads. A long event goes out in slices, and its values stay in memory until
+ * Sends events to a client as fast as it reads. A long event goes out in chunks, and its values stay in memory until
  * then. Its watch is paused meanwhile.
  */
 export const eventStream = (
@@ -79,9 +79,9 @@ export const eventStream = (
       if (res.destroyed) return
       const bytes = sizeOfEvent(changes)
       if (bytes > chunkBytes) return sendLong(changes, bytes)
-      const isLife = changes.changes.length === 0
-      const text = isLife
-        ? lifeOf(changes.revision, range === null ? [] : partsIn(options.server.store().shard, range))
+      const isKeepAlive = changes.changes.length === 0
+      const text = isKeepAlive
+        ? keepAliveOf(changes.revision, range === null ? [] : partsIn(options.server.store().shard, range))
         : [...eventPieces(changes, textOf)].join('')
       if (res.write(text)) return
       paused$.next(true)

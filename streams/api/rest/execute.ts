@@ -14,7 +14,7 @@ import { subscribeFor } from '../../base/http/requestScope.js'
 
 export const badRequest = (sentence: BadText): HttpAnswer => problem(400, 'BadRequest', sentence)
 
-/** Carries out a command of the store, here or at the leader, and answers. */
+/** Executes a command of the store, here or at the leader, and answers. */
 export const execute = (
   context: HttpContext,
   req: IncomingMessage,

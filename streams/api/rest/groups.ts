@@ -18,7 +18,7 @@ import { misdirected, noAnswer, noSuchPath, outcomeUnknown } from './refused.js'
 import { subscribeFor } from '../../base/http/requestScope.js'
 
 /** What answers the requests for one server. */
-export interface Face {
+export interface GroupHandler {
   readonly context: HttpContext
   readonly handle: Handle
   /** The same for requests that are about the machine, whatever groups it has. */
@@ -26,7 +26,7 @@ export interface Face {
   readonly stop: () => void
 }
 
-/** A machine passes a request on once. This header tells that another one did. */
+/** A machine passes a request on once. This header says that another one did. */
 const passedHeader = 'rxraft-passed'
 
 /** The routes that are about keys or users. All others are about the machine. */
@@ -37,26 +37,31 @@ const ofConnection: ReadonlySet<string> = new Set(['host', 'connection', 'keep-a
 
 /**
  * Answers for all groups of a sharded store: `/groups/7/v1/kv/a` asks group 7, and `/v1/kv/a` the group that has the
- * key. A group without a replica here is asked at another machine. `faceOf` makes the face of a server.
+ * key. A group without a replica here is asked at another machine. `handlerOf` makes the handler for a server.
  */
-export const groupsHandler = (main: Face, groups: ShardedServer, connector: Connector, faceOf: (server: KvServer) => Face): Handle => {
+export const groupsHandler = (
+  main: GroupHandler,
+  groups: ShardedServer,
+  connector: Connector,
+  handlerOf: (server: KvServer) => GroupHandler,
+): Handle => {
   const { context } = main
   const { answerTimeoutMs, leaderWaitMs, scheduler } = context.options
-  const faces = new Map<KvServer, Face>([[context.options.server, main]])
-  const at = (server: KvServer): Face => {
-    const known = faces.get(server)
+  const handlers = new Map<KvServer, GroupHandler>([[context.options.server, main]])
+  const at = (server: KvServer): GroupHandler => {
+    const known = handlers.get(server)
     if (known !== undefined) return known
-    const face = faceOf(server)
-    faces.set(server, face)
+    const handler = handlerOf(server)
+    handlers.set(server, handler)
     // Requests that it has taken still get an answer.
     const answered$ = merge(timer(answerTimeoutMs, scheduler), context.closing$.pipe(filter((isClosing) => isClosing))).pipe(take(1))
     server.raft.stopped$
       .pipe(
-        tap(() => faces.delete(server)),
+        tap(() => handlers.delete(server)),
         mergeMap(() => answered$),
       )
-      .subscribe(() => face.stop())
-    return face
+      .subscribe(() => handler.stop())
+    return handler
   }
   const route: Handle = (req, res) => {
     const map = present(groups.map$)
@@ -68,10 +73,10 @@ export const groupsHandler = (main: Face, groups: ShardedServer, connector: Conn
     const planned = map && groupIn(map, group)
     if (server !== undefined && !(planned && isOutside(server, planned) && ofGroups.test(url))) return at(server).handle(req, res)
     const leader = planned?.leader ?? null
-    const origin = leader === null ? null : context.book.urlOf(leader)
+    const origin = leader === null ? null : context.addresses.urlOf(leader)
     if (planned === undefined && !isOfOwnClient(url)) return reply(context, res, noSuchPath)
     if (origin === null || isOfOwnClient(url) || req.headers[passedHeader] !== undefined)
-      return reply(context, res, misdirected({ _tag: 'NotLeader', leader }, context.book))
+      return reply(context, res, misdirected({ _tag: 'NotLeader', leader }, context.addresses))
     passOn(context, connector, { req, res, leader, to: groupEndpoint(origin, group) })
   }
   // After a start the map is empty or old, and would lead to group 0. Without a leader of the map it has to do.
@@ -146,10 +151,10 @@ const passOn = (
       })
     // Its --client-ca lacks the authority of the servers. The client has a certificate, and can go there itself.
     response.resume()
-    reply(context, res, misdirected({ _tag: 'NotLeader', leader }, context.book))
+    reply(context, res, misdirected({ _tag: 'NotLeader', leader }, context.addresses))
   })
   request.on('error', () => {
-    if (!mayHaveArrived) return reply(context, res, misdirected({ _tag: 'NotLeader', leader: null }, context.book))
+    if (!mayHaveArrived) return reply(context, res, misdirected({ _tag: 'NotLeader', leader: null }, context.addresses))
     return reply(context, res, method === 'GET' || method === 'HEAD' ? noAnswer(context.options.answerTimeoutMs) : outcomeUnknown())
   })
   res.on('close', () => request.destroy())

@@ -18,8 +18,8 @@ import { subscribeFor } from '../../base/http/requestScope.js'
 export const handler =
   (context: HttpContext, dashboard: LiveDashboard | null) =>
   (req: IncomingMessage, res: ServerResponse): void => {
-    const { options, book } = context
-    const refusal = context.isCertified(req.socket) ? refusedBySender(req, options, book) : uncertified
+    const { options, addresses } = context
+    const refusal = context.isCertified(req.socket) ? refusedBySender(req, options, addresses) : uncertified
     if (refusal !== null) return reply(context, res, refusal)
     allowOrigin(options.corsOrigins, req, res)
     const found = preflightAnswer(req) ?? routeOf(req.method ?? 'GET', req.url ?? '/')

@@ -29,7 +29,7 @@ import { byteBudget } from '../../base/http/byteBudget.js'
 import { urlAt } from '../../base/http/connector.js'
 import type { KvServer } from '../../kv/server/kvServer.js'
 import type { ShardedServer } from '../../shards/shardedServer.js'
-import { type Face, groupsHandler } from './groups.js'
+import { type GroupHandler, groupsHandler } from './groups.js'
 import { bugReporter } from '../../base/http/bugs.js'
 import { scoped } from '../../base/http/requestScope.js'
 
@@ -47,14 +47,14 @@ export interface KvListening {
   readonly port: number
   /** `http://host:port`, with TLS `https://host:port`. */
   readonly url: string
-  /** Accepts no more connections, ends watches, answers the requests under way, and completes. */
+  /** Accepts no more connections, ends watches, answers the requests in flight, and completes. */
   close(): Observable<never>
 }
 
 /** The interval at which Node looks for connections whose time is up. */
 const checkMs = 1_000
 
-/** A key of 4,096 bytes, each percent-encoded, and room for the rest. */
+/** A key of 4,096 bytes, each percent-encoded, and space for the rest. */
 const maxHeaderBytes = 20 << 10
 
 /**
@@ -82,18 +82,18 @@ export const kvHttp = (httpOptions: KvHttpOptions): Observable<KvListening> => {
 const listen = (ends: Ends<Server>, options: TunedHttp, subscriber: Subscriber<KvListening>): TeardownLogic => {
   const { server, connector } = ends
   const { groups } = options
-  const main = faceOf(contextOf(ends, options), groups)
+  const main = groupHandler(contextOf(ends, options), groups)
   const { context } = main
   const renewing = new Subscription()
   if (options.users !== null) {
     renewing.add(context.access.follow(options.users, (why) => subscriber.error(unusable('The users', why))))
   }
-  const faceOfGroup = (one: KvServer): Face => {
+  const handlerOfGroup = (one: KvServer): GroupHandler => {
     const own = { ...options, server: one }
-    const { gateway, book, users } = contextOf(ends, own)
-    return faceOf({ ...context, options: own, gateway, book, users }, one.group === rootGroup ? groups : null)
+    const { gateway, addresses, users } = contextOf(ends, own)
+    return groupHandler({ ...context, options: own, gateway, addresses, users }, one.group === rootGroup ? groups : null)
   }
-  serveOver(server, context, groups === null ? main.handle : groupsHandler(main, groups, connector, faceOfGroup))
+  serveOver(server, context, groups === null ? main.handle : groupsHandler(main, groups, connector, handlerOfGroup))
   const close = (): Observable<never> => {
     const closed$ = new AsyncSubject<never>()
     context.closing$.next(true)
@@ -122,10 +122,10 @@ const listen = (ends: Ends<Server>, options: TunedHttp, subscriber: Subscriber<K
  * Answers for one server, and keeps current what it knows of members and users. In a sharded store the machine may have
  * no replica of group 0, whose users count for it too. The map of `groups` has them.
  */
-const faceOf = (context: HttpContext, groups: ShardedServer | null = null): Face => {
-  const { options, users, book } = context
+const groupHandler = (context: HttpContext, groups: ShardedServer | null = null): GroupHandler => {
+  const { options, users, addresses } = context
   const usersOfMachine = groups === null ? users : storeUsers({ ...options, server: machineUsers(groups) })
-  const following = options.server.raft.configuration$.subscribe((configuration) => book.follow(configuration))
+  const following = options.server.raft.configuration$.subscribe((configuration) => addresses.follow(configuration))
   following.add(users.known$.subscribe())
   following.add(usersOfMachine.known$.subscribe())
   const dashboard = options.dashboard ? liveDashboard(context) : null
@@ -143,12 +143,12 @@ const faceOf = (context: HttpContext, groups: ShardedServer | null = null): Face
 }
 
 const contextOf = ({ connector, isCertified }: Ends<Server>, options: TunedHttp): HttpContext => {
-  const book = new ClientAddresses(options.peers, options.tls !== null)
-  const former = peersOverHttp({ ...options, connector, book })
+  const addresses = new ClientAddresses(options.peers, options.tls !== null)
+  const former = peersOverHttp({ ...options, connector, book: addresses })
   return {
     options,
     machine: null,
-    book,
+    addresses,
     access: new Access(),
     users: storeUsers(options),
     isCertified,
@@ -186,7 +186,7 @@ const boundsOf = ({ headersTimeoutMs, requestTimeoutMs, keepAliveMs }: TunedHttp
 const serveOver = (server: Server, context: HttpContext, answer: Handle): void => {
   const { requestTimeoutMs, keepAliveMs, answerTimeoutMs, watchHeartbeatMs } = context.options
   boundConnections(server, context)
-  // The connection is silent, even for the signs of life of a watch. So the client is gone.
+  // The connection is silent, even for the keep-alives of a watch. So the client is gone.
   server.timeout = 2 * Math.max(keepAliveMs, requestTimeoutMs, answerTimeoutMs, watchHeartbeatMs)
   const handle = pipelined(context, scoped(bugReporter(context.options.onTrouble), answer))
   server.on('request', handle)

@@ -18,7 +18,7 @@ export interface HttpContext extends Door {
   /** The machine of a sharded store, if the requests are about all groups that it has; else null. */
   readonly machine: ShardedServer | null
   /** Where each server answers clients. */
-  readonly book: ClientAddresses
+  readonly addresses: ClientAddresses
   /** Knows the users, and what each may do. */
   readonly access: Access
   /** The users in the store. While they are enabled, they count instead of those in `access`. */
@@ -34,7 +34,7 @@ export interface HttpContext extends Door {
   readonly counted: Counted
 }
 
-/** What the routes count, beside the door. */
+/** What the routes count, in addition to the listener's counts. */
 export interface Counted extends ListenerCounts {
   /** By the method of the request. */
   readonly answerTimes: Readonly<Record<TimedMethod, Histogram>>

@@ -13,7 +13,7 @@ import { type Condition, etagOf, isKnown } from './condition.js'
 
 const get = (key: Key): TxnOp => ({ _tag: 'Get', key, revision: null })
 
-/** Carries out `op` if the key is as expected; otherwise answers the present state. */
+/** Executes `op` if the key is as expected; otherwise answers the present state. */
 const conditional = (key: Key, condition: Exclude<Condition, { _tag: 'Always' }>, op: TxnOp): Txn => {
   const range = single(key)
   const success = [op]

@@ -6,19 +6,19 @@ import type { HttpContext } from './httpContext.js'
 /** A member that does not answer within this time counts as silent. */
 const answerWithinMs = 800
 
-/** The members and their figures, by name. Emits once, within a second. Never fails. `token` is that of a user. */
+/** The members and their metrics, by name. Emits once, within a second. Never fails. `token` is that of a user. */
 export const lookAround = (
-  { book, gateway, options }: HttpContext,
+  { addresses, gateway, options }: HttpContext,
   configuration: Configuration,
   token: string | null,
 ): Observable<ReadonlyArray<Member>> => {
-  const figuresAt = (id: string): Observable<Figures | null> => gateway.figures(id, token) ?? of(null)
+  const metricsAt = (id: string): Observable<Figures | null> => gateway.figures(id, token) ?? of(null)
   const memberAt = ({ id, votes }: Pick<Member, 'id' | 'votes'>): Observable<Member> =>
-    figuresAt(id).pipe(
+    metricsAt(id).pipe(
       timeout({ first: answerWithinMs, scheduler: options.scheduler, with: () => of(null) }),
       catchError(() => of(null)),
       defaultIfEmpty(null),
-      map((figures) => ({ id, url: book.urlOf(id), votes, figures })),
+      map((figures) => ({ id, url: addresses.urlOf(id), votes, figures })),
     )
   return forkJoin(membersIn(configuration, options.server.id).map(memberAt)).pipe(defaultIfEmpty([]))
 }

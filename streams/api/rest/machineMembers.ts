@@ -32,17 +32,17 @@ export const machineMembers = (
     members: (timeoutMs) => members.list(timeoutMs),
     changeMembers: ({ change, timeoutMs }) => {
       // Each group has a few stages. The change goes on if its client leaves.
-      const story = storyOf(groups, peers, change).pipe(shareReplay({ bufferSize: Infinity, refCount: false }))
-      return story.pipe(
+      const progress = progressOf(groups, peers, change).pipe(shareReplay({ bufferSize: Infinity, refCount: false }))
+      return progress.pipe(
         first(),
-        map((first): ChangeOutcome => ({ _tag: 'Begun', first, story })),
+        map((first): ChangeOutcome => ({ _tag: 'Begun', first, story: progress })),
         timeout({ first: timeoutMs, scheduler: options.scheduler, with: () => of(indeterminate) }),
       )
     },
   }
 }
 
-const storyOf = (groups: ShardedServer, peers: Readonly<Record<string, string>>, change: Membership): Observable<ReportedStage> => {
+const progressOf = (groups: ShardedServer, peers: Readonly<Record<string, string>>, change: Membership): Observable<ReportedStage> => {
   const { add = [], promote = [], demote = [], remove = [], move = [] } = change
   const added = add.map((server) => (typeof server === 'string' ? { id: server, learner: false } : server))
   if (promote.length + demote.length + move.length > 0 || added.some(({ learner }) => learner === true)) return of(onlyMachines)

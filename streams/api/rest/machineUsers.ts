@@ -7,7 +7,7 @@ import type { WithUsers } from '../../kv/auth/storeUsers.js'
 
 /**
  * The users as the map of a sharded store has them. Each machine has the map, so this says who may operate a machine,
- * whatever groups it has. They count as read when group 0 has told them.
+ * whatever groups it has. They count as read when group 0 has reported them.
  */
 export const machineUsers = ({ map$, raft }: Pick<ShardedServer, 'map$' | 'raft'>): WithUsers => {
   let known = { edition: 0, auth: noAuth }

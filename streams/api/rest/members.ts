@@ -40,7 +40,7 @@ export const onChangeMembers: Route['answer'] = ({ context, req, res }) => {
       if (outcome._tag === 'AuthRefused') answer(refused(outcome))
       else if (outcome._tag !== 'Begun') answer(answerOfOther(outcome))
       else if (isFailure(outcome.first)) answer(membershipProblem(outcome.first))
-      else tellStages(context, res, outcome.story)
+      else reportStages(context, res, outcome.story)
     })
   }
   readBody(req, res, { maxBytes, maxBufferedBytes, buffered }, run, answer)
@@ -67,34 +67,34 @@ const changeIn = (body: Buffer): either.Either<BadText, Membership> =>
     ),
   )
 
-/** The time between two signs of life, which are empty lines. A proxy may close a silent answer. */
-const lifeMs = 1_000
+/** The time between two keep-alives, which are empty lines. A proxy may close a silent answer. */
+const keepAliveMs = 1_000
 
 /**
  * Sends the stages, a line of JSON each, until the change is over. A slow client misses stages of `CatchingUp`, so the
  * queue stays short. If the client leaves or this server stops, the change goes on.
  */
-const tellStages = (
+const reportStages = (
   { options: { scheduler }, counted, closing$ }: HttpContext,
   res: ServerResponse,
-  story: Observable<ReportedStage>,
+  progress: Observable<ReportedStage>,
 ): void => {
   counted.answers['2xx'] = (counted.answers['2xx'] ?? 0) + 1
   res.writeHead(200, { 'content-type': 'application/x-ndjson', ...liveHeaders })
   let isOver = false
-  const tell = (stage: ReportedStage): void => {
+  const report = (stage: ReportedStage): void => {
     isOver = stage._tag === 'Committed' || isFailure(stage)
     if (stage._tag !== 'CatchingUp' || !res.writableNeedDrain) res.write(lineOfStage(stage))
   }
-  const life = interval(lifeMs, scheduler).subscribe(() => {
+  const keepAlive = interval(keepAliveMs, scheduler).subscribe(() => {
     if (!res.writableNeedDrain) res.write('\n')
   })
-  const telling = subscribeFor(res, story.pipe(takeUntil(closing$.pipe(filter((isClosing) => isClosing)))), {
-    next: tell,
+  const reporting = subscribeFor(res, progress.pipe(takeUntil(closing$.pipe(filter((isClosing) => isClosing)))), {
+    next: report,
     complete: () => {
-      life.unsubscribe()
+      keepAlive.unsubscribe()
       res.end(isOver ? '' : lineOfStage({ _tag: 'Indeterminate', index: null }))
     },
   })
-  telling.add(life)
+  reporting.add(keepAlive)
 }

@@ -28,7 +28,7 @@ const joined = (families: ReadonlyArray<MetricFamily>): Iterable<MetricFamily> =
   return byName.values()
 }
 
-/** The figures of this process alone. */
+/** The metrics of this process alone. */
 export const processText = (): string =>
   processFamilies()
     .map((family) => textOf('', family))

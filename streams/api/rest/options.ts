@@ -38,7 +38,7 @@ export interface KvHttpOptions extends Partial<KvHttpTuning> {
  *   maxWatches: 100, maxWatchBehind: 1_000, maxWatchBytes: 16 << 20, watchStallMs: 10_000, watchHeartbeatMs: 5_000,
  *   maxConnections: 1_024, maxConnectionsPerAddress: 256, maxPipelined: 16,
  *   lingerMs: 2_000, headersTimeoutMs: 5_000, requestTimeoutMs: 30_000, keepAliveMs: 60_000,
- *   onTrouble: (trouble) => console.error(trouble),
+ *   onTrouble: (warning) => console.error(warning),
  * }
  * kvHttp({ server: kvServer, port: 7401, ...tuning }).subscribe()
  */
@@ -86,7 +86,7 @@ export interface KvHttpTuning {
   readonly leaderWaitMs: number
   /** How long a request may take in all. Then a write gets 504, and a read 503. Default 10,000. */
   readonly answerTimeoutMs: number
-  /** The most requests under way, without watches; the next one gets 429. Default 8,192. */
+  /** The most requests in flight, without watches; the next one gets 429. Default 8,192. */
   readonly maxRequests: number
   /**
    * The largest body of a single value or a transaction. A larger one gets 413 before it is read. Default
@@ -121,7 +121,7 @@ export interface KvHttpTuning {
   readonly maxWatchBytes: number
   /** How long the client of a watch may read nothing. Then the watch is closed. Default 30,000. */
   readonly watchStallMs: number
-  /** The time between two signs of life of a watch. Default 10,000. */
+  /** The time between two keep-alives of a watch. Default 10,000. */
   readonly watchHeartbeatMs: number
   /** The most connections; the next one is closed at once. Default 4,096. */
   readonly maxConnections: number
@@ -147,7 +147,7 @@ export interface KvHttpTuning {
   /** How long an idle connection is kept. Default 65,000. */
   readonly keepAliveMs: number
   /** Gets a sentence if a request fails because of a bug. The server goes on. Default: a warning on the console. */
-  readonly onTrouble: (trouble: string) => void
+  readonly onTrouble: (warning: string) => void
   /** Default `realClock`. */
   readonly scheduler: SchedulerLike
 }

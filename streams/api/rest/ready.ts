@@ -13,8 +13,8 @@ const readyWithinMs = 1_000
 
 /**
  * True if this server can serve clients now: a leader has confirmed a ReadIndex, and this server has applied everything
- * up to it. That is a linearizable read that returns nothing. It writes nothing. A disk alarm is told, but the server
- * stays ready: otherwise no client could reach it to delete.
+ * up to it. That is a linearizable read that returns nothing. It writes nothing. A disk alarm is reported, but the
+ * server stays ready: otherwise no client could reach it to delete.
  */
 export const readyOf = ({ context }: Asked): Observable<HttpAnswer> => {
   const { gateway, closing$, options } = context

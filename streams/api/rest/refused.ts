@@ -26,9 +26,9 @@ const refusedUser = (reason: AuthRefusal, message: string): HttpAnswer => {
  * For another server or a client of ours: both know what to do. The requests of other clients are forwarded, or wait
  * for a leader.
  */
-export const misdirected = (notLeader: NotLeader, book: ClientAddresses): HttpAnswer => {
+export const misdirected = (notLeader: NotLeader, addresses: ClientAddresses): HttpAnswer => {
   const { leader } = notLeader
-  const url = leader === null ? null : book.urlOf(leader)
+  const url = leader === null ? null : addresses.urlOf(leader)
   return problem(421, 'NotLeader', replyMessage(notLeader), url === null ? {} : { 'rxraft-leader': url }, { leader })
 }
 

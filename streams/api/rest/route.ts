@@ -9,7 +9,7 @@ import { subscribeFor } from '../../base/http/requestScope.js'
 /** A request, for the route that answers it. */
 export interface Asked {
   readonly context: HttpContext
-  /** Tells a page what changes in the cluster. Null: this server has no dashboard. */
+  /** Sends the changes of the cluster to a page. Null: this server has no dashboard. */
   readonly dashboard: { readonly follow: (asked: Asked) => void } | null
   readonly req: IncomingMessage
   readonly res: ServerResponse

@@ -26,7 +26,7 @@ export const routes: ReadonlyArray<Route> = [
   { method: 'GET', path: '/v1/kv', right: 'read', isLastCheck: 'stale', answer: onRange },
   { method: 'GET', path: '/v1/watch', right: 'read', isLastCheck: true, isStream: true, answer: onWatch },
   { method: 'POST', path: '/v1/session', right: 'write', answer: onSession },
-  // The commands in these two tell what they need.
+  // In these two routes, the commands decide which rights are needed.
   { method: 'POST', path: '/v1/txn', right: 'Identity', answer: onTxn },
   { method: 'POST', path: '/v1/batch', right: 'Identity', isLastCheck: 'stale', answer: onBatch },
 

@@ -75,8 +75,8 @@ export const refusedByMap = (error: unknown): ReportedFailure => {
   return { _tag: 'NotRearranged', message: reason._tag === 'Threw' || reason._tag === 'Refused' ? reason.message : message }
 }
 
-/** The time between two signs of life, which are empty lines. A proxy may close a silent answer. */
-const lifeMs = 1_000
+/** The time between two keep-alives, which are empty lines. A proxy may close a silent answer. */
+const keepAliveMs = 1_000
 
 /**
  * Begins an action, once. Each step is a line of JSON, and the last line is `{"done":true}`. If the client leaves, the
@@ -95,7 +95,7 @@ export const onRearrange: Route['answer'] = ({ context, req, res }) => {
       res.write(`${line}\n`)
     }
     const closed$ = closing$.pipe(mergeMap((isClosing) => (isClosing ? unknownEnd$ : [])))
-    const telling = subscribeFor(res, begin(groups, options.peers, action.right).pipe(takeUntil(closed$)), {
+    const reporting = subscribeFor(res, begin(groups, options.peers, action.right).pipe(takeUntil(closed$)), {
       next: (step) => write(JSON.stringify(step)),
       error: (error: unknown) => {
         const refusal = membershipProblem(refusedByMap(error))
@@ -107,7 +107,7 @@ export const onRearrange: Route['answer'] = ({ context, req, res }) => {
         res.end()
       },
     })
-    telling.add(interval(lifeMs, scheduler).subscribe(() => write('')))
+    reporting.add(interval(keepAliveMs, scheduler).subscribe(() => write('')))
   }
   readBody(req, res, { maxBytes, maxBufferedBytes, buffered }, run, answer)
 }

@@ -17,7 +17,7 @@ const soon = { 'retry-after': '1' }
 /** How long a server that is opening its storage may take to answer its status. */
 const metricsWaitMs = 1_000
 
-/** The figures of those servers that are running. */
+/** The metrics of those servers that are running. */
 const metricsIn = (rafts: ReadonlyArray<Pick<Raft, 'metrics$'>>, { options }: HttpContext): Observable<ReadonlyArray<Metrics>> => {
   const late$ = timer(metricsWaitMs, options.scheduler).pipe(map(() => null))
   return forkJoin(rafts.map(({ metrics$ }) => race(metrics$, late$).pipe(defaultIfEmpty(null), take(1)))).pipe(
@@ -26,11 +26,11 @@ const metricsIn = (rafts: ReadonlyArray<Pick<Raft, 'metrics$'>>, { options }: Ht
 }
 
 /**
- * The state of this server, in numbers. A machine of a sharded store tells that of group 0. If it does not have that
- * one, it tells that of the map, which has no keys.
+ * The state of this server, in numbers. A machine of a sharded store reports that of group 0. If it does not have that
+ * one, it reports that of the map, which has no keys.
  */
 export const statusOf = ({ context }: Pick<Asked, 'context'>): Observable<HttpAnswer> => {
-  const { options, machine, book, gateway } = context
+  const { options, machine, addresses, gateway } = context
   const hasStore = machine === null || machine.server(rootGroup) !== undefined
   const { raft } = hasStore ? options.server : machine
   return metricsIn([raft], context).pipe(
@@ -40,15 +40,15 @@ export const statusOf = ({ context }: Pick<Asked, 'context'>): Observable<HttpAn
       const configuration = present(raft.configuration$)
       const neededVotes = configuration === null ? [] : anonymousVoters(configuration)
       const { revision, compactRevision, keys, liveBytes, clients, alarms } = hasStore ? options.server.store() : emptyStore()
-      const leaderUrl = metrics.leader === null ? null : book.urlOf(metrics.leader)
+      const leaderUrl = metrics.leader === null ? null : addresses.urlOf(metrics.leader)
       const hashAlarms = hashAlarmsOf(context)
-      const figures = { revision, compactRevision, keys: keys.size, liveBytes, sessions: clients.sessions.size, alarms, hashAlarms }
-      return json(200, { ...metrics, leaderUrl, neededVotes, proposals, ...figures, watches: gateway.counts().watches })
+      const counts = { revision, compactRevision, keys: keys.size, liveBytes, sessions: clients.sessions.size, alarms, hashAlarms }
+      return json(200, { ...metrics, leaderUrl, neededVotes, proposals, ...counts, watches: gateway.counts().watches })
     }),
   )
 }
 
-/** The figures of this server, or of all groups on this machine. */
+/** The metrics of this server, or of all groups on this machine. */
 export const metricsOf = ({ context }: Asked): Observable<HttpAnswer> => {
   const { options, machine } = context
   const stores = machine === null ? [options.server] : [...present(machine.servers$)!.values()]

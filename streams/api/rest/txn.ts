@@ -42,7 +42,7 @@ const readTxn = ({ options: { server, rangeLimit } }: HttpContext, body: Buffer)
   return either.mapLeft(badRequest)(txnIn(lists.right, rangeLimit))
 }
 
-/** If there is no room for a long answer, a read can be asked again. A write was done. */
+/** If there is no memory for a long answer, a read can be asked again. A write was done. */
 const answerOf = ({ answerBudget }: HttpContext, txn: Txn, result: KvResult): HttpAnswer => {
   if (!isAnswer(result)) return refused(result)
   if (result._tag !== 'TxnDone') throw new TypeError(`A transaction was answered with ${result._tag}.`)

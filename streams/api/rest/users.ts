@@ -69,10 +69,10 @@ export const onChangeAuth: Route['answer'] = ({ context, req, res }) => {
     const asked = changeIn(body)
     if (either.isLeft(asked)) return answer(badRequest(asked.left))
     const { password, change } = asked.right
-    const carry = (hash: Uint8Array | null): void =>
+    const executeWith = (hash: Uint8Array | null): void =>
       execute(context, req, res, { caller: anonymous, command: { _tag: 'ChangeAuth', change: change(hash) }, render: changeAnswer })
-    if (password === null) return carry(null)
-    subscribeFor(res, hashOf(password), (hash) => (hash === null ? answer(busy) : carry(hash)))
+    if (password === null) return executeWith(null)
+    subscribeFor(res, hashOf(password), (hash) => (hash === null ? answer(busy) : executeWith(hash)))
   }
   readBody(req, res, { maxBytes: options.maxBodyBytes, maxBufferedBytes: options.maxBufferedBytes, buffered }, run, answer)
 }

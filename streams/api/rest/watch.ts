@@ -46,7 +46,7 @@ export const onWatch: Route['answer'] = ({ context, req, res, query }) => {
   if (either.isLeft(begin)) return reply(context, res, refusalOf(begin.left))
 
   const events = eventStream(context, res, range)
-  const tell = (changes: Changes): void => {
+  const emit = (changes: Changes): void => {
     if (!res.headersSent) res.writeHead(200, headersFor(options.server.store()))
     if (req.method === 'HEAD') res.end()
     else events.tell(changes)
@@ -63,7 +63,7 @@ export const onWatch: Route['answer'] = ({ context, req, res, query }) => {
       takeUntil(closing$.pipe(filter((isClosing) => isClosing))),
     )
   subscribeFor(res, changes$, {
-    next: tell,
+    next: emit,
     error: (error: unknown) => {
       if (!(error instanceof WatchError)) throw error
       if (error.reason._tag === 'Compacted') events.fail(error.reason)
@@ -73,7 +73,7 @@ export const onWatch: Route['answer'] = ({ context, req, res, query }) => {
   })
 }
 
-/** The first message of a watch tells from where it goes on. The revision belongs to the history in the headers. */
+/** The first message of a watch says from where it goes on. The revision belongs to the history in the headers. */
 const headersFor = ({ historyId }: Store): Readonly<Record<string, string>> => ({
   ...eventHeaders,
   ...(historyId !== null && { 'rxraft-history': historyId }),

@@ -32,7 +32,7 @@ export interface ServeStoreOptions extends Partial<ServeStoreTuning> {
  *   host: '0.0.0.0', path: '/store', authenticate: (token) => token === 'f1a7c1e0b9d24d6e',
  *   hostNames: ['todos.example.org'], corsOrigins: ['https://app.example.org'], maxConnections: 100,
  *   maxMessageBytes: 1 << 16, maxBufferedBytes: 1 << 20, maxRingBytes: 4 << 20, heartbeatMs: 10_000, scheduler,
- *   onTrouble: (trouble) => console.error(trouble),
+ *   onTrouble: (warning) => console.error(warning),
  * }
  * serveStore(store, { port: 7501, ...tuning }).subscribe()
  */
@@ -61,10 +61,10 @@ export interface ServeStoreTuning {
    * state. Default 4 MiB.
    */
   readonly maxRingBytes: number
-  /** Between two signs of life. A page that gives none in that time is cut off. Default 10,000. */
+  /** The time between two keep-alives. A page that sends none in that time is cut off. Default 10,000. */
   readonly heartbeatMs: number
   /** Gets a sentence if a bug ends the connection of a page. The server goes on. Default: a warning on the console. */
-  readonly onTrouble: (trouble: string) => void
+  readonly onTrouble: (warning: string) => void
   readonly scheduler: SchedulerLike
 }
 

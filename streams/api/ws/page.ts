@@ -45,7 +45,7 @@ type Answer = Extract<ServerMessage, { readonly _tag: 'Answer' }>
 /** A message holds more than one change, up to this size. */
 const messageBytes = 1 << 16
 
-/** The room that a message needs beside its entry. */
+/** The bytes that a message needs in addition to its entry. */
 const envelopeBytes = 256
 
 /** How long a server that is behind a page tries to catch up. Then the page gets the older state. */
@@ -61,12 +61,12 @@ const internalError = 1011
 const beforeAll = -1
 
 /**
- * One page. It has a position in the ring in place of a queue: whenever its connection has room, it takes what comes
- * next. Nothing that a page sends throws.
+ * One page. It has a position in the ring instead of a queue: whenever its connection can take more, it takes what
+ * comes next. Nothing that a page sends throws.
  */
 export class Page {
-  private readonly living = new Subscription()
-  /** Answers and signs of life. A page has one request at a time, so they are few. */
+  private readonly lifetime = new Subscription()
+  /** Answers and keep-alives. A page has one request at a time, so they are few. */
   private readonly answers: string[] = []
   /** Null until the page is let in. */
   private position: number | null = null
@@ -88,11 +88,11 @@ export class Page {
     socket.on('message', (data, isBinary) => this.guarded(() => this.receive(data, isBinary)))
     socket.on('pong', () => (this.isAlive = true))
     socket.on('error', () => undefined) // `close` follows.
-    socket.on('close', () => this.living.unsubscribe())
-    this.living.add(interval(heartbeatMs, scheduler).subscribe(() => this.beat()))
+    socket.on('close', () => this.lifetime.unsubscribe())
+    this.lifetime.add(interval(heartbeatMs, scheduler).subscribe(() => this.beat()))
   }
 
-  /** Sends what there is room for. */
+  /** Sends as much as the connection can take. */
   readonly pump = (): void => {
     const { socket, context } = this
     while (socket.readyState === socket.OPEN) {
@@ -126,7 +126,7 @@ export class Page {
   private takeSnapshot(): null {
     const taking = new Subscription()
     this.taking = taking
-    this.living.add(taking)
+    this.lifetime.add(taking)
     taking.add(
       this.subscribe(this.context.texts.text$, (text) => {
         this.position = text.position
@@ -199,7 +199,7 @@ export class Page {
         return EMPTY
       }),
     )
-    this.living.add(this.subscribe(admitted$, (position) => this.admit(position)))
+    this.lifetime.add(this.subscribe(admitted$, (position) => this.admit(position)))
   }
 
   /** Where the page goes on: after the changes that it has, if the ring knows them and no hash alarm doubts them. */
@@ -229,7 +229,7 @@ export class Page {
   }
 
   private propose({ entry, proof }: Propose): void {
-    if (entry._tag === 'Register') return this.carry('{"_tag":"Register"}')
+    if (entry._tag === 'Register') return this.execute('{"_tag":"Register"}')
     const { reducing, replica$, maxCommandBytes } = this.context.store
     const { version, pagesKey } = replica$.value
     const { session, serial, commands } = entry
@@ -241,26 +241,26 @@ export class Page {
     const plain = commands.map(({ type, payload }) => (payload === undefined ? { type } : { type, payload }))
     const text = textOf({ _tag: 'Reduce', session, serial, commands: plain })
     const isFit = Serial.is(serial) && commands.length <= defaultLimits.maxUnanswered && Buffer.byteLength(text) <= maxCommandBytes
-    if (isFit) this.carry(text)
+    if (isFit) this.execute(text)
     else this.end(closeCodes.badMessage, 'The batch is too long.')
   }
 
-  private carry(entry: string): void {
+  private execute(entry: string): void {
     this.isAsking = true
     const { store, options } = this.context
     const answered$ = store.carry(entry).pipe(timeout({ first: answerMs, scheduler: options.scheduler }))
-    this.living.add(
+    this.lifetime.add(
       answered$.subscribe({
         next: ({ result, isUnsure }) => {
           this.isAsking = false
-          this.guarded(() => this.tell(result, isUnsure))
+          this.guarded(() => this.sendResult(result, isUnsure))
         },
         error: () => this.end(closeCodes.noMajority, 'This server reaches no majority: ask another one.'),
       }),
     )
   }
 
-  private tell(result: StoreResult, isUnsure: boolean): void {
+  private sendResult(result: StoreResult, isUnsure: boolean): void {
     switch (result._tag) {
       case 'Registered': {
         const { session } = result

@@ -17,7 +17,7 @@ export class Ring {
   private items: Item[] = []
   private first = 0
   private bytes = 0
-  /** The place of the change before the first that is kept. */
+  /** The index and term of the change before the first that is kept. */
   private before: Place | null = null
 
   constructor(private readonly maxBytes: number) {}
@@ -26,7 +26,7 @@ export class Ring {
     return this.first + this.items.length
   }
 
-  /** The place of the last change; null if it is not known. */
+  /** The index and term of the last change; null if it is not known. */
   get place(): Place | null {
     return this.items.at(-1)?.place ?? this.before
   }
@@ -68,7 +68,7 @@ export class Ring {
     return texts
   }
 
-  /** The position after the change at a place; null if it is not known. */
+  /** The position after the change with this index and term; null if it is not known. */
   after({ index, term }: Place): number | null {
     const isThere = (place: Place | null): boolean => place !== null && place.index === index && place.term === term
     if (isThere(this.before)) return this.first

@@ -46,7 +46,7 @@ export const serveStore = <S>(store: Store<S>, options: ServeStoreOptions): Obse
 
 const listen = (store: StoreParts, options: TunedServeStore, subscriber: Subscriber<StoreListening>): Subscription => {
   const { host, port, path, maxConnections, maxMessageBytes, maxRingBytes, scheduler } = options
-  const living = new Subscription()
+  const lifetime = new Subscription()
   const ring = new Ring(maxRingBytes)
   const texts = new StateTexts({ replica: () => store.replica$.value, ring, scheduler })
   const reportBug = bugReporter(options.onTrouble)
@@ -60,8 +60,8 @@ const listen = (store: StoreParts, options: TunedServeStore, subscriber: Subscri
     verifyClient: () => sockets.clients.size < maxConnections + maxRefused,
   })
   sockets.on('connection', (socket, req) => {
-    const objection = rejectionOf(req, options, { urls: () => [] })
-    if (objection !== null) return refuse(socket, closeCodes.pageRefused, objections[objection._tag])
+    const rejection = rejectionOf(req, options, { urls: () => [] })
+    if (rejection !== null) return refuse(socket, closeCodes.pageRefused, rejectionReasons[rejection._tag])
     if (store.isStopped$.value) return refuse(socket, closeCodes.noMajority, outvoted)
     if (pages.size >= maxConnections) return refuse(socket, closeCodes.full, 'The server has maxConnections pages: come back later.')
     const page = new Page(socket, { store, options, ring, texts, reportBug })
@@ -69,31 +69,31 @@ const listen = (store: StoreParts, options: TunedServeStore, subscriber: Subscri
     socket.on('close', () => pages.delete(page))
   })
   sockets.on('error', (error) => subscriber.error(listenError(error, { host, port: port ?? 0 })))
-  const tell = (): void => {
+  const emitAddress = (): void => {
     const { port: bound } = server.address() as AddressInfo
     subscriber.next({ host, port: bound })
   }
-  living.add(
+  lifetime.add(
     store.replica$.subscribe(({ changes }) => {
       remember(ring, changes)
       for (const page of pages) page.pump()
     }),
   )
-  living.add(store.isStopped$.pipe(filter(Boolean)).subscribe(() => sockets.clients.forEach(sendAway)))
-  living.add(giveKey(store))
-  living.add(store.stopped$.subscribe(() => subscriber.complete()))
-  living.add(() => {
+  lifetime.add(store.isStopped$.pipe(filter(Boolean)).subscribe(() => sockets.clients.forEach(sendAway)))
+  lifetime.add(giveKey(store))
+  lifetime.add(store.stopped$.subscribe(() => subscriber.complete()))
+  lifetime.add(() => {
     for (const socket of sockets.clients) socket.terminate()
     sockets.close()
     own?.close()
   })
-  if (server.listening) tell()
-  else sockets.on('listening', tell)
+  if (server.listening) emitAddress()
+  else sockets.on('listening', emitAddress)
   if (own !== null) {
     own.maxConnections = maxConnections + maxRefused
     own.listen(port, host)
   }
-  return living
+  return lifetime
 }
 
 const outvoted = 'The state of this server differs from that of the majority: ask another one.'
@@ -104,17 +104,17 @@ const sendAway = (socket: WebSocket): void => {
   refuse(socket, closeCodes.noMajority, outvoted)
 }
 
-/** Pages that were refused and have not left. Beyond that, a page is not told why. */
+/** Pages that were refused and have not left. Beyond that, a page gets no reason. */
 const maxRefused = 16
 
-/** For the developer of the page. A close frame has room for 123 bytes. */
-const objections: Readonly<Record<HandshakeRejection['_tag'], string>> = {
+/** For the developer of the page. A close frame holds 123 bytes. */
+const rejectionReasons: Readonly<Record<HandshakeRejection['_tag'], string>> = {
   BadHost: 'The header host is no host name.',
   UnknownHost: 'The server does not know itself by this host name: add it to hostNames.',
   ForeignOrigin: 'Pages of this origin may not connect: serve the page from here, or add its origin to corsOrigins.',
 }
 
-/** A browser tells a page nothing about a WebSocket that was refused. So it is opened, and closed with the reason. */
+/** A browser hides from a page why a WebSocket was refused. So it is opened, and closed with the reason. */
 const refuse = (socket: WebSocket, code: number, reason: string): void => {
   socket.on('error', () => undefined)
   socket.close(code, reason)

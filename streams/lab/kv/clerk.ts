@@ -42,8 +42,8 @@ export const clerkOf = (random: () => number, ask: (request: KvRequest) => Obser
  * Makes a clerk that asks `servers`. Throws `InvalidOption`.
  *
  * @example
- * const places = labNetwork({ servers: 4, scheduler, random }).ends(3) // three servers, and the clerk at place 3
- * const clerk = makeClerk(places.slice(0, 3), { scheduler, random })
+ * const ends = labNetwork({ servers: 4, scheduler, random }).ends(3) // three servers, and the clerk at address 3
+ * const clerk = makeClerk(ends.slice(0, 3), { scheduler, random })
  * clerk.append('log', 'a').subscribe(() => console.log('done'))
  */
 export const makeClerk = (servers: ReadonlyArray<PeerEnd>, options: ClerkOptions = {}): Clerk => {

@@ -3,8 +3,8 @@ import type { Codec } from '../../raft/wire/codec.js'
 import type { Reply } from './messages.js'
 
 /**
- * A service as a function of its log. `step` knows no clock, no dice and no other server, so all servers with the same
- * log have the same state.
+ * A service as a function of its log. `step` knows no clock, no random numbers and no other server, so all servers with
+ * the same log have the same state.
  */
 export interface Machine<State, Command, Value> {
   readonly initial: State

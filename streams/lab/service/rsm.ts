@@ -24,12 +24,7 @@ export interface LabKvServer {
   kill(): void
 }
 
-/**
- * The options of `startKvServer`, `startShardCtrler` and `startShardKv`.
- *
- * @example
- * const options: KvServerOptions = { scheduler, random, make }
- */
+/** The options of `startKvServer`, `startShardCtrler` and `startShardKv`. */
 export interface KvServerOptions {
   /** Default: the real clock. */
   readonly scheduler?: SchedulerLike
@@ -46,7 +41,7 @@ export const serverOptions = (options: KvServerOptions): Required<KvServerOption
   return given
 }
 
-/** The place of a server among the peers of its Raft, and what it keeps there. */
+/** The position of a server among the peers of its Raft, and what it keeps there. */
 export interface RaftParts {
   readonly peers: ReadonlyArray<PeerEnd>
   readonly me: number

@@ -4,12 +4,7 @@ import { withDefaults } from '../../base/options/given.js'
 import { defaultClock } from '../../raft/server/options.js'
 import type { Stamp } from './sessions.js'
 
-/**
- * The options of `makeClerk`, `makeShardCtrlerClerk` and `makeShardKvClerk`.
- *
- * @example
- * const options: ClerkOptions = { scheduler, random }
- */
+/** The options of `makeClerk`, `makeShardCtrlerClerk` and `makeShardKvClerk`. */
 export interface ClerkOptions {
   /** Default: the real clock. */
   readonly scheduler?: SchedulerLike
@@ -28,7 +23,7 @@ export const clerkOptions = (options: ClerkOptions): Required<ClerkOptions> => {
 export class Session {
   private readonly clerk: number
   private serial = 0
-  /** The call under way; null between two calls. */
+  /** The call in progress; null between two calls. */
   private inFlight: number | null = null
 
   constructor(random: () => number) {
@@ -40,7 +35,9 @@ export class Session {
     return { clerk: this.clerk, serial: ++this.serial }
   }
 
-  /** Makes a call when it is subscribed to. Fails if another one is under way, since servers remember only the last. */
+  /**
+   * Makes a call when it is subscribed to. Fails if another one is in progress, since servers remember only the last.
+   */
   call<A>(work: (stamp: Stamp) => Observable<A>): Observable<A> {
     return defer(() => {
       if (this.inFlight !== null) throw new Error('A clerk does one thing at a time: wait for its answer, or make another clerk.')

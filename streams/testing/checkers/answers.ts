@@ -3,13 +3,7 @@ import { classOf } from '../../base/options/kind.js'
 import { synchronous } from '../synchronous.js'
 import { Window } from './window.js'
 
-/**
- * The answer of a server's state machine to the command at an index.
- *
- * @example
- * const answer: Answer<number> = { id: nodeId('n1'), index: 3, result: 7 }
- * const seen: Seen<number> = { _tag: 'Answered', ...answer }
- */
+/** The answer of a server's state machine to the command at an index. */
 export interface Answer<R> {
   readonly id: NodeId
   readonly index: number
@@ -50,8 +44,8 @@ const contentsOf = (value: object): unknown => {
 
 /**
  * I11: the state machines of all servers give the same answer at the same index, also after restarts, because they get
- * the same commands (§2, "identical state machines"). This check finds a state machine that depends on a clock, on dice
- * or on the order of a hash.
+ * the same commands (§2, "identical state machines"). This check finds a state machine that depends on a clock, on
+ * random numbers or on the order of a hash.
  */
 export class SameAnswers<R> {
   readonly name = 'state machines are in the same state at the same applied index (§2)'

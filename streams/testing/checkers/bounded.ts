@@ -15,7 +15,7 @@ const refsOf = (server: Server): ReadonlyArray<SnapshotRef> => [
  *
  * @example
  * server.inspect$.pipe(checking(bounded)).subscribe(({ message }) => alarm(message))
- * // n1 has 129 requests under way to n2; the bound is 64
+ * // n1 has 129 requests in flight to n2; the bound is 64
  */
 export const bounded: CheckOf = () => ({
   name: 'every queue is bounded',
@@ -25,12 +25,12 @@ export const bounded: CheckOf = () => ({
     if (role._tag === 'Leader' && role !== before.role)
       for (const { id: follower, inflight } of role.followers)
         if (inflight.length > settings.maxInflightMessages)
-          return `${id} has ${inflight.length} requests under way to ${follower}; the bound is ${settings.maxInflightMessages}`
+          return `${id} has ${inflight.length} requests in flight to ${follower}; the bound is ${settings.maxInflightMessages}`
     if (event._tag === 'Proposed' && log !== before.log) {
       if (log.lastIndex - commitIndex > settings.maxUncommittedEntries)
         return `${id} takes a proposal, and has ${log.lastIndex - commitIndex} entries that are not committed; the bound is ${settings.maxUncommittedEntries}`
       if (before.writeProgress.pending.length >= settings.maxPendingWrites)
-        return `${id} takes a proposal with ${before.writeProgress.pending.length} writes under way; the bound is ${settings.maxPendingWrites}`
+        return `${id} takes a proposal with ${before.writeProgress.pending.length} writes in flight; the bound is ${settings.maxPendingWrites}`
     }
     if (applyingIndex > before.applyingIndex && snapshots.restoring === null && applyingIndex - lastApplied > settings.maxApplying)
       return `${id} has handed over ${applyingIndex - lastApplied} entries that are not answered for; the bound is ${settings.maxApplying}`

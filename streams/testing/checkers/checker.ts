@@ -8,8 +8,8 @@ import { ClusterRecord } from './record.js'
  * A property that does not hold. `at` is the time of the step that broke it; `message` describes it.
  *
  * @example
- * const told = ({ name, at, message }: Violation): string => `${at} ms: ${name}\n${message}`
- * server.inspect$.pipe(checked(), map(told)).subscribe(alarm)
+ * const describe = ({ name, at, message }: Violation): string => `${at} ms: ${name}\n${message}`
+ * server.inspect$.pipe(checked(), map(describe)).subscribe(alarm)
  */
 export interface Violation {
   readonly name: string
@@ -17,13 +17,7 @@ export interface Violation {
   readonly message: string
 }
 
-/**
- * A property of a cluster, checked after every step that can break it. The cost depends on what the step changed.
- *
- * @example
- * const check: Check = electionSafety(new ClusterRecord())
- * check.name // 'Election Safety: at most one leader can be elected in a given term (§5.2)'
- */
+/** A property of a cluster, checked after every step that can break it. The cost depends on what the step changed. */
 export interface Check {
   readonly name: string
   /** The changes that it looks at, as bits of `Moved`. */

@@ -7,7 +7,7 @@ import { HeardOf } from './heardOf.js'
  * @example
  * const acknowledged: Acknowledged<number> = { client: 1, call: 0, return: 12, index: 3, result: 7 }
  * const seen: Seen<number> = { _tag: 'Acknowledged', ...acknowledged }
- * of(seen).pipe(observing([toldTheTruth<number>()])) // client 1 is told of entry 3, and only 0 are committed
+ * of(seen).pipe(observing([toldTheTruth<number>()])) // client 1 hears of entry 3, and only 0 are committed
  */
 export interface Acknowledged<R> {
   readonly client: number
@@ -26,7 +26,7 @@ export interface Acknowledged<R> {
  */
 export class ClientView<R> {
   readonly name = 'what a client was told is true, and in the order of real time (linearizability, with the log as witness)'
-  private readonly told = new HeardOf()
+  private readonly heardOf = new HeardOf()
 
   constructor(
     private readonly answers: SameAnswers<R>,
@@ -44,10 +44,10 @@ export class ClientView<R> {
     const answered = this.answers.at(index)
     if (answered === undefined || !this.same(answered, result))
       return `${who} is told ${JSON.stringify(result)} for entry ${index}, where the state machines answered ${JSON.stringify(answered)}`
-    const before = this.told.before(call)
+    const before = this.heardOf.before(call)
     if (effective <= before)
       return `${who} called at ${call} ms and took effect at entry ${effective}, though a client was told of entry ${before} before`
-    this.told.tell(end, effective)
+    this.heardOf.record(end, effective)
     return null
   }
 }

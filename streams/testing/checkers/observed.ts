@@ -8,7 +8,7 @@ import { type Recovery, recovers } from './recovers.js'
 import { WatchInOrder } from './watchInOrder.js'
 
 /**
- * I6: a server stops only if it is told to, or if its disk or its network fails.
+ * I6: a server stops only if it is asked to, or if its disk or its network fails.
  *
  * @example
  * merge(...servers.map((server) => seenOf<number, number>(server)))
@@ -114,14 +114,7 @@ export const watchesInOrder: SeenCheckOf = (record) => {
   }
 }
 
-/**
- * The options of `observed`.
- *
- * @example
- * // For a cluster without clients.
- * const unasked = <R>(options: ObservedOptions<R>): ObservedOptions<R> => ({ ...options, recovery: { servedMs: null } })
- * outside$.pipe(observed(unasked({}))).subscribe(({ message }) => alarm(message))
- */
+/** The options of `observed`. */
 export interface ObservedOptions<R> extends ToldTheTruthOptions<R> {
   readonly recovery?: Recovery
 }

@@ -6,13 +6,7 @@ import type { Inspection } from '../../raft/loop/run.js'
 import { Moved } from './moved.js'
 import { Window } from './window.js'
 
-/**
- * An entry that some server knew to be committed.
- *
- * @example
- * const { committed } = new ClusterRecord()
- * const last: Committed | undefined = committed.at(committed.last) // undefined: nothing is known to be committed yet
- */
+/** An entry that some server knew to be committed. */
 export interface Committed {
   readonly term: Term
   readonly entry: Entry
@@ -57,7 +51,7 @@ export class ServerRecord {
     this.ackedVote = vote
   }
 
-  /** A write is under way. */
+  /** A write is in flight. */
   write(seq: number, { currentTerm, votedFor }: Pick<Server, 'currentTerm' | 'votedFor'>): void {
     this.unacked.push({ seq, term: currentTerm, vote: votedFor })
   }
@@ -79,12 +73,7 @@ export interface Conflicting {
   readonly is: Term | null
 }
 
-/**
- * The latest configuration that some server knew to be committed, and its index.
- *
- * @example
- * const inForce = ({ configuration }: ClusterRecord): CommittedConfiguration | null => configuration
- */
+/** The latest configuration that some server knew to be committed, and its index. */
 export interface CommittedConfiguration {
   readonly index: number
   readonly configuration: Configuration

@@ -108,7 +108,7 @@ export const seenOf = <C, R>({ id, inspect$, stopped$ }: Pick<Raft<C, R>, 'id' |
   )
 
 /**
- * The state machine of server `id`. `tell` gets its answers too, before all others.
+ * The state machine of server `id`. `emit` gets its answers too, before all others.
  *
  * @example
  * const seen$ = new Subject<Seen<number>>()
@@ -117,6 +117,6 @@ export const seenOf = <C, R>({ id, inspect$, stopped$ }: Pick<Raft<C, R>, 'id' |
  * createRaft({ id: 'n1', network, storage, codec: json<number>(), stateMachine })
  */
 export const answering =
-  <C, R>(id: NodeId, machine: StateMachine<C, R>, tell: (seen: Seen<R>) => void): StateMachine<C, R> =>
+  <C, R>(id: NodeId, machine: StateMachine<C, R>, emit: (seen: Seen<R>) => void): StateMachine<C, R> =>
   (apply$, snapshot) =>
-    from(machine(apply$, snapshot)).pipe(tap(({ index, result }: Applied<R>) => tell({ _tag: 'Answered', id, index, result })))
+    from(machine(apply$, snapshot)).pipe(tap(({ index, result }: Applied<R>) => emit({ _tag: 'Answered', id, index, result })))

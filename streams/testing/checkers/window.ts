@@ -26,16 +26,16 @@ export class Window<T> {
   set(index: number, value: T): void {
     const { values } = this
     if (values.length === 0) this.first = index
-    const place = index - this.first
-    if (place < 0) {
+    const offset = index - this.first
+    if (offset < 0) {
       if (this.last - index >= this.kept) return
-      this.values = [value, ...Array.from({ length: -place - 1 }, () => undefined), ...values]
+      this.values = [value, ...Array.from({ length: -offset - 1 }, () => undefined), ...values]
       this.first = index
       return
     }
     // A skipped index has no known value.
-    while (values.length < place) values.push(undefined)
-    values[place] = value
+    while (values.length < offset) values.push(undefined)
+    values[offset] = value
     if (values.length >= 2 * this.kept) {
       this.values = values.slice(values.length - this.kept)
       this.first += values.length - this.kept

@@ -6,7 +6,7 @@ import { snapshotBytes } from './values.js'
 
 const commandBytes = 300_000
 
-/** A small message with a number that tells it from others. */
+/** A small message with a number that distinguishes it from others. */
 export const numbered = (from: NodeId, to: NodeId, re: number): Message => ({
   _tag: 'RequestVoteReply',
   from,

@@ -53,8 +53,8 @@ const checks = {
  * import { it } from 'node:test'
  *
  * const reliable = { keepsOrder: true, deliversAll: true, deliversOnce: true }
- * const tells = { tellsUnreachable: true, tellsIncarnations: true, provesSenders: false }
- * networkConformance(it, { make: () => memoryNetwork(), ...reliable, ...tells })
+ * const reports = { tellsUnreachable: true, tellsIncarnations: true, provesSenders: false }
+ * networkConformance(it, { make: () => memoryNetwork(), ...reliable, ...reports })
  */
 export const networkConformance = (it: TestIt, options: NetworkConformance): void => {
   const promises = withDefaults({ limitMs: 4_000 }, options)

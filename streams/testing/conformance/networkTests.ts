@@ -36,11 +36,11 @@ export const everyNetwork: NetworkTests = {
   },
   'it delivers nothing within the call that sent it': async (use) => {
     const [n1, n2] = await use.connected('n1', 'n2')
-    const told = (): number => n1.events.length + n2.events.length
+    const eventCount = (): number => n1.events.length + n2.events.length
     for (const to of [n2.id, absent]) {
-      const before = told()
+      const before = eventCount()
       n1.send(to, 1)
-      same(told(), before, 'the number of events after a call that sent a message')
+      same(eventCount(), before, 'the number of events after a call that sent a message')
     }
   },
   'a server that leaves is let go, and it is heard again when it comes back': async (use) => {
@@ -55,7 +55,7 @@ export const everyNetwork: NetworkTests = {
 
 const count = 1_000
 
-/** Two servers send each other many messages at once. Tells the numbers that arrived, one list for each direction. */
+/** Two servers send each other many messages at once. Returns the numbers that arrived, one list for each direction. */
 const exchange = async (use: NetworkUse): Promise<ReadonlyArray<ReadonlyArray<number>>> => {
   const [n1, n2] = await use.connected('n1', 'n2')
   await use.silence()
@@ -98,18 +98,18 @@ export const delivery = (delivers: boolean): NetworkTests =>
 export const once = (single: boolean): NetworkTests =>
   shown(single, 'no message arrives twice', 'messages arrive twice, as declared', 'deliversOnce', isSingle)
 
-export const unreachable = (tells: boolean): NetworkTests =>
-  tells
+export const unreachable = (isReported: boolean): NetworkTests =>
+  isReported
     ? {
         'a message to a server that is not there, or has left, is told as Unreachable': async (use) => {
           const [n1, n2] = await use.connected('n1', 'n2')
           await use.until(
-            () => n1.isTold('Unreachable', absent),
+            () => n1.wasNotified('Unreachable', absent),
             () => n1.send(absent, 1),
           )
           n2.leave()
           await use.until(
-            () => n1.isTold('Unreachable', n2.id),
+            () => n1.wasNotified('Unreachable', n2.id),
             () => n1.send(n2.id, 1),
           )
         },
@@ -119,15 +119,17 @@ export const unreachable = (tells: boolean): NetworkTests =>
           const [n1] = await use.connected('n1', 'n2')
           n1.send(absent, 1)
           await use.silence()
-          holds(!n1.isTold('Unreachable', absent), 'it told Unreachable: declare `tellsUnreachable`')
+          holds(!n1.wasNotified('Unreachable', absent), 'it told Unreachable: declare `tellsUnreachable`')
         },
       }
 
-export const incarnations = (tells: boolean): NetworkTests => ({
-  [tells ? 'it tells the data directory of each sender' : 'it does not tell the data directory of a sender, as declared']: async (use) => {
+export const incarnations = (isReported: boolean): NetworkTests => ({
+  [isReported ? 'it tells the data directory of each sender' : 'it does not tell the data directory of a sender, as declared']: async (
+    use,
+  ) => {
     const [n1, n2] = await use.connected('n1', 'n2')
     const { incarnation } = await passed(use, everyMessage(n1.id, n2.id)[0]!, n1, n2)
-    same(incarnation ?? null, tells ? n1.incarnation : null, 'the incarnation of a received message')
+    same(incarnation ?? null, isReported ? n1.incarnation : null, 'the incarnation of a received message')
   },
 })
 

@@ -41,12 +41,12 @@ const configuration = ((named: Configuration): Configuration => ({
 const probe = 0
 const msBetweenTries = 5
 
-/** A server that has joined. It keeps what it was told. */
+/** A server that has joined. It keeps the messages and events that it got. */
 export class Joined {
   readonly message$ = new Subject<Message>()
   readonly events: NetworkEvent[] = []
   readonly incarnation: Incarnation
-  private readonly life: Subscription
+  private readonly lifetime: Subscription
   private failure: { readonly error: unknown } | null = null
 
   constructor(
@@ -55,7 +55,7 @@ export class Joined {
   ) {
     this.incarnation = incarnationOf(id)
     const event$ = trial.join(id, this.incarnation)(this.message$, { incarnation: this.incarnation, configuration$: of(configuration) })
-    this.life = from(event$).subscribe({
+    this.lifetime = from(event$).subscribe({
       next: (event) => this.events.push(event),
       error: (error: unknown) => (this.failure = { error }),
     })
@@ -66,7 +66,7 @@ export class Joined {
   }
 
   leave(): void {
-    this.life.unsubscribe()
+    this.lifetime.unsubscribe()
   }
 
   /** What arrived, without the probes. */
@@ -83,7 +83,7 @@ export class Joined {
     return this.heard.some(({ message }) => message.from === sender && isProbe(message))
   }
 
-  isTold(tag: 'Unreachable', peer: NodeId): boolean {
+  wasNotified(tag: 'Unreachable', peer: NodeId): boolean {
     return this.events.some((event) => event._tag === tag && event.peer === peer)
   }
 

@@ -32,7 +32,7 @@ const looked = async <C>(state: OpenStateMachine<C>, look: C): Promise<unknown> 
 }
 
 /** What the state shows after none of the commands, after the first one, and so on. */
-const storyOf = async <C>({ make, commands, look }: StateMachineSubject<C>): Promise<ReadonlyArray<unknown>> => {
+const statesOf = async <C>({ make, commands, look }: StateMachineSubject<C>): Promise<ReadonlyArray<unknown>> => {
   const seen: unknown[] = []
   for (let count = 0; count <= commands.length; count++) {
     const trial = await make()
@@ -49,9 +49,9 @@ const storyOf = async <C>({ make, commands, look }: StateMachineSubject<C>): Pro
 }
 
 /** The number of commands that a state includes. It must show just these. */
-const countIn = async <C>({ look }: StateMachineSubject<C>, state: OpenStateMachine<C>, story: ReadonlyArray<unknown>, when: string) => {
+const countIn = async <C>({ look }: StateMachineSubject<C>, state: OpenStateMachine<C>, states: ReadonlyArray<unknown>, when: string) => {
   const count = (state.applied()?.index ?? 0) / 2
-  same(await looked(state, look), story[count], `the state ${when}, with ${count} commands,`)
+  same(await looked(state, look), states[count], `the state ${when}, with ${count} commands,`)
   return count
 }
 
@@ -99,7 +99,7 @@ export const everyStateMachine: Readonly<Record<string, Test>> = {
     }),
 
   'what was synced is there when it is opened again, and the state is that of some command': async (subject) => {
-    const story = await storyOf(subject)
+    const states = await statesOf(subject)
     for (const [i, command] of subject.commands.entries()) {
       await using(subject.machine, async (state) => {
         await apply(state, [command], i)
@@ -109,11 +109,11 @@ export const everyStateMachine: Readonly<Record<string, Test>> = {
         same((state.applied()?.index ?? 0) / 2, i + 1, 'the number of commands found')
       })
     }
-    await using(subject.machine, (state) => countIn(subject, state, story, 'when it is opened again'))
+    await using(subject.machine, (state) => countIn(subject, state, states, 'when it is opened again'))
   },
 
   'its pieces hold the state at one moment, and it goes on meanwhile': async (subject) => {
-    const story = await storyOf(subject)
+    const states = await statesOf(subject)
     const { make, machine, commands } = subject
     const pieces = await using(machine, async (state) => {
       await apply(state, commands.slice(0, 1))
@@ -129,13 +129,13 @@ export const everyStateMachine: Readonly<Record<string, Test>> = {
       await apply(state, commands.slice(0, 2))
       await done(state.replace(given(pieces)))
     })
-    const count = await using(other.machine, (state) => countIn(subject, state, story, 'that was read'))
+    const count = await using(other.machine, (state) => countIn(subject, state, states, 'that was read'))
     same(count, 1, 'the number of commands in the state that was read')
     if (other.end !== undefined) await done(other.end())
   },
 
   'pieces that end with an error change nothing': async (subject) => {
-    const story = await storyOf(subject)
+    const states = await statesOf(subject)
     const { machine, commands } = subject
     await using(machine, async (state) => {
       await apply(state, commands.slice(0, 1))
@@ -145,14 +145,14 @@ export const everyStateMachine: Readonly<Record<string, Test>> = {
       const broken = given([half], new Error('the leader is gone'))
       holds((await failure(() => state.replace(broken))) !== null, '`replace` must fail when its pieces do')
     })
-    const count = await using(machine, (state) => countIn(subject, state, story, 'after a replacement that failed'))
+    const count = await using(machine, (state) => countIn(subject, state, states, 'after a replacement that failed'))
     same(count, commands.length, 'the number of commands after a replacement that failed')
   },
 
   'if the trial has `atEachWrite`: a crash at any write leaves the state of some command, with all that was synced': async (subject) => {
     const { machine, commands, atEachWrite } = subject
     if (atEachWrite === undefined) return
-    const story = await storyOf(subject)
+    const states = await statesOf(subject)
     let least = 0
     const copies: { readonly copy: (typeof subject)['machine']; readonly least: number }[] = []
     await using(machine, async (state) => {
@@ -170,7 +170,7 @@ export const everyStateMachine: Readonly<Record<string, Test>> = {
     })
     holds(copies.length > commands.length, '`atEachWrite` must tell each write')
     for (const { copy, least } of copies) {
-      const count = await using(copy, (state) => countIn(subject, state, story, 'after a crash'))
+      const count = await using(copy, (state) => countIn(subject, state, states, 'after a crash'))
       holds(count >= least, `after a crash the state has ${count} commands, and ${least} were synced`)
     }
   },

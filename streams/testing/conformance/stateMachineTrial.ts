@@ -10,7 +10,7 @@ import type { DurableStateMachine } from '../../raft/stateMachine/durableStateMa
  *
  * const trial = (machine: DurableStateMachine<string>, folder: string): StateMachineTrial<string> => ({
  *   machine,
- *   atEachWrite: () => () => undefined, // nothing tells of its writes
+ *   atEachWrite: () => () => undefined, // nothing reports its writes
  *   end: () => rm(folder, { recursive: true }),
  * })
  */
@@ -25,13 +25,7 @@ export interface StateMachineTrial<C> {
   readonly end?: () => ObservableInput<unknown>
 }
 
-/**
- * How a test gets a state machine, and commands for it.
- *
- * @example
- * const suite = (make: () => StateMachineTrial<string>): StateMachineConformance<string> =>
- *   ({ make, commands: ['a', 'b', 'c'], look: '?', limitMs: 60_000 })
- */
+/** How a test gets a state machine, and commands for it. */
 export interface StateMachineConformance<C> {
   /** Makes a new state machine for each test. It has no state. */
   readonly make: () => StateMachineTrial<C> | Promise<StateMachineTrial<C>>

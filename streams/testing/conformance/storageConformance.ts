@@ -32,7 +32,7 @@ type Made<Trial> = () => Trial | Promise<Trial>
 export interface StorageConformance {
   /** Makes a new storage for each test. */
   readonly make: Made<StorageTrial>
-  /** It has a name as data directories have, and tells its runs. */
+  /** It has a name as data directories have, and reports its runs. */
   readonly hasIncarnation: boolean
   /** An acknowledged write survives a power loss. False: it survives only the end of the server. */
   readonly survivesPowerLoss: boolean

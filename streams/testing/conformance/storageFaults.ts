@@ -1,6 +1,6 @@
 import { perform } from './use.js'
 import { partsOf } from './writeHistory.js'
-import { storyOf } from './storageTests.js'
+import { writeHistoryOf } from './storageTests.js'
 import { errorOf, isState, type StorageTrial, type StorageUse } from './storageTrial.js'
 import { holds, same } from './testIt.js'
 
@@ -21,34 +21,22 @@ export interface PowerTrial extends StorageTrial {
   readonly losePower: () => void | Promise<void>
 }
 
-/**
- * A storage whose writes can fail.
- *
- * @example
- * const storage = memoryStorage(['n1'], { failAtWrite: 2 })
- * const trial = (): FailureTrial => ({ storage, failNextWrite: () => undefined })
- */
+/** A storage whose writes can fail. */
 export interface FailureTrial extends StorageTrial {
   /** Called once, after the first write. The second one must fail. */
   readonly failNextWrite: () => void
 }
 
-/**
- * A storage whose data can be damaged.
- *
- * @example
- * const stored = new Uint8Array(1_000)
- * const trial = (): DamageTrial => ({ storage, damage: () => void (stored[100]! ^= 1) })
- */
+/** A storage whose data can be damaged. */
 export interface DamageTrial extends StorageTrial {
   /** Changes a bit of an acknowledged entry that is not the last one. The storage was closed before. */
   readonly damage: () => void | Promise<void>
 }
 
-/** Loses the power after each write. Tells after how many writes something was missing. */
+/** Loses the power after each write. Reports after how many writes something was missing. */
 const missingAfterPowerLoss = async (use: StorageUse<PowerTrial>): Promise<number> => {
   let missing = 0
-  for (const { batch, after } of await storyOf(use)) {
+  for (const { batch, after } of await writeHistoryOf(use)) {
     if (missing > 0) break
     await perform(await use.open(), batch)
     use.abandon()
@@ -66,7 +54,7 @@ export const doesNotSurvivePowerLoss = async (use: StorageUse<PowerTrial>): Prom
   holds((await missingAfterPowerLoss(use)) > 0, 'every acknowledged write survived a power loss: declare `survivesPowerLoss`')
 
 export const stopsAfterFailure = async (use: StorageUse<FailureTrial>): Promise<void> => {
-  const [first, second, third] = await storyOf(use)
+  const [first, second, third] = await writeHistoryOf(use)
   const open = await use.open()
   await perform(open, first!.batch)
   use.trial.failNextWrite()
@@ -86,9 +74,9 @@ export const stopsAfterFailure = async (use: StorageUse<FailureTrial>): Promise<
 }
 
 export const findsDamage = async (use: StorageUse<DamageTrial>): Promise<void> => {
-  const story = await storyOf(use)
+  const history = await writeHistoryOf(use)
   const open = await use.open()
-  for (const { batch } of story.slice(0, 3)) await perform(open, batch)
+  for (const { batch } of history.slice(0, 3)) await perform(open, batch)
   await use.close()
   await use.trial.damage()
   same((await use.refusal())?._tag, 'Corrupt', 'the error of opening a damaged storage')

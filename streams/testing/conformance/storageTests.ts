@@ -2,7 +2,7 @@ import { from } from 'rxjs'
 import { type Incarnation, nodeId, snapshotRef } from '../../../src/raft/ids.js'
 import type { LastRun, Run } from '../../../src/raft/state/runs.js'
 import type { OpenStorage } from '../../raft/storage/storage.js'
-import { type Chapter, partsOf, storyAfter } from './writeHistory.js'
+import { type WriteStep, partsOf, writeHistoryAfter } from './writeHistory.js'
 import { isState, type StorageUse } from './storageTrial.js'
 import { holds, same, sameBytes } from './testIt.js'
 import { bytesOf, done, perform, store } from './use.js'
@@ -15,14 +15,14 @@ export type StorageTests = Readonly<Record<string, (use: StorageUse) => Promise<
 /** A piece of a snapshot may wait in memory for the next one. It then does not count in `sizeBytes`. */
 const heldBackBytes = 65_536
 
-export const storyOf = async (use: StorageUse): Promise<ReadonlyArray<Chapter>> => {
-  const story = storyAfter((await use.open()).recovered)
+export const writeHistoryOf = async (use: StorageUse): Promise<ReadonlyArray<WriteStep>> => {
+  const history = writeHistoryAfter((await use.open()).recovered)
   await use.close()
-  return story
+  return history
 }
 
-const snapshotOf = (use: StorageUse, story: ReadonlyArray<Chapter>, ref: number, size: number) => ({
-  ...story[3]!.batch[0]!.write.snapshot!,
+const snapshotOf = (use: StorageUse, history: ReadonlyArray<WriteStep>, ref: number, size: number) => ({
+  ...history[3]!.batch[0]!.write.snapshot!,
   ref: snapshotRef(ref),
   size,
 })
@@ -38,31 +38,31 @@ const writes: StorageTests = {
     }
   },
   'what was written is found after it was closed': async (use) => {
-    await use.live(await storyOf(use), () => use.close(), 'closed')
+    await use.writeEach(await writeHistoryOf(use), () => use.close(), 'closed')
   },
   'what was written is found after a crash of the server': async (use) => {
-    await use.live(await storyOf(use), () => use.abandon(), 'abandoned')
+    await use.writeEach(await writeHistoryOf(use), () => use.abandon(), 'abandoned')
   },
   'what was written in one life is found, and so is what follows it': async (use) => {
-    const story = await storyOf(use)
+    const history = await writeHistoryOf(use)
     const middle = 6
     const first = await use.open()
-    for (const { batch } of story.slice(0, middle)) await perform(first, batch)
+    for (const { batch } of history.slice(0, middle)) await perform(first, batch)
     await use.close()
-    const second = await use.find(story[middle - 1]!.after, 'in the middle')
-    for (const { batch } of story.slice(middle)) await perform(second, batch)
+    const second = await use.find(history[middle - 1]!.after, 'in the middle')
+    for (const { batch } of history.slice(middle)) await perform(second, batch)
     await use.close()
-    await use.find(story.at(-1)!.after, 'at the end')
+    await use.find(history.at(-1)!.after, 'at the end')
   },
   'a write that a crash interrupts is there, or a part of it that is a legal state; its end is not told': async (use) => {
-    const story = await storyOf(use)
+    const history = await writeHistoryOf(use)
     let before = (await use.open()).recovered
     await use.close()
-    for (const { batch, after } of story.slice(0, 3)) {
+    for (const { batch, after } of history.slice(0, 3)) {
       const open = await use.open()
       let isAbandoned = false
-      let toldLate = false
-      from(open.write(batch)).subscribe({ complete: () => (toldLate = isAbandoned) })
+      let emittedLate = false
+      from(open.write(batch)).subscribe({ complete: () => (emittedLate = isAbandoned) })
       use.abandon()
       isAbandoned = true
       const { recovered } = await use.open()
@@ -70,7 +70,7 @@ const writes: StorageTests = {
         partsOf(before, batch).some((part) => isState(recovered, part)),
         `an interrupted write left a state that no part of it gives: ${JSON.stringify(plain(recovered)).slice(0, 400)}`,
       )
-      holds(!toldLate, 'the end of a write was told after the storage was abandoned')
+      holds(!emittedLate, 'the end of a write was told after the storage was abandoned')
       await use.close()
       // The next batch needs all of this one.
       if (!isState(recovered, after)) return
@@ -78,7 +78,7 @@ const writes: StorageTests = {
     }
   },
   'one server at a time has it open; a second one gets `Locked`, and the first one goes on': async (use) => {
-    const [{ batch, after }] = (await storyOf(use)) as [Chapter]
+    const [{ batch, after }] = (await writeHistoryOf(use)) as [WriteStep]
     const open = await use.open()
     same((await use.refusal())?._tag, 'Locked', 'the error of a second opening')
     await perform(open, batch)
@@ -88,13 +88,13 @@ const writes: StorageTests = {
 }
 
 const snapshots: StorageTests = {
-  'a snapshot is read in any range, also while a write is under way': async (use) => {
-    const story = await storyOf(use)
+  'a snapshot is read in any range, also while a write is in flight': async (use) => {
+    const history = await writeHistoryOf(use)
     const open = await use.open()
     const sizes = [0, 1, heldBackBytes, 3 * heldBackBytes + 5]
     for (const [i, size] of sizes.entries()) {
       const write = done(open.write([persist({ firstIndex: i + 1, entries: [command(1, 'beside it')] })]))
-      await store(open, snapshotOf(use, story, i + 1, size), 50_000)
+      await store(open, snapshotOf(use, history, i + 1, size), 50_000)
       for (const offset of [0, 1, heldBackBytes - 1, heldBackBytes, size].filter((offset) => offset <= size))
         for (const most of [1, 70_000, size + 1])
           sameBytes(
@@ -107,10 +107,10 @@ const snapshots: StorageTests = {
     same(open.recovered.log.lastIndex, 0, 'the recovered log of a storage that is written to') // It is a value.
   },
   'a snapshot stays until it is discarded, also when the log points to the next one': async (use) => {
-    const story = await storyOf(use)
+    const history = await writeHistoryOf(use)
     const open = await use.open()
-    for (const { batch } of story.slice(0, 4)) await perform(open, batch)
-    const next = story[5]!.batch[0]!.write.snapshot!
+    for (const { batch } of history.slice(0, 4)) await perform(open, batch)
+    const next = history[5]!.batch[0]!.write.snapshot!
     await store(open, next)
     await done(open.write([persist({ snapshot: next, firstIndex: 8 })]))
     sameBytes(await bytesOf(open, 1, 10), snapshotBytes(1, 10), 'a replaced snapshot')
@@ -118,13 +118,13 @@ const snapshots: StorageTests = {
     sameBytes(await bytesOf(open, next.ref, 10), new Uint8Array(0), 'the snapshot that was not discarded')
   },
   'an incomplete snapshot, and one that no write points to, are gone when it is opened again': async (use) => {
-    const story = await storyOf(use)
+    const history = await writeHistoryOf(use)
     const before = (await use.open()).sizeBytes()
     await use.close()
     const size = 4 * heldBackBytes
     for (const complete of [true, false]) {
       const open = await use.open()
-      const pieces = piecesOf(snapshotOf(use, story, 1, size), size / 2)
+      const pieces = piecesOf(snapshotOf(use, history, 1, size), size / 2)
       for (const piece of complete ? pieces : pieces.slice(0, 1)) await done(open.snapshots.store(piece))
       const least = before + (complete ? size : size / 2 - heldBackBytes)
       holds(open.sizeBytes() >= least, `the storage occupies ${open.sizeBytes()} bytes, and must count at least ${least}`)
@@ -134,13 +134,13 @@ const snapshots: StorageTests = {
       await use.close()
     }
     const open = await use.open()
-    await store(open, snapshotOf(use, story, 1, 10)) // Its ref is free again.
+    await store(open, snapshotOf(use, history, 1, 10)) // Its ref is free again.
     sameBytes(await bytesOf(open, 1, 20), snapshotBytes(1, 10), 'a new snapshot under a ref that was used before')
   },
   'a discarded snapshot gives its room back': async (use) => {
-    const story = await storyOf(use)
+    const history = await writeHistoryOf(use)
     const open = await use.open()
-    await store(open, snapshotOf(use, story, 1, 4 * heldBackBytes), 100_000)
+    await store(open, snapshotOf(use, history, 1, 4 * heldBackBytes), 100_000)
     const full = open.sizeBytes()
     await done(open.snapshots.discard([snapshotRef(1), snapshotRef(2)]))
     same(full - open.sizeBytes() >= 4 * heldBackBytes, true, 'that the room is free')
@@ -159,7 +159,7 @@ export const incarnations = (has: boolean): StorageTests =>
   has
     ? {
         'it has an incarnation that stays, and each opening is a new run that counts its writes': async (use) => {
-          const [first, second] = await storyOf(use)
+          const [first, second] = await writeHistoryOf(use)
           const open = await use.open()
           const { incarnation } = open.recovered
           same(/^[0-9a-f]{32}$/.test(incarnation ?? ''), true, 'that `incarnation` has 32 hexadecimal digits')

@@ -7,7 +7,7 @@ import type { VirtualScheduler } from '../../base/time/heapScheduler.js'
 import { holds, same, sameBytes } from './testIt.js'
 import { bytesOf, done, type Opened, opened, perform } from './use.js'
 import { snapshotBytes } from './values.js'
-import type { Chapter } from './writeHistory.js'
+import type { WriteStep } from './writeHistory.js'
 
 /**
  * A new storage for one test of `storageConformance`.
@@ -68,9 +68,9 @@ export class StorageUse<Trial extends StorageTrial = StorageTrial> {
     return open
   }
 
-  /** Writes each chapter in a life of its own, which `end` ends. Then the storage must hold it. */
-  async live(story: ReadonlyArray<Chapter>, end: () => unknown, how: string): Promise<void> {
-    for (const [i, { batch, after }] of story.entries()) {
+  /** Writes each batch in a run of its own, which `end` ends. Then the storage must hold it. */
+  async writeEach(history: ReadonlyArray<WriteStep>, end: () => unknown, how: string): Promise<void> {
+    for (const [i, { batch, after }] of history.entries()) {
       await perform(await this.open(), batch)
       await end()
       await this.find(after, `after batch ${i + 1}, ${how}`)

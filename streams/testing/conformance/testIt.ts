@@ -2,13 +2,7 @@ import { firstValueFrom, from, map, race, timer } from 'rxjs'
 import { realClock } from '../../base/time/clock.js'
 import type { VirtualScheduler } from '../../base/time/heapScheduler.js'
 
-/**
- * The `it` of a test framework. Those of jest, vitest and `node:test` fit.
- *
- * @example
- * const sentences: string[] = []
- * const list: TestIt = (sentence) => sentences.push(sentence)
- */
+/** The `it` of a test framework. Those of jest, vitest and `node:test` fit. */
 export type TestIt = (sentence: string, test: () => Promise<void>) => unknown
 
 /** Throws with `sentence` if `condition` is false. */
@@ -55,7 +49,7 @@ export const inTime = async (test: () => Promise<void>, limitMs: number, schedul
   const running = test().finally(() => {
     ended = true
   })
-  running.catch(() => undefined) // It is told below.
+  running.catch(() => undefined) // It is reported below.
   await turn()
   while (!ended) {
     if (scheduler.now() >= endMs) throw late

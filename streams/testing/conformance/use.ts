@@ -16,9 +16,9 @@ export interface Opened<Open> {
 
 export const opened = <Open = OpenStorage>(storage: { open(): ObservableInput<Open> }): Promise<Opened<Open>> =>
   new Promise((resolve, reject) => {
-    const life = new Subscription()
-    const abandon = (): void => life.unsubscribe()
-    life.add(from(storage.open()).subscribe({ next: (open) => resolve({ open, abandon }), error: reject }))
+    const lifetime = new Subscription()
+    const abandon = (): void => lifetime.unsubscribe()
+    lifetime.add(from(storage.open()).subscribe({ next: (open) => resolve({ open, abandon }), error: reject }))
   })
 
 /** Stores it in pieces, one after another, as `streams/raft/storage/snapshotStore.ts` does. */

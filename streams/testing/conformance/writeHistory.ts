@@ -10,7 +10,7 @@ import { command, hardState, persist } from './values.js'
 type Batch = ReadonlyArray<Persist>
 
 /** A batch, and the state that a storage then holds. */
-export interface Chapter {
+export interface WriteStep {
   readonly batch: Batch
   readonly after: Recovered
 }
@@ -59,8 +59,8 @@ const large = (): Uint8Array => Uint8Array.from({ length: largeBytes }, (_, i) =
 
 const written = (state: Recovered, batch: Batch): Recovered => batch.map(({ write }) => write).reduce(afterWrite, state)
 
-/** A life of a server on a new storage, in which `recovered` was found. */
-export const storyAfter = (recovered: Recovered): ReadonlyArray<Chapter> => {
+/** The writes of a server on a new storage, in which `recovered` was found. */
+export const writeHistoryAfter = (recovered: Recovered): ReadonlyArray<WriteStep> => {
   let after = recovered
   return batchesAfter(recovered).map((batch) => {
     after = written(after, batch)
@@ -70,7 +70,7 @@ export const storyAfter = (recovered: Recovered): ReadonlyArray<Chapter> => {
 
 /**
  * The states that may be found if `batch` came after `before` and was not acknowledged. Each prefix of its records is
- * one. Term and vote may also be there without the rest, because a storage may have a place of their own for them.
+ * one. Term and vote may also be there without the rest, because a storage may keep them separately.
  */
 export const partsOf = (before: Recovered, batch: Batch): ReadonlyArray<Recovered> => {
   let state = before

@@ -12,8 +12,8 @@ import { shrink } from './shrink.js'
  * The verdict on a history. `Legal` and `Illegal` are exact; `Unknown` says which limit ended the search.
  *
  * @example
- * const told = (verdict: Verdict<KeyValueInput, KeyValueOutput>): string => (verdict._tag === 'Illegal' ? verdict.text : verdict._tag)
- * told(checkLinearizability([], keyValueModel)) // 'Legal'
+ * const describe = (verdict: Verdict<KeyValueInput, KeyValueOutput>): string => (verdict._tag === 'Illegal' ? verdict.text : verdict._tag)
+ * describe(checkLinearizability([], keyValueModel)) // 'Legal'
  */
 export type Verdict<Input, Output> =
   | {

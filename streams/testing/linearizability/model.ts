@@ -27,7 +27,7 @@ export interface Model<State, Input, Output> {
    */
   readonly step: (state: State, input: Input, output: Output | undefined) => ReadonlyArray<State>
   /**
-   * The key that tells states apart. Default: the state itself, which must then be a string, a number, null or the
+   * The key that distinguishes states. Default: the state itself, which must then be a string, a number, null or the
    * like.
    */
   readonly keyOf?: (state: State) => unknown

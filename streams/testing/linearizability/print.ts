@@ -5,7 +5,7 @@ const maxBars = 24
 
 /**
  * A line for each operation: the client, its times and the operation. If there are not too many, a bar shows when it
- * was under way.
+ * was in progress.
  */
 export const printHistory = <State, Input, Output>(
   history: ReadonlyArray<Operation<Input, Output>>,

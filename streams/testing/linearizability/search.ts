@@ -27,7 +27,7 @@ export interface SearchOutcome {
 }
 
 /** An operation in the order so far. */
-interface Placed<State> {
+interface Linearized<State> {
   readonly operation: number
   /** The state before it, and the states that it may lead to. */
   readonly before: number
@@ -62,7 +62,7 @@ class OrderSearch<State, Input, Output> {
   /** By the number of an answered operation. */
   private readonly onlyReads: ReadonlyArray<boolean>
   private readonly seen = new Seen()
-  private readonly path: Placed<State>[] = []
+  private readonly path: Linearized<State>[] = []
   private state: number
   /** The operation that is tried next, or -1: then the search goes back. */
   private candidate = -1

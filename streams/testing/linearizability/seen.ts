@@ -7,8 +7,8 @@ import type { Bits } from './bits.js'
  */
 export class Seen {
   size = 0
-  /** The start of each in `memory`, plus 1; 0 for a free place. At most half of the places are taken. */
-  private places = new Int32Array(1 << 8)
+  /** The start of each in `memory`, plus 1; 0 for a free slot. At most half of the slots are taken. */
+  private slots = new Int32Array(1 << 8)
   private memory = new Int32Array(1 << 10)
   private used = 0
 
@@ -18,25 +18,25 @@ export class Seen {
     this.reserve(1 + done.width + pendingDone.width)
     this.memory[start] = state
     const end = pendingDone.write(this.memory, done.write(this.memory, start + 1))
-    const place = this.placeOf(start, end)
-    if (this.places[place] !== 0) return false
-    this.places[place] = start + 1
+    const slot = this.slotOf(start, end)
+    if (this.slots[slot] !== 0) return false
+    this.slots[slot] = start + 1
     this.used = end
-    if (++this.size * 2 > this.places.length) this.rehash(end)
+    if (++this.size * 2 > this.slots.length) this.rehash(end)
     return true
   }
 
   /**
-   * The place of the configuration from `start` to `end`, or the free place for it. A configuration contains its own
+   * The slot of the configuration from `start` to `end`, or the free slot for it. A configuration contains its own
    * length.
    */
-  private placeOf(start: number, end: number): number {
+  private slotOf(start: number, end: number): number {
     let hash = 0x9e37_79b9
     for (let i = start; i < end; i++) hash = mix(hash ^ this.memory[i]!)
-    const mask = this.places.length - 1
-    let place = hash & mask
-    while (this.places[place] !== 0 && !this.isSame(this.places[place]! - 1, start, end)) place = (place + 1) & mask
-    return place
+    const mask = this.slots.length - 1
+    let slot = hash & mask
+    while (this.slots[slot] !== 0 && !this.isSame(this.slots[slot]! - 1, start, end)) slot = (slot + 1) & mask
+    return slot
   }
 
   private isSame(other: number, start: number, end: number): boolean {
@@ -52,10 +52,10 @@ export class Seen {
   }
 
   private rehash(end: number): void {
-    const starts = this.places.filter((place) => place !== 0).sort()
-    this.places = new Int32Array(2 * this.places.length)
+    const starts = this.slots.filter((slot) => slot !== 0).sort()
+    this.slots = new Int32Array(2 * this.slots.length)
     starts.forEach((start, i) => {
-      this.places[this.placeOf(start - 1, (starts[i + 1] ?? end + 1) - 1)] = start
+      this.slots[this.slotOf(start - 1, (starts[i + 1] ?? end + 1) - 1)] = start
     })
   }
 }

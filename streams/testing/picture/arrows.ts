@@ -1,4 +1,4 @@
-import type { Places } from './layout.js'
+import type { Layout } from './layout.js'
 import type { Arrow } from './scene.js'
 import { kinds } from './style.js'
 import { rounded } from './svg.js'
@@ -10,10 +10,10 @@ const lostAfter = 0.45
  * Messages as lines between two bands: solid if they arrive, dashed up to a cross if they are lost. All lines of a kind
  * are one path. The kinds that matter most come last, on top.
  */
-export const drawArrows = (arrows: ReadonlyArray<Arrow>, places: Places, half: number): ReadonlyArray<string> =>
+export const drawArrows = (arrows: ReadonlyArray<Arrow>, layout: Layout, half: number): ReadonlyArray<string> =>
   ['beat', 'no', 'read', 'vote', 'entry'].flatMap((name) => {
     const { signs } = kinds.find((kind) => kind.name === name)!
-    const lines = arrows.filter(({ sign }) => signs.includes(sign)).map((arrow) => lineOf(arrow, places, half))
+    const lines = arrows.filter(({ sign }) => signs.includes(sign)).map((arrow) => lineOf(arrow, layout, half))
     return [
       path(
         `${name} lost`,
@@ -35,7 +35,7 @@ const path = (name: string, parts: ReadonlyArray<string>): ReadonlyArray<string>
   return d === '' ? [] : [`<path class="${name}" d="${d}"/>`]
 }
 
-const lineOf = ({ from, to, fromMs, toMs }: Arrow, { x, lane }: Places, half: number) => {
+const lineOf = ({ from, to, fromMs, toMs }: Arrow, { x, lane }: Layout, half: number) => {
   const down = lane(to) > lane(from) ? 1 : -1
   const [x1, y1] = [x(fromMs), rounded(lane(from) + down * half)]
   const [x2, y2] = [x(toMs ?? fromMs + 1), lane(to) - down * half]

@@ -3,7 +3,7 @@ import type { Ruler } from '../scenario/row.js'
 import type { Cut } from '../scenario/setup.js'
 import { drawArrows } from './arrows.js'
 import { drawLogs, logMargins, type Logs } from './logs.js'
-import { type Places, placesFor, width } from './layout.js'
+import { type Layout, layoutFor, width } from './layout.js'
 import { type Band, type Mark, type Scene, sceneOf, type Shown, type Wait } from './scene.js'
 import { kinds, style } from './style.js'
 import { escaped, rounded, text } from './svg.js'
@@ -28,9 +28,9 @@ const half = 10
 
 /** Draws a run as SVG: a lane for each server, with its roles, terms, timers, writes and commands, and the messages. */
 export const draw = ({ title, description, ids, happenings, ruler, beginsAtMs = 0, cuts, logs = [] }: Drawing): string => {
-  const places = placesFor(ids, ruler, logMargins(logs))
+  const layout = layoutFor(ids, ruler, logMargins(logs))
   const scene = sceneOf(ids, happenings, ruler.lengthMs)
-  const height = places.bottom + 62
+  const height = layout.bottom + 62
   return [
     `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width} ${height}" width="${width}" height="${height}" role="img" aria-labelledby="title description">`,
     `<title id="title">${escaped(title)}</title>`,
@@ -38,25 +38,25 @@ export const draw = ({ title, description, ids, happenings, ruler, beginsAtMs = 
     `<style>\n${style}\n</style>`,
     `<rect class="paper" width="${width}" height="${height}" rx="8"/>`,
     text(16, 28, 'start', title, 'title'),
-    ...grid(places, ruler, beginsAtMs),
+    ...grid(layout, ruler, beginsAtMs),
     ...drawArrows(
-      scene.arrows.filter(({ fromMs }) => !places.isHidden(fromMs)),
-      places,
+      scene.arrows.filter(({ fromMs }) => !layout.isHidden(fromMs)),
+      layout,
       half,
     ),
-    ...drawLogs(logs, places),
-    ...cuts.flatMap((cut) => drawCut(cut, ids, places)),
-    ...ids.map((id) => text(16, places.lane(id) + 4, 'start', id, 'name')),
-    ...downTimes(ids, scene, places, places.x(ruler.lengthMs)),
-    ...drawTimers(scene.timers, places),
-    ...scene.bands.flatMap((band) => drawBand(band, scene.applied, places)),
-    ...scene.writes.flatMap((write) => drawWrite(write, places)),
-    ...places.gaps.map(
-      ({ x }) => `<rect class="paper" x="${x - 7}" y="${places.top - 8}" width="14" height="${places.bottom - places.top + 8}"/>`,
+    ...drawLogs(logs, layout),
+    ...cuts.flatMap((cut) => drawCut(cut, ids, layout)),
+    ...ids.map((id) => text(16, layout.lane(id) + 4, 'start', id, 'name')),
+    ...downTimes(ids, scene, layout, layout.x(ruler.lengthMs)),
+    ...drawTimers(scene.timers, layout),
+    ...scene.bands.flatMap((band) => drawBand(band, scene.applied, layout)),
+    ...scene.writes.flatMap((write) => drawWrite(write, layout)),
+    ...layout.gaps.map(
+      ({ x }) => `<rect class="paper" x="${x - 7}" y="${layout.top - 8}" width="14" height="${layout.bottom - layout.top + 8}"/>`,
     ),
-    ...scene.applied.flatMap((mark) => pill(mark, places.lane(mark.id), places)),
-    ...scene.asked.flatMap((mark) => call(mark, scene.answered, places, true)),
-    ...scene.answered.flatMap((mark) => call(mark, scene.asked, places, false)),
+    ...scene.applied.flatMap((mark) => pill(mark, layout.lane(mark.id), layout)),
+    ...scene.asked.flatMap((mark) => call(mark, scene.answered, layout, true)),
+    ...scene.answered.flatMap((mark) => call(mark, scene.asked, layout, false)),
     ...key(scene, cuts.length > 0, height - 16),
     `</svg>\n`,
   ].join('\n')
@@ -72,7 +72,7 @@ const lineEveryMs = (lengthMs: number): number => {
   return everyMs
 }
 
-const grid = ({ x, top, bottom, gaps, isHidden }: Places, { parts, lengthMs }: Ruler, beginsAtMs: number): ReadonlyArray<string> => {
+const grid = ({ x, top, bottom, gaps, isHidden }: Layout, { parts, lengthMs }: Ruler, beginsAtMs: number): ReadonlyArray<string> => {
   const everyMs = lineEveryMs(parts.reduce((sum, { ms, isWord }) => sum + (isWord ? 0 : ms), 0))
   const first = Math.ceil(beginsAtMs / everyMs) * everyMs - beginsAtMs
   return [
@@ -89,11 +89,11 @@ const grid = ({ x, top, bottom, gaps, isHidden }: Places, { parts, lengthMs }: R
 const roleWords = { Follower: 'follower', PreCandidate: 'pre-candidate', Candidate: 'candidate', Leader: 'leader' } as const
 
 /** A server in one role. Its words end before the first command that is drawn on it. */
-const drawBand = ({ id, fromMs, untilMs, role, term }: Band, applied: ReadonlyArray<Mark>, { x, lane }: Places): ReadonlyArray<string> => {
+const drawBand = ({ id, fromMs, untilMs, role, term }: Band, applied: ReadonlyArray<Mark>, { x, lane }: Layout): ReadonlyArray<string> => {
   const [left, right, y] = [x(fromMs), x(untilMs), lane(id)]
   const first = applied.find((mark) => mark.id === id && mark.at >= fromMs && mark.at < untilMs)
-  const room = (first === undefined ? right : x(first.at) - 8) - left - 8
-  const words = [`${roleWords[role]}, term ${term}`, `${roleWords[role]} ${term}`, `${term}`].find((words) => words.length * 6 <= room)
+  const freeWidth = (first === undefined ? right : x(first.at) - 8) - left - 8
+  const words = [`${roleWords[role]}, term ${term}`, `${roleWords[role]} ${term}`, `${term}`].find((words) => words.length * 6 <= freeWidth)
   return [
     `<rect class="${role}" x="${left}" y="${y - half}" width="${rounded(right - left - 1)}" height="${2 * half}" rx="3"/>`,
     ...(words === undefined ? [] : [text(left + 5, y + 4, 'start', words, `in ${role}`)]),
@@ -104,7 +104,7 @@ const drawBand = ({ id, fromMs, untilMs, role, term }: Band, applied: ReadonlyAr
 const downTimes = (
   ids: ReadonlyArray<NodeId>,
   { bands, crashes }: Scene,
-  { x, lane, left }: Places,
+  { x, lane, left }: Layout,
   right: number,
 ): ReadonlyArray<string> => [
   ...ids.flatMap((id) => {
@@ -119,7 +119,7 @@ const downTimes = (
 ]
 
 /** Arcs from the arming of an election timer to its end, with a dot if it fired. */
-const drawTimers = (timers: ReadonlyArray<Wait>, { x, lane, isHidden }: Places): ReadonlyArray<string> => {
+const drawTimers = (timers: ReadonlyArray<Wait>, { x, lane, isHidden }: Layout): ReadonlyArray<string> => {
   const shown = timers.filter(({ fromMs }) => !isHidden(fromMs))
   const arcs = (isFired: boolean): string =>
     shown
@@ -139,12 +139,12 @@ const drawTimers = (timers: ReadonlyArray<Wait>, { x, lane, isHidden }: Places):
   ]
 }
 
-const drawWrite = ({ id, fromMs, untilMs, isOver }: Wait, { x, lane }: Places): ReadonlyArray<string> => [
+const drawWrite = ({ id, fromMs, untilMs, isOver }: Wait, { x, lane }: Layout): ReadonlyArray<string> => [
   `<rect class="disk${isOver ? '' : ' broken'}" x="${x(fromMs)}" y="${lane(id) + half + 2}" width="${rounded(x(untilMs) - x(fromMs) - 1)}" height="4" rx="2"/>`,
 ]
 
 /** Signs in a round frame. */
-const pill = ({ at, signs: all }: Mark, y: number, { x }: Places): ReadonlyArray<string> => {
+const pill = ({ at, signs: all }: Mark, y: number, { x }: Layout): ReadonlyArray<string> => {
   const signs = all.length > 5 ? `×${all.length}` : all
   const wide = 8 * signs.length + 8
   return [
@@ -154,17 +154,20 @@ const pill = ({ at, signs: all }: Mark, y: number, { x }: Places): ReadonlyArray
 }
 
 /** A client's request comes from above, and the answer goes back there. */
-const call = ({ id, at, signs }: Mark, others: ReadonlyArray<Mark>, { x, lane }: Places, comes: boolean): ReadonlyArray<string> => {
+const call = ({ id, at, signs }: Mark, others: ReadonlyArray<Mark>, { x, lane }: Layout, comes: boolean): ReadonlyArray<string> => {
   const y = lane(id) - half
   const aside = others.some((other) => other.id === id && other.at === at) ? (comes ? -6 : 6) : 0
-  const place = rounded(x(at) + aside)
+  const position = rounded(x(at) + aside)
   const [from, to] = comes ? [y - 14, y - 1] : [y - 1, y - 14]
   const back = comes ? -4 : 4
-  return [`<path class="call" d="M${place} ${from}V${to}m-3 ${back}l3 ${-back}l3 ${back}"/>`, text(place, y - 18, 'middle', signs, 'sign')]
+  return [
+    `<path class="call" d="M${position} ${from}V${to}m-3 ${back}l3 ${-back}l3 ${back}"/>`,
+    text(position, y - 18, 'middle', signs, 'sign'),
+  ]
 }
 
 /** A dotted wall between neighbours on two sides of a cut. */
-const drawCut = ({ sides: [a, b], spans }: Cut, ids: ReadonlyArray<NodeId>, { x, lane, laneHeight }: Places): ReadonlyArray<string> =>
+const drawCut = ({ sides: [a, b], spans }: Cut, ids: ReadonlyArray<NodeId>, { x, lane, laneHeight }: Layout): ReadonlyArray<string> =>
   ids.slice(1).flatMap((id, i) => {
     const above = ids[i]!
     const isBetween = (a.includes(above) && b.includes(id)) || (b.includes(above) && a.includes(id))

@@ -5,11 +5,11 @@ import { rounded } from './svg.js'
 /** The width of every picture, in pixels: that of a README. */
 export const width = 840
 
-/** A longer time takes as much room as so many milliseconds. */
+/** A longer time takes as much space as so many milliseconds. */
 const wordMs = 3
 
 /** Where each time and each server stands. */
-export interface Places {
+export interface Layout {
   readonly left: number
   readonly right: number
   readonly top: number
@@ -24,11 +24,11 @@ export interface Places {
   readonly gaps: ReadonlyArray<{ readonly x: number; readonly ms: number }>
 }
 
-export const placesFor = (
+export const layoutFor = (
   ids: ReadonlyArray<NodeId>,
   { parts }: Ruler,
   margins: { readonly left: number; readonly right: number },
-): Places => {
+): Layout => {
   const laneHeight = ids.length <= 3 ? 84 : ids.length <= 5 ? 70 : 52
   const top = 58
   const left = margins.left

@@ -1,5 +1,5 @@
 import type { NodeId } from '../../../src/raft/ids.js'
-import type { Places } from './layout.js'
+import type { Layout } from './layout.js'
 import { text } from './svg.js'
 
 /** The terms in a server's log, at the start and at the end of a picture. */
@@ -10,19 +10,19 @@ export interface Logs {
 }
 
 const box = 12
-const roomOf = (logs: ReadonlyArray<ReadonlyArray<number>>): number => {
+const widthOf = (logs: ReadonlyArray<ReadonlyArray<number>>): number => {
   const longest = Math.max(0, ...logs.map(({ length }) => length))
   return longest === 0 ? 0 : Math.max(longest * box, 60) + 14
 }
 
-/** The margins beside the lanes, with room for these logs. */
+/** The margins beside the lanes, with space for these logs. */
 export const logMargins = (logs: ReadonlyArray<Logs>): { readonly left: number; readonly right: number } => ({
-  left: 52 + roomOf(logs.map(({ before }) => before)),
-  right: 20 + roomOf(logs.map(({ after }) => after)),
+  left: 52 + widthOf(logs.map(({ before }) => before)),
+  right: 20 + widthOf(logs.map(({ after }) => after)),
 })
 
 /** Draws the logs as in Figure 7: a box for each entry, with its term and the colour of that term. */
-export const drawLogs = (logs: ReadonlyArray<Logs>, { lane, top, right }: Places): ReadonlyArray<string> => {
+export const drawLogs = (logs: ReadonlyArray<Logs>, { lane, top, right }: Layout): ReadonlyArray<string> => {
   if (logs.length === 0) return []
   const [first, last] = [46, right + 14]
   return [

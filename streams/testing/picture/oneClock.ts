@@ -15,7 +15,7 @@ export const onOneClock = (lines: ReadonlyArray<TraceLine>): ReadonlyArray<Trace
   return lines.map((line) => ({ ...line, at: (last = Math.max(last, Math.round(line.at + (offsets.get(line.id) ?? begin) - begin))) }))
 }
 
-/** A place in a trace that is worth a look. */
+/** A moment in a trace that is worth a look. */
 export interface Moment {
   readonly at: number
   readonly text: string

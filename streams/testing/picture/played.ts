@@ -10,15 +10,15 @@ const lastTerms = (id: NodeId, happenings: ReadonlyArray<Happening>): ReadonlyAr
   return last?._tag === 'Stepped' ? [...last.step.after.log].map(({ term }) => term) : []
 }
 
-/** The picture of a scenario. Its description is the story. */
+/** The picture of a scenario. Its description is that of the scenario. */
 export const pictureOf = ({ scenario, happenings }: Played): string => {
   const ruler = rulerIn(scenario.rows)
   const { servers, cuts } = setupOf(scenario, ruler.lengthMs)
   return draw({
     title: scenario.title,
-    description: scenario.story.replaceAll('\n', ' '),
+    description: scenario.description.replaceAll('\n', ' '),
     ids: servers.map(({ id }) => id),
-    // The commands of a log that the servers begin with are digits, and are told beside the lanes.
+    // The commands of a log that the servers begin with are digits, and are shown beside the lanes.
     happenings: happenings.filter((h) => h._tag !== 'Applied' || !/\d/.test(h.command)),
     ruler,
     cuts,

@@ -20,8 +20,8 @@ interface Sending {
   arrivedAt: number | null
 }
 
-/** A server since its last start, as far as the trace has told. */
-interface Told {
+/** A server since its last start, as far as the trace shows. */
+interface TracedServer {
   readonly id: NodeId
   lastAt: number
   after: ShownStep['after']
@@ -33,13 +33,13 @@ interface Told {
   waiting: TraceLine['send']
 }
 
-/** The name of a message. A trace has no other way to tell which of them arrived. */
+/** The name of a message. A trace has no other way to show which of them arrived. */
 const nameOf = (message: TraceMessage): string =>
   `${message._tag} ${message.from} ${message.to} ${'re' in message ? message.re : 'seq' in message ? message.seq : ''}`
 
 /** Reads a trace line by line, and draws the part of it between two times. All servers must have one clock. */
 export class RecordedRun {
-  private readonly servers = new Map<string, Told>()
+  private readonly servers = new Map<string, TracedServer>()
   private readonly sendings = new Map<string, Sending>()
   private readonly sent: Sending[] = []
   /** The state of each server at the beginning of the picture. */
@@ -93,7 +93,7 @@ export class RecordedRun {
   }
 
   /** A second `Started` means that the server has crashed after its last step. */
-  private serverOf({ id: name, at, event }: TraceLine): Told {
+  private serverOf({ id: name, at, event }: TraceLine): TracedServer {
     const known = this.servers.get(name)
     if (known !== undefined && event._tag !== 'Started') return known
     const id = nodeId(name)
@@ -102,19 +102,19 @@ export class RecordedRun {
       this.show({ _tag: 'Stopped', at: known.lastAt, id })
     }
     const after = { role: { _tag: 'Follower' }, currentTerm: 0 } as const
-    const server: Told = { id, lastAt: at, after, asked: 0, done: 0, writingSince: at, waiting: [] }
+    const server: TracedServer = { id, lastAt: at, after, asked: 0, done: 0, writingSince: at, waiting: [] }
     this.servers.set(name, server)
     return server
   }
 
-  private written(server: Told, seq: number): void {
+  private written(server: TracedServer, seq: number): void {
     this.wrote(server, true)
     server.done = seq
     server.writingSince = server.lastAt
   }
 
   /** The time since the last write was done, if the disk had something to write. */
-  private wrote({ id, lastAt, asked, done, writingSince }: Told, isDone: boolean): void {
+  private wrote({ id, lastAt, asked, done, writingSince }: TracedServer, isDone: boolean): void {
     const fromMs = Math.max(writingSince, this.asked.fromMs)
     const forMs = lastAt - fromMs
     if (asked === done || forMs <= 0) return
@@ -123,7 +123,7 @@ export class RecordedRun {
   }
 
   /** False if the message still waits for a write. */
-  private leaves({ id, lastAt: at, done }: Told, { message, after }: TraceLine['send'][number]): boolean {
+  private leaves({ id, lastAt: at, done }: TracedServer, { message, after }: TraceLine['send'][number]): boolean {
     if (after !== null && after > done) return false
     if (this.isWithin(at)) {
       const sending = { id, at: at - this.asked.fromMs, message: messageOf(message), arrivedAt: null }
@@ -175,7 +175,7 @@ export class RecordedRun {
     const lengthMs = untilMs - fromMs
     const messages = this.sent.flatMap(({ id, at, message, arrivedAt }): ReadonlyArray<Shown> => {
       if (arrivedAt === null) return [{ _tag: 'Sent', at, id, message }]
-      // It is still under way at the end of the picture.
+      // It is still in flight at the end of the picture.
       if (arrivedAt >= untilMs) return []
       return [
         { _tag: 'Sent', at, id, message },

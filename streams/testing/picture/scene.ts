@@ -51,7 +51,7 @@ export interface Mark {
   readonly signs: string
 }
 
-/** What a picture shows, without places and colours. */
+/** What a picture shows, without coordinates and colours. */
 export interface Scene {
   readonly bands: ReadonlyArray<Band>
   readonly arrows: ReadonlyArray<Arrow>
@@ -119,7 +119,7 @@ const arrowsOf = (happenings: ReadonlyArray<Shown>, lengthMs: number): ReadonlyA
   const arrows = happenings.flatMap((h): ReadonlyArray<Arrow> => {
     if (h._tag !== 'Sent') return []
     const toMs = arrivals.get(h.message) ?? null
-    // At the end of a picture, a message may still be under way.
+    // At the end of a picture, a message may still be in flight.
     if (toMs === null && h.at + delayMs >= lengthMs) return []
     return [
       {
@@ -143,7 +143,7 @@ const timersOf = (id: NodeId, happenings: ReadonlyArray<Shown>, lengthMs: number
     const { event, effects, before, after } = h.step
     const leads = after.role._tag === 'Leader'
     if (event._tag === 'ElectionTimedOut' && before.role._tag !== 'Leader') {
-      // A trace does not tell when the timer was armed: then only its end is shown.
+      // A trace does not record when the timer was armed: then only its end is shown.
       timers.push({ ...(timers.pop() ?? { id, fromMs: h.at }), untilMs: h.at, isOver: true })
     } else if (leads && before.role._tag !== 'Leader') timers.push(...timers.splice(-1).map((last) => until(h.at, last)))
     if (leads || !effects.some(({ _tag }) => _tag === 'ArmElectionTimer')) continue

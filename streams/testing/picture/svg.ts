@@ -8,7 +8,7 @@ export const escaped = (words: string): string => words.replace(/[&<>"]/g, (char
 
 export type Anchor = 'start' | 'middle' | 'end'
 
-/** Words at a place. */
+/** Text at a position. */
 export const text = (x: number, y: number, anchor: Anchor, words: string, name?: string): string =>
   `<text${name === undefined ? '' : ` class="${name}"`} x="${x}" y="${y}" text-anchor="${anchor}">${escaped(words)}</text>`
 

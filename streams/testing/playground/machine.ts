@@ -17,7 +17,7 @@ export interface Timer {
 }
 
 /** A machine of the playground: its server, its disk, and what was done to them. */
-export class Machine implements Player {
+export class PlaygroundMachine implements Player {
   running: Player['running'] = null
   readonly register: Register
   storage: Storage
@@ -28,7 +28,7 @@ export class Machine implements Player {
   timer: Timer | null = null
   private disks = 0
   /** The timeouts of all its runs. */
-  private readonly die: () => number
+  private readonly random: () => number
 
   constructor(
     readonly id: NodeId,
@@ -36,25 +36,28 @@ export class Machine implements Player {
     members: ReadonlyArray<NodeId>,
     private readonly script: Script,
     private readonly scheduler: SchedulerLike,
-    readonly tell: (seen: Seen) => void,
+    readonly emit: (seen: Seen) => void,
   ) {
     this.fsyncMs = script.fsyncMs
-    this.die = seeded(script.seed * (maxServers + 1) + ordinalOf(id))
-    this.register = new Register(tell)
+    this.random = seeded(script.seed * (maxServers + 1) + ordinalOf(id))
+    this.register = new Register(emit)
     this.storage = this.newDisk(members)
   }
 
-  /** An empty disk takes the place of the old one. */
+  /** An empty disk replaces the old one. */
   wipe(): void {
     this.storage = this.newDisk([])
   }
 
-  /** Dice for one run of the server. The first number is that of its first message, and each other one a timeout. */
-  dice(): () => number {
+  /**
+   * The random numbers for one run of the server. The first number is that of its first message, and each other one a
+   * timeout.
+   */
+  randomForRun(): () => number {
     const { min, max } = this.script.electionTimeoutMs
     let isFirst = true
     return () => {
-      const drawn = this.die()
+      const drawn = this.random()
       const fromMs = this.scheduler.now()
       if (!isFirst) this.timer = { fromMs, untilMs: fromMs + min + Math.floor(drawn * (max - min + 1)) }
       isFirst = false
@@ -64,6 +67,6 @@ export class Machine implements Player {
 
   private newDisk(members: ReadonlyArray<NodeId>): Storage {
     const incarnation = incarnationOf(ordinalOf(this.id), this.disks++)
-    return seenDisk(memoryStorage(members, { incarnation }), { writeMs: () => this.fsyncMs, scheduler: this.scheduler, tell: this.tell })
+    return seenDisk(memoryStorage(members, { incarnation }), { writeMs: () => this.fsyncMs, scheduler: this.scheduler, emit: this.emit })
   }
 }

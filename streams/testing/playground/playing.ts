@@ -15,7 +15,7 @@ import { crash, type Stage, start } from '../scenario/player.js'
 import { hashStep } from '../simulate/hashStep.js'
 import { nameOf } from '../simulate/names.js'
 import { TraceHash } from '../simulate/traceHash.js'
-import { Machine } from './machine.js'
+import { PlaygroundMachine } from './machine.js'
 import { type Action, type Deed, maxActions, maxRunMs, type Script } from './script.js'
 import { actionText } from './text.js'
 
@@ -54,7 +54,7 @@ export class Playing {
   private readonly scheduler = new VirtualScheduler()
   private readonly network: MemoryNetwork
   private readonly stage: Stage
-  private readonly byName = new Map<NodeId, Machine>()
+  private readonly byName = new Map<NodeId, PlaygroundMachine>()
   private readonly checks = new Checks(allChecks)
   private readonly history = new TraceHash()
   /** Those of the script, and what was done by hand. The first `done` of them are over. */
@@ -93,7 +93,7 @@ export class Playing {
     return this.history.hex
   }
 
-  get machines(): ReadonlyArray<Machine> {
+  get machines(): ReadonlyArray<PlaygroundMachine> {
     return [...this.byName.values()]
   }
 
@@ -103,7 +103,7 @@ export class Playing {
   }
 
   /** The server that leads in the newest term. */
-  get leader(): Machine | null {
+  get leader(): PlaygroundMachine | null {
     const running = this.machines.flatMap(({ id, running }) => (running === null ? [] : (this.stateOf(id) ?? [])))
     const leader = newestLeader(running)
     return leader === null ? null : this.byName.get(leader.id)!
@@ -130,7 +130,7 @@ export class Playing {
 
   /**
    * Does something by hand, and runs the millisecond in which it is done. All actions that were still to come are
-   * dropped: the run is a fork of the old one now. False if the run has no room for it.
+   * dropped: the run is a fork of the old one now. False if the run is too long for it.
    */
   act(deed: Deed, server: NodeId, detail = ''): boolean {
     const atMs = this.nowMs + 1
@@ -154,9 +154,9 @@ export class Playing {
     this.scheduler.runUntil(timeMs)
   }
 
-  private enter(id: NodeId, members: ReadonlyArray<NodeId>): Machine {
+  private enter(id: NodeId, members: ReadonlyArray<NodeId>): PlaygroundMachine {
     const script = { ...this.given, seed: this.given.seed + this.group * seedsBetween }
-    const machine = new Machine(id, members, script, this.scheduler, (seen) => this.saw(id, seen))
+    const machine = new PlaygroundMachine(id, members, script, this.scheduler, (seen) => this.saw(id, seen))
     this.byName.set(id, machine)
     this.wire()
     this.start(machine)
@@ -172,13 +172,13 @@ export class Playing {
     }
   }
 
-  private start(machine: Machine): void {
+  private start(machine: PlaygroundMachine): void {
     if (machine.running !== null) return
-    const running = start(machine, this.stage, machine.dice())
+    const running = start(machine, this.stage, machine.randomForRun())
     running.stopped$.subscribe((reason) => {
       if (machine.running !== running || reason._tag === 'Killed') return
       machine.running = null
-      machine.tell({ _tag: 'Stopped' })
+      machine.emit({ _tag: 'Stopped' })
       const message = 'message' in reason ? reason.message : reason._tag
       this.violation ??= { name: 'no server stops by itself', at: this.nowMs, message: `${machine.id}: ${message}` }
     })

@@ -17,7 +17,7 @@ const groupMs = 5
 
 /**
  * A run of the playground as a scenario in marbles. What was done to the servers becomes the rows that are given, and
- * what came of it the others: who leads, what is applied, and what the clients are told. The scenario is played, so it
+ * what came of it the others: who leads, what is applied, and what the clients hear. The scenario is played, so it
  * does the same as the run. Left with a sentence if it cannot.
  */
 export const scenarioOf = (script: Script): either.Either<InvalidOption, string> => {
@@ -36,8 +36,8 @@ export const scenarioOf = (script: Script): either.Either<InvalidOption, string>
   const written = ([name, moments]: Row): string => line(name, rowText(ruler, moments, lists.letter))
   const rows = [...settings(script, ids), ...given.map(written), '', line('time', rulerText(ruler)), ...results.map(written)]
   if (lists.text !== '') rows.push(line('where', lists.text))
-  const story = `The playground played this with the seed ${script.seed}.`
-  const { played, text } = playFile(['# What was done by hand', '', story, '', ...rows, ''].join('\n'))
+  const description = `The playground played this with the seed ${script.seed}.`
+  const { played, text } = playFile(['# What was done by hand', '', description, '', ...rows, ''].join('\n'))
   const { difference } = played[0]!
   return difference === null
     ? either.right(text)

@@ -60,7 +60,7 @@ class Spans {
   private readonly byName = new Map<string, Map<number, string>>()
   private holding: ReadonlyArray<string> = []
 
-  /** `names` hold at this time. Times are told in their order. */
+  /** `names` hold at this time. Times must be given in ascending order. */
   now(at: number, names: ReadonlyArray<string>): void {
     const mark = (name: string, sign: string): void => {
       const moments = this.byName.get(name) ?? new Map<number, string>()

@@ -2,17 +2,17 @@ import { changeIn } from '../words.js'
 import type { Player } from './player.js'
 import type { Request } from './setup.js'
 
-/** Stages that are not the last of their story. */
+/** Stages after which more follow. */
 const inFlight = ['Appended', 'Committed', 'Started', 'Added', 'CatchingUp', 'CaughtUp', 'Joint']
 
 /** The sign of a refusal, or of an answer that says nothing. */
 const refusals: Readonly<Record<string, string>> = { Indeterminate: 'U' }
 
-/** Asks a server for something, and tells the answer when it comes. */
+/** Asks a server for something, and emits the answer when it comes. */
 export const ask = (player: Player, { what, sign }: Pick<Request, 'what' | 'sign'>): void => {
-  const { running, register, tell } = player
-  tell({ _tag: 'Asked', what, sign })
-  const answer = (text: string): void => tell({ _tag: 'Answered', sign: text })
+  const { running, register, emit } = player
+  emit({ _tag: 'Asked', what, sign })
+  const answer = (text: string): void => emit({ _tag: 'Answered', sign: text })
   const refused = (tag: string): void => answer(refusals[tag] ?? 'N')
   if (running === null) return refused('Stopped')
   switch (what.split(' ')[0]) {

@@ -37,7 +37,7 @@ export const playFile = (read: string, operators: Operators = {}): { readonly pl
 export type Operators = Readonly<Record<string, MarbleStreams>>
 
 /** What a scenario was about, and its results. */
-interface Outcome {
+interface ScenarioOutcome {
   readonly happenings: ReadonlyArray<Happening>
   /** The result for a row; null if the row is given. */
   readonly resultOf: (row: Row) => Result | null
@@ -46,7 +46,7 @@ interface Outcome {
 /** A run lasts as long as the ruler, or the longest of these rows. */
 const runMs = (ruler: Ruler, rows: ReadonlyArray<Row>): number => Math.max(ruler.lengthMs, ...rows.map(({ text }) => lengthOf(text)))
 
-const clusterOutcome = (scenario: Scenario, ruler: Ruler): Outcome => {
+const clusterOutcome = (scenario: Scenario, ruler: Ruler): ScenarioOutcome => {
   const timed = scenario.rows.filter((row) => !isGiven(row) && !row.name.endsWith(' log after'))
   const lengthMs = runMs(ruler, timed)
   const happenings = play(setupOf(scenario, lengthMs))
@@ -62,7 +62,7 @@ const streamsNamed = (text: string, operators: Operators): MarbleStreams => {
   return operators[name]!
 }
 
-const streamOutcome = ({ rows }: Scenario, streams: MarbleStreams, ruler: Ruler, lists: Lists): Outcome => {
+const streamOutcome = ({ rows }: Scenario, streams: MarbleStreams, ruler: Ruler, lists: Lists): ScenarioOutcome => {
   const timed = rows.filter(({ name }) => !['operator', 'time', 'where'].includes(name))
   const results = runStreams(rows, streams, { lengthMs: runMs(ruler, timed), signs: lists.given })
   if (!rows.some(({ name }) => results.has(name))) throw new Error(`no row is checked: write one of ${[...results.keys()].join(', ')}`)
@@ -112,14 +112,14 @@ const playScenario = (scenario: Scenario, operators: Operators): Played => {
 
 /** Both rows one below the other, with a mark below the first difference. */
 const differenceOf = ({ name, text }: Row, actual: Result, ruler: Ruler, lists: Lists): string | null => {
-  const told = (expected: string, happened: string, at: string): string => {
+  const mismatch = (expected: string, happened: string, at: string): string => {
     const column = Array.from(happened).findIndex((sign, i) => sign !== Array.from(expected)[i])
     const mark = ' '.repeat(column < 0 ? happened.length : column)
     return `  ${name}\n    expected  ${expected}\n    actual    ${happened}\n              ${mark}▲${at}`
   }
-  if (typeof actual === 'string') return text === actual ? null : told(text, actual, '')
+  if (typeof actual === 'string') return text === actual ? null : mismatch(text, actual, '')
   const expected: Moments = new Map([...momentsOf(text)].map(([at, sign]) => [at, lists.signs(sign)]))
   const times = [...new Set([...expected.keys(), ...actual.keys()])].sort((a, b) => a - b)
   const first = times.find((at) => expected.get(at) !== actual.get(at))
-  return first === undefined ? null : told(rowText(ruler, expected, lists.letter), rowText(ruler, actual, lists.letter), ` ${first} ms`)
+  return first === undefined ? null : mismatch(rowText(ruler, expected, lists.letter), rowText(ruler, actual, lists.letter), ` ${first} ms`)
 }

@@ -1,5 +1,6 @@
 /*
- * A file of scenarios is a page of Markdown. Each scenario has a heading, a story, and its rows as a block of code:
+ * A file of scenarios is a page of Markdown. Each scenario has a heading, a description, and its rows as a block of
+ * code:
  *
  *     # Heartbeats prevent elections (§5.2)
  *
@@ -25,7 +26,7 @@ export interface Scenario {
   readonly title: string
   /** The section of the paper that it shows, such as `§5.2`. */
   readonly section: string
-  readonly story: string
+  readonly description: string
   readonly line: number
   readonly rows: ReadonlyArray<Row>
 }
@@ -42,12 +43,12 @@ export const scenariosIn = (text: string): ReadonlyArray<Scenario> => {
   return begins.map((begin, i) => {
     const [, title = '', section = ''] = heading.exec(lines[begin]!)!
     const own = lines.slice(begin + 1, begins[i + 1])
-    const story = own.filter((line) => !line.startsWith(indent)).join('\n')
+    const description = own.filter((line) => !line.startsWith(indent)).join('\n')
     const rows = own.flatMap((line, j): ReadonlyArray<Row> => {
       const [, name, value = ''] = rowForm.exec(line) ?? []
       return name === undefined ? [] : [{ name, text: value.trim(), line: begin + j + 2 }]
     })
-    return { title, section, story: story.trim(), line: begin + 1, rows }
+    return { title, section, description: description.trim(), line: begin + 1, rows }
   })
 }
 

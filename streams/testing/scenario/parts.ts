@@ -8,25 +8,25 @@ import { utf8 } from '../../raft/wire/codec.js'
 import type { Seen } from './happening.js'
 import type { FirstLog } from './setup.js'
 
-type Tell = (seen: Seen) => void
+type Emit = (seen: Seen) => void
 
-/** Tells each message that leaves and arrives. */
+/** Emits each message that leaves and arrives. */
 export const seenNetwork =
-  (network: Network, tell: Tell): Network =>
+  (network: Network, emit: Emit): Network =>
   (message$, user) =>
-    from(network(message$.pipe(tap((message) => tell({ _tag: 'Sent', message }))), user)).pipe(
+    from(network(message$.pipe(tap((message) => emit({ _tag: 'Sent', message }))), user)).pipe(
       tap((event) => {
-        if (event._tag === 'Received') tell({ _tag: 'Arrived', message: event.message })
+        if (event._tag === 'Received') emit({ _tag: 'Arrived', message: event.message })
       }),
     )
 
 /**
- * A disk whose writes take time: `writeMs` is asked at each. A write that is under way in a crash is lost. Tells when
+ * A disk whose writes take time: `writeMs` is asked at each. A write that is in flight in a crash is lost. Emits when
  * each begins and ends.
  */
 export const seenDisk = (
   storage: Storage,
-  { writeMs: nextWriteMs, scheduler, tell }: { readonly writeMs: () => number; readonly scheduler: SchedulerLike; readonly tell: Tell },
+  { writeMs: nextWriteMs, scheduler, emit }: { readonly writeMs: () => number; readonly scheduler: SchedulerLike; readonly emit: Emit },
 ): Storage => ({
   open: () =>
     from(storage.open()).pipe(
@@ -35,9 +35,9 @@ export const seenDisk = (
         write: (batch) =>
           defer(() => {
             const writeMs = nextWriteMs()
-            tell({ _tag: 'Writing', forMs: writeMs })
+            emit({ _tag: 'Writing', forMs: writeMs })
             const written$ = defer(() => {
-              tell({ _tag: 'Written', forMs: writeMs })
+              emit({ _tag: 'Written', forMs: writeMs })
               return open.write(batch)
             })
             return writeMs === 0 ? written$ : concat(timer(writeMs, scheduler).pipe(ignoreElements()), written$)
@@ -46,7 +46,7 @@ export const seenDisk = (
     ),
 })
 
-/** A disk of a new server, or one that holds this log. Without a name, others cannot tell it from a new one. */
+/** A disk of a new server, or one that holds this log. Without a name, others cannot distinguish it from a new one. */
 export const diskOf = (members: ReadonlyArray<string>, log: FirstLog | null, name: Incarnation | null): Storage => {
   const storage = memoryStorage(members, name === null ? {} : { incarnation: name })
   if (log === null) return storage

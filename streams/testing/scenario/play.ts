@@ -11,7 +11,7 @@ import { diskOf, seenDisk } from './parts.js'
 import { crash, type Player, start } from './player.js'
 import { Register } from './register.js'
 import type { FirstLog, ServerSetup, Setup } from './setup.js'
-import { checkTimeouts, dice } from './timeouts.js'
+import { checkTimeouts, scriptedRandom } from './timeouts.js'
 
 /**
  * Plays a scenario: real servers (`createRaft`) in virtual time. Returns all that happened. Throws if a property of
@@ -25,19 +25,19 @@ export const play = (setup: Setup): ReadonlyArray<Happening> => {
   const members = servers.filter(({ isMember }) => isMember).map(({ id }) => id)
   const players = new Map(
     servers.map((server): [NodeId, Actor] => {
-      const tell = (seen: Seen): void => void happenings.push({ ...seen, at: scheduler.now(), id: server.id })
+      const emit = (seen: Seen): void => void happenings.push({ ...seen, at: scheduler.now(), id: server.id })
       let disks = 0
       const newDisk = (members: ReadonlyArray<NodeId>, log: FirstLog | null): Storage => {
         const name = setup.hasNamedDisks ? incarnationOf(ordinalOf(server.id), disks++) : null
-        return seenDisk(diskOf(members, log, name), { writeMs: () => writeMs(server, scheduler.now()), scheduler, tell })
+        return seenDisk(diskOf(members, log, name), { writeMs: () => writeMs(server, scheduler.now()), scheduler, emit })
       }
       const storage = newDisk(server.isMember ? members : [], server.log)
-      return [server.id, { ...server, storage, newDisk: () => newDisk([], null), tell, register: new Register(tell), running: null }]
+      return [server.id, { ...server, storage, newDisk: () => newDisk([], null), emit, register: new Register(emit), running: null }]
     }),
   )
 
   const stage = { ...setup, network, scheduler }
-  const begin = (player: Actor): void => void start(player, stage, dice(player, setup.tuning.electionTimeoutMs!, scheduler))
+  const begin = (player: Actor): void => void start(player, stage, scriptedRandom(player, setup.tuning.electionTimeoutMs!, scheduler))
   // What is given comes first in its millisecond.
   cutAndHeal(setup, network, scheduler)
   for (const player of players.values()) {

@@ -13,7 +13,7 @@ import type { Register } from './register.js'
 export interface Player {
   readonly id: NodeId
   readonly storage: Storage
-  readonly tell: (seen: Seen) => void
+  readonly emit: (seen: Seen) => void
   readonly register: Register
   /** Null while it is down. */
   running: Raft<string, string> | null
@@ -29,20 +29,20 @@ export interface Stage {
 
 /** Starts the server. `random` draws its election timeouts, after the number of its first message. */
 export const start = (player: Player, { tuning, snapshotEvery, network, scheduler }: Stage, random: () => number): Raft<string, string> => {
-  const { id, storage, tell, register } = player
+  const { id, storage, emit, register } = player
   const raft = createRaft<string, string>({
     ...tuning,
     id,
     scheduler,
     storage,
-    network: seenNetwork(network.join(id), tell),
+    network: seenNetwork(network.join(id), emit),
     codec: utf8,
     stateMachine: register.stateMachine,
     random,
     ...(snapshotEvery !== null && { snapshots: { everyEntries: snapshotEvery, take: register.take } }),
   })
   player.running = raft
-  raft.inspect$.subscribe((step) => tell({ _tag: 'Stepped', step }))
+  raft.inspect$.subscribe((step) => emit({ _tag: 'Stepped', step }))
   raft.start()
   return raft
 }
@@ -50,5 +50,5 @@ export const start = (player: Player, { tuning, snapshotEvery, network, schedule
 export const crash = (player: Player): void => {
   player.running?.kill()
   player.running = null
-  player.tell({ _tag: 'Stopped' })
+  player.emit({ _tag: 'Stopped' })
 }

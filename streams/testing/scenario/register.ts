@@ -9,17 +9,17 @@ export class Register {
   value = '0'
   private index = logIndex(0)
 
-  constructor(private readonly tell: (seen: Seen) => void) {}
+  constructor(private readonly emit: (seen: Seen) => void) {}
 
   readonly stateMachine: StateMachine<string, string> = (apply$, snapshot) => {
     this.value = snapshot === null ? '0' : utf8.decode(snapshot.data)
     this.index = snapshot?.index ?? logIndex(0)
-    if (snapshot !== null) this.tell({ _tag: 'Restored', command: this.value })
+    if (snapshot !== null) this.emit({ _tag: 'Restored', command: this.value })
     return apply$.pipe(
       map(({ index, command }) => {
         this.value = command
         this.index = index
-        this.tell({ _tag: 'Applied', command })
+        this.emit({ _tag: 'Applied', command })
         return { index, result: command }
       }),
     )

@@ -97,7 +97,7 @@ export const runStreams = (rows: ReadonlyArray<Row>, streams: MarbleStreams, { l
     const [{ fromMs, untilMs } = { fromMs: 0, untilMs: lengthMs }, again] = spansOf(text('lives') ?? '^')
     if (again !== undefined) throw new Error('lives: the streams are subscribed to once, so write one ^')
     for (const [name, result$] of Object.entries(results$))
-      subscribeFor(result$, { fromMs, untilMs: Math.min(untilMs, lengthMs) }, scheduler, told(watch(name), values))
+      subscribeFor(result$, { fromMs, untilMs: Math.min(untilMs, lengthMs) }, scheduler, observerOf(watch(name), values))
     for (const begin of hots) begin() // After the subscriptions, as in RxJS.
   })
   const unknown = rows.find(({ name }) => !read.has(name) && !results.has(name))
@@ -111,21 +111,21 @@ const emit = (to: Subject<unknown>, sign: string, values: Readonly<Record<string
   else to.next(Object.hasOwn(values, sign) ? values[sign] : sign)
 }
 
-/** Tells when a stream is subscribed to, and when that ends. */
-const subscriptionsOf = (source: () => Observable<unknown>, tell: (sign: string) => void): Observable<unknown> =>
+/** Records when a stream is subscribed to, and when that ends. */
+const subscriptionsOf = (source: () => Observable<unknown>, record: (sign: string) => void): Observable<unknown> =>
   new Observable((subscriber) => {
-    tell('^')
-    subscriber.add(() => tell('!'))
+    record('^')
+    subscriber.add(() => record('!'))
     return source().subscribe(subscriber)
   })
 
 /** Writes what a stream does as signs. `?` is a value without a letter. */
-const told = (tell: (sign: string) => void, values: Readonly<Record<string, unknown>>): Observer<unknown> => {
+const observerOf = (record: (sign: string) => void, values: Readonly<Record<string, unknown>>): Observer<unknown> => {
   const letters = new Map(Object.entries(values).map(([letter, value]) => [print(value), letter]))
   return {
-    next: (value) => tell(letters.get(print(value)) ?? (typeof value === 'string' && value.length === 1 ? value : '?')),
-    error: () => tell('#'),
-    complete: () => tell('|'),
+    next: (value) => record(letters.get(print(value)) ?? (typeof value === 'string' && value.length === 1 ? value : '?')),
+    error: () => record('#'),
+    complete: () => record('|'),
   }
 }
 
@@ -135,7 +135,7 @@ const subscribeFor = (
   scheduler: SchedulerLike,
   observer: Observer<unknown>,
 ): void => {
-  const living = new Subscription()
-  scheduler.schedule(() => living.add(result$.subscribe(observer)), fromMs)
-  scheduler.schedule(() => living.unsubscribe(), untilMs)
+  const lifetime = new Subscription()
+  scheduler.schedule(() => lifetime.add(result$.subscribe(observer)), fromMs)
+  scheduler.schedule(() => lifetime.unsubscribe(), untilMs)
 }

@@ -2,8 +2,8 @@ import type { VirtualScheduler } from '../../base/time/heapScheduler.js'
 import type { Happening } from './happening.js'
 import type { ServerSetup } from './setup.js'
 
-/** Dice that draw the timeouts of the scenario. Each start casts them once before that, for its first message. */
-export const dice = (
+/** Random numbers that give the timeouts of the scenario. Each start draws one before them, for its first message. */
+export const scriptedRandom = (
   { id, timeoutsMs, timesOutAtMs }: ServerSetup,
   { min, max }: { readonly min: number; readonly max: number },
   scheduler: VirtualScheduler,

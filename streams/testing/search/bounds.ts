@@ -14,7 +14,7 @@ export interface SearchBounds {
   readonly entries: number
   /** Changes of members that a leader accepts, of all leaders together. Each removes one server, whichever (§6). */
   readonly changes: number
-  /** Messages under way at the same time. If more are sent, any of them may be lost. */
+  /** Messages in flight at the same time. If more are sent, any of them may be lost. */
   readonly messages: number
   /** Crashes of all servers together. A restart follows each. */
   readonly crashes: number

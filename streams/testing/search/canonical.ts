@@ -1,7 +1,7 @@
 import type { Tables } from './tables.js'
 
 /**
- * A state of the search as numbers: a site for each server, the messages under way (0: none), the used part of the
+ * A state of the search as numbers: a site for each server, the messages in flight (0: none), the used part of the
  * bounds, and the history.
  */
 export type StateNumbers = Int32Array

@@ -57,7 +57,7 @@ export function* explore(options: ExploreOptions): Generator<SearchProgress, Exp
       if (i % stretch === stretch - 1) yield progress
       let move = 0
       try {
-        successors.from(level.chunkOf(i), level.placeOf(i), () => {
+        successors.from(level.chunkOf(i), level.offsetOf(i), () => {
           if (!(options.forget && isInVain(next, seen)) && seen.add(next)) {
             following.add(next)
             ways.add(first + i, move)
@@ -108,7 +108,7 @@ class Level {
   chunkOf(i: number): StateNumbers {
     return this.chunks[Math.floor(i / this.statesPerChunk)]!
   }
-  placeOf(i: number): number {
+  offsetOf(i: number): number {
     return (i % this.statesPerChunk) * this.stride
   }
 }

@@ -1,12 +1,14 @@
-/** Calls `tell` with every different way to lose `count` of these messages. It gets the kept ones and the lost ones. */
+/**
+ * Calls `visit` with every different way to lose `count` of these messages. It gets the kept ones and the lost ones.
+ */
 export const eachLoss = (
   messages: ReadonlyArray<number>,
   count: number,
-  tell: (kept: ReadonlyArray<number>, lost: ReadonlyArray<number>) => void,
+  visit: (kept: ReadonlyArray<number>, lost: ReadonlyArray<number>) => void,
 ): void => {
   const ordered = [...messages].sort((a, b) => a - b)
   const choose = (from: number, kept: ReadonlyArray<number>, lost: ReadonlyArray<number>): void => {
-    if (lost.length === count) tell([...kept, ...ordered.slice(from)], lost)
+    if (lost.length === count) visit([...kept, ...ordered.slice(from)], lost)
     if (lost.length === count || from === ordered.length) return
     const message = ordered[from]!
     choose(from + 1, kept, [...lost, message])

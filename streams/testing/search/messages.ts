@@ -28,8 +28,8 @@ export const keyOfEntry = (entry: Entry): string =>
 const keyOfEntries = (entries: ReadonlyArray<Entry>): string => entries.map(keyOfEntry).join()
 
 /**
- * The same text for messages with the same meaning, and different texts for others. A refusal without a conflict tells
- * only its term, so its sender and the number of its request do not matter.
+ * The same text for messages with the same meaning, and different texts for others. A refusal without a conflict
+ * reports only its term, so its sender and the number of its request do not matter.
  */
 export const keyOfMessage = (m: Message): string => {
   if (saysItsTermOnly(m)) return `T>${m.to}@${m.term}`
@@ -109,15 +109,15 @@ export const withSeq = (m: Message, seq: number): Message =>
   'seq' in m ? (m.seq === seq ? m : { ...m, seq: messageSeq(seq) }) : m.re === seq ? m : { ...m, re: messageSeq(seq) }
 
 /**
- * The meaning of a request's number: its place among the unanswered requests of its leader, from 1. It is 0 if the
+ * The meaning of a request's number: its rank among the unanswered requests of its leader, from 1. It is 0 if the
  * request is not among them, or if no server leads that term any more. Votes differ only by their term.
  */
-export const placeOfSeq = (m: Message, leader: Server | null): number => {
+export const rankOfSeq = (m: Message, leader: Server | null): number => {
   const channel = channelOf(m)
-  return channel === null ? 0 : placeAmongUnanswered({ ...channel, term: m.term }, leader)
+  return channel === null ? 0 : rankAmongUnanswered({ ...channel, term: m.term }, leader)
 }
 
-export const placeAmongUnanswered = (
+export const rankAmongUnanswered = (
   { follower, seq, term }: { readonly follower: NodeId; readonly seq: number; readonly term: number },
   leader: Server | null,
 ): number => {

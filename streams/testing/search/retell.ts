@@ -3,34 +3,34 @@ import type { NodeId } from '../../../src/raft/ids.js'
 import type { Message } from '../../../src/raft/messages.js'
 import { ClusterByHand } from '../cluster.js'
 import { commands } from '../transcriptCommands.js'
-import { channelOf, keyOfMessage, placeOfSeq, renamedMessage, type Renaming, withSeq } from './messages.js'
-import { canonical, inItsLastLife, keyOfSite, renamedSite } from './site.js'
+import { channelOf, keyOfMessage, rankOfSeq, renamedMessage, type Renaming, withSeq } from './messages.js'
+import { canonical, afterLastRestart, keyOfSite, renamedSite } from './site.js'
 import type { StateNumbers } from './canonical.js'
 import { type ExploreOptions, isViolation, type Move, Successors } from './successors.js'
 
 /**
- * Plays a way that the search took on a whole cluster by hand (cluster.ts), and tells it as a transcript
+ * Plays a path that the search took on a whole cluster by hand (cluster.ts), and writes it as a transcript
  * (transcript.ts). The cluster knows neither canonical states nor other names. So if it breaks the same invariant, the
  * violation is real. If it cannot go the same way, an `Error` says where.
  */
-export const retell = (options: ExploreOptions, way: ReadonlyArray<number>, violation: InvariantViolation): string => {
+export const transcribe = (options: ExploreOptions, way: ReadonlyArray<number>, violation: InvariantViolation): string => {
   const { bounds, settings, step } = options
   const successors = new Successors(options)
-  const teller = new Teller(successors, new ClusterByHand({ size: bounds.servers, settings, step }), options)
+  const writer = new TranscriptWriter(successors, new ClusterByHand({ size: bounds.servers, settings, step }), options)
   let state = successors.initial()
   try {
     for (const number of way) {
       const { move, next } = nthFrom(successors, state, number)
-      teller.play(move)
+      writer.play(move)
       if (next === null) continue
       state = next
-      teller.compare(next)
+      writer.compare(next)
     }
   } catch (error) {
     if (!isViolation(error)) throw error
-    return teller.textOf(error)
+    return writer.textOf(error)
   }
-  return teller.textOf(violation)
+  return writer.textOf(violation)
 }
 
 /** Finds the n-th move from a state, and the state it leads to: null if it breaks an invariant. */
@@ -47,7 +47,7 @@ const nthFrom = (successors: Successors, state: StateNumbers, n: number): { read
   return found ?? { move: { ...successors.move, lost: [], permutation: 0 }, next: null }
 }
 
-class Teller {
+class TranscriptWriter {
   private readonly blocks: string[]
   /** The server that has the i-th name in the search. */
   private names: ReadonlyArray<NodeId>
@@ -67,16 +67,16 @@ class Teller {
       case 'timeout':
       case 'heartbeat':
       case 'flush':
-        this.tell(kind, id)
+        this.write(kind, id)
         break
       case 'propose':
-        this.tell('propose', id, `${argument}`)
+        this.write('propose', id, `${argument}`)
         break
       case 'change':
-        this.tell('change', id, 'remove', this.names[argument]!, 'force')
+        this.write('change', id, 'remove', this.names[argument]!, 'force')
         break
       case 'persist':
-        this.tell('persist', id, `#${this.cluster.server(id).writeProgress.acknowledged + argument}`)
+        this.write('persist', id, `#${this.cluster.server(id).writeProgress.acknowledged + argument}`)
         break
       case 'crash': {
         const { unsynced } = this.cluster.at(id)
@@ -87,20 +87,20 @@ class Teller {
             return []
           },
         )
-        this.tell('restart', id)
+        this.write('restart', id)
         break
       }
       case 'duplicate':
-        this.tell('duplicate', ...this.find(argument))
-        this.tell('deliver', ...this.find(argument))
+        this.write('duplicate', ...this.find(argument))
+        this.write('deliver', ...this.find(argument))
         break
       case 'deliver':
-        this.tell('deliver', ...this.find(argument))
+        this.write('deliver', ...this.find(argument))
         break
     }
-    if (this.cluster.at(id).applying.length > 0) this.tell('apply', id)
-    if (this.cluster.at(id).flushDue && !this.options.longTurns) this.tell('flush', id)
-    for (const message of lost) this.tell('drop', ...this.find(message))
+    if (this.cluster.at(id).applying.length > 0) this.write('apply', id)
+    if (this.cluster.at(id).flushDue && !this.options.longTurns) this.write('flush', id)
+    for (const message of lost) this.write('drop', ...this.find(message))
     const to = this.successors.tables.permutations[permutation]!
     const { names } = this
     this.names = names.map((_, i) => names[to.indexOf(i)]!)
@@ -114,7 +114,7 @@ class Teller {
       const sends = waiting.flatMap((it) => (it._tag === 'Send' ? [{ ...it, message: this.known(it.message) }] : []))
       const site = canonical({ server: server!, disk, unsynced, waiting: sends, flushDue }, this.options.silences)
       const expected = renamedSite(this.successors.tables.sites.at(state[i]!), this.renaming)
-      const key = keyOfSite(crashes ? site : inItsLastLife(site))
+      const key = keyOfSite(crashes ? site : afterLastRestart(site))
       if (key !== keyOfSite(expected))
         throw new Error(`the search has ${keyOfSite(expected)}, but it is ${key}\n${this.blocks.join('\n\n')}`)
     })
@@ -124,14 +124,14 @@ class Teller {
     return [...this.blocks, violation.message].join('\n\n')
   }
 
-  private tell(name: string, ...words: ReadonlyArray<string>): void {
+  private write(name: string, ...words: ReadonlyArray<string>): void {
     this.block([name, ...words].join(' '), () => commands[name]!(this.cluster, words))
   }
 
   private block(text: string, play: () => ReadonlyArray<string>): void {
-    const place = this.blocks.push(text) - 1
+    const position = this.blocks.push(text) - 1
     const output = play()
-    if (output.length > 0) this.blocks[place] = [text, '----', ...output].join('\n')
+    if (output.length > 0) this.blocks[position] = [text, '----', ...output].join('\n')
   }
 
   /** Names the message of the search in the cluster: `n1 → n2 #2`. */
@@ -144,7 +144,7 @@ class Teller {
       const nth = this.cluster.between(from, message.to).findIndex((it) => keyOfMessage(this.known(it)) === key)
       if (nth >= 0) return [from, '→', message.to, `#${nth + 1}`]
     }
-    throw new Error(`the search has a message under way that the cluster has not: ${key}\n${this.blocks.join('\n\n')}`)
+    throw new Error(`the search has a message in flight that the cluster has not: ${key}\n${this.blocks.join('\n\n')}`)
   }
 
   private readonly renaming: Renaming = (id) => this.names[this.successors.ids.indexOf(id)]!
@@ -153,6 +153,6 @@ class Teller {
   private known(message: Message): Message {
     const channel = channelOf(message)
     const leader = channel === null ? null : this.cluster.at(channel.leader).server
-    return withSeq(message, placeOfSeq(message, leader))
+    return withSeq(message, rankOfSeq(message, leader))
   }
 }

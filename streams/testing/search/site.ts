@@ -33,7 +33,7 @@ export interface Site {
  *  - Generations of timers become 0: the search tries a timeout only with the present one, because an old one changes
  *    nothing.
  *  - Numbers of writes count from the last acknowledged one: they are compared with each other only.
- *  - Numbers of requests become places among the unanswered ones (`placeOfSeq`): a leader looks for an answer's number
+ *  - Numbers of requests become ranks among the unanswered ones (`rankOfSeq`): a leader looks for an answer's number
  *    only there.
  *  - Votes, and messages that wait for one write, are ordered by name: nothing looks at their order.
  *  - The leader that a follower knows is left out: it is for clients, and no rule uses it.
@@ -99,7 +99,7 @@ const canonicalProgress = (progress: Progress, silences: number): Progress =>
   })
 
 /** The same site if no server crashes any more: only a server that starts reads the commit index on its disk. */
-export const inItsLastLife = (site: Site): Site => ({
+export const afterLastRestart = (site: Site): Site => ({
   ...site,
   disk: { ...site.disk, commitIndex: logIndex(0) },
   unsynced: site.unsynced.filter(({ _tag }) => _tag !== 'CommitIndex'),

@@ -7,7 +7,7 @@ import type { Message } from '../../../src/raft/messages.js'
 import { printEffect, printMessage } from '../../../src/raft/print.js'
 import { type Recovered, restart, type Server } from '../../../src/raft/state/server.js'
 import { type DiskRecord, isOnDisk, recordsOf, written } from '../disk.js'
-import { placeOfSeq, withSeq } from './messages.js'
+import { rankOfSeq, withSeq } from './messages.js'
 import { canonical, type Site } from './site.js'
 
 /** The kinds of moves at one site. */
@@ -175,11 +175,11 @@ class SiteTurn {
 }
 
 /**
- * A message with the number that it has in the search: for a request, its place among the unanswered requests of its
- * leader. A refusal that only tells of a newer term answers nothing in that term: 0.
+ * A message with the number that it has in the search: for a request, its rank among the unanswered requests of its
+ * leader. A refusal that only reports a newer term answers nothing in that term: 0.
  */
 const numbered = (message: Message, sender: Server, event: SiteEvent): Message => {
-  if (message._tag === 'AppendEntries') return withSeq(message, placeOfSeq(message, sender))
+  if (message._tag === 'AppendEntries') return withSeq(message, rankOfSeq(message, sender))
   const asked = event._tag === 'Happens' && event.event._tag === 'Received' ? event.event.message : message
   return message._tag === 'AppendEntriesReply' && message.term !== asked.term ? withSeq(message, 0) : message
 }

@@ -25,7 +25,7 @@ const sureOf = ({ server, disk }: Site, { crashes }: Outlook): Sure => (crashes 
  *     it always refuses a message of an older term, and keeps a vote that it has given.
  *  2. No server stands or leads a second time in a term. A server that does not count votes, or answers, in a term
  *     never will.
- *  3. A refusal tells its receiver only a newer term. There is no newer term for a sender that is sure of the last term
+ *  3. A refusal gives its receiver only a newer term. There is no newer term for a sender that is sure of the last term
  *     of the search: a refusal of its request has no effect.
  *  4. The question before an election changes nothing at its receiver, and an answer counts only in the term before the
  *     one that it is about (thesis §9.6). So neither matters to a server that is sure of that term.
@@ -86,7 +86,7 @@ export const onceIsEnough = (m: Message, receiver: Site, outlook: Outlook): bool
     case 'AppendEntriesReply':
       return !outlook.silenceMatters && (!outlook.crashes || m.term <= receiver.disk.currentTerm)
     case 'PreVoteReply':
-      // A vote before the election counts again if the server asks again. A refusal tells its term, once.
+      // A vote before the election counts again if the server asks again. A refusal reports its term, once.
       return !m.voteGranted && (!outlook.crashes || m.term <= receiver.disk.currentTerm)
     case 'RequestVote':
     case 'PreVote':

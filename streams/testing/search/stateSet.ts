@@ -1,6 +1,6 @@
 /**
- * The known states, as hashes of 63 bits (the 64th says that a place is taken). It uses open addressing in two typed
- * arrays, eight bytes a place, which grow with the set. Two of n states share a hash, so that one of them is missed,
+ * The known states, as hashes of 63 bits (the 64th says that a slot is taken). It uses open addressing in two typed
+ * arrays, eight bytes a slot, which grow with the set. Two of n states share a hash, so that one of them is missed,
  * with a probability of about n²/2⁶⁴: 5 in a million for 10⁷ states.
  */
 export class StateSet {
@@ -21,7 +21,7 @@ export class StateSet {
 
   has(state: Int32Array): boolean {
     this.hash(state)
-    return this.high[this.placeOf(this.a, this.b)] !== 0
+    return this.high[this.slotOf(this.a, this.b)] !== 0
   }
 
   private hash(state: Int32Array): void {
@@ -39,25 +39,25 @@ export class StateSet {
     b = Math.imul(b ^ (b >>> 16), 0xc2b2_ae35)
     b ^= b >>> 16
     this.a = a >>> 0
-    // A place with a zero here is free.
+    // A slot with a zero here is free.
     this.b = (b | 1) >>> 0
   }
 
-  /** The place of this hash, or the free place for it. */
-  private placeOf(a: number, b: number): number {
+  /** The slot of this hash, or the free slot for it. */
+  private slotOf(a: number, b: number): number {
     const { low, high } = this
     const mask = low.length - 1
-    let place = a & mask
-    while (high[place] !== 0 && (low[place] !== a || high[place] !== b)) place = (place + 1) & mask
-    return place
+    let slot = a & mask
+    while (high[slot] !== 0 && (low[slot] !== a || high[slot] !== b)) slot = (slot + 1) & mask
+    return slot
   }
 
   private put(a: number, b: number): boolean {
     const { low, high } = this
-    const place = this.placeOf(a, b)
-    if (high[place] !== 0) return false
-    low[place] = a
-    high[place] = b
+    const slot = this.slotOf(a, b)
+    if (high[slot] !== 0) return false
+    low[slot] = a
+    high[slot] = b
     return true
   }
 

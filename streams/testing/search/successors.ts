@@ -9,14 +9,14 @@ import { Canonical, sort, type StateNumbers } from './canonical.js'
 import { eachLoss } from './loss.js'
 import type { Outlook } from './spent.js'
 import { type SiteOptions, stepSite } from './siteStep.js'
-import { type Outcome, Tables } from './tables.js'
+import { type MoveOutcome, Tables } from './tables.js'
 
-/** A move, as numbers. During `tell`, it is the move that leads to the new state. */
+/** A move, as numbers. During `visit`, it is the move that leads to the new state. */
 export interface Move {
   kind: MoveKind
   server: number
   argument: number
-  /** The messages that are lost after the move, because there is no room. */
+  /** The messages that are lost after the move, because the network is full. */
   lost: ReadonlyArray<number>
   /** The permutation of the servers that made the state canonical. */
   permutation: number
@@ -39,12 +39,12 @@ export class Successors {
   readonly ids: ReadonlyArray<NodeId>
   readonly stride: number
   readonly tables: Tables
-  /** The new state during `tell`, and the move that led to it. */
+  /** The new state during `visit`, and the move that led to it. */
   readonly next: StateNumbers
   readonly move: Move = { kind: 'timeout', server: 0, argument: 0, lost: [], permutation: 0 }
   private readonly canonical: Canonical
   private readonly servers: number
-  private told: () => void = () => undefined
+  private onState: () => void = () => undefined
 
   constructor(private readonly options: ExploreOptions) {
     const { servers, messages } = options.bounds
@@ -71,13 +71,13 @@ export class Successors {
   }
 
   /**
-   * Calls `tell` for each state that may follow the one at `at` in `states`. The state is then in `next`, and the move
+   * Calls `visit` for each state that may follow the one at `at` in `states`. The state is then in `next`, and the move
    * that leads to it in `move`. Throws the `InvariantViolation` of a move that breaks an invariant.
    */
-  from(states: StateNumbers, at: number, tell: () => void): void {
+  from(states: StateNumbers, at: number, visit: () => void): void {
     const { bounds, forget } = this.options
     const { tables, servers, move } = this
-    this.told = tell
+    this.onState = visit
     const used = unpack(states[at + this.stride - 2]!)
     for (let server = 0; server < servers; server++) {
       const site = states[at + server]!
@@ -107,10 +107,10 @@ export class Successors {
       }
     }
     const sites = states.subarray(at, at + servers)
-    for (let place = servers; place < servers + bounds.messages; place++) {
-      const message = states[at + place]!
+    for (let slot = servers; slot < servers + bounds.messages; slot++) {
+      const message = states[at + slot]!
       // Equal messages stand side by side, because they are sorted: deliver only one of them.
-      if (message === 0 || (place > servers && states[at + place - 1] === message)) continue
+      if (message === 0 || (slot > servers && states[at + slot - 1] === message)) continue
       const server = tables.receiver(message)
       const site = states[at + server]!
       const outcome = tables.outcome(site, 'deliver', message)
@@ -119,7 +119,7 @@ export class Successors {
       move.kind = 'deliver'
       move.server = server
       move.argument = message
-      this.happens(states, at, outcome, used, place)
+      this.happens(states, at, outcome, used, slot)
       if (used.duplicates === bounds.duplicates) continue
       move.kind = 'duplicate'
       this.happens(states, at, outcome, { ...used, duplicates: used.duplicates + 1 }, -1)
@@ -140,16 +140,16 @@ export class Successors {
     }
   }
 
-  private happens(states: StateNumbers, at: number, outcome: Outcome, used: Used, arrived: number): void {
+  private happens(states: StateNumbers, at: number, outcome: MoveOutcome, used: Used, arrived: number): void {
     const { next, stride, servers, move, tables, pool, ids } = this
     if (outcome.violation !== null) throw outcome.violation
     for (let i = 0; i < servers; i++) next[i] = states[at + i]!
     const before = next[move.server]!
     next[move.server] = outcome.site
     pool.length = 0
-    for (let place = servers; place < stride - 2; place++) {
-      let message = states[at + place]!
-      if (message === 0 || place === arrived) continue
+    for (let slot = servers; slot < stride - 2; slot++) {
+      let message = states[at + slot]!
+      if (message === 0 || slot === arrived) continue
       for (const renumbering of outcome.renumberings) message = tables.renumberedMessage(message, renumbering)
       pool.push(message)
     }
@@ -163,19 +163,19 @@ export class Successors {
     next[stride - 2] = pack(used)
     next[stride - 1] = history
     const outlook = this.outlook(used)
-    if (!outlook.crashes) for (let i = 0; i < servers; i++) next[i] = tables.inItsLastLife(next[i]!)
+    if (!outlook.crashes) for (let i = 0; i < servers; i++) next[i] = tables.afterLastRestart(next[i]!)
     if (this.options.forget) {
       // Drop a crash or a duplicate that changed nothing: the same states follow from the state before it.
-      if (move.kind === 'crash' && next[move.server] === (outlook.crashes ? before : tables.inItsLastLife(before))) return
+      if (move.kind === 'crash' && next[move.server] === (outlook.crashes ? before : tables.afterLastRestart(before))) return
       const now = (message: number): number =>
         outcome.renumberings.reduce((it, renumbering) => tables.renumberedMessage(it, renumbering), message)
       if (move.kind === 'duplicate' && !this.matters(now(move.argument), outlook)) return
       this.forget(outlook)
     }
-    this.makeRoom(pool)
+    this.fitMessages(pool)
   }
 
-  /** Drops the messages under way that can change nothing any more. */
+  /** Drops the messages in flight that can change nothing any more. */
   private forget(outlook: Outlook): void {
     const { pool } = this
     pool.sort((a, b) => a - b)
@@ -189,29 +189,29 @@ export class Successors {
     return !tables.isSpent(message, next, outlook) && !(again && tables.onceIsEnough(message, next, outlook))
   }
 
-  /** Calls `tell` with the messages under way. If there are too many, it calls `tell` for each choice that fits. */
-  private makeRoom(inFlight: ReadonlyArray<number>): void {
-    const room = this.options.bounds.messages
-    const tooMany = inFlight.length - room
+  /** Goes on with the messages in flight. If there are too many, it goes on once for each choice that fits. */
+  private fitMessages(inFlight: ReadonlyArray<number>): void {
+    const capacity = this.options.bounds.messages
+    const tooMany = inFlight.length - capacity
     if (tooMany <= 0) {
       this.move.lost = none
-      this.tell(inFlight)
+      this.visit(inFlight)
       return
     }
     const sites = this.next.slice()
     eachLoss(inFlight, tooMany, (kept, lost) => {
       this.next.set(sites)
       this.move.lost = lost
-      this.tell(kept)
+      this.visit(kept)
     })
   }
 
-  private tell(inFlight: ReadonlyArray<number>): void {
+  private visit(inFlight: ReadonlyArray<number>): void {
     const { next, servers, move, stride } = this
     for (let i = servers; i < stride - 2; i++) next[i] = inFlight[i - servers] ?? 0
     sort(next, servers, stride - 2)
     move.permutation = this.canonical.rename(next)
-    this.told()
+    this.onState()
   }
 }
 

@@ -6,8 +6,8 @@ import type { ClusterHistory } from '../properties.js'
 import { keyOfHistory, noHistory, observed, renamedHistory, viewOf } from './history.js'
 import { type MoveKind, moveKinds } from './bounds.js'
 import { Interner } from './interner.js'
-import { channelOf, keyOfMessage, placeAmongUnanswered, renamedMessage, type Renaming, withSeq } from './messages.js'
-import { inItsLastLife, keyOfSite, renamedSite, renumbered, type Site } from './site.js'
+import { channelOf, keyOfMessage, rankAmongUnanswered, renamedMessage, type Renaming, withSeq } from './messages.js'
+import { afterLastRestart, keyOfSite, renamedSite, renumbered, type Site } from './site.js'
 import { isSpent, onceIsEnough, type Outlook } from './spent.js'
 import { type SiteEvent, type SiteOptions, stepSite } from './siteStep.js'
 
@@ -22,7 +22,7 @@ export interface Renumbering {
 }
 
 /** The result of an event at a site, by numbers; or the invariant that it broke. */
-export interface Outcome {
+export interface MoveOutcome {
   readonly site: number
   readonly sent: ReadonlyArray<number>
   readonly renumberings: ReadonlyArray<Renumbering>
@@ -38,18 +38,18 @@ export class Tables {
   readonly sites = new Interner<Site>()
   readonly messages = new Interner<Message>()
   readonly histories = new Interner<ClusterHistory>()
-  /** Every order of the servers: `permutations[p][i]` takes the place of `i`. */
+  /** Every order of the servers: `permutations[p][i]` replaces `i`. */
   readonly permutations: ReadonlyArray<ReadonlyArray<number>>
   private readonly renumberings = new Interner<Renumbering>()
   private readonly views = new Interner<string>()
   private readonly colors = new Interner<string>()
-  private readonly outcomes: Map<number, Outcome>[] = []
+  private readonly outcomes: Map<number, MoveOutcome>[] = []
   private readonly observations = new Map<string, number>()
   private readonly receivers: number[] = []
   private readonly senders: number[] = []
   private readonly viewOfSite: number[] = []
   private readonly colorOfSite: number[] = []
-  private readonly lastLives: number[] = []
+  private readonly afterLastRestarts: number[] = []
   private readonly renamedSites: number[][]
   private readonly renamedMessages: number[][]
   private readonly renamedHistories: number[][]
@@ -100,10 +100,10 @@ export class Tables {
   }
 
   /**
-   * The result of a move at `site`. `argument` is the message that arrives, the number of the command, the place of the
-   * server that is removed, or the number of writes or records.
+   * The result of a move at `site`. `argument` is the message that arrives, the number of the command, the position of
+   * the server that is removed, or the number of writes or records.
    */
-  outcome(site: number, kind: MoveKind, argument: number): Outcome {
+  outcome(site: number, kind: MoveKind, argument: number): MoveOutcome {
     const known = (this.outcomes[site] ??= new Map())
     const key = argument * moveKinds.length + moveKinds.indexOf(kind)
     let outcome = known.get(key)
@@ -134,7 +134,7 @@ export class Tables {
     }
   }
 
-  private stepped(before: Site, event: SiteEvent): Outcome {
+  private stepped(before: Site, event: SiteEvent): MoveOutcome {
     try {
       const { site, sent, server } = stepSite(before, event, this.options)
       return {
@@ -157,7 +157,7 @@ export class Tables {
     const { role, id: leader, currentTerm: term } = server
     if (role._tag !== 'Leader') return []
     return role.followers.flatMap(({ id: follower, inflight }) => {
-      const numbers = [0, ...inflight.map(({ seq }) => placeAmongUnanswered({ follower, seq, term }, after))]
+      const numbers = [0, ...inflight.map(({ seq }) => rankAmongUnanswered({ follower, seq, term }, after))]
       if (numbers.every((number, i) => number === i)) return []
       const key = `${leader} ${follower} ${term} ${numbers.join()}`
       const known = { sites: new Map<number, number>(), messages: new Map<number, number>() }
@@ -180,7 +180,7 @@ export class Tables {
     return onceIsEnough(this.messages.at(message), this.sites.at(sites[this.receivers[message - 1]!]!), outlook)
   }
   /** True if its only results are messages without a further effect. */
-  leadsNowhere(site: number, { site: next, sent, violation }: Outcome, sites: ArrayLike<number>, outlook: Outlook): boolean {
+  leadsNowhere(site: number, { site: next, sent, violation }: MoveOutcome, sites: ArrayLike<number>, outlook: Outlook): boolean {
     return next === site && violation === null && sent.every((message) => this.isSpent(message, sites, outlook))
   }
 
@@ -223,8 +223,8 @@ export class Tables {
     return next
   }
 
-  inItsLastLife(site: number): number {
-    return (this.lastLives[site] ??= this.site(inItsLastLife(this.sites.at(site))))
+  afterLastRestart(site: number): number {
+    return (this.afterLastRestarts[site] ??= this.site(afterLastRestart(this.sites.at(site))))
   }
 
   renamedSite(p: number, site: number): number {

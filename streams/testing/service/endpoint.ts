@@ -4,7 +4,7 @@ import type { KvServer } from '../../kv/server/kvServer.js'
 import type { Gate } from '../simulate/gate.js'
 
 /** A server of the service, as its clients reach it. */
-export interface Door {
+export interface Endpoint {
   readonly server: KvServer
   readonly gateway: Gateway
   readonly gate: Gate

@@ -24,7 +24,7 @@ export class Judge {
     const before = this.heard.before(call)
     if (changesAnything(answer) ? revision <= before : revision < before)
       return `${what}: a client had heard of revision ${before} before the call`
-    this.heard.tell(now, revision)
+    this.heard.record(now, revision)
     const wrong = this.compare(operation, answer)
     return wrong === null ? null : `${what}: ${wrong}`
   }
@@ -70,10 +70,11 @@ export class Judge {
     return wrong.find((what) => what !== null) ?? null
   }
 
-  private compareKey(key: Key, told: KeyValue | null, revision: number): string | null {
+  private compareKey(key: Key, reported: KeyValue | null, revision: number): string | null {
     const right = this.truth.versionAt(key, revision)
-    const isSame = told?.modRevision === right?.modRevision && told?.version === right?.version && textOf(told) === textOf(right)
-    return isSame ? null : `it says that ${key} is ${textOf(told)}, and the log says ${textOf(right)}`
+    const isSame =
+      reported?.modRevision === right?.modRevision && reported?.version === right?.version && textOf(reported) === textOf(right)
+    return isSame ? null : `it says that ${key} is ${textOf(reported)}, and the log says ${textOf(right)}`
   }
 }
 

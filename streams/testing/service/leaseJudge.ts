@@ -8,7 +8,7 @@ import type { Delivery, Transport } from '../../kv/transport.js'
 /** How long each machine's clock has run. */
 type Clocks = ReadonlyArray<number>
 
-/** What a server told a client: the lease lives for one more time to live, at least from this moment on. */
+/** A server's promise to a client: the lease lives for one more time to live, at least from this moment on. */
 interface Promised {
   readonly ttlMs: number
   readonly from: Clocks
@@ -33,24 +33,24 @@ export class LeaseJudge {
 
   constructor(private readonly clocks: () => Clocks) {}
 
-  /** The same transport. The judge hears what a client asks there, and what it is told. */
+  /** The same transport. The judge hears what a client asks there, and the answers. */
   hears(transport: Transport): Transport {
     const send = (endpoint: string, requests: ReadonlyArray<Uint8Array>): Observable<Delivery> =>
       defer(() => {
         const sentAt = this.clocks()
         for (const request of requests) this.sent(commandIn(request), sentAt)
-        return from(transport.send(endpoint, requests)).pipe(tap((delivery) => this.told(delivery, sentAt)))
+        return from(transport.send(endpoint, requests)).pipe(tap((delivery) => this.answered(delivery, sentAt)))
       })
     return { ...transport, send }
   }
 
   private sent(command: KvCommand, at: Clocks): void {
     if (command._tag === 'RevokeLease') this.givenUp.add(command.id)
-    // A later try is told what the first one did.
+    // A later try gets the result of the first one.
     if (command._tag === 'GrantLease' && !this.asked.has(command.id)) this.asked.set(command.id, at)
   }
 
-  private told(delivery: Delivery, sentAt: Clocks): void {
+  private answered(delivery: Delivery, sentAt: Clocks): void {
     for (const reply of delivery._tag === 'Answered' ? delivery.replies : []) {
       if (reply._tag !== 'LeaseGranted' && reply._tag !== 'LeaseRenewed') continue
       const { id, ttlMs } = reply

@@ -1,6 +1,6 @@
 import { Observable, type SchedulerLike, Subscription } from 'rxjs'
 import { type Range, whole } from '../simulate/random.js'
-import type { Door } from './endpoint.js'
+import type { Endpoint } from './endpoint.js'
 
 /** Why a connection ended. With `NeverSent` the server heard nothing. */
 export interface ConnectionEnd {
@@ -24,15 +24,15 @@ export class ServiceNetwork {
   lostMessages = 0
   /** The number of messages of servers, lost or not. */
   messages = 0
-  private readonly doors = new Map<string, Door>()
+  private readonly endpoints = new Map<string, Endpoint>()
 
   constructor(private readonly options: ServiceNetworkOptions) {}
 
   /** A server is there from now on, until it stops. */
-  open(id: string, door: Door): void {
-    this.doors.set(id, door)
-    door.server.raft.stopped$.subscribe(() => {
-      if (this.doors.get(id) === door) this.doors.delete(id)
+  open(id: string, target: Endpoint): void {
+    this.endpoints.set(id, target)
+    target.server.raft.stopped$.subscribe(() => {
+      if (this.endpoints.get(id) === target) this.endpoints.delete(id)
     })
   }
 
@@ -40,7 +40,7 @@ export class ServiceNetwork {
    * Talks to a server over a connection of its own. Emits what the server says, in order. Fails with a `ConnectionEnd`.
    * What was sent arrives, also if the client has left meanwhile.
    */
-  connect<A>(to: string, talk: (door: Door) => Observable<A>): Observable<A> {
+  connect<A>(to: string, talk: (target: Endpoint) => Observable<A>): Observable<A> {
     return new Observable((subscriber) => {
       const { scheduler, random, delayMs } = this.options
       let last = 0
@@ -50,29 +50,29 @@ export class ServiceNetwork {
       }
       const end = (_tag: ConnectionEnd['_tag']): void =>
         later(() => subscriber.error({ _tag, message: `the connection to ${to} ended` } satisfies ConnectionEnd))
-      /** The client is told, or hears nothing any more. */
+      /** The client is notified, or hears nothing any more. */
       const breakOff = (): void => {
         if (random() < 0.5) end('Lost')
       }
       const isTroubled = this.loses()
       if (isTroubled && random() < 0.5) return breakOff()
       const arrive = (): void => {
-        const door = this.doors.get(to)
-        if (door === undefined) return end('NeverSent')
+        const target = this.endpoints.get(to)
+        if (target === undefined) return end('NeverSent')
         // A process that stands still hears it when it goes on.
-        door.gate.schedule(() => {
-          const isThere = (): boolean => this.doors.get(to) === door
+        target.gate.schedule(() => {
+          const isThere = (): boolean => this.endpoints.get(to) === target
           if (!isThere()) return end('Lost')
           const talking = new Subscription()
           subscriber.add(talking)
-          talking.add(door.server.raft.stopped$.subscribe(() => end('Lost')))
+          talking.add(target.server.raft.stopped$.subscribe(() => end('Lost')))
           const hear = (answer: A): void => {
             this.messages++
             if (!this.loses()) return later(() => (isThere() ? subscriber.next(answer) : undefined))
             talking.unsubscribe()
             breakOff()
           }
-          talking.add(talk(door).subscribe({ next: hear, error: (error: unknown) => later(() => subscriber.error(error)) }))
+          talking.add(talk(target).subscribe({ next: hear, error: (error: unknown) => later(() => subscriber.error(error)) }))
         })
       }
       later(arrive, isTroubled ? lateMs : delayMs)

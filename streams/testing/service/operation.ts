@@ -48,15 +48,15 @@ const kinds = [
 ] as const
 
 /** The next operation. `known` is the version that clients saw last, so that a compare-and-set has a chance. */
-export const drawOperation = (die: () => number, token: string, known: ReadonlyMap<Key, KeyValue | null>): ServiceOperation => {
-  const kind = oneOf(die, kinds)
-  const of = oneOf(die, keys)
+export const drawOperation = (random: () => number, token: string, known: ReadonlyMap<Key, KeyValue | null>): ServiceOperation => {
+  const kind = oneOf(random, kinds)
+  const of = oneOf(random, keys)
   const value = encoder.encode(token)
   switch (kind) {
     case 'Get':
       return { key: of, command: { _tag: 'Get', key: of, revision: null }, input: { _tag: 'Get' }, token: null }
     case 'Range': {
-      const range = withPrefix(key(oneOf(die, prefixes)))
+      const range = withPrefix(key(oneOf(random, prefixes)))
       const command: KvCommand = { _tag: 'Range', range, limit: null, revision: null, keysOnly: false, count: false }
       return { key: of, command, input: { _tag: 'Get' }, token: null }
     }
@@ -66,7 +66,7 @@ export const drawOperation = (die: () => number, token: string, known: ReadonlyM
     case 'Append':
       return { key: of, command: { _tag: kind, key: of, value, prevKv: false }, input: { _tag: kind, value: token }, token }
     case 'Txn':
-      return drawTxn(pairOf(of), token, die() < 0.25, known)
+      return drawTxn(pairOf(of), token, random() < 0.25, known)
     case 'CompareAndSet': {
       const version = known.get(of) ?? null
       const modRevision: Revision = version?.modRevision ?? revision(0)

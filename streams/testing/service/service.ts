@@ -69,10 +69,10 @@ const serve = (
     start: () => {
       const clock = options.scheduler
       const peers = peersOf({ server, scheduler: clock, isRebuilding: rebuilding(server) })
-      const door = { server, gate, clock, gateway: gateway({ server, peers, scheduler: clock, ...waits, ...bounds }) }
-      raft.stopped$.subscribe(() => door.gateway.stop())
+      const endpoint = { server, gate, clock, gateway: gateway({ server, peers, scheduler: clock, ...waits, ...bounds }) }
+      raft.stopped$.subscribe(() => endpoint.gateway.stop())
       server.start()
-      network.open(server.id, door)
+      network.open(server.id, endpoint)
     },
   }
 }
@@ -83,8 +83,8 @@ const judgedBy = (truth: Truth): Judged => ({
   same: (a, b) => sameBytes(encodeResult(a as KvResult), encodeResult(b as KvResult)),
   operation: (command, output) => {
     const { key, input } = command as ServiceOperation
-    const place = key.startsWith(prefixes[0]) ? 0 : 1
-    return { key, input: input._tag === 'Txn' ? input : { _tag: 'One', place, input }, output }
+    const side = key.startsWith(prefixes[0]) ? 0 : 1
+    return { key, input: input._tag === 'Txn' ? input : { _tag: 'One', side, input }, output }
   },
   linearizable: erased(pairModel),
 })

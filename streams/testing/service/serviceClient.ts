@@ -35,7 +35,7 @@ export interface ServiceGroup {
 
 /** A user of the service: one operation after another, at its own pace, with our client or without it. */
 export class ServiceClient {
-  private readonly die: () => number
+  private readonly random: () => number
   private readonly client: Client
   private serial = 0
   private nextCallAt: number
@@ -48,12 +48,12 @@ export class ServiceClient {
     private readonly context: SimulationContext,
     private readonly group: ServiceGroup,
   ) {
-    this.die = seeded(seed)
+    this.random = seeded(seed)
     const { scheduler } = context
-    const random = seeded(Math.floor(this.die() * 2 ** 32))
+    const random = seeded(Math.floor(this.random() * 2 ** 32))
     const transport = transportOver(group.network)
     this.client = createClient({ transport, endpoints: group.servers, scheduler, random, timeoutMs, attemptTimeoutMs: 1_000 })
-    this.nextCallAt = Math.floor(this.die() * everyMs)
+    this.nextCallAt = Math.floor(this.random() * everyMs)
     this.callLater()
   }
 
@@ -63,12 +63,12 @@ export class ServiceClient {
   }
 
   private call(): void {
-    const { context, group, die, everyMs } = this
+    const { context, group, random, everyMs } = this
     const call = context.scheduler.now()
-    this.nextCallAt = call + (group.areCalling ? whole(die, { min: everyMs >> 1, max: everyMs + (everyMs >> 1) }) : lookEveryMs)
+    this.nextCallAt = call + (group.areCalling ? whole(random, { min: everyMs >> 1, max: everyMs + (everyMs >> 1) }) : lookEveryMs)
     if (!group.areCalling) return this.callLater()
     const serial = ++this.serial
-    const command = drawOperation(die, `${this.id}.${serial};`, group.known)
+    const command = drawOperation(random, `${this.id}.${serial};`, group.known)
     this.isIdle = false
     this.send(command).subscribe((outcome) =>
       context.observer.attempt(() => {
@@ -80,14 +80,14 @@ export class ServiceClient {
   }
 
   private send({ command }: ServiceOperation): Observable<Outcome> {
-    const { die, group, serial } = this
+    const { random, group, serial } = this
     const { scheduler } = this.context
     const reads = isQuery(command)
     const part = reads ? anywhere.reads : group.remembersKeys ? anywhere.writes : 0
-    if (die() >= part) return this.client.execute(command)
+    if (random() >= part) return this.client.execute(command)
     const caller: Caller = reads ? anonymous : { _tag: 'Once', idempotencyKey: key(`${this.id}.${serial}`) }
-    const server = (): string => oneOf(die, group.servers)
+    const server = (): string => oneOf(random, group.servers)
     const consistency = serial % 2 === 0 ? 'linearizable' : 'lease'
-    return askAnywhere({ caller, command }, { network: group.network, scheduler, random: die, server, consistency, timeoutMs })
+    return askAnywhere({ caller, command }, { network: group.network, scheduler, random, server, consistency, timeoutMs })
   }
 }

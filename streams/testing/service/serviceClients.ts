@@ -4,7 +4,7 @@ import type { KvAnswer, KvRefusal } from '../../../src/kv/result.js'
 import type { Outcome } from '../../kv/client/outcome.js'
 import type { SimulationContext } from '../simulate/context.js'
 import type { Asked } from '../simulate/observer.js'
-import type { ClientsOptions, Machine, SimulatedClients } from '../simulate/software.js'
+import type { ClientsOptions, SimulatedMachine, SimulatedClients } from '../simulate/software.js'
 import type { BrokenProperty } from '../simulate/violation.js'
 import { Judge } from './judge.js'
 import type { LeaseJudge } from './leaseJudge.js'
@@ -52,7 +52,7 @@ export class ServiceClients implements ServiceGroup, SimulatedClients {
 
   constructor(
     { seeds, operationsPerSecond, random }: ClientsOptions,
-    private readonly machines: () => ReadonlyArray<Machine>,
+    private readonly machines: () => ReadonlyArray<SimulatedMachine>,
     private readonly context: SimulationContext,
     { network, truth, leases, remembersKeys }: Service,
   ) {
@@ -112,7 +112,7 @@ export class ServiceClients implements ServiceGroup, SimulatedClients {
         if (asked.command.input._tag === 'Get') observer.reads++
         this.expect(this.judge.see(asked.command, outcome.answer, asked.call, scheduler.now()))
         for (const { key, output } of outputsOf(asked.command, outcome.answer))
-          observer.told({ ...asked, command: { ...asked.command, key } }, outcome.answer.revision, output)
+          observer.gotAnswer({ ...asked, command: { ...asked.command, key } }, outcome.answer.revision, output)
         for (const [key, kv] of seenIn(asked.command, outcome.answer)) this.known.set(key, kv)
         return
       case 'Indeterminate':
@@ -140,7 +140,7 @@ export class ServiceClients implements ServiceGroup, SimulatedClients {
   scan(): BrokenProperty | null {
     this.expectOnce()
     const behind = this.watchers.find(({ isBehind }) => isBehind)
-    if (behind !== undefined) return { name: ServiceWatcher.violated, message: behind.toldTo }
+    if (behind !== undefined) return { name: ServiceWatcher.violated, message: behind.receivedUpTo }
     const { leases } = this.truth
     if (leases > 0) return { name: 'every lease ends that no client renews', message: `in the end there are ${leases} leases` }
     const former = writtenByFormerHolder(this.truth)
@@ -153,12 +153,12 @@ const seenIn = ({ key, command }: ServiceOperation, answer: KvAnswer): ReadonlyA
   if ('kv' in answer) return [[key, answer.kv]]
   if (answer._tag !== 'TxnDone' || command._tag !== 'Txn' || answer.succeeded) return []
   return command.failure.flatMap((part, i) => {
-    const told = answer.answers[i]
-    return part._tag === 'Get' && told?._tag === 'Got' ? [[part.key, told.kv] as const] : []
+    const reported = answer.answers[i]
+    return part._tag === 'Get' && reported?._tag === 'Got' ? [[part.key, reported.kv] as const] : []
   })
 }
 
-/** What a linearizability checker is told. A range is a read of each of its keys. */
+/** The input of the linearizability checker. A range is a read of each of its keys. */
 const outputsOf = (
   { key, input, command }: ServiceOperation,
   answer: KvAnswer,

@@ -13,7 +13,7 @@ import { transportOver } from './transport.js'
 import type { Truth } from './truth.js'
 
 /** How long a program watches before it starts anew, from where it was. */
-const livesMs = { min: 1_000, max: 20_000 }
+const lifetimeMs = { min: 1_000, max: 20_000 }
 
 export interface WatcherOptions {
   readonly seed: number
@@ -30,7 +30,7 @@ export interface WatcherOptions {
  */
 export class ServiceWatcher {
   static readonly violated = 'a watch of the service gets every change, in order and once'
-  private readonly die: () => number
+  private readonly random: () => number
   private readonly prefix: string
   private readonly client: Client
   /** The first revision that it has not got. Null: it watches from now on, and got nothing yet. */
@@ -39,10 +39,10 @@ export class ServiceWatcher {
 
   constructor(private readonly options: WatcherOptions) {
     const { seed, group, context } = options
-    this.die = seeded(seed)
-    this.prefix = oneOf(this.die, ['', ...prefixes])
-    this.next = this.die() < 0.5 ? 1 : null
-    const random = seeded(Math.floor(this.die() * 2 ** 32))
+    this.random = seeded(seed)
+    this.prefix = oneOf(this.random, ['', ...prefixes])
+    this.next = this.random() < 0.5 ? 1 : null
+    const random = seeded(Math.floor(this.random() * 2 ** 32))
     const { scheduler } = context
     this.client = createClient({
       transport: transportOver(group.network),
@@ -52,7 +52,7 @@ export class ServiceWatcher {
       attemptTimeoutMs: 1_000,
       watchIdleMs: 2_000,
     })
-    scheduler.schedule(() => this.watch(), whole(this.die, livesMs))
+    scheduler.schedule(() => this.watch(), whole(this.random, lifetimeMs))
   }
 
   private watch(): void {
@@ -70,7 +70,7 @@ export class ServiceWatcher {
       next: (changes) => observer.attempt(() => see(changes)),
       error: (error: unknown) => observer.attempt(() => this.failed(error)),
     })
-    scheduler.schedule(() => this.watch(), whole(this.die, livesMs))
+    scheduler.schedule(() => this.watch(), whole(this.random, lifetimeMs))
   }
 
   private see({ revision, events }: KvChanges): void {
@@ -78,11 +78,12 @@ export class ServiceWatcher {
     const next = this.next ?? revision
     const missed = this.missed(next, revision - 1)
     const right = this.changesAt(revision).map(lineOf)
-    const told = events.map((event) => lineOfEvent(event, revision))
+    const received = events.map((event) => lineOfEvent(event, revision))
     if (revision < next) this.fail(`it is told revision ${revision}, and had all before ${next}`)
     else if (revision > truth.revision) this.fail(`it is told revision ${revision}, and the log makes only ${truth.revision}`)
     else if (missed !== null) this.fail(`it is told revision ${revision}, and missed ${missed}`)
-    else if (told.join() !== right.join()) this.fail(`at revision ${revision} it is told ${told.join()}, and the log says ${right.join()}`)
+    else if (received.join() !== right.join())
+      this.fail(`at revision ${revision} it is told ${received.join()}, and the log says ${right.join()}`)
     this.next = revision + 1
   }
 
@@ -96,12 +97,12 @@ export class ServiceWatcher {
     return null
   }
 
-  /** True if there are changes that it was not told yet. A program that has not begun misses nothing. */
+  /** True if there are changes that it has not received yet. A program that has not begun misses nothing. */
   get isBehind(): boolean {
     return this.watching !== undefined && this.next !== null && this.missed(this.next, this.options.truth.revision) !== null
   }
 
-  get toldTo(): string {
+  get receivedUpTo(): string {
     return `in the end, a watch of "${this.prefix}" has nothing from revision ${this.next} on, and the log makes ${this.options.truth.revision}`
   }
 

@@ -6,7 +6,7 @@ import type { BatchOutcome } from '../../kv/gateway/gateway.js'
 import { deliveryOf, messageOf } from '../../kv/memoryTransport.js'
 import { WatchError } from '../../kv/watchError.js'
 import type { Delivery, Transport, WatchMessage } from '../../kv/transport.js'
-import type { Door } from './endpoint.js'
+import type { Endpoint } from './endpoint.js'
 import type { ConnectionEnd, ServiceNetwork } from './network.js'
 
 /** The waits of a server, as our HTTP server has them. */
@@ -24,7 +24,7 @@ export const transportOver = (network: ServiceNetwork): Transport => ({
       ),
   watch: (endpoint, prefix, from) =>
     network
-      .connect(endpoint, (door) => watched(door, prefix, from))
+      .connect(endpoint, (target) => watched(target, prefix, from))
       .pipe(catchError((end: unknown) => throwError(() => asWatchError(end)))),
 })
 
@@ -41,7 +41,7 @@ const deliveryIn = (outcome: BatchOutcome): Delivery => {
 
 const disconnected = (message: string): WatchError => new WatchError({ _tag: 'Disconnected', message })
 
-const watched = ({ gateway, server, clock }: Door, prefix: Key, fromRevision: Revision | null): Observable<WatchMessage> => {
+const watched = ({ gateway, server, clock }: Endpoint, prefix: Key, fromRevision: Revision | null): Observable<WatchMessage> => {
   const range = withPrefix(prefix)
   const begin = gateway.watch({ range, fromRevision })
   if (either.isLeft(begin))

@@ -13,9 +13,9 @@ export const hashCheckMs = 2_000
 /** What all servers of a run have in common. Each seed draws its own. */
 export type ServiceTuning = Required<Pick<KvServerOptions, 'sessionTtlMs' | 'compaction' | 'firstLimits' | 'hashCheckMs'>>
 
-export const drawServiceTuning = (die: () => number): ServiceTuning => ({
-  sessionTtlMs: oneOf(die, sessionTtls),
-  compaction: oneOf(die, compactions),
+export const drawServiceTuning = (random: () => number): ServiceTuning => ({
+  sessionTtlMs: oneOf(random, sessionTtls),
+  compaction: oneOf(random, compactions),
   firstLimits: {},
   hashCheckMs,
 })

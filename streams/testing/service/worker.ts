@@ -35,13 +35,13 @@ const guarded = key('guarded')
 
 const ttlsMs = [1_000, 3_000] as const
 /** How long a program waits and works, before it gives the lock up or dies. */
-const livesMs: Range = { min: 200, max: 8_000 }
+const lifetimeMs: Range = { min: 200, max: 8_000 }
 const pauseMs: Range = { min: 50, max: 2_000 }
 const writeEveryMs = 400
 const lookEveryMs = 100
 /** The part of the programs that write. The others only hold the lock, so they stay longer with a former leader. */
 const writing = 0.5
-/** The part of the programs that die. Their leases must end by themselves. */
+/** The part of the programs that crash. Their leases must end by themselves. */
 const dying = 0.5
 
 export interface WorkerOptions {
@@ -54,40 +54,40 @@ export interface WorkerOptions {
 }
 
 /**
- * I21: a program that works under a lock. When it gets the lock, all that came before it have lost their places. So a
- * former holder that does not know it yet cannot write any more: it names its place, or its token is too low.
+ * I21: a program that works under a lock. When it gets the lock, all that came before it have lost their keys. So a
+ * former holder that does not know it yet cannot write any more: it names its key, or its token is too low.
  */
 export class Worker {
   static readonly violated = 'a lock has one holder, and the token of each is higher than all before it'
-  private readonly die: () => number
+  private readonly random: () => number
   private client: Client | null = null
   private serial = 0
 
   constructor(private readonly options: WorkerOptions) {
-    this.die = seeded(options.seed)
+    this.random = seeded(options.seed)
     const { scheduler, observer } = options.context
     defer(() => this.live())
-      .pipe(repeat({ delay: () => timer(whole(this.die, pauseMs), scheduler) }))
+      .pipe(repeat({ delay: () => timer(whole(this.random, pauseMs), scheduler) }))
       .subscribe({ error: (error: unknown) => observer.attempt(() => this.fail(`it throws ${String(error)}`)) })
   }
 
-  /** One life of the program. It ends early if no client may call. */
+  /** One run of the program. It ends early if no client may call. */
   private live(): Observable<unknown> {
-    const { die } = this
+    const { random } = this
     const { group, context } = this.options
     const { scheduler } = context
     if (!group.areCalling) return EMPTY
     this.client ??= this.newClient()
     const { client } = this
     const stopped$ = interval(lookEveryMs, scheduler).pipe(filter(() => !group.areCalling))
-    const dies = die() < dying
-    const end$ = merge(timer(whole(die, livesMs), scheduler), stopped$).pipe(
+    const dies = random() < dying
+    const end$ = merge(timer(whole(random, lifetimeMs), scheduler), stopped$).pipe(
       take(1),
       tap(() => {
         if (dies) client.close()
       }),
     )
-    return client.campaign(lock, this.token(), { ttlMs: oneOf(die, ttlsMs) }).pipe(
+    return client.campaign(lock, this.token(), { ttlMs: oneOf(random, ttlsMs) }).pipe(
       switchMap((held) => this.work(client, held)),
       catchError((error: unknown) => {
         if (!(error instanceof ClientError)) this.fail(`it is lost with ${String(error)}`)
@@ -103,7 +103,7 @@ export class Worker {
   private newClient(): Client {
     const { group, context, leases } = this.options
     const transport = leases.hears(transportOver(group.network))
-    const random = seeded(Math.floor(this.die() * 2 ** 32))
+    const random = seeded(Math.floor(this.random() * 2 ** 32))
     const { scheduler } = context
     return createClient({ transport, endpoints: group.servers, scheduler, random, attemptTimeoutMs: 1_000, watchIdleMs: 2_000 })
   }
@@ -112,18 +112,18 @@ export class Worker {
     return `${this.options.name}.${++this.serial};`
   }
 
-  /** Writes again and again, as long as its place is there. */
-  private work(client: Client, { key: place, token }: Held): Observable<unknown> {
+  /** Writes again and again, as long as its key is there. */
+  private work(client: Client, { key: lockKey, token }: Held): Observable<unknown> {
     const { context, truth } = this.options
     context.observer.catchUp()
     const before = truth.present(`${lock}/`).find(({ createRevision }) => createRevision < token)
-    if (before !== undefined) this.fail(`${place} holds it with token ${token}, and ${before.key} came before and is still there`)
-    if (this.die() >= writing) return NEVER
+    if (before !== undefined) this.fail(`${lockKey} holds it with token ${token}, and ${before.key} came before and is still there`)
+    if (this.random() >= writing) return NEVER
     return interval(writeEveryMs, context.scheduler).pipe(
       exhaustMap(() =>
         client.execute({
           _tag: 'Txn',
-          compares: [{ _tag: 'CreateRevision', range: single(key(place)), relation: '=', operand: token }],
+          compares: [{ _tag: 'CreateRevision', range: single(key(lockKey)), relation: '=', operand: token }],
           success: [{ _tag: 'Put', key: guarded, value: new TextEncoder().encode(`${token}/${this.token()}`), prevKv: false }],
           failure: [],
         }),

@@ -65,9 +65,9 @@ export class AnswerChecks {
   }
 
   /** A client has its answer; `serial` counts the commands of the client. */
-  acknowledged(told: Acknowledged<unknown>, serial: number): BrokenProperty | null {
-    const effective = this.model?.effectiveIndex?.(told.client, serial) ?? told.index
-    const wrong = this.view.see(told, effective)
+  acknowledged(answer: Acknowledged<unknown>, serial: number): BrokenProperty | null {
+    const effective = this.model?.effectiveIndex?.(answer.client, serial) ?? answer.index
+    const wrong = this.view.see(answer, effective)
     return wrong === null ? null : { name: this.view.name, message: wrong }
   }
 }

@@ -18,7 +18,7 @@ export class Applier {
   constructor(
     private readonly id: NodeId,
     private readonly gate: Gate,
-    private readonly die: () => number,
+    private readonly random: () => number,
     private readonly observer: Observer,
   ) {}
 
@@ -39,22 +39,22 @@ export class Applier {
     return (apply$, snapshot) =>
       new Observable<Applied>((subscriber) => {
         const waiting: Applied[] = []
-        const tell = (answer: Applied): void => {
+        const emit = (answer: Applied): void => {
           this.observer.answered(this.id, answer)
           subscriber.next(answer)
         }
-        const tellNext = (): void => {
+        const emitNext = (): void => {
           // When the fault is over, the state machine answers everything that has gathered.
-          do tell(waiting.shift()!)
+          do emit(waiting.shift()!)
           while (this.answerMs === null && waiting.length > 0)
           if (waiting.length > 0) later()
         }
         const later = (): void => {
-          subscriber.add(this.gate.schedule(tellNext, whole(this.die, this.answerMs!)))
+          subscriber.add(this.gate.schedule(emitNext, whole(this.random, this.answerMs!)))
         }
         return from(machine(apply$, snapshot)).subscribe({
           next: (answer) => {
-            if (this.answerMs === null && waiting.length === 0) return tell(answer)
+            if (this.answerMs === null && waiting.length === 0) return emit(answer)
             this.slowAnswers++
             waiting.push(answer)
             if (waiting.length === 1) later()

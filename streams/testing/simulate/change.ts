@@ -14,7 +14,7 @@ export interface Change extends Membership {
 }
 
 /** `add n4, remove n1 n2` */
-export const told = ({ add = [], promote = [], demote = [], remove = [] }: Change): string => {
+export const describeChange = ({ add = [], promote = [], demote = [], remove = [] }: Change): string => {
   const newcomers = add.map(({ id, learner }) => (learner === true ? `${id} as a learner` : id))
   return Object.entries({ add: newcomers, promote, demote, remove })
     .flatMap(([what, servers]) => (servers.length === 0 ? [] : [`${what} ${servers.join(' ')}`]))

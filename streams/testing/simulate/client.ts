@@ -5,7 +5,7 @@ import { seeded } from '../random.js'
 import type { SimulationContext } from './context.js'
 import { oneOf, whole } from './random.js'
 import type { Offers } from './offers.js'
-import type { Machine } from './software.js'
+import type { SimulatedMachine } from './software.js'
 import type { Workload } from './workload.js'
 
 /** How long a client waits for an answer before it asks another server. */
@@ -25,7 +25,7 @@ const refusals: ReadonlySet<ProposalEvent['_tag']> = new Set(['NotLeader', 'Over
 /** The parts that the clients of one simulation share. */
 export interface ClientGroup {
   readonly workload: Workload<unknown, unknown>
-  readonly servers: ReadonlyArray<Machine>
+  readonly servers: ReadonlyArray<SimulatedMachine>
   readonly offers: Offers
   /** True if clients may begin new operations. */
   readonly areCalling: boolean
@@ -50,9 +50,9 @@ interface InFlight {
  * Without sessions it leaves the outcome unknown.
  */
 export class Client {
-  private readonly die: () => number
+  private readonly random: () => number
   private serial = 0
-  private target: Machine
+  private target: SimulatedMachine
   private operation: InFlight | null = null
   private timeout: Subscription | undefined
   private nextCallAt = 0
@@ -64,9 +64,9 @@ export class Client {
     private readonly context: SimulationContext,
     private readonly group: ClientGroup,
   ) {
-    this.die = seeded(seed)
-    this.target = oneOf(this.die, group.servers)
-    this.nextCallAt = Math.floor(this.die() * everyMs)
+    this.random = seeded(seed)
+    this.target = oneOf(this.random, group.servers)
+    this.nextCallAt = Math.floor(this.random() * everyMs)
     this.in(this.nextCallAt, () => this.call())
   }
 
@@ -79,18 +79,18 @@ export class Client {
   }
 
   private call(): void {
-    const { context, die, group } = this
+    const { context, random, group } = this
     if (!group.areCalling) {
       this.in(lookEveryMs, () => this.call())
       return
     }
     const serial = ++this.serial
     const now = context.scheduler.now()
-    const command = group.workload.command(die, this.id, serial)
-    const isRead = group.workload.reads?.(command) === true && die() < readShare
-    if (isRead) this.target = oneOf(die, group.servers)
+    const command = group.workload.command(random, this.id, serial)
+    const isRead = group.workload.reads?.(command) === true && random() < readShare
+    if (isRead) this.target = oneOf(random, group.servers)
     this.operation = { command, serial, call: now, isRead, attempt: 0 }
-    this.nextCallAt = now + whole(die, { min: this.everyMs >> 1, max: this.everyMs + (this.everyMs >> 1) })
+    this.nextCallAt = now + whole(random, { min: this.everyMs >> 1, max: this.everyMs + (this.everyMs >> 1) })
     this.attempt(this.operation)
   }
 
@@ -131,7 +131,7 @@ export class Client {
         this.timeout?.unsubscribe()
         if (leader === undefined) return this.askAnother(operation)
         this.target = leader
-        this.in(whole(this.die, pauseMs), () => this.attempt(operation))
+        this.in(whole(this.random, pauseMs), () => this.attempt(operation))
         return
       }
       case 'Overloaded':
@@ -172,7 +172,7 @@ export class Client {
     const { observer } = this.context
     this.timeout?.unsubscribe()
     operation.attempt++
-    if (this.group.workload.retries && this.die() >= givesUp) return this.askAnother(operation)
+    if (this.group.workload.retries && this.random() >= givesUp) return this.askAnother(operation)
     observer.givenUp({ client: this.id, ...operation })
     this.operation = null
     this.id = this.group.nextId()
@@ -185,7 +185,7 @@ export class Client {
   }
 
   private askAnother(operation: InFlight): void {
-    this.target = oneOf(this.die, this.group.servers)
-    this.in(whole(this.die, pauseMs), () => this.attempt(operation))
+    this.target = oneOf(this.random, this.group.servers)
+    this.in(whole(this.random, pauseMs), () => this.attempt(operation))
   }
 }

@@ -3,7 +3,7 @@ import type { Window } from '../checkers/window.js'
 import { Client, type ClientGroup } from './client.js'
 import type { SimulationContext } from './context.js'
 import { Offers } from './offers.js'
-import type { ClientsOptions, Machine, SimulatedClients } from './software.js'
+import type { ClientsOptions, SimulatedMachine, SimulatedClients } from './software.js'
 import type { BrokenProperty } from './violation.js'
 import type { Workload } from './workload.js'
 
@@ -21,7 +21,7 @@ export class Clients implements ClientGroup, SimulatedClients {
   constructor(
     readonly workload: Workload<unknown, unknown>,
     { seeds, operationsPerSecond, random }: ClientsOptions,
-    private readonly inUse: () => ReadonlyArray<Machine>,
+    private readonly inUse: () => ReadonlyArray<SimulatedMachine>,
     context: SimulationContext,
   ) {
     this.offers = new Offers(workload.codec)
@@ -31,7 +31,7 @@ export class Clients implements ClientGroup, SimulatedClients {
     this.clients = operationsPerSecond === 0 ? [] : seeds.map((seed, i) => new Client(i + 1, seed, everyMs, context, this))
   }
 
-  get servers(): ReadonlyArray<Machine> {
+  get servers(): ReadonlyArray<SimulatedMachine> {
     return this.inUse()
   }
 

@@ -65,17 +65,17 @@ export interface Conditions {
 }
 
 /** Draws the conditions. Values in `tuning` stay. */
-export const drawConditions = (die: () => number, tuning: Partial<Tuning>, operationsPerSecond: number): Conditions => {
-  const snapshotEvery = oneOf(die, snapshotsEvery)
-  const maxSnapshotChunkBytes = oneOf(die, chunkBytes)
-  const calmDelayMs = oneOf(die, calmDelays)
-  const calmWriteMs = oneOf(die, calmWrites)
-  const drawn = oneOf(die, bounds)
-  const election = oneOf(die, elections)
-  const firstPriority = oneOf(die, firstPriorities)
+export const drawConditions = (random: () => number, tuning: Partial<Tuning>, operationsPerSecond: number): Conditions => {
+  const snapshotEvery = oneOf(random, snapshotsEvery)
+  const maxSnapshotChunkBytes = oneOf(random, chunkBytes)
+  const calmDelayMs = oneOf(random, calmDelays)
+  const calmWriteMs = oneOf(random, calmWrites)
+  const drawn = oneOf(random, bounds)
+  const election = oneOf(random, elections)
+  const firstPriority = oneOf(random, firstPriorities)
   // In half of the clusters, clients propose at any server.
-  const forwardProposals = oneOf(die, [false, true])
-  const tellsEnds = oneOf(die, [false, true])
+  const forwardProposals = oneOf(random, [false, true])
+  const tellsEnds = oneOf(random, [false, true])
   const fitting = { forwardProposals, ...(operationsPerSecond <= mostOperationsUnderBounds ? drawn : {}) }
   return {
     calmWriteMs,

@@ -24,7 +24,7 @@ const growths = [1, 600, 4_096]
 
 /**
  * The data directory of `diskStorage` on a simulated disk. Each call of the file system is answered in virtual time. A
- * crash ends all calls under way; a loss of power also takes what was not synced.
+ * crash ends all calls in flight; a loss of power also takes what was not synced.
  */
 class DirectoryDisk implements MachineDisk {
   readonly stats = { slowed: 0, hung: 0, failed: 0, refused: 0, kept: 0, lost: 0, torn: 0 }
@@ -39,12 +39,12 @@ class DirectoryDisk implements MachineDisk {
   constructor(
     owner: DiskOwner,
     private readonly gate: Gate,
-    private readonly die: () => number,
+    private readonly random: () => number,
     faults: Partial<DiskFaults>,
   ) {
     this.faults = { writeMs: { min: 0, max: 0 }, hung: false, failing: false, full: false, onCrash: 'kept', ...faults }
-    this.hasDsync = die() < 0.5
-    this.sizes = { segmentBytes: oneOf(die, segmentSizes), growBytes: oneOf(die, growths) }
+    this.hasDsync = random() < 0.5
+    this.sizes = { segmentBytes: oneOf(random, segmentSizes), growBytes: oneOf(random, growths) }
     this.replace(owner)
   }
 
@@ -70,13 +70,13 @@ class DirectoryDisk implements MachineDisk {
     return new Observable((subscriber) => {
       const { fileSystem } = new SimulatedFiles(this.directory, this.hasDsync, (call) => this.begin(call))
       const nonce = this.nonce()
-      const troublesBefore = this.troubles
+      const faultsBefore = this.faultCount
       const opened = diskStorage(simulatedPath, { ...this.sizes, fileSystem, scheduler: this.gate })
         .open()
         .pipe(
           map((open: OpenDisk): OpenStorage => ({ ...open, run: () => ({ ...open.run!(), nonce }) })),
           // Closed in good order: everything is marked as durable.
-          tap({ complete: () => this.troubles === troublesBefore && this.age() }),
+          tap({ complete: () => this.faultCount === faultsBefore && this.age() }),
         )
         .subscribe(subscriber)
       return () => {
@@ -87,20 +87,20 @@ class DirectoryDisk implements MachineDisk {
   }
 
   /** How many calls failed. */
-  private get troubles(): number {
+  private get faultCount(): number {
     return this.stats.failed + this.stats.refused
   }
 
   private age(): void {
     const copy = this.directory.copy()
     this.gate.schedule(() => {
-      decayed(copy, this.die)
+      decayed(copy, this.random)
       this.onClose?.()
     })
   }
 
   flipBit(): boolean {
-    const aged = decayed(this.directory, this.die)
+    const aged = decayed(this.directory, this.random)
     if (aged !== null) this.directory = aged
     return aged !== null
   }
@@ -108,7 +108,7 @@ class DirectoryDisk implements MachineDisk {
   /** A run of the real storage has a random nonce. Here it comes from the seed. */
   private nonce(): string {
     return Array.from({ length: 4 }, () =>
-      Math.floor(this.die() * 2 ** 32)
+      Math.floor(this.random() * 2 ** 32)
         .toString(16)
         .padStart(8, '0'),
     ).join('')
@@ -118,7 +118,7 @@ class DirectoryDisk implements MachineDisk {
     const { writeMs, hung } = this.faults
     const each: InFlight = { call, timer: null }
     this.inFlight.add(each)
-    const takesMs = call.kind === 'sync' ? whole(this.die, writeMs) : 0
+    const takesMs = call.kind === 'sync' ? whole(this.random, writeMs) : 0
     if (call.kind === 'other' || !hung) each.timer = this.finishIn(each, takesMs)
     else this.stats.hung++
     if (takesMs > 0) this.stats.slowed++
@@ -149,7 +149,7 @@ class DirectoryDisk implements MachineDisk {
     this.inFlight.clear()
     if (writes.length > 0) this.stats[onCrash]++
     if (onCrash !== 'lost') for (const { call } of writes) call.perform('killed')
-    if (onCrash !== 'kept') this.directory.losePower(() => onCrash === 'torn' && this.die() < 0.5, this.die)
+    if (onCrash !== 'kept') this.directory.losePower(() => onCrash === 'torn' && this.random() < 0.5, this.random)
   }
 }
 
@@ -162,4 +162,4 @@ class DirectoryDisk implements MachineDisk {
  *
  * const { violation } = simulate(7, { servers: 3, disk: directoryDisk })
  */
-export const directoryDisk: MakeDisk = (owner, gate, die, faults) => new DirectoryDisk(owner, gate, die, faults)
+export const directoryDisk: MakeDisk = (owner, gate, random, faults) => new DirectoryDisk(owner, gate, random, faults)

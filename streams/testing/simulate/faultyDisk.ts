@@ -25,13 +25,13 @@ export class FaultyDisk implements MachineDisk {
   private faults: DiskFaults
   private inFlight: InFlight | null = null
   private inner: OpenStorage | null = null
-  /** Rings when the write under way is done. It is not set while the disk hangs. */
+  /** Rings when the write in flight is done. It is not set while the disk hangs. */
   private readonly done: Alarm
 
   constructor(
     private storage: Storage,
     private readonly gate: Gate,
-    private readonly die: () => number,
+    private readonly random: () => number,
     faults: Partial<DiskFaults> = {},
   ) {
     this.faults = { writeMs: { min: 0, max: 0 }, hung: false, failing: false, full: false, onCrash: 'kept', ...faults }
@@ -85,7 +85,7 @@ export class FaultyDisk implements MachineDisk {
       this.stats.refused++
       return refuse(noSpace)
     }
-    const takesMs = whole(this.die, writeMs)
+    const takesMs = whole(this.random, writeMs)
     if (takesMs === 0 && !hung) {
       this.store(batch)
       return EMPTY
@@ -114,7 +114,7 @@ export class FaultyDisk implements MachineDisk {
       this.stats[failing ? 'failed' : 'refused']++
       return refuse(failing ? failed : noSpace)
     }
-    const takesMs = whole(this.die, writeMs)
+    const takesMs = whole(this.random, writeMs)
     const stored$ = from(inner.snapshots.store(piece))
     if (takesMs === 0 && !hung) return stored$
     return concat(
@@ -151,7 +151,7 @@ export class FaultyDisk implements MachineDisk {
 
   /** Some of the first records: any number from none to all but the last. */
   private storePart(batch: ReadonlyArray<Persist>): void {
-    this.store(firstRecords(batch, Math.floor(this.die() * recordCount(batch))))
+    this.store(firstRecords(batch, Math.floor(this.random() * recordCount(batch))))
   }
 
   private store(batch: ReadonlyArray<Persist>): void {
@@ -165,7 +165,7 @@ const emptyFor = ({ incarnation, members }: DiskOwner): Storage =>
   memoryStorage(members.length === 0 ? noMembers : members, { incarnation })
 
 /** The disks of a simulation by default: what is written is there, and no file system is under it. */
-export const memoryDisk: MakeDisk = (owner, gate, die, faults) => new FaultyDisk(emptyFor(owner), gate, die, faults)
+export const memoryDisk: MakeDisk = (owner, gate, random, faults) => new FaultyDisk(emptyFor(owner), gate, random, faults)
 
 const failed: StorageError = { _tag: 'StorageFailed', message: 'The write failed, as it was told to. Open the storage again.' }
 const noSpace: StorageError = { _tag: 'StorageFull', message: 'The disk is full, as it was told to be. Free some of it.' }

@@ -18,7 +18,7 @@ export interface SimulatedGroup {
   readonly machines: ReadonlyArray<MachineOfGroup>
   /** The leader's configuration; without a leader the last one that was committed, null before the first. */
   readonly configuration: Configuration | null
-  /** The changes of members that a leader has under way. */
+  /** The changes of members that a leader has in progress. */
   readonly changes: ReadonlySet<Membership>
   readonly observer: { readonly checks: Pick<Checks, 'record'> }
 }

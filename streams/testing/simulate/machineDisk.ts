@@ -13,7 +13,7 @@ export interface DiskFaults {
   readonly failing: boolean
   readonly full: boolean
   /**
-   * The part of the write under way that is on the disk after a crash. `kept`: all of it, as when a process is killed.
+   * The part of the write in flight that is on the disk after a crash. `kept`: all of it, as when a process is killed.
    * `lost` or `torn`: nothing or a part, as when the power fails.
    */
   readonly onCrash: 'kept' | 'lost' | 'torn'
@@ -45,5 +45,5 @@ export interface MachineDisk extends Storage {
   replace(owner: DiskOwner): void
 }
 
-/** Makes the disk of a machine, whose process has the time of `gate`. `die` is for this disk alone. */
-export type MakeDisk = (owner: DiskOwner, gate: Gate, die: () => number, faults: Partial<DiskFaults>) => MachineDisk
+/** Makes the disk of a machine, whose process has the time of `gate`. `random` is for this disk alone. */
+export type MakeDisk = (owner: DiskOwner, gate: Gate, random: () => number, faults: Partial<DiskFaults>) => MachineDisk

@@ -20,7 +20,7 @@ const possible = ({ observer }: SimulatedGroup): ReadonlyArray<Simple> => {
   return [latest.configuration, ...new Set(later)].flatMap(halvesOf)
 }
 
-/** The disk of this member is lost: an empty one took its place. Before the first leader no disk has a name. */
+/** The disk of this member is lost: an empty one replaced it. Before the first leader no disk has a name. */
 export const hasLostDisk = ({ machines }: SimulatedGroup, { id, incarnation }: Member): boolean => {
   const machine = machines.find((one) => one.id === id)!
   return incarnation === null ? machine.formerDisks > 0 : incarnation !== machine.incarnation
@@ -28,7 +28,7 @@ export const hasLostDisk = ({ machines }: SimulatedGroup, { id, incarnation }: M
 
 /**
  * True if a server may lose its disk, with the logs of all its groups. Entries that a majority has lost are gone, and
- * no server is elected then. A server that a change under way names may soon count.
+ * no server is elected then. A server that a change in progress names may soon count.
  */
 export const mayLoseDisk = (
   cluster: SimulatedGroup & { readonly otherGroups: ReadonlyArray<SimulatedGroup> },
@@ -61,8 +61,8 @@ export const leavesMajority = (cluster: SimulatedGroup, change: Membership): boo
   staying(cluster, change).every(({ voters }) => 2 * voters.filter((voter) => hasLostDisk(cluster, voter)).length < voters.length)
 
 /**
- * The voters that stay after `change`, at worst. Another change under way may be committed first, or never. So it takes
- * away voters with good disks, and leaves those whose disks are lost.
+ * The voters that stay after `change`, at worst. Another change in progress may be committed first, or never. So it
+ * takes away voters with good disks, and leaves those whose disks are lost.
  */
 const staying = (cluster: SimulatedGroup, change: Membership): ReadonlyArray<Pick<Simple, 'voters'>> => {
   const members = latestMembers(cluster)

@@ -27,9 +27,9 @@ export class MonotonicClock extends HeapScheduler {
     this.timer = gate.alarm(() => {
       this.armedFor = Number.POSITIVE_INFINITY
       if (this.moves && this.nextDue() <= this.now()) this.moved++
-      this.slice()
+      this.runOne()
     })
-    this.turn = gate.alarm(() => this.slice())
+    this.turn = gate.alarm(() => this.runOne())
   }
 
   now(): number {
@@ -102,7 +102,7 @@ export class MonotonicClock extends HeapScheduler {
   }
 
   /** Runs one action, so that other processes get turns in between. */
-  private slice(): void {
+  private runOne(): void {
     this.runNext(this.now())
     this.goOn()
   }

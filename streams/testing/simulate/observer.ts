@@ -104,23 +104,23 @@ export class Observer {
   acknowledged(asked: Asked, { index, result }: Applied): void {
     const { client, serial, call } = asked
     const now = this.options.now()
-    this.told(asked, index, result)
+    this.gotAnswer(asked, index, result)
     this.expect(this.answerChecks?.acknowledged({ client, call, return: now, index, result }, serial))
   }
 
   /** A client got the answer to a read. */
   answeredRead(asked: Asked, { index, value }: Answered): void {
     this.reads++
-    this.told(asked, index, value)
+    this.gotAnswer(asked, index, value)
   }
 
-  /** A client got an answer. `place` is the index or the revision that it belongs to. */
-  told({ client, serial, command, call }: Asked, place: number, result: unknown): void {
+  /** A client got an answer. `position` is the index or the revision that it belongs to. */
+  gotAnswer({ client, serial, command, call }: Asked, position: number, result: unknown): void {
     const now = this.options.now()
     this.operations++
     this.hash.add(client)
     this.hash.add(serial)
-    this.hash.add(place)
+    this.hash.add(position)
     this.hash.add(now)
     this.keep(client, command, call, result, now)
   }

@@ -29,7 +29,7 @@ export const requestChange = (cluster: SimulatedCluster, change: Change): Reques
   const heard = (stage: MembershipStage): void => {
     switch (stage._tag) {
       case 'Committed':
-        // The story is told within the step, and the observer sees a step when it is over.
+        // Progress is reported within the step, and the observer sees a step when it is over.
         cluster.scheduler.schedule(() => expectTrue(cluster, change, stage))
         requested.isCommitted = true
         return requested.giveUp()
@@ -56,7 +56,7 @@ export const requestChange = (cluster: SimulatedCluster, change: Change): Reques
   return requested
 }
 
-/** What an operator is told must be true: the change is committed, and the servers are in it as the operator asked. */
+/** The answer to an operator must be true: the change is committed, and the servers are in it as the operator asked. */
 const expectTrue = (
   { observer }: SimulatedCluster,
   change: Change,

@@ -39,7 +39,7 @@ export interface SimulateOptions<C = unknown, R = unknown> {
   readonly faults?: Partial<Readonly<Record<FaultName, number>>>
   /** The operations a second of all clients together. Default 10. */
   readonly operationsPerSecond?: number
-  /** The number of clients. Each has at most one operation under way. Default 5. */
+  /** The number of clients. Each has at most one operation in flight. Default 5. */
   readonly clients?: number
   /**
    * Check all properties. Without checks, a run finds only violations that servers and state machines notice

@@ -24,14 +24,14 @@ const demotes = 0.05
 
 /**
  * A group that runs on the machines of a simulation beside the first one: one crash, one disk, one clock and one link
- * for both. It has its own log, members and checks. It draws nothing from the dice of the first group.
+ * for both. It has its own log, members and checks. It draws nothing from the random numbers of the first group.
  */
 export class OtherGroup implements Startable, SimulatedGroup {
   private readonly checks = new Checks(allChecks)
   readonly observer = { checks: this.checks }
   readonly changes = new Set<Membership>()
   private readonly servers = new Map<NodeId, Raft>()
-  private readonly die: () => number
+  private readonly random: () => number
   private proposed = 0
 
   constructor(
@@ -39,7 +39,7 @@ export class OtherGroup implements Startable, SimulatedGroup {
     seed: number,
     private readonly context: SimulationContext,
   ) {
-    this.die = seeded(seed)
+    this.random = seeded(seed)
     this.propose()
     this.operate()
   }
@@ -58,7 +58,7 @@ export class OtherGroup implements Startable, SimulatedGroup {
 
   start(id: NodeId, storage: Storage, options: Parameters<Startable['start']>[2]): Raft {
     const { observer, network } = this.context
-    const random = seeded(Math.floor(this.die() * 2 ** 32))
+    const random = seeded(Math.floor(this.random() * 2 ** 32))
     const raft = createRaft({ ...options, id, network: network.host(id).group(this.group), storage, random })
     raft.inspect$.subscribe((step) => observer.attempt(() => this.stepped(step)))
     raft.stopped$.subscribe(() => this.servers.delete(id))
@@ -97,7 +97,7 @@ export class OtherGroup implements Startable, SimulatedGroup {
       return { remove: [id], add: [{ id, incarnation }] }
     }
     if (learners.length > 0) return { promote: learners.map(({ id }) => id) }
-    return voters.length > 2 && this.die() < demotes ? { demote: [oneOf(this.die, voters).id] } : null
+    return voters.length > 2 && this.random() < demotes ? { demote: [oneOf(this.random, voters).id] } : null
   }
 
   private operate(): void {
@@ -115,7 +115,7 @@ export class OtherGroup implements Startable, SimulatedGroup {
 
   private propose(): void {
     const servers = [...this.servers.values()]
-    if (servers.length > 0) oneOf(this.die, servers).propose(Uint8Array.of(this.group, this.proposed++ & 255))
+    if (servers.length > 0) oneOf(this.random, servers).propose(Uint8Array.of(this.group, this.proposed++ & 255))
     this.context.scheduler.schedule(() => this.propose(), proposeEveryMs)
   }
 }

@@ -2,7 +2,9 @@ import { seeded } from '../random.js'
 import { oneOf, type Range, whole } from './random.js'
 import { type FaultName, faultNames, faults } from './faults/index.js'
 
-/** A planned fault: its beginning within the round, its length, and the seed of the dice that choose its servers. */
+/**
+ * A planned fault: its beginning within the round, its length, and the seed of the generator that chooses its servers.
+ */
 export interface PlannedFault {
   readonly name: FaultName
   readonly atMs: number
@@ -30,29 +32,29 @@ const gapsMs = [300, 1_000, 3_000, 8_000] as const
 export type Weights = Partial<Readonly<Record<FaultName, number>>>
 
 /** The relative frequencies that a seed chooses. Each fault is left out with a chance of a quarter. */
-export const swarm = (die: () => number): Weights =>
-  Object.fromEntries(faultNames.filter(() => die() >= 0.25).map((name) => [name, faults[name].weight]))
+export const swarm = (random: () => number): Weights =>
+  Object.fromEntries(faultNames.filter(() => random() >= 0.25).map((name) => [name, faults[name].weight]))
 
-/** Draws a round. It depends only on the dice, and not on events in the cluster. */
+/** Draws a round. It depends only on the random numbers, and not on events in the cluster. */
 export const planRound = (seed: number, weights: Weights, longestMs: number): PlannedRound => {
-  const die = seeded(seed)
+  const random = seeded(seed)
   const names = faultNames.filter((name) => (weights[name] ?? 0) > 0)
-  const round = { chaosMs: Math.min(longestMs, whole(die, chaosMs)), faults: [] as PlannedFault[] }
-  const gapMs = oneOf(die, gapsMs)
+  const round = { chaosMs: Math.min(longestMs, whole(random, chaosMs)), faults: [] as PlannedFault[] }
+  const gapMs = oneOf(random, gapsMs)
   if (names.length === 0) return round
   let atMs = 0
   for (;;) {
-    atMs += whole(die, { min: 1, max: gapMs })
-    const name = weighted(die, names, weights)
-    const forMs = whole(die, faults[name].forMs)
-    const seed = Math.floor(die() * 2 ** 32)
+    atMs += whole(random, { min: 1, max: gapMs })
+    const name = weighted(random, names, weights)
+    const forMs = whole(random, faults[name].forMs)
+    const seed = Math.floor(random() * 2 ** 32)
     if (atMs + Math.min(forMs, 500) > round.chaosMs) return round
     round.faults.push({ name, atMs, forMs, seed })
   }
 }
 
-const weighted = (die: () => number, names: ReadonlyArray<FaultName>, weights: Weights): FaultName => {
-  let left = die() * names.reduce((sum, name) => sum + weights[name]!, 0)
+const weighted = (random: () => number, names: ReadonlyArray<FaultName>, weights: Weights): FaultName => {
+  let left = random() * names.reduce((sum, name) => sum + weights[name]!, 0)
   for (const name of names) {
     left -= weights[name]!
     if (left < 0) return name

@@ -24,5 +24,5 @@ export interface Host {
   readonly gate: Gate
 }
 
-/** Makes a server for one life of a machine. */
+/** Makes a server for one run of a machine. */
 export type Serve = (host: Host) => Process

@@ -176,9 +176,9 @@ export const registers = (): Workload<RegisterCommand, RegisterResult> => {
     same: (a, b) => a === b,
     model,
     linearizable: erased(keyValueModel),
-    command: (die, client, serial) => {
-      const op = oneOf(die, ops)
-      const key = Math.floor(die() * keys)
+    command: (random, client, serial) => {
+      const op = oneOf(random, ops)
+      const key = Math.floor(random() * keys)
       const expected = op === 'CompareAndSet' ? lastPut[key]! : null
       if (op === 'Put' || op === 'CompareAndSet') lastPut[key] = { client, serial }
       return { op, key, client, serial, expected }

@@ -77,16 +77,16 @@ export const shrinkWith = (
 
 const momentMs = 1_000
 
-interface Placed {
+interface FaultInRound {
   readonly round: number
   readonly fault: PlannedFault
 }
 
-const flat = (plan: ReadonlyArray<PlannedRound>): ReadonlyArray<Placed> =>
+const flat = (plan: ReadonlyArray<PlannedRound>): ReadonlyArray<FaultInRound> =>
   plan.flatMap(({ faults }, round) => faults.map((fault) => ({ round, fault })))
 
-const rounds = (plan: ReadonlyArray<PlannedRound>, placed: ReadonlyArray<Placed>): ReadonlyArray<PlannedRound> =>
-  plan.map(({ chaosMs }, i) => ({ chaosMs, faults: placed.filter(({ round }) => round === i).map(({ fault }) => fault) }))
+const rounds = (plan: ReadonlyArray<PlannedRound>, kept: ReadonlyArray<FaultInRound>): ReadonlyArray<PlannedRound> =>
+  plan.map(({ chaosMs }, i) => ({ chaosMs, faults: kept.filter(({ round }) => round === i).map(({ fault }) => fault) }))
 
 /** Each round with its first fault at `startMs`, and no longer than its faults. */
 const beginningAt = (plan: ReadonlyArray<PlannedRound>, startMs: number): ReadonlyArray<PlannedRound> =>
@@ -98,7 +98,7 @@ const beginningAt = (plan: ReadonlyArray<PlannedRound>, startMs: number): Readon
 const shortened = (plan: ReadonlyArray<PlannedRound>, at: number): ReadonlyArray<PlannedRound> =>
   rounds(
     plan,
-    flat(plan).map((placed, i) => (i === at ? { ...placed, fault: { ...placed.fault, forMs: placed.fault.forMs >> 1 } } : placed)),
+    flat(plan).map((kept, i) => (i === at ? { ...kept, fault: { ...kept.fault, forMs: kept.fault.forMs >> 1 } } : kept)),
   )
 
 /** The plan of a run that ended early: the faults of the last round that had not begun are left out. */

@@ -54,7 +54,7 @@ export class SimulatedCluster implements SimulationContext {
   readonly machines: ReadonlyArray<SimulatedServer>
   readonly otherGroups: ReadonlyArray<OtherGroup>
   readonly clients: SimulatedClients
-  /** The changes of members that a leader has under way. */
+  /** The changes of members that a leader has in progress. */
   readonly changes = new Set<Membership>()
   private readonly claims = new Set<string>()
 

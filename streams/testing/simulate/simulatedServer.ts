@@ -29,14 +29,14 @@ export class SimulatedServer {
   readonly gate: Gate
   readonly clock: MonotonicClock
   readonly disk: MachineDisk
-  /** The places of the other groups on that disk. */
+  /** The storages of the other groups on that disk. */
   private readonly otherDisks: ReadonlyArray<MachineDisk>
   /** The servers of the other groups in the present process. */
   private others: ReadonlyArray<Raft> = []
   readonly applier: Applier
   /** The running server; null while it is down. */
   running: Process | null = null
-  lives = 0
+  starts = 0
   /** True if a server should run there. A spare machine waits for a newcomer. */
   isInUse: boolean
   /** The release of the program that runs there from the next start on. It is the version of commands that it knows. */
@@ -46,7 +46,7 @@ export class SimulatedServer {
   /** The number of steps until it crashes; 0: it does not. */
   crashAfterSteps = 0
   downMs = 0
-  private readonly die: () => number
+  private readonly random: () => number
   private goingOn: Subscription | undefined
   /** The time on its clock while the machine is suspended; null: it is not. */
   private suspendedAt: number | null = null
@@ -60,13 +60,13 @@ export class SimulatedServer {
   ) {
     this.id = nameOf(ordinal)
     this.isInUse = members.includes(this.id)
-    this.die = seeded(seed)
+    this.random = seeded(seed)
     this.release = context.firstRelease
     this.gate = new Gate(context.scheduler)
     this.clock = new MonotonicClock(this.gate)
-    this.applier = new Applier(this.id, this.gate, this.die, context.observer)
-    const die = seeded(Math.floor(this.die() * 2 ** 32))
-    const makeDisk = (): MachineDisk => context.makeDisk(this.diskOwner(!this.isInUse), this.gate, die, { writeMs: this.calmWriteMs })
+    this.applier = new Applier(this.id, this.gate, this.random, context.observer)
+    const random = seeded(Math.floor(this.random() * 2 ** 32))
+    const makeDisk = (): MachineDisk => context.makeDisk(this.diskOwner(!this.isInUse), this.gate, random, { writeMs: this.calmWriteMs })
     const disk = makeDisk()
     this.otherDisks = context.otherGroups.map(makeDisk)
     this.disk = this.otherDisks.length === 0 ? disk : new SharedDisk(disk, this.otherDisks)
@@ -99,10 +99,10 @@ export class SimulatedServer {
     const { clock, applier, gate } = this
     const { serve, network, conditions, observer } = this.context
     const { snapshotEvery, tuning, firstPriority } = conditions
-    this.lives++
+    this.starts++
     this.suspendedAt = null
     this.crashAfterSteps = 0
-    clock.restart(whole(this.die, clockBeginsAtMs))
+    clock.restart(whole(this.random, clockBeginsAtMs))
     const options = {
       ...(this.ordinal === 1 ? { electionPriority: firstPriority } : {}),
       ...tuning,
@@ -111,7 +111,7 @@ export class SimulatedServer {
       network: network.join(this.id),
       storage: this.disk,
       scheduler: clock,
-      random: seeded(Math.floor(this.die() * 2 ** 32)),
+      random: seeded(Math.floor(this.random() * 2 ** 32)),
     }
     const running = serve({ options, snapshotEvery, applier, gate })
     const { raft } = running
@@ -149,9 +149,9 @@ export class SimulatedServer {
   }
 
   crashIn(ms: number, onCrash: DiskFaults['onCrash'], downMs: number): void {
-    const life = this.lives
+    const startNumber = this.starts
     this.context.scheduler.schedule(() => {
-      if (this.lives === life) this.crash(onCrash, downMs)
+      if (this.starts === startNumber) this.crash(onCrash, downMs)
     }, ms)
   }
 
@@ -231,10 +231,10 @@ export class SimulatedServer {
     this.running = null
     for (const other of this.others) other.kill()
     this.context.observer.stopped(this.id, reason)
-    const life = this.lives
+    const startNumber = this.starts
     this.context.scheduler.schedule(
       () => {
-        if (this.lives === life) this.start()
+        if (this.starts === startNumber) this.start()
       },
       Math.max(reason._tag === 'StorageFailed' || reason._tag === 'StorageFull' ? afterFailureMs : 1, this.downMs),
     )

@@ -45,9 +45,9 @@ export class Simulation {
       inspect = null,
     } = options
     const subSeed = seedsFrom(seed)
-    const die = seeded(subSeed())
-    const servers = options.servers ?? oneOf(die, sizes)
-    const weights = options.faults ?? swarm(die)
+    const random = seeded(subSeed())
+    const servers = options.servers ?? oneOf(random, sizes)
+    const weights = options.faults ?? swarm(random)
     const { groups = 1 } = options
     this.weights = groups === 1 ? weights : Object.fromEntries(Object.entries(weights).filter(([name]) => !isReplacing(name)))
     const software = makeSoftware()
@@ -69,7 +69,7 @@ export class Simulation {
       if (observer.violation === null) this.checkWholeRun()
     })
     this.checkEffects()
-    if (observer.violation !== null) observer.narrator.tellLastSteps()
+    if (observer.violation !== null) observer.narrator.logLastSteps()
     return this.result()
   }
 
@@ -97,7 +97,7 @@ export class Simulation {
     recover(cluster)
     if (observer.violation !== null) return
     this.recoveries++
-    // The dice depend only on the round, so a round of a smaller plan ends in the same way.
+    // The random numbers depend only on the round, so a round of a smaller plan ends in the same way.
     const first = round.faults[0]
     if (first !== undefined) staysSteady(cluster, seeded(first.seed))
   }

@@ -16,9 +16,9 @@ export interface SimulatedClients {
   /** The number of answers, lost or not. */
   readonly answers: number
   readonly count: number
-  /** True if no operation is under way. */
+  /** True if no operation is in flight. */
   readonly areIdle: boolean
-  /** How many stories that servers tell have not ended. */
+  /** The number of progress streams of servers that have not ended. */
   readonly owed: number
   /** Says what is wrong after everything was applied, or null. */
   scan(committed: Window<Committed>): BrokenProperty | null
@@ -34,7 +34,7 @@ export interface ClientsOptions {
 }
 
 /** A machine, as clients see it. Its process is null while it is down. */
-export interface Machine {
+export interface SimulatedMachine {
   readonly id: NodeId
   readonly running: Process | null
 }
@@ -46,5 +46,9 @@ export interface Software {
   /** The release with which every machine begins, if it is not the first one. */
   readonly firstRelease?: number
   /** `machines` are those on which a server is meant to run now. */
-  readonly clients: (options: ClientsOptions, machines: () => ReadonlyArray<Machine>, context: SimulationContext) => SimulatedClients
+  readonly clients: (
+    options: ClientsOptions,
+    machines: () => ReadonlyArray<SimulatedMachine>,
+    context: SimulationContext,
+  ) => SimulatedClients
 }

@@ -5,7 +5,7 @@ import type { SimulatedCluster } from './simulatedCluster.js'
 import type { SimulatedServer } from './simulatedServer.js'
 
 /** A partial network in which some server reaches a quorum. There is no other fault at the same time. */
-type Trial = (cluster: SimulatedCluster, leader: SimulatedServer, die: () => number) => void
+type Trial = (cluster: SimulatedCluster, leader: SimulatedServer, random: () => number) => void
 
 const name = 'a server that reaches a quorum becomes leader, and stays (thesis §6.2, §9.6)'
 
@@ -16,16 +16,16 @@ const lookEveryMs = 50
 
 /**
  * All faults are over, and the cluster has recovered. Now some links are cut. The leader must stay, or another one must
- * take its place and stay. Clients send nothing meanwhile, so all logs are equal, and each server that reaches a quorum
+ * replace it and stay. Clients send nothing meanwhile, so all logs are equal, and each server that reaches a quorum
  * could lead.
  */
-export const staysSteady = (cluster: SimulatedCluster, die: () => number): void => {
+export const staysSteady = (cluster: SimulatedCluster, random: () => number): void => {
   const { clients, network, observer } = cluster
   settleDown(cluster)
   const leader = cluster.leader()
-  const trial = oneOf(die, trialsOf(cluster))
+  const trial = oneOf(random, trialsOf(cluster))
   const isSteady = isTimely(cluster) && !isDisturbed(cluster)
-  if (observer.violation === null && leader !== null && isSteady) trial(cluster, leader, die)
+  if (observer.violation === null && leader !== null && isSteady) trial(cluster, leader, random)
   network.heal()
   clients.areCalling = true
 }
@@ -56,8 +56,8 @@ const trialsOf = (cluster: SimulatedCluster): ReadonlyArray<Trial> => {
 const calm: Trial = (cluster, leader) => stays(cluster, leader, 'nothing is wrong')
 
 /** The two can still reach each other through the others. */
-const oneLinkCut: Trial = (cluster, leader, die) => {
-  const one = oneOf(die, others(cluster, leader))
+const oneLinkCut: Trial = (cluster, leader, random) => {
+  const one = oneOf(random, others(cluster, leader))
   cutApart(cluster, leader, one)
   stays(cluster, leader, `${one.id} alone does not hear it`)
 }
@@ -69,8 +69,8 @@ const connectionsBreak: Trial = (cluster, leader) => {
 }
 
 /** For this follower the leader looks like a process that has ended. */
-const refusedByOne: Trial = (cluster, leader, die) => {
-  const one = oneOf(die, others(cluster, leader))
+const refusedByOne: Trial = (cluster, leader, random) => {
+  const one = oneOf(random, others(cluster, leader))
   cluster.network.reject(leader.id, one.id)
   stays(cluster, leader, `${one.id} alone is refused`)
 }
@@ -78,7 +78,7 @@ const refusedByOne: Trial = (cluster, leader, die) => {
 const leaderCutOff: Trial = (cluster, leader) => {
   for (const one of others(cluster, leader)) cutApart(cluster, leader, one)
   const { heartbeatMs } = { ...defaultTuning, ...cluster.conditions.tuning }
-  // Its last answers were under way. With each heartbeat it checks whether a quorum answers.
+  // Its last answers were in flight. With each heartbeat it checks whether a quorum answers.
   const lateMs = longestMs(cluster) + 2 * heartbeatMs + 2 * cluster.conditions.calmDelayMs.max
   within(cluster, lateMs, name, `${leader.id} is cut off from all, and leads on`, () => roleOf(cluster, leader) !== 'Leader')
   const isReplaced = (): boolean => others(cluster, leader).some((server) => roleOf(cluster, server) === 'Leader')
@@ -86,8 +86,8 @@ const leaderCutOff: Trial = (cluster, leader) => {
 }
 
 /** All servers reach this one, and no others. So only this one can lead. */
-const hub: Trial = (cluster, leader, die) => {
-  const middle = oneOf(die, others(cluster, leader))
+const hub: Trial = (cluster, leader, random) => {
+  const middle = oneOf(random, others(cluster, leader))
   const edges = others(cluster, middle)
   for (const one of edges) for (const other of edges) if (one.ordinal < other.ordinal) cutApart(cluster, one, other)
   const what = `all servers reach ${middle.id} alone`

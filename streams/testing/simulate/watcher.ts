@@ -14,7 +14,7 @@ export class Watcher {
   constructor(
     private readonly context: SimulationContext,
     private readonly candidates: () => ReadonlyArray<SimulatedServer>,
-    private readonly die: () => number,
+    private readonly random: () => number,
   ) {
     this.watch = new WatchInOrder(context.observer.checks.record)
     this.follow()
@@ -23,7 +23,7 @@ export class Watcher {
   private follow(): void {
     const candidates = this.candidates()
     if (candidates.length === 0) return this.later()
-    this.followAt(oneOf(this.die, candidates))
+    this.followAt(oneOf(this.random, candidates))
   }
 
   /** It skips only the commands that the stream says it cannot give. */

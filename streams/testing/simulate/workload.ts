@@ -25,7 +25,7 @@ export interface Workload<C, R> {
    */
   readonly stateMachine: () => StateMachine<C, R> | SnapshotMachine<C, R>
   /** The next command of a client; `serial` counts its commands from 1. */
-  readonly command: (die: () => number, client: number, serial: number) => C
+  readonly command: (random: () => number, client: number, serial: number) => C
   /** True if a command changes nothing. Default: no command is known to. */
   readonly reads?: (command: C) => boolean
   /**

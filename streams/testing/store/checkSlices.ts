@@ -7,14 +7,9 @@ import { type Reduced, Reducing, type State } from '../../store/reducing.js'
 import type { AnySlice } from '../../store/slice.js'
 import { realClock } from '../../base/time/clock.js'
 
-/**
- * A command after which two servers of a store would differ, and why.
- *
- * @example
- * const sentence = ({ at, command, message }: SliceFlaw) => `command ${at}, ${command.type}: ${message}`
- */
+/** A command after which two servers of a store would differ, and why. */
 export interface SliceFlaw {
-  /** The place of the command in the list. */
+  /** The position of the command in the list. */
   readonly at: number
   readonly command: StoreCommand
   readonly message: string
@@ -23,9 +18,9 @@ export interface SliceFlaw {
 /**
  * Finds reducers that would make the servers of a store differ. It reduces the commands twice: on a server that has
  * reduced all of them, and later on one that was restored from a snapshot before each. A reducer that reads a clock,
- * dice, a variable or the identity of an object gives two states. So does one that writes into a `Uint8Array`. Throws
- * `InvalidCommand` for a command that cannot be dispatched, and `InvalidOption` if there is none. If every reducer
- * throws, nothing was checked, and that is a flaw too.
+ * random numbers, a variable or the identity of an object gives two states. So does one that writes into a
+ * `Uint8Array`. Throws `InvalidCommand` for a command that cannot be dispatched, and `InvalidOption` if there is none.
+ * If every reducer throws, nothing was checked, and that is a flaw too.
  *
  * @example
  * import { reducer, slice } from 'rxraft/store'

@@ -47,7 +47,7 @@ export const slices = { journal }
 const kinds = [journal.added, journal.added, journal.added, journal.addedLater, journal.failed] as const
 
 /** The next command. No other has its token. */
-export const drawCommand = (die: () => number, token: string): StoreCommand<string> => oneOf(die, kinds)(token)
+export const drawCommand = (random: () => number, token: string): StoreCommand<string> => oneOf(random, kinds)(token)
 
 /** The migrations that a release has. */
 export const migrationsTo = (release: number): Readonly<Record<number, Migration>> =>

@@ -8,7 +8,7 @@ import { seeded } from '../random.js'
 import type { SimulationContext } from '../simulate/context.js'
 import { oneOf, whole } from '../simulate/random.js'
 import type { Asked } from '../simulate/observer.js'
-import type { ClientsOptions, Machine, SimulatedClients } from '../simulate/software.js'
+import type { ClientsOptions, SimulatedMachine, SimulatedClients } from '../simulate/software.js'
 import type { BrokenProperty } from '../simulate/violation.js'
 import { drawCommand } from './journal.js'
 import type { StoreTruth } from './storeTruth.js'
@@ -32,7 +32,7 @@ export class StoreClients implements SimulatedClients {
 
   constructor(
     { seeds, operationsPerSecond, random }: ClientsOptions,
-    private readonly machines: () => ReadonlyArray<Machine>,
+    private readonly machines: () => ReadonlyArray<SimulatedMachine>,
     private readonly context: SimulationContext,
     private readonly stores: Stores,
     private readonly truth: StoreTruth,
@@ -50,20 +50,20 @@ export class StoreClients implements SimulatedClients {
     return this.owed === 0
   }
 
-  private callLater(client: number, serial: number, die: () => number, everyMs: number): void {
+  private callLater(client: number, serial: number, random: () => number, everyMs: number): void {
     const work = (): void => {
       const running = this.machines().filter((machine) => machine.running !== null)
       const calls = this.areCalling && running.length > 0
-      if (calls) this.dispatch(client, serial, die, this.stores.get(oneOf(die, running).id)!)
-      this.callLater(client, calls ? serial + 1 : serial, die, everyMs)
+      if (calls) this.dispatch(client, serial, random, this.stores.get(oneOf(random, running).id)!)
+      this.callLater(client, calls ? serial + 1 : serial, random, everyMs)
     }
-    this.context.scheduler.schedule(work, whole(die, { min: Math.max(1, everyMs >> 1), max: everyMs + (everyMs >> 1) }))
+    this.context.scheduler.schedule(work, whole(random, { min: Math.max(1, everyMs >> 1), max: everyMs + (everyMs >> 1) }))
   }
 
-  private dispatch(client: number, serial: number, die: () => number, store: Pick<Store<unknown>, 'dispatch'>): void {
+  private dispatch(client: number, serial: number, random: () => number, store: Pick<Store<unknown>, 'dispatch'>): void {
     const { observer, scheduler } = this.context
     const token = `${client}.${serial}`
-    const command = drawCommand(die, token)
+    const command = drawCommand(random, token)
     const asked: Asked = { client, serial, command, call: scheduler.now() }
     this.ends.set(token, null)
     this.owed++
@@ -74,7 +74,7 @@ export class StoreClients implements SimulatedClients {
     this.owed--
     const isLost = 'index' in end && this.losesAnswer()
     this.ends.set(token, isLost ? { _tag: 'Indeterminate' } : end)
-    if ('index' in end && !isLost) this.context.observer.told(asked, end.index, end._tag)
+    if ('index' in end && !isLost) this.context.observer.gotAnswer(asked, end.index, end._tag)
   }
 
   private losesAnswer(): boolean {
@@ -88,9 +88,9 @@ export class StoreClients implements SimulatedClients {
     const { context, machines, stores, truth } = this
     context.observer.catchUp()
     for (const [token, end] of this.ends) {
-      const places = truth.placesOf(token)
-      if (isRight(end, places)) continue
-      const message = `${token} ended as ${end === null ? 'nothing' : JSON.stringify(end)}, and was reduced at [${places.join(', ')}]`
+      const indexes = truth.indexesOf(token)
+      if (isRight(end, indexes)) continue
+      const message = `${token} ended as ${end === null ? 'nothing' : JSON.stringify(end)}, and was reduced at [${indexes.join(', ')}]`
       return { name: 'a command is reduced as often as its end says, and never twice (§8)', message }
     }
     const right = textOf(truth.state)
@@ -107,15 +107,15 @@ export class StoreClients implements SimulatedClients {
   }
 }
 
-const isRight = (end: DispatchEvent | null, places: ReadonlyArray<number>): boolean => {
+const isRight = (end: DispatchEvent | null, indexes: ReadonlyArray<number>): boolean => {
   switch (end?._tag) {
     case undefined:
       return false
     case 'Reduced':
-      return places.length === 1 && places[0] === end.index
+      return indexes.length === 1 && indexes[0] === end.index
     case 'Indeterminate':
-      return places.length <= 1
+      return indexes.length <= 1
     default:
-      return places.length === 0
+      return indexes.length === 0
   }
 }

@@ -10,8 +10,8 @@ export class StoreTruth implements WorkloadModel<Uint8Array, StoreResult> {
   release = 1
   private readonly reducing = new Reducing(slices)
   private replica: Replica = emptyReplica(this.reducing)
-  /** The places in the log where a command was reduced, by its token. */
-  private readonly places = new Map<unknown, number[]>()
+  /** The indexes in the log where a command was reduced, by its token. */
+  private readonly indexes = new Map<unknown, number[]>()
 
   apply(index: number, command: Uint8Array): StoreResult {
     const { reducing, release: version } = this
@@ -19,7 +19,7 @@ export class StoreTruth implements WorkloadModel<Uint8Array, StoreResult> {
     const { store, results } = applyEntries(rules, this.replica, [{ index: logIndex(index), term: term(0), command }])
     this.replica = store
     for (const { command: reduced, problem } of store.changes)
-      if (reduced !== null && problem === null) this.places.set(reduced.payload, [...this.placesOf(reduced.payload), index])
+      if (reduced !== null && problem === null) this.indexes.set(reduced.payload, [...this.indexesOf(reduced.payload), index])
     return results[0]!
   }
 
@@ -27,7 +27,7 @@ export class StoreTruth implements WorkloadModel<Uint8Array, StoreResult> {
     return this.replica.state
   }
 
-  placesOf(token: unknown): ReadonlyArray<number> {
-    return this.places.get(token) ?? []
+  indexesOf(token: unknown): ReadonlyArray<number> {
+    return this.indexes.get(token) ?? []
   }
 }

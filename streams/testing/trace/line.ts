@@ -26,12 +26,7 @@ const list = <A>(codec: t.Type<A>) => t.readonlyArray(codec)
 
 const kind = t.union([t.keyof({ command: null, noop: null, configuration: null }), index])
 const TraceEntry = t.type({ term: index, kind, command: bytes })
-/**
- * An entry of a log; `command` in hexadecimal digits. An unknown kind is written as its number.
- *
- * @example
- * const entry: TraceEntry = { term: 1, kind: 'command', command: '6869' } // the bytes of 'hi'
- */
+/** An entry of a log; `command` in hexadecimal digits. An unknown kind is written as its number. */
 export type TraceEntry = t.TypeOf<typeof TraceEntry>
 
 const TraceMember = t.intersection([t.type({ id: name }), t.partial({ incarnation: orNull(incarnation) })])
@@ -39,21 +34,11 @@ const TraceMember = t.intersection([t.type({ id: name }), t.partial({ incarnatio
 export type TraceMember = t.TypeOf<typeof TraceMember>
 const Half = t.intersection([t.type({ _tag: t.literal('Simple'), voters: list(TraceMember), learners: list(TraceMember) }), versions])
 const TraceConfiguration = t.union([Half, t.type({ _tag: t.literal('Joint'), old: Half, new: Half })])
-/**
- * The members of the cluster (§6).
- *
- * @example
- * const two: TraceConfiguration = { _tag: 'Simple', voters: [{ id: 'n1' }, { id: 'n2' }], learners: [] }
- */
+/** The members of the cluster (§6). */
 export type TraceConfiguration = t.TypeOf<typeof TraceConfiguration>
 
 const TraceChange = t.partial({ add: list(TraceMember), promote: list(name), demote: list(name), remove: list(name) })
-/**
- * A change of the members.
- *
- * @example
- * const change: TraceChange = { add: [{ id: 'n4' }], remove: ['n1'] }
- */
+/** A change of the members. */
 export type TraceChange = t.TypeOf<typeof TraceChange>
 
 const request = { from: name, to: name, seq: index, term: index }
@@ -112,12 +97,7 @@ const TraceMessage = t.union([
  * const messages: ReadonlyArray<TraceMessage> = lines.flatMap(({ send }) => send.map(({ message }) => message))
  */
 export type TraceMessage = t.TypeOf<typeof TraceMessage>
-/**
- * The message of one kind.
- *
- * @example
- * const granted: TraceMessageOf<'RequestVoteReply'> = { _tag: 'RequestVoteReply', from: 'n2', to: 'n1', re: 1, term: 1, voteGranted: true }
- */
+/** The message of one kind. */
 export type TraceMessageOf<Tag extends TraceMessage['_tag']> = Extract<TraceMessage, { readonly _tag: Tag }>
 
 const TraceRecovered = t.intersection([
@@ -171,9 +151,6 @@ const TraceEvent = t.union([
 /**
  * The event of a step: an event of the core. `Started` has the recovered state. `Resumed` begins a recording in the
  * middle of a run: it has the whole state, the version of the program that ran, and the time of the wall clock.
- *
- * @example
- * const event: TraceEvent = { _tag: 'ElectionTimedOut', generation: 1 }
  */
 export type TraceEvent = t.TypeOf<typeof TraceEvent>
 /**
@@ -185,7 +162,7 @@ export type TraceEvent = t.TypeOf<typeof TraceEvent>
  */
 export type TraceEventOf<Tag extends TraceEvent['_tag']> = Extract<TraceEvent, { readonly _tag: Tag }>
 
-const place = t.type({ index, term: index })
+const position = t.type({ index, term: index })
 const TraceState = t.type({
   currentTerm: index,
   votedFor: orNull(name),
@@ -194,8 +171,8 @@ const TraceState = t.type({
   applyingIndex: index,
   lastApplied: index,
   durable: index,
-  base: place,
-  last: place,
+  base: position,
+  last: position,
   followers: t.record(name, t.type({ nextIndex: index, matchIndex: index })),
 })
 /**
@@ -227,7 +204,7 @@ const TraceLine = t.type(
     write: orNull(index),
     send: list(t.type({ message: TraceMessage, after: orNull(index) })),
     store: list(TraceSnapshot),
-    restore: orNull(place),
+    restore: orNull(position),
     apply: list(t.type({ firstIndex: index, count: index })),
     confirm: list(t.type({ request: t.number, index })),
     after: TraceState,
@@ -248,8 +225,8 @@ export type TraceLine = t.TypeOf<typeof TraceLine>
  * @example
  * import { either } from 'fp-ts'
  *
- * const told = ({ line, why }: NoTrace): string => `line ${line}: ${why}`
- * either.mapLeft(told)(fromNdjson('{')) // left('line 1: not JSON')
+ * const describe = ({ line, why }: NoTrace): string => `line ${line}: ${why}`
+ * either.mapLeft(describe)(fromNdjson('{')) // left('line 1: not JSON')
  */
 export interface NoTrace {
   readonly _tag: 'NoTrace'
@@ -267,7 +244,7 @@ export interface NoTrace {
 export const toNdjson = (lines: Iterable<TraceLine>): string => Array.from(lines, (line) => `${JSON.stringify(line)}\n`).join('')
 
 /**
- * Reads the text that `toNdjson` wrote. Left names the first line that is not valid, and the place in it.
+ * Reads the text that `toNdjson` wrote. Left names the first line that is not valid, and the path in it.
  *
  * @example
  * import { either } from 'fp-ts'

@@ -18,7 +18,7 @@ import type { TraceEntry, TraceEvent, TraceLine, TraceMessage, TraceRecovered, T
  */
 export const lineOf = (inspection: Inspection): TraceLine => lineWith(hex, inspection)
 
-/** The same without data of users: commands and pieces of snapshots are told by their length. */
+/** The same without data of users: commands and pieces of snapshots are replaced by their length. */
 export const lineWithLengths = (inspection: Inspection): TraceLine => lineWith(({ length }) => `${length} bytes`, inspection)
 
 /** The line that begins a recording in the middle of a run, with the state before its first step. */

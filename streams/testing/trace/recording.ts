@@ -14,10 +14,6 @@ import { lineOf, lineWithLengths } from './lineOf.js'
 /**
  * The trace of one server from its first `Started` on, or from a `Resumed`, which has its whole state. As NDJSON:
  * `toNdjson`, `fromNdjson`.
- *
- * @example
- * const first10: Recording = recording.slice(0, 10)
- * replay(first10)
  */
 export type Recording = ReadonlyArray<TraceLine>
 
@@ -60,9 +56,6 @@ export interface Replayed {
 /**
  * The step of this line (the first is 1) had another result. `why` describes the difference. `steps` are the steps
  * before it.
- *
- * @example
- * const told = ({ line, why }: ReplayDiffers): string => `line ${line}: ${why}`
  */
 export interface ReplayDiffers {
   readonly _tag: 'Differs'

@@ -19,7 +19,7 @@ const askingFirst = { preVote: true, electionTimeoutMs: { min: 0, max: 0 } }
 /**
  * Runs the random schedules of test/raft/schedule.ts on the bare `step`, with four independent checks: the invariants
  * of one server; Figure 3 over the cluster, and messages sent before the disk; the trace against Figure 2; and the end.
- * There, a cluster without further faults must reach one log and have no transfer under way. In a third of the
+ * There, a cluster without further faults must reach one log and have no transfer in progress. In a third of the
  * histories a follower hangs for good when it is about to lead. In a quarter there is a vote before each election
  * (§9.6). In another quarter followers forward proposals.
  */
@@ -78,7 +78,7 @@ export const membersByHand = ofSchedule(
   false,
 )
 
-/** True if a transfer is still under way long after its time limit. */
+/** True if a transfer is still in progress long after its time limit. */
 const handsOverForEver = (cluster: ClusterByHand, id: NodeId): boolean => {
   cluster.wait(cluster.server(id).settings.electionTimeoutMs.max)
   cluster.happens(id, { _tag: 'HeartbeatDue', generation: cluster.at(id).heartbeatTimer })

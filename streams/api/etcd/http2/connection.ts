@@ -24,7 +24,7 @@ export interface ConnectionOptions {
   readonly onStream: (stream: Stream) => void
   /** Called when a request is over, whether it was answered or not. */
   readonly onStreamEnd: () => void
-  /** The most requests at a time. The client is told, and one more is refused. */
+  /** The most requests at a time. The client learns it from SETTINGS, and one more is refused. */
   readonly maxStreams: number
   /** The time in milliseconds. */
   readonly now: () => number
@@ -71,7 +71,7 @@ export class Connection {
   private lastStream = 0
   private hasSettings = false
   private isClosing = false
-  /** The bytes of requests that came, without those for which the client got new room. */
+  /** The bytes of requests that arrived since the last WINDOW_UPDATE. */
   private taken = 0
   private resets = 0
   private resetsSince: number
@@ -88,11 +88,11 @@ export class Connection {
       .on('data', (chunk: Buffer) => this.receive(chunk))
       .on('error', () => socket.destroy())
       .on('close', () => this.closeStreams())
-    const told = [settingBytes(settings.maxStreams, options.maxStreams), settingBytes(settings.maxHeaderList, maxHeaderBytes)]
-    this.out.send('settings', 0, 0, Buffer.concat(told))
+    const announced = [settingBytes(settings.maxStreams, options.maxStreams), settingBytes(settings.maxHeaderList, maxHeaderBytes)]
+    this.out.send('settings', 0, 0, Buffer.concat(announced))
   }
 
-  /** Asks the client for a sign of life. */
+  /** Sends a PING. */
   ping(): void {
     this.isAsked = true
     this.out.send('ping', 0, 0, Buffer.alloc(8))
@@ -124,7 +124,7 @@ export class Connection {
     try {
       this.incoming.push(chunk)
       // Once for the whole chunk: thousands of its frames may widen a window.
-      this.out.pushLine()
+      this.out.pushQueue()
     } catch (error) {
       return this.fail(error instanceof Broken ? error.code : errorCodes.internal)
     }
@@ -132,7 +132,7 @@ export class Connection {
     if (this.out.isFull) this.socket.pause()
   }
 
-  /** Tells the client why, and reads no further. */
+  /** Sends the reason to the client, and reads no further. */
   private fail(code: ErrorCode): void {
     this.socket.removeAllListeners('data').resume()
     this.out.send('goAway', 0, 0, numbers(this.lastStream, code))
@@ -201,7 +201,7 @@ export class Connection {
   private onData(flag: number, id: number, payload: Buffer): void {
     this.mustHaveBegun(id)
     this.taken += payload.length
-    // The bounds of each stream hold. So the connection as a whole always has room again.
+    // The bounds of each stream hold. So the window of the connection is always renewed.
     if (this.taken > initialWindowBytes / 2) {
       this.out.send('windowUpdate', 0, 0, numbers(this.taken))
       this.taken = 0
@@ -277,16 +277,17 @@ export class Connection {
 
   private onWindowUpdate(id: number, payload: Buffer): void {
     mustBe(payload.length === 4, errorCodes.frameSize)
-    const room = payload.readUInt32BE(0) & maxWindowBytes
+    const increment = payload.readUInt32BE(0) & maxWindowBytes
     if (id !== 0) {
       this.mustHaveBegun(id)
       const stream = this.streams.get(id)
       if (stream === undefined) return
-      if (room === 0 || !stream.widen(room)) return this.resetIfWrong(stream, room === 0 ? errorCodes.protocol : errorCodes.flowControl)
+      if (increment === 0 || !stream.widen(increment))
+        return this.resetIfWrong(stream, increment === 0 ? errorCodes.protocol : errorCodes.flowControl)
       return stream.push()
     }
-    mustBe(room > 0)
-    this.out.window += room
+    mustBe(increment > 0)
+    this.out.window += increment
     mustBe(this.out.window <= maxWindowBytes, errorCodes.flowControl)
   }
 }

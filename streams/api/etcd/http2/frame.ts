@@ -39,9 +39,9 @@ export const headBytes = 9
 /** The longest payload, unless the other side allows more. Longer frames would only make the others wait. */
 export const maxPayloadBytes = 16_384
 
-/** The bytes that each side may send before it is told that there is room for more (§6.9.2). */
+/** The bytes that each side may send before it gets a WINDOW_UPDATE (§6.9.2). */
 export const initialWindowBytes = 65_535
-/** The most room there may be (§6.9.1). */
+/** The largest flow-control window (§6.9.1). */
 export const maxWindowBytes = 2 ** 31 - 1
 
 export const frame = (type: keyof typeof frameTypes, flag: number, stream: number, payload: Uint8Array = new Uint8Array(0)): Buffer => {

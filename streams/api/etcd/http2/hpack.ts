@@ -64,7 +64,7 @@ export class HeaderReader {
     if (kind < 0x20) return this.literal(4)
     this.tableBytes = this.number(5)
     if (!isFirst || this.tableBytes > maxTableBytes) throw new Broken(errorCodes.compression)
-    this.makeRoom()
+    this.evict()
     return null
   }
 
@@ -83,12 +83,12 @@ export class HeaderReader {
   private remember(field: Field): Field {
     this.remembered.push(field)
     this.rememberedBytes += sizeOf(field)
-    this.makeRoom()
+    this.evict()
     return field
   }
 
   /** Forgets the oldest fields. One that is too long for the table empties it. */
-  private makeRoom(): void {
+  private evict(): void {
     while (this.rememberedBytes > this.tableBytes) this.rememberedBytes -= sizeOf(this.remembered.shift()!)
   }
 

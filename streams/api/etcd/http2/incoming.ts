@@ -1,5 +1,5 @@
 import { Broken, errorCodes, flags, frameTypes, headBytes, maxPayloadBytes, preface } from './frame.js'
-import { Held } from './held.js'
+import { PendingBytes } from './held.js'
 
 /** Takes a frame: its type, its flags, its stream and its payload. */
 export type OnFrame = (type: number, flag: number, stream: number, payload: Buffer) => void
@@ -8,7 +8,7 @@ export type OnFrame = (type: number, flag: number, stream: number, payload: Buff
 interface Unfinished {
   readonly stream: number
   readonly flag: number
-  readonly block: Held
+  readonly block: PendingBytes
   parts: number
 }
 
@@ -17,7 +17,7 @@ interface Unfinished {
  * without padding, and without the priority, which says nothing any more. Throws `Broken` for bytes that are no frames.
  */
 export class Incoming {
-  private readonly held = new Held()
+  private readonly held = new PendingBytes()
   private needed = preface.length
   private hasBegun = false
   private unfinished: Unfinished | null = null
@@ -60,7 +60,7 @@ export class Incoming {
     // Between the parts of a block of headers, nothing else may come (RFC 9113, §6.10).
     if (isRest ? this.unfinished?.stream !== stream : this.unfinished !== null) throw new Broken(errorCodes.protocol)
     if (!isRest && type !== frameTypes.headers) return this.onFrame(type, flag, stream, payload)
-    const headers = isRest ? this.unfinished! : { stream, flag, block: new Held(), parts: 0 }
+    const headers = isRest ? this.unfinished! : { stream, flag, block: new PendingBytes(), parts: 0 }
     const part = isRest ? payload : unpadded(flag, payload, (flag & flags.priority) !== 0 ? 5 : 0)
     // An empty part counts, too: a client could send them for ever.
     headers.parts++

@@ -9,7 +9,7 @@ const noTable = Buffer.of(0x20)
 
 /** An answer with more to send. */
 export interface Sender {
-  /** Sends as much as there is room for. If something is left, it goes to the end of the line. */
+  /** Sends as much as the windows allow. If something is left, the sender goes to the end of the queue. */
   push(): void
 }
 
@@ -17,15 +17,15 @@ export interface Sender {
 export class Outgoing {
   private frames: Uint8Array[] = []
   private bytes = 0
-  /** The bytes that the client has room for, on all streams together (RFC 9113, §5.2). */
+  /** The flow-control window of the connection, for all streams together (RFC 9113, §5.2). */
   window = initialWindowBytes
-  /** The bytes that it has room for on a new stream. */
+  /** The flow-control window of a new stream. */
   private newWindow = initialWindowBytes
   /** True if the client made its table for headers smaller, until headers agree to that (RFC 7541, §4.2). */
   isTableSmaller = false
   /** The answers that wait for their turn, in their order. */
-  private readonly line = new Set<Sender>()
-  /** The answers that wait for room on their own streams. There may be thousands, so no turn looks at them. */
+  private readonly queue = new Set<Sender>()
+  /** The answers that wait for the windows of their own streams. There may be thousands, so no turn looks at them. */
   private readonly stuck = new Set<Sender>()
   private mayBeFree = false
 
@@ -37,7 +37,7 @@ export class Outgoing {
     socket.on('drain', () => this.onDrain())
   }
 
-  /** True while there is no room: answers must wait, and requests are not read. */
+  /** True while the socket's buffer is full: answers must wait, and requests are not read. */
   get isFull(): boolean {
     return this.bytes > turnBytes || this.socket.writableNeedDrain
   }
@@ -57,14 +57,14 @@ export class Outgoing {
     this.newWindow = bytes
   }
 
-  /** `hasRoom`: its own stream does not keep it waiting. */
-  wait(sender: Sender, hasRoom: boolean): void {
-    const waiting = hasRoom ? this.line : this.stuck
+  /** `hasWindow`: its own stream does not keep it waiting. */
+  wait(sender: Sender, hasWindow: boolean): void {
+    const waiting = hasWindow ? this.queue : this.stuck
     waiting.add(sender)
   }
 
   leave(sender: Sender): void {
-    if (!this.line.delete(sender)) this.stuck.delete(sender)
+    if (!this.queue.delete(sender)) this.stuck.delete(sender)
   }
 
   /** Sends a block of headers that stands alone. */
@@ -73,17 +73,17 @@ export class Outgoing {
     this.isTableSmaller = false
   }
 
-  /** Lets each answer in the line send a part. So a long one does not keep the others waiting. */
-  pushLine(): void {
+  /** Lets each answer in the queue send a part. So a long one does not keep the others waiting. */
+  pushQueue(): void {
     if (this.mayBeFree) {
       this.mayBeFree = false
-      for (const sender of this.stuck) this.line.add(sender)
+      for (const sender of this.stuck) this.queue.add(sender)
       this.stuck.clear()
     }
-    // Each of them sends something, or gets stuck. So this ends, though they come back to the end of the line.
-    for (const sender of this.line) {
+    // Each of them sends something, or gets stuck. So this ends, though they come back to the end of the queue.
+    for (const sender of this.queue) {
       if (this.isFull || this.window <= 0) return
-      this.line.delete(sender)
+      this.queue.delete(sender)
       sender.push()
     }
   }
@@ -104,7 +104,7 @@ export class Outgoing {
   }
 
   private onDrain(): void {
-    this.pushLine()
+    this.pushQueue()
     if (!this.isFull) this.drained()
   }
 }

@@ -2,7 +2,7 @@ import { type ErrorCode, errorCodes, flags, initialWindowBytes, maxPayloadBytes,
 import type { Outgoing, Sender } from './outgoing.js'
 import type { Headers } from './request.js'
 
-/** What a stream tells its user. */
+/** The events of a stream. */
 export interface StreamListener {
   /** A piece of the request. */
   readonly data: (bytes: Buffer) => void
@@ -22,15 +22,15 @@ const pieceBytes = 128
 /** One request of a client, and its answer (RFC 9113, §5). */
 export class Stream implements Sender {
   listener = silent
-  /** The parts of the answer that the client has no room for yet. */
+  /** The parts of the answer that do not fit into the window yet. */
   private waiting: Uint8Array[] = []
   private waited = 0
   private isBlocked = false
   /** The end of the answer, until it is sent. */
   private trailers: Uint8Array | null = null
-  /** The room that the client gave to this stream alone, without what was sent. */
+  /** The window that the client added to this stream alone, minus what was sent. */
   private given = 0
-  /** The bytes of the request, and those for which the client got no new room yet. */
+  /** The bytes of the request, and those for which no WINDOW_UPDATE was sent yet. */
   private received = 0
   private taken = 0
   /** True if all of the request is there. */
@@ -85,14 +85,14 @@ export class Stream implements Sender {
     if (this.isBlocked) out.leave(this)
     while (waiting.length > 0 && !out.isFull) {
       const next = waiting[0]!
-      const room = Math.min(next.length, out.streamWindow + this.given, out.window, maxPayloadBytes)
-      if (room <= 0) break
-      out.send('data', 0, this.id, room === next.length ? next : next.subarray(0, room))
-      out.window -= room
-      this.given -= room
-      this.waited -= room
-      if (room === next.length) waiting.shift()
-      else waiting[0] = next.subarray(room)
+      const sendable = Math.min(next.length, out.streamWindow + this.given, out.window, maxPayloadBytes)
+      if (sendable <= 0) break
+      out.send('data', 0, this.id, sendable === next.length ? next : next.subarray(0, sendable))
+      out.window -= sendable
+      this.given -= sendable
+      this.waited -= sendable
+      if (sendable === next.length) waiting.shift()
+      else waiting[0] = next.subarray(sendable)
     }
     if (waiting.length > 0) {
       this.isBlocked = true
@@ -101,19 +101,19 @@ export class Stream implements Sender {
     else if (this.isBlocked) this.onDrain()
   }
 
-  /** The client may send no more of its request than it has room for already, until this is called with false. */
+  /** The client may send no more of its request than its present window allows, until this is called with false. */
   hold(isHeld: boolean): void {
     this.isHeld = isHeld
-    this.makeRoom()
+    this.updateWindow()
   }
 
   private onDrain(): void {
     this.isBlocked = false
-    this.makeRoom()
+    this.updateWindow()
     this.listener.drain()
   }
 
-  /** The client gives room for so many bytes more. False if that is more than there may be. */
+  /** Handles a WINDOW_UPDATE of `bytes`. False if the window becomes too large. */
   widen(bytes: number): boolean {
     this.given += bytes
     return this.out.streamWindow + this.given <= maxWindowBytes
@@ -126,17 +126,17 @@ export class Stream implements Sender {
     this.received += bytes.length
     this.taken += frameBytes
     if (this.taken > initialWindowBytes) return errorCodes.flowControl
-    const { 'content-length': told } = this.headers
-    if (isLast && told !== undefined && Number(told) !== this.received) return errorCodes.protocol
+    const { 'content-length': declared } = this.headers
+    if (isLast && declared !== undefined && Number(declared) !== this.received) return errorCodes.protocol
     this.hasEnded = isLast
     if (bytes.length > 0) this.listener.data(bytes)
     if (isLast) this.listener.end()
-    else this.makeRoom()
+    else this.updateWindow()
     return errorCodes.none
   }
 
   /** While the client does not read its answers, its further requests wait too. */
-  private makeRoom(): void {
+  private updateWindow(): void {
     const isReady = !this.isBlocked && !this.isHeld && !this.hasEnded && !this.hasClosed
     if (!isReady || this.taken <= initialWindowBytes / 2) return
     this.out.send('windowUpdate', 0, this.id, numbers(this.taken))
@@ -148,7 +148,7 @@ export class Stream implements Sender {
     this.finish()
   }
 
-  /** The answer is complete. A client that goes on sending is told that it need not (RFC 9113, §8.1). */
+  /** The answer is complete. A client that goes on sending is asked to stop (RFC 9113, §8.1). */
   private finish(): void {
     if (!this.hasEnded && !this.hasNoBody) this.out.send('reset', 0, this.id, numbers(errorCodes.none))
     this.close()

@@ -33,7 +33,7 @@ export const watchResponse = message({
   compactRevision: field(5, whole),
   cancelReason: field(6, text),
   fragment: field(7, flag),
-  // Many watches may tell the same event.
+  // Many watches may send the same event.
   events: repeated(11, encodedOnce(event)),
 })
 export type WatchResponse = MessageOf<typeof watchResponse>

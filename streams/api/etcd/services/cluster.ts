@@ -67,7 +67,7 @@ const presentMembers = ({ gateway, timeoutMs, clientUrls }: EtcdContext): Observ
     }),
   )
 
-/** A learner that is not ready to vote within this time is refused. A ready one is told at once. */
+/** A learner that is not ready to vote within this time is refused. A ready one gets its answer at once. */
 const readyMs = 1_000
 
 /** The service Cluster. The answer to a change has the members as the change leaves them. */

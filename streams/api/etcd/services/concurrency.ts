@@ -41,8 +41,8 @@ interface Entry {
   readonly value: Uint8Array
 }
 
-/** A place at the head of a line. `revision` is that of the store when it was seen there. */
-interface Held {
+/** The waiter at the head of a wait queue. `revision` is that of the store when it was seen there. */
+interface Acquired {
   readonly kv: KeyValue
   readonly lease: bigint
   readonly revision: number
@@ -54,20 +54,20 @@ const orDenied = <T>(): MonoTypeOperatorFunction<T> =>
     throw error instanceof WatchError && error.reason._tag === 'Denied' ? failure('PermissionDenied') : error
   })
 
-/** Ends the wait of a user that may no longer write its own place. */
+/** Ends the wait of a user that may no longer write its own key. */
 const whileWriting =
-  (context: EtcdContext, call: Call, place: Key): MonoTypeOperatorFunction<Place> =>
-  (place$) =>
+  (context: EtcdContext, call: Call, waiterKey: Key): MonoTypeOperatorFunction<Place> =>
+  (waiter$) =>
     userOf(context, call, ['write']).pipe(
       mergeMap((user) => {
-        const reason = refusalToWrite(context.server.store().auth, user, single(place))
+        const reason = refusalToWrite(context.server.store().auth, user, single(waiterKey))
         if (reason !== null) throw failure(reason)
-        return place$.pipe(context.users.whileAllowed(user, single(place), refusalToWrite), orDenied())
+        return waiter$.pipe(context.users.whileAllowed(user, single(waiterKey), refusalToWrite), orDenied())
       }),
     )
 
 /** The lines in which locks and elections wait: those of our own client, which are etcd's too. */
-const linesOf = (context: EtcdContext, random: () => number) => {
+const waitQueuesOf = (context: EtcdContext, random: () => number) => {
   const reached = (call: Call): Pick<LineOptions, 'pages' | 'watch'> => ({
     pages: (prefix) =>
       allPages(
@@ -105,8 +105,8 @@ const linesOf = (context: EtcdContext, random: () => number) => {
     defer(() => execute(context, call, { _tag: 'Delete', range: single(key), prevKv: false })).subscribe({ error: () => undefined })
   }
   return {
-    /** Emits once, at the head of the line. Before that, unsubscribing leaves the line. */
-    stand: (call: Call, { name, lease: given, value }: Entry): Observable<Held> =>
+    /** Emits once, at the head of the queue. Before that, unsubscribing leaves the queue. */
+    stand: (call: Call, { name, lease: given, value }: Entry): Observable<Acquired> =>
       leased(call, given).pipe(
         mergeMap(({ lease, id }) => {
           const line = keyOfBytes(name)
@@ -135,10 +135,10 @@ const linesOf = (context: EtcdContext, random: () => number) => {
 
 /** The service Lock. */
 export const lockService = (context: EtcdContext, random: () => number): Readonly<Record<string, Method>> => {
-  const lines = linesOf(context, random)
+  const queues = waitQueuesOf(context, random)
   return {
     Lock: unary(messages.lockRequest, messages.lockResponse, (request, call) =>
-      lines
+      queues
         .stand(call, { ...request, value: new Uint8Array(0) })
         .pipe(map(({ kv, revision }) => ({ header: headerAt(context, revision), key: bytesOfKey(kv.key) }))),
     ),
@@ -153,8 +153,8 @@ export const lockService = (context: EtcdContext, random: () => number): Readonl
 
 /** The service Election. */
 export const electionService = (context: EtcdContext, random: () => number): Readonly<Record<string, Method>> => {
-  const lines = linesOf(context, random)
-  /** Carries out an operation if this leader still leads. */
+  const queues = waitQueuesOf(context, random)
+  /** Executes an operation if this leader still leads. */
   const asLeader = (call: Call, leader: messages.LeaderKey | undefined, operation: (key: Key) => TxnOp): Observable<Answer<'TxnDone'>> => {
     if (leader === undefined) throw failure('MissingLeaderKey')
     const key = keyOfBytes(leader.key)
@@ -176,13 +176,13 @@ export const electionService = (context: EtcdContext, random: () => number): Rea
   const leaderAt = (kv: KeyValue) => ({ header: headerAt(context), kv: keyValueOf(kv) })
   return {
     Campaign: unary(messages.campaignRequest, messages.campaignResponse, (request, call) =>
-      lines.stand(call, request).pipe(
+      queues.stand(call, request).pipe(
         mergeMap(({ kv, lease, revision }) => {
           const leader = { name: request.name, key: bytesOfKey(kv.key), revision: kv.createRevision, lease }
           // The key may be there from an earlier campaign, with another value.
           const isSame = Buffer.compare(kv.value, request.value) === 0
-          const told$ = isSame ? of({ header: headerAt(context, revision) }) : proclaim(call, leader, request.value)
-          return told$.pipe(map((told) => ({ ...told, leader })))
+          const proclaimed$ = isSame ? of({ header: headerAt(context, revision) }) : proclaim(call, leader, request.value)
+          return proclaimed$.pipe(map((response) => ({ ...response, leader })))
         }),
       ),
     ),
@@ -193,7 +193,7 @@ export const electionService = (context: EtcdContext, random: () => number): Rea
       ),
     ),
     Leader: unary(messages.leaderRequest, messages.leaderResponse, ({ name }, call) =>
-      lines.head(call, name).pipe(
+      queues.head(call, name).pipe(
         map((kv) => {
           if (kv === null) throw failure('NoneElected')
           return leaderAt(kv)
@@ -203,7 +203,7 @@ export const electionService = (context: EtcdContext, random: () => number): Rea
     Observe: streaming(messages.leaderRequest, messages.leaderResponse, (request$, call) =>
       request$.pipe(
         take(1),
-        mergeMap(({ name }) => lines.head(call, name)),
+        mergeMap(({ name }) => queues.head(call, name)),
         filter((kv) => kv !== null),
         map(leaderAt),
       ),

@@ -4,7 +4,7 @@ import { revision } from '../../../../src/kv/ids.js'
 import { type KvAnswer, sizeOfResult } from '../../../../src/kv/result.js'
 import { commandOfDelete, commandOfPut, commandOfTxn } from '../commands.js'
 import { execute, type EtcdContext, headerAt } from '../context.js'
-import { type Call, type Method, streaming, unary, whenRoom } from '../grpc.js'
+import { type Call, type Method, streaming, unary, whenReserved } from '../grpc.js'
 import {
   compactionRequest,
   deleteRangeRequest,
@@ -30,12 +30,12 @@ type Answer<Tag extends KvAnswer['_tag']> = Extract<KvAnswer, { readonly _tag: T
 /** The service KV: reads, writes, transactions and compaction. */
 export const kvService = (context: EtcdContext): Readonly<Record<string, Method>> => {
   const header = ({ revision }: KvAnswer): Header => headerAt(context, revision)
-  const carriedOut = <Tag extends KvAnswer['_tag']>(call: Call, command: KvCommand): Observable<Answer<Tag>> =>
-    execute(context, call, command).pipe(whenRoom<KvAnswer>(call, sizeOfResult)) as Observable<Answer<Tag>>
+  const executed = <Tag extends KvAnswer['_tag']>(call: Call, command: KvCommand): Observable<Answer<Tag>> =>
+    execute(context, call, command).pipe(whenReserved<KvAnswer>(call, sizeOfResult)) as Observable<Answer<Tag>>
   return {
     Range: unary(rangeRequest, rangeResponse, (request, call) =>
       wholeRange(context, call, commandOfRange(request), request.serializable).pipe(
-        whenRoom<Answer<'Ranged'>>(call, sizeOfResult),
+        whenReserved<Answer<'Ranged'>>(call, sizeOfResult),
         map((answer) => ({ header: header(answer), ...rangeAnswer(request, answer) })),
       ),
     ),
@@ -57,13 +57,13 @@ export const kvService = (context: EtcdContext): Readonly<Record<string, Method>
       ),
     ),
     Put: unary(putRequest, putResponse, (request, call) =>
-      carriedOut<'Written'>(call, commandOfPut(request)).pipe(map((answer) => putOf(answer, header(answer)))),
+      executed<'Written'>(call, commandOfPut(request)).pipe(map((answer) => putOf(answer, header(answer)))),
     ),
     DeleteRange: unary(deleteRangeRequest, deleteRangeResponse, (request, call) =>
-      carriedOut<'Deleted'>(call, commandOfDelete(request)).pipe(map((answer) => deletedOf(answer, header(answer)))),
+      executed<'Deleted'>(call, commandOfDelete(request)).pipe(map((answer) => deletedOf(answer, header(answer)))),
     ),
     Txn: unary(txnRequest, txnResponse, (request, call) =>
-      carriedOut<'TxnDone'>(call, commandOfTxn(request, context.server.store().limits.maxTxnOps)).pipe(
+      executed<'TxnDone'>(call, commandOfTxn(request, context.server.store().limits.maxTxnOps)).pipe(
         map((answer) => txnOf(request, answer, header(answer))),
       ),
     ),

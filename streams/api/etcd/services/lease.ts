@@ -49,7 +49,7 @@ const orEnded =
       ),
     )
 
-/** The most renewals of one call that are under way. */
+/** The most renewals of one call that are in flight. */
 const renewalsAtOnce = 256
 
 /**

@@ -27,7 +27,7 @@ const refuseIfDiffering = (context: EtcdContext, memberId: bigint): void => {
 const disarmMs = 5_000
 
 /**
- * An alarm ends by itself as soon as there is room. So this waits for that, and fails if there is none. Emits the
+ * An alarm ends by itself as soon as there is free space. So this waits for that, and fails if there is none. Emits the
  * servers whose alarms have ended. `memberId`: 0 means all servers.
  */
 const disarmed = ({ server, scheduler }: EtcdContext, memberId: bigint): Observable<ReadonlyArray<string>> => {

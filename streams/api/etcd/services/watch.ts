@@ -27,7 +27,7 @@ import { oncePerTurn } from '../../../kv/oncePerTurn.js'
 import type { Changes } from '../../../kv/server/watch.js'
 import { WatchError } from '../../../kv/watchError.js'
 import { type EtcdContext, headerAt } from '../context.js'
-import { type Call, type Method, streaming, whenRoom } from '../grpc.js'
+import { type Call, type Method, streaming, whenReserved } from '../grpc.js'
 import type { event } from '../messages/kv.js'
 import { type WatchCreateRequest, type WatchRequest, watchRequest, watchResponse, type WatchResponse } from '../messages/watch.js'
 import type { MessageOf } from '../protobuf.js'
@@ -63,7 +63,7 @@ const watches = (context: EtcdContext, eventOf: EventOf, request$: Observable<Wa
   defer(() => {
     const canceled$ = new Subject<number>()
     const asked$ = new Subject<void>()
-    /** The watches that are open, and the revision up to which each has told everything. */
+    /** The watches that are open, and the revision up to which each has sent everything. */
     const positions = new Map<number, number>()
     let lastId = -1
     const idFor = ({ watchId }: WatchCreateRequest): number => {
@@ -86,8 +86,8 @@ const watches = (context: EtcdContext, eventOf: EventOf, request$: Observable<Wa
       const begun = changesFor(context, call, user, { range, fromRevision: startRevision > 0 ? revision(startRevision) : null, asked$ })
       // As in etcd, a watch whose past is compacted keeps its id until the client cancels it.
       positions.set(watchId, 0)
-      const position = { next: (told: Changes) => positions.set(watchId, told.revision), error: () => positions.delete(watchId) }
-      const changes$ = either.map((told$: Observable<Changes>) => told$.pipe(tap(position)))(begun)
+      const position = { next: (sent: Changes) => positions.set(watchId, sent.revision), error: () => positions.delete(watchId) }
+      const changes$ = either.map((source$: Observable<Changes>) => source$.pipe(tap(position)))(begun)
       return watching(context, eventOf, request, watchId, changes$).pipe(takeUntil(canceled$.pipe(filter((id) => id === watchId))))
     }
     /** Like etcd, it does not answer while one of the watches is behind. */
@@ -117,7 +117,7 @@ const watches = (context: EtcdContext, eventOf: EventOf, request$: Observable<Wa
     )
   })
 
-/** The changes that a user may see, each when there is room for it. Left: the past is compacted. */
+/** The changes that a user may see, each when there is memory for it. Left: the past is compacted. */
 const changesFor = (
   { gateway, users }: EtcdContext,
   call: Call,
@@ -126,7 +126,7 @@ const changesFor = (
 ): either.Either<Compacted, Observable<Changes>> => {
   const begun = gateway.watch({ ...request, joinBytes: responseBytes })
   if (either.isRight(begun))
-    return either.right(begun.right(call.paused$).pipe(users.whileAllowed(user, request.range), whenRoom(call, bytesOf)))
+    return either.right(begun.right(call.paused$).pipe(users.whileAllowed(user, request.range), whenReserved(call, bytesOf)))
   if (begun.left._tag === 'Overloaded') throw failure('TooManyRequests')
   return either.left(begun.left)
 }
@@ -176,7 +176,7 @@ const watching = (
   })
   if (either.isLeft(begun)) return of(created(), ended(begun.left.compactRevision))
   return begun.right.pipe(
-    // The first one has no changes. It tells the position, and a client that loses a watch from now on resumes there.
+    // The first one has no changes. It gives the position, and a client that loses a watch from now on resumes there.
     concatMap((changes, i) =>
       i > 0
         ? responseOf(context, eventOf, request, watchId, changes)

@@ -55,7 +55,7 @@ export const accepting = (connections: Connections): Observable<never> =>
     })
     sockets.on('connection', (socket, req) => {
       const caller = callers.get(req)!
-      socket.on('error', (error) => connections.tellMistake(caller, 'frame', error))
+      socket.on('error', (error) => connections.reportMistake(caller, 'frame', error))
       connections.take(caller, socket, req.socket)
     })
     sockets.on('error', (error: NodeJS.ErrnoException & { readonly address?: string; readonly port?: number }) => {

@@ -54,7 +54,7 @@ const call = (peer: NodeId, url: string, connections: Connections, backoff: Back
       connections.rejected$.next(refusalBy(peer, refusalIn(response), id))
       socket.terminate()
     })
-    socket.on('error', (error) => connections.tellMistake(peer, openedAt === null ? 'handshake' : 'frame', error))
+    socket.on('error', (error) => connections.reportMistake(peer, openedAt === null ? 'handshake' : 'frame', error))
     socket.on('close', () => {
       if (openedAt !== null && scheduler.now() - openedAt >= backoffMs.max) backoff.reset()
       subscriber.complete()

@@ -34,8 +34,8 @@ export class Connections {
     this.open$.value.get(peer as NodeId)?.socket.terminate()
   }
 
-  /** Tells an error of a connection, if the other end made a mistake. A connection that breaks is none. */
-  tellMistake(peer: NodeId, kind: Rejected['kind'], { code = '', message }: NodeJS.ErrnoException): void {
+  /** Reports an error of a connection, if the other end made a mistake. A connection that breaks is no mistake. */
+  reportMistake(peer: NodeId, kind: Rejected['kind'], { code = '', message }: NodeJS.ErrnoException): void {
     if (/^(ERR_|(?!E[A-Z]).)/.test(code)) this.rejected$.next({ _tag: 'Rejected', from: peer, kind, reason: message })
   }
 

@@ -25,7 +25,7 @@ export const greetingHeaders = (peer: NodeId, settings: GreetingSettings & { rea
   ...(settings.token === null ? {} : { authorization: `Bearer ${settings.token}` }),
 })
 
-/** The greeting of a caller that belongs to the cluster. Left with the objection to any other. */
+/** The greeting of a caller that belongs to the cluster. Left with the reason for rejecting any other. */
 export const greetingIn = ({ headers }: IncomingMessage, settings: GreetingSettings): either.Either<HandshakeRejection, Greeting> => {
   const greeting = readGreeting(Buffer.from(String(headers[greetingHeader] ?? ''), 'base64url'), settings)
   const wrong = either.isLeft(greeting) ? greeting.left : objection(greeting.right, settings)
@@ -35,7 +35,7 @@ export const greetingIn = ({ headers }: IncomingMessage, settings: GreetingSetti
 export const tokenIn = ({ headers: { authorization = '' } }: IncomingMessage): string | null =>
   /^Bearer (.+)$/.exec(authorization)?.[1] ?? null
 
-/** Tells a refused caller the code, and no value. */
+/** Sends a refused caller the error code, and no value. */
 export const refusalHeaders = (code: RefusalCode) => ({ [refusalHeader]: JSON.stringify({ code }) })
 
 export const refusalIn = ({ headers }: IncomingMessage): RefusalCode | null => readClose(Buffer.from(String(headers[refusalHeader] ?? '')))

@@ -7,12 +7,7 @@ import { check, fn, having, orNull, record, span, text, webSocketUrl, whole } fr
 import { withDefaults } from '../../../base/options/given.js'
 import { InvalidOption } from '../../../base/options/invalidOption.js'
 
-/**
- * The addresses of servers, by their names.
- *
- * @example
- * const urls: WebSocketUrls = { n1: 'wss://n1.example.org/raft', n2: 'wss://n2.example.org/raft' }
- */
+/** The addresses of servers, by their names. */
 export type WebSocketUrls = Readonly<Record<string, string>>
 
 /**

@@ -18,7 +18,7 @@ import { type WebSocketNetworkOptions, webSocketSettings } from './options.js'
  * refused there, and gets no WebSocket. With an HTTPS server and `wss:` addresses, the connections have TLS.
  *
  * Errors: `AddressInUse` or `NetworkFailed` if the server cannot listen, and `NetworkFailed` if a message is too long.
- * Events tell everything else. Unsubscribing closes every connection, and leaves your server open.
+ * Events report everything else. Unsubscribing closes every connection, and leaves your server open.
  *
  * @example
  * import { createServer } from 'node:http'

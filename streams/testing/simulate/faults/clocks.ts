@@ -7,13 +7,13 @@ const rates = [0.1, 0.5, 0.9, 1.1, 2, 10] as const
 const ratesUnderLeases = [0.9, 0.95, 1.05, 1.1] as const
 
 /** The clocks of one server or of several run too fast or too slow, each at its own rate. */
-const clockRate: Fault['begin'] = (cluster, die) => {
-  const one = oneRunning(cluster, die)
+const clockRate: Fault['begin'] = (cluster, random) => {
+  const one = oneRunning(cluster, random)
   const release = one === null ? null : cluster.claim('clockRate')
   if (one === null || release === null) return null
-  const chosen = die() < 0.5 ? [one] : some(die, cluster.servers, whole(die, { min: 1, max: cluster.servers.length }))
+  const chosen = random() < 0.5 ? [one] : some(random, cluster.servers, whole(random, { min: 1, max: cluster.servers.length }))
   const allowed = (cluster.conditions.tuning.leases ?? null) === null ? rates : ratesUnderLeases
-  const rated = chosen.map((server) => ({ server, rate: oneOf(die, allowed) }))
+  const rated = chosen.map((server) => ({ server, rate: oneOf(random, allowed) }))
   for (const { server, rate } of rated) server.clock.setRate(rate)
   return {
     what: `clocks run at another rate: ${rated.map(({ server, rate }) => `${server.id} × ${rate}`).join(', ')}`,

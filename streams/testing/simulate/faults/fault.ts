@@ -19,7 +19,7 @@ export interface Fault {
   readonly weight: number
   readonly forMs: Range
   /** Begins the fault. Null if it cannot begin now, which does not count as an attempt. */
-  readonly begin: (cluster: SimulatedCluster, die: () => number) => Ongoing | null
+  readonly begin: (cluster: SimulatedCluster, random: () => number) => Ongoing | null
 }
 
 /** True as soon as `count` has grown: the fault has had an effect. */

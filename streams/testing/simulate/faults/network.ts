@@ -8,10 +8,10 @@ const namesOf = (servers: ReadonlyArray<SimulatedServer>): string => servers.map
 /** A fault of every link, such as loss. Only one of each kind is active at a time. */
 const everywhere =
   (kind: 'loss' | 'duplication' | 'reordering', count: 'lost' | 'duplicated' | 'reordered'): Fault['begin'] =>
-  ({ network, claim }, die) => {
+  ({ network, claim }, random) => {
     const release = claim(kind)
     if (release === null) return null
-    const probability = oneOf(die, [0.02, 0.1, 0.3, 0.6])
+    const probability = oneOf(random, [0.02, 0.1, 0.3, 0.6])
     network.setFaults({ [kind]: probability })
     return {
       what: `${kind} of ${probability * 100} %`,
@@ -23,11 +23,11 @@ const everywhere =
     }
   }
 
-const delay: Fault['begin'] = ({ network, claim, conditions }, die) => {
+const delay: Fault['begin'] = ({ network, claim, conditions }, random) => {
   const release = claim('delay')
   if (release === null) return null
-  const min = whole(die, { min: 10, max: 100 })
-  const delayMs = { min, max: min + whole(die, { min: 0, max: 200 }) }
+  const min = whole(random, { min: 10, max: 100 })
+  const delayMs = { min, max: min + whole(random, { min: 0, max: 200 }) }
   network.setFaults({ delayMs })
   return {
     what: `messages take ${delayMs.min} to ${delayMs.max} ms`,
@@ -44,13 +44,13 @@ const partition =
   (
     cuts: (
       cluster: SimulatedCluster,
-      die: () => number,
+      random: () => number,
     ) => { readonly what: string; readonly cut: ReadonlyArray<readonly [SimulatedServer, SimulatedServer]> } | null,
   ): Fault['begin'] =>
-  (cluster, die) => {
+  (cluster, random) => {
     const release = cluster.claim('partition')
     if (release === null) return null
-    const chosen = cuts(cluster, die)
+    const chosen = cuts(cluster, random)
     if (chosen === null) {
       release()
       return null
@@ -58,7 +58,7 @@ const partition =
     const { network, conditions } = cluster
     for (const [from, to] of chosen.cut) network.cutOneWay(from.id, to.id)
     // A firewall that refuses calls makes each side believe that the other's process has ended.
-    const rejects = conditions.tellsEnds && die() < 0.5
+    const rejects = conditions.tellsEnds && random() < 0.5
     if (rejects) for (const [a, b] of chosen.cut) if (chosen.cut.some(([from, to]) => from === b && to === a)) network.reject(a.id, b.id)
     return {
       what: rejects ? `${chosen.what}, and calls are refused` : chosen.what,
@@ -82,20 +82,20 @@ const apart = (some: ReadonlyArray<SimulatedServer>, others: ReadonlyArray<Simul
 const without = (servers: ReadonlyArray<SimulatedServer>, gone: ReadonlyArray<SimulatedServer>): ReadonlyArray<SimulatedServer> =>
   servers.filter((server) => !gone.includes(server))
 
-const isolate = partition(({ servers }, die) => {
-  const one = oneOf(die, servers)
+const isolate = partition(({ servers }, random) => {
+  const one = oneOf(random, servers)
   return { what: `${one.id} alone`, cut: apart([one], without(servers, [one])) }
 })
 
 /** Separates a minority, with or without the leader. */
 const minority = (withLeader: boolean): Fault['begin'] =>
-  partition((cluster, die) => {
+  partition((cluster, random) => {
     const { servers } = cluster
     const leader = cluster.leader()
     if (leader === null) return null
-    const size = whole(die, { min: 1, max: (servers.length - 1) >> 1 })
+    const size = whole(random, { min: 1, max: (servers.length - 1) >> 1 })
     const followers = without(servers, [leader])
-    const few = withLeader ? [leader, ...some(die, followers, size - 1)] : some(die, followers, size)
+    const few = withLeader ? [leader, ...some(random, followers, size - 1)] : some(random, followers, size)
     return {
       what: `${namesOf(few)} apart, ${withLeader ? 'the leader among them' : `${leader.id} leads the others`}`,
       cut: apart(few, without(servers, few)),
@@ -103,13 +103,13 @@ const minority = (withLeader: boolean): Fault['begin'] =>
   })
 
 /** If there is a leader, it is at one of the ends, because two followers send each other nothing. */
-const oneWay = partition((cluster, die) => {
+const oneWay = partition((cluster, random) => {
   const { servers } = cluster
-  const one = oneOf(die, servers)
-  const chosen = some(die, without(servers, [one]), whole(die, { min: 1, max: servers.length - 1 }))
+  const one = oneOf(random, servers)
+  const chosen = some(random, without(servers, [one]), whole(random, { min: 1, max: servers.length - 1 }))
   const leader = cluster.leader()
   const others = leader === null || leader === one || chosen.includes(leader) ? chosen : [...chosen, leader]
-  const deaf = die() < 0.5
+  const deaf = random() < 0.5
   return {
     what: deaf ? `${one.id} does not hear ${namesOf(others)}` : `${one.id} is not heard by ${namesOf(others)}`,
     cut: others.map((other) => (deaf ? [other, one] : [one, other])),
@@ -117,17 +117,17 @@ const oneWay = partition((cluster, die) => {
 })
 
 /** Two halves that can reach each other only through one server. */
-const bridge = partition(({ servers }, die) => {
-  const [middle, ...others] = some(die, servers, servers.length)
+const bridge = partition(({ servers }, random) => {
+  const [middle, ...others] = some(random, servers, servers.length)
   const half = others.length >> 1
   const [left, right] = [others.slice(0, half), others.slice(half)]
   return { what: `${namesOf(left)} and ${namesOf(right)} see each other only through ${middle!.id}`, cut: apart(left, right) }
 })
 
 /** Each server reaches a majority, and no two servers reach the same one. With three servers, each would reach all. */
-const majorityRing = partition(({ servers }, die) => {
+const majorityRing = partition(({ servers }, random) => {
   if (servers.length < 5) return null
-  const ring = some(die, servers, servers.length)
+  const ring = some(random, servers, servers.length)
   const reach = (servers.length - 1) >> 2
   const cut = ring.flatMap((a, i) =>
     ring.flatMap((b, j) => {
@@ -142,22 +142,22 @@ const majorityRing = partition(({ servers }, die) => {
  * One server reaches all, and the others reach only that one. With five servers or more, no other server reaches a
  * quorum.
  */
-const quorumHub = partition(({ servers }, die) => {
-  const [hub, ...others] = some(die, servers, servers.length)
+const quorumHub = partition(({ servers }, random) => {
+  const [hub, ...others] = some(random, servers, servers.length)
   const cut = others.flatMap((one, i) => others.slice(i + 1).flatMap((other) => bothWays(one, other)))
   return { what: `${namesOf(others)} see only ${hub!.id}`, cut }
 })
 
 /** If there is a leader, it is to it or from it, because two followers send each other hardly anything. */
-const slowLink: Fault['begin'] = (cluster, die) => {
+const slowLink: Fault['begin'] = (cluster, random) => {
   const { network, servers } = cluster
   const release = cluster.claim('slowLink')
   if (release === null) return null
-  const one = cluster.leader() ?? oneOf(die, servers)
-  const other = oneOf(die, without(servers, [one]))
-  const [from, to] = some(die, [one, other], 2)
-  const min = whole(die, { min: 20, max: 400 })
-  network.slow(from!.id, to!.id, { min, max: min + whole(die, { min: 0, max: 200 }) })
+  const one = cluster.leader() ?? oneOf(random, servers)
+  const other = oneOf(random, without(servers, [one]))
+  const [from, to] = some(random, [one, other], 2)
+  const min = whole(random, { min: 20, max: 400 })
+  network.slow(from!.id, to!.id, { min, max: min + whole(random, { min: 0, max: 200 }) })
   return {
     what: `${from!.id} → ${to!.id} takes ${min} ms more`,
     hadEffect: grown(() => network.stats.slowed),
@@ -169,8 +169,8 @@ const slowLink: Fault['begin'] = (cluster, die) => {
 }
 
 /** Every connection of one server breaks. */
-const reset: Fault['begin'] = ({ network, servers, observer }, die) => {
-  const one = oneOf(die, servers)
+const reset: Fault['begin'] = ({ network, servers, observer }, random) => {
+  const one = oneOf(random, servers)
   const hadEffect = grown(() => observer.unreachable)
   for (const other of without(servers, [one])) network.reset(one.id, other.id)
   return { what: `connections of ${one.id} are reset`, hadEffect, end: () => undefined }

@@ -1,7 +1,7 @@
 import type { Simple } from '../../../../src/raft/state/configuration.js'
 import { oneOf, some, whole } from '../random.js'
 import { latestMembers, mayLoseDisk, outsiders } from '../members.js'
-import { type Change, type Newcomer, told } from '../change.js'
+import { type Change, type Newcomer, describeChange } from '../change.js'
 import { newcomer, requestChange } from '../operator.js'
 import { oldestRelease, versionInUse } from '../releases.js'
 import type { SimulatedCluster } from '../simulatedCluster.js'
@@ -10,15 +10,15 @@ import type { Fault, Ongoing } from './fault.js'
 import { oneRunning } from './processes.js'
 
 /*
- * Requests of operators are no faults. They come beside faults, and are planned, counted, told and made small in the
+ * Requests of operators are no faults. They come beside faults, and are planned, counted, logged and shrunk in the
  * same way.
  */
 
 /** An operator has the leader hand over: to a server that is named, or to any (thesis §3.10). */
-const transfer: Fault['begin'] = (cluster, die) => {
+const transfer: Fault['begin'] = (cluster, random) => {
   const leader = cluster.leader()
   if (leader === null) return null
-  const to = die() < 0.5 ? undefined : oneOf(die, cluster.servers).id
+  const to = random() < 0.5 ? undefined : oneOf(random, cluster.servers).id
   const outcome = { started: false, transferred: false }
   leader.raft?.transferLeadership(to).subscribe(({ _tag }) => {
     if (_tag === 'Started') outcome.started = true
@@ -43,20 +43,20 @@ const crashes = { share: 0.25, afterSteps: { min: 1, max: 40 }, downMs: { min: 2
  * begin.
  */
 const change =
-  (choose: (cluster: SimulatedCluster, members: Simple, die: () => number) => Change | null): Fault['begin'] =>
-  (cluster, die) => {
+  (choose: (cluster: SimulatedCluster, members: Simple, random: () => number) => Change | null): Fault['begin'] =>
+  (cluster, random) => {
     const members = latestMembers(cluster)
-    const membership = members === null ? null : choose(cluster, members, die)
+    const membership = members === null ? null : choose(cluster, members, random)
     if (membership === null) return null
     const leader = cluster.leader()
-    const isKilled = leader !== null && die() < crashes.share
+    const isKilled = leader !== null && random() < crashes.share
     if (isKilled) {
-      leader.crashAfterSteps = whole(die, crashes.afterSteps)
-      leader.downMs = whole(die, crashes.downMs)
+      leader.crashAfterSteps = whole(random, crashes.afterSteps)
+      leader.downMs = whole(random, crashes.downMs)
     }
     const requested = requestChange(cluster, membership)
     return {
-      what: `${told(membership)}${isKilled ? `, and ${leader.id} is killed meanwhile` : ''}`,
+      what: `${describeChange(membership)}${isKilled ? `, and ${leader.id} is killed meanwhile` : ''}`,
       hadEffect: () => requested.isCommitted,
       hadChance: () => !requested.isOver || requested.isCommitted,
       end: () => requested.giveUp(),
@@ -64,38 +64,38 @@ const change =
   }
 
 /** In half of the cases the operator does not name the disk. Then the leader learns it from the first answer. */
-const joining = (cluster: SimulatedCluster, machine: SimulatedServer, die: () => number): Newcomer => {
+const joining = (cluster: SimulatedCluster, machine: SimulatedServer, random: () => number): Newcomer => {
   const named = newcomer(cluster, machine)
-  return die() < 0.5 ? { id: named.id } : named
+  return random() < 0.5 ? { id: named.id } : named
 }
 
 /** A newcomer with an empty disk joins: to vote, or as a learner that stays one. */
-const addServer = change((cluster, _, die) => {
+const addServer = change((cluster, _, random) => {
   const spare = outsiders(cluster)
-  return spare.length === 0 ? null : { add: [{ ...joining(cluster, oneOf(die, spare), die), learner: die() < 0.25 }] }
+  return spare.length === 0 ? null : { add: [{ ...joining(cluster, oneOf(random, spare), random), learner: random() < 0.25 }] }
 })
 
 /** A member is removed, the leader as often as all others together. */
-const removeServer = change((cluster, { voters, learners }, die) => {
+const removeServer = change((cluster, { voters, learners }, random) => {
   const leader = cluster.leader()?.id
   const others = [...(voters.length > fewestVoters ? voters : []), ...learners].map(({ id }) => id)
   if (others.length === 0) return null
-  return { remove: [leader !== undefined && others.includes(leader) && die() < 0.5 ? leader : oneOf(die, others)] }
+  return { remove: [leader !== undefined && others.includes(leader) && random() < 0.5 ? leader : oneOf(random, others)] }
 })
 
 /** A learner gets a vote, or a voter loses its own and still gets the log. */
-const promoteOrDemote = change((_, { voters, learners }, die) => {
-  if (learners.length > 0 && (voters.length <= fewestVoters || die() < 0.5)) return { promote: [oneOf(die, learners).id] }
-  return voters.length <= fewestVoters ? null : { demote: [oneOf(die, voters).id] }
+const promoteOrDemote = change((_, { voters, learners }, random) => {
+  if (learners.length > 0 && (voters.length <= fewestVoters || random() < 0.5)) return { promote: [oneOf(random, learners).id] }
+  return voters.length <= fewestVoters ? null : { demote: [oneOf(random, voters).id] }
 })
 
 /** Several servers change at once: old and new voters decide together for a while (§6). */
-const changeSeveral = change((cluster, { voters, learners }, die) => {
+const changeSeveral = change((cluster, { voters, learners }, random) => {
   const spare = outsiders(cluster)
-  const add = some(die, spare, whole(die, { min: 0, max: spare.length })).map((machine) => joining(cluster, machine, die))
-  const promote = some(die, learners, whole(die, { min: 0, max: learners.length })).map(({ id }) => id)
-  const leaving = some(die, voters, whole(die, { min: 1, max: Math.max(1, voters.length - fewestVoters) })).map(({ id }) => id)
-  const demoted = whole(die, { min: 0, max: leaving.length })
+  const add = some(random, spare, whole(random, { min: 0, max: spare.length })).map((machine) => joining(cluster, machine, random))
+  const promote = some(random, learners, whole(random, { min: 0, max: learners.length })).map(({ id }) => id)
+  const leaving = some(random, voters, whole(random, { min: 1, max: Math.max(1, voters.length - fewestVoters) })).map(({ id }) => id)
+  const demoted = whole(random, { min: 0, max: leaving.length })
   const isTooSmall = voters.length - leaving.length < fewestVoters
   const leave = isTooSmall ? {} : { demote: leaving.slice(0, demoted), remove: leaving.slice(demoted) }
   const several = { add, promote, ...leave }
@@ -103,22 +103,22 @@ const changeSeveral = change((cluster, { voters, learners }, die) => {
 })
 
 /** A member whose disk may be lost. */
-const oneWithSpareDisk = (cluster: SimulatedCluster, die: () => number): SimulatedServer | null => {
-  const server = oneRunning(cluster, die)
+const oneWithSpareDisk = (cluster: SimulatedCluster, random: () => number): SimulatedServer | null => {
+  const server = oneRunning(cluster, random)
   return server !== null && cluster.isMember(server) && mayLoseDisk(cluster, server) ? server : null
 }
 
 /** The server gets an empty disk under its old name, and is admitted again with it. */
-const readmit = (cluster: SimulatedCluster, server: SimulatedServer, die: () => number): Ongoing | null => {
-  server.loseDisk(whole(die, { min: 1, max: 1_000 }), die() < 0.5)
+const readmit = (cluster: SimulatedCluster, server: SimulatedServer, random: () => number): Ongoing | null => {
+  server.loseDisk(whole(random, { min: 1, max: 1_000 }), random() < 0.5)
   const { id, incarnation } = server
-  return change(() => ({ remove: [id], add: [die() < 0.5 ? { id } : { id, incarnation }] }))(cluster, die)
+  return change(() => ({ remove: [id], add: [random() < 0.5 ? { id } : { id, incarnation }] }))(cluster, random)
 }
 
 /** A disk is replaced by an empty one. */
-const replaceDisk: Fault['begin'] = (cluster, die) => {
-  const server = oneWithSpareDisk(cluster, die)
-  const begun = server === null ? null : readmit(cluster, server, die)
+const replaceDisk: Fault['begin'] = (cluster, random) => {
+  const server = oneWithSpareDisk(cluster, random)
+  const begun = server === null ? null : readmit(cluster, server, random)
   return begun === null ? null : { ...begun, what: `${server!.id} gets an empty disk and is admitted again: ${begun.what}` }
 }
 
@@ -126,22 +126,22 @@ const replaceDisk: Fault['begin'] = (cluster, die) => {
  * While a server is stopped, one bit of its disk flips. If the server refuses to start from that disk, an operator
  * replaces the disk.
  */
-const flippedBit: Fault['begin'] = (cluster, die) => {
-  const server = oneWithSpareDisk(cluster, die)
+const flippedBit: Fault['begin'] = (cluster, random) => {
+  const server = oneWithSpareDisk(cluster, random)
   const release = server === null ? null : cluster.claim(`disk ${server.id}`)
   if (server === null || release === null) return null
-  const { disk, lives } = server
+  const { disk, starts } = server
   let hasFlipped = false
   let readmission: Ongoing | null = null
   disk.onClose = () => {
     disk.onClose = null
-    if (server.isUp || server.lives !== lives || !mayLoseDisk(cluster, server)) return
+    if (server.isUp || server.starts !== starts || !mayLoseDisk(cluster, server)) return
     hasFlipped = true
     if (disk.flipBit!()) return
     cluster.observer.note(`${server.id} refuses its disk, and an operator replaces it`)
-    readmission = readmit(cluster, server, die)
+    readmission = readmit(cluster, server, random)
   }
-  server.close(whole(die, { min: 20, max: 1_000 }))
+  server.close(whole(random, { min: 20, max: 1_000 }))
   return {
     what: `${server.id} is stopped, and one bit of its disk flips`,
     hadEffect: () => hasFlipped,
@@ -160,7 +160,7 @@ const upgrades = { everyMs: { min: 50, max: 500 }, downMs: { min: 1, max: 500 } 
  * The servers are replaced one after another by a newer release. It had an effect if every member runs it, and the
  * cluster uses what came with it. An upgrade that the end of a round cut short is finished by the next one.
  */
-const upgrade: Fault['begin'] = (cluster, die) => {
+const upgrade: Fault['begin'] = (cluster, random) => {
   const leave = cluster.claim('releases')
   if (leave === null) return null
   const { newestRelease, servers } = cluster
@@ -171,8 +171,8 @@ const upgrade: Fault['begin'] = (cluster, die) => {
     if (isOver || old.length === 0) return
     // A newcomer comes first: it could not join any more when the members use what came with the new release.
     const newcomers = old.filter((server) => !cluster.isMember(server))
-    oneOf(die, newcomers.length > 0 ? newcomers : old).upgrade(release, whole(die, upgrades.downMs))
-    cluster.scheduler.schedule(replaceNext, whole(die, upgrades.everyMs))
+    oneOf(random, newcomers.length > 0 ? newcomers : old).upgrade(release, whole(random, upgrades.downMs))
+    cluster.scheduler.schedule(replaceNext, whole(random, upgrades.everyMs))
   }
   replaceNext()
   const isInUse = (): boolean => versionInUse(cluster) >= release

@@ -4,34 +4,34 @@ import type { SimulatedCluster } from '../simulatedCluster.js'
 import { type Fault, grown } from './fault.js'
 
 /** One of the running servers. The leader is chosen as often as all others together. */
-export const oneRunning = (cluster: SimulatedCluster, die: () => number): SimulatedServer | null => {
+export const oneRunning = (cluster: SimulatedCluster, random: () => number): SimulatedServer | null => {
   const running = cluster.servers.filter(({ isUp }) => isUp)
   if (running.length === 0) return null
   const leader = cluster.leader()
-  return leader !== null && die() < 0.5 ? leader : oneOf(die, running)
+  return leader !== null && random() < 0.5 ? leader : oneOf(random, running)
 }
 
 const downMs = { min: 20, max: 4_000 }
 
 /** kill -9. The disk completes the writes that it has received. */
-const crash: Fault['begin'] = (cluster, die) => {
-  const server = oneRunning(cluster, die)
+const crash: Fault['begin'] = (cluster, random) => {
+  const server = oneRunning(cluster, random)
   if (server === null) return null
-  server.crash('kept', whole(die, downMs))
+  server.crash('kept', whole(random, downMs))
   return { what: `${server.id} is killed`, hadEffect: () => true, end: () => undefined }
 }
 
 /** A crash after a step and before its effects: the state has changed, but nothing was written or sent. */
-const crashInStep: Fault['begin'] = (cluster, die) => {
-  const server = oneRunning(cluster, die)
+const crashInStep: Fault['begin'] = (cluster, random) => {
+  const server = oneRunning(cluster, random)
   if (server === null) return null
-  const life = server.lives
-  server.crashAfterSteps = whole(die, { min: 1, max: 30 })
-  server.downMs = whole(die, downMs)
+  const startNumber = server.starts
+  server.crashAfterSteps = whole(random, { min: 1, max: 30 })
+  server.downMs = whole(random, downMs)
   let hadEffect = false
   return {
     what: `${server.id} is killed in the middle of a step`,
-    hadEffect: () => (hadEffect ||= server.lives !== life || !server.isUp),
+    hadEffect: () => (hadEffect ||= server.starts !== startNumber || !server.isUp),
     end: () => {
       server.crashAfterSteps = 0
     },
@@ -39,31 +39,31 @@ const crashInStep: Fault['begin'] = (cluster, die) => {
 }
 
 /** All servers crash at once. Each disk may lose writes that it has not acknowledged. */
-const blackout: Fault['begin'] = (cluster, die) => {
+const blackout: Fault['begin'] = (cluster, random) => {
   const running = cluster.servers.filter(({ isUp }) => isUp)
   if (running.length === 0) return null
-  for (const server of running) server.crash(oneOf(die, ['lost', 'torn', 'kept']), whole(die, downMs))
+  for (const server of running) server.crash(oneOf(random, ['lost', 'torn', 'kept']), whole(random, downMs))
   return { what: 'the lights go out', hadEffect: () => true, end: () => undefined }
 }
 
 /** More than half of the servers crash at once. Nothing can be committed until one of them is back. */
-const crashMajority: Fault['begin'] = (cluster, die) => {
+const crashMajority: Fault['begin'] = (cluster, random) => {
   const running = cluster.servers.filter(({ isUp }) => isUp)
   if (running.length === 0) return null
-  const killed = some(die, running, (cluster.servers.length >> 1) + 1)
-  for (const server of killed) server.crash(oneOf(die, ['lost', 'torn', 'kept']), whole(die, downMs))
+  const killed = some(random, running, (cluster.servers.length >> 1) + 1)
+  for (const server of killed) server.crash(oneOf(random, ['lost', 'torn', 'kept']), whole(random, downMs))
   return { what: `${killed.map(({ id }) => id).join(' ')} are killed`, hadEffect: () => true, end: () => undefined }
 }
 
-const restart: Fault['begin'] = (cluster, die) => {
-  const server = oneRunning(cluster, die)
+const restart: Fault['begin'] = (cluster, random) => {
+  const server = oneRunning(cluster, random)
   if (server === null) return null
-  const life = server.lives
-  server.close(whole(die, { min: 1, max: 500 }))
+  const startNumber = server.starts
+  server.close(whole(random, { min: 1, max: 500 }))
   let hadEffect = false
   return {
     what: `${server.id} is stopped in good order and started again`,
-    hadEffect: () => (hadEffect ||= server.lives !== life || !server.isUp),
+    hadEffect: () => (hadEffect ||= server.starts !== startNumber || !server.isUp),
     end: () => undefined,
   }
 }
@@ -71,10 +71,10 @@ const restart: Fault['begin'] = (cluster, die) => {
 /** SIGSTOP, or a long stall of the event loop: nothing runs, and all events wait. */
 const stop =
   (kind: string): Fault['begin'] =>
-  (cluster, die) => {
-    const server = oneRunning(cluster, die)
+  (cluster, random) => {
+    const server = oneRunning(cluster, random)
     if (server === null || server.gate.isStopped) return null
-    const forMs = kind === 'stall' ? whole(die, { min: 20, max: 400 }) : whole(die, { min: 400, max: 5_000 })
+    const forMs = kind === 'stall' ? whole(random, { min: 20, max: 400 }) : whole(random, { min: 400, max: 5_000 })
     server.stop(forMs)
     return {
       what: `${server.id} stands still for ${forMs} ms`,
@@ -84,10 +84,10 @@ const stop =
   }
 
 /** The machine is suspended: nothing runs, and its monotonic clock stops. The wall clock goes on. */
-const suspend: Fault['begin'] = (cluster, die) => {
-  const server = oneRunning(cluster, die)
+const suspend: Fault['begin'] = (cluster, random) => {
+  const server = oneRunning(cluster, random)
   if (server === null || server.gate.isStopped) return null
-  const forMs = whole(die, { min: 400, max: 5_000 })
+  const forMs = whole(random, { min: 400, max: 5_000 })
   server.suspend(forMs)
   return {
     what: `${server.id} is suspended for ${forMs} ms`,
@@ -97,11 +97,11 @@ const suspend: Fault['begin'] = (cluster, die) => {
 }
 
 /** The state machine is slow. */
-const slowApplier: Fault['begin'] = (cluster, die) => {
-  const server = oneRunning(cluster, die)
+const slowApplier: Fault['begin'] = (cluster, random) => {
+  const server = oneRunning(cluster, random)
   const release = server === null ? null : cluster.claim(`slowApplier ${server.id}`)
   if (server === null || release === null) return null
-  server.applier.answerMs = { min: 1, max: whole(die, { min: 5, max: 1_000 }) }
+  server.applier.answerMs = { min: 1, max: whole(random, { min: 5, max: 1_000 }) }
   return {
     what: `the state machine of ${server.id} takes up to ${server.applier.answerMs.max} ms`,
     hadEffect: grown(() => server.applier.slowAnswers),
@@ -113,11 +113,11 @@ const slowApplier: Fault['begin'] = (cluster, die) => {
 }
 
 /** A command is applied, but its client gets no answer and tries again. */
-const lostAnswer: Fault['begin'] = (cluster, die) => {
+const lostAnswer: Fault['begin'] = (cluster, random) => {
   const release = cluster.claim('lostAnswer')
   if (release === null) return null
   const { clients } = cluster
-  clients.loss = oneOf(die, [0.1, 0.5, 0.9])
+  clients.loss = oneOf(random, [0.1, 0.5, 0.9])
   const [answersBefore, enough] = [clients.answers, 1 / clients.loss]
   return {
     what: `clients miss ${clients.loss * 100} % of their answers`,

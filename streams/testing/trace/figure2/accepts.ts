@@ -21,12 +21,7 @@ export interface TraceAccepted {
   readonly lines: number
 }
 
-/**
- * Figure 2 does not allow this line (the first is 1); `why` says why not.
- *
- * @example
- * const told = ({ line, why }: TraceRejected): string => `line ${line}: ${why}`
- */
+/** Figure 2 does not allow this line (the first is 1); `why` says why not. */
 export interface TraceRejected {
   readonly _tag: 'Rejected'
   readonly line: number

@@ -4,7 +4,7 @@ import { must } from './must.js'
 
 /*
  * "Updated on stable storage before responding to RPCs" (Figure 2), where writing takes time (docs/divergences.md).
- * This is a disk, and the writes on their way to it. A part of the disk that a write under way will replace does not
+ * This is a disk, and the writes on their way to it. A part of the disk that a write in flight will replace does not
  * count as durable.
  */
 
@@ -45,7 +45,7 @@ export const persisted = (disk: Disk, seq: number): Disk => {
 }
 
 /**
- * The last index of the log that is on the disk and that no write under way will remove. Terms are not compared: the
+ * The last index of the log that is on the disk and that no write in flight will remove. Terms are not compared: the
  * same entry may have been written twice.
  */
 export const durableIndex = ({ log, pending }: Disk): number => Math.min(lastIndex(log), ...pending.map(({ change }) => keptBy(change)))
@@ -71,7 +71,7 @@ const isState = (found: TraceRecovered, { currentTerm, votedFor }: HardState, lo
   found.entries.every((entry, i) => isSame(entry, log.entries[i]))
 
 /**
- * A crash. The disk holds the acknowledged writes and, of the writes under way, any number of the first records. The
+ * A crash. The disk holds the acknowledged writes and, of the writes in flight, any number of the first records. The
  * records of a write are the snapshot, the hard state, the truncation, then the entries one by one.
  */
 export const mayHold = (disk: Disk, found: TraceRecovered): boolean => {

@@ -17,7 +17,7 @@ export interface ModelServer {
   applyingIndex: number
   lastApplied: number
   role: 'Follower' | 'PreCandidate' | 'Candidate' | 'Leader'
-  /** For a candidate: true if its leader has told it to stand (thesis §3.10). */
+  /** For a candidate: true if its leader has asked it to stand (thesis §3.10). */
   isAskedToStand: boolean
   /** For a candidate: the servers that granted it their vote, each with the name of its disk. */
   votes: ReadonlyMap<string, string | null>

@@ -14,7 +14,7 @@ export const preVote = (server: ModelServer, rpc: TraceMessageOf<'PreVote'>, dis
   const wouldVote = rpc.term > currentTerm && upToDate && !isStalled(server, at) && !isVoting
   const refusal = { _tag: 'PreVoteReply', from: id, to: rpc.from, re: rpc.seq, term: currentTerm, voteGranted: false } as const
   if (!wouldVote) return done([], null, refusal)
-  // Not in the paper: two with equal logs ask in the place of their leader. The first by name refuses, and counts the
+  // Not in the paper: two with equal logs ask to replace their leader. The first by name refuses, and counts the
   // question as a vote. In all other cases a follower gives up its own question.
   const isEqual = rpc.term === currentTerm + 1 && rpc.lastLogTerm === lastTerm(log) && rpc.lastLogIndex === lastIndex(log)
   if (isEqual && id < rpc.from && isAsking(server) && lacksLeader(server, at)) {

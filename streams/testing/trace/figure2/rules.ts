@@ -118,7 +118,7 @@ export const restarted = (model: Model, id: string, { recovered, settings }: Tra
   }
 }
 
-/** "If command received from client: append entry to local log". The server appends as many as it has room for. */
+/** "If command received from client: append entry to local log". The server appends as many as fit. */
 const proposed = (server: ModelServer, { after }: TraceLine, { commands }: TraceEventOf<'Proposed'>): Done => {
   const taken = after.last.index - lastIndex(server.log)
   if (taken === 0) return done()

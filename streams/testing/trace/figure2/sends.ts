@@ -53,7 +53,7 @@ export const maySend = (server: ModelServer, message: TraceMessage, after: numbe
       return
     }
     case 'TimeoutNow':
-      return mayTellToStand(server, message)
+      return maySendTimeoutNow(server, message)
     case 'InstallSnapshotReply':
       must(message.matchIndex <= durableIndex(disk), 'it says that a snapshot is installed that is not on its disk')
       return
@@ -78,7 +78,7 @@ export const maySend = (server: ModelServer, message: TraceMessage, after: numbe
 const isOwnLog = (log: ModelLog, { lastLogIndex, lastLogTerm }: TraceMessageOf<'RequestVote' | 'PreVote'>): boolean =>
   lastLogIndex === lastIndex(log) && lastLogTerm === lastTerm(log)
 
-const mayTellToStand = (server: ModelServer, { leaderId, to }: TraceMessageOf<'TimeoutNow'>): void => {
+const maySendTimeoutNow = (server: ModelServer, { leaderId, to }: TraceMessageOf<'TimeoutNow'>): void => {
   const { id, role, matchIndex, log } = server
   must((role === 'Leader' || hasResigned(server)) && leaderId === id, 'it tells a server to stand and does not lead')
   if (role === 'Leader')
