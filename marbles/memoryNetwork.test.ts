@@ -76,7 +76,7 @@ describe('memoryNetwork', () => {
     scheduler.schedule(() => expect(network.stats).toMatchObject({ sent: 2, delivered: 2, reordered: 1 }), 20)
   })
 
-  marbles('loses and doubles messages by the dice, without a word', ({ cold, hot, scheduler, expectObservable }) => {
+  marbles('loses and doubles messages at random, without a word', ({ cold, hot, scheduler, expectObservable }) => {
     const draws = [0, /* b: */ 0.5, 0, /* c: */ 0.5, 0.5]
     const network = memoryNetwork({ scheduler, loss: 0.1, duplication: 0.2, random: () => draws.shift()! })
     const message$ = hot('--a--b---c--', sent)

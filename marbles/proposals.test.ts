@@ -114,7 +114,7 @@ describe('proposals', () => {
     }, 4)
   })
 
-  marbles('tells the story of a command: appended, committed when it is on disk, applied', ({ cold, scheduler, expectObservable }) => {
+  marbles('reports the progress of a command: appended, committed when it is on disk, applied', ({ cold, scheduler, expectObservable }) => {
     const disk = ' --|'
     const progress = '----------a-(ci|)'
     const machine = applied<Uint8Array, string>({

@@ -18,27 +18,27 @@ import type { CommandCall } from '../command.js'
 import { done, interrupted, type Outcome, refused } from '../outcome.js'
 import { print } from '../print.js'
 
-export interface Turn {
+export interface Claim {
   readonly client: Client
   /** Its name in a sentence. */
   readonly what: 'lock' | 'election'
-  readonly turn$: Observable<Held>
+  readonly held$: Observable<Held>
   readonly interrupt$: Observable<unknown>
 }
 
-/** Emits an outcome when it is done. If the turn is lost meanwhile, `lost$` emits the outcome for that. */
+/** Emits an outcome when it is done. If the lock or election is lost meanwhile, `lost$` emits the outcome for that. */
 export type Work = (held: Held, lost$: Observable<Outcome>) => Observable<Outcome>
 
 /**
  * Waits for a lock or an election, and does `work` while it is held. Gives it up before it returns.
  *
- *   turn      ---h-------#     h: held; #: lost
+ *   held$     ---h-------#     h: held; #: lost
  *   lost$        --------l
- *   work         ---o          o: its outcome; the turn is given up
+ *   work         ---o          o: its outcome; it is given up then
  */
-export const inTurn = async ({ client, what, turn$, interrupt$ }: Turn, work: Work): Promise<Outcome> => {
+export const whileHeld = async ({ client, what, held$, interrupt$ }: Claim, work: Work): Promise<Outcome> => {
   const lost = lostOf(what)
-  const outcome$ = turn$.pipe(
+  const outcome$ = held$.pipe(
     materialize(),
     connect((shared$) => {
       const lost$ = shared$.pipe(
@@ -76,7 +76,7 @@ export const holding =
     return merge(from(print(io.stdout, `${line}\n`)).pipe(ignoreElements()), io.interrupt$.pipe(map(() => done({ key, token }))), lost$)
   }
 
-const lostOf = (what: Turn['what']): Outcome =>
+const lostOf = (what: Claim['what']): Outcome =>
   refused('Lost', `The ${what} was lost: no server renewed its lease in time, or the lease was revoked. Another process may have it now.`)
 
 /**

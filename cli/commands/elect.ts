@@ -2,7 +2,7 @@ import { either } from 'fp-ts'
 import { takeUntil } from 'rxjs'
 import { iterate } from '../../streams/base/rx/iterable.js'
 import type { Client, KvItem } from '../../streams/kv.js'
-import { holding, inTurn } from '../client/turn.js'
+import { holding, whileHeld } from '../client/turn.js'
 import { itemDetails, keyLine, valueOf, wholeOption } from '../client/values.js'
 import { withClient } from '../client/withClient.js'
 import type { Command, CommandCall } from '../command.js'
@@ -30,8 +30,8 @@ export const elect: Command = async (call) => {
   const value = await valueOf(argument, io)
   if (either.isLeft(value)) return value.left
   return withClient(settings, (client) => {
-    const turn$ = client.campaign(name, value.right, { ttlMs: ttlMs.right })
-    return inTurn({ client, what: 'election', turn$, interrupt$: io.interrupt$ }, holding(call))
+    const held$ = client.campaign(name, value.right, { ttlMs: ttlMs.right })
+    return whileHeld({ client, what: 'election', held$, interrupt$: io.interrupt$ }, holding(call))
   })
 }
 

@@ -1,7 +1,7 @@
 import { either } from 'fp-ts'
 import { catchError, concat, filter, map, merge, of, switchMap, timer, withLatestFrom } from 'rxjs'
 import { graceMs, program } from '../client/program.js'
-import { holding, inTurn, type Work } from '../client/turn.js'
+import { holding, whileHeld, type Work } from '../client/turn.js'
 import { wholeOption } from '../client/values.js'
 import { withClient } from '../client/withClient.js'
 import type { Command, CommandCall } from '../command.js'
@@ -14,7 +14,7 @@ export const lock: Command = async (call) => {
   if (either.isLeft(ttlMs)) return ttlMs.left
   const work: Work = command.length === 0 ? holding(call) : running(command, call)
   return withClient(call.settings, (client) =>
-    inTurn({ client, what: 'lock', turn$: client.lock(name, { ttlMs: ttlMs.right }), interrupt$: call.io.interrupt$ }, work),
+    whileHeld({ client, what: 'lock', held$: client.lock(name, { ttlMs: ttlMs.right }), interrupt$: call.io.interrupt$ }, work),
   )
 }
 

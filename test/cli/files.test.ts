@@ -123,13 +123,13 @@ describe('JSON with a mistake', () => {
 })
 
 it('a transaction may come from a file too', async () => {
-  const told = async (text: string | Buffer) =>
+  const mistakesIn = async (text: string | Buffer) =>
     txn({ ...call, args: ['-'], io: { stdin: Readable.from([Buffer.from(text)]) } as unknown as Io })
-  expect(await told('{ "then": [], }')).toMatchObject({
+  expect(await mistakesIn('{ "then": [], }')).toMatchObject({
     _tag: 'Usage',
     message: expect.stringContaining('no JSON (line 1: a comma too many). Send { "if"'),
   })
-  expect(await told(utf16('{ "than": [] }'))).toMatchObject({ message: expect.stringContaining('only the lists if, then and else') })
+  expect(await mistakesIn(utf16('{ "than": [] }'))).toMatchObject({ message: expect.stringContaining('only the lists if, then and else') })
 })
 
 describe('keys, one a line', () => {

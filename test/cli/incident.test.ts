@@ -27,7 +27,7 @@ it('groups that lose their leader by one cause have one sentence', () => {
   expect(sentencesOf(electionsIn(ofOne, runs(2)))[0]!.text).toMatch(/^00:00:01.500 n1 stands for election: it had heard nothing of n2/)
 })
 
-it('a process that stands still is told once for all its groups', () => {
+it('a process that stands still is reported once for all its groups', () => {
   const paused = (time: number, group: number): Happened => at(time, 'n1', group, { _tag: 'Paused', forMs: 800 })
   const once = [paused(2_000, 0), paused(2_001, 1), paused(2_002, 2)]
   expect(slownessIn(once)).toEqual([{ at: 2_000, text: '00:00:02.000 n1 stood still, for 800 ms at most.' }])

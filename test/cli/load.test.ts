@@ -59,7 +59,7 @@ describe('the lines of a file', () => {
 describe('progress', () => {
   const progress: Progress = { done: 115_200, retries: 0, part: 0.42, elapsedMs: 12_000 }
 
-  it('is a bar if there is room', () => {
+  it('is a bar if there is space', () => {
     expect(progressLine(progress, 80)).toBe(' 42 % ' + '█'.repeat(16) + '░'.repeat(23) + '  115,200 keys  9,600/s  16 s left')
     expect(progressLine(progress, 45)).toBe(' 42 % 115,200 keys  9,600/s  16 s left')
     expect(progressLine({ ...progress, part: null, retries: 7 }, 80)).toBe('115,200 keys  9,600/s  7 repeated')

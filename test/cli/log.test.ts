@@ -3,7 +3,7 @@ import { Writable } from 'node:stream'
 import { setImmediate } from 'node:timers/promises'
 import { Log } from '../../cli/view/log.js'
 
-/** A reader that reads one write at a time, when the test tells it to. */
+/** A reader that reads one write at a time, when the test asks it to. */
 const reader = () => {
   const read: string[] = []
   let next: ((error?: Error) => void) | null = null

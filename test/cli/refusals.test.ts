@@ -27,33 +27,33 @@ const texts = {
 describe('refusals', () => {
   marbles('are printed one by one up to a bound, then counted', ({ hot, scheduler, expectObservable }) => {
     const refused = '-abhfh-------ab|'
-    const Told = '   -ab------m---ab|'
-    expectObservable(hot(refused, given).pipe(refusals({ maxLines: 2, everyMs: 8, scheduler }))).toBe(Told, texts)
+    const reportedAt = '   -ab------m---ab|'
+    expectObservable(hot(refused, given).pipe(refusals({ maxLines: 2, everyMs: 8, scheduler }))).toBe(reportedAt, texts)
   })
 
   marbles('begin a new interval with the first that comes', ({ hot, scheduler, expectObservable }) => {
     const refused = '-a-------bf---f---|'
-    const Told = '   -a-------bf---f---|'
-    expectObservable(hot(refused, given).pipe(refusals({ maxLines: 2, everyMs: 4, scheduler }))).toBe(Told, texts)
+    const reportedAt = '   -a-------bf---f---|'
+    expectObservable(hot(refused, given).pipe(refusals({ maxLines: 2, everyMs: 4, scheduler }))).toBe(reportedAt, texts)
   })
 
   marbles('that were only counted are reported when the source ends', ({ hot, scheduler, expectObservable }) => {
     const refused = '-abf|'
-    const Told = '   -ab-(o|)'
-    expectObservable(hot(refused, given).pipe(refusals({ maxLines: 2, everyMs: 100, scheduler }))).toBe(Told, texts)
+    const reportedAt = '   -ab-(o|)'
+    expectObservable(hot(refused, given).pipe(refusals({ maxLines: 2, everyMs: 100, scheduler }))).toBe(reportedAt, texts)
   })
 
   it('from thousands of ports are a few lines, in the log and in the live view', () => {
     const scheduler = new VirtualScheduler()
     const rejected$ = range(0, 4_571).pipe(map((port) => ({ _tag: 'Rejected' as const, ...refusal(`127.0.0.1:${port}`) })))
-    const told = seen(
+    const reported = seen(
       viewEventsOf(
         { id: 'n1' as never, state$: EMPTY as never, metrics$: EMPTY as never, rejected$: rejected$ as never },
         () => 0,
         scheduler,
       ),
     )
-    const happened = told.filter((one) => typeof one !== 'string')
+    const happened = reported.filter((one) => typeof one !== 'string')
     expect(happened).toHaveLength(11)
     expect(happened.at(-1)).toMatchObject({ mood: 'Bad', text: 'refused 4,561 more within 10 s: 4,561 of kind handshake' })
     const view = happened.reduce(reduce, initialView({ title: '', hint: '', at: 0, servers: [] }))

@@ -38,19 +38,19 @@ const n3 = (matchIndex: number, silentHeartbeats = 0, flow: 'Probe' | 'Replicate
     }),
   ])
 
-/** The lines of the story after each of these states. */
-const told = (...states: ReadonlyArray<Server>) => {
-  let story = emptyEventLog
+/** The lines of the event log after each of these states. */
+const linesAfter = (...states: ReadonlyArray<Server>) => {
+  let eventLog = emptyEventLog
   return states.map((state) => {
-    story = afterStep(story, state)
-    return story.events.map(({ text }) => text)
+    eventLog = afterStep(eventLog, state)
+    return eventLog.events.map(({ text }) => text)
   })
 }
 
-describe('the story of a server', () => {
+describe('the event log of a server', () => {
   it('begins with the contents of its disk', () => {
-    expect(told(empty)).toEqual([['starts with an empty log']])
-    expect(told(at(3, new Follower(null), 1))).toEqual([['starts in term 3 with 1 entry in its log']])
+    expect(linesAfter(empty)).toEqual([['starts with an empty log']])
+    expect(linesAfter(at(3, new Follower(null), 1))).toEqual([['starts in term 3 with 1 entry in its log']])
   })
 
   it('names candidates, winners, deposed leaders and followers', () => {
@@ -64,7 +64,7 @@ describe('the story of a server', () => {
       at(4, candidate, 1),
       at(4, new Follower(nodeId('n3')), 1),
     ]
-    expect(told(...states).slice(1)).toEqual([
+    expect(linesAfter(...states).slice(1)).toEqual([
       ['stands for election in term 1'],
       ['stands for election in term 2'],
       ['won term 2, and leads with 1 entry in its log'],
@@ -77,7 +77,7 @@ describe('the story of a server', () => {
 
   it('says whose votes the first leader of a cluster needs', () => {
     const founding = { ...at(0, new Follower(null)), incarnation: 'f'.repeat(32) as Incarnation }
-    expect(told(founding, { ...founding, role: new PreCandidate() }).slice(1)).toEqual([
+    expect(linesAfter(founding, { ...founding, role: new PreCandidate() }).slice(1)).toEqual([
       ['hears no leader, and asks for the votes of all members: the first leader needs n1, n2, n3'],
     ])
   })
@@ -85,7 +85,7 @@ describe('the story of a server', () => {
   it('says once that it asks for votes, and why a leader leads no more', () => {
     const states = [at(2, new Follower(null)), at(2, new PreCandidate()), at(2, new PreCandidate([])), at(3, candidate)]
     const voted = new Candidate(writeSeq(1), [{ id: nodeId('n2'), incarnation: null }])
-    expect(told(...states, at(3, voted), at(3, n3(0)), at(3, new Follower(null))).slice(1)).toEqual([
+    expect(linesAfter(...states, at(3, voted), at(3, n3(0)), at(3, new Follower(null))).slice(1)).toEqual([
       ['hears no leader, and asks who would vote for it'],
       [],
       ['stands for election in term 3'],
@@ -98,18 +98,18 @@ describe('the story of a server', () => {
   it('does not blame the others if a leader has removed itself', () => {
     const log = logFrom({ ...base, configuration: votersOnly(['n2', 'n3'].map(nodeId)) })
     const [leading, removed] = [n3(0), new Follower(null)].map((role) => ({ ...at(3, role), log }))
-    expect(told(leading!, removed!).at(-1)).toEqual(['leads no more: it is no voter now'])
+    expect(linesAfter(leading!, removed!).at(-1)).toEqual(['leads no more: it is no voter now'])
   })
 
   it('names a leader once in its term, whatever its follower asks it', () => {
     const n2 = nodeId('n2')
     const states = [new Follower(null), new Follower(n2), new Follower(n2, nodeId('n3')), new Follower(n2)].map((role) => at(3, role))
-    expect(told(...states, at(4, new Follower(n2))).slice(1)).toEqual([['follows n2 in term 3'], [], [], ['follows n2 in term 4']])
+    expect(linesAfter(...states, at(4, new Follower(n2))).slice(1)).toEqual([['follows n2 in term 3'], [], [], ['follows n2 in term 4']])
   })
 
   it('names followers that are silent, answer again or have caught up', () => {
     const states = [n3(5), n3(5, 2), n3(5, 3), n3(5, 9), n3(5, 0, 'Probe'), n3(5), n3(11), n3(12), n3(12)].map((role) => at(1, role, 12))
-    expect(told(...states).slice(1)).toEqual([
+    expect(linesAfter(...states).slice(1)).toEqual([
       [],
       ['n3 does not answer'],
       [],
@@ -119,13 +119,13 @@ describe('the story of a server', () => {
       ['n3 has caught up'],
       [],
     ])
-    expect(told(at(1, n3(12), 12), at(1, n3(12, 3), 12), at(1, n3(12), 12)).at(-1)).toEqual(['n3 answers again and has all entries'])
+    expect(linesAfter(at(1, n3(12), 12), at(1, n3(12, 3), 12), at(1, n3(12), 12)).at(-1)).toEqual(['n3 answers again and has all entries'])
   })
 
   it('names followers that fell behind, but not one whose log is not known yet', () => {
     const far = 20_000
     expect(
-      told(at(1, n3(0, 0, 'Probe'), 1), at(1, n3(0, 0, 'Probe'), far), at(1, n3(1), far), at(1, n3(9_000), far), at(1, n3(far), far)).slice(
+      linesAfter(at(1, n3(0, 0, 'Probe'), 1), at(1, n3(0, 0, 'Probe'), far), at(1, n3(1), far), at(1, n3(9_000), far), at(1, n3(far), far)).slice(
         1,
       ),
     ).toEqual([[], ['n3 fell behind: 19,999 entries to go'], [], ['n3 has caught up']])
@@ -145,9 +145,9 @@ describe('of snapshots', () => {
   it('says who took one, and who got one', () => {
     const before = at(1, follower, 20)
     const taking = { ...before, snapshots: new Snapshots(null, held) }
-    expect(told(taking, compacted(taking)).at(-1)).toEqual(['took a snapshot up to 12'])
-    expect(told(before, compacted(before)).at(-1)).toEqual(['was sent a snapshot up to 12'])
-    expect(told(before, { ...compacted(before), role: candidate, currentTerm: term(2) }).at(-1)).toEqual([
+    expect(linesAfter(taking, compacted(taking)).at(-1)).toEqual(['took a snapshot up to 12'])
+    expect(linesAfter(before, compacted(before)).at(-1)).toEqual(['was sent a snapshot up to 12'])
+    expect(linesAfter(before, { ...compacted(before), role: candidate, currentTerm: term(2) }).at(-1)).toEqual([
       'was sent a snapshot up to 12',
       'stands for election in term 2',
     ])
@@ -163,12 +163,12 @@ describe('of snapshots', () => {
         new Leader(followers, [new Sending(nodeId('n3'), current, held.base, offset, { seq: messageSeq(7), sentAt: 0, otherAnswers: 0 })]),
         20,
       )
-    expect(told(at(1, new Leader(followers), 20), sending(0), sending(5)).slice(1)).toEqual([['sends n3 a snapshot up to 12'], []])
+    expect(linesAfter(at(1, new Leader(followers), 20), sending(0), sending(5)).slice(1)).toEqual([['sends n3 a snapshot up to 12'], []])
   })
 
   it('says that a log begins after one', () => {
     const server = compacted(at(1, follower, 20))
-    expect(told(server, { ...server, role: n3(20) })).toEqual([
+    expect(linesAfter(server, { ...server, role: n3(20) })).toEqual([
       ['starts in term 1 with a snapshot up to 12 and 8 entries in its log'],
       ['won term 1, and leads with a snapshot up to 12 and 8 entries in its log'],
     ])
@@ -179,7 +179,7 @@ describe('lines, without a terminal', () => {
   const happened = (at: number, text: string): ViewEvent => ({ _tag: 'Happened', at, server: 'n1', mood: 'Plain', text })
 
   it('repeat an event only once a minute, unless something else has happened between', async () => {
-    const told = [
+    const linesAfter = [
       happened(0, 'a'),
       happened(1, 'a'),
       happened(2, 'b'),
@@ -188,7 +188,7 @@ describe('lines, without a terminal', () => {
       happened(60_000, 'a'),
       { _tag: 'Second', at: 1 } as const,
     ]
-    const printed = await lastValueFrom(lines(from(told)).pipe(toArray()))
+    const printed = await lastValueFrom(lines(from(linesAfter)).pipe(toArray()))
     expect(printed).toEqual([
       '1970-01-01T00:00:00.000Z  info  n1  a\n',
       '1970-01-01T00:00:00.002Z  info  n1  b\n',
@@ -198,8 +198,8 @@ describe('lines, without a terminal', () => {
   })
 
   it('stay few while a server comes and goes', async () => {
-    const told = Array.from({ length: 1_000 }, (_, i) => happened(i, i % 2 === 0 ? 'goes' : 'comes'))
-    expect(await lastValueFrom(lines(from(told)).pipe(toArray()))).toHaveLength(20)
+    const linesAfter = Array.from({ length: 1_000 }, (_, i) => happened(i, i % 2 === 0 ? 'goes' : 'comes'))
+    expect(await lastValueFrom(lines(from(linesAfter)).pipe(toArray()))).toHaveLength(20)
   })
 
   it('are objects with --log json, and have a level', async () => {

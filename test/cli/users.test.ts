@@ -45,9 +45,9 @@ const terminal = (...typed: ReadonlyArray<string>) => {
   return { io: ioWith(stdin, screen), shown }
 }
 
-const told = (outcome: Outcome): unknown => [exitCodeOf(outcome), outcome._tag === 'Done' ? outcome.text : outcome.reason]
+const printed = (outcome: Outcome): unknown => [exitCodeOf(outcome), outcome._tag === 'Done' ? outcome.text : outcome.reason]
 const run = async (command: Command, line: string, more: Partial<CommandCall> = {}): Promise<unknown> =>
-  told(await command({ args: line.split(' '), options: {}, settings, json: false, io: ioWith(Readable.from([])), ...more }))
+  printed(await command({ args: line.split(' '), options: {}, settings, json: false, io: ioWith(Readable.from([])), ...more }))
 
 describe('rxraft user, role and auth', () => {
   it.each<readonly [Command, string, Partial<CommandCall>]>([
@@ -99,7 +99,7 @@ describe('rxraft user, role and auth', () => {
   it('a login fails with another password, or where nothing can be asked', async () => {
     const asked = async (io: Io): Promise<unknown> => {
       const known = await loggedIn({ ...settings, user: 'ann' }, io)
-      return known._tag === 'Left' ? told(known.left) : 'logged in'
+      return known._tag === 'Left' ? printed(known.left) : 'logged in'
     }
     expect(await asked(terminal('pass\n').io)).toBe('logged in')
     expect(await asked(terminal('word\n').io)).toEqual([1, 'Unauthenticated'])

@@ -18,7 +18,7 @@ const happened = (server: string, text: string, mood: 'Plain' | 'Good' | 'Bad' =
   text,
 })
 const second = (at: number): ViewEvent => ({ _tag: 'Second', at })
-const after = (...told: ReadonlyArray<ViewEvent>): View => told.reduce(reduce, beginning)
+const after = (...rendered: ReadonlyArray<ViewEvent>): View => rendered.reduce(reduce, beginning)
 
 const log = { term: 12, leader: 'n1', lastApplied: 102_334, snapshotIndex: 99_999, logBytes: 9_940_000, diskBytes: 67_108_864 }
 const busy = after(
@@ -79,11 +79,11 @@ describe('the view becomes lines', () => {
     expect(lines.at(-1)).toMatch(/^try {2}npx rxraft put greeting hello .*Ctrl-C stops$/)
   })
 
-  it('tells the latest first', () => {
-    const told = plain(80, 20)
+  it('shows the latest first', () => {
+    const rendered = plain(80, 20)
       .slice(8, 11)
       .map((line) => line.replace(/^\S+/, 'TIME'))
-    expect(told).toEqual(['TIME  n1  n3 does not answer', 'TIME  n1  won term 12', 'TIME  n1  stands for election in term 12'])
+    expect(rendered).toEqual(['TIME  n1  n3 does not answer', 'TIME  n1  won term 12', 'TIME  n1  stands for election in term 12'])
   })
 
   it.each([20, 30, 40, 60, 80, 100, 120, 200].flatMap((columns) => [1, 3, 5, 8, 10, 24, 50].map((rows) => ({ columns, rows }))))(
@@ -148,7 +148,7 @@ describe('lines of pieces', () => {
   })
 })
 
-describe('figures', () => {
+describe('metrics', () => {
   it('are written for people', () => {
     expect([0, 999, 1_000, 1_234_567].map(count)).toEqual(['0', '999', '1,000', '1,234,567'])
     expect([0, 999, 1_000, 9_949, 9_950, 999_499, 999_500, 64e6, 3.2e15].map(size)).toEqual([

@@ -14,7 +14,7 @@ import { forgetful, inMemory, onDisk } from './storages.js'
 const failure = (sentence: string, promises: Partial<StorageConformance>, of = inMemory): Promise<string | null> =>
   failureOf((it) => storageConformance(it, { ...of, ...promises }), sentence)
 
-/** Tells that a write is done, and does it with the next one or on closing. */
+/** Reports that a write is done, and does it with the next one or on closing. */
 const lazy = (storage: Storage): Storage =>
   opening(storage, (open) => {
     let waiting: ReadonlyArray<Persist> = []

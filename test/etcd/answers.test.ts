@@ -41,15 +41,15 @@ describe('as in etcd,', () => {
     expect(answer).toEqual({ code: 11, message: 'etcdserver: mvcc: required revision has been compacted' })
   })
 
-  it('a watch tells the version before the revision, also of a key that changed twice in it', async () => {
+  it('a watch reports the version before the revision, also of a key that changed twice in it', async () => {
     await place.execute(call('Put', put), 1)
     await place.execute(watch({ prevKv: true }), 2)
     const remove = { _tag: 'DeleteRange', value: { key: put.key, rangeEnd: bytes(''), prevKv: false } } as const
     const request = inner(inner({ _tag: 'Put', value: { ...put, value: bytes('2') } }), inner(remove)).value
     const done = await place.execute(call('Txn', request as Parameters<typeof call<'Txn'>>[1]), 2)
     expect(done).toMatchObject({ header: { revision: 3 }, responses: [{ value: { header: { revision: 0 } } }, {}] })
-    const told = await place.execute({ _tag: 'EndWatches' }, 3)
-    expect(told).toMatchObject({ 0: [{ prevKv: { modRevision: 2 } }, { type: 1, prevKv: { modRevision: 2 } }] })
+    const received = await place.execute({ _tag: 'EndWatches' }, 3)
+    expect(received).toMatchObject({ 0: [{ prevKv: { modRevision: 2 } }, { type: 1, prevKv: { modRevision: 2 } }] })
   })
 
   it('a transaction has a bound, also if its lists are short', async () => {

@@ -8,10 +8,10 @@ import { last } from '../kvService/cluster.js'
 
 const MiB = 1 << 20
 
-/** Clients that enter a room of ten bytes. `left` has what each still has to take. */
+/** Clients that enter a budget of ten bytes. `left` has what each still has to take. */
 const entering = () => {
   const scheduler = new VirtualTimeScheduler(undefined, 0)
-  const room = new Budget(10, scheduler)
+  const budget = new Budget(10, scheduler)
   const [inside, cut]: [string[], string[]] = [[], []]
   const left: Record<string, number> = {}
   return {
@@ -19,7 +19,7 @@ const entering = () => {
     cut,
     left,
     enter: (name: string, bytes: number) =>
-      room.enter(bytes, { left: () => left[name] ?? 0, cut: () => cut.push(name) }, () => inside.push(name)),
+      budget.enter(bytes, { left: () => left[name] ?? 0, cut: () => cut.push(name) }, () => inside.push(name)),
     after: (ms: number): void => {
       scheduler.maxFrames = ms
       scheduler.flush()
@@ -27,7 +27,7 @@ const entering = () => {
   }
 }
 
-describe('a room for long answers', () => {
+describe('a budget for long answers', () => {
   it('lets them in until it is full, and the next ones in their order', () => {
     const { inside, enter } = entering()
     const [a, , c] = [enter('a', 6), enter('b', 4), enter('c', 4), enter('d', 1)]
@@ -37,7 +37,7 @@ describe('a room for long answers', () => {
     c!()
   })
 
-  it('lets one in that is longer than the room, when it is alone', () => {
+  it('lets one in that is longer than the budget, when it is alone', () => {
     const { inside, enter } = entering()
     const a = enter('a', 1)
     enter('b', 11)
@@ -64,11 +64,11 @@ describe('a room for long answers', () => {
   })
 })
 
-it('the rest of a request comes when there is room for it', () => {
-  const rooms = budgetsOf(40, new VirtualTimeScheduler())
+it('the rest of a request comes when there is memory for it', () => {
+  const budgets = budgetsOf(40, new VirtualTimeScheduler())
   const held: string[] = []
   const requestOf = (name: string) =>
-    requestBudget(rooms, { left: () => 0, cut: () => undefined }, (isHeld) => held.push(`${name} ${isHeld ? 'waits' : 'goes on'}`))
+    requestBudget(budgets, { left: () => 0, cut: () => undefined }, (isHeld) => held.push(`${name} ${isHeld ? 'waits' : 'goes on'}`))
   const [a, b] = [requestOf('a'), requestOf('b')]
   a(8)
   b(8)

@@ -97,7 +97,7 @@ describe('the client etcd3', () => {
     expect(await client.get('app/a').string()).toBe('1')
   })
 
-  it('is told errors in the words of etcd', async () => {
+  it('gets errors in the words of etcd', async () => {
     await expect(client.put('').value('1')).rejects.toThrow('etcdserver: key is not provided')
     await expect(client.put('a').value('1').lease(12345)).rejects.toThrow('etcdserver: requested lease not found')
     await expect(client.get('a').revision(1_000_000)).rejects.toThrow('etcdserver: mvcc: required revision is a future revision')

@@ -74,7 +74,7 @@ describe('the services Lock and Election', () => {
     await unlock(Buffer.from(own.key).toString())
   })
 
-  it('an election has one leader after the other, and tells each value', async () => {
+  it('an election has one leader after the other, and reports each value', async () => {
     expect(await leader()).toBe('election: no leader')
     const observed$ = responses(at('n3'), '/v3electionpb.Election/Observe', [turns.leaderRequest, turns.leaderResponse], { name })
     const seen = firstValueFrom(

@@ -12,7 +12,7 @@ export type EtcdCluster = Awaited<ReturnType<typeof etcdCluster>>
 /** Three servers that answer HTTP and etcd's API. Two of them are followers, which pass writes on to the leader. */
 export const etcdCluster = async (...options: Parameters<typeof httpCluster>) => {
   const cluster = await httpCluster(...options)
-  const living = new Subscription(cluster.close)
+  const lifetime = new Subscription(cluster.close)
   const leader = await cluster.leader()
   const { configuration$ } = cluster.servers.get(leader)!.raft
   await firstValueFrom(configuration$.pipe(filter((agreed) => stateMachineVersionOf(agreed) === commandVersion)))
@@ -20,15 +20,15 @@ export const etcdCluster = async (...options: Parameters<typeof httpCluster>) =>
   const clients = new Map<string, GrpcClient>()
   const clientUrls = { n1: 'http://10.0.0.1:2379' }
   for (const [id, server] of cluster.servers) {
-    const { port } = await listen({ server, port: 0, peers: cluster.peers, clientUrls }, living)
+    const { port } = await listen({ server, port: 0, peers: cluster.peers, clientUrls }, lifetime)
     const client = new GrpcClient(port)
-    living.add(() => client.close())
+    lifetime.add(() => client.close())
     ports[id] = port
     clients.set(id, client)
   }
   return {
     ...cluster,
-    close: () => living.unsubscribe(),
+    close: () => lifetime.unsubscribe(),
     leaderId: leader,
     /** The client of each server. */
     clients: clients as ReadonlyMap<string, GrpcClient>,

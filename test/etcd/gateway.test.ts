@@ -23,19 +23,19 @@ interface Recorded {
 /** What etcd 3.7.3 answered, when it was new and was asked this one by one. */
 const recorded = JSON.parse(readFileSync('test/etcd/gateway.json', 'utf8')) as ReadonlyArray<Recorded>
 
-const living = new Subscription()
+const lifetime = new Subscription()
 let server: KvServer
 let listening: EtcdListening
 let url: string
 beforeAll(async () => {
   server = createKvServer({ id: 'n1', network: memoryNetwork().join('n1'), storage: memoryStorage(['n1']) })
   server.start()
-  living.add(() => server.kill())
+  lifetime.add(() => server.kill())
   await firstValueFrom(server.raft.configuration$.pipe(filter((agreed) => stateMachineVersionOf(agreed) === commandVersion)))
-  listening = await listen({ server, port: 0, hostNames: ['kv.example.org'] }, living)
+  listening = await listen({ server, port: 0, hostNames: ['kv.example.org'] }, lifetime)
   url = `http://127.0.0.1:${listening.port}`
 })
-afterAll(() => living.unsubscribe())
+afterAll(() => lifetime.unsubscribe())
 
 const differing: ReadonlySet<string> = new Set(['cluster_id', 'member_id', 'raft_term'])
 const linesOf = (text: string): ReadonlyArray<unknown> =>
@@ -105,7 +105,7 @@ describe('HTTP/1.1', () => {
   it('gives a user a token for its password, which ends in time', async () => {
     let nowMs = 0
     const scheduler = createClock({ now: () => nowMs, startTimer: () => () => undefined, soon: (task) => void setImmediate(task) })
-    const { port } = await listen({ server, port: 0, scheduler, tokenTtlMs: 1_000 }, living)
+    const { port } = await listen({ server, port: 0, scheduler, tokenTtlMs: 1_000 }, lifetime)
     const post = async (path: string, body: object, authorization?: string) => {
       const headers = authorization === undefined ? {} : { authorization }
       const { text } = await ask(`http://127.0.0.1:${port}`, { method: 'POST', path: `/v3/${path}`, body: JSON.stringify(body), headers })
@@ -137,7 +137,7 @@ describe('HTTP/1.1', () => {
     expect(JSON.parse(text)).toMatchObject({ message: 'etcdserver: invalid auth management' })
   })
 
-  it('tells the version', async () => {
+  it('reports the version', async () => {
     const { text } = await ask(url, { path: '/version' })
     expect(JSON.parse(text)).toEqual({ etcdserver: '3.7.0', etcdcluster: '3.7.0', storage: '3.7.0' })
   })

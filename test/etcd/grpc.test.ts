@@ -24,23 +24,23 @@ const fieldsOf = (block: Uint8Array): string =>
     .map((pair) => pair.join(' '))
     .join(', ')
 
-/** A call of `/say`. `told` has what its client gets. */
+/** A call of `/say`. `received` has what its client gets. */
 const called = (method: Method, headers: Readonly<Record<string, string | undefined>> = {}) => {
-  const told: string[] = []
+  const received: string[] = []
   const stream = {
     headers: { ':method': 'POST', ':path': '/say', 'content-type': 'application/grpc+proto', ...headers },
     waitingBytes: 0,
     listener: undefined as unknown as Stream['listener'],
-    respond: (block: Uint8Array, isAll = false) => told.push(`${fieldsOf(block)}${isAll ? ' alone' : ''}`),
-    write: (bytes: Uint8Array) => told.push(word.decode(bytes.subarray(5)).word),
-    end: (trailers: Uint8Array) => told.push(fieldsOf(trailers)),
+    respond: (block: Uint8Array, isAll = false) => received.push(`${fieldsOf(block)}${isAll ? ' alone' : ''}`),
+    write: (bytes: Uint8Array) => received.push(word.decode(bytes.subarray(5)).word),
+    end: (trailers: Uint8Array) => received.push(fieldsOf(trailers)),
     hold: () => undefined,
-    reset: (code: number) => told.push(`reset ${code}`),
+    reset: (code: number) => received.push(`reset ${code}`),
   }
   const bugs: unknown[] = []
   const bounds = { maxRequestBytes: 40, budgets: budgetsOf(4_000, asapScheduler), reportBug: (bug: unknown) => void bugs.push(bug) }
   answerCall(new Map([['/say', method]]), bounds, stream as unknown as Stream)
-  return { bugs, told, stream, listener: stream.listener }
+  return { bugs, received, stream, listener: stream.listener }
 }
 
 const echo = streaming(word, word, (request$) => request$)
@@ -51,19 +51,19 @@ const failed = (status: string): ReadonlyArray<string> => [`${begun}, ${status} 
 
 describe('a call', () => {
   it('gets the answers to its requests, however they are cut, and then its status', () => {
-    const { told, listener } = called(echo)
+    const { received, listener } = called(echo)
     const bytes = Buffer.concat([sent('one'), sent(''), sent('two'), sent('three')])
     for (const byte of bytes.subarray(0, 20)) listener.data(Buffer.of(byte))
     listener.data(bytes.subarray(20))
-    expect(told).toEqual([begun, 'one', '', 'two', 'three'])
+    expect(received).toEqual([begun, 'one', '', 'two', 'three'])
     listener.end()
-    expect(told.slice(5)).toEqual(['grpc-status 0'])
+    expect(received.slice(5)).toEqual(['grpc-status 0'])
   })
 
   it('may compress its requests with gzip', () => {
-    const { told, listener } = called(echo)
+    const { received, listener } = called(echo)
     listener.data(Buffer.concat([compressed(word.encode({ word: 'one' })), sent('two')]))
-    expect(told).toEqual([begun, 'one', 'two'])
+    expect(received).toEqual([begun, 'one', 'two'])
   })
 
   it.each([
@@ -71,7 +71,7 @@ describe('a call', () => {
     [':status 415 alone', { 'content-type': 'text/html' }],
     [':status 415 alone', { 'content-type': undefined }],
   ])('of another protocol gets "%s"', (answer, headers) => {
-    expect(called(echo, headers).told).toEqual([answer])
+    expect(called(echo, headers).received).toEqual([answer])
   })
 
   it.each<readonly [string, Method, Readonly<Record<string, string>>]>([
@@ -80,25 +80,25 @@ describe('a call', () => {
     ['grpc-status 12, grpc-message unknown method /100%25', echo, { ':path': '/100%' }],
     ['grpc-status 2, grpc-message gr%C3%BC%C3%9Fe', () => throwError(() => other('Unknown', 'grüße')), {}],
   ])('that fails gets "%s", and no headers before: so clients may try again', (status, method, headers) => {
-    expect(called(method, headers).told).toEqual(failed(status))
+    expect(called(method, headers).received).toEqual(failed(status))
   })
 
   it('whose method has a bug ends with a status, and the bug is reported', () => {
     const bug = new Error('a bug')
-    const { told, bugs } = called(() => {
+    const { received, bugs } = called(() => {
       throw bug
     })
-    expect([told, bugs]).toEqual([[expect.stringContaining('grpc-status 13')], [bug]])
+    expect([received, bugs]).toEqual([[expect.stringContaining('grpc-status 13')], [bug]])
   })
 
   it('that fails after a response gets its status behind it', () => {
-    const { told } = called(() =>
+    const { received } = called(() =>
       concat(
         of(word.encode({ word: 'one' })),
         throwError(() => failure('NoLeader')),
       ),
     )
-    expect(told).toEqual([begun, 'one', 'grpc-status 14, grpc-message etcdserver: no leader'])
+    expect(received).toEqual([begun, 'one', 'grpc-status 14, grpc-message etcdserver: no leader'])
   })
 
   it.each([
@@ -108,19 +108,19 @@ describe('a call', () => {
     ['grpc-status 13, grpc-message grpc: the message cannot be read', framed(Buffer.of(255))],
   ])('with a request that cannot be taken gets "%s"', (status, bytes) => {
     for (const method of [echo, one]) {
-      const { told, listener } = called(method)
+      const { received, listener } = called(method)
       listener.data(Buffer.from(bytes))
-      expect(told).toEqual(failed(status))
+      expect(received).toEqual(failed(status))
     }
   })
 
   it('with one answer has one request', () => {
-    const { told, listener } = called(one)
+    const { received, listener } = called(one)
     listener.data(Buffer.concat([sent('one'), sent('two')]))
-    expect(told).toEqual([begun, 'one', 'grpc-status 0'])
+    expect(received).toEqual([begun, 'one', 'grpc-status 0'])
     const silent = called(one)
     silent.listener.end()
-    expect(silent.told).toEqual(failed('grpc-status 13, grpc-message grpc: the call ended without a request'))
+    expect(silent.received).toEqual(failed('grpc-status 13, grpc-message grpc: the call ended without a request'))
   })
 
   it('knows while its client takes no more, and ends when the client leaves', () => {

@@ -22,29 +22,29 @@ import { listen } from './listen.js'
 
 /* What clients may do wrong, by accident or on purpose. */
 
-const living = new Subscription()
+const lifetime = new Subscription()
 let server: KvServer
 let port: number
 beforeAll(async () => {
   server = createKvServer({ id: 'n1', network: memoryNetwork().join('n1'), storage: memoryStorage(['n1']) })
   server.start()
-  living.add(() => server.kill())
+  lifetime.add(() => server.kill())
   await firstValueFrom(server.raft.configuration$.pipe(filter((agreed) => stateMachineVersionOf(agreed) === commandVersion)))
   port = (await listening()).port
 })
-afterAll(() => living.unsubscribe())
+afterAll(() => lifetime.unsubscribe())
 
-const listening = (tuning: Partial<KvEtcdTuning> = {}) => listen({ server, port: 0, ...tuning }, living)
+const listening = (tuning: Partial<KvEtcdTuning> = {}) => listen({ server, port: 0, ...tuning }, lifetime)
 const version = async (at = port): Promise<number> => (await ask(`http://127.0.0.1:${at}`, { path: '/version' })).status
 
 const socketTo = (at: number): Socket => {
   const socket = connectPlain(at, '127.0.0.1').on('error', () => undefined)
-  living.add(() => socket.destroy())
+  lifetime.add(() => socket.destroy())
   return socket.resume()
 }
 const sessionTo = (at: number): ClientHttp2Session => {
   const session = connect(`http://127.0.0.1:${at}`).on('error', () => undefined)
-  living.add(() => session.destroy())
+  lifetime.add(() => session.destroy())
   return session
 }
 /** Begins a call, and sends no end of its requests. */

@@ -33,12 +33,12 @@ const leases = (maxLeases: number) => {
     ids: () => ({ clusterId: 0n, memberId: 0n }),
   }
   const { LeaseKeepAlive } = leaseService(context as unknown as EtcdContext, () => 0)
-  const told: string[] = []
+  const received: string[] = []
   const keepAlive = (count: number) => {
     const request$ = new Subject<Uint8Array>()
     const calling = LeaseKeepAlive!(request$, { headers: {}, codec: protobuf, paused$: NEVER, reserve: () => of(undefined) }).subscribe({
-      next: () => told.push('renewed'),
-      error: (error: unknown) => told.push((error as Error).message),
+      next: () => received.push('renewed'),
+      error: (error: unknown) => received.push((error as Error).message),
     })
     for (let id = 1n; id <= count; id++) request$.next(leaseRequest.encode({ id }))
     return calling
@@ -48,23 +48,23 @@ const leases = (maxLeases: number) => {
     answer$.next({ _tag: 'Replied', result: { _tag: 'LeaseRenewed', revision: 1, ttlMs: 5_000 } })
     answer$.complete()
   }
-  return { keepAlive, answers, answer, told }
+  return { keepAlive, answers, answer, received }
 }
 
 it('a client that renews thousands of leases at once has 256 renewals in flight', () => {
-  const { keepAlive, answers, answer, told } = leases(10_000)
+  const { keepAlive, answers, answer, received } = leases(10_000)
   keepAlive(9_000)
   expect(answers.length).toBe(256)
   for (let i = 0; i < 9_000; i++) answer()
-  expect([told.length, new Set(told), answers.length]).toEqual([9_000, new Set(['renewed']), 0])
+  expect([received.length, new Set(received), answers.length]).toEqual([9_000, new Set(['renewed']), 0])
 })
 
-it('all clients together have no more renewals than there can be leases, and make room when they leave', () => {
-  const { keepAlive, told } = leases(1_000)
+it('all clients together have no more renewals than there can be leases, and free their slots when they leave', () => {
+  const { keepAlive, received } = leases(1_000)
   const first = keepAlive(1_000)
   keepAlive(1)
-  expect(told).toEqual(['etcdserver: too many requests'])
+  expect(received).toEqual(['etcdserver: too many requests'])
   first.unsubscribe()
   keepAlive(1_000)
-  expect(told.length).toBe(1)
+  expect(received.length).toBe(1)
 })

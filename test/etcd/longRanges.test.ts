@@ -6,7 +6,7 @@ import { type RangeRequest, rangeRequest, rangeResponse, rangeStreamResponse } f
 import { bytes } from './differential/draw.js'
 import { answer, type EtcdCluster, etcdCluster, responses } from './etcdCluster.js'
 
-/* A server tells only so many keys and bytes in one answer. Clients of etcd do not know that. */
+/* A server sends only so many keys and bytes in one answer. Clients of etcd do not know that. */
 
 let cluster: EtcdCluster
 beforeAll(async () => {

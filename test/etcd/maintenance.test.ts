@@ -100,14 +100,14 @@ describe('Maintenance, for clients of etcd,', () => {
     expect(unwrapped(file)).toEqual(file)
   })
 
-  it('tells the state of each server', async () => {
+  it('reports the state of each server', async () => {
     const { liveBytes } = cluster.servers.get('n1')!.store()
     expect(
       await answer(cluster.clients.get('n1')!, '/etcdserverpb.Maintenance/Status', [maintenance.empty, maintenance.statusResponse], {}),
     ).toMatchObject({ isLearner: false, errors: [], dbSizeInUse: liveBytes, dbSizeQuota: 2 ** 30 })
   })
 
-  it('moves the leader to a member that votes, and tells if that fails', async () => {
+  it('moves the leader to a member that votes, and reports if that fails', async () => {
     const { leaderId, clients, servers } = cluster
     const [target, other] = ids.filter((id) => id !== leaderId)
     const move = (at: string, to: string) =>
@@ -124,14 +124,14 @@ describe('Maintenance, for clients of etcd,', () => {
 })
 
 it('the way out of a full quota is that of etcd: compact, defrag, disarm', async () => {
-  const living = new Subscription()
+  const lifetime = new Subscription()
   const quota = { quotaBytes: 200_000, metricsMs: 50 }
   const server = createKvServer({ id: 'n1', network: memoryNetwork().join('n1'), storage: memoryStorage(['n1']), ...quota })
   server.start()
-  living.add(() => server.kill())
+  lifetime.add(() => server.kill())
   await firstValueFrom(server.raft.configuration$.pipe(filter((agreed) => stateMachineVersionOf(agreed) === commandVersion)))
-  const client = new GrpcClient((await listen({ server, port: 0 }, living)).port)
-  living.add(() => client.close())
+  const client = new GrpcClient((await listen({ server, port: 0 }, lifetime)).port)
+  lifetime.add(() => client.close())
   const write = () =>
     answer(client, '/etcdserverpb.KV/Put', [putRequest, putResponse], { ...noPut, key: bytes('a'), value: Buffer.alloc(10_000) })
   const disarm = () =>
@@ -143,7 +143,7 @@ it('the way out of a full quota is that of etcd: compact, defrag, disarm', async
   const full = 'etcdserver: mvcc: database space exceeded'
   while ((await write()) !== full);
   expect(await disarm()).toBe(full)
-  // The alarm ends by itself. So only a call that comes before there is room is sure to find it.
+  // The alarm ends by itself. So only a call that comes before there is free space is sure to find it.
   const early = disarm()
   const compact = { revision: server.store().revision, physical: true }
   await answer(client, '/etcdserverpb.KV/Compact', [compactionRequest, headerResponse], compact)
@@ -151,5 +151,5 @@ it('the way out of a full quota is that of etcd: compact, defrag, disarm', async
   expect(await disarm()).toMatchObject({ header: {} })
   expect(await write()).toMatchObject({ header: {} })
   expect(await early).toMatchObject({ alarms: [{ memberId: idOf('n1'), alarm: 1 }] })
-  living.unsubscribe()
+  lifetime.unsubscribe()
 })

@@ -30,7 +30,7 @@ it('alone, it lists the members, unless the client wants the present ones', asyn
   expect(await list(true)).toBe('etcdserver: no leader')
 })
 
-it('alone, it gives a snapshot of its store, and tells its hashes', async () => {
+it('alone, it gives a snapshot of its store, and reports its hashes', async () => {
   const pieces$ = responses(at(), '/etcdserverpb.Maintenance/Snapshot', [empty, snapshotResponse], {})
   expect(await lastValueFrom(pieces$.pipe(toArray()))).not.toEqual([])
   expect(await answer(at(), '/etcdserverpb.Maintenance/HashKV', [hashKvRequest, hashKvResponse], { revision: 2 })).toMatchObject({

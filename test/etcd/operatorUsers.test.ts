@@ -25,17 +25,17 @@ const users: ReadonlyArray<KvUser> = [
   { name: 'writer', token: 'of-writer', may: ['write'] },
   { name: 'operator', token: 'of-operator', may: ['operate'] },
 ]
-const living = new Subscription()
+const lifetime = new Subscription()
 let client: GrpcClient
 beforeAll(async () => {
   const server = createKvServer({ id: 'n1', network: memoryNetwork().join('n1'), storage: memoryStorage(['n1']) })
   server.start()
-  living.add(() => server.kill())
+  lifetime.add(() => server.kill())
   await firstValueFrom(server.raft.configuration$.pipe(filter((agreed) => stateMachineVersionOf(agreed) === commandVersion)))
-  client = new GrpcClient((await listen({ server, port: 0, users }, living)).port)
-  living.add(() => client.close())
+  client = new GrpcClient((await listen({ server, port: 0, users }, lifetime)).port)
+  lifetime.add(() => client.close())
 })
-afterAll(() => living.unsubscribe())
+afterAll(() => lifetime.unsubscribe())
 
 const { empty } = maintenance
 const key = bytes('k')
@@ -47,9 +47,9 @@ const calls: Readonly<Record<string, (token?: string) => Promise<unknown>>> = {
   backup: (token) => answer(client, '/etcdserverpb.Maintenance/Snapshot', [empty, maintenance.snapshotResponse], {}, token),
   watch: async (token) => {
     const create = watchRequest.encode({ _tag: 'Create', value: { ...noWatch, key } })
-    const told$ = client.call('/etcdserverpb.Watch/Watch', NEVER.pipe(startWith(create)), token).pipe(map(watchResponse.decode))
-    const told = await firstValueFrom(told$)
-    return told.canceled ? told.cancelReason : told
+    const received$ = client.call('/etcdserverpb.Watch/Watch', NEVER.pipe(startWith(create)), token).pipe(map(watchResponse.decode))
+    const received = await firstValueFrom(received$)
+    return received.canceled ? received.cancelReason : received
   },
   put: (token) => answer(client, '/etcdserverpb.KV/Put', [putRequest, putResponse], { ...noPut, key }, token),
   compact: (token) => answer(client, '/etcdserverpb.Maintenance/Defragment', [empty, headerResponse], {}, token),
@@ -63,11 +63,11 @@ it.each([
   ['unknown', [], 'etcdserver: invalid auth token'],
   [undefined, [], 'etcdserver: user name is empty'],
 ])('with the token %s a client may %j', async (token, allowed, refusal) => {
-  const told: Record<string, unknown> = {}
-  for (const [name, call] of Object.entries(calls)) told[name] = await call(token)
+  const received: Record<string, unknown> = {}
+  for (const [name, call] of Object.entries(calls)) received[name] = await call(token)
   const refused = Object.keys(calls).filter((name) => !(allowed as ReadonlyArray<string>).includes(name))
-  expect(told).toMatchObject(Object.fromEntries(refused.map((name) => [name, refusal])))
-  expect(Object.keys(told).filter((name) => typeof told[name] === 'object')).toEqual(allowed)
+  expect(received).toMatchObject(Object.fromEntries(refused.map((name) => [name, refusal])))
+  expect(Object.keys(received).filter((name) => typeof received[name] === 'object')).toEqual(allowed)
 })
 
 it('a client may log in with a name and a token, as etcdctl does with --user', async () => {

@@ -24,7 +24,7 @@ import type { KvServer } from '../../streams/kv/server/kvServer.js'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 import { record } from '../kvService/cluster.js'
 
-/* What etcd's clients are told when a server has no plain answer. */
+/* What etcd's clients get when a server has no plain answer. */
 
 const timeoutMs = 5_000
 const call: Call = { headers: {}, codec: protobuf, paused$: of(false), reserve: () => of(undefined) }

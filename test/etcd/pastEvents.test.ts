@@ -14,23 +14,23 @@ import { noWatch } from './differential/watches.js'
 import { answer } from './etcdCluster.js'
 import { listen } from './listen.js'
 
-/* What a watch of the past is told by a server, in one response. */
+/* What a watch of the past gets from a server, in one response. */
 
-const living = new Subscription()
+const lifetime = new Subscription()
 let client: GrpcClient
 beforeAll(async () => {
   const server = createKvServer({ id: 'n1', network: memoryNetwork().join('n1'), storage: memoryStorage(['n1']) })
   server.start()
-  living.add(() => server.kill())
+  lifetime.add(() => server.kill())
   await firstValueFrom(server.raft.configuration$.pipe(filter((agreed) => stateMachineVersionOf(agreed) === commandVersion)))
-  client = new GrpcClient((await listen({ server, port: 0 }, living)).port)
-  living.add(() => client.close())
+  client = new GrpcClient((await listen({ server, port: 0 }, lifetime)).port)
+  lifetime.add(() => client.close())
   for (const value of ['1', '2']) await answer(client, '/etcdserverpb.KV/Put', [putRequest, putResponse], put('a', value))
   // The value of `a` before revision 4 is that of revision 3.
   const success = [{ _tag: 'Put', value: put('a', '3') } as const, { _tag: 'Put', value: put('b', '1') } as const]
   await answer(client, '/etcdserverpb.KV/Txn', [txnRequest, txnResponse], { compares: [], success, failure: [] })
 })
-afterAll(() => living.unsubscribe())
+afterAll(() => lifetime.unsubscribe())
 
 const put = (key: string, value: string) => ({ ...noPut, key: bytes(key), value: bytes(value) })
 

@@ -14,7 +14,7 @@ import { storeUsers } from '../../streams/kv/auth/storeUsers.js'
 import { noWatch } from './differential/watches.js'
 
 /**
- * A call of `Watch`, with these watches one after the other. `told` has the id and the revision of each response,
+ * A call of `Watch`, with these watches one after the other. `received` has the id and the revision of each response,
  * `parts` the number of its events.
  */
 const watching = (begun: ReturnType<EtcdContext['gateway']['watch']>[], decode: Codec['decode'] = protobuf.decode) => {
@@ -30,7 +30,7 @@ const watching = (begun: ReturnType<EtcdContext['gateway']['watch']>[], decode: 
     users: storeUsers({ server, scheduler: asapScheduler, leaderWaitMs: 0 }),
   } as unknown as EtcdContext
   const request$ = new Subject<Uint8Array>()
-  const told: string[] = []
+  const received: string[] = []
   const parts: string[] = []
   watchService(context)['Watch']!(request$, {
     headers: {},
@@ -39,30 +39,30 @@ const watching = (begun: ReturnType<EtcdContext['gateway']['watch']>[], decode: 
     reserve: () => of(undefined),
   }).subscribe((response) => {
     const { watchId, header, events, fragment } = watchResponse.decode(response)
-    told.push(`${watchId} at ${header?.revision}`)
+    received.push(`${watchId} at ${header?.revision}`)
     parts.push(`${events.length}${fragment ? ', more follows' : ''}`)
   })
-  return { told, parts, send: (request: WatchRequest): void => request$.next(watchRequest.encode(request)) }
+  return { received, parts, send: (request: WatchRequest): void => request$.next(watchRequest.encode(request)) }
 }
 
-it('progress is told only when every watch has told everything', () => {
+it('progress is reported only when every watch has sent everything', () => {
   const [first$, second$] = [4, 5].map((at) => new BehaviorSubject<Changes>({ revision: revision(at), changes: [] }))
-  const { told, send } = watching([either.right(() => first$!), either.right(() => second$!)])
+  const { received, send } = watching([either.right(() => first$!), either.right(() => second$!)])
   send({ _tag: 'Progress', value: {} })
   send({ _tag: 'Create', value: noWatch })
   send({ _tag: 'Create', value: noWatch })
   send({ _tag: 'Progress', value: {} })
-  expect(told).toEqual(['0 at 4', '1 at 5'])
+  expect(received).toEqual(['0 at 4', '1 at 5'])
   first$!.next({ revision: revision(5), changes: [] })
   send({ _tag: 'Progress', value: {} })
-  expect(told).toEqual(['0 at 4', '1 at 5', '-1 at 5'])
+  expect(received).toEqual(['0 at 4', '1 at 5', '-1 at 5'])
 })
 
 it('a request that this version does not know is passed over', () => {
-  const { told, send } = watching([either.right(() => of({ revision: revision(5), changes: [] }))])
+  const { received, send } = watching([either.right(() => of({ revision: revision(5), changes: [] }))])
   send(null)
   send({ _tag: 'Create', value: noWatch })
-  expect(told).toEqual(['0 at 5'])
+  expect(received).toEqual(['0 at 5'])
 })
 
 it('a million filters are read once, and not for each event', () => {
@@ -70,14 +70,14 @@ it('a million filters are read once, and not for each event', () => {
   let reads = 0
   const filters = { includes: () => ++reads < 0 }
   const decode = () => ({ _tag: 'Create', value: { ...noWatch, filters } }) as never
-  const { told, send } = watching([either.right(() => changes$)], decode)
+  const { received, send } = watching([either.right(() => changes$)], decode)
   send({ _tag: 'Create', value: noWatch })
   const before = reads
   const at = { key: key('a'), revision: revision(5) }
   const prevKv = { key: at.key, value: new Uint8Array(0), createRevision: at.revision, modRevision: at.revision, version: 1 }
   const change = { _tag: 'Delete', ...at, kv: null, prevKv } as const
   changes$.next({ revision: revision(5), changes: [change, change] })
-  expect([told, reads]).toEqual([['0 at 5', '0 at 5'], before])
+  expect([received, reads]).toEqual([['0 at 5', '0 at 5'], before])
 })
 
 it.each([

@@ -13,21 +13,21 @@ import { listen } from './listen.js'
 
 /* As in etcd, the length of a whole request is bounded, and not that of keys, values or nested transactions. */
 
-const living = new Subscription()
+const lifetime = new Subscription()
 let client: GrpcClient
 let url: string
 beforeAll(async () => {
   const firstLimits = { maxKeyBytes: 3 << 20, maxValueBytes: 3 << 20 }
   const server = createKvServer({ id: 'n1', network: memoryNetwork().join('n1'), storage: memoryStorage(['n1']), firstLimits })
   server.start()
-  living.add(() => server.kill())
+  lifetime.add(() => server.kill())
   await firstValueFrom(server.store$.pipe(filter(({ areLimitsSet }) => areLimitsSet)))
-  const { port } = await listen({ server, port: 0 }, living)
+  const { port } = await listen({ server, port: 0 }, lifetime)
   url = `http://127.0.0.1:${port}`
   client = new GrpcClient(port)
-  living.add(() => client.close())
+  lifetime.add(() => client.close())
 })
-afterAll(() => living.unsubscribe())
+afterAll(() => lifetime.unsubscribe())
 
 const put = (key: Uint8Array, value: Uint8Array) =>
   answer(client, '/etcdserverpb.KV/Put', [putRequest, putResponse], { ...noPut, key, value })

@@ -13,7 +13,7 @@ import { watchService } from '../../streams/api/etcd/services/watch.js'
 import type { Changes } from '../../streams/kv/server/watch.js'
 import { noWatch } from './differential/watches.js'
 
-/** So many watches of a key. `tell` tells them a change in one turn, and answers how many events were encoded. */
+/** So many watches of a key. `emit` sends them a change in one turn, and answers how many events were encoded. */
 const watching = (count: number) => {
   const scheduler = new VirtualTimeScheduler()
   const changes$ = new BehaviorSubject<Changes>({ revision: revision(1), changes: [] })
@@ -27,32 +27,32 @@ const watching = (count: number) => {
     ids: () => ({ clusterId: 0n, memberId: 0n }),
   } as unknown as EtcdContext
   const request$ = new Subject<Uint8Array>()
-  const told: number[] = []
+  const received: number[] = []
   watchService(context)['Watch']!(request$, { headers: {}, paused$: NEVER, reserve: () => of(undefined), codec: protobuf }).subscribe(
     (response) => {
       const { watchId, events } = watchResponse.decode(response)
-      if (events.length > 0) told.push(watchId)
+      if (events.length > 0) received.push(watchId)
     },
   )
   for (let i = 0; i < count; i++) request$.next(watchRequest.encode({ _tag: 'Create', value: { ...noWatch, prevKv: i % 2 === 1 } }))
-  const tell = (changes: Changes): number => {
+  const emit = (changes: Changes): number => {
     const encode = jest.spyOn(event, 'encode').mockClear()
     changes$.next(changes)
     scheduler.flush()
     return encode.mock.calls.length
   }
-  return { told, tell }
+  return { received, emit }
 }
 
 const kv = { key: key('a'), value: Uint8Array.of(1), createRevision: revision(2), modRevision: revision(2), version: 1 }
 const written: Changes = { revision: revision(2), changes: [{ _tag: 'Put', revision: revision(2), key: kv.key, kv, prevKv: null }] }
 
 it('ten thousand watches of a key cost one encoding of its event, and one more with the version before', () => {
-  const { told, tell } = watching(10_000)
-  expect([tell(written), told.length]).toEqual([2, 10_000])
+  const { received, emit } = watching(10_000)
+  expect([emit(written), received.length]).toEqual([2, 10_000])
 })
 
 it('no event stays in memory after its turn', () => {
-  const { tell } = watching(1)
-  expect([tell(written), tell(written)]).toEqual([1, 1])
+  const { emit } = watching(1)
+  expect([emit(written), emit(written)]).toEqual([1, 1])
 })

@@ -24,12 +24,12 @@ it('a client that takes nothing loses its snapshot, and the next one gets its ow
     term: () => 1,
     ids: () => ({ clusterId: 0n, memberId: 0n }),
   } as unknown as EtcdContext)
-  const told: string[] = []
+  const received: string[] = []
   const ask = (name: string, isPaused: boolean): void => {
     const call = { headers: {}, codec: protobuf, paused$: new BehaviorSubject(isPaused), reserve: () => of(undefined) }
     methods['Snapshot']!(of(new Uint8Array(0)), call).subscribe({
-      error: (error: unknown) => told.push(`${name}: ${(error as Error).message}`),
-      complete: () => told.push(`${name} has it`),
+      error: (error: unknown) => received.push(`${name}: ${(error as Error).message}`),
+      complete: () => received.push(`${name} has it`),
     })
   }
   ask('slow', true)
@@ -37,5 +37,5 @@ it('a client that takes nothing loses its snapshot, and the next one gets its ow
   scheduler.flush()
   ask('late', false)
   scheduler.flush()
-  expect(told).toEqual(['early: etcdserver: too many requests', 'slow: etcdserver: request timed out', 'late has it'])
+  expect(received).toEqual(['early: etcdserver: too many requests', 'slow: etcdserver: request timed out', 'late has it'])
 })

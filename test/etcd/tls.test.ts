@@ -17,17 +17,17 @@ const stranger = await certify(foreign, { name: 'ada', proves: [] }, valid)
 const ca = authority.cert
 const tls: HttpCredentials = { ca, ...server }
 
-let living: Subscription
-afterEach(() => living.unsubscribe())
+let lifetime: Subscription
+afterEach(() => lifetime.unsubscribe())
 
 /** The port of a follower: it passes writes on to the leader over HTTPS. */
 const started = async (credentials: HttpCredentials, etcdTls: HttpCredentials | BehaviorSubject<HttpCredentials> = credentials) => {
-  living = new Subscription()
+  lifetime = new Subscription()
   const cluster = await httpCluster({ tls: credentials })
-  living.add(cluster.close)
+  lifetime.add(cluster.close)
   const leader = await cluster.leader()
   const [, follower] = [...cluster.servers].find(([id]) => id !== leader)!
-  const { port } = await listen({ server: follower, port: 0, peers: cluster.peers, tls: etcdTls }, living)
+  const { port } = await listen({ server: follower, port: 0, peers: cluster.peers, tls: etcdTls }, lifetime)
   return port
 }
 
@@ -64,10 +64,10 @@ describe('TLS', () => {
       await expect(put(port, { ca, ...credentials })).rejects.toThrow('this server asks for a certificate')
   })
 
-  it('tells the user by the common name of its certificate, also at the leader', async () => {
+  it('recognizes the user by the common name of its certificate, also at the leader', async () => {
     const port = await started({ ...tls, clientCa: ca })
     const [admin, user] = [clientOf(port, { ca, ...root }), clientOf(port, { ca, ...ada })]
-    living.add(() => [admin, user].forEach((client) => client.close()))
+    lifetime.add(() => [admin, user].forEach((client) => client.close()))
     for (const name of ['root', 'ada']) await admin.auth.userAdd({ name, options: { no_password: true } } as never)
     await admin.auth.roleAdd({ name: 'root' })
     await admin.user('root').addRole('root')

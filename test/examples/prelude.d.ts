@@ -20,11 +20,11 @@ declare global {
   const storage: Storage
   const scheduler: VirtualScheduler
   const random: () => number
-  /** The name of a data directory, as `readIdentity` tells it. */
+  /** The name of a data directory, as `readIdentity` returns it. */
   const incarnation: string
   /** Certificates and a key, as texts in PEM. */
   const credentials: Credentials
-  /** Tells the operator. */
+  /** Notifies the operator. */
   const alarm: (text: string) => void
   const recording: Recording
   const lines: ReadonlyArray<TraceLine>

@@ -21,7 +21,7 @@ const setting = (name: number, value: number): Buffer => {
   bytes.writeUInt32BE(value, 2)
   return frame('settings', 0, 0, bytes)
 }
-const room = (stream: number, bytes: number): Buffer => frame('windowUpdate', 0, stream, numbers(bytes))
+const windowUpdate = (stream: number, bytes: number): Buffer => frame('windowUpdate', 0, stream, numbers(bytes))
 
 const begun = ['settings 0 12', 'settings 0 0']
 const connected = async (...args: ConstructorParameters<typeof HandClient>): Promise<HandClient> => {
@@ -59,7 +59,7 @@ describe('a request', () => {
     expect(await client.send(bytes.subarray(-1))).toContain('data 1 7')
   })
 
-  it('gets new room for each half of the window that is used', async () => {
+  it('gets a WINDOW_UPDATE for each half of the window that is used', async () => {
     const client = await connected()
     expect(await client.send(post(1), data(1, 16_384), data(1, 16_383))).toEqual([])
     expect(await client.send(data(1, 1))).toEqual(['windowUpdate 0 32768', 'windowUpdate 1 32768'])
@@ -90,7 +90,7 @@ describe('a request', () => {
   it('is refused when it is over', async () => {
     const client = await connected()
     await client.send(get(1))
-    expect(await client.send(data(1, 4), room(1, 1), resetOf(1, 8))).toEqual([`reset 1 ${errorCodes.streamClosed}`])
+    expect(await client.send(data(1, 4), windowUpdate(1, 1), resetOf(1, 8))).toEqual([`reset 1 ${errorCodes.streamClosed}`])
   })
 
   it('has ended when it says so', async () => {
@@ -102,20 +102,20 @@ describe('a request', () => {
 describe('an answer', () => {
   const long = Buffer.alloc(initialWindowBytes + 100)
 
-  it('waits for room on its stream, and on the connection', async () => {
+  it('waits for the window of its stream, and of the connection', async () => {
     const client = await connected({ onStream: (stream) => echo(stream, long) })
     expect(await client.send(get(1))).toEqual(['headers 1 1', 'data 1 16384', 'data 1 16384', 'data 1 16384', 'data 1 16383'])
-    expect(await client.send(room(1, 100))).toEqual([])
-    expect(await client.send(room(0, 60))).toEqual(['data 1 60'])
-    expect(await client.send(room(0, 60))).toEqual(['data 1 40', 'headers 1 15'])
+    expect(await client.send(windowUpdate(1, 100))).toEqual([])
+    expect(await client.send(windowUpdate(0, 60))).toEqual(['data 1 60'])
+    expect(await client.send(windowUpdate(0, 60))).toEqual(['data 1 40', 'headers 1 15'])
   })
 
-  it('has the room that the settings give, also if they change', async () => {
+  it('has the window that the settings give, also if they change', async () => {
     const client = await connected()
     expect(await client.send(setting(4, 3), get(1))).toEqual(['settings 0 0', 'headers 1 1', 'data 1 3'])
     expect(await client.send(setting(4, 6))).toEqual(['settings 0 0', 'data 1 3'])
-    expect(await client.send(setting(4, 0), room(1, 3))).toEqual(['settings 0 0'])
-    expect(await client.send(room(1, 4))).toEqual(['data 1 1', 'headers 1 15'])
+    expect(await client.send(setting(4, 0), windowUpdate(1, 3))).toEqual(['settings 0 0'])
+    expect(await client.send(windowUpdate(1, 4))).toEqual(['data 1 1', 'headers 1 15'])
   })
 
   it('may come before the end of the request, which is then reset, unless it has only headers', async () => {
@@ -138,7 +138,7 @@ describe('an answer', () => {
     }
     const client = await connected({ onStream: goOn })
     expect(await client.send(setting(4, 1), get(1))).toEqual(['settings 0 0', 'headers 1 1', 'data 1 1'])
-    expect(await client.send(room(1, 100))).toEqual(['data 1 4', 'data 1 4', 'headers 1 15'])
+    expect(await client.send(windowUpdate(1, 100))).toEqual(['data 1 4', 'data 1 4', 'headers 1 15'])
   })
 
   it.each([
@@ -146,16 +146,16 @@ describe('an answer', () => {
     ['more room than there may be', 2 ** 31 - 1, errorCodes.flowControl],
   ])('is broken off for a client that gives it %s', async (_, bytes, code) => {
     const client = await connected()
-    expect(await client.send(post(1), room(1, bytes), get(3))).toEqual([`reset 1 ${code}`, 'headers 3 1', 'data 3 7', 'headers 3 15'])
+    expect(await client.send(post(1), windowUpdate(1, bytes), get(3))).toEqual([`reset 1 ${code}`, 'headers 3 1', 'data 3 7', 'headers 3 15'])
   })
 
   it('does not keep others waiting, however long it is', async () => {
     const answers = [Buffer.alloc(1 << 20), Buffer.from('short')]
     const client = await connected({ onStream: (stream) => echo(stream, answers.shift()) })
-    const told = [...(await client.send(room(0, 1 << 24), setting(4, 1 << 24), get(1), get(3)))]
-    while (told.at(-1) !== 'headers 1 15') told.push(...(await client.send()))
-    expect(told.indexOf('data 3 5')).toBeLessThan(20)
-    expect(told.filter((one) => one === 'data 1 16384')).toHaveLength(64)
+    const received = [...(await client.send(windowUpdate(0, 1 << 24), setting(4, 1 << 24), get(1), get(3)))]
+    while (received.at(-1) !== 'headers 1 15') received.push(...(await client.send()))
+    expect(received.indexOf('data 3 5')).toBeLessThan(20)
+    expect(received.filter((one) => one === 'data 1 16384')).toHaveLength(64)
   })
 
   it('that a client does not read keeps its requests waiting', async () => {
@@ -165,7 +165,7 @@ describe('an answer', () => {
     streams[0]!.write(Buffer.from('answer'))
     const most = [...Array.from({ length: 3 }, () => data(1, 16_384)), data(1, 16_383)]
     expect(await client.send(...most)).not.toContainEqual(expect.stringContaining('windowUpdate 1'))
-    expect(await client.send(room(1, 6))).toEqual(['data 1 6', 'windowUpdate 1 65535'])
+    expect(await client.send(windowUpdate(1, 6))).toEqual(['data 1 6', 'windowUpdate 1 65535'])
     streams[0]!.write(Buffer.from('answer'))
     expect(await client.send(...most, data(1, 1))).toContain(`reset 1 ${errorCodes.flowControl}`)
   })
@@ -174,7 +174,7 @@ describe('an answer', () => {
     const ends: number[] = []
     const client = await connected({ onStream: (stream) => echo(stream, long), onStreamEnd: () => ends.push(1) })
     await client.send(get(1))
-    expect(await client.send(resetOf(1, 8), room(0, 1_000))).toEqual([])
+    expect(await client.send(resetOf(1, 8), windowUpdate(0, 1_000))).toEqual([])
     expect(ends).toEqual([1])
   })
 })
@@ -250,15 +250,15 @@ describe('a connection', () => {
     ['a setting out of its bounds', [preface, setting(2, 2)], protocol],
     ['frames that may only be short', [preface, setting(5, 16_383)], protocol],
     ['a window that is too wide', [preface, setting(4, 2 ** 31)], flowControl],
-    ['too much room', [preface, room(0, 2 ** 31 - 1)], flowControl],
-    ['no room', [preface, room(0, 0)], protocol],
+    ['too much room', [preface, windowUpdate(0, 2 ** 31 - 1)], flowControl],
+    ['no room', [preface, windowUpdate(0, 0)], protocol],
     ['a ping of another length', [preface, frame('ping', 0, 0, Buffer.alloc(7))], frameSize],
     ['a ping on a stream', [preface, frame('ping', 0, 1, Buffer.alloc(8))], protocol],
     ['a stream before the last one', [preface, get(3), get(1)], streamClosed],
     ['a reset of another length', [preface, post(1), frame('reset', 0, 1, Buffer.alloc(5))], frameSize],
     ['a reset of a stream that has not begun', [preface, resetOf(1, 8)], protocol],
     ['room of another length', [preface, frame('windowUpdate', 0, 0, Buffer.alloc(5))], frameSize],
-    ['room on a stream that has not begun', [preface, room(1, 1)], protocol],
+    ['room on a stream that has not begun', [preface, windowUpdate(1, 1)], protocol],
     ['a priority of another length', [preface, frame('priority', 0, 1, Buffer.alloc(4))], frameSize],
     ['a priority on no stream', [preface, frame('priority', 0, 0, Buffer.alloc(5))], protocol],
     ['a farewell on a stream', [preface, frame('goAway', 0, 1, numbers(0, 0))], protocol],
@@ -288,13 +288,13 @@ describe('a connection', () => {
     expect(await client.send(...requests)).not.toContainEqual(expect.stringContaining('goAway'))
   })
 
-  it('has only so many requests at a time: the client is told, and one more may be sent again', async () => {
+  it('has only so many requests at a time: the client learns the limit, and one more may be sent again', async () => {
     const client = await connected({ maxStreams: 2 })
     expect(await client.send(post(1), post(3), post(5))).toEqual([`reset 5 ${errorCodes.refusedStream}`])
     expect(await client.send(resetOf(1, 8), post(7))).toEqual([])
   })
 
-  it('asks for signs of life', async () => {
+  it('sends pings', async () => {
     const client = await connected()
     client.connection.ping()
     expect(client.connection.isAsked).toBe(true)

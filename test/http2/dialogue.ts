@@ -34,16 +34,16 @@ export const echoing = (socket: Duplex, options: Partial<ConnectionOptions> = {}
 
 const names = Object.keys(frameTypes)
 
-/** The frames in `bytes`: `reset 1 8` is a reset of stream 1 with the number 8. Of others, their length is told. */
+/** The frames in `bytes`: `reset 1 8` is a reset of stream 1 with the number 8. Of others, their length is shown. */
 export const framesIn = (bytes: Buffer): ReadonlyArray<string> => {
   const frames: string[] = []
   for (let at = 0; at < bytes.length;) {
     const length = bytes.readUIntBE(at, 3)
     const type = names[bytes[at + 3]!]!
     const payload = bytes.subarray(at + headBytes, at + headBytes + length)
-    const told =
+    const detail =
       type === 'reset' || type === 'windowUpdate' ? payload.readUInt32BE(0) : type === 'goAway' ? payload.readUInt32BE(4) : length
-    frames.push(`${type} ${bytes.readUInt32BE(at + 5)} ${told}`)
+    frames.push(`${type} ${bytes.readUInt32BE(at + 5)} ${detail}`)
     at += headBytes + length
   }
   return frames
@@ -89,6 +89,6 @@ export class HandClient {
 
   /** The same as one list, without the answer to the ping. */
   async send(...frames: ReadonlyArray<Uint8Array>): Promise<ReadonlyArray<string>> {
-    return (await this.exchange(...frames)).flat().filter((told) => told !== answered)
+    return (await this.exchange(...frames)).flat().filter((detail) => detail !== answered)
   }
 }

@@ -80,7 +80,7 @@ describe('the table', () => {
   }
   const shown = (part: Partial<LabResult>): string => printLine(row(basicAgree, { ...result, ...part }), false)
 
-  it('shows the figures beside those of the handout, or why it failed, and fits into a terminal', () => {
+  it('shows the metrics beside those of the handout, or why it failed, and fits into a terminal', () => {
     expect([printLine(heading, false), shown({})].map((line) => line.split(/ {2,}/))).toEqual([
       ['', 's', 'RPCs', 'bytes', 'commits', 'handout: RPCs', 'bytes'],
       ['✓ BasicAgree', '0.5', '16', '4,572', '3', '16', '4,572'],

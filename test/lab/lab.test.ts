@@ -23,7 +23,7 @@ describe('the lab: the behaviours that every Raft must show', () => {
     })
   })
 
-  it('the same seed twice gives the same figures', async () => {
+  it('the same seed twice gives the same metrics', async () => {
     const churn = raftBehaviours.find(({ name }) => name === 'UnreliableChurn')!
     expect(await runVirtually(churn, ours, { seed })).toEqual(await runVirtually(churn, ours, { seed }))
   })

@@ -141,7 +141,7 @@ describe('the lab network', () => {
   })
 })
 
-it('a split parts the groups, and a place in no group hears all', () => {
+it('a split parts the groups, and an address in no group hears all', () => {
   const { network, call, run } = setup(4)
   const heardBy = (): ReadonlyArray<Outcome[1]> => {
     for (const to of [1, 2, 3]) call(to, to)

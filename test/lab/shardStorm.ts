@@ -10,9 +10,9 @@ const events = 25
 function* client(lab: ShardLab, me: number, isOver: () => boolean): Script {
   for (let n = 0; !isOver(); n++) {
     const [key, part] = [names[lab.below(names.length)]!, ` ${me}.${n}`]
-    const dice = lab.below(100)
-    if (dice < 55) yield* lab.append(me, key, part)
-    else if (dice < 60) yield* lab.put(me, key, part)
+    const roll = lab.below(100)
+    if (roll < 55) yield* lab.append(me, key, part)
+    else if (roll < 60) yield* lab.put(me, key, part)
     else yield* lab.get(me, key)
     yield lab.below(60)
   }
@@ -32,10 +32,10 @@ function* storm(lab: ShardLab): Script {
   for (let n = 0; n < events; n++) {
     yield lab.below(700)
     const gid = gids[lab.below(gids.length)]!
-    const dice = lab.below(10)
-    if (dice < 2) yield* restarts(lab, [lab.below(lab.servers)])
-    else if (dice < 3) yield* restarts(lab, lab.serversOf(gid))
-    else if (dice < 5 && there.has(gid)) yield* lab.move(0, lab.below(10), gid)
+    const roll = lab.below(10)
+    if (roll < 2) yield* restarts(lab, [lab.below(lab.servers)])
+    else if (roll < 3) yield* restarts(lab, lab.serversOf(gid))
+    else if (roll < 5 && there.has(gid)) yield* lab.move(0, lab.below(10), gid)
     else if (there.delete(gid)) yield* lab.leave(0, gid)
     else {
       there.add(gid)

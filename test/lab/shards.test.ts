@@ -24,7 +24,7 @@ describe('the behaviours of a sharded service', () => {
     expect({ failure, warnings, SEED: seed }).toEqual({ failure: null, warnings: [], SEED: seed })
   })
 
-  it('the same seed twice gives the same figures', async () => {
+  it('the same seed twice gives the same metrics', async () => {
     const unreliable = shardBehaviours.find(({ name }) => name === 'Unreliable1')!
     expect(await runVirtually(unreliable, ours, { seed })).toEqual(await runVirtually(unreliable, ours, { seed }))
   })

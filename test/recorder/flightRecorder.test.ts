@@ -32,8 +32,8 @@ const run = async (forMs: number, options: Partial<FlightRecorderOptions> = {}) 
   const servers = cluster.map((id) =>
     createRaft({ id, network: network.join(id), storage: memoryStorage(cluster), scheduler, step: checkedStep }),
   )
-  const troubles: string[] = []
-  const recording = flightRecorder(servers[0]!, { directory, build: '1.2.3', scheduler, ...options }).subscribe((why) => troubles.push(why))
+  const warnings: string[] = []
+  const recording = flightRecorder(servers[0]!, { directory, build: '1.2.3', scheduler, ...options }).subscribe((why) => warnings.push(why))
   for (const server of servers) server.start()
   for (let at = 0; at < forMs; at += 10) {
     for (const server of servers) server.propose(new TextEncoder().encode(secret)).subscribe()
@@ -45,7 +45,7 @@ const run = async (forMs: number, options: Partial<FlightRecorderOptions> = {}) 
   state$.subscribe((state) => (last = state)).unsubscribe()
   recording.unsubscribe()
   await new Promise((resolve) => setTimeout(resolve, 50))
-  return { last: last!, troubles }
+  return { last: last!, warnings }
 }
 
 const partIn = (file: Buffer, step?: Parameters<typeof repeat>[2]) => {
@@ -58,9 +58,9 @@ const firstFile = (): string => filesIn(directory)[0]!.path
 
 describe('a flight recorder', () => {
   it('keeps every step, so that a replay comes to the same state', async () => {
-    const { last, troubles } = await run(5_000)
+    const { last, warnings } = await run(5_000)
     const [part] = parts()
-    expect(troubles).toEqual([])
+    expect(warnings).toEqual([])
     expect(part).toMatchObject({ id: 'n1', build: '1.2.3', why: null })
     const { after } = part!.steps.at(-1)!
     expect([after.currentTerm, after.role._tag, after.commitIndex, after.log.lastIndex]).toEqual([
@@ -86,7 +86,7 @@ describe('a flight recorder', () => {
     expect([...new StepReader().read(writer.take())]).toMatchObject([{ event: { data: { length: 1 << 20 } } }])
   })
 
-  it('never takes more room than it may, and each file can be repeated by itself', async () => {
+  it('never takes more space than it may, and each file can be repeated by itself', async () => {
     await run(400_000, { maxBytes: 1 << 20 })
     const files = filesIn(directory)
     expect(files.length).toBeGreaterThan(4)
@@ -98,8 +98,8 @@ describe('a flight recorder', () => {
   it('goes on without a disk, and says so once', async () => {
     const file = join(directory, 'file')
     writeFileSync(file, '')
-    const { troubles, last } = await run(3_000, { directory: join(file, 'steps') })
-    expect(troubles).toEqual([
+    const { warnings, last } = await run(3_000, { directory: join(file, 'steps') })
+    expect(warnings).toEqual([
       expect.stringMatching(/^The last steps of this server are not recorded for a minute \(.*\)\. It serves on\.$/),
     ])
     expect(last.commitIndex).toBeGreaterThan(50)

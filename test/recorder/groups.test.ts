@@ -17,14 +17,14 @@ beforeEach(() => {
 afterEach(() => rmSync(directory, { recursive: true, force: true }))
 
 /** A machine with three groups, of which one has all the work. */
-it('all groups of a machine are recorded, in the room of one server', async () => {
-  const troubles: string[] = []
+it('all groups of a machine are recorded, in the disk budget of one server', async () => {
+  const warnings: string[] = []
   const maxBytes = 1 << 20
   const { start, run, server, leaderOf, scheduler } = machinesOf(['n1', 'n2', 'n3'])
   start('n2')
   start('n3')
   start('n1', ['n1', 'n2', 'n3'], (machine) =>
-    flightRecorder(machine, { directory, maxBytes, scheduler }).subscribe((trouble) => troubles.push(trouble)),
+    flightRecorder(machine, { directory, maxBytes, scheduler }).subscribe((warning) => warnings.push(warning)),
   )
   run(3_000)
   server('n1').divide('/a/')
@@ -39,7 +39,7 @@ it('all groups of a machine are recorded, in the room of one server', async () =
   server('n1').kill()
   await files()
 
-  expect(troubles).toEqual([])
+  expect(warnings).toEqual([])
   expect(filesIn(directory).reduce((sum, { path }) => sum + statSync(path).size, 0)).toBeLessThanOrEqual(maxBytes)
   const covered = new Map<number, { readonly from: number; readonly until: number }>()
   for (const file of contentsOf(directory)) {

@@ -355,7 +355,7 @@ it('a watch that begins in the middle ignores the gap between two logs, and goes
 
 describe('a server without a leader', () => {
   const at = (ms: number, step: Inspection): Inspection => ({ ...step, at: ms })
-  const told = (...steps: ReadonlyArray<Inspection>) =>
+  const reported = (...steps: ReadonlyArray<Inspection>) =>
     violations(
       standsInTime(() => 600),
       steps,
@@ -365,28 +365,28 @@ describe('a server without a leader', () => {
 
   it('must stand, although it goes on with other things', () => {
     const message = 'n1 has heard no leader for 604 ms, and does not stand; its longest election timeout is 600 ms'
-    expect(told(at(0, starts(server)), ...late)).toEqual([message])
-    expect(told(at(0, starts(server)), ...late.slice(1))).toEqual([])
+    expect(reported(at(0, starts(server)), ...late)).toEqual([message])
+    expect(reported(at(0, starts(server)), ...late.slice(1))).toEqual([])
   })
 
   it('may be late after a pause', () => {
     const stands = becomes(server, { role: new PreCandidate() }, timeout(server.counters.electionTimer))
-    expect(told(at(0, starts(server)), ...late.slice(0, 3), at(603, stands), ...late.slice(3))).toEqual([])
+    expect(reported(at(0, starts(server)), ...late.slice(0, 3), at(603, stands), ...late.slice(3))).toEqual([])
   })
 
   it('has asked if it does so at the end of its leader’s process, and has not if it only hears of that end', () => {
     const ended: RaftEvent = { _tag: 'Ended', peer: n2 }
     const asks = becomes(server, { role: new Follower(n2).withVotes([{ id: n1, incarnation: null }]) }, ended)
     const waits = becomes(server, { counters: server.counters.with({ leaderEndedAt: 200, electionTimer: 2 }) }, ended)
-    expect(told(at(0, starts(server)), at(200, asks), ...late)).toEqual([])
-    expect(told(at(0, starts(server)), at(200, asks), ...late.map((step) => at(step.at + 200, step)))).toHaveLength(1)
-    expect(told(at(0, starts(server)), at(200, waits), ...late)).toHaveLength(1)
+    expect(reported(at(0, starts(server)), at(200, asks), ...late)).toEqual([])
+    expect(reported(at(0, starts(server)), at(200, asks), ...late.map((step) => at(step.at + 200, step)))).toHaveLength(1)
+    expect(reported(at(0, starts(server)), at(200, waits), ...late)).toHaveLength(1)
   })
 
   it('waits if it has no vote', () => {
     const without = follower({ id: nodeId('n9') })
     const goesOn = late.map((step) => ({ ...step, before: without, after: without }))
-    expect(told(at(0, starts(without)), ...goesOn)).toEqual([])
+    expect(reported(at(0, starts(without)), ...goesOn)).toEqual([])
   })
 })
 

@@ -39,14 +39,14 @@ export const violationsOf = (result: (count: number, at: string) => number): Rea
   }
   outside$.next({ _tag: 'Healed', at: scheduler.now() })
 
-  const told = (call: number, index: LogIndex, answer: number): void =>
+  const acknowledge = (call: number, index: LogIndex, answer: number): void =>
     outside$.next({ _tag: 'Acknowledged', client: 1, call, return: scheduler.now(), index, result: answer })
   for (let second = 1; second <= 3; second++) {
     scheduler.runUntil(second * 1_000)
     const call = scheduler.now()
     for (const server of servers)
       server.propose(1).subscribe((event) => {
-        if (event._tag === 'Applied') told(call, event.index, event.result)
+        if (event._tag === 'Applied') acknowledge(call, event.index, event.result)
       })
   }
   scheduler.runUntil(4_000)

@@ -23,7 +23,7 @@ const first = persist({ hardState: hardState(1, 'n1'), entries: [command(1, 'a')
 const aDisk = (faults: Partial<DiskFaults>, seed = 1) => {
   const scheduler = new VirtualScheduler()
   const disk = directoryDisk(owner, new Gate(scheduler), seeded(seed), faults)
-  const told: string[] = []
+  const received: string[] = []
   const start = () => {
     let open: OpenStorage | null = null
     const process = from(disk.open()).subscribe((value) => {
@@ -32,26 +32,26 @@ const aDisk = (faults: Partial<DiskFaults>, seed = 1) => {
     scheduler.runUntil(scheduler.now() + 200)
     const write = (...batch: ReadonlyArray<Persist>): void => {
       from(open!.write(batch) as Observable<never>).subscribe({
-        complete: () => told.push('done'),
-        error: (error: unknown) => told.push((error as StorageError)._tag),
+        complete: () => received.push('done'),
+        error: (error: unknown) => received.push((error as StorageError)._tag),
       })
     }
     return { write, crash: () => process.unsubscribe(), found: () => open?.recovered.log.lastIndex }
   }
-  return { disk, scheduler, told, start }
+  return { disk, scheduler, received, start }
 }
 
 describe('the data directory of a simulated server', () => {
   it.each(['kept', 'lost', 'torn'] as const)('has everything that was acknowledged; a write in flight is %s', (onCrash) => {
     let under = 0
     const seen = Array.from({ length: 40 }, (_, seed) => {
-      const { disk, start, told, scheduler } = aDisk({ writeMs: { min: 0, max: 5 }, onCrash }, seed)
+      const { disk, start, received, scheduler } = aDisk({ writeMs: { min: 0, max: 5 }, onCrash }, seed)
       const { write, crash } = start()
       write(first)
       scheduler.runUntil(scheduler.now() + 3)
       crash()
       under += disk.stats[onCrash]
-      return `${told.length > 0 ? 'acknowledged' : 'in flight'}: ${start().found()}`
+      return `${received.length > 0 ? 'acknowledged' : 'in flight'}: ${start().found()}`
     })
     // Of a write in flight, the log may be there, and the vote file not yet.
     expect([...new Set(seen)].sort()).toEqual(['acknowledged: 2', 'in flight: 0', 'in flight: 2'])
@@ -59,36 +59,36 @@ describe('the data directory of a simulated server', () => {
   })
 
   it('hangs until the fault ends', () => {
-    const { disk, scheduler, start, told } = aDisk({})
+    const { disk, scheduler, start, received } = aDisk({})
     const { write } = start()
     disk.setFaults({ hung: true })
     write(first)
     scheduler.runUntil(5_000)
-    expect(told).toEqual([])
+    expect(received).toEqual([])
     disk.setFaults({ hung: false })
     scheduler.runUntil(5_010)
-    expect(told).toEqual(['done'])
+    expect(received).toEqual(['done'])
   })
 
   it('fails, and is not written to any more', () => {
-    const { disk, scheduler, start, told } = aDisk({})
+    const { disk, scheduler, start, received } = aDisk({})
     const { write } = start()
     disk.setFaults({ failing: true })
     write(first)
     scheduler.runUntil(scheduler.now() + 1)
-    expect([told, disk.stats.failed > 0]).toEqual([['StorageFailed'], true])
+    expect([received, disk.stats.failed > 0]).toEqual([['StorageFailed'], true])
   })
 
-  it('is full, and goes on when there is room', () => {
-    const { disk, scheduler, start, told } = aDisk({})
+  it('is full, and goes on when there is space', () => {
+    const { disk, scheduler, start, received } = aDisk({})
     const { write } = start()
     disk.setFaults({ full: true })
     write(persist({ entries: [command(1, 'x'.repeat(20_000))] }))
     scheduler.runUntil(5_000)
-    expect([told, disk.stats.refused > 1]).toEqual([[], true])
+    expect([received, disk.stats.refused > 1]).toEqual([[], true])
     disk.setFaults({ full: false })
     scheduler.runUntil(6_100)
-    expect(told).toEqual(['done'])
+    expect(received).toEqual(['done'])
   })
 
   it('is empty after it was replaced', () => {

@@ -19,34 +19,34 @@ const opened = (faults: Partial<DiskFaults>, random = () => 0.5) => {
   const scheduler = new VirtualScheduler()
   const storage = memoryStorage(['n1'])
   const disk = new FaultyDisk(storage, new Gate(scheduler), random, faults)
-  const told: string[] = []
+  const received: string[] = []
   let open: OpenStorage | null = null
   const subscription = disk.open().subscribe((value) => {
     open = value
   })
   const write = (...batch: ReadonlyArray<Persist>): void => {
     from(open!.write(batch) as Observable<never>).subscribe({
-      complete: () => told.push(`done at ${scheduler.now()}`),
-      error: (error: unknown) => told.push((error as StorageError)._tag),
+      complete: () => received.push(`done at ${scheduler.now()}`),
+      error: (error: unknown) => received.push((error as StorageError)._tag),
     })
   }
-  return { scheduler, storage, disk, told, write, crash: () => subscription.unsubscribe(), lastIndex: () => storage.stored().log.lastIndex }
+  return { scheduler, storage, disk, received, write, crash: () => subscription.unsubscribe(), lastIndex: () => storage.stored().log.lastIndex }
 }
 
 describe('a disk of a simulated server', () => {
   it('answers within the call if a write takes no time', () => {
-    const { write, told, lastIndex } = opened({})
+    const { write, received, lastIndex } = opened({})
     write(first)
-    expect([told, lastIndex()]).toEqual([['done at 0'], 2])
+    expect([received, lastIndex()]).toEqual([['done at 0'], 2])
   })
 
   it('takes its time, and keeps nothing before the end', () => {
-    const { write, told, scheduler, lastIndex } = opened({ writeMs: { min: 5, max: 5 } })
+    const { write, received, scheduler, lastIndex } = opened({ writeMs: { min: 5, max: 5 } })
     write(first)
     scheduler.runUntil(4)
-    expect([told, lastIndex()]).toEqual([[], 0])
+    expect([received, lastIndex()]).toEqual([[], 0])
     scheduler.runUntil(5)
-    expect([told, lastIndex()]).toEqual([['done at 5'], 2])
+    expect([received, lastIndex()]).toEqual([['done at 5'], 2])
   })
 
   it.each([
@@ -63,25 +63,25 @@ describe('a disk of a simulated server', () => {
   })
 
   it('hangs until the fault ends', () => {
-    const { write, told, scheduler, disk } = opened({ hung: true })
+    const { write, received, scheduler, disk } = opened({ hung: true })
     write(first)
     scheduler.runUntil(1_000)
-    expect(told).toEqual([])
+    expect(received).toEqual([])
     disk.setFaults({ hung: false })
     scheduler.runUntil(1_001)
-    expect(told).toEqual(['done at 1001'])
+    expect(received).toEqual(['done at 1001'])
   })
 
   it('fails, with a part of the write on it', () => {
-    const { write, told, storage, disk } = opened({ failing: true })
+    const { write, received, storage, disk } = opened({ failing: true })
     write(first)
-    expect([told, storage.stored().currentTerm, disk.stats.failed]).toEqual([['StorageFailed'], 1, 1])
+    expect([received, storage.stored().currentTerm, disk.stats.failed]).toEqual([['StorageFailed'], 1, 1])
   })
 
   it('is full, with nothing of the write on it', () => {
-    const { write, told, storage } = opened({ full: true })
+    const { write, received, storage } = opened({ full: true })
     write(first)
-    expect([told, storage.stored().currentTerm]).toEqual([['StorageFull'], 0])
+    expect([received, storage.stored().currentTerm]).toEqual([['StorageFull'], 0])
   })
 
   it('cuts a write between any two records', () => {

@@ -55,7 +55,7 @@ describe('the truth about the store', () => {
     expect(truth.twice).toBe('revision 6 writes 3; to a/2, as revision 4 did')
   })
 
-  it('tells which command ended a lease', () => {
+  it('reports which command ended a lease', () => {
     const ended: Uint8Array[] = []
     const truth = new Truth((command) => ended.push(command))
     const id = leaseId('00000000000000aa')
@@ -153,12 +153,12 @@ describe('the judge of leases', () => {
     const transport = judge.hears({ send: () => of(reply), watch: () => NEVER })
     return {
       judge,
-      /** At this time of the two clocks, a client asks, and is told the time to live, or nothing. */
+      /** At this time of the two clocks, a client asks, and gets the time to live, or nothing. */
       asks: (at: readonly [number, number], _tag: 'GrantLease' | 'RenewLease' | 'RevokeLease', ttlMs: number | null) => {
         clocks = [...at]
-        const told = _tag === 'GrantLease' ? 'LeaseGranted' : 'LeaseRenewed'
+        const answerTag = _tag === 'GrantLease' ? 'LeaseGranted' : 'LeaseRenewed'
         reply =
-          ttlMs === null ? { _tag: 'Lost', message: '' } : { _tag: 'Answered', replies: [{ _tag: told, revision: revision(1), id, ttlMs }] }
+          ttlMs === null ? { _tag: 'Lost', message: '' } : { _tag: 'Answered', replies: [{ _tag: answerTag, revision: revision(1), id, ttlMs }] }
         const command: KvCommand = _tag === 'GrantLease' ? { _tag, id, ttlMs: 100 } : { _tag, id }
         from(transport.send('n1', [bytesOf(command)])).subscribe()
       },
@@ -195,7 +195,7 @@ describe('the judge of leases', () => {
     expect(kept.ends([100, 100])).toBeNull()
   })
 
-  it('does not mind a lease that its client gave up, or that no client was told of', () => {
+  it('does not mind a lease that its client gave up, or that no client heard of', () => {
     const revoked = judged()
     revoked.asks([0, 0], 'GrantLease', 100)
     revoked.asks([10, 10], 'RevokeLease', null)

@@ -20,7 +20,7 @@ const illegalIn = (history: ReadonlyArray<KvOperation>) => {
 }
 
 /** An operation as a line: `a 0-10 put 1`, `b 20-… append x`; answers after an arrow. */
-const told = (client: string, call: number, end: number | null, input: KeyValueInput, output: KeyValueOutput = null): KvOperation =>
+const operationOf = (client: string, call: number, end: number | null, input: KeyValueInput, output: KeyValueOutput = null): KvOperation =>
   end === null ? { client, key: 'x', call, return: null, input } : { client, key: 'x', call, return: end, input, output }
 
 describe('checkLinearizability, against every order', () => {
@@ -88,43 +88,43 @@ describe('checkLinearizability, against every order', () => {
 })
 
 describe('checkLinearizability, by hand', () => {
-  const noise = [told('n', 1, 2, put('old')), told('n', 3, 4, get, 'old'), told('n', 5, 6, remove)]
+  const noise = [operationOf('n', 1, 2, put('old')), operationOf('n', 3, 4, get, 'old'), operationOf('n', 5, 6, remove)]
 
   it.each([
-    { title: 'a stale read', history: [told('a', 10, 20, put('1')), told('b', 30, 40, put('2')), told('c', 50, 60, get, '1')] },
-    { title: 'a lost update', history: [told('a', 10, 20, append('1')), told('b', 30, 40, append('2')), told('c', 50, 60, get, '2')] },
+    { title: 'a stale read', history: [operationOf('a', 10, 20, put('1')), operationOf('b', 30, 40, put('2')), operationOf('c', 50, 60, get, '1')] },
+    { title: 'a lost update', history: [operationOf('a', 10, 20, append('1')), operationOf('b', 30, 40, append('2')), operationOf('c', 50, 60, get, '2')] },
     {
       title: 'two compare-and-sets that both won',
-      history: [told('a', 10, 20, put('1')), told('b', 30, 50, cas('1', '2'), true), told('c', 30, 50, cas('1', '3'), true)],
+      history: [operationOf('a', 10, 20, put('1')), operationOf('b', 30, 50, cas('1', '2'), true), operationOf('c', 30, 50, cas('1', '3'), true)],
     },
-    { title: 'the read of a value that was never written', history: [told('c', 50, 60, get, '9')] },
+    { title: 'the read of a value that was never written', history: [operationOf('c', 50, 60, get, '9')] },
     {
       title: 'reads that go back',
-      history: [told('a', 10, 20, put('1')), told('w', 25, 90, put('2')), told('b', 30, 40, get, '2'), told('c', 50, 60, get, '1')],
+      history: [operationOf('a', 10, 20, put('1')), operationOf('w', 25, 90, put('2')), operationOf('b', 30, 40, get, '2'), operationOf('c', 50, 60, get, '1')],
     },
-    { title: 'an append that happened twice', history: [told('a', 10, 20, append('1')), told('b', 30, 40, get, '11')] },
+    { title: 'an append that happened twice', history: [operationOf('a', 10, 20, append('1')), operationOf('b', 30, 40, get, '11')] },
     {
       title: 'a write without an answer that must have happened, and then was gone',
-      history: [told('a', 10, 20, put('1')), told('w', 15, null, put('2')), told('b', 30, 40, get, '2'), told('c', 50, 60, get, '1')],
+      history: [operationOf('a', 10, 20, put('1')), operationOf('w', 15, null, put('2')), operationOf('b', 30, 40, get, '2'), operationOf('c', 50, 60, get, '1')],
     },
-    { title: 'a deleted value', history: [told('a', 10, 20, put('1')), told('b', 30, 40, remove), told('c', 50, 60, get, '1')] },
+    { title: 'a deleted value', history: [operationOf('a', 10, 20, put('1')), operationOf('b', 30, 40, remove), operationOf('c', 50, 60, get, '1')] },
   ])('$title is illegal, and the result shows no more than that', ({ history }) => {
-    const verdict = illegalIn([...noise, ...history, told('late', 70, 80, put('3')), told('late', 85, 95, get, '3')])
+    const verdict = illegalIn([...noise, ...history, operationOf('late', 70, 80, put('3')), operationOf('late', 85, 95, get, '3')])
     expect(verdict.history).toEqual(history)
   })
 
   it.each([
     { title: 'nothing', history: [] },
-    { title: 'a write without an answer that took effect late', history: [told('w', 0, null, put('2')), told('a', 10, 20, put('1')), told('b', 30, 40, get, '1'), told('c', 50, 60, get, '2')] }, // prettier-ignore
-    { title: 'or never', history: [told('w', 0, null, put('2')), told('a', 10, 20, put('1')), told('b', 30, 40, get, '1')] },
-    { title: 'a read beside the write it sees', history: [told('a', 0, 20, put('1')), told('b', 10, 15, get, '1'), told('c', 16, 18, get, '1')] }, // prettier-ignore
-    { title: 'an operation that returns at the call time of the next is concurrent with it', history: [told('a', 0, 10, put('1')), told('b', 10, 20, get, null)] }, // prettier-ignore
+    { title: 'a write without an answer that took effect late', history: [operationOf('w', 0, null, put('2')), operationOf('a', 10, 20, put('1')), operationOf('b', 30, 40, get, '1'), operationOf('c', 50, 60, get, '2')] }, // prettier-ignore
+    { title: 'or never', history: [operationOf('w', 0, null, put('2')), operationOf('a', 10, 20, put('1')), operationOf('b', 30, 40, get, '1')] },
+    { title: 'a read beside the write it sees', history: [operationOf('a', 0, 20, put('1')), operationOf('b', 10, 15, get, '1'), operationOf('c', 16, 18, get, '1')] }, // prettier-ignore
+    { title: 'an operation that returns at the call time of the next is concurrent with it', history: [operationOf('a', 0, 10, put('1')), operationOf('b', 10, 20, get, null)] }, // prettier-ignore
   ])('$title is legal', ({ history }) => {
     expect(verdictOf([...noise, ...history])._tag).toBe('Legal')
   })
 
   it('prints one line for each operation, with its interval', () => {
-    const history = [told('a', 10, 20, put('1')), told('w', 15, null, put('2')), told('b', 30, 40, get, '2'), told('c', 50, 60, get, '1')]
+    const history = [operationOf('a', 10, 20, put('1')), operationOf('w', 15, null, put('2')), operationOf('b', 30, 40, get, '2'), operationOf('c', 50, 60, get, '1')]
     expect(illegalIn([...noise, ...history]).text).toBe(
       [
         'Not linearizable: of the 7 operations of "x", these 4 allow no order.',
@@ -137,15 +137,15 @@ describe('checkLinearizability, by hand', () => {
   })
 
   it('refuses an operation that returns before it is called', () => {
-    expect(() => verdictOf([told('a', 10, 9, get)])).toThrow('client a is called at 10 and returns at 9')
+    expect(() => verdictOf([operationOf('a', 10, 9, get)])).toThrow('client a is called at 10 and returns at 9')
   })
 })
 
 describe('the limits', () => {
   /** Every order of the appends must be tried, and none gives the value that was read. */
   const hard = [
-    ...Array.from({ length: 12 }, (_, i) => told(`c${i}`, 0, 10, append(String.fromCharCode(97 + i)))),
-    told('r', 20, 30, get, 'nothing of the kind'),
+    ...Array.from({ length: 12 }, (_, i) => operationOf(`c${i}`, 0, 10, append(String.fromCharCode(97 + i)))),
+    operationOf('r', 20, 30, get, 'nothing of the kind'),
   ]
 
   it.each(['maxStates', 'maxSteps'] as const)('%s: beyond it there is no verdict', (limit) => {
@@ -163,14 +163,14 @@ describe('the limits', () => {
   })
 
   it('many writes without an answer cost little', () => {
-    const lost = Array.from({ length: 40 }, (_, i) => told(`w${i}`, 0, null, put(`${i}`)))
-    const reads = Array.from({ length: 40 }, (_, i) => told('r', 10 + 2 * i, 11 + 2 * i, get, `${39 - i}`))
+    const lost = Array.from({ length: 40 }, (_, i) => operationOf(`w${i}`, 0, null, put(`${i}`)))
+    const reads = Array.from({ length: 40 }, (_, i) => operationOf('r', 10 + 2 * i, 11 + 2 * i, get, `${39 - i}`))
     expect(verdictOf([...lost, ...reads])).toMatchObject({ _tag: 'Legal', operations: 80 })
-    expect(verdictOf([...lost, ...reads, told('r', 100, 101, get, '7')])._tag).toBe('Illegal')
+    expect(verdictOf([...lost, ...reads, operationOf('r', 100, 101, get, '7')])._tag).toBe('Illegal')
   })
 
   it('keep one client for a long time', () => {
-    const history = Array.from({ length: 20_000 }, (_, i) => told('a', i, i + 0.5, i % 2 === 0 ? put(`${i}`) : get, i % 2 === 0 ? null : `${i - 1}`)) // prettier-ignore
+    const history = Array.from({ length: 20_000 }, (_, i) => operationOf('a', i, i + 0.5, i % 2 === 0 ? put(`${i}`) : get, i % 2 === 0 ? null : `${i - 1}`)) // prettier-ignore
     expect(verdictOf(history)).toEqual({ _tag: 'Legal', operations: 20_000, states: 10_000 })
   })
 })
@@ -202,9 +202,9 @@ it('a custom model: states that are objects, answers that are not determined', (
 describe('linearizable', () => {
   const marbles = marblesWith(it)
   const operations = {
-    a: told('a', 0, 10, put('1')),
-    b: told('b', 20, 30, get, '1'),
-    c: told('c', 40, 50, get, null),
+    a: operationOf('a', 0, 10, put('1')),
+    b: operationOf('b', 20, 30, get, '1'),
+    c: operationOf('c', 40, 50, get, null),
   }
   const legalOf = (count: number, states: number) => ({ _tag: 'Legal', operations: count, states })
 

@@ -41,7 +41,7 @@ const committed = (...log: ReadonlyArray<number>): Seen<number> => {
   return { _tag: 'Stepped', step: { at: 0, event: { _tag: 'Flush' }, before, after: applied('n1', log), effects: [] } }
 }
 const answered = (id: string, index: number, result: number): Seen<number> => ({ _tag: 'Answered', id: nodeId(id), index, result })
-const told = (call: number, end: number, index: number, result: number): Seen<number> => ({
+const acknowledgement = (call: number, end: number, index: number, result: number): Seen<number> => ({
   _tag: 'Acknowledged',
   client: 1,
   call,
@@ -90,19 +90,19 @@ const breaches: ReadonlyArray<Breach> = [
   {
     what: 'I14: an answer for an entry that is not committed',
     check: toldTheTruth(),
-    seen: [answered('n1', 1, 5), told(1, 2, 1, 5)],
+    seen: [answered('n1', 1, 5), acknowledgement(1, 2, 1, 5)],
     message: 'client 1 is told of entry 1, and only 0 are committed',
   },
   {
     what: 'I14: an answer that no state machine gave',
     check: toldTheTruth(),
-    seen: [committed(1), answered('n1', 1, 5), told(1, 2, 1, 6)],
+    seen: [committed(1), answered('n1', 1, 5), acknowledgement(1, 2, 1, 6)],
     message: 'client 1 is told 6 for entry 1, where the state machines answered 5',
   },
   {
     what: 'I15: an effect before that of an operation that was answered before the call',
     check: toldTheTruth(),
-    seen: [committed(1, 1), answered('n1', 1, 5), answered('n1', 2, 6), told(1, 2, 2, 6), told(3, 4, 1, 5)],
+    seen: [committed(1, 1), answered('n1', 1, 5), answered('n1', 2, 6), acknowledgement(1, 2, 2, 6), acknowledgement(3, 4, 1, 5)],
     message: 'client 1 called at 3 ms and took effect at entry 1, though a client was told of entry 2 before',
   },
   {
@@ -132,7 +132,7 @@ const breaches: ReadonlyArray<Breach> = [
   {
     what: 'I17: no client is served',
     check: recovers(recovery),
-    seen: [committed(1, 1), stepOf(leads()), stepOf(followsN1('n2')), told(0, 9, 2, 5), healed(10), stepOf(leads(), 311)],
+    seen: [committed(1, 1), stepOf(leads()), stepOf(followsN1('n2')), acknowledgement(0, 9, 2, 5), healed(10), stepOf(leads(), 311)],
     message: 'no operation is answered within 300 ms',
   },
 ]
@@ -153,12 +153,12 @@ describe('observations other than steps', () => {
     [
       'operations at the same time',
       toldTheTruth(),
-      [committed(1, 1), answered('n1', 1, 5), answered('n1', 2, 6), told(1, 5, 2, 6), told(2, 6, 1, 5)],
+      [committed(1, 1), answered('n1', 1, 5), answered('n1', 2, 6), acknowledgement(1, 5, 2, 6), acknowledgement(2, 6, 1, 5)],
     ],
     [
       'a retry that took effect with its first entry',
       toldTheTruth({ effectiveIndex: () => 1 }),
-      [committed(1, 1), answered('n1', 2, 5), told(0, 9, 2, 5)],
+      [committed(1, 1), answered('n1', 2, 5), acknowledgement(0, 9, 2, 5)],
     ],
     ['a watch that begins late', watchesInOrder, [committed(1, 1, 1), { _tag: 'WatchedFrom', watcher: 'w', index: 2 }, watched(3)]],
     ['watchers of their own pace', watchesInOrder, [committed(1, 1), watched(1, 'a'), watched(1, 'b'), watched(2, 'b'), watched(2, 'a')]],
@@ -172,7 +172,7 @@ describe('observations other than steps', () => {
         healed(10),
         stepOf(leads(), 20),
         stepOf(followsN1('n2'), 30),
-        told(20, 40, 2, 5),
+        acknowledgement(20, 40, 2, 5),
         stepOf(leads(), 1_000),
       ],
     ],

@@ -17,7 +17,7 @@ const drawn = (...rows: ReadonlyArray<string>): string => {
 const leads = ['n1 timeout  5ms', 'time        20ms']
 
 describe('the picture of a scenario', () => {
-  it('has its title and its story for screen readers', () => {
+  it('has its title and its description for screen readers', () => {
     const picture = drawn(...leads)
     expect(picture).toContain('role="img" aria-labelledby="title description"')
     expect(picture).toContain('<title id="title">n1 &#38; n2 &#60;agree&#62;</title>')

@@ -87,7 +87,7 @@ describe('the properties of a cluster are checked after each move', () => {
     expect(broken(() => moves.forEach((cluster) => check(cluster, 'a move')))).toBe(name)
   })
 
-  it('a violation tells the move and the servers that run', () => {
+  it('a violation names the move and the servers that run', () => {
     const down: Watched = { ...given(n3, {}), server: null }
     expect(() => watch().check([leads(n1, { T: 2 }), leads(n2, { T: 2 }), down], 'n2 wins')).toThrow(/n2 wins\nn1 Leader .*\nn2 Leader .*$/)
   })
@@ -126,7 +126,7 @@ describe('the state machines of a cluster', () => {
     expect([applies(n1, 1, x, y), applies(n1, 3, x)]).toEqual([null, null])
   })
 
-  it('are not told of entries without a command', () => {
+  it('are not notified of entries without a command', () => {
     const { applies } = machines(noop, x, noop, noop, y)
     expect([applies(n1, 2, x), applies(n1, 5, y)]).toEqual([null, null])
   })

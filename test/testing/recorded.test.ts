@@ -31,9 +31,9 @@ describe('the picture of a trace', () => {
     expect(picture).toContain('>100 ms</text>')
   })
 
-  it('tells who leads to readers who cannot see it', () => {
-    const told = `What n1, n2, n3 did from 100 to ${ledFrom + 20} ms. ${leader} leads in term ${after.currentTerm}, from ${ledFrom} ms on.`
-    expect(seen(election, lines).draw('An election')).toContain(`<desc id="description">${told}</desc>`)
+  it('says who leads to readers who cannot see it', () => {
+    const description = `What n1, n2, n3 did from 100 to ${ledFrom + 20} ms. ${leader} leads in term ${after.currentTerm}, from ${ledFrom} ms on.`
+    expect(seen(election, lines).draw('An election')).toContain(`<desc id="description">${description}</desc>`)
     const later = seen({ fromMs: ledFrom + 10, untilMs: ledFrom + 20 }, lines).draw('Later')
     expect(later).toContain(`${leader} leads in term ${after.currentTerm}, from ${ledFrom + 10} ms on.`)
   })

@@ -53,7 +53,7 @@ describe('a scenario in marbles', () => {
     expect(writtenOf(...rows).slice(-2)).toEqual(['n3 apply    -------------------β--', 'where       β = xyz'])
   })
 
-  it('has timers that run out when they are told to', () => {
+  it('has timers that run out when they are asked to', () => {
     const rows = ['n1 runs  ----------^', 'n2 times out  ----t', 'time  12ms', 'n2 role', 'n2 timer']
     expect(writtenOf(...rows).slice(-2)).toEqual(['n2 role       f---c-L-----', 'n2 timer      a---t-------'])
     expect(differenceOf('n1 runs  -', 'n2 times out  -', 'time  22ms')).toContain('n2 times out: it also does at 20 ms')

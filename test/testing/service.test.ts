@@ -26,7 +26,7 @@ describe('the key/value service in a simulation', () => {
     expect(faults.lostAnswer?.effective).toBeGreaterThan(0)
   })
 
-  it('is told in lines, as any simulation', () => {
+  it('is logged in lines, as any simulation', () => {
     expect(explain(5, { servers: 3, forMs: 2_000, faults: {} }).split('\n').at(-1)).toBe('nothing is wrong')
   })
 })

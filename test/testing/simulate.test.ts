@@ -356,7 +356,7 @@ describe('the proposed commands', () => {
     })
   })
 
-  it('is told its end', () => {
+  it('is notified of its end', () => {
     const made = offers('a')
     made.offered('b')
     expect(made.scan(committed('a'))?.name).toBe('the story of every proposal ends')

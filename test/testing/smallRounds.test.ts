@@ -39,7 +39,7 @@ it('a server that stands still misses something', () => {
 })
 
 it('after a round, the only server that reaches all others takes the lead and keeps it', () => {
-  // The dice of the first fault choose how the links are cut afterwards.
+  // The random numbers of the first fault choose how the links are cut afterwards.
   const plan = [{ chaosMs: 1_000, faults: [{ name: 'drop', atMs: 100, forMs: 100, seed: 5 }] }] as const
   const { elections, violation } = simulate(1, { servers: 5, tuning: { preVote: true, checkQuorum: true }, plan })
   expect({ elections, violation }).toEqual({ elections: 2, violation: null })

@@ -53,7 +53,7 @@ describe('the trace of any run', () => {
   })
 })
 
-describe('the trace of each story in test/transcripts is allowed, and can be stored', () => {
+describe('the trace of each transcript in test/transcripts is allowed, and can be stored', () => {
   const folder = new URL('../transcripts/', import.meta.url)
   const stories = readdirSync(folder).map((name) => ({ name, text: readFileSync(new URL(name, folder), 'utf8') }))
   // `recover` gives a server a disk that it never wrote.
@@ -80,11 +80,11 @@ const ofSent = <Tag extends TraceMessage['_tag']>(
 ): Lie => {
   return (line) => {
     const at = line.send.findIndex(({ message }) => message._tag === tag)
-    const told = at < 0 ? null : lie(line.send[at]!.message as TraceMessageOf<Tag>)
-    if (told === null) return null
+    const falsified = at < 0 ? null : lie(line.send[at]!.message as TraceMessageOf<Tag>)
+    if (falsified === null) return null
     return {
       ...line,
-      send: line.send.map((send, i) => (i === at ? { ...send, message: { ...send.message, ...told } as TraceMessage } : send)),
+      send: line.send.map((send, i) => (i === at ? { ...send, message: { ...send.message, ...falsified } as TraceMessage } : send)),
     }
   }
 }
@@ -94,8 +94,8 @@ const ofReceived = <Tag extends TraceMessage['_tag']>(
 ): Lie => {
   return (line) => {
     if (line.event._tag !== 'Received' || line.event.message._tag !== tag) return null
-    const told = lie(line.event.message as TraceMessageOf<Tag>)
-    return told === null ? null : { ...line, event: { _tag: 'Received', message: { ...line.event.message, ...told } as TraceMessage } }
+    const falsified = lie(line.event.message as TraceMessageOf<Tag>)
+    return falsified === null ? null : { ...line, event: { _tag: 'Received', message: { ...line.event.message, ...falsified } as TraceMessage } }
   }
 }
 const other = ({ entries }: TraceMessageOf<'AppendEntries'>) =>
@@ -221,13 +221,13 @@ describe('a trace with one wrong line is rejected, and the line named', () => {
   const runs = [...fc.sample(changingRun, { numRuns: 8, seed: 1 }), ...fc.sample(run, { numRuns: 40, seed: 1 })]
 
   it.each(Object.entries(lies).map(([name, lie]) => ({ name, lie })))('$name', ({ lie }) => {
-    const told = runs.flatMap((lines) => {
+    const falsified = runs.flatMap((lines) => {
       const places = lines.flatMap((line, i) => (lie(line, i) === null ? [] : [i]))
       const at = places[Math.floor(places.length / 2)]
       return at === undefined ? [] : [{ lines, at }]
     })
-    expect(told.length).toBeGreaterThan(0)
-    for (const { lines, at } of told.slice(0, 20)) {
+    expect(falsified.length).toBeGreaterThan(0)
+    for (const { lines, at } of falsified.slice(0, 20)) {
       const verdict = acceptsTrace([...lines.slice(0, at), lie(lines[at]!, at)!, ...lines.slice(at + 1)])
       expect(verdict).toEqual({ _tag: 'Rejected', line: at + 1, why: expect.stringContaining(lines[at]!.id) })
     }

@@ -32,7 +32,7 @@ const knows = async (page: Page, leader: string, ...people: ReadonlyArray<string
     .waitFor()
 }
 
-/** Headless Chromium shows every tab, so the page is told what a browser with a window would tell it. */
+/** Headless Chromium shows every tab, so the page gets the events that a browser with a window would send. */
 const hide = (page: Page): Promise<void> =>
   page.evaluate(`Object.defineProperty(document, 'visibilityState', { value: 'hidden', configurable: true })
     document.dispatchEvent(new Event('visibilitychange'))`)

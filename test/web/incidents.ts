@@ -29,8 +29,8 @@ const { incidents, seed, shards } = tool(
   .parse()
   .opts<{ incidents: number; seed: number; shards?: string }>()
 
-const dice = seeded(seed)
-const oneOf = <A>(all: ReadonlyArray<A>): A => all[Math.floor(dice() * all.length)]!
+const random = seeded(seed)
+const oneOf = <A>(all: ReadonlyArray<A>): A => all[Math.floor(random() * all.length)]!
 
 const directory = mkdtempSync(join(tmpdir(), 'rxraft-incidents-'))
 const machines = new Machines(directory, shards === undefined ? [] : ['--shards', shards])
@@ -92,7 +92,7 @@ const kinds: Record<string, number> = {}
 const silentMs = 70_000
 let filled = { id: '', at: 0 }
 for (let i = 1; i <= incidents; i++) {
-  const [drawn, id, forMs] = [oneOf(['kill', 'pause', 'cut', 'fill'] as const), oneOf(machines.ids), 200 + Math.floor(dice() * 1_300)]
+  const [drawn, id, forMs] = [oneOf(['kill', 'pause', 'cut', 'fill'] as const), oneOf(machines.ids), 200 + Math.floor(random() * 1_300)]
   const at = Date.now()
   const deed = drawn === 'fill' && id !== filled.id && at - filled.at < silentMs ? 'kill' : drawn
   if (deed === 'fill') filled = { id, at }

@@ -102,7 +102,7 @@ export class Machines {
     ip('link', 'set', this.nameOf(id), 'up')
   }
 
-  /** The disk has no room. A server that has stopped over it starts again. */
+  /** The disk is full. A server that has stopped over it starts again. */
   async fill(id: string, forMs: number): Promise<void> {
     const filler = join(this.diskOf(id), 'filler')
     try {

@@ -12,7 +12,7 @@ const member = (id: string, figures: Partial<Figures> | null): Member => ({
 })
 const seen = (at: number, ...members: ReadonlyArray<Member>): Dashboard => ({ server: 'n1', at, members, notes: [], shards: null })
 
-describe('what the dashboard makes of the figures', () => {
+describe('what the dashboard makes of the metrics', () => {
   const old = member('n1', { role: 'Leader', term: 3, followers: [{ id: 'n2', behind: 9 }], alarms: ['n3'] })
   const now = member('n2', { role: 'Leader', term: 4, followers: [{ id: 'n1', behind: 5 }], alarms: ['n3', 'n1'] })
 

@@ -9,7 +9,7 @@ const n = (ordinal: number) => nodeId(`n${ordinal}`)
 
 /** What a reader sees at a time: who leads in which term, and the commands in a log. */
 const seenIn = (title: string) => {
-  const session = new Session(scriptFor(presets.find((story) => story.title === title)!))
+  const session = new Session(scriptFor(presets.find((preset) => preset.title === title)!))
   const state = (ordinal: number) => session.run.stateOf(n(ordinal))!
   return {
     session,
@@ -75,9 +75,9 @@ it('three groups on five machines', () => {
 })
 
 it('each begins before its first action, and names a page that is there', () => {
-  for (const story of presets) {
-    const { untilMs, actions } = scriptFor(story)
+  for (const preset of presets) {
+    const { untilMs, actions } = scriptFor(preset)
     expect(untilMs).toBeLessThan(actions[0]?.atMs ?? Number.POSITIVE_INFINITY)
-    expect(existsSync(`docs/${story.page}.md`)).toBe(true)
+    expect(existsSync(`docs/${preset.page}.md`)).toBe(true)
   }
 })

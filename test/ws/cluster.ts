@@ -38,9 +38,9 @@ export interface Served {
   readonly kill: () => void
 }
 
-/** Servers in this process, in real time, that serve pages over real sockets. `living` ends them and the pages. */
+/** Servers in this process, in real time, that serve pages over real sockets. `lifetime` ends them and the pages. */
 export const servedCluster = (cluster: ReadonlyArray<string>, options: Partial<ServeStoreOptions> = {}) => {
-  const living = new Subscription()
+  const lifetime = new Subscription()
   const network = memoryNetwork()
   const disks = new Map(cluster.map((id) => [id, memoryStorage(cluster)]))
   const servers = new Map<string, Served>()
@@ -49,8 +49,8 @@ export const servedCluster = (cluster: ReadonlyArray<string>, options: Partial<S
     const store = createStore({ id, network: network.join(id), storage: disks.get(id)!, slices })
     store.start()
     const serving = new Subscription()
-    living.add(serving)
-    living.add(() => store.kill())
+    lifetime.add(serving)
+    lifetime.add(() => store.kill())
     const listening = await new Promise<StoreListening>((resolve, reject) => {
       serving.add(serveStore(store, { port, ...options }).subscribe({ next: resolve, error: reject }))
     })
@@ -79,12 +79,12 @@ export const servedCluster = (cluster: ReadonlyArray<string>, options: Partial<S
   const connect = (own: Partial<ConnectOptions<Slices>> = {}): ConnectedStore<State> => {
     const url = [...servers.values()].map((server) => server.url)
     const page = connectStore({ url, slices, webSocket: WebSocket, reconnectMs: { min: 10, max: 100 }, ...own })
-    living.add(() => page.close())
+    lifetime.add(() => page.close())
     return page
   }
 
   return {
-    living,
+    lifetime,
     start,
     startAll: () => Promise.all(cluster.map((id) => start(id))),
     connect,

@@ -19,10 +19,10 @@ import { host, incarnationOf } from '../network/tcp/cluster.js'
 
 /* What test/conformance does not say of the network over WebSockets: strangers, mistakes and bounds. */
 
-let living = new Subscription()
+let lifetime = new Subscription()
 afterEach(() => {
-  living.unsubscribe()
-  living = new Subscription()
+  lifetime.unsubscribe()
+  lifetime = new Subscription()
 })
 
 type Chosen = Partial<WebSocketNetworkOptions>
@@ -36,8 +36,8 @@ const start = async (id: string, options: Chosen = {}) => {
   const message$ = new Subject<Message>()
   const event$ = new ReplaySubject<NetworkEvent>(100)
   const network = webSocketNetwork({ peers: {}, backoffMs: { min: 1, max: 20 }, ...identity(id), ...options, server })
-  living.add(from(network(message$, unknownUser)).subscribe(event$))
-  living.add(() => server.close())
+  lifetime.add(from(network(message$, unknownUser)).subscribe(event$))
+  lifetime.add(() => server.close())
   const next = <Tag extends NetworkEvent['_tag']>(tag: Tag) =>
     firstValueFrom(event$.pipe(filter((event): event is Extract<NetworkEvent, { _tag: Tag }> => event._tag === tag)))
   return { port, url: `ws://${host}:${port}`, event$, message$, next }
@@ -51,7 +51,7 @@ const headersOf = (options: Chosen = {}) => {
 
 const connect = (url: string, headers: Record<string, string>) => {
   const socket = new WebSocket(url, { headers })
-  living.add(() => socket.terminate())
+  lifetime.add(() => socket.terminate())
   socket.on('error', () => undefined)
   return socket
 }
@@ -59,7 +59,7 @@ const connect = (url: string, headers: Record<string, string>) => {
 /** Sends until it arrives. */
 const exchange = async (n1: Awaited<ReturnType<typeof start>>, n2: Awaited<ReturnType<typeof start>>) => {
   const sending = setInterval(() => n1.message$.next(numbered(nodeId('n1'), nodeId('n2'), 7)), 5)
-  living.add(() => clearInterval(sending))
+  lifetime.add(() => clearInterval(sending))
   return n2.next('Received')
 }
 
@@ -135,7 +135,7 @@ describe('a connection', () => {
     expect((await exchange(n1, n2)).message.from).toBe('n1')
   })
 
-  it('takes the place of an older one of the same server, and stays when that ends', async () => {
+  it('replaces an older one of the same server, and stays when that ends', async () => {
     const n2 = await start('n2')
     const first = connect(n2.url, headersOf())
     await once(first, 'message') // The greeting of n2.
@@ -158,7 +158,7 @@ describe('a connection', () => {
     }
     const server = createServer().listen(0, host)
     await once(server, 'listening')
-    living.add(() => server.close())
+    lifetime.add(() => server.close())
     const n2 = new WebSocketServer({ server })
     const { port } = server.address() as AddressInfo
     const greeted = async () => {
@@ -201,19 +201,19 @@ describe('bounds', () => {
     const n2 = await start('n2', { scheduler, connectTimeoutMs: 40, authenticate })
     const refused = once(connect(n2.url, headersOf()), 'unexpected-response')
     expect(await firstValueFrom(asked$)).toBe('n1')
-    const told: NetworkEvent[] = []
-    n2.event$.subscribe((event) => told.push(event))
+    const received: NetworkEvent[] = []
+    n2.event$.subscribe((event) => received.push(event))
     scheduler.runUntil(39)
-    expect(told).toEqual([])
+    expect(received).toEqual([])
     scheduler.runUntil(40)
-    expect(told).toMatchObject([{ _tag: 'Rejected', from: 'n1', reason: expect.stringContaining('the token of n1 is refused') }])
+    expect(received).toMatchObject([{ _tag: 'Rejected', from: 'n1', reason: expect.stringContaining('the token of n1 is refused') }])
     await refused
   })
 
   it('a call that is not answered within `connectTimeoutMs` ends', async () => {
     const scheduler = new VirtualScheduler()
     const mute = createTcpServer().listen(0, host)
-    living.add(() => mute.close())
+    lifetime.add(() => mute.close())
     await once(mute, 'listening')
     const called = once(mute, 'connection') as Promise<[Socket]>
     const url = `ws://${host}:${(mute.address() as AddressInfo).port}`
@@ -251,7 +251,7 @@ describe('bounds', () => {
     expect((await exchange(n1, n2)).message._tag).not.toBe('Answer')
   })
 
-  it('a connection that could not be accepted is told, and the next one is accepted', async () => {
+  it('a connection that could not be accepted is reported, and the next one is accepted', async () => {
     const server = createServer()
     const n2 = await start('n2', { server })
     server.emit('error', new Error('too many open files'))
@@ -274,7 +274,7 @@ describe('bounds', () => {
 describe('TLS', () => {
   const valid = { from: new Date(0), until: new Date(Date.UTC(2100, 0)) }
 
-  it('is that of an HTTPS server; a certificate of another authority is told', async () => {
+  it('is that of an HTTPS server; a certificate of another authority is reported', async () => {
     const authority = await newAuthority('test', valid)
     const { cert, key } = await certify(authority, { name: 'localhost', proves: ['localhost'] }, valid)
     const n2 = await start('n2', { server: createHttpsServer({ cert, key }) })

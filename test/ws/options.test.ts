@@ -35,7 +35,7 @@ describe('an option that cannot work is refused before anything starts', () => {
     expect(() => serveStore({} as never, { port: 0 })).toThrow('store: must be made by `createStore`')
   })
 
-  it('of serveStore: a port that is taken is told as an error', async () => {
+  it('of serveStore: a port that is taken is reported as an error', async () => {
     const taken = createServer().listen(0, '127.0.0.1')
     await once(taken, 'listening')
     const { port } = taken.address() as AddressInfo

@@ -9,12 +9,12 @@ import { counter, todos } from '../store/cluster.js'
 import { servedCluster, until } from './cluster.js'
 import { hello, recordedSockets, stranger } from './sockets.js'
 
-let living = { unsubscribe: (): void => undefined }
-afterEach(() => living.unsubscribe())
+let lifetime = { unsubscribe: (): void => undefined }
+afterEach(() => lifetime.unsubscribe())
 
 const clusterOf = (...args: Parameters<typeof servedCluster>) => {
   const cluster = servedCluster(...args)
-  living = cluster.living
+  lifetime = cluster.lifetime
   return cluster
 }
 
@@ -82,7 +82,7 @@ describe('a page', () => {
     expect(page.getState()).toEqual(store.getState())
   })
 
-  it('that reads slowly has no backlog: it gets the state in place of many changes', async () => {
+  it('that reads slowly has no backlog: it gets the state instead of many changes', async () => {
     const cluster = clusterOf(['n1'], { maxRingBytes: 1 << 20, maxBufferedBytes: 1 << 16 })
     const { store, url } = await cluster.start('n1')
     const slow = await stranger(url)
@@ -118,7 +118,7 @@ describe('a server that a page cannot follow', () => {
       scheduler,
       connectTimeoutMs: 500,
     })
-    living = {
+    lifetime = {
       unsubscribe: () => {
         page.close()
         server.close()
@@ -142,7 +142,7 @@ describe('a server that a page cannot follow', () => {
     expect(values).toMatchObject([{ _tag: 'Connecting' }])
     mute.scheduler.runUntil(500)
     await expect(mute.waiting).resolves.toEqual(silent)
-    living.unsubscribe()
+    lifetime.unsubscribe()
 
     const { page, scheduler, waiting } = await pageAt([welcome])
     await until(page.connection$, ({ _tag }) => _tag === 'Following')

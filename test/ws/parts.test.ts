@@ -38,7 +38,7 @@ describe('headers', () => {
     expect(tokenIn(requestWith(headers))).toBe(token)
   })
 
-  it('tell a refused server the code', () => {
+  it('give a refused server the code', () => {
     expect(refusalIn(requestWith(refusalHeaders('cluster')))).toBe('cluster')
     expect(refusalIn(requestWith({}))).toBeNull()
   })
@@ -87,7 +87,7 @@ describe('the connections of a server', () => {
     expect([later.socket.isOver, ports.at(-1)]).toEqual([true, []])
   })
 
-  it('are given signs of life, and end in silence', () => {
+  it('are given keep-alives, and end in silence', () => {
     const { scheduler, connections } = open()
     const { socket, webSocket } = fakeSocket()
     connections.take(n2, webSocket, { bytesRead: 0 } as never)

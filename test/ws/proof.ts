@@ -42,7 +42,7 @@ export const prove = async ({ pages, commands, kills }: ProofOptions): Promise<P
     const stores = [...connected, ...cluster.servers().map(({ store }) => store)]
     return { ends, killed, states: await Promise.all(stores.map(({ state$ }) => until(state$, (state) => totalOf(state) >= all))) }
   } finally {
-    cluster.living.unsubscribe()
+    cluster.lifetime.unsubscribe()
   }
 }
 

@@ -2,7 +2,7 @@ import { expect, it } from '@jest/globals'
 import * as fc from 'fast-check'
 import { Ring } from '../../streams/api/ws/ring.js'
 
-it('has the changes after each place that it knows, and stays within its bound', () => {
+it('has the changes after each entry that it knows, and stays within its bound', () => {
   fc.assert(
     fc.property(fc.array(fc.integer({ min: 1, max: 40 }), { maxLength: 60 }), fc.integer({ min: 1, max: 200 }), (sizes, maxBytes) => {
       const ring = new Ring(maxBytes)
@@ -12,7 +12,7 @@ it('has the changes after each place that it knows, and stays within its bound',
       expect(kept.join('').length).toBeLessThanOrEqual(maxBytes)
       texts.forEach((_, i) => {
         const position = ring.after({ index: 2 * i, term: 1 })
-        // The place before the first change that is kept is known too.
+        // The entry before the first change that is kept is known too.
         expect(position).toBe(ring.has(i + 1) ? i + 1 : null)
         expect(position === null ? [] : ring.from(position, Infinity)).toEqual(position === null ? [] : texts.slice(i + 1))
         expect(ring.after({ index: 2 * i, term: 2 })).toBeNull()
@@ -27,7 +27,7 @@ it('gives changes up to a size, and at least one', () => {
   expect([1, 3, 4, 7].map((maxBytes) => ring.from(0, maxBytes).length)).toEqual([1, 1, 2, 3])
 })
 
-it('knows no place before it began again', () => {
+it('knows no entry before it began again', () => {
   const ring = new Ring(100)
   ring.add({ index: 1, term: 1 }, 'a')
   const { end } = ring

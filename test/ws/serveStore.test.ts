@@ -7,16 +7,16 @@ import { type StoreListening, serveStore } from '../../streams/api/ws/serveStore
 import { counter, storeCluster } from '../store/cluster.js'
 import { stranger } from './sockets.js'
 
-let living = new Subscription()
+let lifetime = new Subscription()
 afterEach(() => {
-  living.unsubscribe()
-  living = new Subscription()
+  lifetime.unsubscribe()
+  lifetime = new Subscription()
 })
 
 const serve = (options: Parameters<typeof serveStore>[1]) => {
   const store = storeCluster({ counter }).make('n1')
   const listening$ = new ReplaySubject<StoreListening>(1)
-  living.add(serveStore(store, options).subscribe(listening$))
+  lifetime.add(serveStore(store, options).subscribe(listening$))
   return { store, listening$ }
 }
 
@@ -28,7 +28,7 @@ it('a port of its own speaks only WebSocket, and says so', async () => {
 
 it('a server that is given goes on when the store is served no more', async () => {
   const server = createServer((_, res) => res.end('page')).listen(0, '127.0.0.1')
-  living.add(() => server.close())
+  lifetime.add(() => server.close())
   await once(server, 'listening')
   const { port } = server.address() as AddressInfo
   const { store, listening$ } = serve({ server })

@@ -3,15 +3,15 @@ import { counter } from '../store/cluster.js'
 import { servedCluster, until } from './cluster.js'
 import { recordedSockets } from './sockets.js'
 
-const living = new Set<{ unsubscribe(): void }>()
+const lifetime = new Set<{ unsubscribe(): void }>()
 afterEach(() => {
-  for (const one of living) one.unsubscribe()
-  living.clear()
+  for (const one of lifetime) one.unsubscribe()
+  lifetime.clear()
 })
 
 const clusterOf = (...args: Parameters<typeof servedCluster>) => {
   const cluster = servedCluster(...args)
-  living.add(cluster.living)
+  lifetime.add(cluster.lifetime)
   return cluster
 }
 

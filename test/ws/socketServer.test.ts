@@ -9,10 +9,10 @@ import { realClock } from '../../streams/base/time/clock.js'
 import { SocketServer } from '../../streams/api/ws/socketServer.js'
 import { stranger } from './sockets.js'
 
-let living = new Subscription()
+let lifetime = new Subscription()
 afterEach(() => {
-  living.unsubscribe()
-  living = new Subscription()
+  lifetime.unsubscribe()
+  lifetime = new Subscription()
   jest.restoreAllMocks()
 })
 
@@ -29,7 +29,7 @@ const shared = async (hasChat = true) => {
       // It asks a database first.
       if (req.url === '/chat') setTimeout(() => chat.handleUpgrade(req, socket, head, (page) => chat.emit('connection', page, req)), 20)
     })
-  living.add(() => {
+  lifetime.add(() => {
     for (const socket of [...store.clients, ...chat.clients]) socket.terminate()
     server.close()
   })

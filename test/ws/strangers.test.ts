@@ -8,12 +8,12 @@ import { counter, todos } from '../store/cluster.js'
 import { servedCluster, until } from './cluster.js'
 import { hello, stranger } from './sockets.js'
 
-let living = { unsubscribe: (): void => undefined }
-afterEach(() => living.unsubscribe())
+let lifetime = { unsubscribe: (): void => undefined }
+afterEach(() => lifetime.unsubscribe())
 
 const serverWith = async (options: Parameters<typeof servedCluster>[1] = {}) => {
   const cluster = servedCluster(['n1'], options)
-  living = cluster.living
+  lifetime = cluster.lifetime
   return { ...cluster, ...(await cluster.start('n1')) }
 }
 
@@ -88,7 +88,7 @@ describe('who is let in', () => {
     await expect(until(connect().connection$, ({ _tag }) => _tag === 'Following')).resolves.toEqual({ _tag: 'Following', url })
   })
 
-  it('not for long, if it gives no sign of life', async () => {
+  it('not for long, if it sends no keep-alive', async () => {
     const scheduler = new VirtualScheduler()
     const { url } = await serverWith({ scheduler, heartbeatMs: 1_000 })
     const silent = await stranger(url)
@@ -104,7 +104,7 @@ describe('who is let in', () => {
 it('a page whose server reaches no majority is sent to another one', async () => {
   const scheduler = new VirtualScheduler()
   const cluster = servedCluster(['n1', 'n2'], { scheduler })
-  living = cluster.living
+  lifetime = cluster.lifetime
   const [n1, n2] = await cluster.startAll()
   const turns = setInterval(() => scheduler.runUntil(scheduler.now() + 10), 1)
   const page = await stranger(n1!.url)
@@ -117,14 +117,14 @@ it('a page whose server reaches no majority is sent to another one', async () =>
 })
 
 describe('a page that comes back', () => {
-  /** A page that has the changes up to a place. */
+  /** A page that has the changes up to an entry. */
   const returned = async (url: string, has: unknown, session: number | null = null) => {
     const page = await stranger(url)
     page.say({ ...hello, session, has })
     return page
   }
 
-  it('is told which of its commands are in the state', async () => {
+  it('learns which of its commands are in the state', async () => {
     const { url } = await serverWith()
     const page = await registered(url)
     page.say(reduce(page.session, page.proof, counter.added(7)))

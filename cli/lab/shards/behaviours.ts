@@ -30,7 +30,7 @@ const shardBehaviour =
 const clients = (count: number): ReadonlyArray<number> => Array.from({ length: count }, () => 0)
 
 const controllers = { groups: 0, clients: clients(10) }
-/** One that tells the groups to move, and one for each key. */
+/** One client that asks the groups to move, and one for each key. */
 const many = { clients: clients(11) }
 const unreliable = { ...many, reliable: false, maxRaftStateBytes: 100 }
 const a = shardBehaviour('5A', { groups: 3, reliable: true, maxRaftStateBytes: null, clients: clients(1) })

@@ -81,7 +81,7 @@ export const isStream = (method: string): boolean => streams.has(nameOf(method))
 
 const blocking: ReadonlySet<string> = new Set(['Lock', 'Campaign'])
 
-/** True if the method may go on for any time: it is a stream, or waits in a line. */
+/** True if the method may go on for any time: it is a stream, or waits for a lock or an election. */
 export const mayWait = (method: string): boolean => isStream(method) || blocking.has(nameOf(method))
 
 const nameOf = (method: string): string => method.slice(method.lastIndexOf('/') + 1)

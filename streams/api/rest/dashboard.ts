@@ -13,7 +13,7 @@ import { type HttpAnswer, problem } from '../../base/http/answer.js'
 import { noSuchPath, notRunning } from './refused.js'
 import { eventHeaders } from '../../base/http/live.js'
 import type { HttpContext } from './httpContext.js'
-import { lookAround } from './look.js'
+import { metricsOfMembers } from './look.js'
 import { pageAnswer, type PageFile } from './pages.js'
 import { refusedByRights, tokenIn } from './rights.js'
 import type { Asked, Route } from './route.js'
@@ -51,7 +51,7 @@ export const liveDashboard = (context: HttpContext): LiveDashboard => {
   collecting.add(groups?.map$.subscribe((shards) => feed.change((draft) => settle(draft, { shards: shardsOf(shards) }))))
 
   const looked$ = timer(0, lookMs, scheduler).pipe(
-    exhaustMap(() => lookAround(context, configuration, tokenIn([...followers].at(-1)!))),
+    exhaustMap(() => metricsOfMembers(context, configuration, tokenIn([...followers].at(-1)!))),
     tap((members) => feed.change((draft) => settle(draft, { at: now(), members }))),
     share(),
   )

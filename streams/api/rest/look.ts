@@ -7,7 +7,7 @@ import type { HttpContext } from './httpContext.js'
 const answerWithinMs = 800
 
 /** The members and their metrics, by name. Emits once, within a second. Never fails. `token` is that of a user. */
-export const lookAround = (
+export const metricsOfMembers = (
   { addresses, gateway, options }: HttpContext,
   configuration: Configuration,
   token: string | null,

@@ -272,7 +272,7 @@ export class Page {
       case 'UnknownSession':
         return this.answer({ _tag: 'UnknownSession', session: result.session }, isUnsure)
       default:
-        // The serial was used for something else. What became of it cannot be known.
+        // The serial was used for something else. Its outcome is unknown.
         return this.answer({ _tag: 'UnknownSession', session: this.session ?? 0 }, true)
     }
   }

@@ -52,6 +52,6 @@ const watched = ({ gateway, server, clock }: Endpoint, prefix: Key, fromRevision
   )
 }
 
-/** A server only tells its client that revisions were forgotten. Everything else cuts the connection. */
+/** A server reports only that revisions were compacted. Any other error cuts the connection. */
 const asWatchError = (end: unknown): WatchError =>
   end instanceof WatchError && end.reason._tag === 'Compacted' ? end : disconnected((end as { readonly message: string }).message)

@@ -9,7 +9,7 @@ export class GrpcClient {
 
   constructor(port: number) {
     this.session = connect(`http://127.0.0.1:${port}`)
-    // Each call fails too, and tells why.
+    // Each call fails too, and says why.
     this.session.on('error', () => undefined)
   }
 

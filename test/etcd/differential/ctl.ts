@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process'
 import type { Asked } from './userCommands.js'
 
-/** Compares what `etcdctl` prints at both places, command by command. Returns the differences. */
+/** Compares what `etcdctl` prints at both targets, command by command. Returns the differences. */
 export const compareOutputs = async (
   program: string,
   etcd: number,
@@ -29,7 +29,7 @@ const outputOf = (program: string, port: number, { as: user, command }: Asked): 
 
 const comparable = (output: string): string =>
   output
-    // An old etcdctl tells each error a second time.
+    // An old etcdctl prints each error a second time.
     .replace(/^\{"level":.*\n/gmu, '')
     .replace(/\d{4}-\d\d-\d\dT[\d:.]+Z?|took (= )?[\d.]+[µm]?s/gu, 'TIME')
     .replace(/127\.0\.0\.1:\d+/gu, 'ADDRESS')

@@ -110,7 +110,7 @@ export class Draw {
       sortOrder: isSorted ? this.one([0, 1, 2, 1, 2, 1, 2, this.isOld ? 2 : this.one([2, 3])]) : 0,
       sortTarget: isSorted ? this.one([0, 1, 2, 3, 4, 0, 1, 2, 3, this.isOld ? 4 : this.one([4, 5])]) : 0,
       serializable: this.chance(0.3),
-      // An old etcd also tells the leases then.
+      // An old etcd also prints the leases then.
       keysOnly: this.chance(0.2) && !this.isOld,
       countOnly: this.chance(0.1),
       minModRevision: this.seldom(),
@@ -229,7 +229,7 @@ export class Draw {
     ])
     if (this.chance(0.3)) return { _tag: 'Watch', request: { _tag: 'Cancel', value: { watchId } }, isAhead: false }
     const drawn = this.chance(0.6) ? Math.min(this.near(), this.revision + 3) : 0
-    // An old etcd tells progress before a watch of the past has told everything.
+    // An old etcd reports progress before a watch of the past has sent everything.
     const startRevision = this.isOld && drawn <= this.revision ? 0 : drawn
     const isAhead = startRevision > this.revision
     if (isAhead) this.awaited = startRevision

@@ -48,7 +48,7 @@ It comes again with: npm run etcd-compare -- --etcd ${etcd} --seed ${seed} --ope
     process.exitCode = 1
   }
   if (etcdctl !== undefined) {
-    // An old etcd tells users and roles in another way.
+    // An old etcd prints users and roles in another way.
     const commands = isOld ? keyCommands : [...keyCommands, ...userCommands]
     const differences = await compareOutputs(etcdctl, ports.etcd, ports.ours, commands)
     if (differences.length > 0) process.exitCode = 1

@@ -30,7 +30,7 @@ export type Operation =
   | { readonly _tag: 'Call'; readonly method: keyof Methods; readonly request: unknown }
   /** To the call of `Watch` that is open. `isAhead`: it waits for a revision that is still to come. */
   | { readonly _tag: 'Watch'; readonly request: WatchRequest; readonly isAhead: boolean }
-  /** Waits until all watches have told everything up to now. */
+  /** Waits until all watches have sent everything up to now. */
   | { readonly _tag: 'CatchUp' }
   /** The same, and then ends the call of `Watch`. */
   | { readonly _tag: 'EndWatches' }

@@ -7,7 +7,7 @@ import { Watches } from './watches.js'
 
 const answerMs = 20_000
 
-/** A server, and the client that carries out operations there. */
+/** A server, and the client that executes operations there. */
 export class Place {
   private readonly client: GrpcClient
   private watches: Watches | null = null
@@ -28,19 +28,19 @@ export class Place {
     }
     const watches = (this.watches ??= new Watches(this.client))
     if (operation._tag === 'Watch') watches.send(operation.request)
-    const told = await watches.catchUp(operation._tag === 'Watch' && operation.isAhead ? null : revision)
+    const received = await watches.catchUp(operation._tag === 'Watch' && operation.isAhead ? null : revision)
     if (operation._tag === 'EndWatches') {
       watches.end()
       this.watches = null
     }
-    return told
+    return received
   }
 
   close(): void {
     this.client.close()
   }
 
-  /** Ends a lease whose id the server chose, because no later operation can name it at both places. */
+  /** Ends a lease whose id the server chose, because no later operation can name it at both targets. */
   private async withoutDrawn(answer: { readonly id?: bigint }): Promise<unknown> {
     if (answer.id === undefined) return answer
     await this.call('LeaseRevoke', { id: answer.id })

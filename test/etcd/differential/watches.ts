@@ -14,14 +14,14 @@ const firstMark = 1_000_000
 const everyWatch = -1
 
 /**
- * One call of `Watch`, and what it has told. etcd may put events of several revisions in one response, and responses
- * of different watches may overtake each other. So the events are told one by one, for each watch.
+ * One call of `Watch`, and what it has sent. etcd may put events of several revisions in one response, and responses
+ * of different watches may overtake each other. So the events are listed one by one, for each watch.
  */
 export class Watches {
   private readonly request$ = new Subject<WatchRequest>()
   private readonly response$ = new Subject<WatchResponse>()
   private readonly listening: Subscription
-  private told: Record<string, unknown[]> = {}
+  private received: Record<string, unknown[]> = {}
   private mark = firstMark
   private dropped = 0
 
@@ -40,7 +40,7 @@ export class Watches {
     this.request$.next(request)
   }
 
-  /** Waits until the watches have told all events up to a revision; null waits only for the answers to requests. */
+  /** Waits until the watches have sent all events up to a revision; null waits only for the answers to requests. */
   async catchUp(revision: number | null): Promise<Readonly<Record<string, unknown>>> {
     let dropped: number
     do {
@@ -51,9 +51,9 @@ export class Watches {
       if (revision !== null) await this.progressTo(revision)
       this.send({ _tag: 'Cancel', value: { watchId } })
     } while (dropped !== this.dropped)
-    const { told } = this
-    this.told = {}
-    return told
+    const { received } = this
+    this.received = {}
+    return received
   }
 
   end(): void {
@@ -85,9 +85,9 @@ export class Watches {
   private note({ events, ...response }: WatchResponse): void {
     const { watchId, created, canceled, compactRevision } = response
     if (watchId >= firstMark || (watchId === everyWatch && !created)) return
-    const told = (this.told[watchId] ??= [])
-    if (created || canceled) told.push(response)
-    told.push(...events)
+    const received = (this.received[watchId] ??= [])
+    if (created || canceled) received.push(response)
+    received.push(...events)
     if (compactRevision === 0) return
     // etcd keeps a watch whose events were compacted away until the client cancels it, as etcd's own client does.
     this.dropped++

@@ -66,7 +66,7 @@ const whileWriting =
       }),
     )
 
-/** The lines in which locks and elections wait: those of our own client, which are etcd's too. */
+/** The queues in which locks and elections wait: those of our own client, which are etcd's too. */
 const waitQueuesOf = (context: EtcdContext, random: () => number) => {
   const reached = (call: Call): Pick<LineOptions, 'pages' | 'watch'> => ({
     pages: (prefix) =>

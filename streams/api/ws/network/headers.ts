@@ -12,7 +12,7 @@ import {
 import { readClose, type RefusalCode } from '../../../raft/network/tcp/refusal.js'
 
 /*
- * The handshake is in the headers of the request for a WebSocket. So a stranger gets an answer of HTTP, and never a
+ * The handshake is in the headers of the request for a WebSocket. So a stranger gets an HTTP response, and never a
  * WebSocket. A page cannot set these headers.
  */
 

@@ -47,7 +47,7 @@ export const webSocketNetwork = (options: WebSocketNetworkOptions): Network => {
       const connections = new Connections({ ...settings, incarnation, constants: user.constants ?? {} })
       const overPorts = messagePortNetwork({ id, peers: connections.ports$, ...bounds })
       const event$ = from(overPorts(message$.pipe(concatMap(ifShort)), { ...user, incarnation })).pipe(
-        // After a mistake the other end has to connect again. So a flood of them is slow.
+        // After a mistake the other end has to connect again. That slows a flood of mistakes down.
         tap((event) => event._tag === 'Rejected' && connections.cut(event.from)),
       )
       const urls$ = isObservable(peers) ? peers : of(peers)
