@@ -15,7 +15,7 @@ import type { Io } from '../io.js'
 import { size } from '../view/format.js'
 import { longWork } from './progress.js'
 
-/** So many bytes of backups are read in the memory. As a store they take several times as much. */
+/** The most bytes of backups that are read into memory. As a store they take several times as much. */
 const memoryBytes = 32 << 20
 
 /** Runs `use` with scratch space in `folder`, and frees it afterwards. */
@@ -48,7 +48,7 @@ export class Scratch {
     return (await handle.stat()).isFile() ? inFile(handle.fd) : this.keep(handle.createReadStream({ autoClose: false }), `Reading ${path}`)
   }
 
-  /** Keeps bytes that come only once. */
+  /** Buffers bytes that can be read only once. */
   async keep(pieces: Iterable<Uint8Array> | AsyncIterable<Uint8Array>, work: string): Promise<LargeBytes> {
     const report = this.progress(work)
     const waiting: Uint8Array[] = []

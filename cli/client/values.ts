@@ -41,7 +41,7 @@ export const wholeOption = <A>(
   return text === undefined ? either.right(fallback) : wholeIn(String(text), flagOf(name), bounds)
 }
 
-/** The whole number that a text is. `name` says in a refusal what it was to be. */
+/** Parses a whole number. A refusal calls it `name`. */
 export const wholeIn = (text: string, name: string, bounds?: Bounds): either.Either<Outcome, number> => {
   const { min = 0, max = Infinity } = bounds ?? {}
   const value = /^\d{1,15}$/.test(text) ? Number(text) : NaN
@@ -50,7 +50,7 @@ export const wholeIn = (text: string, name: string, bounds?: Bounds): either.Eit
   return either.left(usage('Usage', `${name} is ${JSON.stringify(text)}, not a whole number${within}`))
 }
 
-/** The id of a lease that a text is. `name` says in a refusal what it was to be. */
+/** Parses the id of a lease. A refusal calls it `name`. */
 export const leaseIn = (text: string, name: string): either.Either<Outcome, LeaseId> =>
   LeaseId.is(text)
     ? either.right(text)

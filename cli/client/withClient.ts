@@ -45,7 +45,7 @@ export const withClient = async (settings: Settings, work: (client: Client) => P
   }
 }
 
-/** The word for the exit code: done, not done, or unknown. */
+/** The outcome that decides the exit code: done, not done, or unknown. */
 export const outcomeOf = (failure: ClientFailure, endpoints: ReadonlyArray<string>): Failure<'Refused' | 'Unknown'> => {
   switch (failure._tag) {
     case 'Refused':

@@ -41,7 +41,7 @@ const revoke: Action = async (client, id) => {
   return done({ lease: id, revision, deleted }, deletedLine({ revision, deleted }))
 }
 
-/** So many renewals fit into one time to live, so that one may fail. */
+/** The renewals in one time to live. There are several, so that one may fail. */
 const renewalsPerTtl = 3
 
 /** With `--keep` it goes on until it is interrupted, or the lease has ended. */

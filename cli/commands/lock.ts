@@ -1,7 +1,7 @@
 import { either } from 'fp-ts'
 import { catchError, concat, filter, map, merge, of, switchMap, timer, withLatestFrom } from 'rxjs'
 import { graceMs, program } from '../client/program.js'
-import { holding, whileHeld, type Work } from '../client/turn.js'
+import { holding, whileHeld, type Work } from '../client/whileHeld.js'
 import { wholeOption } from '../client/values.js'
 import { withClient } from '../client/withClient.js'
 import type { Command, CommandCall } from '../command.js'

@@ -181,7 +181,7 @@ export const slownessIn = (happened: ReadonlyArray<Happened>): ReadonlyArray<{ r
     const count = fact._tag === 'WritesWaited' ? fact.count : 0
     if (spell === undefined) spells.push({ key, from: at, until: at, times: 1, longest: fact.forMs, count })
     else {
-      // All groups of a process stand still together.
+      // All groups of a process pause together.
       if (fact._tag !== 'Paused' || at - fact.forMs >= spell.until) spell.times++
       spell.until = at
       spell.longest = Math.max(spell.longest, fact.forMs)

@@ -91,7 +91,7 @@ export const inWorker = (order: Order, deadlineMs: number): Observable<Report> =
       silence = new Silence(transcript)
       if (++done === runs.length) subscriber.complete()
     })
-    // Errors outside of every call come here, and promises that fail unheard.
+    // Uncaught errors and unhandled rejections arrive here.
     worker.on('error', (error) => giveUp(reasonOf(error)))
     worker.on('exit', () => {
       if (done < runs.length) giveUp('it ended its thread')

@@ -37,7 +37,7 @@ interface Directory {
   readonly id: string
   readonly directory: string
   readonly isThere: boolean
-  /** Null also if it is damaged: then its server says so when it starts. */
+  /** Also null if it is damaged. Its server reports that when it starts. */
   readonly identity: Identity | null
 }
 

@@ -73,7 +73,7 @@ const named = (_: string, value: unknown): unknown => {
   return name === undefined ? value : { $: name, ...(value as object) }
 }
 
-/** The state that `checkpointOf` wrote. Throws if the text is none. */
+/** The state that `checkpointOf` wrote. Throws if the text is no checkpoint. */
 export const stateIn = (checkpoint: string): Server => {
   const { log, ...state } = JSON.parse(checkpoint, revived) as Omit<Server, 'log'> & { readonly log: LogLine }
   return { ...state, log: logOf(log) }

@@ -1,7 +1,7 @@
 import type { Server } from '../../src/raft/state/server.js'
 
 /**
- * A number for the state of a server. Two states with the same terms, votes, roles and indexes have the same. A
+ * A checksum of a server's state. Two states with the same terms, votes, roles and indexes have the same. A
  * recording keeps it now and then, so that a replay notices a build whose rules do something else.
  */
 export const digestOf = ({

@@ -4,7 +4,7 @@ import { figure2Settings, type Settings } from '../../src/raft/settings.js'
 import { checkSpelling } from '../base/options/misspelt.js'
 import { checkBounds, defaultBounds, type SearchBounds } from './search/bounds.js'
 import { explore, type SearchProgress } from './search/explore.js'
-import { transcribe } from './search/retell.js'
+import { transcribe } from './search/transcribe.js'
 import { silencesOf } from './search/site.js'
 
 export type { SearchBounds } from './search/bounds.js'

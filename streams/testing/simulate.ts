@@ -20,7 +20,7 @@ export const simulate = <C, R>(seed: number, options: SimulateOptions<C, R> = {}
   simulator.simulate(seed, options as SimulateOptions)
 
 /**
- * Makes a failing run small: finds the fewest faults, operations and rounds with which the same property still fails.
+ * Shrinks a failing run: finds the fewest faults, operations and rounds with which the same property still fails.
  * Null if the run does not fail.
  *
  * @example

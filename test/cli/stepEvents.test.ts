@@ -125,9 +125,13 @@ describe('the event log of a server', () => {
   it('names followers that fell behind, but not one whose log is not known yet', () => {
     const far = 20_000
     expect(
-      linesAfter(at(1, n3(0, 0, 'Probe'), 1), at(1, n3(0, 0, 'Probe'), far), at(1, n3(1), far), at(1, n3(9_000), far), at(1, n3(far), far)).slice(
-        1,
-      ),
+      linesAfter(
+        at(1, n3(0, 0, 'Probe'), 1),
+        at(1, n3(0, 0, 'Probe'), far),
+        at(1, n3(1), far),
+        at(1, n3(9_000), far),
+        at(1, n3(far), far),
+      ).slice(1),
     ).toEqual([[], ['n3 fell behind: 19,999 entries to go'], [], ['n3 has caught up']])
   })
 })

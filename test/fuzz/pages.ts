@@ -42,6 +42,6 @@ export const fuzzPages = async (seed: number, count: number): Promise<ReadonlyAr
     }
   }
   await Promise.all(Array.from({ length: 16 }, visitor))
-  cluster.living.unsubscribe()
+  cluster.lifetime.unsubscribe()
   return [...findings]
 }

@@ -1,7 +1,15 @@
 import { describe, expect, it } from '@jest/globals'
 import { once } from 'node:events'
 import { Duplex } from 'node:stream'
-import { errorCodes, flags, frame, headBytes, initialWindowBytes, numbers, preface as greeting } from '../../streams/api/etcd/http2/frame.js'
+import {
+  errorCodes,
+  flags,
+  frame,
+  headBytes,
+  initialWindowBytes,
+  numbers,
+  preface as greeting,
+} from '../../streams/api/etcd/http2/frame.js'
 import type { Stream } from '../../streams/api/etcd/http2/stream.js'
 import { headersOf, preface, resetOf } from '../fuzz/http2Frames.js'
 import { echo, echoing, HandClient, ok, trailers } from './dialogue.js'
@@ -146,7 +154,12 @@ describe('an answer', () => {
     ['more room than there may be', 2 ** 31 - 1, errorCodes.flowControl],
   ])('is broken off for a client that gives it %s', async (_, bytes, code) => {
     const client = await connected()
-    expect(await client.send(post(1), windowUpdate(1, bytes), get(3))).toEqual([`reset 1 ${code}`, 'headers 3 1', 'data 3 7', 'headers 3 15'])
+    expect(await client.send(post(1), windowUpdate(1, bytes), get(3))).toEqual([
+      `reset 1 ${code}`,
+      'headers 3 1',
+      'data 3 7',
+      'headers 3 15',
+    ])
   })
 
   it('does not keep others waiting, however long it is', async () => {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import { PendingBytes } from '../../streams/api/etcd/http2/held.js'
+import { PendingBytes } from '../../streams/api/etcd/http2/pendingBytes.js'
 
 describe('bytes that wait', () => {
   it('are put together', () => {

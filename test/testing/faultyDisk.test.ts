@@ -30,7 +30,15 @@ const opened = (faults: Partial<DiskFaults>, random = () => 0.5) => {
       error: (error: unknown) => received.push((error as StorageError)._tag),
     })
   }
-  return { scheduler, storage, disk, received, write, crash: () => subscription.unsubscribe(), lastIndex: () => storage.stored().log.lastIndex }
+  return {
+    scheduler,
+    storage,
+    disk,
+    received,
+    write,
+    crash: () => subscription.unsubscribe(),
+    lastIndex: () => storage.stored().log.lastIndex,
+  }
 }
 
 describe('a disk of a simulated server', () => {

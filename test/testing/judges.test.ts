@@ -158,7 +158,9 @@ describe('the judge of leases', () => {
         clocks = [...at]
         const answerTag = _tag === 'GrantLease' ? 'LeaseGranted' : 'LeaseRenewed'
         reply =
-          ttlMs === null ? { _tag: 'Lost', message: '' } : { _tag: 'Answered', replies: [{ _tag: answerTag, revision: revision(1), id, ttlMs }] }
+          ttlMs === null
+            ? { _tag: 'Lost', message: '' }
+            : { _tag: 'Answered', replies: [{ _tag: answerTag, revision: revision(1), id, ttlMs }] }
         const command: KvCommand = _tag === 'GrantLease' ? { _tag, id, ttlMs: 100 } : { _tag, id }
         from(transport.send('n1', [bytesOf(command)])).subscribe()
       },

@@ -91,23 +91,46 @@ describe('checkLinearizability, by hand', () => {
   const noise = [operationOf('n', 1, 2, put('old')), operationOf('n', 3, 4, get, 'old'), operationOf('n', 5, 6, remove)]
 
   it.each([
-    { title: 'a stale read', history: [operationOf('a', 10, 20, put('1')), operationOf('b', 30, 40, put('2')), operationOf('c', 50, 60, get, '1')] },
-    { title: 'a lost update', history: [operationOf('a', 10, 20, append('1')), operationOf('b', 30, 40, append('2')), operationOf('c', 50, 60, get, '2')] },
+    {
+      title: 'a stale read',
+      history: [operationOf('a', 10, 20, put('1')), operationOf('b', 30, 40, put('2')), operationOf('c', 50, 60, get, '1')],
+    },
+    {
+      title: 'a lost update',
+      history: [operationOf('a', 10, 20, append('1')), operationOf('b', 30, 40, append('2')), operationOf('c', 50, 60, get, '2')],
+    },
     {
       title: 'two compare-and-sets that both won',
-      history: [operationOf('a', 10, 20, put('1')), operationOf('b', 30, 50, cas('1', '2'), true), operationOf('c', 30, 50, cas('1', '3'), true)],
+      history: [
+        operationOf('a', 10, 20, put('1')),
+        operationOf('b', 30, 50, cas('1', '2'), true),
+        operationOf('c', 30, 50, cas('1', '3'), true),
+      ],
     },
     { title: 'the read of a value that was never written', history: [operationOf('c', 50, 60, get, '9')] },
     {
       title: 'reads that go back',
-      history: [operationOf('a', 10, 20, put('1')), operationOf('w', 25, 90, put('2')), operationOf('b', 30, 40, get, '2'), operationOf('c', 50, 60, get, '1')],
+      history: [
+        operationOf('a', 10, 20, put('1')),
+        operationOf('w', 25, 90, put('2')),
+        operationOf('b', 30, 40, get, '2'),
+        operationOf('c', 50, 60, get, '1'),
+      ],
     },
     { title: 'an append that happened twice', history: [operationOf('a', 10, 20, append('1')), operationOf('b', 30, 40, get, '11')] },
     {
       title: 'a write without an answer that must have happened, and then was gone',
-      history: [operationOf('a', 10, 20, put('1')), operationOf('w', 15, null, put('2')), operationOf('b', 30, 40, get, '2'), operationOf('c', 50, 60, get, '1')],
+      history: [
+        operationOf('a', 10, 20, put('1')),
+        operationOf('w', 15, null, put('2')),
+        operationOf('b', 30, 40, get, '2'),
+        operationOf('c', 50, 60, get, '1'),
+      ],
     },
-    { title: 'a deleted value', history: [operationOf('a', 10, 20, put('1')), operationOf('b', 30, 40, remove), operationOf('c', 50, 60, get, '1')] },
+    {
+      title: 'a deleted value',
+      history: [operationOf('a', 10, 20, put('1')), operationOf('b', 30, 40, remove), operationOf('c', 50, 60, get, '1')],
+    },
   ])('$title is illegal, and the result shows no more than that', ({ history }) => {
     const verdict = illegalIn([...noise, ...history, operationOf('late', 70, 80, put('3')), operationOf('late', 85, 95, get, '3')])
     expect(verdict.history).toEqual(history)
@@ -116,7 +139,10 @@ describe('checkLinearizability, by hand', () => {
   it.each([
     { title: 'nothing', history: [] },
     { title: 'a write without an answer that took effect late', history: [operationOf('w', 0, null, put('2')), operationOf('a', 10, 20, put('1')), operationOf('b', 30, 40, get, '1'), operationOf('c', 50, 60, get, '2')] }, // prettier-ignore
-    { title: 'or never', history: [operationOf('w', 0, null, put('2')), operationOf('a', 10, 20, put('1')), operationOf('b', 30, 40, get, '1')] },
+    {
+      title: 'or never',
+      history: [operationOf('w', 0, null, put('2')), operationOf('a', 10, 20, put('1')), operationOf('b', 30, 40, get, '1')],
+    },
     { title: 'a read beside the write it sees', history: [operationOf('a', 0, 20, put('1')), operationOf('b', 10, 15, get, '1'), operationOf('c', 16, 18, get, '1')] }, // prettier-ignore
     { title: 'an operation that returns at the call time of the next is concurrent with it', history: [operationOf('a', 0, 10, put('1')), operationOf('b', 10, 20, get, null)] }, // prettier-ignore
   ])('$title is legal', ({ history }) => {
@@ -124,7 +150,12 @@ describe('checkLinearizability, by hand', () => {
   })
 
   it('prints one line for each operation, with its interval', () => {
-    const history = [operationOf('a', 10, 20, put('1')), operationOf('w', 15, null, put('2')), operationOf('b', 30, 40, get, '2'), operationOf('c', 50, 60, get, '1')]
+    const history = [
+      operationOf('a', 10, 20, put('1')),
+      operationOf('w', 15, null, put('2')),
+      operationOf('b', 30, 40, get, '2'),
+      operationOf('c', 50, 60, get, '1'),
+    ]
     expect(illegalIn([...noise, ...history]).text).toBe(
       [
         'Not linearizable: of the 7 operations of "x", these 4 allow no order.',

@@ -95,7 +95,9 @@ const ofReceived = <Tag extends TraceMessage['_tag']>(
   return (line) => {
     if (line.event._tag !== 'Received' || line.event.message._tag !== tag) return null
     const falsified = lie(line.event.message as TraceMessageOf<Tag>)
-    return falsified === null ? null : { ...line, event: { _tag: 'Received', message: { ...line.event.message, ...falsified } as TraceMessage } }
+    return falsified === null
+      ? null
+      : { ...line, event: { _tag: 'Received', message: { ...line.event.message, ...falsified } as TraceMessage } }
   }
 }
 const other = ({ entries }: TraceMessageOf<'AppendEntries'>) =>

@@ -17,7 +17,7 @@ export function* speed(lab: KvLab): Script {
     lab.fail(`an operation takes ${perOperation.toFixed(1)} ms, more than ${maxMsPerOperation.toFixed(1)}`)
 }
 
-/** Five clients append to one key at the same time. Each part is in it once, and those of a client are in order. */
+/** Five clients append to one key at the same time. Each part appears once, and those of a client are in order. */
 export function* oneKey(lab: KvLab): Script {
   const parts = 10
   const append = function* (me: number): Script {

@@ -1,7 +1,7 @@
 import { kMaxLength } from 'node:buffer'
 import { gunzipSync } from 'node:zlib'
 import { Observable, type Subscriber } from 'rxjs'
-import { PendingBytes } from './http2/held.js'
+import { PendingBytes } from './http2/pendingBytes.js'
 import { failure, other, Status } from './status.js'
 
 /* How gRPC sends messages: each has a flag for compression and its length in front of it. */

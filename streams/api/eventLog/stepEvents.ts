@@ -28,7 +28,7 @@ export const emptyEventLog: EventLog = { server: null, paces: new Map(), events:
 
 /** The heartbeats without an answer after which a follower counts as silent: a third of a second with the defaults. */
 const silentAfter = 3
-/** The entries that a follower may lack without being called behind. They may be on their way. */
+/** The entries that a follower may lack without being called behind. They may be in flight. */
 const behindBy = 10_000
 
 const level: Pace = { _tag: 'Level' }

@@ -18,7 +18,7 @@ export interface Reply<Value> {
 export const ok = <Value>(value: Value): Reply<Value> => ({ err: 'OK', value })
 export const refused = (err: Exclude<Err, 'OK'>): Reply<never> => ({ err, value: null })
 
-/** Reads JSON of a type. Null if the text has none. */
+/** Decodes JSON of a type. Null if the text does not match. */
 export const jsonOf =
   <A>(type: t.Type<A, unknown>) =>
   (text: string): A | null => {
@@ -45,6 +45,6 @@ export const isFrom = (caller: Caller, bytes: Uint8Array): boolean => bytes[0] =
 
 export const withoutCaller = (bytes: Uint8Array): Uint8Array => bytes.subarray(1)
 
-/** What a clerk sends, and what it hears. */
+/** A clerk's request, and its reply. */
 export const encodeCommand = (command: object): Uint8Array => fromCaller('clerk', utf8.encode(JSON.stringify(command)))
 export const encodeReply = (reply: Reply<unknown>): Uint8Array => utf8.encode(JSON.stringify(reply))

@@ -19,7 +19,7 @@ import { PlaygroundMachine } from './machine.js'
 import { type Action, type Deed, maxActions, maxRunMs, type Script } from './script.js'
 import { actionText } from './text.js'
 
-/** A message on its way, or lost on it: then it never arrives. */
+/** A message in flight. A lost one never arrives. */
 export interface InFlight {
   readonly message: Message
   readonly fromMs: number
@@ -44,7 +44,7 @@ const maxHappenings = 20_000
 
 /**
  * A run of a script: real servers in virtual time. It goes to a later time with `runUntil`; for an earlier one, make
- * another `Playing` of the same script. How the way is cut into steps changes nothing.
+ * another `Playing` of the same script. The size of these steps changes nothing.
  *
  *     const playing = new Playing(script)
  *     playing.runUntil(500)
@@ -57,7 +57,7 @@ export class Playing {
   private readonly byName = new Map<NodeId, PlaygroundMachine>()
   private readonly checks = new Checks(allChecks)
   private readonly history = new TraceHash()
-  /** Those of the script, and what was done by hand. The first `done` of them are over. */
+  /** Those of the script, and what was done by hand. The first `done` of them have run. */
   private readonly actions: Action[]
   private done = 0
   private readonly cutLinks = new Set<string>()

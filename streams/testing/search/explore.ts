@@ -19,7 +19,7 @@ export interface SearchProgress {
 export interface Explored extends SearchProgress {
   readonly exhausted: boolean
   /**
-   * A shortest way to a violation: each move by its number among the moves of the state before; null if there is none.
+   * A shortest path to a violation: each move by its number among the moves of the state before; null if there is none.
    */
   readonly way: ReadonlyArray<number> | null
   readonly violation: InvariantViolation | null

@@ -17,7 +17,7 @@ import { transportOver } from './transport.js'
 /** The time limit for an operation. A write that is given up has an unknown outcome. */
 const timeoutMs = 6_000
 const lookEveryMs = 50
-/** The parts of the operations that go to any server, and not through our client. */
+/** The shares of the operations that go to any server, and not through our client. */
 const anywhere = { reads: 0.7, writes: 0.3 }
 
 /** What the clients of one simulation share. */

@@ -19,7 +19,7 @@ import { Worker, writtenByFormerHolder } from './worker.js'
 const watchers = 3
 const workers = 3
 
-/** Our clients make none of these, whatever the network and the servers do. */
+/** Our clients never cause these, whatever the network and the servers do. */
 const mistakes: ReadonlySet<KvRefusal['_tag']> = new Set([
   'Malformed',
   'UnknownSession',

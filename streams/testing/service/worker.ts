@@ -41,7 +41,7 @@ const writeEveryMs = 400
 const lookEveryMs = 100
 /** The part of the programs that write. The others only hold the lock, so they stay longer with a former leader. */
 const writing = 0.5
-/** The part of the programs that crash. Their leases must end by themselves. */
+/** The share of the programs that crash. Their leases must end by themselves. */
 const dying = 0.5
 
 export interface WorkerOptions {

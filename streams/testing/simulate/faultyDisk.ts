@@ -25,7 +25,7 @@ export class FaultyDisk implements MachineDisk {
   private faults: DiskFaults
   private inFlight: InFlight | null = null
   private inner: OpenStorage | null = null
-  /** Rings when the write in flight is done. It is not set while the disk hangs. */
+  /** Fires when the write in flight is done. It is not set while the disk hangs. */
   private readonly done: Alarm
 
   constructor(

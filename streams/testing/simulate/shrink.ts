@@ -2,7 +2,7 @@ import type { Simulated, SimulateOptions } from './options.js'
 import type { PlannedFault, PlannedRound } from './plan.js'
 
 /**
- * A failing run made small.
+ * A failing run after shrinking.
  *
  * @example
  * const shrunk: Shrunk | null = shrink(29, { servers: 3 })
@@ -16,7 +16,7 @@ export interface Shrunk {
 }
 
 /**
- * Makes a failing run small: the fewest rounds, then the fewest faults (delta debugging), the fewest operations and the
+ * Shrinks a failing run: the fewest rounds, then the fewest faults (delta debugging), the fewest operations and the
  * shortest faults with which the same property still fails, within `maxRuns` runs. The result was run and fails.
  */
 export const shrinkWith = (

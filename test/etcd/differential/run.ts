@@ -1,7 +1,7 @@
 import { seeded } from '../../../streams/testing.js'
 import { comparable, printed } from './comparable.js'
 import { Draw } from './draw.js'
-import { Place } from './place.js'
+import { Target } from './target.js'
 import type { Operation } from './operation.js'
 
 /** An operation that the two servers answered differently. */
@@ -31,7 +31,7 @@ export interface CompareOptions {
 
 /** Gives both servers the same operations, one by one, until they answer differently. Both begin empty. */
 export const compareAnswers = async ({ ports, seed, operations, isOld, tell }: CompareOptions): Promise<Compared> => {
-  const [etcd, ours] = [new Place('etcd', ports.etcd), new Place('the store', ports.ours)]
+  const [etcd, ours] = [new Target('etcd', ports.etcd), new Target('the store', ports.ours)]
   const draw = new Draw(seeded(seed), isOld)
   const counts: Record<string, number> = {}
   const count = (name: string): void => void (counts[name] = (counts[name] ?? 0) + 1)
@@ -70,5 +70,5 @@ const parted = (etcd: string, ours: string): { readonly etcd: string; readonly o
 }
 
 /** If there is no answer, a sentence about that. */
-const answerOf = (place: Place, operation: Operation, revision: number): Promise<unknown> =>
-  place.execute(operation, revision).catch((error: unknown) => `${place.name} gave no answer: ${String(error)}`)
+const answerOf = (target: Target, operation: Operation, revision: number): Promise<unknown> =>
+  target.execute(operation, revision).catch((error: unknown) => `${target.name} gave no answer: ${String(error)}`)

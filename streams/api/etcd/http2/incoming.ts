@@ -1,5 +1,5 @@
 import { Broken, errorCodes, flags, frameTypes, headBytes, maxPayloadBytes, preface } from './frame.js'
-import { PendingBytes } from './held.js'
+import { PendingBytes } from './pendingBytes.js'
 
 /** Takes a frame: its type, its flags, its stream and its payload. */
 export type OnFrame = (type: number, flag: number, stream: number, payload: Buffer) => void

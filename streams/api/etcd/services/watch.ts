@@ -131,7 +131,7 @@ const changesFor = (
   return either.left(begun.left)
 }
 
-/** Begins a watch for the user of the call. What fails with a `Status` is refused. */
+/** Begins a watch for the user of the call. A watch that fails with a `Status` is refused. */
 const forUser = (
   context: EtcdContext,
   call: Call,
@@ -192,7 +192,7 @@ const watching = (
 }
 
 /**
- * About so many bytes are in one response: several revisions of the past come together. A longer revision is sent in
+ * The approximate size of one response: several revisions of the past come together. A longer revision is sent in
  * parts, if the client can put them together.
  */
 const responseBytes = 1 << 20

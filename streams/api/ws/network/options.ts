@@ -40,9 +40,9 @@ export interface WebSocketNetworkOptions
    * servers the whole list. An entry for `id` itself is ignored. A stream of lists changes it.
    */
   readonly peers: WebSocketUrls | Observable<WebSocketUrls>
-  /** The certificates of the authorities that this server believes, in PEM. Default null: those of Node. */
+  /** The certificates of the authorities that this server trusts, in PEM. Default null: those of Node. */
   readonly ca?: string | null
-  /** This server shows it when it calls: visible ASCII characters, without spaces. Default null. */
+  /** The token that this server sends when it connects: visible ASCII characters, without spaces. Default null. */
   readonly token?: string | null
   /**
    * Judges the token of the server `from`. It is asked once for each connection. If it throws, or takes longer than

@@ -4,7 +4,7 @@ import { must } from './must.js'
 
 /*
  * "Updated on stable storage before responding to RPCs" (Figure 2), where writing takes time (docs/divergences.md).
- * This is a disk, and the writes on their way to it. A part of the disk that a write in flight will replace does not
+ * This is a disk, and the writes in flight to it. A part of the disk that a write in flight will replace does not
  * count as durable.
  */
 

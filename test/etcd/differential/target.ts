@@ -8,7 +8,7 @@ import { Watches } from './watches.js'
 const answerMs = 20_000
 
 /** A server, and the client that executes operations there. */
-export class Place {
+export class Target {
   private readonly client: GrpcClient
   private watches: Watches | null = null
 
