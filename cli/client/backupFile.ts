@@ -3,7 +3,7 @@ import { type Part, root } from '../../src/kv/part.js'
 import { type SnapshotError, snapshotErrorMessage } from '../../src/kv/snapshot.js'
 import type { Store } from '../../src/kv/store.js'
 import { backupIn } from '../../streams/api/etcd/snapshotFile.js'
-import { inPieces, type LargeBytes, sliceOf } from '../../streams/raft/storage/disk/largeBytes.js'
+import { inPieces, type LargeBytes, rangeOf } from '../../streams/raft/storage/disk/largeBytes.js'
 import { unreadable } from '../../streams/base/text/file.js'
 import { type Outcome, refused } from '../outcome.js'
 import type { Needed, Scratch } from './scratch.js'
@@ -93,7 +93,7 @@ const sourceIn = (name: string, file: LargeBytes): Source => {
   const next = (): either.Either<Outcome, LargeBytes> => {
     const start = at + lengthBytes
     at = start < file.size ? start + Number(file.read(at, start).readBigUInt64BE()) : Infinity
-    return at <= file.size ? either.right(sliceOf(file, start, at)) : either.left(damaged(name, 'it ends too early'))
+    return at <= file.size ? either.right(rangeOf(file, start, at)) : either.left(damaged(name, 'it ends too early'))
   }
   return { name, isWhole, read: () => Promise.resolve(isWhole ? next() : either.right(file)) }
 }

@@ -91,8 +91,8 @@ interface Edited extends Omit<KvApplied, 'events'> {
 }
 
 /**
- * `applyAll` in slices, which end within a command that changes or compares many keys. The former store can be read
- * meanwhile, but nothing else may be applied to it.
+ * `applyAll` in time slices, which end within a command that changes or compares many keys. The former store can be
+ * read meanwhile, but nothing else may be applied to it.
  */
 export function* applying(store: Store, entries: ReadonlyArray<CommandEntry>): TimeSliced<Applied<Edited>> {
   const draft = fork(store)
@@ -114,7 +114,7 @@ export function* applying(store: Store, entries: ReadonlyArray<CommandEntry>): T
   return { store: seal(draft), applied }
 }
 
-/** A command that must be carried out. */
+/** A command that must be executed. */
 interface Admitted extends Pick<KvRequest, 'anyKey'> {
   readonly caller: Caller
   /** That of the command's bytes; 0 for an anonymous caller. */

@@ -1,12 +1,7 @@
 import * as either from '../either.js'
 import { type Key, key, keyOfBytes } from './key.js'
 
-/**
- * Bytes that cannot be read.
- *
- * @example
- * const show = ({ reason, at }: BadBytes) => `${reason} (at byte ${at})`
- */
+/** Bytes that cannot be read. */
 export interface BadBytes {
   readonly _tag: 'BadBytes'
   /** The offset of the first wrong byte. */
@@ -100,7 +95,7 @@ const deepest = 128
 
 /**
  * Reads what `Writer` wrote, and any other bytes. It never throws. It keeps the first fault, and then reads everything
- * as zero and empty; `done` tells the fault. So a loop over a count ends at a fault: `for (…; i < count &&
+ * as zero and empty; `done` reports the fault. So a loop over a count ends at a fault: `for (…; i < count &&
  * reader.sound; …)`.
  */
 export class Reader {
@@ -154,7 +149,7 @@ export class Reader {
     return 0
   }
 
-  /** Reads the next byte if it is `expected`, and tells whether it was. */
+  /** Reads the next byte if it is `expected`, and returns whether it was. */
   skip(expected: number): boolean {
     const isNext = this.has(1) && this.source[this.at] === expected
     if (isNext) this.at++

@@ -50,7 +50,7 @@ const id = <A extends string>(what: string, is: (text: string) => boolean): Code
 export const historyIdCodec: Codec<HistoryId> = id('history', isHistoryId)
 export const leaseIdCodec: Codec<LeaseId> = id('lease', isLeaseId)
 
-/** A word from a list, by its place in the list. */
+/** A word from a list, by its position in the list. */
 export const oneOf = <A extends string>(what: string, choices: readonly [A, ...ReadonlyArray<A>]): Codec<A> => ({
   write: (writer, a) => writer.byte(choices.indexOf(a)),
   read: (reader) => {

@@ -77,7 +77,7 @@ export interface Append {
  * Deletes every key of the range. If it has none, the revision does not change.
  *
  * @example
- * const command: Delete = { _tag: 'Delete', range: withPrefix(key('users/')), prevKv: true } // tells all that it deleted
+ * const command: Delete = { _tag: 'Delete', range: withPrefix(key('users/')), prevKv: true } // returns all that it deleted
  */
 export interface Delete {
   readonly _tag: 'Delete'
@@ -115,7 +115,7 @@ export interface CompareAndSet {
 export type TxnOp = Get | Range | Put | Append | Delete | Txn
 
 /**
- * Carries out the operations of `success` if all comparisons hold, otherwise those of `failure`. They run in order,
+ * Executes the operations of `success` if all comparisons hold, otherwise those of `failure`. They run in order,
  * each sees the effect of those before it, and all get one revision. If one is refused, none is done. All comparisons,
  * also nested ones, are made before the first operation.
  *
@@ -157,7 +157,7 @@ export interface Register {
  * Expiry must be the same on every server, so it goes through the log. In thesis §6.3 the leader writes its time into
  * each entry. But a wall clock that was once ahead would then expire all sessions. So no time enters the log here. The
  * leader notes on its own monotonic clock when it applied which index, and proposes this command with the index of one
- * time to live ago. A new leader has no notes yet, so a change of leader makes lives longer, never shorter.
+ * time to live ago. A new leader has no notes yet, so a change of leader makes lifetimes longer, never shorter.
  *
  * @example
  * const command: Expire = { _tag: 'Expire', unusedSince: 5_000, limit: 100 } // at most 100 that no entry since 5000 used
@@ -175,9 +175,6 @@ export interface Expire {
  * With `anew` another history begins, even where there is one: sessions and idempotency keys are forgotten, the
  * revision leaps ahead, and everything before it counts as compacted. This is for a log that goes on after it has lost
  * entries.
- *
- * @example
- * const command: BeginHistory = { _tag: 'BeginHistory', id: historyId('9f86d081884c7d65'), anew: false }
  */
 export interface BeginHistory {
   readonly _tag: 'BeginHistory'
@@ -187,12 +184,7 @@ export interface BeginHistory {
   readonly prefix?: Key
 }
 
-/**
- * All commands that the store takes through the log.
- *
- * @example
- * const show = (command: KvCommand) => `${command._tag}, a ${isRead(command) ? 'read' : 'write'}`
- */
+/** All commands that the store takes through the log. */
 export type KvCommand =
   | TxnOp
   | CompareAndSet
@@ -241,7 +233,7 @@ export type Caller =
  *
  * @example
  * const request: KvRequest = { caller: { _tag: 'Once', idempotencyKey: key('order-4711') }, command: { _tag: 'Register' } }
- * kvServer.submit(request).subscribe(({ _tag }) => console.log(_tag)) // Registered; a retry tells the same session
+ * kvServer.submit(request).subscribe(({ _tag }) => console.log(_tag)) // Registered; a retry returns the same session
  */
 export interface KvRequest {
   /**

@@ -26,7 +26,7 @@ import type { Selection, SortBy } from './selection.js'
 
 /*
  * The format of commands in the log. Codes and fields must never change while logs hold them, but there may be new
- * codes. An older server answers a newer command as malformed, while a newer server carries it out. So use a new
+ * codes. An older server answers a newer command as malformed, while a newer server executes it. So use a new
  * command only when all servers of a cluster know it.
  */
 

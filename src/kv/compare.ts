@@ -39,7 +39,7 @@ export interface CompareNumber<Tag extends string> {
  *
  * @example
  * const operand = new TextEncoder().encode('open')
- * const isOpen: CompareValue = { _tag: 'Value', range: single(key('door')), relation: '=', operand }
+ * const isOpen: CompareValue = { _tag: 'Value', range: single(key('gate')), relation: '=', operand }
  */
 export interface CompareValue {
   readonly _tag: 'Value'

@@ -20,12 +20,7 @@ export interface KeyValue {
   readonly lease?: LeaseId
 }
 
-/**
- * The change of a key by one command. All changes of a command have the same revision.
- *
- * @example
- * const show = ({ _tag, key, revision }: Change) => `${_tag} ${key} at revision ${revision}`
- */
+/** The change of a key by one command. All changes of a command have the same revision. */
 export type Change =
   | { readonly _tag: 'Put'; readonly revision: Revision; readonly key: Key; readonly kv: KeyValue; readonly prevKv: KeyValue | null }
   | { readonly _tag: 'Delete'; readonly revision: Revision; readonly key: Key; readonly kv: null; readonly prevKv: KeyValue }
@@ -36,7 +31,7 @@ export type Write = Pick<Change, 'key' | 'kv'>
 export const deleteAt = (revision: Revision, prevKv: KeyValue): Change => ({ _tag: 'Delete', revision, key: prevKv.key, kv: null, prevKv })
 
 /**
- * The approximate overhead of a version beside its own bytes: an object, its place in a tree, and the header of its
+ * The approximate overhead of a version beside its own bytes: an object, its slot in a tree, and the header of its
  * value.
  */
 export const overheadBytes = 200

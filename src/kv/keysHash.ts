@@ -11,7 +11,7 @@ const chunkBytes = 64 * 1024
 
 /**
  * The CRC-32 of all keys as they were at revision `at`, which the store must still know. It is the same on every
- * server, and neither a compaction nor a snapshot changes it. The work comes in slices.
+ * server, and neither a compaction nor a snapshot changes it. The work comes in time slices.
  */
 export function* hashingKeys(store: Store, at: Revision): Generator<void, number> {
   const writer = new Writer()

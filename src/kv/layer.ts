@@ -9,7 +9,7 @@ import {
   emptyTree,
   pagesOf,
   type Rest,
-  SlicedMap,
+  TimeSlicedMap,
   type SortedMap,
   type SortedTree,
   type Visit,
@@ -25,7 +25,7 @@ interface Changed {
 }
 
 /** An ordered map of keys that has only the changes, over another one that stays as it is. */
-export class Layer extends SlicedMap<Key, KeyValue> implements SortedTree<Key, KeyValue> {
+export class Layer extends TimeSlicedMap<Key, KeyValue> implements SortedTree<Key, KeyValue> {
   /** The key that was last looked up below. A write comes right after the read of the same key. */
   private last: { readonly key: Key; readonly kv: KeyValue | undefined } | null = null
 

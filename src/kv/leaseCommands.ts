@@ -5,7 +5,7 @@ import type { LeaseId } from './ids.js'
  * Refused: `LeaseExists`, `TooManyLeases`.
  *
  * No time enters the log. The leader watches the leases on its own monotonic clock, and proposes `RevokeLease` for one
- * that has run out. A new leader gives every lease its time again, so a change of leader makes lives longer, never
+ * that has run out. A new leader gives every lease its time again, so a change of leader makes lifetimes longer, never
  * shorter.
  *
  * @example
@@ -32,9 +32,6 @@ export interface RevokeLease {
 /**
  * Notes how much time leases have left, so that a change of leader does not give a long lease all of its time again.
  * `null` ends such a note: the lease was renewed. Leases that have ended meanwhile are left out.
- *
- * @example
- * const command: NoteLeases = { _tag: 'NoteLeases', left: [{ id: leaseId('694d77aa9e38260f'), leftMs: 4_000 }] }
  */
 export interface NoteLeases {
   readonly _tag: 'NoteLeases'

@@ -20,7 +20,7 @@ export interface Lease {
  *  2. the log alone decides which leases there are.
  */
 export interface LeaseTable {
-  /** True since the first lease was granted. Snapshots then have a place for leases. */
+  /** True since the first lease was granted. Snapshots then have a section for leases. */
   isUsed: boolean
   /** In the order in which they were granted. */
   readonly leases: UsedTable<LeaseId, Lease>
@@ -58,6 +58,6 @@ export const keysOfLease = ({ keys }: LeaseTable, id: LeaseId): ReadonlyArray<Ke
 
 /** False if a key names a lease that is not there: no log leads to such a table. */
 export const everyKeyHasLease = ({ leases, keys }: LeaseTable): boolean => {
-  for (const [place] of keys.copy().entries()) if (leases.get(place.slice(0, 16) as LeaseId) === undefined) return false
+  for (const [leaseKey] of keys.copy().entries()) if (leases.get(leaseKey.slice(0, 16) as LeaseId) === undefined) return false
   return true
 }

@@ -39,12 +39,7 @@ export const noteLeases = ({ revision, leases: table }: Draft, { left }: NoteLea
   return { _tag: 'LeasesNoted', revision, noted }
 }
 
-/**
- * A lease, as the store knows it.
- *
- * @example
- * const show = ({ id, ttlMs, keys }: LeaseState) => `lease ${id}: ${ttlMs} ms, ${keys.length} keys`
- */
+/** A lease, as the store knows it. */
 export interface LeaseState {
   readonly id: LeaseId
   readonly ttlMs: number

@@ -5,21 +5,13 @@ import { type Key, key } from './key.js'
  *
  * A part changes hands in the logs alone. First an entry in the log of the old group gives it up, which needs that it
  * has no key. Then the new group begins its history with it. So two groups never answer for one key.
- *
- * @example
- * const shard: Shard = { prefix: key(''), given: [{ prefix: key('/events/'), group: 2 }] }
  */
 export interface Shard {
   readonly prefix: Key
   readonly given: ReadonlyArray<Part>
 }
 
-/**
- * The keys with a prefix, and the group that was given them. It may have given a part of them further.
- *
- * @example
- * const events: Part = { prefix: key('/events/'), group: 2 }
- */
+/** The keys with a prefix, and the group that was given them. It may have given a part of them further. */
 export interface Part {
   readonly prefix: Key
   readonly group: number

@@ -36,7 +36,7 @@ export const unreadable = ({ revision, compactRevision }: Versions, r: Revision)
 
 /**
  * The keys of a range as they were right after revision `at`; other keys may be of any revision. It starts at the
- * nearest checkpoint and undoes the later changes, newest first. What a base has, it tells at once.
+ * nearest checkpoint and undoes the later changes, newest first. A version that a base has is returned at once.
  */
 export const stateAt = (versions: Versions, at: Revision, range: KeyRange): SortedTree<Key, KeyValue> => {
   const { base } = versions.history

@@ -97,7 +97,7 @@ export class PersistentTree<K, V> implements SortedMap<K, V> {
     return tree.walk?.(low, high, visit, rest) ?? tree.forRange(low, high, false, visit)
   }
 
-  /** Between two slices this version may take edits. So a tree that counts in slices is copied. */
+  /** Between two time slices this version may take edits. So a tree that counts in time slices is copied. */
   *counting(low: K, high: K): TimeSliced<number> {
     const tree = this.current()
     return tree.counting === undefined ? tree.forRange(low, high, false) : yield* tree.clone().counting!(low, high)

@@ -31,7 +31,7 @@ export const readKey = (versions: Versions, { key, revision }: Get): Got | Unrea
 
 const readRange = (versions: Versions, query: Range): Ranged | Unreadable => atOnce(readingRange(versions, query))
 
-/** Reads a range in slices: it may have to visit all of its keys. It ends with the key that exceeds `maxBytes`. */
+/** Reads a range in time slices: it may have to visit all of its keys. It ends with the key that exceeds `maxBytes`. */
 export function* readingRange(versions: Versions, query: Range, maxBytes = Infinity): TimeSliced<Ranged | Unreadable> {
   const { range, revision } = query
   const refusal = revision === null ? null : unreadable(versions, revision)

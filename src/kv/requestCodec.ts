@@ -14,7 +14,7 @@ const historyIdBytes = 8
 const byUser = 17
 /**
  * Stands before a transaction that is nested deeper than the first releases read. Logs may hold such ones without this
- * byte, which no server has carried out, so none may.
+ * byte, which no server has executed, so none may.
  */
 const deep = 18
 const maxDepthOnceRead = 8

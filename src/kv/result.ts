@@ -6,12 +6,7 @@ import { type KeyValue, sizeOf } from './keyValue.js'
 import type { KvLimits } from './limits.js'
 import type { Part } from './part.js'
 
-/**
- * The answer to a command that was carried out. `revision` is the store's revision after it.
- *
- * @example
- * const written: KvAnswer = { _tag: 'Written', revision: revision(2), prevKv: null }
- */
+/** The answer to a command that was executed. `revision` is the store's revision after it. */
 export type KvAnswer =
   | { readonly _tag: 'Got'; readonly revision: Revision; readonly kv: KeyValue | null }
   /** `more`: the range has more keys than the limit. `count`: only if it was asked for. */
@@ -84,7 +79,7 @@ export type KvRefusal =
   | { readonly _tag: 'IdempotencyKeyUnfit'; readonly maxIdempotencyKeyBytes: number }
   /** The request names a history, and the store has another. */
   | { readonly _tag: 'OtherHistory' }
-  /** The disks of these servers are nearly full, and the command needs more room. */
+  /** The disks of these servers are nearly full, and the command needs more space. */
   | { readonly _tag: 'DiskAlarm'; readonly servers: ReadonlyArray<string> }
   /** A put was to keep the value or the lease of a key that is not there. */
   | { readonly _tag: 'KeyNotFound' }
@@ -102,23 +97,13 @@ export type KvRefusal =
   /** The users and roles in the store forbid it, or cannot be changed so. */
   | { readonly _tag: 'AuthRefused'; readonly reason: AuthRefusal }
 
-/**
- * There is no such lease, or it has ended.
- *
- * @example
- * const show = ({ id }: LeaseNotFound) => alarm(`lease ${id} has ended`)
- */
+/** There is no such lease, or it has ended. */
 export interface LeaseNotFound {
   readonly _tag: 'LeaseNotFound'
   readonly id: LeaseId
 }
 
-/**
- * The revision is older than what is kept.
- *
- * @example
- * const oldest = ({ compactRevision }: Compacted) => compactRevision // this one can be read, and watched from
- */
+/** The revision is older than what is kept. */
 export interface Compacted {
   readonly _tag: 'Compacted'
   readonly compactRevision: Revision
@@ -166,7 +151,7 @@ const answers: Readonly<Record<KvAnswer['_tag'], true>> = {
 }
 
 /**
- * True if a command was carried out. A `Conflict` is an answer too: the comparison was made.
+ * True if a command was executed. A `Conflict` is an answer too: the comparison was made.
  *
  * @example
  * isAnswer({ _tag: 'Conflict', revision: revision(2), kv: null }) // true

@@ -5,12 +5,7 @@ import { byBytes, byNumber, byString } from './order.js'
 import type { TimeSliced } from './timeSlices.js'
 import { scanning, type SortedMap } from './tree.js'
 
-/**
- * What the keys of a range can be sorted by. Where two are equal, the order of the keys counts.
- *
- * @example
- * const byAge: SortBy = 'createRevision'
- */
+/** What the keys of a range can be sorted by. Where two are equal, the order of the keys counts. */
 export type SortBy = 'key' | 'version' | 'createRevision' | 'modRevision' | 'value'
 
 /**
@@ -99,7 +94,7 @@ const selectionOf = ({ limit, select, keysOnly = false }: Wanted, maxBytes: numb
   let found: KeyValue[] = []
   let bytes = 0
   let more = false
-  /** Takes the next key in the order of the answer. False if there is no room for it. */
+  /** Takes the next key in the order of the answer. False if it exceeds a limit. */
   const take = (kv: KeyValue): boolean => {
     const fits = found.length < most && bytes <= maxBytes
     if (fits) add(kv)

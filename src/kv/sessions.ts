@@ -8,7 +8,7 @@ import { byNumber, byString } from './order.js'
 import type { EmptyTree } from './tree.js'
 import { UsedTable } from './usedTable.js'
 
-/** The place of a remembered answer: ordered by session, then by serial. */
+/** The key of a remembered answer: ordered by session, then by serial. */
 export interface SessionCall {
   readonly session: SessionId
   readonly serial: Serial
@@ -26,7 +26,7 @@ export type ClientLimits = Pick<
   'maxSessions' | 'maxUnanswered' | 'maxIdempotencyKeys' | 'maxIdempotencyKeyBytes' | 'maxAnswerBytes'
 >
 
-/** Why a command of a client is not carried out. */
+/** Why a command of a client is not executed. */
 export type ClientRefusal = Extract<
   KvResult,
   { readonly _tag: 'UnknownSession' | 'SerialAnswered' | 'DifferentCommand' | 'TooManyUnanswered' | 'IdempotencyKeyUnfit' }
@@ -37,7 +37,7 @@ export type ClientRefusal = Extract<
  *
  *  1. a command with a change is applied at most once per serial of a session, and per idempotency key while that is
  *     kept;
- *  2. `answers` holds only serials of living sessions, from the session's `firstUnanswered` up to `maxUnanswered`
+ *  2. `answers` holds only serials of open sessions, from the session's `firstUnanswered` up to `maxUnanswered`
  *     further;
  *  3. the log alone decides which client is dropped at a bound.
  */
@@ -121,7 +121,7 @@ const admitOnce = <R>(clients: Clients<R>, limits: ClientLimits, index: number, 
   return remembered.value.hash === hash ? remembered.value.result : { _tag: 'DifferentCommand' }
 }
 
-/** Keeps the answer for a retry, and makes room if a bound is exceeded. */
+/** Keeps the answer for a retry, and evicts the oldest if a bound is exceeded. */
 export const remember = <R>(
   clients: Clients<R>,
   limits: ClientLimits,
@@ -138,14 +138,14 @@ export const remember = <R>(
     clients.sessions.set(caller.session, { ...session, bytes: session.bytes + bytes })
   }
   if (caller._tag === 'Once') clients.idempotencyKeys.set(caller.idempotencyKey, { usedAt: index, bytes, value: answer })
-  makeRoom(clients, limits)
+  evict(clients, limits)
 }
 
 /** Opens the session. Its name is the index of its registration. */
 export const register = <R>(clients: Clients<R>, limits: ClientLimits, index: number): SessionId => {
   const id = sessionId(index)
   clients.sessions.set(id, { usedAt: index, bytes: 0, value: serial(0) })
-  makeRoom(clients, limits)
+  evict(clients, limits)
   return id
 }
 
@@ -161,7 +161,7 @@ export const expire = <R>(
   }
 }
 
-const makeRoom = <R>(clients: Clients<R>, { maxSessions, maxIdempotencyKeys, maxAnswerBytes }: ClientLimits): void => {
+const evict = <R>(clients: Clients<R>, { maxSessions, maxIdempotencyKeys, maxAnswerBytes }: ClientLimits): void => {
   const { sessions, idempotencyKeys } = clients
   const tooMany = () => sessions.size > maxSessions || sessions.bytes > maxAnswerBytes
   dropOldest(sessions, Infinity, tooMany, (id) => endSession(clients, id))

@@ -9,7 +9,7 @@ export const partsIn = ({ given }: Shard, range: KeyRange): ReadonlyArray<Part> 
   given.filter(({ prefix }) => overlaps(range, withPrefix(prefix)))
 
 /**
- * Why a store does not carry out a command: other groups hold its keys, or some of them. Null if it does. A range is
+ * Why a store does not execute a command: other groups hold its keys, or some of them. Null if it does. A range is
  * read as far as it is here. The root alone changes users and roles, and they count in all groups.
  */
 export const elsewhere = (

@@ -6,9 +6,6 @@ import type { Key } from './key.js'
 /**
  * Gives the keys with a prefix to another group, for ever. The store must have none of them. Refused: `PartInUse`,
  * `WrongShard`.
- *
- * @example
- * const command: GiveUp = { _tag: 'GiveUp', prefix: key('/events/'), group: 2 }
  */
 export interface GiveUp {
   readonly _tag: 'GiveUp'
@@ -19,9 +16,6 @@ export interface GiveUp {
 /**
  * Gives a shard the users and roles of group 0, which alone can change them. Older ones than the store has change
  * nothing. Only the leader of the shard gives this command.
- *
- * @example
- * const command: TakeUsers = { _tag: 'TakeUsers', auth: kvServer.store().auth }
  */
 export interface TakeUsers {
   readonly _tag: 'TakeUsers'

@@ -9,7 +9,7 @@ import type { HistoryId } from './ids.js'
 import { type KvLimits, limitsFrom } from './limits.js'
 import { limitsCodec } from './limitsCodec.js'
 import { allKeys, isDivided, type Part, type Shard } from './part.js'
-import { readBody, type SnapshotSlice } from './snapshotReading.js'
+import { readBody, type SnapshotPart } from './snapshotReading.js'
 import { snapshotBody } from './snapshotWriting.js'
 import { atOnce } from './timeSlices.js'
 import { seal, type Store } from './store.js'
@@ -51,7 +51,7 @@ export const historyIdOrNull: Codec<HistoryId | null> = nullable(historyIdCodec)
 export const alarmsCodec = array(ascii)
 export const shardCodec = struct<Shard>({ prefix: keyCodec, given: array(struct<Part>({ prefix: keyCodec, group: natural() })) })
 export const allLimits = limitsCodec<KvLimits>()
-const bytesPerSlice = 64 * 1024
+const bytesPerTimeSlice = 64 * 1024
 
 /**
  * Why this version cannot restore a snapshot from these bytes.
@@ -136,14 +136,14 @@ export const decodeSnapshot = (bytes: Uint8Array, limits: Partial<KvLimits> = {}
   atOnce(snapshotReading(bytes, limits))
 
 /**
- * `decodeSnapshot` in slices of some hundred records. Other work can run between two slices. The last one returns the
- * store.
+ * `decodeSnapshot` in time slices of some hundred records. Other work can run between two time slices. The last one
+ * returns the store.
  *
  * @example
  * const reading = snapshotReading(encodeSnapshot(emptyStore()))
- * let slice = reading.next()
- * while (slice.done !== true) slice = reading.next() // other work can come between two calls
- * const restored = slice.value // either.right: a store equal to that one
+ * let step = reading.next()
+ * while (step.done !== true) step = reading.next() // other work can come between two calls
+ * const restored = step.value // either.right: a store equal to that one
  */
 export function* snapshotReading(bytes: Uint8Array, limits: Partial<KvLimits> = {}): Generator<void, either.Either<SnapshotError, Store>> {
   const end = Math.max(0, bytes.length - checksumBytes)
@@ -152,15 +152,15 @@ export function* snapshotReading(bytes: Uint8Array, limits: Partial<KvLimits> = 
   if (either.isLeft(itsVersion)) return itsVersion
 
   let sum = 0
-  for (let at = 0; at < end; at += bytesPerSlice) {
-    sum = crc32(bytes.subarray(at, Math.min(at + bytesPerSlice, end)), sum)
+  for (let at = 0; at < end; at += bytesPerTimeSlice) {
+    sum = crc32(bytes.subarray(at, Math.min(at + bytesPerTimeSlice, end)), sum)
     yield
   }
   if (new Reader(bytes.subarray(end)).word() !== sum) reader.fail('its checksum does not match')
 
   for (const reading = readStore(reader, itsVersion.right, limits); ; yield) {
-    const slice = reading.next()
-    if (slice.done === true) return slice.value
+    const step = reading.next()
+    if (step.done === true) return step.value
   }
 }
 
@@ -189,7 +189,7 @@ export function* readStore(
   reader: Reader,
   firstVersion: number,
   limits: Partial<KvLimits>,
-): Generator<SnapshotSlice, either.Either<SnapshotError, Store>> {
+): Generator<SnapshotPart, either.Either<SnapshotError, Store>> {
   const hashCheck = readCheck(reader, firstVersion)
   const itsVersion = hashCheck === null ? firstVersion : reader.byte()
   if (itsVersion < versionWithoutHistory || itsVersion > versionWithoutCheck) reader.fail(`no store has the format ${itsVersion}`)

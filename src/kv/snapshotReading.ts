@@ -12,27 +12,27 @@ import { changeCodes, leftCodec } from './snapshotWriting.js'
 import { addRevision, change, type Draft, emptyDraft } from './store.js'
 import { deleteOf, putOf } from './write.js'
 
-const recordsPerSlice = 256
-const bytesPerSlice = 1 << 20
+const recordsPerPart = 256
+const bytesPerPart = 1 << 20
 
-/** What was read so far. Between two slices a base may take the place of what the draft has in memory. */
-export interface SnapshotSlice {
+/** What was read so far. Between two time slices a base may replace what the draft has in memory. */
+export interface SnapshotPart {
   readonly draft: Draft
   /** True when all keys with which the history begins were read. */
   readonly hasAllKeys: boolean
 }
 
 /** Reads what `snapshotBody` wrote, as a draft. The reader keeps any fault. */
-export function* readBody(reader: Reader, limits: KvLimits, hasLeases: boolean): Generator<SnapshotSlice, Draft> {
+export function* readBody(reader: Reader, limits: KvLimits, hasLeases: boolean): Generator<SnapshotPart, Draft> {
   const appliedIndex = reader.number()
   const last = revision(reader.number())
   const first = revision(reader.number())
   if (first < 1 || first > last) reader.fail('its revisions do not fit together')
 
   let [records, bytes] = [0, 0]
-  /** Counts a record. True if it ends a slice. */
-  const fillsSlice = (size: number): boolean => {
-    if (++records < recordsPerSlice && (bytes += size) < bytesPerSlice) return false
+  /** Counts a record. True if it ends a time slice. */
+  const fillsPart = (size: number): boolean => {
+    if (++records < recordsPerPart && (bytes += size) < bytesPerPart) return false
     records = bytes = 0
     return true
   }
@@ -44,10 +44,10 @@ export function* readBody(reader: Reader, limits: KvLimits, hasLeases: boolean):
     moveKey(draft.leases, null, kv)
     draft.liveBytes += sizeOf(kv)
     former = kv.key
-    if (fillsSlice(sizeOf(kv))) yield { draft, hasAllKeys: false }
+    if (fillsPart(sizeOf(kv))) yield { draft, hasAllKeys: false }
   }
-  const slice: SnapshotSlice = { draft, hasAllKeys: true }
-  yield slice
+  const part: SnapshotPart = { draft, hasAllKeys: true }
+  yield part
 
   while (draft.revision < last && reader.sound) {
     for (let rest = reader.number(); rest > 0 && reader.sound; rest--) {
@@ -60,12 +60,12 @@ export function* readBody(reader: Reader, limits: KvLimits, hasLeases: boolean):
       if (value !== null) change(draft, putOf(draft, key, value, lease))
       else if (former !== undefined) change(draft, deleteOf(draft, former))
       else reader.fail('a key is deleted that is not there')
-      if (fillsSlice(key.length + (value?.length ?? 0) + (former?.value.length ?? 0))) yield slice
+      if (fillsPart(key.length + (value?.length ?? 0) + (former?.value.length ?? 0))) yield part
     }
     addRevision(draft)
   }
-  for (const _ of readClients(reader, draft)) yield slice
-  if (hasLeases) for (const _ of readLeases(reader, draft)) yield slice
+  for (const _ of readClients(reader, draft)) yield part
+  if (hasLeases) for (const _ of readLeases(reader, draft)) yield part
   return draft
 }
 
@@ -78,7 +78,7 @@ function* readLeases(reader: Reader, { appliedIndex, leases: table }: Draft): Ge
     if (table.leases.get(id) !== undefined) reader.fail('a lease is there twice')
     former = grantedAt
     table.leases.set(id, { usedAt: grantedAt, bytes: 0, value: { ttlMs: reader.number(), leftMs: leftCodec.read(reader) } })
-    if (rest % recordsPerSlice === 0) yield
+    if (rest % recordsPerPart === 0) yield
   }
   if (!everyKeyHasLease(table)) reader.fail('a key names a lease that is not there')
 }
@@ -120,6 +120,6 @@ function* readClients(reader: Reader, { appliedIndex, clients }: Draft): Generat
     former = usedAt
     const value = readAnswer()
     idempotencyKeys.set(name, { usedAt, bytes: sizeOfResult(value.result), value })
-    if (rest % recordsPerSlice === 0) yield
+    if (rest % recordsPerPart === 0) yield
   }
 }

@@ -16,8 +16,8 @@ class SortedList<K, V> implements SortedTree<K, V> {
   }
 
   get(key: K): V | undefined {
-    const place = this.placeOf(key)
-    return this.isAt(place, key) ? this.items[place] : undefined
+    const position = this.positionOf(key)
+    return this.isAt(position, key) ? this.items[position] : undefined
   }
 
   minKey(): K | undefined {
@@ -25,34 +25,35 @@ class SortedList<K, V> implements SortedTree<K, V> {
   }
 
   set(key: K, value: V): boolean {
-    const place = this.placeOf(key)
-    const isNew = !this.isAt(place, key)
-    if (isNew) this.keys.splice(place, 0, key)
-    this.items.splice(place, isNew ? 0 : 1, value)
+    const position = this.positionOf(key)
+    const isNew = !this.isAt(position, key)
+    if (isNew) this.keys.splice(position, 0, key)
+    this.items.splice(position, isNew ? 0 : 1, value)
     return isNew
   }
 
   delete(key: K): boolean {
-    const place = this.placeOf(key)
-    if (!this.isAt(place, key)) return false
-    this.keys.splice(place, 1)
-    this.items.splice(place, 1)
+    const position = this.positionOf(key)
+    if (!this.isAt(position, key)) return false
+    this.keys.splice(position, 1)
+    this.items.splice(position, 1)
     return true
   }
 
   forRange(low: K, high: K, includeHigh: boolean, visit?: (key: K, value: V) => { readonly break: number } | undefined): number {
-    const first = this.placeOf(low)
-    const end = this.placeOf(high)
+    const first = this.positionOf(low)
+    const end = this.positionOf(high)
     const last = includeHigh && this.isAt(end, high) ? end + 1 : end
-    for (let place = first; place < last; place++) {
-      const ended = visit?.(this.keys[place]!, this.items[place]!)
+    for (let position = first; position < last; position++) {
+      const ended = visit?.(this.keys[position]!, this.items[position]!)
       if (ended !== undefined) return ended.break
     }
     return last - first
   }
 
   *entries(from?: K): Generator<[K, V]> {
-    for (let place = from === undefined ? 0 : this.placeOf(from); place < this.size; place++) yield [this.keys[place]!, this.items[place]!]
+    for (let position = from === undefined ? 0 : this.positionOf(from); position < this.size; position++)
+      yield [this.keys[position]!, this.items[position]!]
   }
 
   values(): IterableIterator<V> {
@@ -63,8 +64,8 @@ class SortedList<K, V> implements SortedTree<K, V> {
     return new SortedList(this.compare, this.keys.slice(), this.items.slice())
   }
 
-  /** The place of the first key that is not below `key`. */
-  private placeOf(key: K): number {
+  /** The position of the first key that is not below `key`. */
+  private positionOf(key: K): number {
     let low = 0
     let high = this.size
     while (low < high) {
@@ -75,8 +76,8 @@ class SortedList<K, V> implements SortedTree<K, V> {
     return low
   }
 
-  private isAt(place: number, key: K): boolean {
-    return place < this.size && this.compare(this.keys[place]!, key) === 0
+  private isAt(position: number, key: K): boolean {
+    return position < this.size && this.compare(this.keys[position]!, key) === 0
   }
 }
 

@@ -15,7 +15,7 @@ import { type Clients, forkClients, noClients, sealClients } from './sessions.js
 import { byString } from './order.js'
 import { allKeys, type Shard } from './part.js'
 import type { TimeSliced } from './timeSlices.js'
-import { emptyTree, pagesOf, pairsPerSlice } from './tree.js'
+import { emptyTree, pagesOf, pairsPerTimeSlice } from './tree.js'
 
 /**
  * The replicated state, as a value. Applying a command gives a new value, and this one stays valid. Read it with `get`,
@@ -24,10 +24,6 @@ import { emptyTree, pagesOf, pairsPerSlice } from './tree.js'
  *  1. it depends only on the applied commands, and on the limits until the log sets them;
  *  2. `keys` is the current state; every state from `compactRevision` to `revision` can be read;
  *  3. `history` holds the changes of each of these revisions, that of `compactRevision` included.
- *
- * @example
- * const show = ({ revision, compactRevision, appliedIndex }: Store) =>
- *   `revisions ${compactRevision} to ${revision}, made by the log up to entry ${appliedIndex}`
  */
 export interface Store extends Versions {
   readonly limits: KvLimits
@@ -155,10 +151,10 @@ export const change = (draft: Draft, changed: Change): void => {
   draft.pending.push(changed)
 }
 
-/** Changes many keys, in slices. Readers of the former store do not wait for them. */
+/** Changes many keys, in time slices. Readers of the former store do not wait for them. */
 export function* changing<T>(draft: Draft, all: ReadonlyArray<T>, changeOf: (one: T) => Change): TimeSliced<void> {
   for (const [i, one] of all.entries()) {
-    if ((i + 1) % pairsPerSlice === 0) yield* pausing(draft)
+    if ((i + 1) % pairsPerTimeSlice === 0) yield* pausing(draft)
     change(draft, changeOf(one))
   }
 }
@@ -198,7 +194,7 @@ function* undoingSweep(draft: Draft, { before, range }: Sweep): TimeSliced<void>
   draft.keys = PersistentTree.of(before.clone(), true)
 }
 
-/** Ends a slice in the middle of a command. */
+/** Ends a time slice in the middle of a command. */
 export function* pausing(draft: Draft): TimeSliced<void> {
   draft.keys.part()
   draft.leases.keys.part()
@@ -208,7 +204,7 @@ export function* pausing(draft: Draft): TimeSliced<void> {
 /** Undoes the pending changes. */
 export function* rollingBack(draft: Draft): TimeSliced<void> {
   for (const [i, changed] of draft.pending.reverse().entries()) {
-    if ((i + 1) % pairsPerSlice === 0) yield* pausing(draft)
+    if ((i + 1) % pairsPerTimeSlice === 0) yield* pausing(draft)
     if (changed._tag === 'Sweep') {
       yield* undoingSweep(draft, changed)
       continue
@@ -244,7 +240,7 @@ export const growthOf = ({ kv, prevKv }: Change): number => (kv === null ? 0 : s
 
 /** Makes a revision of the pending changes, even if there are none. */
 export const addRevision = (draft: Draft): ReadonlyArray<Edit> => {
-  // An array of exact length: one that grew has room to spare, and the history is long.
+  // An array of exact length: one that grew has spare capacity, and the history is long.
   const changes = draft.pending.slice()
   draft.pending.length = 0
   draft.revision = nextRevision(draft.revision)

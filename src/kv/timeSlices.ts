@@ -1,11 +1,11 @@
-/** Long work. Each slice ends where it yields, and other work can run between two slices. */
+/** Long work. Each time slice ends where it yields, and other work can run between two time slices. */
 export type TimeSliced<T> = Generator<void, T>
 
 /** Does all the work now. */
 export const atOnce = <T>(work: Generator<unknown, T>): T => {
   for (;;) {
-    const slice = work.next()
-    if (slice.done === true) return slice.value
+    const step = work.next()
+    if (step.done === true) return step.value
   }
 }
 

@@ -24,7 +24,7 @@ export interface SortedMap<K, V> {
    * of deleted keys between two pairs. Left out: each pair is cheap.
    */
   walk?(low: K, high: K, visit: Visit<K, V>, rest: Rest<K>): number
-  /** The number of pairs with `low <= key < high`, in slices. Left out: `forRange` counts fast. */
+  /** The number of pairs with `low <= key < high`, in time slices. Left out: `forRange` counts fast. */
   counting?(low: K, high: K): TimeSliced<number>
 }
 
@@ -61,16 +61,16 @@ export const scan = <K extends string, V>(tree: SortedMap<K, V>, { start, end }:
 
 const stop = { break: 0 } as const
 
-/** So many pairs are visited in a slice: a few milliseconds, also where each of them is changed. */
-export const pairsPerSlice = 2_048
-const sliceIsFull = { break: -1 } as const
+/** So many pairs are visited in a time slice: a few milliseconds, also where each of them is changed. */
+export const pairsPerTimeSlice = 2_048
+const timeSliceIsFull = { break: -1 } as const
 
 /** `walk` of any map. */
 export const walk = <K, V>(tree: SortedMap<K, V>, low: K, high: K, visit: Visit<K, V>, rest: Rest<K>): number =>
   tree.walk === undefined ? tree.forRange(low, high, false, visit) : tree.walk(low, high, visit, rest)
 
-/** A map of keys whose work comes in slices. */
-export abstract class SlicedMap<K extends string, V> implements SortedMap<K, V> {
+/** A map of keys whose work comes in time slices. */
+export abstract class TimeSlicedMap<K extends string, V> implements SortedMap<K, V> {
   abstract readonly size: number
   abstract get(key: K): V | undefined
   abstract walk(low: K, high: K, visit: Visit<K, V>, rest: Rest<K>): number
@@ -82,7 +82,7 @@ export abstract class SlicedMap<K extends string, V> implements SortedMap<K, V> 
   }
 }
 
-/** Like `scan`, in slices. */
+/** Like `scan`, in time slices. */
 export function* scanning<K extends string, V>(
   tree: SortedMap<K, V>,
   { start, end }: KeyRange,
@@ -93,19 +93,19 @@ export function* scanning<K extends string, V>(
   let left = 0
   const rest: Rest<K> = (next) => {
     low = next
-    return sliceIsFull
+    return timeSliceIsFull
   }
   const see: Visit<K, V> = (key, value) => {
     if (!visit(value)) return stop
     return --left === 0 ? rest(`${key}\0` as K) : undefined
   }
   for (; low < high; yield) {
-    left = pairsPerSlice
-    if (walk(tree, low, high, see, rest) !== sliceIsFull.break) return
+    left = pairsPerTimeSlice
+    if (walk(tree, low, high, see, rest) !== timeSliceIsFull.break) return
   }
 }
 
-/** The values of a range in order, a page for each slice. */
+/** The values of a range in order, a page for each time slice. */
 export function* pagesOf<K extends string, V>(tree: SortedMap<K, V>, range: KeyRange): Pages<V> {
   const page: V[] = []
   for (const _ of scanning(tree, range, (value) => page.push(value) > 0)) yield page.splice(0)

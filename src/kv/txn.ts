@@ -53,29 +53,29 @@ export const perform = (draft: Draft, op: Exclude<TxnOp, Range | Delete | Txn>):
 }
 
 /** The most bytes of an answer. The bound applies since the log has set limits: all servers know it then. */
-const roomIn = ({ areLimitsSet }: Draft): number => (areLimitsSet ? answerTooLarge.maxBytes : Infinity)
+const budgetOf = ({ areLimitsSet }: Draft): number => (areLimitsSet ? answerTooLarge.maxBytes : Infinity)
 
-/** Executes any operation. Its answer may have `room` bytes. */
-export function* performing(draft: Draft, op: TxnOp | Decided, room = roomIn(draft)): TimeSliced<KvResult> {
+/** Executes any operation. Its answer may have `budget` bytes. */
+export function* performing(draft: Draft, op: TxnOp | Decided, budget = budgetOf(draft)): TimeSliced<KvResult> {
   switch (op._tag) {
     case 'Range': {
-      const result = yield* readingRange(draft, op, room)
-      return sizeOfResult(result) > room ? answerTooLarge : result
+      const result = yield* readingRange(draft, op, budget)
+      return sizeOfResult(result) > budget ? answerTooLarge : result
     }
     case 'Delete':
-      return yield* deletingRange(draft, op, room)
+      return yield* deletingRange(draft, op, budget)
     case 'Txn':
       return yield* transacting(draft, op)
     case 'Decided':
-      return yield* performingAll(draft, op, room)
+      return yield* performingAll(draft, op, budget)
     default:
       return perform(draft, op)
   }
 }
 
-function* performingAll(draft: Draft, { succeeded, ops }: Decided, room: number): TimeSliced<KvResult> {
+function* performingAll(draft: Draft, { succeeded, ops }: Decided, budget: number): TimeSliced<KvResult> {
   const answers: KvAnswer[] = []
-  let left = room
+  let left = budget
   for (const op of ops) {
     const result = yield* performing(draft, op, left)
     if (!isAnswer(result)) return result

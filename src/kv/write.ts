@@ -45,9 +45,9 @@ export const append = (draft: Draft, op: Append): KvResult => {
   return put(draft, { ...op, value, ignoreLease: true })
 }
 
-/** `room` is the most bytes of former versions that the answer may have. */
-export function* deletingRange(draft: Draft, { range, prevKv }: Delete, room: number): TimeSliced<KvResult> {
-  const prevKvs = yield* victims(draft, range, prevKv ? room : (draft.history.base?.sweepsFromBytes ?? Infinity))
+/** `budget` is the most bytes of former versions that the answer may have. */
+export function* deletingRange(draft: Draft, { range, prevKv }: Delete, budget: number): TimeSliced<KvResult> {
+  const prevKvs = yield* victims(draft, range, prevKv ? budget : (draft.history.base?.sweepsFromBytes ?? Infinity))
   if (prevKvs === null) {
     if (prevKv) return answerTooLarge
     const keys = draft.keys.copy()

@@ -2,8 +2,8 @@ import type { Effect, Send } from './effect.js'
 import type { Progress } from './state/progress.js'
 
 /**
- * Stands in `after` for the write that this step makes, or for the last write before it. persistence.ts puts the number
- * in its place.
+ * Stands in `after` for the write that this step makes, or for the last write before it. persistence.ts replaces it
+ * by the number.
  */
 export type ThisWrite = 'thisWrite'
 

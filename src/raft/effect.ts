@@ -11,9 +11,6 @@ import type { Message } from './messages.js'
 /**
  * The changes of a step to the state that must survive a crash (Figure 2, "Persistent state on all servers"). Storage
  * writes in this order: snapshot, hard state, truncation, entries. Every prefix of that order is a legal state.
- *
- * @example
- * const lastIndexAfter = ({ firstIndex, entries }: Write): number => firstIndex + entries.length - 1
  */
 export interface Write {
   /** From here on the log begins after this snapshot, which storage holds. Null: the log begins where it did. */
@@ -32,21 +29,13 @@ export interface Write {
 /**
  * A log begins after this snapshot. `keepsSuffix`: the log holds the snapshot's last included entry, and the
  * entries after it stay (Figure 13, 6). Otherwise all entries are forgotten (7).
- *
- * @example
- * const reloaded = (log: Log, pointer: SnapshotPointer): Log => logAfter(log, pointer)
  */
 export interface SnapshotPointer extends StoredSnapshot {
   readonly base: LogBase
   readonly keepsSuffix: boolean
 }
 
-/**
- * "Persistent state on all servers" (Figure 2), without the log.
- *
- * @example
- * const beforeTheFirstElection: HardState = { currentTerm: term(0), votedFor: null }
- */
+/** "Persistent state on all servers" (Figure 2), without the log. */
 export interface HardState {
   readonly currentTerm: Term
   readonly votedFor: NodeId | null
@@ -104,7 +93,7 @@ export type Effect =
   | { readonly _tag: 'ScheduleFlush' }
   /** To the operator: a message of `from` was ignored. */
   | { readonly _tag: 'Ignored'; readonly from: NodeId; readonly why: Disbelief }
-  /** To the proposer: the first `count` commands of the batch got these indexes. Later steps tell their results. */
+  /** To the proposer: the first `count` commands of the batch got these indexes. Later steps report their results. */
   | { readonly _tag: 'Appended'; readonly request: RequestId; readonly term: Term; readonly firstIndex: LogIndex; readonly count: number }
   /** To the proposer: the commands after the first `appended` ones were not appended. */
   | { readonly _tag: 'Refused'; readonly request: RequestId; readonly appended: number; readonly refusal: Refusal }
@@ -191,10 +180,5 @@ export type StoreSnapshot = EffectOf<'StoreSnapshot'>
  *   ({ _tag: 'ChunkRead', peer, ref, offset, data: snapshot.subarray(offset, offset + maxBytes) })
  */
 export type ReadChunk = EffectOf<'ReadChunk'>
-/**
- * Snapshots that are no longer needed.
- *
- * @example
- * const discard = (stored: Map<number, Uint8Array>, { refs }: DiscardSnapshots): void => refs.forEach((ref) => stored.delete(ref))
- */
+/** Snapshots that are no longer needed. */
 export type DiscardSnapshots = EffectOf<'DiscardSnapshots'>

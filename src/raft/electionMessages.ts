@@ -25,7 +25,7 @@ export const RequestVote = t.readonly(
     candidateId: NodeId,
     lastLogIndex: LogIndex,
     lastLogTerm: Term,
-    /** True if the leader has told the candidate to stand (thesis §3.10). Then that leader is no reason to refuse. */
+    /** True if the leader has asked the candidate to stand (thesis §3.10). Then that leader is no reason to refuse. */
     transfer: t.boolean,
   }),
   'RequestVote',

@@ -5,11 +5,8 @@ import type { LogIndex, NodeId } from './ids.js'
  * elsewhere.
  *
  *  - `NotLeader`: this server does not lead. `leader` names the leader, as far as this server knows;
- *  - `Overloaded`: a bound is reached, and `limit` names it. Ask again when some of the work under way is done;
+ *  - `Overloaded`: a bound is reached, and `limit` names it. Ask again when some of the work in progress is done;
  *  - `Transferring`: this leader hands over to `to` (thesis §3.10). Ask again soon.
- *
- * @example
- * const leaderIn = (refusal: Refusal): NodeId | null => (refusal._tag === 'NotLeader' ? refusal.leader : null)
  */
 export type Refusal =
   { readonly _tag: 'NotLeader'; readonly leader: NodeId | null } | { readonly _tag: 'Overloaded'; readonly limit: LimitName } | Transferring
@@ -17,18 +14,10 @@ export type Refusal =
 /**
  * Why a read was not confirmed. The reasons are those of proposals, except `Transferring`: a leader that hands over
  * still confirms reads.
- *
- * @example
- * const leaderIn = (refusal: ReadRefusal): NodeId | null => (refusal._tag === 'NotLeader' ? refusal.leader : null)
  */
 export type ReadRefusal = Exclude<Refusal, Transferring>
 
-/**
- * Refused: this leader hands over to `to`, and takes nothing new meanwhile (thesis §3.10).
- *
- * @example
- * const mayAskAgain = (refusal: Refusal | Transferring): boolean => refusal._tag === 'Transferring'
- */
+/** Refused: this leader hands over to `to`, and takes nothing new meanwhile (thesis §3.10). */
 export interface Transferring {
   readonly _tag: 'Transferring'
   readonly to: NodeId
@@ -38,13 +27,10 @@ export interface Transferring {
  * Why a transfer was refused. Nothing was done.
  *
  *  - `NotLeader`: this server does not lead. `leader` names the leader, as far as this server knows;
- *  - `Transferring`: another transfer is under way;
+ *  - `Transferring`: another transfer is in progress;
  *  - `LeadsAlready`: the server that was named leads;
  *  - `NotVoter`: the server that was named is no voter, so it cannot lead;
  *  - `NoAnswer`: the voter `to` does not answer the leader; null: no other voter does, or there is none.
- *
- * @example
- * const mayAskAgain = ({ _tag }: TransferRefusal): boolean => _tag !== 'NotVoter' && _tag !== 'LeadsAlready'
  */
 export type TransferRefusal =
   | { readonly _tag: 'NotLeader'; readonly leader: NodeId | null }
@@ -67,19 +53,11 @@ export type TransferRefusal =
  *  - `UnreadableSnapshot`: the state machine cannot begin with the snapshot that it brought (§7);
  *  - `ReplacesCommitted`: it would replace entries that are known to be committed (§5.4). Its sender belongs to another
  *    history.
- *
- * @example
- * const isOfAnotherHistory = (why: Disbelief): boolean => why === 'ReplacesCommitted'
  */
 export type Disbelief =
   'AbsurdTerm' | 'OtherIncarnation' | 'CopiedDirectory' | 'LostAcknowledged' | 'UnreadableSnapshot' | 'ReplacesCommitted'
 
-/**
- * The bounds that a proposal or a read can meet, by their names in the options.
- *
- * @example
- * const waitsForTheDisk = (limit: LimitName): boolean => limit === 'maxPendingWrites'
- */
+/** The bounds that a proposal or a read can meet, by their names in the options. */
 export type LimitName =
   | 'maxUncommittedEntries'
   | 'maxUncommittedBytes'

@@ -6,9 +6,6 @@ import type { LastRun, Run } from './state/runs.js'
 /**
  * The caller's own number for a batch of commands, a batch of readers, a change of members, or a transfer; the answers
  * repeat it.
- *
- * @example
- * const requestAfter = (last: RequestId): RequestId => last + 1
  */
 export type RequestId = number
 
@@ -40,8 +37,8 @@ export type RaftEvent =
   /** The process was paused for about `forMs`: it was suspended, stopped, or had no processor. */
   | { readonly _tag: 'Paused'; readonly forMs: number }
   /**
-   * A request to change the members (§6). Answered by `ConfigurationAppended` or `MembershipRefused`. Later steps tell
-   * the fate of the entry.
+   * A request to change the members (§6). Answered by `ConfigurationAppended` or `MembershipRefused`. Later steps
+   * report the outcome of the entry.
    */
   | { readonly _tag: 'MembershipRequested'; readonly request: RequestId; readonly change: MembershipChange }
   /**
@@ -83,14 +80,14 @@ export type RaftEvent =
       readonly size?: number
     }
   /**
-   * The network has learned the present run of a server, from its greeting or a sign of life. Followers send each other
+   * The network has learned the present run of a server, from its greeting or a keep-alive. Followers send each other
    * no messages, and this is how they know each other's runs.
    */
   | { readonly _tag: 'RunHeard'; readonly heard: LastRun }
   /**
    * The process of `peer` has ended: it closed every connection, and a new call to its address was refused or answered
-   * by a later run. A connection that breaks says less (`Unreachable`). `waits`: another server asks first for its
-   * place.
+   * by a later run. A connection that breaks says less (`Unreachable`). `waits`: another server campaigns first to
+   * replace it.
    */
   | { readonly _tag: 'Ended'; readonly peer: NodeId; readonly waits?: true }
   /** Messages to `peer` may be lost: a queue was full, or a connection was reset. */

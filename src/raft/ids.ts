@@ -157,7 +157,7 @@ export const MessageSeq = t.brand(t.number, (n): n is t.Branded<number, MessageS
 export type MessageSeq = t.TypeOf<typeof MessageSeq>
 
 /**
- * The first number of a run's messages is below this. That leaves room for as many messages as a run can send.
+ * The first number of a run's messages is below this. That leaves numbers for as many messages as a run can send.
  *
  * @example
  * const firstMessage = Math.floor(random() * maxFirstMessage)
@@ -229,7 +229,7 @@ export const messageSeq = (n: number): MessageSeq => n as MessageSeq
 export const snapshotRef = (n: number): SnapshotRef => n as SnapshotRef
 
 export const nextTerm = (t: Term): Term => term(t + 1)
-/** The index after `i`, or `n` places after it. */
+/** The index after `i`, or `n` positions after it. */
 export const after = (i: LogIndex, n = 1): LogIndex => logIndex(i + n)
 export const before = (i: LogIndex): LogIndex => logIndex(i - 1)
 export const minIndex = (a: LogIndex, b: LogIndex): LogIndex => (a < b ? a : b)

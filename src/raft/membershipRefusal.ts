@@ -17,9 +17,6 @@ import type { InvalidChange } from './state/membershipChange.js'
  *    still. `missing` names the others. With `force` the change is made all the same;
  *  - `Overloaded`: the log is full, and a configuration needs an entry;
  *  - `InvalidChange`: the change cannot be made, at any time.
- *
- * @example
- * const mayAskAgain = ({ _tag }: MembershipRefusal): boolean => _tag !== 'InvalidChange'
  */
 export type MembershipRefusal =
   | { readonly _tag: 'NotLeader'; readonly leader: NodeId | null }

@@ -47,16 +47,16 @@ export const AppendEntries = t.readonly(
 export interface AppendEntries extends t.TypeOf<typeof AppendEntries> {}
 
 /**
- * The place where the logs begin to differ, so that the leader can skip a term in one round trip (§5.3: "the follower
- * can include the term of the conflicting entry and the first index it stores for that term"). `term` is null if the
- * follower's log is too short. `index` is then its first free index.
+ * The position where the logs begin to differ, so that the leader can skip a term in one round trip (§5.3: "the
+ * follower can include the term of the conflicting entry and the first index it stores for that term"). `term` is null
+ * if the follower's log is too short. `index` is then its first free index.
  *
  * @example
  * // The follower's log ends at 3:
  * const conflict: Conflict = { term: null, index: logIndex(4) }
  */
 export const Conflict = t.readonly(t.type({ term: t.union([Term, t.null]), index: LogIndex }), 'Conflict')
-/** The place where a follower’s log departs from its leader’s (§5.3). */
+/** The position where a follower’s log departs from its leader’s (§5.3). */
 export interface Conflict extends t.TypeOf<typeof Conflict> {}
 
 /**

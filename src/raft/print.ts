@@ -243,7 +243,7 @@ export const printEvent = (event: RaftEvent): string => {
  * A whole step: the event, its effects in order, and the new state.
  *
  * @example
- * const told = (server: Server, event: RaftEvent, at: number): string => printStep(event, step(server, event, at))
+ * const printed = (server: Server, event: RaftEvent, at: number): string => printStep(event, step(server, event, at))
  */
 export const printStep = (event: RaftEvent, { server, effects }: Step): string =>
   [printEvent(event), ...effects.map((effect) => `  ${printEffect(effect)}`), `  ${printServer(server)}`].join('\n')

@@ -7,7 +7,7 @@ import { Commands, Count } from './messageFields.js'
 
 /**
  * A follower forwards the commands of its clients to its leader. `heard` is the last message that the follower got from
- * that leader. `heard` and `seq` together tell which of two such messages is newer, even if the follower restarted.
+ * that leader. `heard` and `seq` together show which of two such messages is newer, even if the follower restarted.
  *
  * @example
  * const proposals: Propose = {
@@ -30,24 +30,14 @@ const LeaderLimit = t.keyof({
   maxLogBytes: null,
   maxPendingWrites: null,
 })
-/**
- * A limit of a leader, by its name in the options.
- *
- * @example
- * const waitsForTheDisk = (limit: LeaderLimit): boolean => limit === 'maxPendingWrites'
- */
+/** A limit of a leader, by its name in the options. */
 export type LeaderLimit = t.TypeOf<typeof LeaderLimit>
 
 const LeaderRefusal = t.union([
   t.readonly(t.type({ _tag: t.literal('Overloaded'), limit: LeaderLimit })),
   t.readonly(t.type({ _tag: t.literal('Transferring'), to: NodeId })),
 ])
-/**
- * Why a leader does not append a command.
- *
- * @example
- * const isFull = ({ _tag }: LeaderRefusal): boolean => _tag === 'Overloaded'
- */
+/** Why a leader does not append a command. */
 export type LeaderRefusal = t.TypeOf<typeof LeaderRefusal>
 
 /**

@@ -14,7 +14,7 @@
  *  - `forwardProposals`: a follower sends the proposals of its clients to the leader. Without it, it refuses them as
  *    `NotLeader`;
  *  - `stateMachineVersion`: the newest version of commands that the state machine can apply. Once all members know a
- *    version, `stateMachineVersion$` tells it, and a server whose own is lower stops with a sentence;
+ *    version, `stateMachineVersion$` emits it, and a server whose own is lower stops with a sentence;
  *  - `leaderNoop`: a new leader opens its term with a no-op (§8). Without it entries of older terms wait for the
  *    leader's first command. The lab needs it off, because its first command must get index 1.
  *
@@ -29,7 +29,7 @@
  *    still answers heartbeats;
  *  - `maxApplying`: entries that the state machine has received but not answered. The rest waits in the log;
  *  - `maxLogBytes`: commands in memory since the last snapshot. Beyond it proposals are `Overloaded`;
- *  - `maxSnapshotChunkBytes`: one InstallSnapshot (Figure 13). One is under way to a follower at a time;
+ *  - `maxSnapshotChunkBytes`: one InstallSnapshot (Figure 13). One is in flight to a follower at a time;
  *  - `maxPendingWrites`: writes that the disk has not acknowledged. The policy is that of `maxUnapplied`.
  *
  * @example

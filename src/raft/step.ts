@@ -45,8 +45,8 @@ export interface Step {
 
 /**
  * The whole protocol: one event in, the next state and its effects out. `at` is the time of the event, in whole
- * milliseconds of the server's monotonic clock. It is deterministic, and reads no clock, no dice and no network. A part
- * that an event leaves unchanged stays identical (`===`).
+ * milliseconds of the server's monotonic clock. It is deterministic, and reads no clock, no randomness and no network.
+ * A part that an event leaves unchanged stays identical (`===`).
  *
  * @example
  * const log = logFrom({ index: logIndex(0), term: term(0), configuration: votersOnly([nodeId('n1')]) })

@@ -34,7 +34,7 @@ export const begin = (
     preferredLeader: '',
     leader: null,
     replicas: Object.fromEntries(all.map((machine) => [machine, 'Member'] as const)),
-    toldAt: neverTold,
+    toldAt: neverReported,
   }
   const joined = Object.fromEntries(all.map((machine) => [machine, { isDrained: false }]))
   return either.right(spreadAnew({ ...map, copies, machines: joined, groups: [root] }))
@@ -94,7 +94,7 @@ export const leave = (map: ShardMap, machine: string): Acted => {
 
 /**
  * `next`, the map without a machine. A group that begins on this machine alone may never do so. It has no keys yet, and
- * another one takes its place.
+ * another one replaces it.
  */
 const begunElsewhere = (map: ShardMap, next: ShardMap, machine: string): Acted => {
   const isUnborn = ({ replicas }: ShardGroup): boolean => replicas[machine] === 'Founder'
@@ -146,14 +146,14 @@ export const divide = (map: ShardMap, prefix: Key): Acted => {
     preferredLeader: '',
     leader: null,
     replicas: {},
-    toldAt: neverTold,
+    toldAt: neverReported,
   }
   const next = spreadAnew({ ...map, nextGroup: group + 1, groups: [...map.groups, added] })
-  const placed = groupIn(next, group)!
-  return either.right(withGroup(next, { ...placed, replicas: { [placed.preferredLeader]: 'Founder' } }))
+  const assigned = groupIn(next, group)!
+  return either.right(withGroup(next, { ...assigned, replicas: { [assigned.preferredLeader]: 'Founder' } }))
 }
 
-const neverTold = { term: 0, index: 0 }
+const neverReported = { term: 0, index: 0 }
 
 export const available = ({ machines }: ShardMap): ReadonlyArray<string> =>
   Object.keys(machines).filter((machine) => !machines[machine]!.isDrained && machines[machine]!.isLost !== true)
@@ -161,7 +161,7 @@ export const available = ({ machines }: ShardMap): ReadonlyArray<string> =>
 const noMachine = (map: ShardMap, machine: string): Acted =>
   either.left(`There is no machine ${machine}: it is one of ${Object.keys(map.machines).join(', ')}.`)
 
-/** The map after an action. Its groups tell since when their machines are wanted. */
+/** The map after an action. Its groups record since when their machines are wanted. */
 const raised = (map: ShardMap, next: ShardMap): ShardMap => {
   const epoch = map.epoch + 1
   const groups = next.groups.map((group) => {

@@ -5,9 +5,9 @@ import { type Acted, leave } from './actions.js'
 import type { NewMachine, ShardMap } from './map.js'
 
 /*
- * What the map does not take. A machine checks an action before it proposes it, and the reducers check it again. Each
- * check gives a sentence that says what to do, or null. Maps before `checkedSince` took anything, and the last
- * functions here clean them.
+ * Validates actions on the map of shards. A machine checks an action before it proposes it, and the reducers check it
+ * again. Each check gives a sentence that says what to do, or null. Maps before `checkedSince` took anything, and the
+ * last functions here clean them.
  */
 
 /**

@@ -6,8 +6,8 @@ import { isBinary } from './checks.js'
 import { groupIn, type ShardGroup, type ShardMap } from './map.js'
 
 /*
- * What follows from the map. Each machine computes its own duties, so it needs no orders. Every duty may be done
- * twice, and one that was done is no duty any more.
+ * Derives a machine's duties from the map. Each machine computes its own duties, so it needs no orders. Every duty may
+ * be done twice, and one that was done is no duty any more.
  */
 
 /** The most replicas that a machine receives at the same time. */

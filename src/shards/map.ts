@@ -7,9 +7,6 @@ import type { Address } from '../raft/state/address.js'
  * follows from it (`duties.ts`).
  *
  * The map decides where replicas are. It does not decide which keys a group has: the logs do (src/kv/part.ts).
- *
- * @example
- * const drained = ({ machines }: ShardMap) => Object.keys(machines).filter((id) => machines[id]!.isDrained)
  */
 export interface ShardMap {
   /** Each action of an operator that changes something adds 1. */
@@ -22,28 +19,20 @@ export interface ShardMap {
   readonly nextGroup: number
   /** In the order of their numbers. */
   readonly groups: ReadonlyArray<ShardGroup>
-  /** The users and roles for all groups. Left out: group 0 has not told them yet, and no shard may begin. */
+  /** The users and roles for all groups. Left out: group 0 has not published them yet, and no shard may begin. */
   readonly users?: MapUsers
 }
 
 /**
  * The users and roles of group 0, on their way to all other groups. `edition` rises with each change. `request` gives
  * them to a shard: the bytes of `encodeRequest`, as a binary string.
- *
- * @example
- * const isNewer = (a: MapUsers, b: MapUsers) => a.edition > b.edition
  */
 export interface MapUsers {
   readonly edition: number
   readonly request: string
 }
 
-/**
- * A machine, which keeps replicas of many groups.
- *
- * @example
- * const machine: Machine = { isDrained: false }
- */
+/** A machine, which keeps replicas of many groups. */
 export interface Machine extends Addresses {
   /** It gets no replicas, and those that it has move away. */
   readonly isDrained: boolean
@@ -53,33 +42,18 @@ export interface Machine extends Addresses {
   readonly isNew?: true
 }
 
-/**
- * Where a machine is reached, if it has joined later. Those of the first machines are in the log of group 1.
- *
- * @example
- * const addresses: Addresses = { peerAddress: { host: '10.0.0.4', port: 7501 }, clientAddress: { host: '10.0.0.4', port: 7401 } }
- */
+/** Where a machine is reached, if it has joined later. Those of the first machines are in the log of group 1. */
 export interface Addresses {
   readonly peerAddress?: Address
   readonly clientAddress?: Address
 }
 
-/**
- * A machine that joins.
- *
- * @example
- * const newcomer: NewMachine = { id: 'n4', peerAddress: { host: '10.0.0.4', port: 7501 } }
- */
+/** A machine that joins. */
 export interface NewMachine extends Addresses {
   readonly id: string
 }
 
-/**
- * A Raft group that holds a shard of the keys.
- *
- * @example
- * const isMoving = ({ wanted, replicas }: ShardGroup) => wanted.some((machine) => replicas[machine] !== 'Member')
- */
+/** A Raft group that holds a shard of the keys. */
 export interface ShardGroup {
   readonly group: number
   /** All its keys begin with it. */
@@ -93,30 +67,20 @@ export interface ShardGroup {
   readonly wantedAt: number
   /** The one of them that should lead, so that the work is spread. */
   readonly preferredLeader: string
-  /** The one that leads, as the newest leader has told. */
+  /** The leader, as the newest leader has reported. */
   readonly leader: string | null
   /** The replicas that there are, by machine. */
   readonly replicas: Readonly<Record<string, ReplicaStage>>
-  /** The leader's term, and the place of the members in its log, as last told. Older reports are no news. */
+  /** The leader's term, and the log index of its configuration, as last reported. Older reports are ignored. */
   readonly toldAt: { readonly term: number; readonly index: number }
-  /** The edition of the users and roles that count in this group, as last told. */
+  /** The edition of the users and roles that count in this group, as last reported. */
   readonly users?: number
 }
 
-/**
- * `Wanted`: the parent still has them. `Given`: the parent refuses them. `Held`: the group serves them.
- *
- * @example
- * const serves = ({ keys }: ShardGroup) => keys === ('Held' satisfies KeysStage)
- */
+/** `Wanted`: the parent still has them. `Given`: the parent refuses them. `Held`: the group serves them. */
 export type KeysStage = 'Wanted' | 'Given' | 'Held'
 
-/**
- * `Founder`: the group begins here. `Ready`: it is empty and waits for the log. `Member`: the group's log names it.
- *
- * @example
- * const receives = (stage: ReplicaStage | undefined) => stage === 'Ready'
- */
+/** `Founder`: the group begins here. `Ready`: it is empty and waits for the log. `Member`: the group's log names it. */
 export type ReplicaStage = 'Founder' | 'Ready' | 'Member'
 
 /** The addresses of a machine or a member, without its other fields. */

@@ -2,8 +2,8 @@ import type { rootGroup } from '../kv/part.js'
 import { groupIn, type MapUsers, type ReplicaStage, type ShardGroup, type ShardMap, withGroup } from './map.js'
 
 /**
- * What machines tell of the groups, as their logs and disks say it. A report changes no `epoch`. It may come late, or
- * twice.
+ * Machines report the state of the groups, as their logs and disks have it. A report changes no `epoch`. It may come
+ * late, or twice.
  */
 export type Report =
   /** This machine, which knows the map of `epoch`, has a replica and will keep it. */

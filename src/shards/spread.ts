@@ -59,7 +59,7 @@ export const spreadLeaders = (placement: Placement, former: ReadonlyArray<string
   })
 }
 
-/** What each machine has. Of equal ones, the first name is the least, and the last name the most. */
+/** The load of each machine. Among equal loads, the first name counts as the lowest and the last as the highest. */
 class Load {
   private readonly loads: Map<string, number>
 

@@ -1,15 +1,15 @@
-/** What `standingOf` reads of a group. */
-interface Placed {
+/** The fields of a group that `standingOf` reads. */
+interface Placement {
   readonly wanted: ReadonlyArray<string>
   readonly leader: string | null
   readonly replicas: Readonly<Record<string, string>>
 }
 
-/** `wanted`: its replica is not made yet. `receives`: it gets the log. `leaves`: another machine takes its place. */
+/** `wanted`: its replica is not made yet. `receives`: it gets the log. `leaves`: another machine replaces it. */
 export type Standing = 'leads' | 'follows' | 'receives' | 'wanted' | 'leaves'
 
-/** What a machine is for a group; null if it has nothing to do with it. */
-export const standingOf = ({ wanted, leader, replicas }: Placed, machine: string): Standing | null => {
+/** The role of a machine in a group; null if it has none. */
+export const standingOf = ({ wanted, leader, replicas }: Placement, machine: string): Standing | null => {
   const stage = replicas[machine]
   if (stage === undefined) return wanted.includes(machine) ? 'wanted' : null
   if (stage !== 'Member') return 'receives'

@@ -3,9 +3,6 @@ import { groupIn, type ShardGroup, type ShardMap } from './map.js'
 /**
  * A step on the way from what is wanted to what is. Of a replica: `Wanted` on a machine, `Ready` and empty, a `Member`
  * of its group, and `Left`. Of the keys of a new group: `Given` up by the former one, and `Held`.
- *
- * @example
- * const show = (step: ShardStep) => `group ${step.group}: ${step._tag}${'machine' in step ? ` ${step.machine}` : ''}`
  */
 export type ShardStep =
   | { readonly _tag: 'Wanted' | 'Ready' | 'Member' | 'Left'; readonly group: number; readonly machine: string }

@@ -1,12 +1,7 @@
 import * as t from 'io-ts'
 import type { HashCommand } from '../kv/hashCheck/hashCheck.js'
 
-/**
- * A command of a store, as a value: `slice` makes functions that make them.
- *
- * @example
- * const command: StoreCommand = { type: 'todos/added', payload: { id: 'a', text: 'write' } }
- */
+/** A command of a store, as a value: `slice` makes functions that make them. */
 export interface StoreCommand<P = unknown> {
   /** The name of the slice, a slash, and the name of the reducer. */
   readonly type: string
@@ -37,7 +32,7 @@ const Hashing = t.union([
  */
 export const hashEntry = (hashCheck: HashCommand): StoreEntry => ({ _tag: 'Expire', unusedSince: 0, limit: 0, hashCheck })
 
-/** What the log of a store holds. */
+/** An entry in the log of a store. */
 export const StoreEntry = t.union([
   Register,
   Reduce,

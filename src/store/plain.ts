@@ -1,9 +1,4 @@
-/**
- * What a store cannot replicate in a value, and where.
- *
- * @example
- * const sentence = ({ path, what }: Flaw) => `${path} is ${what}`
- */
+/** A part of a value that a store cannot replicate, and its path. */
 export interface Flaw {
   readonly path: string
   readonly what: string

@@ -24,7 +24,7 @@ import { WatchError } from './watchError.js'
 export interface MemoryTransportOptions {
   /** Default `realClock`. */
   readonly scheduler?: SchedulerLike
-  /** The time between two signs of life of a watch. Default 10,000. */
+  /** The time between two keep-alives of a watch. Default 10,000. */
   readonly progressMs?: number
 }
 
@@ -48,7 +48,7 @@ export const memoryTransport = (
   const send = (id: string, requests: ReadonlyArray<Uint8Array>, how?: ReadOptions): Observable<Delivery> => {
     const server = find(id)
     if (server === undefined) return of({ _tag: 'NeverSent', message: absent(id) })
-    // No reply to an empty batch could tell who leads.
+    // No reply to an empty batch could say who leads.
     const leader = requests.length === 0 ? present(server.raft.leader$) : server.id
     return leader === server.id ? server.submitAll(requests, how).pipe(map(copied), map(deliveryOf)) : of({ _tag: 'Misdirected', leader })
   }
@@ -67,7 +67,7 @@ export const memoryTransport = (
   }
 }
 
-/** What a client of a watch is told of a server's changes. */
+/** The message that a watching client gets for a server's changes. */
 export const messageOf = (server: KvServer, range: KeyRange, { revision, changes }: Changes): WatchMessage => {
   const { historyId, shard } = server.store()
   const parts = partsIn(shard, range)

@@ -20,7 +20,7 @@ export type Question =
   | { readonly _tag: 'NextStages'; readonly name: string }
   /** How the transfer ended. With `to` null the leader chooses. */
   | { readonly _tag: 'Transfer'; readonly user: RequestUser | null; readonly to: string | null }
-  /** The figures of that server. */
+  /** The metrics of that server. */
   | { readonly _tag: 'ShowFigures' }
 
 const encoder = new TextEncoder()

@@ -31,7 +31,7 @@ export interface RangeOptions {
   readonly maxCreateRevision?: number
   /** Leave out the values: they are empty. */
   readonly keysOnly?: boolean
-  /** Only tell how many keys there are, in `count`. Bounds and `limit` do not matter for it. */
+  /** Only return how many keys there are, in `count`. Bounds and `limit` do not matter for it. */
   readonly countOnly?: boolean
 }
 

@@ -13,7 +13,7 @@ export type KvFailure =
   | { readonly _tag: 'Overloaded'; readonly limit: LimitName | ReplyLimit }
   /**
    * It may have been done, or may still be done. This server stopped, or stopped leading, before it knew. Or there was
-   * no room for the values in the answer to a write. A read is never indeterminate.
+   * no budget for the values in the answer to a write. A read is never indeterminate.
    */
   | { readonly _tag: 'Indeterminate' }
 
@@ -31,7 +31,7 @@ const failures: Readonly<Record<KvFailure['_tag'], true>> = { NotLeader: true, O
 export const isFailure = (reply: KvReply): reply is KvFailure => reply._tag in failures
 
 /**
- * True if the store carried the command out.
+ * True if the store executed the command.
  *
  * @example
  * const show = (reply: KvReply) => console.log(isDone(reply) ? 'done' : replyMessage(reply))
@@ -39,10 +39,10 @@ export const isFailure = (reply: KvReply): reply is KvFailure => reply._tag in f
 export const isDone = (reply: KvReply): reply is KvAnswer => !isFailure(reply) && isAnswer(reply)
 
 /**
- * The reply if there is no room for its values. A read can be asked again. A write was done, so its outcome is unknown
- * to the client.
+ * The reply if there is no budget for its values. A read can be asked again. A write was done, so its outcome is
+ * unknown to the client.
  */
-export const withoutRoom = (reply: KvReply, limit: ReplyLimit): KvReply => {
+export const overBudget = (reply: KvReply, limit: ReplyLimit): KvReply => {
   if (!carriesValues(reply)) return reply
   return reply._tag === 'Got' || reply._tag === 'Ranged' ? { _tag: 'Overloaded', limit } : { _tag: 'Indeterminate' }
 }

@@ -10,7 +10,7 @@ export const jsonOfMembers = (configuration: Configuration) => ({
 })
 
 /**
- * A stage of a change of members as servers tell it to each other and to clients: as JSON, with the members in place of
+ * A stage of a change of members as servers send it to each other and to clients: as JSON, with the members in place of
  * a configuration. In a sharded store, the steps of its groups are stages too.
  */
 export type ReportedStage = ReportedFailure | { readonly _tag: Exclude<MembershipStage, MembershipFailure>['_tag'] } | ShardStep
@@ -19,6 +19,6 @@ export type ReportedFailure = MembershipFailure | NotRearranged
 
 export const reportedStage = (stage: MembershipStage): ReportedStage => {
   if (stage._tag !== 'Joint' && stage._tag !== 'Committed') return stage
-  const { configuration, ...told } = stage
-  return { ...told, ...jsonOfMembers(configuration) }
+  const { configuration, ...rest } = stage
+  return { ...rest, ...jsonOfMembers(configuration) }
 }

@@ -6,12 +6,7 @@ import type { Part } from '../../src/kv/part.js'
 import type { ReadOptions } from '../raft/sinks/reads.js'
 import type { KvReply } from './reply.js'
 
-/**
- * The fate of a batch of requests that was given to a transport.
- *
- * @example
- * const mayBeDone = ({ _tag }: Delivery) => _tag === 'Answered' || _tag === 'Lost'
- */
+/** The fate of a batch of requests that was given to a transport. */
 export type Delivery =
   /** A reply for each request, in their order. */
   | { readonly _tag: 'Answered'; readonly replies: ReadonlyArray<KvReply> }
@@ -28,20 +23,12 @@ export type Delivery =
   /** It may have arrived, but there was no answer. */
   | { readonly _tag: 'Lost'; readonly message: string }
 
-/**
- * A change of one key, as a client sees it.
- *
- * @example
- * const keyOf = (event: WatchEvent) => (event._tag === 'Put' ? event.kv.key : event.key)
- */
+/** A change of one key, as a client sees it. */
 export type WatchEvent = { readonly _tag: 'Put'; readonly kv: KeyValue } | { readonly _tag: 'Delete'; readonly key: Key }
 
 /**
- * A message to the client of a watch: all events of one revision, in order of revision. Without events it is a sign of
- * life.
- *
- * @example
- * const isSignOfLife = ({ events }: WatchMessage) => events.length === 0
+ * A message to the client of a watch: all events of one revision, in order of revision. Without events it is a
+ * keep-alive.
  */
 export interface WatchMessage {
   /** All changes up to and including this revision have been sent. */
@@ -49,7 +36,7 @@ export interface WatchMessage {
   readonly events: ReadonlyArray<WatchEvent>
   /** The parts of the range that other groups hold. They have to be watched there. */
   readonly parts?: ReadonlyArray<Part>
-  /** The history that `revision` belongs to, where the transport tells it. A watch does not resume in another one. */
+  /** The history that `revision` belongs to, where the transport reports it. A watch does not resume in another one. */
   readonly history?: HistoryId
 }
 
@@ -77,8 +64,8 @@ export interface Transport {
    */
   send(endpoint: string, requests: ReadonlyArray<Uint8Array>, how?: ReadOptions): ObservableInput<Delivery>
   /**
-   * Changes of the keys with `prefix` from revision `from` on. Null: from now on; a first message without events tells
-   * the position.
+   * Changes of the keys with `prefix` from revision `from` on. Null: from now on; a first message without events
+   * reports the position.
    */
   watch(endpoint: string, prefix: Key, from: Revision | null): ObservableInput<WatchMessage>
 }

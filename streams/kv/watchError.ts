@@ -28,8 +28,8 @@ export type WatchEnd =
  * The error of a stream of changes; `reason` says what to do.
  *
  * @example
- * const tell = (error: unknown) => error instanceof WatchError && alarm(`${error.reason._tag}: ${error.message}`)
- * kvServer.watch({ range: kv.everything, fromRevision: kv.revision(2) }).subscribe({ error: tell })
+ * const onError = (error: unknown) => error instanceof WatchError && alarm(`${error.reason._tag}: ${error.message}`)
+ * kvServer.watch({ range: kv.everything, fromRevision: kv.revision(2) }).subscribe({ error: onError })
  */
 export class WatchError extends Error {
   override readonly name = 'WatchError'

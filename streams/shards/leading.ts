@@ -27,7 +27,7 @@ export interface LeadingOptions {
   readonly map$: Observable<ShardMap>
   /** A machine with its addresses. */
   readonly memberOf: (id: string) => NewMachine
-  /** Tells the map. Completes when it is known here. */
+  /** Reports to the map. Completes when it is known here. */
   readonly report: (report: Report) => Observable<unknown>
   readonly maxCommandBytes: number
   readonly scheduler: SchedulerLike
@@ -37,7 +37,7 @@ export interface LeadingOptions {
 const retryMs = 1_000
 
 /**
- * The leader of a group follows the map: it tells the members, takes the users, changes the members, hands over, and
+ * The leader of a group follows the map: it reports the members, takes the users, changes the members, hands over, and
  * gives keys to new groups. One step ends before the next begins. Emits nothing.
  */
 export const leading = ({ group, server, map$, memberOf, report, maxCommandBytes, scheduler }: LeadingOptions): Observable<never> => {
@@ -67,8 +67,8 @@ export const leading = ({ group, server, map$, memberOf, report, maxCommandBytes
     const configuration = state && settledIn(state)
     if (shards === null || configuration === null || groupIn(shards, group) === undefined) return null
     const members = membersIn(configuration)
-    const told = news(shards, state!, members)
-    if (told.length > 0) return merge(...told.map(report))
+    const reports = news(shards, state!, members)
+    if (reports.length > 0) return merge(...reports.map(report))
     const users = usersFor(shards, server.store().auth)
     if (users !== null) return raft.propose(users)
     const change = membersChange(shards, group, members)

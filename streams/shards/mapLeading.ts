@@ -43,7 +43,7 @@ export const mapLeading = ({ store, copies, lostAfterMs, scheduler }: MapLeading
     if (change === null) return null
     const changing = (): Observable<unknown> => raft.changeMembership({ ...change, add: change.add.map((id) => serverOn(id, shards)) })
     if (change.remove.length === 0) return changing()
-    // A machine that is removed hears nothing more. First some heartbeats tell it that its replicas have left.
+    // A machine that is removed hears nothing more. First some heartbeats inform it that its replicas have left.
     return changed$.pipe(take(1), timeout({ first: state!.settings.electionTimeoutMs.min, scheduler, with: changing }))
   }
   const changed$ = merge(later(store.state$), later(raft.state$.pipe(map(settledIn))))

@@ -79,7 +79,7 @@ export const moving = ({ server, memberOf, scheduler }: MovingOptions): Moving =
     if (add.length > 0) return raft.changeMembership({ add: add.map((id) => ({ ...memberOf(id), learner: true })) })
     // A leader that removes itself cannot answer its last writes. So it hands over first, if it can.
     const handOvers = remove.includes(raft.id) ? heirs.map(handOver) : []
-    // The replica that leaves can serve. If the leader dies, the one in its place may have to.
+    // The replica that leaves can serve. If the leader dies, its successor may have to.
     const ready$ = allApplied(promote).pipe(takeUntil(changed$.pipe(auditTime(answerMs, scheduler))))
     const change$ = defer(() => raft.changeMembership({ promote, remove }))
     return ready$.pipe(mergeMap(() => concat(...handOvers, change$)))

@@ -19,7 +19,7 @@ export interface ReplicasOptions {
 export class Replicas {
   readonly servers$ = new BehaviorSubject<ReadonlyMap<number, KvServer>>(new Map())
 
-  /** Each machine has a place for the root, so its server is there at once. */
+  /** Each machine has a storage for the root, so its server is there at once. */
   constructor(private readonly options: ReplicasOptions) {
     this.make(rootGroup)
   }
@@ -59,7 +59,7 @@ export class Replicas {
     return server
   }
 
-  /** The root's place is that of a server without groups, and stays. It does no harm without a server. */
+  /** The root's storage is that of a server without groups, and stays. It does no harm without a server. */
   private remove(group: number): Observable<never> {
     const stopped$ = defer(() => this.servers$.value.get(group)!.close()).pipe(ignoreElements())
     const forgotten$ = defer(() => {

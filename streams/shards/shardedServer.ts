@@ -24,7 +24,7 @@ import { stepwise } from './stepwise.js'
 
 /**
  * A machine of a sharded store. It keeps replicas of several groups, each of which is a whole key/value store with the
- * keys of its shard. The actions dispatch at once and only once, from any machine. Their streams tell each step, and
+ * keys of its shard. The actions dispatch at once and only once, from any machine. Their streams emit each step, and
  * complete when the replicas are where they should be. They fail with a `DispatchError` that says why.
  *
  * @example

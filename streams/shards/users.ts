@@ -17,8 +17,8 @@ import { Proposal } from '../raft/sinks/proposal.js'
 import { utf8 } from '../raft/wire/codec.js'
 
 /*
- * A sharded store has one set of users and roles: that of group 0. Its leader tells them to the map, and the leader of
- * each other group puts them into its log (docs/decisions/0051). So each group checks its requests by itself.
+ * A sharded store has one set of users and roles: that of group 0. Its leader publishes them in the map, and the leader
+ * of each other group puts them into its log (docs/decisions/0051). So each group checks its requests by itself.
  */
 
 /** What a command of the map needs beside the users. */

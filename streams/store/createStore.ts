@@ -9,7 +9,7 @@ import { createRaft } from '../raft/server/createRaft.js'
 import { defaultTuning } from '../raft/server/options.js'
 import type { Raft, StopReason } from '../raft/server/createRaft.js'
 import { warn } from '../base/warn.js'
-import { carrier } from './executor.js'
+import { executor } from './executor.js'
 import { Dispatched } from './dispatch.js'
 import { type StoreOptions, tunedStore } from './options.js'
 import { Outbox } from './outbox.js'
@@ -45,7 +45,7 @@ export interface Store<S> extends Views<S> {
   readonly hashAlarm$: IterableObservable<HashAlarm | null>
   /** Opens the storage and joins the cluster. */
   start(): void
-  /** Finishes the write under way, then closes the storage. */
+  /** Finishes the write in flight, then closes the storage. */
   close(): Observable<StopReason>
   /** Ends at once, like a killed process. */
   kill(): void
@@ -106,8 +106,16 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
   const takeSnapshot = (): Observable<unknown> => shrinking(raft, () => snapshotOf(store$.value, scheduler))
   const checks: StateChecks = stateChecks({ ...tuned, raft, store$, isRestoring, takeSnapshot })
   const { served$, isStopped$ } = checks
-  const carry = carrier((bytes) => raft.propose(bytes), scheduler)
-  const outbox = new Outbox({ carry, replica$: store$, isReduced, reducing, scheduler, maxPending, maxCommandBytes: () => maxCommandBytes })
+  const execute = executor((bytes) => raft.propose(bytes), scheduler)
+  const outbox = new Outbox({
+    execute,
+    replica$: store$,
+    isReduced,
+    reducing,
+    scheduler,
+    maxPending,
+    maxCommandBytes: () => maxCommandBytes,
+  })
   raft.stopped$.subscribe((reason) => outbox.stop('message' in reason ? reason.message : undefined))
   const views = viewsOf({ store$: served$, stopped$: raft.stopped$, outbox, reducing, maxHistory })
   let keeping: Subscription | undefined
@@ -132,5 +140,5 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
     },
     ...(views as Views<StateOf<Slices>>),
   }
-  return withParts(store, { replica$: served$, reducing, carry, maxCommandBytes, scheduler, stopped$: raft.stopped$, isStopped$ })
+  return withParts(store, { replica$: served$, reducing, execute, maxCommandBytes, scheduler, stopped$: raft.stopped$, isStopped$ })
 }

@@ -17,15 +17,12 @@ import { withDefaults } from '../base/options/given.js'
 import type { IterableObservable } from '../base/rx/iterable.js'
 import type { Store } from './createStore.js'
 import type { ConnectedStore } from './page/connectStore.js'
-import { living } from './reading.js'
+import { untilStopped } from './reading.js'
 import { textOf, valueOf } from './text.js'
 
 /**
- * What the Redux DevTools extension tells a program: a button was pressed. `state` is a state that it was sent, as
+ * A message from the Redux DevTools extension: a button was pressed. `state` is a state that it was sent, as
  * JSON.
- *
- * @example
- * const jump: DevToolsMessage = { type: 'DISPATCH', payload: { type: 'JUMP_TO_STATE' }, state: '{"counter":1}' }
  */
 export interface DevToolsMessage {
   readonly type: string
@@ -33,12 +30,7 @@ export interface DevToolsMessage {
   readonly state?: string
 }
 
-/**
- * A connection to the extension, as its `connect` makes it.
- *
- * @example
- * const refuse = ({ error }: DevToolsConnection) => error('Not here.')
- */
+/** A connection to the extension, as its `connect` makes it. */
 export interface DevToolsConnection {
   /** Begins the list with a state. */
   init(state: unknown): void
@@ -108,7 +100,7 @@ export interface DevTools<S> extends Unsubscribable {
  *
  * @example
  * const { view$ } = devTools(store, { name: 'shop' })
- * view$.subscribe(({ counter }) => console.log(counter)) // draw this in the place of `state$`
+ * view$.subscribe(({ counter }) => console.log(counter)) // draw this in place of `state$`
  */
 export const devTools = <S extends object>(store: Store<S> | ConnectedStore<S>, options: DevToolsOptions = {}): DevTools<S> => {
   having('getState', 'select')('store', store)
@@ -160,7 +152,7 @@ export const devTools = <S extends object>(store: Store<S> | ConnectedStore<S>, 
     map(([present, past]) => past ?? present),
     distinctUntilChanged(),
   )
-  return { view$: living(view$, stopped$), unsubscribe: () => showing.unsubscribe() }
+  return { view$: untilStopped(view$, stopped$), unsubscribe: () => showing.unsubscribe() }
 }
 
 const why = 'all servers agreed on this state. To change it, dispatch a command in your program.'
@@ -180,7 +172,7 @@ interface Shown<S> {
   readonly state: S
 }
 
-/** What the store does from now on. A page gets changes, and not the commands that made them. */
+/** The store's changes from now on. A page gets changes, and not the commands that made them. */
 const shownBy = <S extends object>(store: Store<S> | ConnectedStore<S>): Observable<Shown<S>> => {
   if (!('patches$' in store))
     return store.state$.pipe(

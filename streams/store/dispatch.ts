@@ -4,7 +4,7 @@ import { type Stopped, stoppedSentence } from '../raft/sinks/stopped.js'
 /**
  * How a command ended:
  *
- *  - `Reduced`: it is committed, and the state of this server has it. `index` is its place in the log;
+ *  - `Reduced`: it is committed, and the state of this server has it. `index` is its index in the log;
  *  - `Threw`: it is committed, and its reducer threw the same on every server. The state is as it was;
  *  - `Overloaded`, `NotInForce`, `Refused`, `Stopped`: it was not proposed;
  *  - `Indeterminate`: its session was lost, or this server or page stopped, before the end was known. It may be
@@ -15,12 +15,7 @@ import { type Stopped, stoppedSentence } from '../raft/sinks/stopped.js'
  */
 export type DispatchEvent = { readonly _tag: 'Reduced'; readonly index: number } | DispatchFailure
 
-/**
- * Why a command changed nothing, or perhaps nothing.
- *
- * @example
- * const mayDispatchAgain = ({ _tag }: DispatchFailure) => _tag === 'Overloaded' || _tag === 'NotInForce'
- */
+/** Why a command changed nothing, or perhaps nothing. */
 export type DispatchFailure =
   | { readonly _tag: 'Threw'; readonly index: number; readonly message: string }
   | { readonly _tag: 'Overloaded'; readonly limit: 'maxPending' | 'maxCommandBytes' }
@@ -31,7 +26,7 @@ export type DispatchFailure =
   | { readonly _tag: 'Indeterminate' }
   /** No command ends so: it waits for `start()`. Programs may still name this case. */
   | { readonly _tag: 'NotStarted' }
-  /** `message` says why, unless the server was told to stop. */
+  /** `message` says why, unless the server was stopped on purpose. */
   | (Stopped & { readonly message?: string })
 
 /**
@@ -82,7 +77,7 @@ export class Dispatched extends Observable<DispatchEvent> {
     super((subscriber) => this.end$.subscribe(subscriber))
   }
 
-  /** Resolves with the command's place in the log. Rejects with a `DispatchError` if it was not reduced. */
+  /** Resolves with the command's index in the log. Rejects with a `DispatchError` if it was not reduced. */
   result(): Promise<number> {
     return new Promise((resolve, reject) => {
       this.subscribe((event) => (event._tag === 'Reduced' ? resolve(event.index) : reject(new DispatchError(event))))

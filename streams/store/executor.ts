@@ -3,21 +3,21 @@ import type { Proposal } from '../raft/sinks/proposal.js'
 import { utf8 } from '../raft/wire/codec.js'
 import type { StoreResult } from './replica.js'
 
-/** What the log said. `isUnsure`: an earlier try may have been carried out too. */
-export interface Carried<R = StoreResult> {
+/** The result of an entry. `isUnsure`: an earlier try may have been executed too. */
+export interface Executed<R = StoreResult> {
   readonly result: R
   readonly isUnsure: boolean
 }
 
-/** Carries an entry, as text, into the log, and emits the answer once. */
-export type Carry<R = StoreResult> = (entry: string) => Observable<Carried<R>>
+/** Proposes an entry, given as text, and emits the answer once. */
+export type Execute<R = StoreResult> = (entry: string) => Observable<Executed<R>>
 
 /** Between two tries, while there is no leader. */
 const retryMs = 50
 
 /** Proposes an entry until the log has answered. */
-export const carrier =
-  (propose: (command: Uint8Array) => Proposal<StoreResult>, scheduler: SchedulerLike): Carry =>
+export const executor =
+  (propose: (command: Uint8Array) => Proposal<StoreResult>, scheduler: SchedulerLike): Execute =>
   (entry) => {
     const bytes = utf8.encode(entry)
     return defer(() => {

@@ -34,7 +34,7 @@ export interface StoreOptions<Slices extends Readonly<Record<string, AnySlice>>>
    */
   readonly version?: number
   /**
-   * By version: makes a state of that version from one of the version before. Every server runs it at the same place of
+   * By version: makes a state of that version from one of the version before. Every server runs it at the same index of
    * the log.
    */
   readonly migrations?: Readonly<Record<number, Migration>>

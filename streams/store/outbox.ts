@@ -22,13 +22,13 @@ import type { StoreCommand } from '../../src/store/entry.js'
 import { Session } from '../kv/client/session.js'
 import { stopped } from '../raft/sinks/stopped.js'
 import { utf8 } from '../raft/wire/codec.js'
-import type { Carried, Carry } from './executor.js'
+import type { Executed, Execute } from './executor.js'
 import { Dispatched, type DispatchEvent, type DispatchFailure } from './dispatch.js'
 import type { Reducing } from './reducing.js'
 import type { StoreResult } from './replica.js'
 
 export interface OutboxOptions<R> {
-  readonly carry: Carry<StoreResult | Refused>
+  readonly execute: Execute<StoreResult | Refused>
   readonly replica$: BehaviorSubject<R>
   /** True if the replica has the batch that begins with this serial. */
   readonly isReduced: (replica: R, session: SessionId, first: number) => boolean
@@ -38,7 +38,7 @@ export interface OutboxOptions<R> {
   readonly maxCommandBytes: () => number
 }
 
-/** A server does not take the command at this place of the batch. Nothing was proposed. */
+/** A server does not take the command at this position in the batch. Nothing was proposed. */
 export interface Refused {
   readonly _tag: 'Refused'
   readonly at: number
@@ -54,14 +54,14 @@ interface Pending {
   readonly dispatched: Dispatched
 }
 
-/** The oldest pending commands, under way together. Their serials begin with `first`. */
+/** The oldest pending commands, in flight together. Their serials begin with `first`. */
 interface Batch {
   readonly session: Session
   readonly first: number
   readonly items: ReadonlyArray<Pending>
 }
 
-/** The room that a batch needs beside its commands. */
+/** The bytes that a batch needs beside its commands. */
 const envelopeBytes = 128
 
 /**
@@ -162,7 +162,7 @@ export class Outbox<R extends { readonly version: number }> {
 
   private openSession(): Observable<Session> {
     if (this.session !== null) return of(this.session)
-    return this.options.carry('{"_tag":"Register"}').pipe(
+    return this.options.execute('{"_tag":"Register"}').pipe(
       map(({ result }) => (result._tag === 'Registered' ? (this.session = new Session(result.session)) : null)),
       filter((session) => session !== null),
     )
@@ -174,7 +174,7 @@ export class Outbox<R extends { readonly version: number }> {
     this.batch = batch
     const commands = batch.items.map(({ text }) => text).join()
     const text = `{"_tag":"Reduce","session":${session.id},"serial":${batch.first},"commands":[${commands}]}`
-    return this.options.carry(text).pipe(tap((carried) => this.settle(batch, carried)))
+    return this.options.execute(text).pipe(tap((executed) => this.settle(batch, executed)))
   }
 
   private nextBatch(session: Session): Batch {
@@ -197,7 +197,7 @@ export class Outbox<R extends { readonly version: number }> {
    * refused it. Then it goes out again in a new session. If a server refused one command, the others go out again in
    * the same session.
    */
-  private settle({ session, first, items }: Batch, { result, isUnsure }: Carried<StoreResult | Refused>): void {
+  private settle({ session, first, items }: Batch, { result, isUnsure }: Executed<StoreResult | Refused>): void {
     this.batch = null
     const isRefused = result._tag === 'Refused' && !isUnsure
     if (result._tag === 'Reduced' || isRefused) items.forEach((_, i) => session.release(serial(first + i)))

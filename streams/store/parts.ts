@@ -1,14 +1,14 @@
 import type { BehaviorSubject, Observable, SchedulerLike } from 'rxjs'
 import { InvalidOption } from '../base/options/invalidOption.js'
-import type { Carry } from './executor.js'
+import type { Execute } from './executor.js'
 import type { Reducing } from './reducing.js'
 import type { Replica } from './replica.js'
 
-/** What `serveStore` needs of a store. */
+/** The internals of a store that `serveStore` needs. */
 export interface StoreParts {
   readonly replica$: BehaviorSubject<Replica>
   readonly reducing: Reducing
-  readonly carry: Carry
+  readonly execute: Execute
   readonly maxCommandBytes: number
   readonly scheduler: SchedulerLike
   readonly stopped$: Observable<unknown>

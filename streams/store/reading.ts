@@ -17,8 +17,8 @@ export interface Reading<S> {
   /** Calls `listener` after each change of the state. Returns a function that ends this. */
   readonly subscribe: (listener: () => void) => () => void
   /**
-   * What is dispatched here and not committed yet, reduced on top of what is; replays the last. When a command is
-   * committed, one emission puts its effect in its place. A command whose reducer throws is left out.
+   * The committed state, with this replica's uncommitted commands applied on top; replays the last. When a command is
+   * committed, one emission replaces its predicted effect by the real one. A command whose reducer throws is left out.
    */
   readonly optimistic$: IterableObservable<S>
 }
@@ -26,17 +26,17 @@ export interface Reading<S> {
 export interface ReadingOptions<R> {
   readonly store$: BehaviorSubject<R>
   readonly stopped$: Observable<unknown>
-  readonly outbox: Pick<Outbox<R & Held>, 'changed$' | 'unsettled'>
+  readonly outbox: Pick<Outbox<R & VersionedState>, 'changed$' | 'unsettled'>
   readonly reducing: Reducing
 }
 
-/** What a replica holds, on a server and on a page. */
-interface Held {
+/** The part of a replica that servers and pages have in common. */
+interface VersionedState {
   readonly version: number
   readonly state: State
 }
 
-export const readingOf = <R extends Held>({ store$, stopped$, outbox, reducing }: ReadingOptions<R>): Reading<State> => {
+export const readingOf = <R extends VersionedState>({ store$, stopped$, outbox, reducing }: ReadingOptions<R>): Reading<State> => {
   const { initial } = reducing
   const complete = completed(initial)
   const state$ = store$.pipe(
@@ -52,20 +52,20 @@ export const readingOf = <R extends Held>({ store$, stopped$, outbox, reducing }
     distinctUntilChanged(),
   )
   return {
-    state$: living(state$, stopped$),
-    select: (part, isEqual = shallow) => living(state$.pipe(map(part), distinctUntilChanged(isEqual)), stopped$),
+    state$: untilStopped(state$, stopped$),
+    select: (part, isEqual = shallow) => untilStopped(state$.pipe(map(part), distinctUntilChanged(isEqual)), stopped$),
     getState: () => complete(store$.value.state),
     getInitialState: () => initial,
     subscribe: (listener) => {
       const watching = state$.pipe(skip(1)).subscribe(() => listener())
       return () => watching.unsubscribe()
     },
-    optimistic$: living(optimistic$, stopped$),
+    optimistic$: untilStopped(optimistic$, stopped$),
   }
 }
 
 /** The stream, until the server or the page has stopped. */
-export const living = <T>(stream$: Observable<T>, stopped$: Observable<unknown>): IterableObservable<T> =>
+export const untilStopped = <T>(stream$: Observable<T>, stopped$: Observable<unknown>): IterableObservable<T> =>
   new IterableObservable(stream$.pipe(takeUntil(stopped$)))
 
 /**

@@ -129,7 +129,7 @@ export class Reducing {
     return immer.applyPatches(state, patches)
   }
 
-  /** What cannot be replicated in a state, or in a part of it, that was made from `before`. */
+  /** Finds a value that cannot be replicated in a state, or in a part of it, that was made from `before`. */
   flawOf(state: unknown, path: string, before: unknown): Flaw | null {
     trust(before, this.sound)
     return flawOf(state, path, this.sound)

@@ -23,7 +23,7 @@ import { utf8 } from '../raft/wire/codec.js'
 import { frozen, type Reducing, type State } from './reducing.js'
 
 /**
- * What a command did to the state.
+ * The change that a command made to the state.
  *
  * @example
  * store.patches$.subscribe(({ command, patches }: StoreChange) => console.log(command?.type, patches))
@@ -68,7 +68,7 @@ export interface Replica {
   readonly hashCheck: HashCheck | null
   /** The state at that check. Null if this server does not have it: a snapshot holds only the present state. */
   readonly checkedState: State | null
-  /** What has changed since the replica before this one. */
+  /** The changes since the previous replica. */
   readonly changes: ReadonlyArray<StoreChange>
 }
 
@@ -122,7 +122,7 @@ type Position = Pick<ApplyMsg, 'index' | 'term'>
 
 /**
  * The replica after these entries, and their results. Throws a `StateMachineError` for an entry that this code cannot
- * carry out: skipping it would make this server differ from the others.
+ * execute: skipping it would make this server differ from the others.
  */
 export const applyEntries = (
   rules: Rules,

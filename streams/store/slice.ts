@@ -6,7 +6,7 @@ import { fn, having, record, text, whole } from '../base/options/checks.js'
 import { InvalidOption } from '../base/options/invalidOption.js'
 
 /**
- * What a reducer knows beside its draft and its payload. It is the same on every server.
+ * The context that a reducer gets beside its draft and its payload. It is the same on every server.
  *
  * @example
  * const named = reducer(t.string, (draft: { name: string }, name, { version }: ReducerContext) => {
@@ -19,7 +19,7 @@ export interface ReducerContext {
 }
 
 /**
- * An immer recipe. It changes the draft, or returns another state in its place.
+ * An immer recipe. It changes the draft, or returns another state instead.
  *
  * @example
  * const doubled: Recipe<{ sum: number }, void> = (draft) => {
@@ -55,7 +55,7 @@ export interface Reducer<D, A, Args extends ReadonlyArray<unknown> = [payload: A
  * }
  */
 export interface ReducerOptions<A, Args extends ReadonlyArray<unknown> = [payload: A]> {
-  /** Makes the payload, once, where the command is made. Clocks and dice belong here, and never into a reducer. */
+  /** Makes the payload, once, where the command is made. Clocks and randomness belong here, and never in a reducer. */
   readonly prepare?: (...args: Args) => A
   /** The version of the store that brought this reducer. Default 1. */
   readonly since?: number
@@ -63,8 +63,9 @@ export interface ReducerOptions<A, Args extends ReadonlyArray<unknown> = [payloa
 
 /**
  * A reducer: an immer recipe over the frozen state of its slice. It must give the same on every server, so it reads no
- * clock, no dice and nothing outside. Each payload is checked with the io-ts codec before it is proposed, and again
- * before it is reduced. Name the type of the draft: TypeScript cannot find it here, and it is `any` without a name.
+ * clock, no randomness and nothing outside. Each payload is checked with the io-ts codec before it is proposed, and
+ * again before it is reduced. Name the type of the draft: TypeScript cannot find it here, and it is `any` without a
+ * name.
  *
  * @example
  * const added = reducer(t.string, (draft: string[], text) => {
@@ -107,7 +108,7 @@ export interface SliceDefinition<S> {
   readonly reducers: Readonly<Record<string, AnyReducer>>
 }
 
-/** What a reducer says about its commands. */
+/** The properties of a reducer's commands. */
 interface Makes<A, Args extends ReadonlyArray<unknown>> {
   readonly codec: t.Type<A, unknown>
   readonly prepare: ((...args: Args) => A) | null

@@ -17,7 +17,7 @@ export interface UpkeepOptions extends Pick<Rules, 'reducing' | 'version'> {
 /** Between two tries. */
 const retryMs = 100
 
-/** What a leader does by itself: it begins the state, raises its version and ends unused sessions. Emits nothing. */
+/** The leader's background work: it begins the state, raises its version and ends unused sessions. Emits nothing. */
 export const upkeep = ({ raft, replica, reducing, version, scheduler, sessionTtlMs }: UpkeepOptions): Observable<never> => {
   const { role$, stateMachineVersion$ } = raft
   /** The entry with which the state reaches the version that every member knows; null if it is there. */

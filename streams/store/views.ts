@@ -1,12 +1,12 @@
 import { BehaviorSubject, filter, mergeMap, type Observable, scan, skip } from 'rxjs'
 import type { IterableObservable } from '../base/rx/iterable.js'
-import { living, type Reading, readingOf, type ReadingOptions } from './reading.js'
+import { untilStopped, type Reading, readingOf, type ReadingOptions } from './reading.js'
 import type { State } from './reducing.js'
 import type { Replica, StoreChange } from './replica.js'
 
 /** The views of a store. Subscribing only watches. */
 export interface Views<S> extends Reading<S> {
-  /** What each command did, with immer's patches (hot). Applied in order they give each next state. */
+  /** The change that each command made, with immer's patches (hot). Applied in order they give each next state. */
   readonly patches$: IterableObservable<StoreChange>
   /** The last changes, at most `maxHistory`; replays the last list. */
   readonly history$: IterableObservable<ReadonlyArray<StoreChange>>
@@ -29,5 +29,5 @@ export const viewsOf = (options: ViewsOptions): Views<State> => {
     skip(1),
     mergeMap(({ changes }) => changes),
   )
-  return { ...readingOf(options), patches$: living(change$, stopped$), history$: living(history$, stopped$) }
+  return { ...readingOf(options), patches$: untilStopped(change$, stopped$), history$: untilStopped(history$, stopped$) }
 }

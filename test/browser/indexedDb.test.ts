@@ -1,7 +1,7 @@
 import 'fake-indexeddb/auto'
 import { describe, expect, it } from '@jest/globals'
 import { indexedDbStorage } from '../../streams/raft/storage/indexedDb/indexedDbStorage.js'
-import { entryPlace, piecePlace } from '../../streams/raft/storage/records/records.js'
+import { entryKey, pieceKey } from '../../streams/raft/storage/records/records.js'
 import type { StorageError } from '../../streams/raft/storage/storage.js'
 import { opened, perform } from '../../streams/testing/conformance/use.js'
 import { storageConformance } from '../../streams/testing/conformance/storageConformance.js'
@@ -42,12 +42,12 @@ describe('a database', () => {
     ['its state', 'state', flipped],
     ['its state', 'state', (record) => record.subarray(0, 11)],
     ['its state', 'state', () => undefined],
-    ['entry 4', entryPlace(4), flipped],
-    ['entry 4', entryPlace(4), () => undefined],
-    ['entry 5, which is missing', entryPlace(5), () => undefined],
-    ['snapshot 1 at byte 0', piecePlace(1, 0), flipped],
-    ['snapshot 1 at byte 107', piecePlace(1, 107), flipped],
-    ['snapshot 1 at byte 107', piecePlace(1, 107), () => undefined],
+    ['entry 4', entryKey(4), flipped],
+    ['entry 4', entryKey(4), () => undefined],
+    ['entry 5, which is missing', entryKey(5), () => undefined],
+    ['snapshot 1 at byte 0', pieceKey(1, 0), flipped],
+    ['snapshot 1 at byte 107', pieceKey(1, 107), flipped],
+    ['snapshot 1 at byte 107', pieceKey(1, 107), () => undefined],
   ])('is refused if it is damaged: %s', async (what, place, change) => {
     const name = await written()
     expect(await errorOf(name)).toBeNull()

@@ -16,10 +16,10 @@ import {
   withPrefix,
 } from '../../src/kv/index.js'
 import { readingRange } from '../../src/kv/query.js'
-import { pairsPerSlice } from '../../src/kv/tree.js'
+import { pairsPerTimeSlice } from '../../src/kv/tree.js'
 import { right } from './right.js'
 
-const keys = 5 * pairsPerSlice
+const keys = 5 * pairsPerTimeSlice
 const lease = leaseId('694d77aa9e38260f')
 const entry = (index: number, command: KvCommand) => ({ index, command: encodeRequest({ caller: anonymous, command }) })
 const { store: filled } = applyAll(emptyStore(), [
@@ -76,6 +76,6 @@ it('a range in another order than that of its keys is read in slices', () => {
   let slices = 0
   let slice = work.next()
   for (; slice.done !== true; slice = work.next()) slices++
-  expect(slices).toBe(keys / pairsPerSlice)
+  expect(slices).toBe(keys / pairsPerTimeSlice)
   expect(slice.value).toMatchObject({ kvs: [{ key: `k${keys - 1}` }], more: true })
 })

@@ -11,7 +11,7 @@ import { decodeReplies, repliesInPieces } from '../../streams/kv/batchCodec.js'
 import { eventBudget } from '../../streams/api/rest/eventBudget.js'
 import { writeChunks } from '../../streams/base/http/writeChunks.js'
 import { byteBudget } from '../../streams/base/http/byteBudget.js'
-import { commaSeparated, inChunksOf, chunkBytes, slicesOf } from '../../streams/base/http/chunks.js'
+import { commaSeparated, inChunksOf, chunkBytes, chunksOf } from '../../streams/base/http/chunks.js'
 import { jsonOfChange, jsonOfKeyValue, piecesOfChange, piecesOfKeyValue } from '../../streams/kv/json/items.js'
 import type { KvReply } from '../../streams/kv/reply.js'
 
@@ -53,7 +53,7 @@ describe('pieces', () => {
     const slices = [...inChunksOf(commaSeparated([large, large], piecesOfKeyValue))]
     expect(Math.max(...slices.map(({ length }) => length))).toBeLessThan(2 * chunkBytes)
     expect(Math.min(...slices.slice(0, -1).map(({ length }) => length))).toBeGreaterThanOrEqual(chunkBytes)
-    expect([...slicesOf(value)].map(({ length }) => length)).toEqual(new Array(16).fill(chunkBytes))
+    expect([...chunksOf(value)].map(({ length }) => length)).toEqual(new Array(16).fill(chunkBytes))
   })
 
   it('of a batch of replies can be read when they are joined', () => {

@@ -13,7 +13,7 @@ import { memoryNetwork, realClock, VirtualScheduler } from '../../streams/index.
 import { checkBeside } from '../../streams/kv/disk/checkBeside.js'
 import { type Database, openDatabase, type Table } from '../../streams/kv/disk/database.js'
 import { diskState } from '../../streams/kv/disk/diskState.js'
-import { placeOf, rowOf } from '../../streams/kv/disk/rowKeys.js'
+import { positionOf, rowOf } from '../../streams/kv/disk/rowKeys.js'
 import { checkState } from '../../streams/kv/disk/stateFiles.js'
 import { createKvServer, type KvServer } from '../../streams/kv/server/kvServer.js'
 import { bootstrap, diskStorage } from '../../streams/node.js'
@@ -174,7 +174,7 @@ const flip = (directory: string, bytes: Buffer, offset: number, mask = 1): void 
 }
 
 /** The row of the newer of two versions of a key. */
-const aVersion = rowOf(key('key 55'), placeOf(revision(257), 0), true)
+const aVersion = rowOf(key('key 55'), positionOf(revision(257), 0), true)
 
 describe.each([
   { rows: 'with checksums', edit: () => undefined },
@@ -203,7 +203,7 @@ describe.each([
 
 it.each([
   { part: 'a value', bytes: aValue, offset: 0 },
-  { part: 'the place of a change', bytes: Buffer.concat([Buffer.of(10, 0), placeOf(revision(257), 0)]), offset: 4 },
+  { part: 'the place of a change', bytes: Buffer.concat([Buffer.of(10, 0), positionOf(revision(257), 0)]), offset: 4 },
 ])('a server stops when it reads a wrong bit in $part', async ({ bytes, offset }) => {
   const directory = harmed((same) => same)
   const { store, stopped, close } = await open(directory)

@@ -20,7 +20,7 @@ it('a machine that lost its disk comes back to all its groups when it is readmit
   const change = { remove: ['n2'], add: [{ id: 'n2', learner: false }] }
   members
     .changeMembers({ change, by: { user: null, token: null }, timeoutMs: 10_000 })
-    .pipe(mergeMap((outcome) => (outcome._tag === 'Begun' ? outcome.story : [])))
+    .pipe(mergeMap((outcome) => (outcome._tag === 'Begun' ? outcome.stage$ : [])))
     .subscribe(({ _tag }) => stages.push(_tag))
   machines.run(60_000)
   expect(stages.at(-1)).toBe('Committed')

@@ -54,8 +54,8 @@ const reading = (bounds: Partial<Parameters<typeof reads>[0]> = {}) => {
   return {
     take,
     answers,
-    read: (query: Get | Range, hasRoom?: () => boolean) =>
-      read({ command: query }, hasRoom === undefined ? {} : { hasRoom }).subscribe((reply) => answers.push(reply)),
+    read: (query: Get | Range, hasBudget?: () => boolean) =>
+      read({ command: query }, hasBudget === undefined ? {} : { hasBudget }).subscribe((reply) => answers.push(reply)),
   }
 }
 

@@ -128,7 +128,7 @@ describe('without room in memory', () => {
 describe('a client that reads nothing', () => {
   it.each([
     ['a value', Buffer.from('abc')],
-    ['slices', { _tag: 'Sliced', holds: 1, slices: ['a', 'b'] } as const],
+    ['slices', { _tag: 'Chunked', holds: 1, chunks: ['a', 'b'] } as const],
     ['the answer of another server', passedOn(arriving())],
   ])('is cut off after `answerStallMs`: %s', (_, body) => {
     const { reply, res, scheduler, counted } = requested('GET', { reads: false, maxAnswerBytes: 1 << 20 })

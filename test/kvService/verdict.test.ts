@@ -6,7 +6,7 @@ import { judge } from '../../streams/kv/client/verdict.js'
 import { callerOf, historyOf } from '../../streams/api/rest/caller.js'
 import { conditionOf, isKnown } from '../../streams/api/rest/condition.js'
 import { consistencyIn } from '../../streams/api/rest/consistency.js'
-import { type KvReply, replyMessage, withoutRoom } from '../../streams/kv/reply.js'
+import { type KvReply, replyMessage, overBudget } from '../../streams/kv/reply.js'
 import type { Delivery } from '../../streams/kv/transport.js'
 
 const written: KvReply = { _tag: 'Written', revision: revision(2), prevKv: null }
@@ -72,7 +72,7 @@ describe('a reply without room for its values', () => {
     [{ _tag: 'Conflict', ...at, kv }, indeterminate],
     [{ _tag: 'TxnDone', ...at, succeeded: true, answers: [{ _tag: 'Got', ...at, kv }] }, indeterminate],
   ] as const)('says whether it may have changed something: %j', (reply, instead) => {
-    expect(withoutRoom(reply, 'maxAnswerBytes')).toEqual(instead)
+    expect(overBudget(reply, 'maxAnswerBytes')).toEqual(instead)
   })
 
   it.each([
@@ -84,7 +84,7 @@ describe('a reply without room for its values', () => {
     { _tag: 'TxnDone', ...at, succeeded: true, answers: [] },
     { _tag: 'CompactDone', ...at },
   ] as const)('needs none if it has no values: %j', (reply) => {
-    expect(withoutRoom(reply, 'maxAnswerBytes')).toBe(reply)
+    expect(overBudget(reply, 'maxAnswerBytes')).toBe(reply)
   })
 })
 

@@ -61,7 +61,7 @@ describe('a follower among servers of a former release', () => {
 /** The other servers seem to answer there. */
 const peersOver = (url: string | null, run: object = {}) => {
   const raft = { state$: of({ lastRuns: [{ id: 'n2', run }] }), readIndex: () => NEVER } as never
-  return peersOverHttp({ server: { id: 'n1', raft }, connector: new Connector(), book: { urlOf: () => url } })
+  return peersOverHttp({ server: { id: 'n1', raft }, connector: new Connector(), addresses: { urlOf: () => url } })
 }
 
 describe('if a server of a former release gives no answer', () => {
@@ -74,7 +74,7 @@ describe('if a server of a former release gives no answer', () => {
     const told: ReadonlyArray<Observable<unknown>> = [
       peers.changeMembers('n2', {}, by)!,
       peers.transfer('n2', null, by)!,
-      peers.figures('n2', null)!,
+      peers.metrics('n2', null)!,
     ]
     const all = await Promise.all(told.map((one$) => lastValueFrom(one$.pipe(toArray()))))
     server.close()
@@ -99,7 +99,7 @@ describe('if a server of a former release gives no answer', () => {
     ['whose address is not known', peersOver(null)],
     ['of this release', peersOver('http://127.0.0.1:1', { answers: true })],
   ])('a server %s is not asked so', (_, peers) => {
-    expect([peers.changeMembers('n2', {}, by), peers.transfer('n2', null, by), peers.figures('n2', null)]).toEqual([null, null, null])
+    expect([peers.changeMembers('n2', {}, by), peers.transfer('n2', null, by), peers.metrics('n2', null)]).toEqual([null, null, null])
   })
 })
 

@@ -46,7 +46,7 @@ describe('levelStorage', () => {
     const directory = temporaryDirectory()
     const database = new ClassicLevel<string, Uint8Array>(directory, { valueEncoding: 'view' })
     const change = putJson('state', 1, { format: 2 })
-    if (change._tag === 'Put') await database.put(change.place, change.record)
+    if (change._tag === 'Put') await database.put(change.key, change.record)
     await database.close()
     expect(await errorIn(directory)).toMatchObject({ _tag: 'Unsupported', message: expect.stringContaining(directory) })
   })

@@ -3,7 +3,7 @@ import * as t from 'io-ts'
 import { BehaviorSubject, defer, Subject, take } from 'rxjs'
 import { sessionId } from '../../src/kv/ids.js'
 import type { StoreEntry } from '../../src/store/entry.js'
-import type { Carried } from '../../streams/store/executor.js'
+import type { Executed } from '../../streams/store/executor.js'
 import { Outbox, type Refused } from '../../streams/store/outbox.js'
 import { Reducing } from '../../streams/store/reducing.js'
 import type { StoreResult } from '../../streams/store/replica.js'
@@ -30,9 +30,9 @@ const outboxWith = ({ version = 1, maxCommandBytes = 10_000, maxPending = 100 } 
   const scheduler = new VirtualScheduler()
   const replica$ = new BehaviorSubject({ version, reduced: -1 })
   const sent: StoreEntry[] = []
-  let answer$ = new Subject<Carried<StoreResult | Refused>>()
+  let answer$ = new Subject<Executed<StoreResult | Refused>>()
   const outbox = new Outbox({
-    carry: (entry) =>
+    execute: (entry) =>
       defer(() => {
         sent.push(valueOf(entry) as StoreEntry)
         answer$ = new Subject()

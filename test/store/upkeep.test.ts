@@ -4,7 +4,7 @@ import { sessionId } from '../../src/kv/ids.js'
 import { logIndex } from '../../src/raft/ids.js'
 import type { Role } from '../../src/raft/state/role.js'
 import type { Proposal, ProposalEvent } from '../../streams/raft/sinks/proposal.js'
-import { carrier } from '../../streams/store/executor.js'
+import { executor } from '../../streams/store/executor.js'
 import { Reducing } from '../../streams/store/reducing.js'
 import { emptyReplica, type Replica, type StoreResult } from '../../streams/store/replica.js'
 import { valueOf } from '../../streams/store/text.js'
@@ -87,8 +87,8 @@ describe('an entry', () => {
   ])('that %s', (_, tries, isUnsure) => {
     const scheduler = new VirtualScheduler()
     const left = [...tries]
-    const carry = carrier(() => (left.length > 0 ? from(left.shift()!) : NEVER) as never, scheduler)
-    const { values } = record(carry('{}'))
+    const execute = executor(() => (left.length > 0 ? from(left.shift()!) : NEVER) as never, scheduler)
+    const { values } = record(execute('{}'))
     const answerAt = 50 * (tries.length - 1)
     scheduler.runUntil(answerAt - 1)
     expect(values).toEqual([])

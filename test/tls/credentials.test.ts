@@ -4,7 +4,7 @@ import { lastValueFrom, NEVER, of, take, toArray } from 'rxjs'
 import { certify, newAuthority } from '../../cli/certificates/certificate.js'
 import { realClock } from '../../streams/base/time/clock.js'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
-import { checkCredentials, renewals, troubleWith } from '../../streams/base/tls/credentials.js'
+import { checkCredentials, renewals, credentialsProblem } from '../../streams/base/tls/credentials.js'
 import { rereading } from '../../streams/base/tls/rereading.js'
 
 const valid = { from: new Date(0), until: new Date(Date.UTC(2100, 0)) }
@@ -46,11 +46,11 @@ describe('credentials', () => {
   })
 
   it('have trouble with each text that is no certificate, also with the authorities of clients', () => {
-    expect(troubleWith({ ca, clientCa: ca, ...n1 })).toBeNull()
+    expect(credentialsProblem({ ca, clientCa: ca, ...n1 })).toBeNull()
     for (const wrong of [{ ca: 'none' }, { clientCa: 'none' }, { cert: 'none' }, { key: 'none' }])
-      expect(troubleWith({ ca, clientCa: ca, ...n1, ...wrong })).toEqual(expect.stringMatching(/./))
+      expect(credentialsProblem({ ca, clientCa: ca, ...n1, ...wrong })).toEqual(expect.stringMatching(/./))
     for (const empty of ['ca', 'clientCa', 'cert', 'key'])
-      expect(troubleWith({ ca, clientCa: ca, ...n1, [empty]: '' })).toBe(`${empty} is empty`)
+      expect(credentialsProblem({ ca, clientCa: ca, ...n1, [empty]: '' })).toBe(`${empty} is empty`)
   })
 })
 

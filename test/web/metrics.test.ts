@@ -1,14 +1,14 @@
 import { describe, expect, it } from '@jest/globals'
-import type { Dashboard, Figures, Member } from '../../streams/kv/dashboard/state.js'
+import type { Dashboard, StatusMetrics, Member } from '../../streams/kv/dashboard/state.js'
 import { Histogram } from '../../streams/raft/server/durations.js'
 import { alarmsIn, barsOf, behind, leaderIn, maxMoments, type Moment, ratesOf, remembered, within } from '../../web/dashboard/metrics.js'
 import { addressOf, hexOf, cursorAfter, textOf } from '../../web/dashboard/keys.js'
 
-const member = (id: string, figures: Partial<Figures> | null): Member => ({
+const member = (id: string, figures: Partial<StatusMetrics> | null): Member => ({
   id,
   url: null,
   votes: true,
-  figures: figures as Figures | null,
+  figures: figures as StatusMetrics | null,
 })
 const seen = (at: number, ...members: ReadonlyArray<Member>): Dashboard => ({ server: 'n1', at, members, notes: [], shards: null })
 

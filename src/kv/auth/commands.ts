@@ -50,12 +50,7 @@ export interface ChangeAuth {
   readonly change: AuthChange
 }
 
-/**
- * The user of a request. Servers take it from a token, and never from the bytes of a client.
- *
- * @example
- * const by = (name: Key): RequestUser => ({ name, authRevision: kvServer.store().auth.revision })
- */
+/** The user of a request. Servers take it from a token, and never from the bytes of a client. */
 export interface RequestUser {
   readonly name: Key
   /** The revision of the users and roles when the token was checked. The store refuses an older one than its own. */

@@ -1,12 +1,7 @@
 import { type Key, key } from '../key.js'
 import type { Permission } from './commands.js'
 
-/**
- * The users and roles of a store, as a value.
- *
- * @example
- * const show = ({ isEnabled, users, roles }: Auth) => `${users.size} users, ${roles.size} roles, ${isEnabled ? 'on' : 'off'}`
- */
+/** The users and roles of a store, as a value. */
 export interface Auth {
   /** True if each request needs a user. */
   readonly isEnabled: boolean
@@ -20,12 +15,7 @@ export interface Auth {
   readonly roles: ReadonlyMap<Key, ReadonlyArray<Permission>>
 }
 
-/**
- * A user in the store.
- *
- * @example
- * const isRoot = (user: AuthUser) => user.roles.includes(key('root'))
- */
+/** A user in the store. */
 export interface AuthUser {
   /** A salted hash. Null: no password fits. */
   readonly password: Uint8Array | null

@@ -1,7 +1,7 @@
 import { type Judged, verdict } from './verdict.js'
 
 /*
- * Replicas compare their states through the log (docs/hash-checks.md). `CheckHashes` names the place. Each replica
+ * Replicas compare their states through the log (docs/hash-checks.md). `CheckHashes` names the log index. Each replica
  * hashes the state that it had there, and says so with `ReportHash`. So all of them come to the same verdict, at the
  * same entry, and a snapshot keeps it.
  */
@@ -13,12 +13,7 @@ export interface ReplicaName {
   readonly incarnation: string | null
 }
 
-/**
- * A leader begins a hash check: each member hashes the state that it has at this entry.
- *
- * @example
- * const command: CheckHashes = { _tag: 'CheckHashes', voters: [['n1']], members: [{ id: 'n1', incarnation: null }] }
- */
+/** A leader begins a hash check: each member hashes the state that it has at this entry. */
 export interface CheckHashes {
   readonly _tag: 'CheckHashes'
   /** One set, or two during a change of members. */
@@ -27,12 +22,7 @@ export interface CheckHashes {
   readonly members: ReadonlyArray<{ readonly id: string; readonly incarnation: string | null }>
 }
 
-/**
- * A member reports its hash for the check that the entry `index` began. Null: it cannot make one, and abstains.
- *
- * @example
- * const command: ReportHash = { _tag: 'ReportHash', index: 70, server: 'n1', hash: 3_964_322_768 }
- */
+/** A member reports its hash for the check that the entry `index` began. Null: it cannot make one, and abstains. */
 export interface ReportHash {
   readonly _tag: 'ReportHash'
   readonly index: number

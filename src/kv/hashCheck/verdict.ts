@@ -1,10 +1,10 @@
 import { isQuorum } from '../../raft/quorum.js'
 
 /**
- * What the hashes say about a replica:
+ * The result of a hash check for one replica:
  *
- *  - `Sound`: nothing speaks against it;
- *  - `Differing`: its hash is not that of another replica, and no majority says which one is right;
+ *  - `Sound`: no hash contradicts it;
+ *  - `Differing`: its hash differs from another replica's, and no majority says which one is right;
  *  - `Outvoted`: a majority of the voters agree on another hash.
  */
 export type Standing = 'Sound' | 'Differing' | 'Outvoted'

@@ -28,7 +28,7 @@ export const enterTerm = (server: ServerDraft, term: Term, votedFor: NodeId | nu
   server.currentTerm = term
   server.votedFor = votedFor
   if (server.counters.heard > 0) server.counters = server.counters.with({ heard: messageSeq(0) })
-  // The snapshot under way came from the leader of the old term. The next leader sends its own, if it must.
+  // The snapshot in progress came from the leader of the old term. The next leader sends its own, if it must.
   if (server.snapshots.receiving !== null) server.snapshots = server.snapshots.with({ receiving: null })
 }
 
@@ -71,8 +71,8 @@ const applyEntries = (server: ServerDraft): Applies => {
   const applies = runsOfCommands(first, entries)
   server.applyingIndex = upTo
   passInternal(server, log, lastApplied, upTo)
-  // Entries that need no state machine were passed. That makes room under `maxApplying`, and no later event would use
-  // the room.
+  // Entries that need no state machine were passed. That frees capacity under `maxApplying`, and no later event would
+  // use it.
   return server.lastApplied > lastApplied ? [...applies, ...applyEntries(server)] : applies
 }
 

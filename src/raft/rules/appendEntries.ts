@@ -29,7 +29,7 @@ export const receiveAppendEntries = (server: ServerDraft, rpc: AppendEntries, at
   if (!matches && rpc.prevLogIndex <= server.commitIndex) return [armed, ...disbelieveLeader(server, rpc.leaderId)]
   if (!matches) return [armed, answer(server, rpc, { success: false, conflict: conflictAt(log, rpc.prevLogIndex) })]
 
-  const entries = hasRoom(server) ? rpc.entries : []
+  const entries = canTakeEntries(server) ? rpc.entries : []
   const lastNew = logIndex(rpc.prevLogIndex + entries.length)
   // 3. If an existing entry conflicts with a new one (same index but different terms),
   //    delete the existing entry and all that follow it (§5.3).
@@ -70,7 +70,7 @@ const conflictAt = (log: Log, prevLogIndex: LogIndex): Conflict => {
  * that is exactly full takes one more message. The leader's log is not larger, and the next entry may be the no-op that
  * lets anything be committed again.
  */
-const hasRoom = ({ commitIndex, lastApplied, writeProgress, log, settings }: ServerDraft): boolean =>
+const canTakeEntries = ({ commitIndex, lastApplied, writeProgress, log, settings }: ServerDraft): boolean =>
   commitIndex - lastApplied < settings.maxUnapplied &&
   writeProgress.pending.length < settings.maxPendingWrites &&
   log.bytes <= settings.maxLogBytes

@@ -13,7 +13,7 @@ import { isElected, isFirstElection, rivals } from './votes.js'
 /** Rules for Servers, "Candidates (§5.2)". */
 
 /**
- * "On conversion to candidate, start election". `transfer`: the leader has told this server to do so (thesis §3.10).
+ * "On conversion to candidate, start election". `transfer`: the leader has asked this server to do so (thesis §3.10).
  */
 export const standForElection = (server: ServerDraft, transfer = false): Decisions => {
   // Increment currentTerm, vote for self,
@@ -46,7 +46,7 @@ export const receiveRequestVoteReply = (
   at: number,
 ): Decisions => {
   const current = term === server.currentTerm
-  // The votes may be shared. In the place of a leader whose process has ended, the next attempt does not wait long.
+  // The votes may be shared. After a leader whose process has ended, the next attempt does not wait long.
   if (current && !voteGranted) return server.role._tag === 'Candidate' && lacksLeader(server, at) ? [armSoon(server)] : []
   return current && voteGranted ? countVote(server, { id: from, incarnation }, at) : []
 }

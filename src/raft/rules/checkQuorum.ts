@@ -48,7 +48,7 @@ export const hearFollower = (leader: LeaderDraft, from: NodeId, at: number): voi
   if (progress !== undefined && progress.heardAt !== at) leader.role = leader.role.withProgress(heard(progress, at))
 }
 
-/** After so many heartbeats without an answer, the leader treats the requests under way as lost. */
+/** After so many heartbeats without an answer, the leader treats the requests in flight as lost. */
 const maxSilentHeartbeats = 3
 export const isSilent = ({ silentHeartbeats }: Progress): boolean => silentHeartbeats >= maxSilentHeartbeats
 

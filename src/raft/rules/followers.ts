@@ -24,7 +24,7 @@ export const becomeFollower = (server: ServerDraft, leader: NodeId | null): Deci
 
 /**
  * `leader` leads another history, so this server ignores all its messages in this term, also heartbeats. Then the
- * election timer runs out, and a server with the committed entries can take its place.
+ * election timer runs out, and a server with the committed entries can replace it.
  */
 export const disbelieveLeader = (server: ServerDraft, leader: NodeId): Decisions => {
   server.role = new Follower(null, leader)

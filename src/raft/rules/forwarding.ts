@@ -15,7 +15,7 @@ import { nextMessage, scheduleFlush } from './shared.js'
  * and the leader of a term answers it once. Without an answer, it is not known if the commands were appended.
  */
 
-/** The clients of a follower propose. One batch is under way at a time. */
+/** The clients of a follower propose. One batch is in flight at a time. */
 export const forward = (server: ServerDraft, request: RequestId, commands: ReadonlyArray<Uint8Array>, at: number): Decisions => {
   const { role, id, currentTerm, settings } = server
   if (!settings.forwardProposals || role._tag !== 'Follower' || role.leader === null) return refuse(server, request)

@@ -37,7 +37,7 @@ const otherIncarnation: Guard = ({ log }, message, incarnation) =>
 /**
  * A server that runs from a copy of a data directory lacks the votes and entries that were written since. So all its
  * messages are ignored: its answers, and its requests too, because it could count its vote twice and lead. A message of
- * a lower run may also be late, from before a restart, so no operator is told.
+ * a lower run may also be late, from before a restart, so it is not reported to the operator.
  */
 const copiedDirectory: Guard = ({ lastRuns }, message, incarnation, run) => {
   if (run === null) return null
@@ -55,7 +55,7 @@ const otherHistory: Guard = ({ role, currentTerm }, message) =>
 /**
  * Leader stickiness, thesis §4.2.3: "if a server receives a RequestVote request within the minimum election timeout of
  * hearing from a current leader, it does not update its term or grant its vote." The rule does not apply if the leader
- * itself told the candidate to stand (§3.10), or is the candidate: then it has stepped down. The question before an
+ * itself asked the candidate to stand (§3.10), or is the candidate: then it has stepped down. The question before an
  * election is refused in the same way (§9.6).
  */
 const sticksToLeader: Guard = (server, message, _incarnation, _run, at) => {
@@ -89,7 +89,7 @@ const isOfLeader = ({ _tag }: Message): boolean => _tag === 'AppendEntries' || _
 const followTermLead = (server: ServerDraft, message: Message): Decisions =>
   hasLeader(server) && !isAsked(server, message) ? [] : observeTerm(server, term(server.currentTerm + maxTermLead))
 
-/** True if the message answers a request that this leader has under way. */
+/** True if the message answers a request that this leader has in flight. */
 const isAsked = ({ role }: ServerDraft, message: Message): boolean => {
   if (role._tag !== 'Leader' || !('re' in message)) return false
   const { from, re } = message

@@ -66,7 +66,7 @@ export const snapshotInstalled = (server: ServerDraft, receiving: Receiving, siz
   const { ref, base, from, re } = receiving
   if (holds(server, base)) return alreadyHeld(server, receiving)
   const { snapshots, commitIndex, writeProgress } = server
-  // The server's own snapshot under way is older: it covers committed entries, and those end before this snapshot's
+  // The server's own snapshot in progress is older: it covers committed entries, and those end before this snapshot's
   // last.
   server.snapshots = snapshots.with({ current: { ref, size }, receiving: null, taking: null })
   // 7. Discard the entire log.

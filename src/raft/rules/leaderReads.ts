@@ -10,7 +10,7 @@ import type { Read } from '../state/reads.js'
 import { type LeaderDraft, leaderOf, leads, type ServerDraft } from '../state/server.js'
 import { refuseRead, scheduleFlush } from './shared.js'
 
-/** Before a leader confirms a read, it makes sure that no other leader took its place (thesis §6.4). */
+/** Before a leader confirms a read, it makes sure that no other leader has replaced it (thesis §6.4). */
 
 /**
  * "The leader saves its current commit index in a local variable readIndex." It also saves the number of its last
@@ -20,7 +20,8 @@ export const takeRead = (leader: LeaderDraft, from: NodeId, request: RequestId):
   const index = readIndex(leader)
   const read: Read = { from, request, index, after: leader.counters.messages }
   // Without another voter, the leader itself is the majority.
-  if (read.after < answeredByQuorum(leader)) return [tell(leader, read, index), ...(index > leader.commitIndex ? [scheduleFlush] : [])]
+  if (read.after < answeredByQuorum(leader))
+    return [answerRead(leader, read, index), ...(index > leader.commitIndex ? [scheduleFlush] : [])]
   const others = leader.role.reads.filter((other) => other.from !== from)
   leader.role = leader.role.withReads([...others, read])
   return [scheduleFlush]
@@ -48,7 +49,7 @@ export const confirmReads = (leader: LeaderDraft): Decisions => {
   const { reads } = leader.role
   const confirmed = reads.filter(({ after }) => after < answered)
   if (confirmed.length > 0) leader.role = leader.role.withReads(reads.slice(confirmed.length))
-  return confirmed.map((read) => tell(leader, read, read.index))
+  return confirmed.map((read) => answerRead(leader, read, read.index))
 }
 
 /** The greatest number N such that a majority has answered request N or a later one. */
@@ -67,7 +68,7 @@ export const followerAnswered = (leader: LeaderDraft, from: NodeId, decided: Dec
 }
 
 /**
- * True if this follower must get a request because of reads. One round is under way at a time, and later reads wait for
+ * True if this follower must get a request because of reads. One round is in flight at a time, and later reads wait for
  * the next. A follower that has not answered its last heartbeat gets no other one, so a slow follower causes no more
  * messages.
  */
@@ -93,8 +94,8 @@ export const receiveReadIndex = (server: ServerDraft, { from, seq, term }: ReadI
   return isKnown ? [] : takeRead(server, from, seq)
 }
 
-/** Tells the readers the index from which on they may be answered; null: this server confirms nothing. */
-export const tell = (server: ServerDraft, { from, request }: Read, index: LogIndex | null): Decision => {
+/** Gives the readers the index from which on they may be answered; null: this server confirms nothing. */
+export const answerRead = (server: ServerDraft, { from, request }: Read, index: LogIndex | null): Decision => {
   if (from !== server.id) return reply(server, from, messageSeq(request), index)
   return index === null ? refuseRead(request, { _tag: 'NotLeader', leader: leaderOf(server) }) : { _tag: 'ReadConfirmed', request, index }
 }

@@ -14,7 +14,7 @@ import { others } from './membership.js'
 import { heartbeat, replicate, withoutEntries } from './replication.js'
 import { armHeartbeat, scheduleFlush, transferInProgress } from './shared.js'
 import { mustGiveWay } from './stalledDisk.js'
-import { endInTime, tellAgain } from './transfer.js'
+import { endInTime, resendTimeoutNow } from './transfer.js'
 import { areNewest, raiseVersions } from './versions.js'
 
 /**
@@ -97,7 +97,7 @@ export const heartbeatDue = (leader: LeaderDraft, generation: number, at: number
   if (generation !== leader.counters.heartbeat) return []
   if (hasLostQuorum(leader, at) || mustGiveWay(leader, at)) return becomeFollower(leader, null)
   const due = withHeartbeat(leader, at)
-  return [armHeartbeat(leader), ...toEach(leader, heartbeat, at), ...due, ...tellAgain(leader)]
+  return [armHeartbeat(leader), ...toEach(leader, heartbeat, at), ...due, ...resendTimeoutNow(leader)]
 }
 
 /** The work that comes with each heartbeat, also with one that a flush replaces. */
@@ -106,7 +106,7 @@ const withHeartbeat = (leader: LeaderDraft, at: number): Decisions =>
 
 /**
  * A turn has ended. Everything that proposals, reads and answers have left to send goes out together. Heartbeats are
- * for "idle periods" (§5.2). So if a flush sends to every follower, and no follower had a request under way, it
+ * for "idle periods" (§5.2). So if a flush sends to every follower, and no follower had a request in flight, it
  * replaces the next heartbeat. A follower that is silent or busy, or gets a snapshot, still gets its heartbeat in time.
  */
 export const flush = (leader: LeaderDraft, at: number): Decisions => {

@@ -5,7 +5,7 @@ import { voterSets } from '../state/configuration.js'
 import type { Settings } from '../settings.js'
 import { type LeaderDraft, leads, type Server, type ServerDraft } from '../state/server.js'
 import { armElectionTimer, armHeartbeat, refuseRead } from './shared.js'
-import { tell } from './leaderReads.js'
+import { answerRead } from './leaderReads.js'
 
 /**
  * Leases (thesis §6.4.1): a leader that a majority has just answered is still the leader for a while, because those
@@ -23,7 +23,7 @@ export const unnoticedPauseMs = ({ electionTimeoutMs }: Pick<Settings, 'election
  */
 export const leaseIndex = (server: Server, at: number): LogIndex | null => {
   const { id, role, settings, log, commitIndex, currentTerm } = server
-  // A server that was told to stand gets votes even if the voters hear this leader (§3.10).
+  // A server that was asked to stand gets votes even if the voters hear this leader (§3.10).
   if (settings.leases === null || role._tag !== 'Leader' || role.hasToldToStand) return null
   const { followers, leaseAfter } = role
   const sentAt = (voter: string): number => {
@@ -38,11 +38,11 @@ export const leaseIndex = (server: Server, at: number): LogIndex | null => {
 
 /**
  * The process was paused, and its clock may have stopped too. So no answer to an earlier message counts for a lease,
- * and the reads under way are refused. The timers begin again, because messages that have already arrived come first.
+ * and the reads in flight are refused. The timers begin again, because messages that have already arrived come first.
  */
 export const paused = (server: ServerDraft): Decisions => {
   if (leads(server)) {
-    const lost = server.role.reads.map((read): Decision => tell(server, read, null))
+    const lost = server.role.reads.map((read): Decision => answerRead(server, read, null))
     dropLease(server, server.counters.messages)
     return [armHeartbeat(server), ...lost]
   }

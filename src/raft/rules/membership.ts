@@ -39,14 +39,14 @@ export const changeMembership = (leader: LeaderDraft, request: RequestId, change
   if (early !== null) return [membershipRefused(request, early), ...openTerm(leader)]
   const next = changed(configuration as Simple, change, leader.role.followers)
   if (either.isLeft(next)) return [membershipRefused(request, next.left)]
-  // A member can be added only in the place of its former data directory.
+  // A member can be added only to replace its former data directory.
   const isReplaced = change.add?.some(({ id }) => id === leader.id) === true
   if (isReplaced) return [membershipRefused(request, { _tag: 'InvalidChange', why: 'ReplacedLeader', id: leader.id })]
   const unready = notReady(leader, change.promote ?? [])
   if (unready !== null) return [membershipRefused(request, unready)]
   const missing = change.force === true ? [] : missingIn(leader, next.right)
   if (missing.length > 0) return [membershipRefused(request, { _tag: 'NoMajorityAnswers', missing })]
-  if (!hasRoom(leader, next.right)) return [membershipRefused(request, { _tag: 'Overloaded', limit: 'maxLogBytes' })]
+  if (!fitsInLog(leader, next.right)) return [membershipRefused(request, { _tag: 'Overloaded', limit: 'maxLogBytes' })]
   appendConfiguration(leader, next.right)
   const { currentTerm: term, log } = leader
   leader.role = leader.role.forgetting(change.remove ?? []).following(others(leader), after(log.lastIndex), at)
@@ -120,7 +120,7 @@ export const isCaughtUp = ({ flow, matchIndex }: Progress, log: Log, settings: S
  * A follower takes no entry into a log that is more than full. A joint configuration needs a second entry for the new
  * one.
  */
-export const hasRoom = ({ log, settings }: LeaderDraft, configuration: Configuration): boolean => {
+export const fitsInLog = ({ log, settings }: LeaderDraft, configuration: Configuration): boolean => {
   const { length } = configurationBytes(configuration)
   return log.bytes + (configuration._tag === 'Joint' ? 2 : 1) * length <= settings.maxLogBytes
 }
@@ -161,8 +161,8 @@ export const configurationCommitted = (leader: LeaderDraft): Decisions => {
 }
 
 /**
- * An answer came from `incarnation`. A learner that was added only by its name tells its data directory in this way. If
- * another one has answered before, the leader's knowledge about that one does not apply to this one.
+ * An answer came from `incarnation`. A learner that was added only by its name reports its data directory in this way.
+ * If another one has answered before, the leader's knowledge about that one does not apply to this one.
  */
 export const learnIncarnation = (leader: LeaderDraft, from: NodeId, incarnation: Incarnation | null, at: number): void => {
   const { role, log } = leader
@@ -171,7 +171,7 @@ export const learnIncarnation = (leader: LeaderDraft, from: NodeId, incarnation:
   if (incarnationOf(log.configuration, from) !== null) return
   if (progress.incarnation === null) leader.role = role.withProgress(progress.with({ incarnation }))
   else {
-    const told = others(leader).map((member) => (member.id === from ? { ...member, incarnation } : member))
-    leader.role = role.forgetting([from]).following(told, after(log.lastIndex), at)
+    const updated = others(leader).map((member) => (member.id === from ? { ...member, incarnation } : member))
+    leader.role = role.forgetting([from]).following(updated, after(log.lastIndex), at)
   }
 }

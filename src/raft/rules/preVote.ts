@@ -88,7 +88,7 @@ export const withdrawQuestion = (server: ServerDraft): void => {
 }
 
 /**
- * True if this server takes the place of a leader whose process has ended, and its own vote is on its way to the disk.
+ * True if this server replaces a leader whose process has ended, and its own vote is on its way to the disk.
  * Its requests for the others' votes follow. Another question after a few milliseconds must not be faster.
  */
 const isAboutToAsk = (server: ServerDraft, at: number): boolean => {

@@ -3,7 +3,7 @@ import type { RequestId } from '../event.js'
 import type { Message } from '../messages.js'
 import { leaderOf, leads, type Server, type ServerDraft } from '../state/server.js'
 import { ask, askAgain } from './followerReads.js'
-import { followerAnswered, takeRead, tell } from './leaderReads.js'
+import { followerAnswered, takeRead, answerRead } from './leaderReads.js'
 import { refuseRead } from './shared.js'
 
 /**
@@ -12,7 +12,7 @@ import { refuseRead } from './shared.js'
  * that has applied everything up to the index may answer.
  */
 
-/** Readers of this server wait. One request is under way at a time; later readers go into the next one. */
+/** Readers of this server wait. One request is in flight at a time; later readers go into the next one. */
 export const readRequested = (server: ServerDraft, request: RequestId, at: number): Decisions => {
   const { id, role } = server
   if (leads(server)) {
@@ -36,12 +36,12 @@ export const readsAfter = (server: ServerDraft, message: Message, decided: Decis
 
 /**
  * Reads are lost with the leader that was to confirm them, and with its term. This is derived from the changes of a
- * step, so no rule can forget it. A follower that had asked is told too.
+ * step, so no rule can forget it. A follower that had asked gets the refusal too.
  */
 export const refuseLostReads = (before: Server, draft: ServerDraft): Decisions => {
   const { role } = before
   if (!hasReads(before) || (before.currentTerm === draft.currentTerm && leaderOf(before) === leaderOf(draft))) return []
-  if (role._tag === 'Leader') return role.reads.map((read): Decision => tell(draft, read, null))
+  if (role._tag === 'Leader') return role.reads.map((read): Decision => answerRead(draft, read, null))
   return role._tag === 'Follower' && role.question !== undefined
     ? [refuseRead(role.question.request, { _tag: 'NotLeader', leader: leaderOf(draft) })]
     : []

@@ -35,13 +35,13 @@ export const replicate = (leader: LeaderDraft, progress: Progress, at: number): 
   return { progress: now, decisions: sends }
 }
 
-/** The room for the follower's next request; null if there is nothing to send. */
+/** The size limit of the follower's next request; null if there is nothing to send. */
 const nextLimit = ({ settings, log, commitIndex }: LeaderDraft, progress: Progress): ReadLimit | null => {
   const { flow, inflight, nextIndex, sentCommit } = progress
-  const room = hasRoom(progress, settings)
-  if (room && nextIndex <= log.lastIndex) return { maxEntries: settings.maxEntriesPerMessage, maxBytes: settings.maxBytesPerMessage }
+  const maySend = isWindowOpen(progress, settings)
+  if (maySend && nextIndex <= log.lastIndex) return { maxEntries: settings.maxEntriesPerMessage, maxBytes: settings.maxBytesPerMessage }
   const silentProbe = flow === 'Probe' && inflight.length === 0
-  return silentProbe || (room && sentCommit < minIndex(commitIndex, before(nextIndex))) ? nothing : null
+  return silentProbe || (maySend && sentCommit < minIndex(commitIndex, before(nextIndex))) ? nothing : null
 }
 
 const nothing: ReadLimit = { maxEntries: 0, maxBytes: 0 }
@@ -57,7 +57,7 @@ export const withoutEntries = (leader: LeaderDraft, now: Progress, at: number): 
   const { settings, log } = leader
   // The leader cannot ask about an entry that its log no longer holds.
   const nextIndex = maxIndex(now.nextIndex, after(log.base.index))
-  const unanswered = withRoomForOne(now.inflight, settings)
+  const unanswered = withFreeSlot(now.inflight, settings)
   const request = appendEntries(leader, now.id, nextIndex, nothing)
   const sent = now.with({
     nextIndex,
@@ -68,13 +68,13 @@ export const withoutEntries = (leader: LeaderDraft, now: Progress, at: number): 
 }
 
 /**
- * A late reply still counts, so the requests stay in flight. One more may be sent. If there is no room, it replaces the
- * oldest.
+ * A late reply still counts, so the requests stay in flight. One more may be sent. If the window is full, it replaces
+ * the oldest.
  */
-const withRoomForOne = (inflight: ReadonlyArray<Inflight>, { maxInflightMessages }: Settings): ReadonlyArray<Inflight> =>
+const withFreeSlot = (inflight: ReadonlyArray<Inflight>, { maxInflightMessages }: Settings): ReadonlyArray<Inflight> =>
   inflight.length < maxInflightMessages ? inflight : inflight.slice(1)
 
-const hasRoom = ({ flow, inflight }: Progress, settings: Settings): boolean => {
+const isWindowOpen = ({ flow, inflight }: Progress, settings: Settings): boolean => {
   if (flow === 'Snapshot') return false
   if (flow === 'Probe') return inflight.length === 0
   let bytes = 0
@@ -142,7 +142,7 @@ export const receiveAppendEntriesReply = (leader: LeaderDraft, reply: AppendEntr
   // last chunk would have brought.
   if (progress.flow === 'Snapshot') leader.role = leader.role.withoutSending(reply.from)
   const hasMore =
-    hasRoom(next, leader.settings) &&
+    isWindowOpen(next, leader.settings) &&
     (next.nextIndex <= log.lastIndex || next.flow === 'Probe' || next.sentCommit < minIndex(leader.commitIndex, before(next.nextIndex)))
   return hasMore && !commits.includes(scheduleFlush) ? [...commits, scheduleFlush] : commits
 }
@@ -193,7 +193,7 @@ const afterConflict = (log: Log, prevLogIndex: LogIndex, { term, index }: Confli
 }
 
 /**
- * The requests under way to `peer` may be lost. Its next heartbeat probes. Send nothing before that, because the
+ * The requests in flight to `peer` may be lost. Its next heartbeat probes. Send nothing before that, because the
  * connection is broken.
  */
 export const unreachable = (leader: LeaderDraft, peer: NodeId): Decisions => {

@@ -11,7 +11,7 @@ import { nextMessage, scheduleFlush } from './shared.js'
 
 /**
  * "The leader must occasionally send snapshots to followers that lag behind. This happens when the leader has already
- * discarded the next log entry that it needs to send" (§7). One chunk is under way at a time (Figure 13). The
+ * discarded the next log entry that it needs to send" (§7). One chunk is in flight at a time (Figure 13). The
  * follower's answer asks for the next one, so its disk sets the pace. A lost chunk is sent again only after the
  * follower has answered another message.
  */

@@ -47,6 +47,6 @@ export const scheduleFlush: EffectOf<'ScheduleFlush'> = { _tag: 'ScheduleFlush' 
 
 export const refuseRead = (request: RequestId, refusal: ReadRefusal): EffectOf<'ReadRefused'> => ({ _tag: 'ReadRefused', request, refusal })
 
-/** Why the leader now refuses proposals and changes of the members; null: no transfer is under way. */
+/** Why the leader now refuses proposals and changes of the members; null: no transfer is in progress. */
 export const transferInProgress = ({ role }: LeaderDraft): Transferring | null =>
   role.transfer === null ? null : { _tag: 'Transferring', to: role.transfer.to }

@@ -31,7 +31,7 @@ export const requestTransfer = (server: ServerDraft, request: RequestId, to: Nod
   const target = to ?? mostUpToDate(server)
   if (target === null || !answers(server, target)) return refused({ _tag: 'NoAnswer', to })
   server.role = server.role.withTransfer({ to: target, request, since: at, told: false })
-  return [{ _tag: 'TransferStarted', request, to: target }, ...tellIfCaughtUp(server), scheduleFlush]
+  return [{ _tag: 'TransferStarted', request, to: target }, ...timeoutNowIfCaughtUp(server), scheduleFlush]
 }
 
 const isVoting = ({ log }: LeaderDraft, id: NodeId): boolean => voterSets(log.configuration).some((voters) => voters.includes(id))
@@ -47,22 +47,22 @@ const mostUpToDate = (leader: LeaderDraft): NodeId | null => {
   return best === null ? null : best.id
 }
 
-/** A follower has answered. If the target now has the whole log, the leader tells it to stand. */
+/** A follower has answered. If the target now has the whole log, the leader sends it TimeoutNow. */
 export const handOver = (server: ServerDraft, decided: Decisions): Decisions => {
   if (!leads(server) || server.role.transfer === null) return decided
-  const told = tellIfCaughtUp(server)
-  return told.length === 0 ? decided : [...decided, ...told]
+  const sent = timeoutNowIfCaughtUp(server)
+  return sent.length === 0 ? decided : [...decided, ...sent]
 }
 
-/** The target has all of the leader's log, and so "all committed entries". It is told once. */
-const tellIfCaughtUp = (leader: LeaderDraft): Decisions => {
+/** The target has all of the leader's log, and so "all committed entries". It gets TimeoutNow once. */
+const timeoutNowIfCaughtUp = (leader: LeaderDraft): Decisions => {
   const { transfer } = leader.role
-  return transfer === null || transfer.told || !hasWholeLog(leader, transfer) ? [] : [tell(leader, transfer)]
+  return transfer === null || transfer.told || !hasWholeLog(leader, transfer) ? [] : [sendTimeoutNow(leader, transfer)]
 }
 
 const hasWholeLog = ({ role, log }: LeaderDraft, { to }: Transfer): boolean => role.follower(to)?.matchIndex === log.lastIndex
 
-const tell = (leader: LeaderDraft, transfer: Transfer): Decision => {
+const sendTimeoutNow = (leader: LeaderDraft, transfer: Transfer): Decision => {
   leader.role = leader.role.withTransfer({ ...transfer, told: true })
   return timeoutNow(leader, transfer.to)
 }
@@ -77,7 +77,7 @@ const timeoutNow = (leader: LeaderDraft, to: NodeId): Decision => {
 }
 
 /**
- * Not in the paper: a leader that has lost its vote tells a voter to stand, in the step in which it steps down. So the
+ * Not in the paper: a leader that has lost its vote asks a voter to stand, in the step in which it steps down. So the
  * others need not wait for an election timeout. They do if this message is lost, or if that voter is not elected. As
  * for a leader that has ended, the paper's rule applies without `preVote`.
  */
@@ -86,10 +86,10 @@ export const nameSuccessor = (leader: LeaderDraft): Decisions => {
   return to === null ? [] : [timeoutNow(leader, to)]
 }
 
-/** Tells the target again with each heartbeat, because the first message may be lost. */
-export const tellAgain = (leader: LeaderDraft): Decisions => {
+/** Sends TimeoutNow again with each heartbeat, because the first message may be lost. */
+export const resendTimeoutNow = (leader: LeaderDraft): Decisions => {
   const { transfer } = leader.role
-  return transfer !== null && hasWholeLog(leader, transfer) ? [tell(leader, transfer)] : []
+  return transfer !== null && hasWholeLog(leader, transfer) ? [sendTimeoutNow(leader, transfer)] : []
 }
 
 /**

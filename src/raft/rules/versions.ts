@@ -3,13 +3,13 @@ import { incarnationOf, membersOf, type Simple, stateMachineVersionOf, versionOf
 import { lastRunOf } from '../state/runs.js'
 import type { LeaderDraft } from '../state/server.js'
 import { allows, commonVersions, newestVersion, type Versions } from '../state/version.js'
-import { appendConfiguration, hasRoom, tooEarly } from './membership.js'
+import { appendConfiguration, fitsInLog, tooEarly } from './membership.js'
 import { scheduleFlush, transferInProgress } from './shared.js'
 
 /**
- * Servers are replaced one after another, so builds of several versions run together for a while. Each server tells the
- * versions that it knows with its run. Once all members know newer ones than the configuration has, the leader appends
- * a configuration with them (docs/decisions/0027). They never go down.
+ * Servers are replaced one after another, so builds of several versions run together for a while. Each server announces
+ * the versions that it knows with its run. Once all members know newer ones than the configuration has, the leader
+ * appends a configuration with them (docs/decisions/0027). They never go down.
  */
 
 /** True if there is nothing to raise. Each heartbeat asks this, so it only compares numbers. */
@@ -21,14 +21,14 @@ export const raiseVersions = (leader: LeaderDraft): Decisions => {
   const { configuration } = leader.log
   if (configuration._tag === 'Joint' || tooEarly(leader) !== null || transferInProgress(leader) !== null) return []
   const next = raised(withLearned(leader, configuration), commonVersions(versionsOfAll(leader)))
-  if (next === configuration || !hasRoom(leader, next)) return []
+  if (next === configuration || !fitsInLog(leader, next)) return []
   appendConfiguration(leader, next)
   return [scheduleFlush]
 }
 
 /**
- * The versions of each member. One that has not told its run counts as the oldest. Storages without incarnations have
- * no runs to tell: then all servers count as the leader's build, and an older one stops at the configuration.
+ * The versions of each member. One that has not reported its run counts as the oldest. Storages without incarnations
+ * have no runs to report: then all servers count as the leader's build, and an older one stops at the configuration.
  */
 const versionsOfAll = ({ id, incarnation, log, lastRuns, settings: { stateMachineVersion } }: LeaderDraft): ReadonlyArray<Versions> =>
   membersOf(log.configuration).map((member) =>
@@ -47,8 +47,8 @@ const raised = (configuration: Simple, common: Required<Versions>): Simple => {
 }
 
 /**
- * A learner that was added by its name alone has told its data directory by now. Its run counts once the configuration
- * names that.
+ * A learner that was added by its name alone has reported its data directory by now. Its run counts once the
+ * configuration names that.
  */
 const withLearned = ({ role: { followers } }: LeaderDraft, configuration: Simple): Simple =>
   followers.some(({ id, incarnation }) => incarnation !== null && incarnationOf(configuration, id) === null)

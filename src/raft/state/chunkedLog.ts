@@ -41,7 +41,7 @@ const unlimited: ReadLimit = { maxEntries: Infinity, maxBytes: Infinity }
  * takes a copy to append to, so several logs may share what they have in common.
  */
 interface Chunk {
-  /** Undefined at the places that compaction gave up. */
+  /** Undefined in the slots that compaction gave up. */
   readonly entries: (Entry | undefined)[]
   /** The bytes of all commands in this log before the chunk. */
   readonly bytesBefore: number
@@ -98,8 +98,8 @@ class ChunkedLog implements Log {
 
   at(index: LogIndex): Entry | undefined {
     if (index <= this.base.index || index > this.lastIndex) return undefined
-    const place = index - 1 - this.origin
-    return this.chunks[place >> chunkBits]?.entries[place & (chunkLength - 1)]
+    const slot = index - 1 - this.origin
+    return this.chunks[slot >> chunkBits]?.entries[slot & (chunkLength - 1)]
   }
 
   termAt(index: LogIndex): Term | null {
@@ -121,9 +121,9 @@ class ChunkedLog implements Log {
     const start = first - 1 - this.origin
     const end = start + count
     const runs: (Entry | undefined)[][] = []
-    for (let place = start; place < end; place = ((place >> chunkBits) + 1) << chunkBits) {
-      const from = place & (chunkLength - 1)
-      runs.push(this.chunks[place >> chunkBits]!.entries.slice(from, from + end - place))
+    for (let slot = start; slot < end; slot = ((slot >> chunkBits) + 1) << chunkBits) {
+      const from = slot & (chunkLength - 1)
+      runs.push(this.chunks[slot >> chunkBits]!.entries.slice(from, from + end - slot))
     }
     return (runs.length === 1 ? runs[0] : runs[0]!.concat(...runs.slice(1))) as ReadonlyArray<Entry>
   }
@@ -149,18 +149,18 @@ class ChunkedLog implements Log {
     const chunks = this.ownSpine(length)
     let bytes = this.bytesInAll
     let configurations = this.configurations
-    let place = length
+    let slot = length
     for (const entry of entries) {
-      let chunk = chunks[place >> chunkBits]
+      let chunk = chunks[slot >> chunkBits]
       if (chunk === undefined) chunks.push((chunk = { entries: [], bytesBefore: bytes }))
-      chunk.entries[place & (chunkLength - 1)] = entry
+      chunk.entries[slot & (chunkLength - 1)] = entry
       bytes += entry.size
-      place++
+      slot++
       if (entry.kind === 'configuration') {
-        configurations = { index: logIndex(this.origin + place), configuration: configurationIn(entry), former: configurations }
+        configurations = { index: logIndex(this.origin + slot), configuration: configurationIn(entry), former: configurations }
       }
     }
-    return new ChunkedLog(this.base, chunks, this.origin, logIndex(this.origin + place), this.bytesBefore, bytes, entries, configurations)
+    return new ChunkedLog(this.base, chunks, this.origin, logIndex(this.origin + slot), this.bytesBefore, bytes, entries, configurations)
   }
 
   /** `chunks` if this log ends where they end: then it alone may extend them. Otherwise a copy that ends here. */
@@ -215,7 +215,7 @@ class ChunkedLog implements Log {
     const nextChunk = (start >> chunkBits) + 1
     const end = Math.min(nextChunk << chunkBits, this.lastIndex - this.origin)
     let bytes = end < nextChunk << chunkBits ? this.bytesInAll : (this.chunks[nextChunk]?.bytesBefore ?? this.bytesInAll)
-    for (let place = start; place < end; place++) bytes -= this.chunks[nextChunk - 1]!.entries[place & (chunkLength - 1)]!.size
+    for (let slot = start; slot < end; slot++) bytes -= this.chunks[nextChunk - 1]!.entries[slot & (chunkLength - 1)]!.size
     return bytes
   }
 }

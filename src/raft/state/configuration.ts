@@ -71,12 +71,7 @@ export const Configuration = t.union([Simple, Joint], 'Configuration')
 /** The set of servers of the cluster (§6). */
 export type Configuration = t.TypeOf<typeof Configuration>
 
-/**
- * A voter of a new cluster: its name, or its name and its addresses.
- *
- * @example
- * const voter: NewVoter = { id: nodeId('n1'), peerAddress: { host: '10.0.0.1', port: 7501 } }
- */
+/** A voter of a new cluster: its name, or its name and its addresses. */
 export type NewVoter = NodeId | Omit<Member, 'incarnation'>
 
 /**

@@ -4,20 +4,12 @@ import type { Term } from '../ids.js'
 
 /** The kinds that this build knows, each with its number on wire and disk. New kinds may only be added. */
 export const knownKinds = ['command', 'noop', 'configuration'] as const
-/**
- * A kind of entry that this build knows.
- *
- * @example
- * const kind: KnownKind = 'command'
- */
+/** A kind of entry that this build knows. */
 export type KnownKind = (typeof knownKinds)[number]
 
 /**
  * A kind of a later version appears as its number. A follower stores such an entry as it came; it stops when the entry
  * is committed.
- *
- * @example
- * const isOfALaterVersion = (kind: EntryKind): boolean => typeof kind === 'number'
  */
 export type EntryKind = KnownKind | number
 
@@ -32,7 +24,7 @@ export const isEntryKind = (u: unknown): u is EntryKind =>
   typeof u === 'number' ? Number.isInteger(u) && u >= knownKinds.length && u <= 255 : knownKinds.includes(u as KnownKind)
 
 /**
- * One place in the log: "each log entry stores a state machine command along with the term
+ * One slot in the log: "each log entry stores a state machine command along with the term
  * number when the entry was received by the leader" (§5.3). What it holds is bytes to the core:
  *
  *  - `command`: opaque, encoded once at the facade;
@@ -41,9 +33,6 @@ export const isEntryKind = (u: unknown): u is EntryKind =>
  *  - a number: of a kind that this build does not know.
  *
  * `size` is the number of bytes of `command`.
- *
- * @example
- * const isForTheStateMachine = ({ kind }: Entry): boolean => kind === 'command'
  */
 export interface Entry {
   readonly term: Term
@@ -91,7 +80,7 @@ export const configurationEntry = (term: Term, configuration: Configuration): En
 export const configurationBytes = (configuration: Configuration): Uint8Array =>
   Uint8Array.from(JSON.stringify(configuration, onlyFields), (c) => c.charCodeAt(0))
 
-/** The fields of configurations, and the places in their lists. */
+/** The fields of configurations, and the positions in their lists. */
 const fields = /^(_tag|version|stateMachineVersion|voters|learners|old|new|id|incarnation|peerAddress|clientAddress|host|port|\d*)$/
 
 /** Leaves out all other fields, as the codec of configurations does. */
@@ -102,7 +91,7 @@ const textOf = (command: Uint8Array): string => Array.from(command, (byte) => St
 /** The configuration in an entry of the log. A border has checked the bytes with `configurationOf`. */
 export const configurationIn = ({ command }: Entry): Configuration => withVersion(JSON.parse(textOf(command), onlyFields) as Configuration)
 
-/** Room for three hundred members with short addresses. It bounds the work at a border. */
+/** Enough for three hundred members with short addresses. It bounds the work at a border. */
 export const maxConfigurationBytes = 1 << 16
 
 /**

@@ -1,12 +1,7 @@
 import type { RequestId } from '../event.js'
 import type { MessageSeq, NodeId } from '../ids.js'
 
-/**
- * The proposals that a follower has sent to its leader, while it waits for the answer. One batch at a time.
- *
- * @example
- * const waitedMs = ({ sentAt }: Forwarded, nowMs: number): number => nowMs - sentAt
- */
+/** The proposals that a follower has sent to its leader, while it waits for the answer. One batch at a time. */
 export interface Forwarded {
   readonly request: RequestId
   readonly seq: MessageSeq
@@ -16,12 +11,7 @@ export interface Forwarded {
   readonly sentAt: number
 }
 
-/**
- * The newest message with proposals that a leader has answered, for one follower. An older message may be a copy.
- *
- * @example
- * const isOf = (follower: NodeId, { from }: LastPropose): boolean => from === follower
- */
+/** The newest message with proposals that a leader has answered, for one follower. An older message may be a copy. */
 export interface LastPropose {
   readonly from: NodeId
   /** The last message that the follower had got from this leader. */

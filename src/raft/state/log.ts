@@ -6,9 +6,6 @@ import { type LogIndex, logIndex, maxIndex, minIndex, type Term } from '../ids.j
  * What stands before the first entry: index and term of the last entry that a snapshot replaced (Figure 13's
  * lastIncludedIndex and lastIncludedTerm), and the configuration at that point (§7). In a new cluster index and term
  * are 0, and the configuration is the first.
- *
- * @example
- * const ofANewCluster: LogBase = { index: logIndex(0), term: term(0), configuration: votersOnly([nodeId('n1')]) }
  */
 export interface LogBase {
   readonly index: LogIndex

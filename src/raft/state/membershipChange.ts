@@ -61,16 +61,13 @@ export type MembershipChange = t.TypeOf<typeof MembershipChange>
  * Why a change is not valid, now or later.
  *
  *  - `NothingToChange`: the change names no server;
- *  - `NamedTwice`: the change names a server in two places;
+ *  - `NamedTwice`: the change names a server twice;
  *  - `NoMember`, `AlreadyMember`: the server is not a member, or it is one already;
  *  - `NoLearner`, `NoVoter`: the server cannot be promoted, or demoted;
  *  - `NoVoterLeft`: no voter would be left;
- *  - `ReplacedWithOthers`: a name gets a new data directory, and the voters change in another place too;
+ *  - `ReplacedWithOthers`: a name gets a new data directory, and the voters change in another way too;
  *  - `ReplacedLeader`: the leader would get a new data directory, though it works with the one that it has;
  *  - `TooLarge`: the configuration would be longer than an entry of it may be.
- *
- * @example
- * const isOfTheWholeChange = ({ id }: InvalidChange): boolean => id === null
  */
 export interface InvalidChange {
   readonly _tag: 'InvalidChange'
@@ -99,8 +96,8 @@ export const changed = (
   change: MembershipChange,
   learned: ReadonlyArray<Member> = [],
 ): either.Either<InvalidChange, Configuration> => {
-  const objection = rejectionOf(before, change)
-  if (objection !== null) return either.left(objection)
+  const rejection = rejectionOf(before, change)
+  if (rejection !== null) return either.left(rejection)
   const { add = [], promote = [], demote = [], remove = [], move = [] } = change
   const old = withIncarnations(before, learned) as Simple
   const gone = new Set(remove)
@@ -147,7 +144,7 @@ const rejectionOf = (
     incarnation !== null && memberOf(before, id)?.incarnation === incarnation
   const no = (why: InvalidChange['why'], ids: ReadonlyArray<NodeId>): ReadonlyArray<InvalidChange> =>
     ids.map((id) => ({ _tag: 'InvalidChange', why, id }))
-  const objections = [
+  const rejections = [
     ...no('NamedTwice', [...doubles([...added, ...kept]), ...doubles([...remove, ...kept])]),
     ...no(
       'AlreadyMember',
@@ -163,7 +160,7 @@ const rejectionOf = (
       demote.filter((id) => !votes(id)),
     ),
   ]
-  return objections[0] ?? null
+  return rejections[0] ?? null
 }
 
 const doubles = (ids: ReadonlyArray<NodeId>): ReadonlyArray<NodeId> => ids.filter((id, i) => ids.indexOf(id) !== i)

@@ -63,7 +63,7 @@ export class Progress {
   }
 
   /**
-   * "If successful: update nextIndex and matchIndex for follower (§5.3)." The answer frees the place of `request` in
+   * "If successful: update nextIndex and matchIndex for follower (§5.3)." The answer frees the slot of `request` in
    * the window, and those of all earlier requests: their answers were lost or come late. `last` is the last request
    * that has left.
    */
@@ -84,7 +84,7 @@ export class Progress {
   }
 
   /**
-   * The answer to a request whose place was given to another one. It is still true: those entries need not be sent
+   * The answer to a request whose slot was given to another one. It is still true: those entries need not be sent
    * again.
    */
   acknowledgedLate(matched: LogIndex, last: MessageSeq): Progress {
@@ -157,11 +157,8 @@ const orSame = (progress: Progress, next: Progress): Progress =>
 const neverAnswered = { seq: messageSeq(0), sentAt: -Infinity }
 
 /**
- * An AppendEntries under way: the entries after `prevLogIndex` up to `lastIndex`. A heartbeat has none: its two indexes
+ * An AppendEntries in flight: the entries after `prevLogIndex` up to `lastIndex`. A heartbeat has none: its two indexes
  * are equal.
- *
- * @example
- * const waitedMs = (request: Inflight, nowMs: number): number => nowMs - request.sentAt
  */
 export interface Inflight {
   readonly seq: MessageSeq

@@ -4,9 +4,6 @@ import type { LogIndex, MessageSeq, NodeId } from '../ids.js'
 /**
  * A read that a leader has not confirmed yet (thesis §6.4). It stands for all readers of one server who came in one
  * turn.
- *
- * @example
- * const isOfAFollower = (server: Server, { from }: Read): boolean => from !== server.id
  */
 export interface Read {
   /** The server whose readers wait. */
@@ -21,12 +18,7 @@ export interface Read {
   readonly after: MessageSeq
 }
 
-/**
- * A follower's question to its leader: which index must the state machine have applied? One is under way at a time.
- *
- * @example
- * const waitedMs = ({ askedAt }: Question, nowMs: number): number => nowMs - askedAt
- */
+/** A follower's question to its leader: which index must the state machine have applied? One is in flight at a time. */
 export interface Question {
   readonly request: RequestId
   readonly seq: MessageSeq

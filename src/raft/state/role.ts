@@ -7,12 +7,7 @@ import type { Question, Read } from './reads.js'
 import type { Sending } from './snapshots.js'
 import type { Transfer } from './transfer.js'
 
-/**
- * The three states of §5.1, and the one before an election (thesis §9.6). Each has its own variables.
- *
- * @example
- * const knowsTheLeader = (role: Role): boolean => role._tag === 'Leader' || (role._tag === 'Follower' && role.leader !== null)
- */
+/** The three states of §5.1, and the one before an election (thesis §9.6). Each has its own variables. */
 export type Role = Follower | PreCandidate | Candidate | Leader
 
 /**
@@ -33,16 +28,16 @@ export class Follower {
     readonly question?: Question,
     /** The proposals of its clients that it sent to the leader, while it waits for the answer. */
     readonly forwarded?: Forwarded,
-    /** While it asks for the place of its leader, whose process has ended: the servers that would vote for it. */
+    /** While it campaigns to replace its leader, whose process has ended: the servers that would vote for it. */
     readonly votes?: ReadonlyArray<Member>,
   ) {}
 
-  /** The same follower, with this question under way; null: with none. */
+  /** The same follower, with this question in flight; null: with none. */
   asking(question?: Question): Follower {
     return new Follower(this.leader, this.disbelieved, question, this.forwarded, this.votes)
   }
 
-  /** The same follower, with these proposals under way, or none. */
+  /** The same follower, with these proposals in flight, or none. */
   forwarding(forwarded?: Forwarded): Follower {
     return new Follower(this.leader, this.disbelieved, this.question, forwarded, this.votes)
   }
@@ -113,14 +108,14 @@ export class Leader {
   constructor(
     /** All other members, by name. They may come and go in the middle of a term (§6). */
     readonly followers: ReadonlyArray<Progress> = [],
-    /** The snapshots under way to the followers whose flow is `Snapshot`. */
+    /** The snapshots in progress to the followers whose flow is `Snapshot`. */
     readonly sendings: ReadonlyArray<Sending> = [],
     /** The reads that are not confirmed yet, oldest first; one for each server that asked. */
     readonly reads: ReadonlyArray<Read> = [],
-    /** The transfer under way (thesis §3.10). */
+    /** The transfer in progress (thesis §3.10). */
     readonly transfer: Transfer | null = null,
     /**
-     * True if it has told a server to stand in this term. From then on, another server may lead before an election
+     * True if it has asked a server to stand in this term. From then on, another server may lead before an election
      * timeout has passed. So there is no lease for the rest of the term (thesis §6.4.1), even if the transfer was given
      * up.
      */
@@ -189,7 +184,7 @@ export class Leader {
     return changed(this, { reads })
   }
 
-  /** With this transfer under way; null: with none. */
+  /** With this transfer in progress; null: with none. */
   withTransfer(transfer: Transfer | null): Leader {
     return changed(this, { transfer, hasToldToStand: this.hasToldToStand || transfer?.told === true })
   }

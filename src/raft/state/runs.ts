@@ -47,12 +47,7 @@ export type Run = t.TypeOf<typeof Run>
 
 /** The last run that was heard of a data directory. */
 export const LastRun = t.readonly(t.strict({ id: NodeId, incarnation: Incarnation, run: Run }), 'LastRun')
-/**
- * A data directory, and its last run that was heard.
- *
- * @example
- * const writes = (runs: ReadonlyArray<LastRun>) => runs.map(({ id, run }) => `${id}: ${run.written} writes`)
- */
+/** A data directory, and its last run that was heard. */
 export type LastRun = t.TypeOf<typeof LastRun>
 
 /**

@@ -12,9 +12,6 @@ import { Snapshots, type StoredSnapshot } from './snapshots.js'
 /**
  * Figure 2, "State", and the other variables that an implementation needs. Immutable. A part that a step leaves
  * unchanged stays the identical object: `===` on any part says whether it changed.
- *
- * @example
- * const notYetApplied = ({ commitIndex, lastApplied }: Server): number => commitIndex - lastApplied
  */
 export interface Server extends HardState {
   readonly id: NodeId
@@ -90,12 +87,7 @@ export const isUnchanged = (a: Server, b: Server): boolean =>
   a.snapshots === b.snapshots &&
   a.lastRuns === b.lastRuns
 
-/**
- * The state that a server finds on its disk when it starts.
- *
- * @example
- * const hasVotedInItsTerm = ({ votedFor }: Recovered): boolean => votedFor !== null
- */
+/** The state that a server finds on its disk when it starts. */
 export interface Recovered extends HardState {
   /** The name of the data directory; null or left out if the storage has none. */
   readonly incarnation?: Incarnation | null

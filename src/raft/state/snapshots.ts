@@ -53,12 +53,7 @@ export class Snapshots {
   }
 }
 
-/**
- * A complete snapshot in storage. `size` counts its bytes.
- *
- * @example
- * const snapshot: StoredSnapshot = { ref: snapshotRef(1), size: 4_096 }
- */
+/** A complete snapshot in storage. `size` counts its bytes. */
 export interface StoredSnapshot {
   readonly ref: SnapshotRef
   readonly size: number
@@ -67,21 +62,13 @@ export interface StoredSnapshot {
 /**
  * A snapshot and its last entry. `base` is Figure 13's lastIncludedIndex and lastIncludedTerm, and the configuration at
  * that point.
- *
- * @example
- * const isNewerThanBaseOf = (log: Log, { base }: HeldSnapshot): boolean => base.index > log.base.index
  */
 export interface HeldSnapshot {
   readonly ref: SnapshotRef
   readonly base: LogBase
 }
 
-/**
- * A snapshot that comes in chunks.
- *
- * @example
- * const told = ({ from, offset }: Receiving): string => `${offset} bytes of a snapshot of ${from}`
- */
+/** A snapshot that comes in chunks. */
 export interface Receiving extends HeldSnapshot {
   readonly from: NodeId
   /** The last request that was received. The answer comes when its chunk is stored. */
@@ -93,7 +80,7 @@ export interface Receiving extends HeldSnapshot {
 }
 
 /**
- * How a leader sends one follower a snapshot: "Leaders always send chunks in order" (Figure 13). One chunk is under way
+ * How a leader sends one follower a snapshot: "Leaders always send chunks in order" (Figure 13). One chunk is in flight
  * at a time, so that a slow disk slows only its own snapshot. The leader may take newer snapshots meanwhile. This one
  * is kept until it was sent completely.
  *
@@ -106,10 +93,10 @@ export class Sending {
     readonly to: NodeId,
     readonly snapshot: StoredSnapshot,
     readonly base: LogBase,
-    /** The offset of the chunk under way, or of the next one. */
+    /** The offset of the chunk in flight, or of the next one. */
     readonly offset: number,
     /**
-     * The state of the chunk: it is being read from the leader's disk, is under way, or was lost. A lost one is sent
+     * The state of the chunk: it is being read from the leader's disk, is in flight, or was lost. A lost one is sent
      * again as soon as the follower answers anything.
      */
     readonly chunk: 'Reading' | 'Lost' | SentChunk,
@@ -124,18 +111,13 @@ export class Sending {
     return new Sending(this.to, snapshot, this.base, offset, chunk)
   }
 
-  /** True if the chunk under way is request `seq`. */
+  /** True if the chunk in flight is request `seq`. */
   isSentAs(seq: MessageSeq): boolean {
     return typeof this.chunk === 'object' && this.chunk.seq === seq
   }
 }
 
-/**
- * A chunk under way.
- *
- * @example
- * const waitedMs = (chunk: SentChunk, nowMs: number) => nowMs - chunk.sentAt
- */
+/** A chunk in flight. */
 export interface SentChunk {
   readonly seq: MessageSeq
   /** When it was sent, in milliseconds of this server's clock. */

@@ -1,12 +1,7 @@
 import type { RequestId } from '../event.js'
 import type { NodeId } from '../ids.js'
 
-/**
- * A transfer of leadership (thesis §3.10). Meanwhile the leader takes neither proposals nor changes of the members.
- *
- * @example
- * const lastsMs = ({ since }: Transfer, nowMs: number): number => nowMs - since
- */
+/** A transfer of leadership (thesis §3.10). Meanwhile the leader takes neither proposals nor changes of the members. */
 export interface Transfer {
   /** The next leader. */
   readonly to: NodeId
@@ -14,6 +9,6 @@ export interface Transfer {
   readonly request: RequestId
   /** When it began, in milliseconds of the leader's clock. */
   readonly since: number
-  /** True if the next leader was told to stand. */
+  /** True if the next leader was asked to stand. */
   readonly told: boolean
 }

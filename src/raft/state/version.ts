@@ -40,12 +40,7 @@ const cameWith = {
   configuration: 1,
   stateMachineVersion: 2,
 } as const
-/**
- * A kind of entry, or a field in one, that came with a cluster version.
- *
- * @example
- * const feature: Feature = 'noop'
- */
+/** A kind of entry, or a field in one, that came with a cluster version. */
 export type Feature = keyof typeof cameWith
 
 /**
@@ -70,9 +65,6 @@ export const clusterVersion = (supported: ReadonlyArray<ClusterVersion>): Cluste
 /**
  * The versions that a server knows, or that a whole cluster may use. `version` is that of this library.
  * `stateMachineVersion` is that of the commands, and belongs to the application. One that is left out is 1.
- *
- * @example
- * const known: Versions = { version: 2, stateMachineVersion: 5 }
  */
 export interface Versions {
   readonly version?: ClusterVersion

@@ -181,7 +181,7 @@ const contextOf = (
     // A watch keeps only its position in the history, so it may fall as far behind as the history reaches.
     maxWatchBehind: Number.MAX_SAFE_INTEGER,
     watchHeartbeatMs: options.progressMs,
-    peers: peersOf({ ...options, former: peersOverHttp({ server, connector, book: addresses }) }),
+    peers: peersOf({ ...options, former: peersOverHttp({ server, connector, addresses }) }),
   })
   lifetime.add(() => through.stop())
   const users = storeUsers(options)

@@ -24,7 +24,7 @@ export const memberChanges =
       mergeMap((outcome): Observable<ReportedStage> => {
         switch (outcome._tag) {
           case 'Begun':
-            return outcome.story
+            return outcome.stage$
           case 'AuthRefused':
             throw failure(outcome.reason)
           case 'Overloaded':

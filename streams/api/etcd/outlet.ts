@@ -1,6 +1,6 @@
 import type { Readable, Writable } from 'node:stream'
 import { BehaviorSubject, type Observable } from 'rxjs'
-import { slicesOf } from '../../base/http/chunks.js'
+import { chunksOf } from '../../base/http/chunks.js'
 import { AnswerBudget, type Budgets } from './budget.js'
 
 /** Where the answers to a call go. */
@@ -45,7 +45,7 @@ export const outlet = (answers: Writable, requests: Readable, budgets: Budgets):
     paused$,
     reserve: (bytes) => waiting.wait(bytes),
     write: (bytes) => {
-      chunks.push(...slicesOf(bytes))
+      chunks.push(...chunksOf(bytes))
       left += bytes.length
       writeOn()
       if (isTaken()) return

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import { inPieces, type LargeBytes, sliceOf } from '../../raft/storage/disk/largeBytes.js'
+import { inPieces, type LargeBytes, rangeOf } from '../../raft/storage/disk/largeBytes.js'
 
 /*
  * A backup as `etcdctl snapshot save` keeps it. That command wants the SHA-256 of the file at its end, and a length
@@ -33,7 +33,7 @@ export const backupIn = (file: LargeBytes): LargeBytes => {
   const end = file.size - hashBytes
   if (end <= 0 || end % blockBytes > 0) return file
   const hash = createHash('sha256')
-  for (const piece of inPieces(sliceOf(file, 0, end))) hash.update(piece)
+  for (const piece of inPieces(rangeOf(file, 0, end))) hash.update(piece)
   if (!hash.digest().equals(file.read(end, file.size))) return file
-  return sliceOf(file, 0, Math.min(end, Number(file.read(end - lengthBytes, end).readBigUInt64BE())))
+  return rangeOf(file, 0, Math.min(end, Number(file.read(end - lengthBytes, end).readBigUInt64BE())))
 }

@@ -29,7 +29,7 @@ export const onBackup: Route['answer'] = ({ context, res }) => {
 const backupOf = (store: Store): HttpAnswer => ({
   status: 200,
   headers: { 'content-type': 'application/octet-stream', 'cache-control': 'no-store', 'rxraft-revision': `${store.revision}` },
-  body: { _tag: 'Sliced', holds: 0, slices: snapshotPieces(store) },
+  body: { _tag: 'Chunked', holds: 0, chunks: snapshotPieces(store) },
 })
 
 const another = problem(

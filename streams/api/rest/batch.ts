@@ -5,7 +5,7 @@ import type { BadBytes } from '../../../src/kv/bytes.js'
 import { inNameOf } from '../../../src/kv/requestCodec.js'
 import { encodeRepliesFor } from '../../kv/former/registered.js'
 import { decodeRequests, encodeReplies, repliesInPieces } from '../../kv/batchCodec.js'
-import { type KvReply, sizeOfReply, withoutRoom } from '../../kv/reply.js'
+import { type KvReply, sizeOfReply, overBudget } from '../../kv/reply.js'
 import type { BatchOutcome } from '../../kv/gateway/gateway.js'
 import { type Body, type HttpAnswer, problem } from '../../base/http/answer.js'
 import { misdirected, outcomeUnknown } from './refused.js'
@@ -71,7 +71,7 @@ const bodyOf = ({ answerBudget }: HttpContext, res: ServerResponse, replies: Rea
   const holds = replies.reduce((bytes, one) => bytes + sizeOfReply(one), 0)
   if (holds <= chunkBytes) return encodeRepliesFor(res.req, replies)
   const release = answerBudget.take(holds)
-  if (release === null) return encodeReplies(replies.map((one) => withoutRoom(one, 'maxAnswerBytes')))
+  if (release === null) return encodeReplies(replies.map((one) => overBudget(one, 'maxAnswerBytes')))
   res.once('close', release)
-  return { _tag: 'Sliced', holds: 0, slices: repliesInPieces(replies, chunkBytes) }
+  return { _tag: 'Chunked', holds: 0, chunks: repliesInPieces(replies, chunkBytes) }
 }

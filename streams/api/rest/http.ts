@@ -144,7 +144,7 @@ const groupHandler = (context: HttpContext, groups: ShardedServer | null = null)
 
 const contextOf = ({ connector, isCertified }: Ends<Server>, options: TunedHttp): HttpContext => {
   const addresses = new ClientAddresses(options.peers, options.tls !== null)
-  const former = peersOverHttp({ ...options, connector, book: addresses })
+  const former = peersOverHttp({ ...options, connector, addresses })
   return {
     options,
     machine: null,

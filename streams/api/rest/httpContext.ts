@@ -7,13 +7,13 @@ import type { Buffered } from '../../base/http/body.js'
 import type { ClientAddresses } from '../../base/http/clientAddresses.js'
 import type { Gateway } from '../../kv/gateway/gateway.js'
 import type { TunedHttp } from './options.js'
-import type { Door, ListenerCounts } from '../../base/http/listenerLimits.js'
+import type { Listener, ListenerCounts } from '../../base/http/listenerLimits.js'
 import type { EventBudget } from './eventBudget.js'
 import type { Change } from '../../../src/kv/keyValue.js'
 import type { Once } from '../../kv/oncePerTurn.js'
 
 /** Everything that the parts of the HTTP server share. */
-export interface HttpContext extends Door {
+export interface HttpContext extends Listener {
   readonly options: TunedHttp
   /** The machine of a sharded store, if the requests are about all groups that it has; else null. */
   readonly machine: ShardedServer | null

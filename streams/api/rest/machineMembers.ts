@@ -35,7 +35,7 @@ export const machineMembers = (
       const progress = progressOf(groups, peers, change).pipe(shareReplay({ bufferSize: Infinity, refCount: false }))
       return progress.pipe(
         first(),
-        map((first): ChangeOutcome => ({ _tag: 'Begun', first, story: progress })),
+        map((first): ChangeOutcome => ({ _tag: 'Begun', first, stage$: progress })),
         timeout({ first: timeoutMs, scheduler: options.scheduler, with: () => of(indeterminate) }),
       )
     },

@@ -1,6 +1,6 @@
 import { catchError, defaultIfEmpty, forkJoin, map, type Observable, of, timeout } from 'rxjs'
 import { type Configuration, isVoter, membersOf } from '../../../src/raft/state/configuration.js'
-import type { Figures, Member } from '../../kv/dashboard/state.js'
+import type { StatusMetrics, Member } from '../../kv/dashboard/state.js'
 import type { HttpContext } from './httpContext.js'
 
 /** A member that does not answer within this time counts as silent. */
@@ -12,7 +12,7 @@ export const metricsOfMembers = (
   configuration: Configuration,
   token: string | null,
 ): Observable<ReadonlyArray<Member>> => {
-  const metricsAt = (id: string): Observable<Figures | null> => gateway.figures(id, token) ?? of(null)
+  const metricsAt = (id: string): Observable<StatusMetrics | null> => gateway.metrics(id, token) ?? of(null)
   const memberAt = ({ id, votes }: Pick<Member, 'id' | 'votes'>): Observable<Member> =>
     metricsAt(id).pipe(
       timeout({ first: answerWithinMs, scheduler: options.scheduler, with: () => of(null) }),

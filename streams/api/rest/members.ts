@@ -40,7 +40,7 @@ export const onChangeMembers: Route['answer'] = ({ context, req, res }) => {
       if (outcome._tag === 'AuthRefused') answer(refused(outcome))
       else if (outcome._tag !== 'Begun') answer(answerOfOther(outcome))
       else if (isFailure(outcome.first)) answer(membershipProblem(outcome.first))
-      else reportStages(context, res, outcome.story)
+      else reportStages(context, res, outcome.stage$)
     })
   }
   readBody(req, res, { maxBytes, maxBufferedBytes, buffered }, run, answer)

@@ -1,6 +1,6 @@
 import { problem } from '../../base/http/answer.js'
 import { reply } from '../../base/http/send.js'
-import { slicesOf } from '../../base/http/chunks.js'
+import { chunksOf } from '../../base/http/chunks.js'
 import { contentsOf } from '../../recorder/ring.js'
 import type { Route } from './route.js'
 
@@ -11,7 +11,7 @@ export const onSteps: Route['answer'] = ({ context, res }) => {
   reply(context, res, {
     status: 200,
     headers: { 'content-type': 'application/octet-stream', 'cache-control': 'no-store' },
-    body: { _tag: 'Sliced', holds: 0, slices: piecesOf(steps) },
+    body: { _tag: 'Chunked', holds: 0, chunks: piecesOf(steps) },
   })
 }
 
@@ -20,7 +20,7 @@ function* piecesOf(directory: string): Generator<Uint8Array> {
     const length = Buffer.alloc(4)
     length.writeUInt32LE(file.length)
     yield length
-    yield* slicesOf(file)
+    yield* chunksOf(file)
   }
 }
 

@@ -1,7 +1,7 @@
 import { either } from 'fp-ts'
 import { isRead, type Txn } from '../../../src/kv/command.js'
 import { isAnswer, type KvResult, sizeOfResult } from '../../../src/kv/result.js'
-import { type HttpAnswer, jsonInPieces, noRoom } from '../../base/http/answer.js'
+import { type HttpAnswer, jsonInPieces, overAnswerBudget } from '../../base/http/answer.js'
 import { outcomeUnknown, refused } from './refused.js'
 import { readBody } from '../../base/http/body.js'
 import { callerOf } from './caller.js'
@@ -49,7 +49,7 @@ const answerOf = ({ answerBudget }: HttpContext, txn: Txn, result: KvResult): Ht
   const holds = sizeOfResult(result)
   if (holds > chunkBytes) {
     const release = answerBudget.take(holds)
-    if (release === null) return isRead(txn) ? noRoom() : outcomeUnknown()
+    if (release === null) return isRead(txn) ? overAnswerBudget() : outcomeUnknown()
     release() // `reply` counts it again.
   }
   return jsonInPieces(holds, piecesOfDone(result))

@@ -248,7 +248,7 @@ export class Page {
   private execute(entry: string): void {
     this.isAsking = true
     const { store, options } = this.context
-    const answered$ = store.carry(entry).pipe(timeout({ first: answerMs, scheduler: options.scheduler }))
+    const answered$ = store.execute(entry).pipe(timeout({ first: answerMs, scheduler: options.scheduler }))
     this.lifetime.add(
       answered$.subscribe({
         next: ({ result, isUnsure }) => {

@@ -1,7 +1,7 @@
-import type { Place } from '../../store/page/messages.js'
+import type { LogPosition } from '../../store/page/messages.js'
 
 interface Item {
-  readonly place: Place
+  readonly place: LogPosition
   readonly text: string
   readonly bytes: number
 }
@@ -18,7 +18,7 @@ export class Ring {
   private first = 0
   private bytes = 0
   /** The index and term of the change before the first that is kept. */
-  private before: Place | null = null
+  private before: LogPosition | null = null
 
   constructor(private readonly maxBytes: number) {}
 
@@ -27,12 +27,12 @@ export class Ring {
   }
 
   /** The index and term of the last change; null if it is not known. */
-  get place(): Place | null {
+  get place(): LogPosition | null {
     return this.items.at(-1)?.place ?? this.before
   }
 
   /** At the bound the oldest changes go, an eighth of the bound at a time. */
-  add(place: Place, text: string): void {
+  add(place: LogPosition, text: string): void {
     const bytes = Buffer.byteLength(text)
     this.items.push({ place, text, bytes })
     this.bytes += bytes
@@ -69,8 +69,8 @@ export class Ring {
   }
 
   /** The position after the change with this index and term; null if it is not known. */
-  after({ index, term }: Place): number | null {
-    const isThere = (place: Place | null): boolean => place !== null && place.index === index && place.term === term
+  after({ index, term }: LogPosition): number | null {
+    const isThere = (place: LogPosition | null): boolean => place !== null && place.index === index && place.term === term
     if (isThere(this.before)) return this.first
     const found = this.items.findLastIndex(({ place }) => isThere(place))
     return found === -1 ? null : this.first + found + 1

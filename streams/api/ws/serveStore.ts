@@ -121,13 +121,13 @@ const refuse = (socket: WebSocket, code: number, reason: string): void => {
 }
 
 /** The first server that serves pages gives the log a key for their sessions. */
-const giveKey = ({ replica$, carry }: StoreParts): Subscription =>
+const giveKey = ({ replica$, execute }: StoreParts): Subscription =>
   replica$
     .pipe(
       filter(({ version }) => version > 0),
       take(1),
       filter(({ pagesKey }) => pagesKey === null),
-      concatMap(() => carry(textOf({ _tag: 'PagesKey', key: randomBytes(32).toString('base64url') }))),
+      concatMap(() => execute(textOf({ _tag: 'PagesKey', key: randomBytes(32).toString('base64url') }))),
     )
     .subscribe()
 

@@ -26,7 +26,7 @@ const leaving = new Leaving()
 const ours = 'rxraft '
 
 /**
- * Tells what became of the lock `name`. One that is `held` is held while it is subscribed to; else the stream
+ * Emits the state of the lock `name`. One that is `held` is held while it is subscribed to; else the stream
  * completes. Browsers have locks only on pages over https and from localhost. On other pages it is `missing`.
  */
 export const locked = (name: string): Observable<Lock> =>

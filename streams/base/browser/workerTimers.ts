@@ -8,7 +8,7 @@ interface Timekeeper {
   addEventListener(type: 'message', listener: (event: { readonly data: number }) => void): void
 }
 
-/** The program of the worker. It is a text, because a bundler would need to be told about a file of its own. */
+/** The program of the worker. It is a text, because a bundler would need configuration for a file of its own. */
 const program = `
 const timers = new Map()
 onmessage = ({ data: [id, delayMs] }) => {

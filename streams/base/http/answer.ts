@@ -9,14 +9,14 @@ export interface HttpAnswer {
 }
 
 /** A short text, a value, or a body that is too long for the memory. */
-export type Body = string | Uint8Array | Sliced | PassedOn
+export type Body = string | Uint8Array | Chunked | PassedOn
 
 /** A body that is made while it is sent. Its length is not known before. */
-export interface Sliced {
-  readonly _tag: 'Sliced'
+export interface Chunked {
+  readonly _tag: 'Chunked'
   /** The bytes that it keeps in memory until it is sent. */
   readonly holds: number
-  readonly slices: Iterable<string | Uint8Array>
+  readonly chunks: Iterable<string | Uint8Array>
 }
 
 /** The answer of another server, sent on as it arrives. */
@@ -38,11 +38,11 @@ export const json = (
 
 /** An answer in JSON that keeps values of so many bytes in memory. A long one is made while it is sent. */
 export const jsonInPieces = (holds: number, pieces: Iterable<string>): HttpAnswer => {
-  const slices = inChunksOf(withNewline(pieces))
+  const chunks = inChunksOf(withNewline(pieces))
   return {
     status: 200,
     headers: { 'content-type': 'application/json' },
-    body: holds <= chunkBytes ? [...slices].join('') : { _tag: 'Sliced', holds, slices },
+    body: holds <= chunkBytes ? [...chunks].join('') : { _tag: 'Chunked', holds, chunks },
   }
 }
 
@@ -67,5 +67,5 @@ export const overloaded = (limit: string): HttpAnswer =>
   problem(429, 'Overloaded', `Overloaded: ${limit} is reached. Nothing was done; try again when some of what is under way is done.`, soon)
 
 /** For a read whose answer would exceed the memory for answers. */
-export const noRoom = (): HttpAnswer =>
+export const overAnswerBudget = (): HttpAnswer =>
   problem(503, 'NoRoom', 'maxAnswerBytes is reached: too many answers wait for clients that read slowly. Try again.', soon)

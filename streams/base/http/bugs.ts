@@ -6,7 +6,7 @@ export type ReportBug = (error: unknown) => void
 const maxLength = 2_000
 
 /** Reports each bug as one line. A client that repeats its request does not fill the log. */
-export const bugReporter = (onTrouble: (trouble: string) => void): ReportBug => {
+export const bugReporter = (onTrouble: (warning: string) => void): ReportBug => {
   let last = ''
   return (error) => {
     // The message may quote the client, so control characters must not reach a terminal.

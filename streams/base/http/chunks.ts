@@ -1,22 +1,22 @@
-/* Long answers are made in slices. The next slice is made when the socket has taken the one before it. */
+/* Long answers are made in chunks. The next chunk is made when the socket has taken the one before it. */
 
 /** The characters or bytes that are made and written to a socket at once. */
 export const chunkBytes = 64 << 10
 
-/** Joins small pieces, so that each slice except the last has at least `chunkBytes`. */
+/** Joins small pieces, so that each chunk except the last has at least `chunkBytes`. */
 export function* inChunksOf(pieces: Iterable<string>): Generator<string> {
-  let slice = ''
+  let chunk = ''
   for (const piece of pieces) {
-    slice += piece
-    if (slice.length < chunkBytes) continue
-    yield slice
-    slice = ''
+    chunk += piece
+    if (chunk.length < chunkBytes) continue
+    yield chunk
+    chunk = ''
   }
-  if (slice !== '') yield slice
+  if (chunk !== '') yield chunk
 }
 
 /** Bytes as views of the same memory. */
-export function* slicesOf(bytes: Uint8Array): Generator<Uint8Array> {
+export function* chunksOf(bytes: Uint8Array): Generator<Uint8Array> {
   for (let at = 0; at < bytes.length; at += chunkBytes) yield bytes.subarray(at, at + chunkBytes)
 }
 

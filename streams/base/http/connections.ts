@@ -1,11 +1,11 @@
 import type { Server, Socket } from 'node:net'
-import type { Door } from './listenerLimits.js'
+import type { Listener } from './listenerLimits.js'
 import { spareFiles } from './openFiles.js'
 
 /** The bounds, and what counts the connections. */
 export interface BoundedConnections {
-  readonly options: Pick<Door['options'], 'maxConnections' | 'maxConnectionsPerAddress'>
-  readonly counted: Pick<Door['counted'], 'connections' | 'connectionsRefused'>
+  readonly options: Pick<Listener['options'], 'maxConnections' | 'maxConnectionsPerAddress'>
+  readonly counted: Pick<Listener['counted'], 'connections' | 'connectionsRefused'>
 }
 
 /**

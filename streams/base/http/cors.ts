@@ -7,7 +7,7 @@ const exposed = 'etag, retry-after, rxraft-create-revision, rxraft-version, rxra
 /** How long a browser may remember that it was allowed to ask. */
 const maxAgeSeconds = 600
 
-/** Tells the browser that the page of this origin may read the answer, if the operator has allowed it. */
+/** Signals to the browser that the page of this origin may read the answer, if the operator has allowed it. */
 export const allowOrigin = (origins: ReadonlyArray<string>, { headers: { origin } }: IncomingMessage, res: ServerResponse): void => {
   if (origins.length > 0) res.setHeader('vary', 'origin')
   if (origin === undefined || !origins.includes(origin)) return

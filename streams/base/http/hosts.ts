@@ -24,28 +24,36 @@ export type HandshakeRejection =
   /** With the name that this server does not know as its own. */
   | { readonly _tag: 'UnknownHost'; readonly name: string }
 
-/** The objection to a request because of its host or of the page that sent it; null if there is none. */
-export const rejectionOf = (req: IncomingMessage, options: HostOptions, book: Pick<ClientAddresses, 'urls'>): HandshakeRejection | null => {
+/** The rejection of a request because of its host or of the page that sent it; null if there is none. */
+export const rejectionOf = (
+  req: IncomingMessage,
+  options: HostOptions,
+  addresses: Pick<ClientAddresses, 'urls'>,
+): HandshakeRejection | null => {
   const { origin } = req.headers
   const host = hostIn(req)
   // HTTP/1.0 allows a request without it, but every browser sends it.
   if (host === null) return origin === undefined ? null : { _tag: 'ForeignOrigin' }
   if (host === 'Malformed') return { _tag: 'BadHost' }
-  if (!isKnown(host.name, req, options, book)) return { _tag: 'UnknownHost', name: host.name }
+  if (!isKnown(host.name, req, options, addresses)) return { _tag: 'UnknownHost', name: host.name }
   const isAllowed = origin === undefined || options.corsOrigins.includes(origin) || isOwnOrigin(origin, host.authority)
   return isAllowed ? null : { _tag: 'ForeignOrigin' }
 }
 
-/** The same objection as an answer. */
-export const refusedBySender = (req: IncomingMessage, options: HostOptions, book: Pick<ClientAddresses, 'urls'>): HttpAnswer | null => {
-  const objection = rejectionOf(req, options, book)
-  switch (objection?._tag) {
+/** The same rejection as an answer. */
+export const refusedBySender = (
+  req: IncomingMessage,
+  options: HostOptions,
+  addresses: Pick<ClientAddresses, 'urls'>,
+): HttpAnswer | null => {
+  const rejection = rejectionOf(req, options, addresses)
+  switch (rejection?._tag) {
     case undefined:
       return null
     case 'BadHost':
       return problem(400, 'BadHost', 'The header host is one HOST or HOST:PORT, an IPv6 address in brackets: send it so.')
     case 'UnknownHost': {
-      const { name } = objection
+      const { name } = rejection
       const message = `This server does not know itself as ${name}: ask it by its address, or start it with --host-names ${name} (option hostNames).`
       return problem(403, 'UnknownHost', message)
     }
@@ -83,12 +91,12 @@ const plain = (name: string): string =>
 
 const isLoopback = (address: string | undefined): boolean => address !== undefined && /^(::ffff:)?127\.|^::1$/.test(address)
 
-const isKnown = (name: string, req: IncomingMessage, { host, hostNames }: HostOptions, book: Pick<ClientAddresses, 'urls'>): boolean =>
+const isKnown = (name: string, req: IncomingMessage, { host, hostNames }: HostOptions, addresses: Pick<ClientAddresses, 'urls'>): boolean =>
   isIP(name) !== 0 ||
   (name === 'localhost' && isLoopback(req.socket.localAddress)) ||
   name === plain(host) ||
   hostNames.some((known) => name === plain(known)) ||
-  book.urls().some((url) => name === plain(originOf(url).host))
+  addresses.urls().some((url) => name === plain(originOf(url).host))
 
 /** True if the page comes from this server: same host and port. The scheme may differ, because a proxy may add TLS. */
 const isOwnOrigin = (origin: string, authority: string): boolean => {

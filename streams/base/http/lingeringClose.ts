@@ -1,5 +1,5 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import type { Door } from './listenerLimits.js'
+import type { Listener } from './listenerLimits.js'
 
 /** The most that is read and thrown away, as a multiple of the longest body. */
 const times = 4
@@ -14,7 +14,7 @@ export const hasUnreadBody = ({ complete, headers }: IncomingMessage): boolean =
  * later bytes are thrown away for `lingerMs`, up to a bound. Then the connection is closed.
  */
 export const lingeringClose = (
-  { options: { scheduler, lingerMs, maxBodyBytes, maxBatchBytes } }: Door,
+  { options: { scheduler, lingerMs, maxBodyBytes, maxBatchBytes } }: Listener,
   res: ServerResponse,
   body: string,
 ): void => {

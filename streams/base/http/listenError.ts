@@ -4,8 +4,8 @@ import type { Server } from 'node:net'
  * Why the HTTP server cannot run, with a sentence that says what to do. The stream fails with it.
  *
  * @example
- * const tell = ({ _tag, message }: KvHttpError) => alarm(`${_tag}: ${message}`)
- * kvHttp({ server: kvServer, port: 7401 }).subscribe({ error: tell })
+ * const onError = ({ _tag, message }: KvHttpError) => alarm(`${_tag}: ${message}`)
+ * kvHttp({ server: kvServer, port: 7401 }).subscribe({ error: onError })
  */
 export interface KvHttpError {
   readonly _tag: 'AddressInUse' | 'ListenFailed'

@@ -1,7 +1,7 @@
 import type { BehaviorSubject, SchedulerLike } from 'rxjs'
 import type { ByteBudget } from './byteBudget.js'
 
-/** What every HTTP face shares: the bounds of its connections, bodies and answers. docs/http.md explains each. */
+/** The limits that all HTTP APIs share, for connections, bodies and answers. docs/http.md explains each. */
 export interface ListenerLimitsOptions {
   readonly scheduler: SchedulerLike
   readonly maxRequests: number
@@ -24,8 +24,8 @@ export interface ListenerCounts {
   readonly connectionsRefused: { maxConnections: number; maxConnectionsPerAddress: number; openFiles: number; maxPipelined: number }
 }
 
-/** The door of an HTTP server, behind which its routes answer. */
-export interface Door {
+/** An HTTP listener: the limits and counters that all its routes share. */
+export interface Listener {
   readonly options: ListenerLimitsOptions
   readonly counted: ListenerCounts
   /** The bytes that answers keep in memory until they are sent. */

@@ -1,7 +1,7 @@
 import { closeSync, openSync, readFileSync } from 'node:fs'
 import { devNull } from 'node:os'
 
-/** The number of files and connections that this process may have open. Only Linux tells it, in a file. */
+/** The number of files and connections that this process may have open. Only Linux reports it, in a file. */
 const allowed = (): number => {
   try {
     return Number(/^Max open files +(\d+)/m.exec(readFileSync('/proc/self/limits', 'utf8'))?.[1] ?? Infinity)
@@ -14,7 +14,7 @@ const allowed = (): number => {
 const maxKept = 128
 
 /**
- * Tells whether clients may have one more connection. The system gives each new file the lowest free number, so that
+ * Decides whether clients may have one more connection. The system gives each new file the lowest free number, so that
  * number says how many are open.
  */
 export const spareFiles = (limit = allowed()): (() => boolean) => {

@@ -1,15 +1,15 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
-import type { Door } from './listenerLimits.js'
+import type { Listener } from './listenerLimits.js'
 
 export type Handle = (req: IncomingMessage, res: ServerResponse) => void
 
 /**
- * Carries out pipelined requests one after another: it makes an answer when the answer before it is sent. Otherwise a
+ * Executes pipelined requests one after another: it makes an answer when the answer before it is sent. Otherwise a
  * client that reads nothing could make us keep all of its answers. A connection is closed if more than `maxPipelined`
  * requests would wait on it, or more than `maxRequests` on all connections.
  */
-export const pipelined = ({ options: { maxPipelined, maxRequests }, counted }: Door, handle: Handle): Handle => {
+export const pipelined = ({ options: { maxPipelined, maxRequests }, counted }: Listener, handle: Handle): Handle => {
   const waiting = new WeakMap<Socket, number>()
   let allWaiting = 0
 

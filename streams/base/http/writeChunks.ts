@@ -3,18 +3,18 @@ import { type SchedulerLike, Subscription } from 'rxjs'
 import type { StallTimer } from './stallTimer.js'
 import { guarded } from './requestScope.js'
 
-/** Writes one slice a turn while the socket takes them. Then calls `ended`. */
+/** Writes one chunk a turn while the socket takes them. Then calls `ended`. */
 export const writeChunks = (
   scheduler: SchedulerLike,
   res: ServerResponse,
-  slice: Iterator<string | Uint8Array>,
+  chunk: Iterator<string | Uint8Array>,
   client: StallTimer,
   ended: () => void,
 ): void => {
   let turn = Subscription.EMPTY
   const write = (): void => {
     if (res.destroyed) return stop()
-    const next = slice.next()
+    const next = chunk.next()
     if (next.done === true) {
       stop()
       ended()

@@ -94,7 +94,7 @@ export class SharedEnd extends Observable<never> {
   }
 
   private enter(subscriber: Subscriber<never>): TeardownLogic {
-    if (this.end !== null) return tell(subscriber, this.end)
+    if (this.end !== null) return endWith(subscriber, this.end)
     this.waiting = [...this.waiting, subscriber]
     if (!this.connected) {
       this.connected = true
@@ -111,11 +111,11 @@ export class SharedEnd extends Observable<never> {
 
   private finish(end: { readonly error: unknown } | 'complete'): void {
     this.end = end
-    for (const subscriber of this.waiting) tell(subscriber, end)
+    for (const subscriber of this.waiting) endWith(subscriber, end)
   }
 }
 
-const tell = (subscriber: Subscriber<never>, end: { readonly error: unknown } | 'complete'): void => {
+const endWith = (subscriber: Subscriber<never>, end: { readonly error: unknown } | 'complete'): void => {
   if (end === 'complete') subscriber.complete()
   else subscriber.error(end.error)
 }

@@ -1,6 +1,6 @@
 /**
  * What this process gives back, by name: a lock, a directory. That takes a moment, and `gone` resolves after it. So a
- * server that is started again at once is not refused because of its former life.
+ * server that is started again at once is not refused because of its previous run.
  */
 export class Leaving {
   private readonly names = new Map<string, Promise<unknown>>()

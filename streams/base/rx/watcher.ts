@@ -11,14 +11,14 @@ export interface Listener<T> {
  * values that come many thousand times a second.
  */
 export class Watcher<T> extends Subscription implements Listener<T> {
-  constructor(private readonly tell: (value: T) => void) {
+  constructor(private readonly onValue: (value: T) => void) {
     super()
   }
 
   next(value: T): void {
     if (this.closed) return
     try {
-      this.tell(value)
+      this.onValue(value)
     } catch (error) {
       // The error has no handler, so RxJS reports it later, outside of this call.
       throwError((): unknown => error).subscribe()

@@ -28,7 +28,7 @@ export interface ClockHost {
  *
  *  - No timer fires early: the present time is rounded up before a delay is added.
  *  - Actions without delay run in one task, at the end of the present phase of the event loop. Actions that they
- *    schedule run in the same task, for at most `maxSliceMs`. Then other work gets a turn.
+ *    schedule run in the same task, for at most `maxTimeSliceMs`. Then other work gets a turn.
  *  - Time stands still while an action runs. So everything in it happens at the same time, and reading the clock is
  *    cheap.
  *  - A timer lets one phase of input pass before it acts. After a stall the host runs timers before sockets, but an
@@ -40,7 +40,7 @@ class Clock extends HeapScheduler {
   private turnComing = false
   /** The time at which the running action began. */
   private actingAt: number | null = null
-  /** Timers that are due until this time may act. Earlier input will have been read before the next slice. */
+  /** Timers that are due until this time may act. Earlier input will have been read before the next time slice. */
   private timersUpTo = -Infinity
 
   constructor(private readonly host: ClockHost) {
@@ -91,12 +91,12 @@ class Clock extends HeapScheduler {
   private takeTurn(): void {
     if (this.turnComing) return
     this.turnComing = true
-    this.host.soon(this.slice)
+    this.host.soon(this.runTimeSlice)
   }
 
-  private readonly slice = (): void => {
+  private readonly runTimeSlice = (): void => {
     let now = this.host.now()
-    const endMs = now + maxSliceMs
+    const endMs = now + maxTimeSliceMs
     const { timersUpTo } = this
     try {
       for (this.actingAt = now; now < endMs && this.runNext(timersUpTo); this.actingAt = now) now = this.host.now()
@@ -109,7 +109,7 @@ class Clock extends HeapScheduler {
   }
 }
 
-const maxSliceMs = 4
+const maxTimeSliceMs = 4
 const maxTimeoutMs = 2 ** 31 - 1
 
 /**

@@ -20,9 +20,9 @@ type Work<T> = (this: SchedulerAction<T>, state?: T) => void
  * }
  */
 export abstract class HeapScheduler implements SchedulerLike {
-  private readonly heap: Placed[] = []
+  private readonly heap: Queued[] = []
   /** Actions without delay, in order. They need no heap. A cancelled action leaves a gap. */
-  private turns: (Placed | undefined)[] = []
+  private turns: (Queued | undefined)[] = []
   private head = 0
   /** The number of actions that were removed before the first one in `turns`. */
   private gone = 0
@@ -44,32 +44,32 @@ export abstract class HeapScheduler implements SchedulerLike {
   }
 
   /** @internal */
-  enqueue(action: Placed, delay: number): void {
+  enqueue(action: Queued, delay: number): void {
     action.due = delay > 0 ? this.present() + Math.ceil(delay) : this.now()
     action.order = this.order++
     if (delay <= 0) {
-      action.place = -1 - (this.gone + this.turns.length)
+      action.position = -1 - (this.gone + this.turns.length)
       this.turns.push(action)
       if (this.turns.length - this.head === 1) this.wake(action.due)
     } else {
-      action.place = this.heap.length
+      action.position = this.heap.length
       this.heap.push(action)
       this.up(action)
-      if (action.place === 0) this.wake(action.due)
+      if (action.position === 0) this.wake(action.due)
     }
   }
 
   /** @internal */
-  remove(action: Placed): void {
-    const { place } = action
-    if (place < 0) {
-      this.turns[-1 - place - this.gone] = undefined
+  remove(action: Queued): void {
+    const { position } = action
+    if (position < 0) {
+      this.turns[-1 - position - this.gone] = undefined
       return
     }
     const last = this.heap.pop()!
     if (last !== action) {
-      this.heap[place] = last
-      last.place = place
+      this.heap[position] = last
+      last.position = position
       this.up(last)
       this.down(last)
     } else if (this.heap.length === 0) this.rest()
@@ -109,56 +109,56 @@ export abstract class HeapScheduler implements SchedulerLike {
     this.head = 0
   }
 
-  private up(action: Placed): void {
+  private up(action: Queued): void {
     const { heap } = this
-    let place = action.place
-    while (place > 0) {
-      const above = (place - 1) >> 1
+    let position = action.position
+    while (position > 0) {
+      const above = (position - 1) >> 1
       if (!sooner(action, heap[above]!)) break
-      heap[place] = heap[above]!
-      heap[place]!.place = place
-      place = above
+      heap[position] = heap[above]!
+      heap[position]!.position = position
+      position = above
     }
-    heap[place] = action
-    action.place = place
+    heap[position] = action
+    action.position = position
   }
 
-  private down(action: Placed): void {
+  private down(action: Queued): void {
     const { heap } = this
-    let place = action.place
+    let position = action.position
     for (;;) {
-      let below = place * 2 + 1
+      let below = position * 2 + 1
       if (below >= heap.length) break
       if (below + 1 < heap.length && sooner(heap[below + 1]!, heap[below]!)) below++
       if (!sooner(heap[below]!, action)) break
-      heap[place] = heap[below]!
-      heap[place]!.place = place
-      place = below
+      heap[position] = heap[below]!
+      heap[position]!.position = position
+      position = below
     }
-    heap[place] = action
-    action.place = place
+    heap[position] = action
+    action.position = position
   }
 }
 
 /** The number of finished turns that are removed at a time, unless the list is empty before. */
 const keptTurns = 4_096
 
-const sooner = (a: Placed, b: Placed): boolean => a.due < b.due || (a.due === b.due && a.order < b.order)
+const sooner = (a: Queued, b: Queued): boolean => a.due < b.due || (a.due === b.due && a.order < b.order)
 
-/** An action of the scheduler, and its place in the heap. */
-interface Placed {
+/** An action of the scheduler, and its position in the heap. */
+interface Queued {
   due: number
   order: number
-  /** Its place in the heap; a number below 0 is a place among the turns: see `enqueue`. */
-  place: number
+  /** Its position in the heap; a number below 0 is a position among the turns: see `enqueue`. */
+  position: number
   run(): void
 }
 
 /** Some work and the time at which it is due. It may schedule itself again from within, as RxJS's operators do. */
-class HeapAction<T> extends Subscription implements SchedulerAction<T>, Placed {
+class HeapAction<T> extends Subscription implements SchedulerAction<T>, Queued {
   due = 0
   order = 0
-  place = 0
+  position = 0
   private state: T | undefined
   private pending = false
 
@@ -193,7 +193,7 @@ class HeapAction<T> extends Subscription implements SchedulerAction<T>, Placed {
 }
 
 /**
- * Virtual time stands still until it is told to move, and then jumps from one due action to the next. Everything that
+ * Virtual time stands still until it is advanced, and then jumps from one due action to the next. Everything that
  * is given this scheduler runs in one synchronous call, in an order that never varies.
  *
  * @example
@@ -213,11 +213,11 @@ export class VirtualScheduler extends HeapScheduler {
   }
 
   protected wake(): void {
-    // Virtual time moves only when it is told to.
+    // Virtual time moves only when it is advanced.
   }
 
   protected rest(): void {
-    // And it stands where it was told to stand.
+    // And it stands where it was asked to stand.
   }
 
   /** Runs everything that is due up to and including `timeMs`. The time is then `timeMs`. */

@@ -4,7 +4,7 @@ import { check, fn, scheduler, whole } from '../options/checks.js'
 import { withDefaults } from '../options/given.js'
 import { readText } from '../text/file.js'
 import { realClock } from '../time/clock.js'
-import { type Credentials, troubleWith } from './credentials.js'
+import { type Credentials, credentialsProblem } from './credentials.js'
 import { rereading } from './rereading.js'
 
 /**
@@ -49,8 +49,8 @@ export const readCredentials = async <C extends Partial<Credentials>>(files: C):
     texts[name] = text.right
   }
   const credentials = texts as C
-  const trouble = troubleWith(credentials)
-  if (trouble === null) return either.right(credentials)
+  const problem = credentialsProblem(credentials)
+  if (problem === null) return either.right(credentials)
   const names = Object.values(files).join(', ')
-  return either.left(`${names} cannot be used (${trouble}): give certificates and their key in PEM that fit together.`)
+  return either.left(`${names} cannot be used (${problem}): give certificates and their key in PEM that fit together.`)
 }

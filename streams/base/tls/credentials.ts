@@ -37,7 +37,7 @@ export const renewals = <C extends object>(credentials: Renewable<C>): Observabl
   isStream(credentials) ? from(credentials) : of(credentials)
 
 /** Why TLS cannot begin with these credentials; null if it can. */
-export const troubleWith = (credentials: Partial<Credentials & { readonly clientCa: string }>): string | null => {
+export const credentialsProblem = (credentials: Partial<Credentials & { readonly clientCa: string }>): string | null => {
   const { ca, clientCa, cert, key } = credentials
   // Node takes an empty text for one that was left out. Every handshake would fail.
   const [empty] = Object.entries(credentials).find(([, text]) => text === '') ?? []
@@ -62,6 +62,6 @@ export const checkCredentials = (option: string, credentials: unknown, needed: R
     const isNeeded = needed.includes(name) || given[name] !== undefined
     if (isNeeded && typeof given[name] !== 'string') throw new InvalidOption(`${option}.${name}`, 'must be a text in PEM')
   }
-  const trouble = troubleWith(given)
-  if (trouble !== null) throw new InvalidOption(option, `must be a certificate with its key, and authorities, in PEM (${trouble})`)
+  const problem = credentialsProblem(given)
+  if (problem !== null) throw new InvalidOption(option, `must be a certificate with its key, and authorities, in PEM (${problem})`)
 }

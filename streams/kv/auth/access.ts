@@ -5,15 +5,10 @@ import { type Check, list, oneOf, record, text } from '../../base/options/checks
 import { type Renewable, renewals } from '../../base/tls/credentials.js'
 
 /*
- * The rights of users. Every face of the store asks here, so that all have the same answer.
+ * The rights of users. Every API of the store asks here, so that all have the same answer.
  */
 
-/**
- * A right of a user: to read keys and figures, to write keys, or to operate the cluster (members, leader, history).
- *
- * @example
- * const ofApplication: ReadonlyArray<Right> = ['read', 'write']
- */
+/** A right of a user: to read keys and metrics, to write keys, or to operate the cluster (members, leader, history). */
 export type Right = 'read' | 'write' | 'operate'
 
 /**
@@ -82,7 +77,7 @@ export const rightsFor = (command: KvCommand): ReadonlyArray<Right> => {
 /** The users of a store, and the one place that decides what each of them may do. */
 export class Access {
   /**
-   * By the hash of their token, so that the time of a look-up tells nothing about a token. Null: everyone may do
+   * By the hash of their token, so that the time of a look-up reveals nothing about a token. Null: everyone may do
    * everything.
    */
   private users: ReadonlyMap<string, KvUser> | null = null

@@ -13,7 +13,7 @@ import type { Store } from '../../../src/kv/store.js'
  * `since` is the revision that brought the password. With another password, or for another user of the same name, it is
  * another one, so old tokens are not valid. `edition` is that of the users and roles when the token was given. A server
  * that is behind waits until it has them. So a token is valid in all groups of a sharded store. Former releases wrote a
- * place in the log there, without the `e`.
+ * index in the log there, without the `e`.
  */
 
 const signed = (auth: Auth, text: string): Buffer => createHmac('sha256', auth.tokenKey).update(text).digest()

@@ -17,13 +17,13 @@ import type { KvTxn } from './txn.js'
  * client.load([{ key: 'a', value: '1' }], { maxInFlight: 64, timeoutMs: 60_000 }).subscribe()
  */
 export interface LoadOptions extends CallOptions {
-  /** The most puts under way. Default: the client's `maxInFlight`. */
+  /** The most puts in flight. Default: the client's `maxInFlight`. */
   readonly maxInFlight?: number
 }
 
 /**
- * A client of the store. Its promises reject with a `ClientError`, whose `reason` tells "not done" from "unknown". By
- * default it opens a session, in which an operation is applied once, even if it is tried several times.
+ * A client of the store. Its promises reject with a `ClientError`, whose `reason` distinguishes "not done" from
+ * "unknown". By default it opens a session, in which an operation is applied once, even if it is tried several times.
  *
  * @example
  * const { revision } = await client.put('greeting', 'hello')
@@ -124,12 +124,7 @@ export interface LockOptions extends CallOptions {
   readonly ttlMs?: number
 }
 
-/**
- * A key and its new value.
- *
- * @example
- * const entry: KvEntry = { key: 'a', value: '1' }
- */
+/** A key and its new value. */
 export interface KvEntry {
   readonly key: string
   readonly value: string | Uint8Array

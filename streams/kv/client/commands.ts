@@ -57,7 +57,7 @@ export const removeRange = (prefix: string): Command<Delete> =>
 export const get = (key: string, at: number | undefined): Command<Get> =>
   onKey(key, (key) => ({ _tag: 'Get', key, revision: at === undefined ? null : revision(at) }))
 
-/** A command that the caller has made, with copies of its values. A string in the place of bytes would become zeros. */
+/** A command that the caller has made, with copies of its values. A string in place of bytes would become zeros. */
 export const checked = (command: KvCommand): Command => {
   let failure: ClientFailure | undefined
   const copy = (value: unknown): Uint8Array => {

@@ -11,7 +11,7 @@ import { keyIn, valueIn } from './commands.js'
 import type { Core } from './core.js'
 import { itemOrNull } from './items.js'
 import { leasing, type LeasingOptions } from './lease.js'
-import { type Held, headOf, type LineOptions, standing } from './waitQueue.js'
+import { type Held, headOf, type WaitQueueOptions, waitInQueue } from './waitQueue.js'
 import type { ClientTuning } from './options.js'
 import { ClientError, historyEnded } from './outcome.js'
 
@@ -19,24 +19,24 @@ interface ConcurrencyOptions extends ClientTuning, Pick<Asking, 'begin' | 'pages
   readonly closed$: Observable<unknown>
 }
 
-/** The methods of a client that take turns with others: leases, locks and elections. */
+/** The methods of a client that coordinate with other clients: leases, locks and elections. */
 export const concurrencyOf = (
   client: () => Client,
   { begin, pages, watch, closed$, ...options }: ConcurrencyOptions,
 ): Pick<Client, 'lease' | 'lock' | 'campaign' | 'leaderOf'> => {
-  const reached = (given: CallOptions): Pick<LineOptions, 'pages' | 'watch'> => ({
+  const reached = (given: CallOptions): Pick<WaitQueueOptions, 'pages' | 'watch'> => ({
     pages: (prefix) => pages(withPrefix(prefix), given),
     watch: (prefix, fromRevision) => watch(prefix, fromRevision, null).pipe(catchError(asClientError)),
   })
-  const line = (name: string, value: string | Uint8Array, { ttlMs = 10_000, ...given }: LockOptions = {}): IterableObservable<Held> => {
+  const enqueue = (name: string, value: string | Uint8Array, { ttlMs = 10_000, ...given }: LockOptions = {}): IterableObservable<Held> => {
     const lease$ = client().lease({ ttlMs, ...given })
-    const execute: LineOptions['execute'] = (command) => client().execute(command, given).pipe(map(answerIn))
+    const execute: WaitQueueOptions['execute'] = (command) => client().execute(command, given).pipe(map(answerIn))
     const bytes = valueIn(value)
-    const place$ = either.isLeft(bytes)
+    const waiter$ = either.isLeft(bytes)
       ? throwError(() => new ClientError(bytes.left))
-      : named(name, (key) => standing({ ...reached(given), lease$, execute, name: key, value: bytes.right }))
+      : named(name, (key) => waitInQueue({ ...reached(given), lease$, execute, name: key, value: bytes.right }))
     return new IterableObservable(
-      place$.pipe(
+      waiter$.pipe(
         map(({ key, token }) => ({ key: textOfKey(key), token })),
         takeUntil(closed$),
       ),
@@ -49,14 +49,14 @@ export const concurrencyOf = (
       const execute: LeasingOptions['execute'] = (command, forMs) => begin(either.right(command), forMs)
       return new IterableObservable(leasing({ ...options, execute, ttlMs, timeoutMs }).pipe(takeUntil(closed$)))
     },
-    lock: (name, given) => line(name, '', given),
-    campaign: line,
+    lock: (name, given) => enqueue(name, '', given),
+    campaign: enqueue,
     leaderOf: (name, given = {}) =>
       new IterableObservable(named(name, (key) => headOf(reached(given), key)).pipe(map(itemOrNull), takeUntil(closed$))),
   }
 }
 
-/** A line looks again after `Compacted`. What else ends a watch is final. */
+/** A wait queue reads again after `Compacted`. What else ends a watch is final. */
 const asClientError = (error: unknown): Observable<never> => {
   const reason = error instanceof WatchError ? error.reason : null
   if (reason?._tag === 'Denied') return throwError(() => new ClientError({ _tag: 'Denied', message: reason.message }))

@@ -10,7 +10,7 @@ export type Consistency = 'linearizable' | 'stale'
 
 /** What all methods of a client are made of. */
 export interface Core {
-  /** Carries out a command, at once and only once. Replays the outcome. The consistency is for reads. */
+  /** Executes a command, at once and only once. Replays the outcome. The consistency is for reads. */
   readonly execute: (command: KvCommand, timeoutMs: number, consistency?: Consistency) => Observable<Outcome>
   /** From the next revision on if it is null. `cutOffMs`: how long it may be without any server; null: for ever. */
   readonly watch: (prefix: Key, fromRevision: Revision | null, cutOffMs: number | null) => Observable<WatchMessage>

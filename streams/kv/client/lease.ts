@@ -40,7 +40,7 @@ export interface LeasingOptions {
 }
 
 /** So many renewals fit into one time to live. A lost one does no harm. */
-const renewalsPerLife = 3
+const renewalsPerTtl = 3
 /** A client takes its lease for lost a little early: its clock may be slower than that of the leader. */
 const trusted = 0.9
 
@@ -55,7 +55,7 @@ const trusted = 0.9
 export const leasing = ({ execute, scheduler, random, ttlMs, timeoutMs }: LeasingOptions): Observable<HeldLease> =>
   defer(() => {
     const id = leaseId(randomId(random))
-    const everyMs = Math.max(1, Math.floor(ttlMs / renewalsPerLife))
+    const everyMs = Math.max(1, Math.floor(ttlMs / renewalsPerTtl))
     /** Emits when the command was sent, if it was done. The lease lives at least one time to live longer than that. */
     const confirmed = (command: KvCommand, forMs: number, isFinal: (outcome: Outcome) => boolean): Observable<number> =>
       defer(() => {

@@ -17,14 +17,14 @@ export interface LoadProgress {
 export interface LoadWork<T> {
   readonly entries: Iterable<T> | AsyncIterable<T>
   readonly maxInFlight: number
-  /** Writes one entry. `load` calls it only if there is room. */
+  /** Writes one entry. `load` calls it only if `maxInFlight` allows. */
   readonly put: (entry: T) => Observable<Outcome>
   readonly retries: () => number
   readonly scheduler: SchedulerLike
 }
 
 /**
- * Takes an entry only if fewer than `maxInFlight` are under way. So a source of any length needs little memory. Emits
+ * Takes an entry only if fewer than `maxInFlight` are in flight. So a source of any length needs little memory. Emits
  * the progress once a turn, and completes when all entries are written. Fails with a `ClientError` at the first entry
  * that cannot be written.
  *
@@ -42,23 +42,23 @@ export const load = <T>({ entries, maxInFlight, put, retries, scheduler }: LoadW
     let isExhausted = false
     let turn: Subscription | undefined
 
-    const tell = (): void => {
+    const report = (): void => {
       turn = undefined
       subscriber.next({ done, retries: retries() - before })
       if (isExhausted && inFlight === 0) subscriber.complete()
     }
     const begin = (next: IteratorResult<T>): void => {
       isExhausted = next.done === true
-      if (next.done === true) return void (turn ??= scheduler.schedule(tell))
+      if (next.done === true) return void (turn ??= scheduler.schedule(report))
       inFlight++
-      // Do not add it to the subscriber. A put under way cannot be taken back, and a removal would search among a
+      // Do not add it to the subscriber. A put in flight cannot be taken back, and a removal would search among a
       // thousand teardowns.
       put(next.value).subscribe((outcome) => {
         if (subscriber.closed) return
         if (outcome._tag !== 'Done') return subscriber.error(new ClientError(outcome))
         inFlight--
         done++
-        turn ??= scheduler.schedule(tell)
+        turn ??= scheduler.schedule(report)
         pull()
       })
     }

@@ -32,7 +32,7 @@ export class Operations {
   retries = 0
   readonly choice: ServerChoice
   private readonly queue: Queue
-  private readonly living = new Subscription()
+  private readonly subscription = new Subscription()
   /** Operations without an outcome. */
   private open = new Set<Operation>()
   private session: Session | null = null
@@ -54,10 +54,10 @@ export class Operations {
     this.queue = new Queue(options)
   }
 
-  /** Carries out a command, at once and only once. Replays the outcome. */
+  /** Executes a command, at once and only once. Replays the outcome. */
   execute(command: KvCommand, timeoutMs: number): Observable<Outcome> {
     const { maxQueued } = this.options
-    if (this.living.closed) return of(closed)
+    if (this.subscription.closed) return of(closed)
     if (this.hasHistoryEnded) return of(historyEnded)
     if (this.queue.length >= maxQueued) return of(overloaded(maxQueued))
     const operation = new Operation(command, timeoutMs, this.options)
@@ -66,7 +66,7 @@ export class Operations {
   }
 
   close(): void {
-    this.living.unsubscribe()
+    this.subscription.unsubscribe()
     this.turn?.unsubscribe()
     this.sweeping?.unsubscribe()
     for (const operation of this.open) this.end(operation, operation.outcomeAt('close', null))
@@ -115,13 +115,13 @@ export class Operations {
   }
 
   private schedule(): void {
-    if (!this.living.closed && !this.isPaused) this.turn ??= this.options.scheduler.schedule(() => this.sendAll())
+    if (!this.subscription.closed && !this.isPaused) this.turn ??= this.options.scheduler.schedule(() => this.sendAll())
   }
 
   private pause(forMs: number): void {
     if (forMs === 0 || this.isPaused) return
     this.isPaused = true
-    this.living.add(
+    this.subscription.add(
       timer(forMs, this.options.scheduler).subscribe(() => {
         this.isPaused = false
         this.schedule()
@@ -143,15 +143,15 @@ export class Operations {
   /** Counts an attempt at an operation, if it may be sent now. */
   private admit(operation: Operation): boolean {
     const isFirst = operation.attempts === 0
-    if ((isFirst && this.inFlight >= this.options.maxInFlight) || !this.hasPlace(operation)) return false
+    if ((isFirst && this.inFlight >= this.options.maxInFlight) || !this.hasSlot(operation)) return false
     operation.attempts++
     if (isFirst) this.inFlight++
     else this.retries++
     return true
   }
 
-  /** True if it needs no session, or has a place in one. */
-  private hasPlace(operation: Operation): boolean {
+  /** True if it needs no session, or has a slot in one. */
+  private hasSlot(operation: Operation): boolean {
     if (!this.options.session || operation.reads || operation.ticket !== null) return true
     if (this.session === null) this.registration ??= this.register()
     else operation.ticket = this.session.take()
@@ -187,7 +187,7 @@ export class Operations {
     }
     if (batch.length === 0) return
     this.batches++
-    this.living.add(attempt(this.options, this.choice, requests, batch).subscribe((delivery) => this.onDelivery(to, batch, delivery)))
+    this.subscription.add(attempt(this.options, this.choice, requests, batch).subscribe((delivery) => this.onDelivery(to, batch, delivery)))
   }
 
   private onDelivery(to: string, batch: ReadonlyArray<Operation>, delivery: Delivery): void {
@@ -228,7 +228,7 @@ export class Operations {
     for (const operation of this.open) if (!operation.reads && operation.attempts === 0) this.end(operation, outcome)
   }
 
-  /** Ends all operations that are not under way: no server of this cluster carries them out. */
+  /** Ends all operations that are not in flight: no server of this cluster executes them. */
   private leaveHistory(): void {
     this.hasHistoryEnded = true
     for (const operation of this.open) {

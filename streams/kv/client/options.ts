@@ -44,7 +44,7 @@ export interface ClientTuning {
    * quarter when no server leads, and to its double when one is busy. Default 20 to 1,000.
    */
   readonly backoffMs: { readonly min: number; readonly max: number }
-  /** The most operations under way; others wait. Default 1,024, which is also the most that a session allows. */
+  /** The most operations in flight; others wait. Default 1,024, which is also the most that a session allows. */
   readonly maxInFlight: number
   /** The most operations that wait; the next one is `Overloaded`. Default 65,536. */
   readonly maxQueued: number
@@ -52,7 +52,7 @@ export interface ClientTuning {
   readonly maxBatch: number
   /** The most bytes of commands in a batch; a larger command goes alone. Default 1 MiB. */
   readonly maxBatchBytes: number
-  /** The most batches under way. Default 4. */
+  /** The most batches in flight. Default 4. */
   readonly maxBatchesInFlight: number
   /**
    * Open a session, in which a retried write is applied once. Default true. Without it, a write that may have arrived

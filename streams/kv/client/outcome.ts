@@ -1,11 +1,6 @@
 import { type KvAnswer, type KvRefusal, refusalMessage } from '../../../src/kv/result.js'
 
-/**
- * The reason why an operation was not answered.
- *
- * @example
- * const mayBeDone = ({ _tag }: ClientFailure) => _tag === 'Indeterminate'
- */
+/** The reason why an operation was not answered. */
 export type ClientFailure =
   /** Not done: the store refused. */
   | { readonly _tag: 'Refused'; readonly refusal: KvRefusal; readonly message: string }
@@ -30,7 +25,7 @@ export type ClientFailure =
 export type Outcome<A = KvAnswer> = { readonly _tag: 'Done'; readonly answer: A } | ClientFailure
 
 /**
- * The error that the promises of a client reject with: `reason` tells "not done" from "unknown".
+ * The error that the promises of a client reject with: `reason` distinguishes "not done" from "unknown".
  *
  * @example
  * client.put('a', '1').catch((error) => error instanceof ClientError && alarm(error.message))

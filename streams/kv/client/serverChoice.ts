@@ -72,9 +72,9 @@ export class ServerChoice {
     if (by !== this.target) return 0
     this.isSearching = true
     asked.add(by)
-    const place = endpoints.indexOf(by) + 1
+    const position = endpoints.indexOf(by) + 1
     const isNamed = leader !== null && asked.size < endpoints.length + maxHints
-    const order = [...(isNamed ? [leader] : []), ...endpoints.slice(place), ...endpoints.slice(0, place)]
+    const order = [...(isNamed ? [leader] : []), ...endpoints.slice(position), ...endpoints.slice(0, position)]
     const next = order.find((server) => !asked.has(server))
     this.target$.next(next ?? order[0]!)
     if (next !== undefined) return 0

@@ -2,7 +2,7 @@ import type { Caller } from '../../../src/kv/command.js'
 import { defaultMaxUnanswered } from '../../../src/kv/limits.js'
 import { type Serial, serial, type SessionId } from '../../../src/kv/ids.js'
 
-/** A place in a session. The store applies a command with this serial once, however often it arrives. */
+/** A slot in a session. The store applies a command with this serial once, however often it arrives. */
 export interface Ticket {
   readonly session: Session
   readonly serial: Serial
@@ -10,7 +10,7 @@ export interface Ticket {
 
 /**
  * The client's side of a session (§8). It counts the serials, and knows the first one without an answer. Every request
- * tells the store that serial, so the store can forget the older ones.
+ * sends the store that serial, so the store can forget the older ones.
  */
 export class Session {
   private next = 0

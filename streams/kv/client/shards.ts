@@ -15,7 +15,7 @@ import { ShardLeases } from './shardLeases.js'
 import { present, resuming } from './watch.js'
 
 /**
- * The groups of a sharded store, as a client finds them. It begins at the root, and each refusal `WrongShard` tells it
+ * The groups of a sharded store, as a client finds them. It begins at the root, and each refusal `WrongShard` gives it
  * another part. What it has learned stays true: keys are given to another group once, and for ever. A store without
  * shards has the root alone.
  */
@@ -41,7 +41,7 @@ export class Shards {
     return [...this.groups.values()].reduce((sum, { retries }) => sum + retries, 0)
   }
 
-  /** Carries out a command, at once and only once. Replays the outcome. */
+  /** Executes a command, at once and only once. Replays the outcome. */
   execute(command: KvCommand, timeoutMs: number): Observable<Outcome> {
     const more =
       command._tag === 'Range' ? (outcome: Outcome) => this.withParts(command, outcome, timeoutMs) : this.leases.after(command, timeoutMs)

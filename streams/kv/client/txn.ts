@@ -102,8 +102,8 @@ const questionOf = <Then extends ReadonlyArray<unknown>, Else extends ReadonlyAr
   answerOf: (answer) => {
     const { succeeded, revision, answers } = expecting('TxnDone')(answer)
     const done = succeeded ? parts.success : parts.failure
-    const told: ReadonlyArray<unknown> = done.map(({ answerOf }, i) => answerOf(answers[i]!))
-    return { succeeded, revision, answers: told as Then & Else }
+    const results: ReadonlyArray<unknown> = done.map(({ answerOf }, i) => answerOf(answers[i]!))
+    return { succeeded, revision, answers: results as Then & Else }
   },
 })
 

@@ -95,7 +95,7 @@ export interface Values<A> {
   range(prefix: string, options?: KvReadOptions & Omit<RangeOptions, 'keysOnly'>): Promise<KvPage<A>>
   /** Reads all keys that begin with `prefix`, page by page. */
   scan(prefix: string, options?: CallOptions): IterableObservable<KvItem<A>>
-  /** Tells all changes of keys that begin with `prefix`. */
+  /** Emits all changes of keys that begin with `prefix`. */
   watch(prefix: string, options?: CallOptions & { readonly fromRevision?: number }): IterableObservable<KvChanges<A>>
 }
 

@@ -11,7 +11,7 @@ export type Verdict =
   | { readonly _tag: 'Again' }
   /** It may have been done. */
   | { readonly _tag: 'InDoubt'; readonly why: string }
-  /** Another group has the keys, so no attempt was carried out here. */
+  /** Another group has the keys, so no attempt was executed here. */
   | { readonly _tag: 'Elsewhere'; readonly part: Part }
   /** This attempt did nothing, and no later one under this session will. */
   | { readonly _tag: 'SessionEnded' }

@@ -28,7 +28,7 @@ import type { WatchMessage } from '../transport.js'
 import type { HeldLease } from './lease.js'
 
 /**
- * A place at the head of a line: a lock that is held, or an election that is won.
+ * The waiter at the head of a queue: a lock that is held, or an election that is won.
  *
  * @example
  * client.lock('backup').subscribe(({ token }: Held) => console.log(`refuse every token below ${token}`))
@@ -43,44 +43,45 @@ export interface Held {
   readonly token: number
 }
 
-/** How a line is reached. All fail if the store cannot be asked. */
-export interface LineOptions {
+/** The operations that a wait queue needs. All fail if the store cannot be asked. */
+export interface WaitQueueOptions {
   readonly lease$: Observable<Pick<HeldLease, 'id'>>
   readonly execute: (command: Txn) => Observable<KvAnswer>
   /** The keys with a prefix, all as they were at one revision. */
-  readonly pages: (prefix: Key) => Observable<LinePage>
+  readonly pages: (prefix: Key) => Observable<WaitQueuePage>
   readonly watch: (prefix: Key, fromRevision: Revision) => Observable<Pick<WatchMessage, 'events'>>
   readonly name: Key
   readonly value: Uint8Array
 }
 
-/** A place at the head of a line, with its key as the store has it. */
-export interface Place extends Omit<Held, 'key'> {
+/** The waiter at the head of a queue, with its key as the store has it. */
+export interface Waiter extends Omit<Held, 'key'> {
   readonly key: Key
 }
 
 /**
- * Stands in the line of `name`, and emits when all that came before have left. It stays there until it is unsubscribed,
- * or fails when its lease is lost. Each waits for the one before it alone, so a place that becomes free wakes one.
+ * Joins the wait queue of `name`, and emits when all that came before have left. It stays there until it is
+ * unsubscribed, or fails when its lease is lost. Each waits for the one before it alone, so a waiter that leaves wakes
+ * one.
  *
- * The keys are those of etcd's own recipes, so clients of both wait in one line.
+ * The keys are those of etcd's own recipes, so clients of both wait in one queue.
  *
  *   a   --h-----|        h: held
  *   b   --------h---|
  */
-export const standing = ({ lease$, execute, pages, watch, name, value }: LineOptions): Observable<Place> => {
-  const line = lineOf(name)
-  const isPlace = isPlaceIn(name)
-  const enter = ({ id }: Pick<HeldLease, 'id'>): Observable<Place> => {
-    const place = placeIn(name, id)
-    return execute(entering(place, id, value)).pipe(map((answer) => ({ key: place, token: tokenIn(answer) })))
+export const waitInQueue = ({ lease$, execute, pages, watch, name, value }: WaitQueueOptions): Observable<Waiter> => {
+  const queue = queuePrefix(name)
+  const isWaiter = isWaiterIn(name)
+  const enter = ({ id }: Pick<HeldLease, 'id'>): Observable<Waiter> => {
+    const ownKey = waiterKey(name, id)
+    return execute(entering(ownKey, id, value)).pipe(map((answer) => ({ key: ownKey, token: tokenIn(answer) })))
   }
-  /** Completes when `token` is the first in the line. */
+  /** Completes when `token` is the first in the queue. */
   const head = (token: number): Observable<never> =>
-    defer(() => pages(line)).pipe(
+    defer(() => pages(queue)).pipe(
       toArray(),
       mergeMap((all) => {
-        const before = all.flatMap(({ kvs }) => kvs).filter((kv) => kv.createRevision < token && isPlace(kv))
+        const before = all.flatMap(({ kvs }) => kvs).filter((kv) => kv.createRevision < token && isWaiter(kv))
         const last = before.sort((a, b) => b.createRevision - a.createRevision)[0]
         return last === undefined ? of(true) : gone(last.key, all[0]!.revision).pipe(map(() => false))
       }),
@@ -99,16 +100,16 @@ export const standing = ({ lease$, execute, pages, watch, name, value }: LineOpt
   )
 }
 
-const lineOf = (name: Key): Key => key(`${name}/`)
+const queuePrefix = (name: Key): Key => key(`${name}/`)
 
-/** The key of the place that a lease has in a line. */
-export const placeIn = (name: Key, lease: string): Key => key(`${lineOf(name)}${lease.replace(/^0+(?=.)/, '')}`)
+/** The key under which a lease waits in a queue. */
+export const waiterKey = (name: Key, lease: string): Key => key(`${queuePrefix(name)}${lease.replace(/^0+(?=.)/, '')}`)
 
-/** A name may also be the folder of ordinary keys, and of other lines. These stand in no one's way. */
-const isPlaceIn =
+/** A name may also be the folder of ordinary keys, and of other queues. Those keys block no waiter. */
+const isWaiterIn =
   (name: Key) =>
   ({ key, lease }: KeyValue): boolean =>
-    lease !== undefined && key === placeIn(name, lease)
+    lease !== undefined && key === waiterKey(name, lease)
 
 /** Begins anew if the store has forgotten revisions that a watch did not get yet. */
 const lookingAgain = <T>(): MonoTypeOperatorFunction<T> =>
@@ -131,34 +132,34 @@ const tokenIn = (done: KvAnswer): number => {
   throw new Error(`A transaction was answered with ${done._tag}.`)
 }
 
-/** A part of a line as it was at `revision`. */
-export interface LinePage {
+/** A page of a wait queue as it was at `revision`. */
+export interface WaitQueuePage {
   readonly revision: Revision
   readonly kvs: ReadonlyArray<KeyValue>
 }
 
 /**
- * The item at the head of the line of `name`: the holder of a lock, or the one that was elected. Null: there is none.
+ * The item at the head of the queue of `name`: the holder of a lock, or the one that was elected. Null: there is none.
  * Emits the present one, and then each change.
  *
- *   line      (ab)---a---c---b---     a letter comes, or leaves if it was there
+ *   queue     (ab)---a---c---b---     a letter comes, or leaves if it was there
  *   headOf    a------b-------c---
  */
-export const headOf = ({ pages, watch }: Pick<LineOptions, 'pages' | 'watch'>, name: Key): Observable<KeyValue | null> =>
-  defer(() => pages(lineOf(name))).pipe(
+export const headOf = ({ pages, watch }: Pick<WaitQueueOptions, 'pages' | 'watch'>, name: Key): Observable<KeyValue | null> =>
+  defer(() => pages(queuePrefix(name))).pipe(
     toArray(),
     mergeMap((all) => {
-      const isPlace = isPlaceIn(name)
-      const line = new Map(all.flatMap(({ kvs }) => kvs.filter(isPlace)).map((kv) => [kv.key, kv]))
-      const changed$ = watch(lineOf(name), nextRevision(all[0]!.revision)).pipe(
+      const isWaiter = isWaiterIn(name)
+      const queue = new Map(all.flatMap(({ kvs }) => kvs.filter(isWaiter)).map((kv) => [kv.key, kv]))
+      const changed$ = watch(queuePrefix(name), nextRevision(all[0]!.revision)).pipe(
         tap(({ events }) => {
           for (const event of events) {
-            if (event._tag === 'Put' && isPlace(event.kv)) line.set(event.kv.key, event.kv)
-            else line.delete(event._tag === 'Put' ? event.kv.key : event.key)
+            if (event._tag === 'Put' && isWaiter(event.kv)) queue.set(event.kv.key, event.kv)
+            else queue.delete(event._tag === 'Put' ? event.kv.key : event.key)
           }
         }),
       )
-      return concat(of(null), changed$).pipe(map(() => firstOf([...line.values()])))
+      return concat(of(null), changed$).pipe(map(() => firstOf([...queue.values()])))
     }),
     lookingAgain(),
     distinctUntilChanged((a, b) => a?.modRevision === b?.modRevision),

@@ -38,7 +38,7 @@ export type ResumingOptions = ClientOptions &
 const otherHistory = new WatchError({ _tag: 'OtherHistory' })
 
 /**
- * Watches one server after another as if they were one. Each message tells the revision from which to resume. So
+ * Watches one server after another as if they were one. Each message has the revision from which to resume. So
  * nothing comes twice and nothing is missing. Fails only if that revision was compacted away, or if the cluster has
  * another history now.
  */

@@ -40,7 +40,7 @@ const version = onNumber('Version', 'version')
  * @example
  * await client
  *   .txn()
- *   .if(when.value('door', '=', 'open'), when.version('visitors', '<', 100), when.missing('alarm'))
+ *   .if(when.value('gate', '=', 'open'), when.version('visitors', '<', 100), when.missing('alarm'))
  *   .then(op.append('visitors', 'Ada\n'))
  *   .commit()
  */

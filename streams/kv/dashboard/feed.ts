@@ -14,7 +14,7 @@ export class Feed<State extends object> {
   private steps: ReadonlyArray<ReadonlyArray<Patch>> = []
   private last = 0
 
-  /** `name` tells this feed from those of other servers and of earlier starts. */
+  /** `name` distinguishes this feed from those of other servers and of earlier starts. */
   constructor(
     private state: State,
     private readonly name: string,

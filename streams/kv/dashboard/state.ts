@@ -8,8 +8,8 @@ const Durations = t.strict({
   atMost: t.readonlyArray(t.strict({ ms: t.number, count: t.number })),
 })
 
-/** The figures of a server that the dashboard shows: a part of its `/v1/status`. */
-export const Figures = t.exact(
+/** The metrics of a server that the dashboard shows: a part of its `/v1/status`. */
+export const StatusMetrics = t.exact(
   t.intersection([
     t.type({
       role: t.keyof({ Follower: null, PreCandidate: null, Candidate: null, Leader: null }),
@@ -34,7 +34,7 @@ export const Figures = t.exact(
     t.partial({ hashAlarms: t.readonlyArray(t.strict({ message: t.string })) }),
   ]),
 )
-export interface Figures extends t.TypeOf<typeof Figures> {}
+export interface StatusMetrics extends t.TypeOf<typeof StatusMetrics> {}
 
 export interface Member {
   readonly id: string
@@ -43,12 +43,12 @@ export interface Member {
   /** False for learners, and for a server that is not in the cluster yet or no more. */
   readonly votes: boolean
   /** Null if it did not answer. */
-  readonly figures: Figures | null
+  readonly figures: StatusMetrics | null
 }
 
 /** The contents of the dashboard, as one server sees the cluster. */
 export interface Dashboard {
-  /** The server that tells it. */
+  /** The server that reports it. */
   readonly server: string
   /** When it last asked the members: milliseconds since the Unix epoch. */
   readonly at: number

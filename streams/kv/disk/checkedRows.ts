@@ -1,13 +1,13 @@
 import { Damage } from './damage.js'
 import type { Database, Table } from './database.js'
 import type { Row } from './pages.js'
-import { placeIn } from './rowKeys.js'
+import { positionIn } from './rowKeys.js'
 import { versionOf } from './record.js'
 import { checkVersion } from './row.js'
 
 /*
- * Searches in the tables of the history. A changed bit in a key hides its row, or leads the search to another place. So
- * a search also checks the row before its start. If both are as they were written, no row belongs between them.
+ * Searches in the tables of the history. A changed bit in a key hides its row, or leads the search to another position.
+ * So a search also checks the row before its start. If both are as they were written, no row belongs between them.
  */
 
 type History = Pick<Database, 'changes' | 'versions'>
@@ -17,12 +17,12 @@ export const versionsFrom = ({ changes, versions }: History, start: Buffer): Ite
   rowsFrom(versions, start, false, ({ key, value }) => {
     if (checkVersion(key, value)) return true
     // Without a checksum, its change must say the same.
-    const place = placeIn(key)
-    const record = changes.getBinaryFast(place)
-    return record !== undefined && versionOf(place, record).equals(key)
+    const position = positionIn(key)
+    const record = changes.getBinaryFast(position)
+    return record !== undefined && versionOf(position, record).equals(key)
   })
 
-/** The same for `changes`. The checksum of a record does not include its place, but its row in `versions` does. */
+/** The same for `changes`. The checksum of a record does not include its position, but its row in `versions` does. */
 export const changesFrom = ({ changes, versions }: History, start: Buffer): Iterable<Row> =>
   rowsFrom(changes, start, changes.doesExist(start), ({ key, value }) => versions.getBinaryFast(versionOf(key, value)) !== undefined)
 

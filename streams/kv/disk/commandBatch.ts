@@ -1,11 +1,11 @@
 import type { ApplyMsg } from '../../raft/stateMachine/stateMachine.js'
 
 /** The commands that are applied before other work gets a turn. Each key in them may wait for a page of the disk. */
-const appliesPerSlice = 32
-const bytesPerSlice = 16 << 10
+const commandsPerBatch = 32
+const bytesPerBatch = 16 << 10
 
-/** The next slice. It has at least one command. */
-export const sliceFrom = (commands: ReadonlyArray<ApplyMsg>, first: number): ReadonlyArray<ApplyMsg> => {
+/** The next batch. It has at least one command. */
+export const batchFrom = (commands: ReadonlyArray<ApplyMsg>, first: number): ReadonlyArray<ApplyMsg> => {
   let bytes = 0
-  return commands.slice(first, first + appliesPerSlice).filter(({ command }, i) => (bytes += command.length) <= bytesPerSlice || i === 0)
+  return commands.slice(first, first + commandsPerBatch).filter(({ command }, i) => (bytes += command.length) <= bytesPerBatch || i === 0)
 }

@@ -3,7 +3,7 @@ import { damaged, messageOf, storageError } from '../../raft/storage/disk/errors
 import { dataDirectoryOf } from '../../raft/storage/disk/layout.js'
 import type { StorageError } from '../../raft/storage/storage.js'
 
-/** The disk does not have what was written. The message tells what was found. */
+/** The disk does not have what was written. The message says what was found. */
 export class Damage extends Error {}
 
 /** Why the state in a directory cannot be read. */

@@ -21,7 +21,7 @@ import { progressTo } from './progress.js'
  * diskState('./data/n1/state', options)
  */
 export interface DiskStateOptions {
-  /** Called when the server waits for room on the disk, and with the progress of long work. Default: it is not told. */
+  /** Called when the server waits for space on the disk, and with the progress of long work. Default: it is ignored. */
   readonly notify?: (notice: DiskNotice) => void
 }
 
@@ -40,13 +40,13 @@ export const diskState =
   (directory?: string, { notify = () => undefined }: DiskStateOptions = {}): KvState =>
   (options) => {
     const store$ = new BehaviorSubject(emptyStore(options.limits))
-    let place = directory
+    let location = directory
     let state: OpenState
     const open = (path?: string): Observable<OpenStateMachine<Uint8Array, KvResult>> =>
       new Observable((subscriber) => {
-        place = directory ?? (path && stateDirectory(path))
-        if (place === undefined) return subscriber.error(noPlace)
-        return using(place, (there, closing$, stop) =>
+        location = directory ?? (path && stateDirectory(path))
+        if (location === undefined) return subscriber.error(noDirectory)
+        return using(location, (there, closing$, stop) =>
           OpenState.open(there, options, store$, {
             untilSpace: untilSpaceIn(there, { ...options, notify, closing$ }),
             progress: progressTo(notify, options.scheduler),
@@ -57,7 +57,7 @@ export const diskState =
           .subscribe(subscriber)
       })
     const snapshot = (lastApplied: LogIndex): Observable<Snapshot> => takeOf(state, lastApplied)
-    return { stateMachine: { open }, store$, snapshot, isRestoring: () => false, closed: () => Promise.resolve(used.get(place ?? '')) }
+    return { stateMachine: { open }, store$, snapshot, isRestoring: () => false, closed: () => Promise.resolve(used.get(location ?? '')) }
   }
 
 /** The directories that this process has open, and those that it closes. They can be opened when that is done. */
@@ -85,7 +85,7 @@ const using = (directory: string, open: Open): Observable<OpenState> =>
     }
   })
 
-const noPlace = stateMachineFailed('The storage of this server has no directory: name one for its state with `diskState(directory)`.')
+const noDirectory = stateMachineFailed('The storage of this server has no directory: name one for its state with `diskState(directory)`.')
 
 const inUse = (directory: string): unknown =>
   stateMachineFailed(`Another server has the state in ${directory} open: give each its own, or none, and it lies in the server's storage.`)

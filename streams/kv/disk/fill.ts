@@ -7,18 +7,18 @@ import { nextRevision, revision } from '../../../src/kv/ids.js'
 import { beginLayer, putUnder, withBase } from '../../../src/kv/layers.js'
 import type { KvLimits } from '../../../src/kv/limits.js'
 import { readStore, readVersion, type SnapshotError } from '../../../src/kv/snapshot.js'
-import type { SnapshotSlice } from '../../../src/kv/snapshotReading.js'
+import type { SnapshotPart } from '../../../src/kv/snapshotReading.js'
 import type { Store } from '../../../src/kv/store.js'
 import { term } from '../../../src/raft/ids.js'
 import type { SnapshotFile } from './snapshotFile.js'
 import { tablesOf } from './tables.js'
 import type { WrittenStore } from './writtenStore.js'
 
-/** A transaction for each slice would write the same pages again and again. */
+/** A transaction for each part would write the same pages again and again. */
 const slicesPerWrite = 4
 
 /**
- * Reads a snapshot into an empty database, and gives its store. Only a few slices of it are in memory at a time.
+ * Reads a snapshot into an empty database, and gives its store. Only a few parts of it are in memory at a time.
  * `onProgress` hears how much was read, from 0 to 1.
  */
 export const fill = async (
@@ -31,24 +31,24 @@ export const fill = async (
   if (either.isLeft(version)) return version
   const reading = readStore(snapshot, version.right, limits)
   let base: Base | null = null
-  let slice = reading.next()
-  for (let n = 1; slice.done !== true; slice = reading.next(), n++) {
-    const beginsHistory = base === null && slice.value.hasAllKeys
+  let step = reading.next()
+  for (let n = 1; step.done !== true; step = reading.next(), n++) {
+    const beginsHistory = base === null && step.value.hasAllKeys
     if (beginsHistory || n % slicesPerWrite === 0) {
-      base = await writeSlice(written, slice.value, base)
-      putUnder(slice.value.draft, base)
+      base = await writePart(written, step.value, base)
+      putUnder(step.value.draft, base)
     }
     onProgress(snapshot.progress)
     await nextTurn()
   }
-  if (either.isLeft(slice.value)) return slice.value
-  const store = slice.value.right
+  if (either.isLeft(step.value)) return step.value
+  const store = step.value.right
   const last = await written.write({ store, tables: tablesOf(store), term: term(0), edits: editsAfter(store, base!) })
   return either.right(withBase(beginLayer(store), last))
 }
 
 /** Writes what was read. Gives the base that has it; null until it has all keys with which the history begins. */
-const writeSlice = async (written: WrittenStore, { draft, hasAllKeys }: SnapshotSlice, base: Base | null): Promise<Base | null> => {
+const writePart = async (written: WrittenStore, { draft, hasAllKeys }: SnapshotPart, base: Base | null): Promise<Base | null> => {
   if (base !== null) return written.writeChanges(editsAfter(draft, base), draft.revision)
   const first = await written.writeVersions([...draft.keys.copy().values()], revision(draft.compactRevision - 1))
   return hasAllKeys ? first : null

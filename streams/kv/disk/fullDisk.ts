@@ -4,7 +4,7 @@ import { defer, lastValueFrom, type Observable, type SchedulerLike, timer } from
 import type { Notify } from '../../raft/storage/disk/notice.js'
 import { waitingForSpace, writeAgainMs } from '../../raft/storage/disk/freeSpace.js'
 
-/** Does some work. If the disk has no room for it, does it again, as a whole, until there is room. */
+/** Does some work. If the disk has no space for it, does it again, as a whole, until there is space. */
 export type UntilSpace = <A>(work: () => Promise<A>) => Promise<A>
 
 export interface FullDiskOptions {
@@ -20,13 +20,13 @@ export const untilSpaceIn = (directory: string, { notify, scheduler, closing$ }:
   return (work) => {
     let wasFull = false
     const attempt = async (): ReturnType<typeof work> => {
-      if (wasFull) await findRoom(directory)
+      if (wasFull) await probeSpace(directory)
       try {
         return await work()
       } catch {
         // The engine reports a full disk as it does a broken one.
         wasFull = true
-        await findRoom(directory)
+        await probeSpace(directory)
         return work()
       }
     }
@@ -39,8 +39,8 @@ const meanwhile = 'new changes stay in its log and in memory, up to 64 MiB'
 export const probeFile = (directory: string): string => join(directory, 'probe')
 const probeBytes = 1 << 20
 
-/** Fails with the reason if the disk has no room. */
-const findRoom = async (directory: string): Promise<void> => {
+/** Fails with the reason if the disk has no space. */
+const probeSpace = async (directory: string): Promise<void> => {
   const probe = probeFile(directory)
   try {
     await writeFile(probe, Buffer.alloc(probeBytes, 1), { mode: 0o600, flush: true } as object)

@@ -4,13 +4,13 @@ import { type Change, type KeyValue, pastSizeOf, type Write } from '../../../src
 import type { Pages } from '../../../src/kv/timeSlices.js'
 import { changesFrom } from './checkedRows.js'
 import type { Database } from './database.js'
-import { placeIn, placeOf, revisionIn, rowOf } from './rowKeys.js'
+import { positionIn, positionOf, revisionIn, rowOf } from './rowKeys.js'
 import { encodeRecord, readRecord, type Sums } from './record.js'
 import { checksumOf } from './row.js'
 import { before, type Versions } from './versions.js'
 
 /** So many changes are encoded at once: a few milliseconds of work. */
-const changesPerSlice = 256
+const changesPerChunk = 256
 /** A transaction ends after so many changes or bytes. The more it has, the more of them share a page of the file. */
 const changesPerWrite = 8_192
 const bytesPerWrite = 16 << 20
@@ -21,7 +21,7 @@ const unordered = 2 ** 31
 
 /** Adds changes to the history, in order. Nothing of them counts before the state says that it has their revisions. */
 export class HistoryWriter {
-  /** The place of the last change. A revision may come in several calls. */
+  /** The position of the last change. A revision may come in several calls. */
   private revision = 0
   private n = 0
 
@@ -37,7 +37,7 @@ export class HistoryWriter {
       const { keys, pastBytes } = this.sums
       this.n = revision === this.revision ? this.n + 1 : 0
       this.revision = revision
-      const bytes = this.put(placeOf(revision, this.n), change)
+      const bytes = this.put(positionOf(revision, this.n), change)
       this.sums = { keys: keys + (kv === null ? 0 : 1) - (prevKv === null ? 0 : 1), pastBytes: pastBytes + pastSizeOf(change) }
       return bytes
     })
@@ -47,43 +47,43 @@ export class HistoryWriter {
   versions(kvs: ReadonlyArray<KeyValue>): Promise<void> {
     return this.write([kvs], (kv) => {
       const { keys, pastBytes } = this.sums
-      const bytes = this.put(placeOf(kv.modRevision, unordered + (keys % unordered)), { key: kv.key, kv })
+      const bytes = this.put(positionOf(kv.modRevision, unordered + (keys % unordered)), { key: kv.key, kv })
       this.sums = { keys: keys + 1, pastBytes }
       return bytes
     })
   }
 
   /** Gives the length of the record. */
-  private put(place: Buffer, write: Write): number {
+  private put(position: Buffer, write: Write): number {
     const record = encodeRecord(write, this.sums)
-    this.database.changes.put(place, record)
-    const row = rowOf(write.key, place, write.kv !== null)
+    this.database.changes.put(position, record)
+    const row = rowOf(write.key, position, write.kv !== null)
     this.database.versions.put(row, checksumOf(row))
     return record.length
   }
 
   private async write<T>(pages: Pages<T>, put: (value: T) => number): Promise<void> {
-    const slices = slicesOf(pages)
-    let next = slices.next()
+    const chunks = chunksOf(pages)
+    let next = chunks.next()
     function* transaction(): Generator<() => void, void> {
       let [count, bytes] = [0, 0]
-      for (; next.done !== true && count < changesPerWrite && bytes < bytesPerWrite; next = slices.next()) {
-        const slice = next.value
-        count += slice.length
-        yield () => slice.forEach((value) => (bytes += put(value)))
+      for (; next.done !== true && count < changesPerWrite && bytes < bytesPerWrite; next = chunks.next()) {
+        const chunk = next.value
+        count += chunk.length
+        yield () => chunk.forEach((value) => (bytes += put(value)))
       }
     }
     while (next.done !== true) await this.database.write(transaction())
   }
 }
 
-function* slicesOf<T>(pages: Pages<T>): Generator<ReadonlyArray<T>, void> {
-  for (const page of pages) for (let at = 0; at === 0 || at < page.length; at += changesPerSlice) yield page.slice(at, at + changesPerSlice)
+function* chunksOf<T>(pages: Pages<T>): Generator<ReadonlyArray<T>, void> {
+  for (const page of pages) for (let at = 0; at === 0 || at < page.length; at += changesPerChunk) yield page.slice(at, at + changesPerChunk)
 }
 
 /**
  * Removes the versions that were replaced or deleted from revision `from` on and before revision `to`. Other writes go
- * on meanwhile. After a crash it may begin anew where `goesOn` was last told: there it may also be ended.
+ * on meanwhile. After a crash it may begin anew where `goesOn` was last called: there it may also be ended.
  */
 export const compact = (
   database: Database,
@@ -93,11 +93,11 @@ export const compact = (
   const removeAt = (key: Key, row: Buffer | null): void => {
     if (row === null) return
     database.versions.remove(row)
-    database.changes.remove(placeIn(row))
+    database.changes.remove(positionIn(row))
   }
-  return forEachChange(database, { from, end: placeOf(to, 0) }, goesOn, (place, key, isDelete) => {
-    removeAt(key, versions.newest(key, before(place)))
-    if (isDelete) removeAt(key, rowOf(key, place, false))
+  return forEachChange(database, { from, end: positionOf(to, 0) }, goesOn, (position, key, isDelete) => {
+    removeAt(key, versions.newest(key, before(position)))
+    if (isDelete) removeAt(key, rowOf(key, position, false))
   })
 }
 
@@ -107,9 +107,9 @@ export const removeAfter = (database: Database, revision: Revision): Promise<voi
     database,
     { from: nextRevision(revision) },
     () => true,
-    (place, key, isDelete) => {
-      database.versions.remove(rowOf(key, place, !isDelete))
-      database.changes.remove(place)
+    (position, key, isDelete) => {
+      database.versions.remove(rowOf(key, position, !isDelete))
+      database.changes.remove(position)
     },
   )
 
@@ -117,14 +117,14 @@ const forEachChange = async (
   database: Database,
   { from, end }: { readonly from: Revision; readonly end?: Buffer },
   goesOn: (reached: Revision) => boolean,
-  act: (place: Buffer, key: Key, isDelete: boolean) => void,
+  act: (position: Buffer, key: Key, isDelete: boolean) => void,
 ): Promise<void> => {
-  for (let start: Buffer | null = placeOf(from, 0); start !== null;) {
+  for (let start: Buffer | null = positionOf(from, 0); start !== null;) {
     const rows: Parameters<typeof act>[] = []
-    for (const { key: place, value } of changesFrom(database, start)) {
-      if (end !== undefined && place.compare(end) >= 0) break
+    for (const { key: position, value } of changesFrom(database, start)) {
+      if (end !== undefined && position.compare(end) >= 0) break
       const { key, kv } = readRecord(value)
-      if (rows.push([place, key, kv === null]) === changesPerRemoval) break
+      if (rows.push([position, key, kv === null]) === changesPerRemoval) break
     }
     await database.write([() => rows.forEach((row) => act(...row))])
     const last: Buffer | undefined = rows.at(-1)?.[0]

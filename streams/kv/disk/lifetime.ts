@@ -1,9 +1,9 @@
 import type { UntilSpace } from './fullDisk.js'
 
-/** What an open state needs of its server. */
-export interface Life {
+/** The services that a server gives an open state during its lifetime. */
+export interface Lifetime {
   readonly untilSpace: UntilSpace
-  /** Begins long work. Gives a function that hears how far it is, and tells the operator now and then. */
+  /** Begins long work. Returns a callback for its progress, which notifies the operator now and then. */
   readonly progress: (work: string) => (reached: string) => void
   /** Stops the server. */
   readonly stop: (reason: unknown) => void

@@ -14,10 +14,10 @@ import { type ApplyMsg, stateMachineFailed } from '../../raft/stateMachine/state
 import { messageOf } from '../../raft/storage/disk/errors.js'
 import { inTimeSlices } from '../../raft/stateMachine/inTimeSlices.js'
 import type { KvStateOptions } from '../server/state.js'
-import { sliceFrom } from './commandBatch.js'
+import { batchFrom } from './commandBatch.js'
 import { damageInRead, isDamage, unreadable } from './damage.js'
 import { Idle } from './idle.js'
-import type { Life } from './lifetime.js'
+import type { Lifetime } from './lifetime.js'
 import { periodMs, Readers } from './readers.js'
 import { build, receive } from './receive.js'
 import { mark, scrubbing } from './scrub.js'
@@ -62,7 +62,7 @@ export class OpenState implements OpenStateMachine<Uint8Array, KvResult> {
     private readonly directory: string,
     private readonly options: KvStateOptions,
     private readonly store$: BehaviorSubject<Store>,
-    private readonly life: Life,
+    private readonly lifetime: Lifetime,
     private readonly readers: Readers,
     private written: WrittenStore,
     private term: Term,
@@ -72,7 +72,7 @@ export class OpenState implements OpenStateMachine<Uint8Array, KvResult> {
     void this.compact()
   }
 
-  static async open(directory: string, options: KvStateOptions, store$: BehaviorSubject<Store>, life: Life): Promise<OpenState> {
+  static async open(directory: string, options: KvStateOptions, store$: BehaviorSubject<Store>, lifetime: Lifetime): Promise<OpenState> {
     let state: OpenState | undefined = undefined
     const readers = new Readers(
       () => options.scheduler.now(),
@@ -81,14 +81,14 @@ export class OpenState implements OpenStateMachine<Uint8Array, KvResult> {
         if (damage !== null) state?.fail(damage)
       },
     )
-    const report = life.progress('Checking the store')
-    const { isChecked, ...file } = await openState(directory, life.untilSpace, (rows) => report(`${rows} rows`))
+    const report = lifetime.progress('Checking the store')
+    const { isChecked, ...file } = await openState(directory, lifetime.untilSpace, (rows) => report(`${rows} rows`))
     const { written, store, term } = await WrittenStore.open(file, readers, options.limits).catch(async (error: unknown) => {
       await file.database.close()
       throw error
     })
     store$.next(store)
-    state = new OpenState(directory, options, store$, life, readers, written, term)
+    state = new OpenState(directory, options, store$, lifetime, readers, written, term)
     if (!isChecked) state.beginScrub()
     return state
   }
@@ -112,12 +112,12 @@ export class OpenState implements OpenStateMachine<Uint8Array, KvResult> {
   }
 
   apply(commands: ReadonlyArray<ApplyMsg>): Observable<ReadonlyArray<KvResult>> {
-    const room$ = defer(async () => {
+    const capacity$ = defer(async () => {
       if (this.unwrittenBytes >= maxUnwrittenBytes) await this.writeAll()
       if (this.failure !== null) throw this.failure.error
     }).pipe(ignoreElements())
     return concat(
-      room$,
+      capacity$,
       inTimeSlices(this.options.scheduler, () => this.applying(commands)),
     )
   }
@@ -132,13 +132,13 @@ export class OpenState implements OpenStateMachine<Uint8Array, KvResult> {
 
   /** A copy goes to the disk of this server, as fast as that takes it. So compactions can wait for its end. */
   private async *copying(store: Store): AsyncGenerator<Uint8Array, void> {
-    const tell = this.life.progress('Copying the store for a follower')
+    const report = this.lifetime.progress('Copying the store for a follower')
     let bytes = 0
     this.copies++
     try {
       for (const piece of snapshotPieces(store)) {
         if (piece.length > 0) yield piece
-        tell(`${Math.round((bytes += piece.length) / 2 ** 20)} MiB`)
+        report(`${Math.round((bytes += piece.length) / 2 ** 20)} MiB`)
         await nextTurn()
       }
     } finally {
@@ -150,7 +150,7 @@ export class OpenState implements OpenStateMachine<Uint8Array, KvResult> {
   replace(pieces: AsyncIterable<Uint8Array>): Observable<unknown> {
     return defer(async () => {
       await this.writeAll()
-      await receive(pieces, this.directory, this.life.untilSpace)
+      await receive(pieces, this.directory, this.lifetime.untilSpace)
       this.mustBeOpen()
       await (this.building = this.takeOver())
     })
@@ -165,13 +165,13 @@ export class OpenState implements OpenStateMachine<Uint8Array, KvResult> {
       directory,
       readers,
       written: former,
-      life: { untilSpace, progress },
+      lifetime: { untilSpace, progress },
       options: { limits },
     } = this
-    const tell = progress('Building the store from a snapshot')
+    const report = progress('Building the store from a snapshot')
     const onProgress = (part: number): void => {
       this.mustBeOpen()
-      tell(`${Math.floor(part * 100)} %`)
+      report(`${Math.floor(part * 100)} %`)
     }
     const { written, store } = await build({ directory, number: former.file.number + 1, readers, limits, untilSpace, onProgress })
     this.scrub?.unsubscribe()
@@ -212,10 +212,10 @@ export class OpenState implements OpenStateMachine<Uint8Array, KvResult> {
     const results: KvResult[] = []
     while (results.length < commands.length) {
       if (results.length > 0) yield
-      const slice = sliceFrom(commands, results.length)
+      const batch = batchFrom(commands, results.length)
       this.idle.beginCommand()
-      const { store, applied } = yield* applying(this.store$.value, slice)
-      this.term = slice.at(-1)!.term
+      const { store, applied } = yield* applying(this.store$.value, batch)
+      this.term = batch.at(-1)!.term
       this.store$.next(store)
       for (const { result, edits } of applied) {
         results.push(result)
@@ -283,7 +283,7 @@ export class OpenState implements OpenStateMachine<Uint8Array, KvResult> {
     // Damage may be the cause of any failure, and the next start names it.
     if (!this.isClosed) mark(this.path, true)
     this.failure ??= { error: isDamage(cause) ? unreadable(this.directory, cause) : stateMachineFailed(message, cause) }
-    this.life.stop(this.failure.error)
+    this.lifetime.stop(this.failure.error)
     return this.failure.error
   }
 

@@ -4,7 +4,7 @@ import type { Notify } from '../../raft/storage/disk/notice.js'
 const firstAfterMs = 1_000
 const thenEveryMs = 5_000
 
-/** Tells the operator how far some work is, if it takes longer than a second. */
+/** Reports to the operator how far some work is, if it takes longer than a second. */
 export const progressTo =
   (notify: Notify, clock: Pick<SchedulerLike, 'now'>) =>
   (work: string): ((reached: string) => void) => {

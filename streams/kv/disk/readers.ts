@@ -17,7 +17,7 @@ interface Period {
 /**
  * The revisions that are being read. A compaction spares what they need, as long as the reader reads on at least once a
  * minute, and for ten minutes at most. So a slow reader does not make the file grow without bound. During a disk alarm
- * it must read on every ten seconds, because writes wait for the room.
+ * it must read on every ten seconds, because writes wait for the pages that it holds.
  */
 export class Readers {
   /** The last ones, in order. */
@@ -25,7 +25,7 @@ export class Readers {
 
   constructor(
     private readonly now: () => number,
-    /** Is told about each read that fails. */
+    /** Called for each read that fails. */
     readonly onFailure: (error: unknown) => void,
   ) {
     this.periods = [{ since: now(), compacted: revision(0), lowest: Infinity }]

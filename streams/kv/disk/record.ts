@@ -45,10 +45,10 @@ const recordIn = (reader: Reader): ChangeRecord => {
   return { before, key: kv.key, kv }
 }
 
-/** The row that the change at `place` has in `versions`. It reads no value, and so no checksum. */
-export const versionOf = (place: Buffer, row: Uint8Array): Buffer => {
+/** The row that the change at `position` has in `versions`. It reads no value, and so no checksum. */
+export const versionOf = (position: Buffer, row: Uint8Array): Buffer => {
   const { key, kv } = recordIn(new WithoutValues(row))
-  return rowOf(key, place, kv !== null)
+  return rowOf(key, position, kv !== null)
 }
 
 class WithoutValues extends Reader {

@@ -6,34 +6,34 @@ import { afterEveryKey } from '../../../src/kv/tree.js'
 /*
  * The keys of the two tables that hold the history. LMDB sorts them byte by byte, and takes at most 1,978 bytes.
  *
- * `changes` is sorted by place: a revision in 6 bytes, and in 4 the number of a change within it.
+ * `changes` is sorted by position: a revision in 6 bytes, and in 4 the number of a change within it.
  *
- * `versions` is sorted by key, and then by place, the newest one first. So the version at a revision is the first row
- * from there on. A row ends with a byte of flags:
+ * `versions` is sorted by key, and then by position, the newest one first. So the version at a revision is the first
+ * row from there on. A row ends with a byte of flags:
  *
- *   the key, with 0 255 for a 0    0 0               the place, each bit inverted    1: the key is there
- *   its first 900 bytes likewise   0 1  128 bits     the place, each bit inverted    2: the key is longer
+ *   the key, with 0 255 for a 0    0 0               the position, bits inverted     1: the key is there
+ *   its first 900 bytes likewise   0 1  128 bits     the position, bits inverted     2: the key is longer
  *                                       of SHA-256
  */
 
-const placeBytes = 10
-const tailBytes = placeBytes + 1
+const positionBytes = 10
+const tailBytes = positionBytes + 1
 const longBytes = 900
 const hashBytes = 16
 const afterEveryRow = Buffer.alloc(longBytes + 1, 0xff)
 const flags = { isThere: 1, isLong: 2 }
 
-/** The place of change `n` of a revision. */
-export const placeOf = (revision: Revision, n: number): Buffer => {
-  const place = Buffer.allocUnsafe(placeBytes)
-  place.writeUIntBE(revision, 0, 6)
-  place.writeUInt32BE(n, 6)
-  return place
+/** The position of change `n` of a revision. */
+export const positionOf = (revision: Revision, n: number): Buffer => {
+  const position = Buffer.allocUnsafe(positionBytes)
+  position.writeUIntBE(revision, 0, 6)
+  position.writeUInt32BE(n, 6)
+  return position
 }
 
-export const revisionIn = (place: Buffer): Revision => place.readUIntBE(0, 6) as Revision
+export const revisionIn = (position: Buffer): Revision => position.readUIntBE(0, 6) as Revision
 
-export const numberIn = (place: Buffer): number => place.readUInt32BE(6)
+export const numberIn = (position: Buffer): number => position.readUInt32BE(6)
 
 export const isLongKey = (key: Key): boolean => key.length > longBytes
 
@@ -62,17 +62,17 @@ export const boundOf = (key: Key, isEnd: boolean): Buffer => {
 }
 
 /** The row of a version. */
-export const rowOf = (key: Key, place: Buffer, isThere: boolean): Buffer => {
-  const row = rowsFrom(nameOf(key), place)
+export const rowOf = (key: Key, position: Buffer, isThere: boolean): Buffer => {
+  const row = rowsFrom(nameOf(key), position)
   row[row.length - 1] = (isThere ? flags.isThere : 0) | (isLongKey(key) ? flags.isLong : 0)
   return row
 }
 
-/** Where the versions of a name begin that are not newer than `place`. */
-export const rowsFrom = (name: Uint8Array, place: Buffer): Buffer => {
+/** Where the versions of a name begin that are not newer than `position`. */
+export const rowsFrom = (name: Uint8Array, position: Buffer): Buffer => {
   const row = Buffer.allocUnsafe(name.length + tailBytes)
   row.set(name)
-  for (let i = 0; i < placeBytes; i++) row[name.length + i] = place[i]! ^ 0xff
+  for (let i = 0; i < positionBytes; i++) row[name.length + i] = position[i]! ^ 0xff
   row[row.length - 1] = 0
   return row
 }
@@ -99,10 +99,10 @@ export const haveSameName = (a: Buffer, b: Buffer): boolean => {
 /** The revision of the version in a row. */
 export const revisionOf = (row: Buffer): number => 2 ** 48 - 1 - row.readUIntBE(row.length - tailBytes, 6)
 
-export const placeIn = (row: Buffer): Buffer => {
-  const place = Buffer.allocUnsafe(placeBytes)
-  for (let i = 0, at = row.length - tailBytes; i < placeBytes; i++) place[i] = row[at + i]! ^ 0xff
-  return place
+export const positionIn = (row: Buffer): Buffer => {
+  const position = Buffer.allocUnsafe(positionBytes)
+  for (let i = 0, at = row.length - tailBytes; i < positionBytes; i++) position[i] = row[at + i]! ^ 0xff
+  return position
 }
 
 export const isThere = (row: Buffer): boolean => (row.at(-1)! & flags.isThere) !== 0

@@ -18,7 +18,7 @@ import { readState, type StateRow } from './stateRow.js'
  *   0000000001.state-unchecked   the next start checks all of the database first (scrub.ts)
  *   received                     the snapshot of a leader, while it is being read
  *   unfinished                   the database that is made of it, until it is complete and on the disk
- *   probe                        tells whether the disk has room, for a moment
+ *   probe                        tests whether the disk has space, for a moment
  *
  * The highest one that was completed counts.
  */

@@ -67,7 +67,7 @@ const tables: ReadonlyArray<MemoryTable<unknown, unknown>> = [
     of: ({ leases }) => leases.keys.copy(),
     name: ascii,
     value: keyCodec,
-    restore: ({ leases }, place, key) => leases.keys.set(place, key, undefined),
+    restore: ({ leases }, leaseKey, key) => leases.keys.set(leaseKey, key, undefined),
   }),
 ]
 

@@ -4,7 +4,7 @@ import { contains, type Key } from '../../../src/kv/key.js'
 import { type Change, deleteAt, type KeyValue } from '../../../src/kv/keyValue.js'
 import { byString } from '../../../src/kv/order.js'
 import type { TimeSliced, Pages } from '../../../src/kv/timeSlices.js'
-import { type Break, pairsPerSlice, type Rest, SlicedMap, type Visit } from '../../../src/kv/tree.js'
+import { type Break, pairsPerTimeSlice, type Rest, TimeSlicedMap, type Visit } from '../../../src/kv/tree.js'
 import { changesFrom, versionsFrom } from './checkedRows.js'
 import { Damage } from './damage.js'
 import type { Database } from './database.js'
@@ -21,8 +21,8 @@ import {
   nameOf,
   numberIn,
   revisionOf,
-  placeIn,
-  placeOf,
+  positionIn,
+  positionOf,
   revisionIn,
   rowsFrom,
 } from './rowKeys.js'
@@ -31,9 +31,9 @@ import { type ChangeRecord, readRecord, readSums, type Sums } from './record.js'
 /** So many rows of versions that do not count are passed one by one. Beyond that, a search is faster. */
 const rowsPassed = 8
 const lastChange = 2 ** 32 - 1
-/** A slice of a read ends after so many values, or bytes of them. Each may wait for a page of the disk. */
-const valuesPerSlice = 64
-const bytesPerSlice = 4 << 20
+/** A time slice of a read ends after so many values, or bytes of them. Each may wait for a page of the disk. */
+const valuesPerTimeSlice = 64
+const bytesPerTimeSlice = 4 << 20
 /** Records stand side by side, but each may take a search for its former version. */
 const recordsPerPage = 128
 const sweepsFromBytes = 16 << 20
@@ -48,27 +48,28 @@ interface Found {
 export class Versions {
   constructor(
     private readonly database: Pick<Database, 'changes' | 'versions'>,
-    /** Is told the revision of each read, before it. */
+    /** Called with the revision of each read, before it. */
     private readonly reads: (at: Revision) => void,
-    /** Is told about each read that fails. */
+    /** Called for each read that fails. */
     private readonly onFailure: (error: unknown) => void,
   ) {}
 
   /** Everything up to `revision`. `sums` are those after it. */
   base(revision: Revision, sums: Sums): Base {
-    const sumsBefore = (r: Revision): Sums => this.telling(() => this.sumsBefore(r) ?? sums)
+    const sumsBefore = (r: Revision): Sums => this.reportingFailure(() => this.sumsBefore(r) ?? sums)
     return {
       revision,
       sweepsFromBytes,
       keysAt: (at) => new KeysAt(this, at, () => sumsBefore(nextRevision(at)).keys),
-      changesAt: (r, range) => this.recordsAt(r, (record, place) => (contains(range, record.key) ? this.changeOf(record, place) : null)),
-      writesAt: (r) => this.telling(() => this.writesAt(r)),
+      changesAt: (r, range) =>
+        this.recordsAt(r, (record, position) => (contains(range, record.key) ? this.changeOf(record, position) : null)),
+      writesAt: (r) => this.reportingFailure(() => this.writesAt(r)),
       pastBytesBefore: (r) => sumsBefore(r).pastBytes,
     }
   }
 
-  /** Does a read, and tells if it fails. */
-  telling<A>(read: () => A): A {
+  /** Does a read, and reports a failure. */
+  reportingFailure<A>(read: () => A): A {
     try {
       return read()
     } catch (error) {
@@ -77,16 +78,16 @@ export class Versions {
     }
   }
 
-  /** The row of the newest version of a key that is not newer than `place`. */
-  newest(key: Key, place: Buffer): Buffer | null {
-    const start = rowsFrom(nameOf(key), place)
+  /** The row of the newest version of a key that is not newer than `position`. */
+  newest(key: Key, position: Buffer): Buffer | null {
+    const start = rowsFrom(nameOf(key), position)
     for (const { key: row } of versionsFrom(this.database, start)) return haveSameName(row, start) ? row : null
     return null
   }
 
   get(key: Key, at: Revision): KeyValue | undefined {
     this.reads(at)
-    const row = this.newest(key, placeOf(at, lastChange))
+    const row = this.newest(key, positionOf(at, lastChange))
     return row !== null && isThere(row) ? this.versionIn(row) : undefined
   }
 
@@ -109,7 +110,7 @@ export class Versions {
     }
     for (const { row, isThere } of this.keysIn(boundOf(low, false), boundOf(high, true), at)) {
       if (group !== null && !(isLong(row) && groupIn(row).equals((group as { name: Buffer }).name)) && !seeGroup()) break
-      if ((++passed > pairsPerSlice || values >= valuesPerSlice || bytes > bytesPerSlice) && !isLong(row)) {
+      if ((++passed > pairsPerTimeSlice || values >= valuesPerTimeSlice || bytes > bytesPerTimeSlice) && !isLong(row)) {
         passed = values = bytes = 0
         if ((ended = rest(keyIn(row))) !== undefined) break
       }
@@ -130,7 +131,7 @@ export class Versions {
       let next: Buffer | null = null
       for (const { row, isThere } of this.keysIn(from, boundOf(high, true), at)) {
         if (isThere) count++
-        if (++passed % pairsPerSlice !== 0) continue
+        if (++passed % pairsPerTimeSlice !== 0) continue
         next = endOf(nameIn(row))
         break
       }
@@ -142,12 +143,12 @@ export class Versions {
 
   /** The version of a row whose key is there. */
   private versionIn(row: Buffer): KeyValue {
-    const place = placeIn(row)
-    const bytes = this.database.changes.getBinaryFast(place)
-    if (bytes === undefined) throw new Damage(`the change at revision ${revisionIn(place)} is missing`)
+    const position = positionIn(row)
+    const bytes = this.database.changes.getBinaryFast(position)
+    if (bytes === undefined) throw new Damage(`the change at revision ${revisionIn(position)} is missing`)
     const { kv } = readRecord(bytes)
-    if (kv === null || kv.modRevision !== revisionIn(place) || !nameOf(kv.key).equals(nameIn(row)))
-      throw new Damage(`the change at revision ${revisionIn(place)} is that of another version`)
+    if (kv === null || kv.modRevision !== revisionIn(position) || !nameOf(kv.key).equals(nameIn(row)))
+      throw new Damage(`the change at revision ${revisionIn(position)} is that of another version`)
     return kv
   }
 
@@ -171,7 +172,7 @@ export class Versions {
           isFound = true
           yield { row, isThere: isThere(row) }
         } else if (++passed > rowsPassed) {
-          next = isFound ? endOf(nameIn(row)) : rowsFrom(nameIn(row), placeOf(at, lastChange))
+          next = isFound ? endOf(nameIn(row)) : rowsFrom(nameIn(row), positionOf(at, lastChange))
           break
         }
       }
@@ -183,7 +184,7 @@ export class Versions {
   private *recordsAt<T>(r: Revision, pick: Picker<T>): Pages<T> {
     for (let n: number | null = 0; n !== null;) {
       const first: number = n
-      const { page, next } = this.telling(() => this.pageAt(r, first, pick))
+      const { page, next } = this.reportingFailure(() => this.pageAt(r, first, pick))
       n = next
       yield page
     }
@@ -194,45 +195,45 @@ export class Versions {
     this.reads(revision(r - 1))
     const page: T[] = []
     let [records, bytes] = [0, 0]
-    for (const { key: place, value } of changesFrom(this.database, placeOf(r, n))) {
-      if (revisionIn(place) > r) break
-      if (++records > recordsPerPage || bytes > bytesPerSlice) return { page, next: numberIn(place) }
+    for (const { key: position, value } of changesFrom(this.database, positionOf(r, n))) {
+      if (revisionIn(position) > r) break
+      if (++records > recordsPerPage || bytes > bytesPerTimeSlice) return { page, next: numberIn(position) }
       bytes += value.length
-      const picked = pick(readRecord(value), place)
+      const picked = pick(readRecord(value), position)
       if (picked !== null) page.push(picked)
     }
     return { page, next: null }
   }
 
-  private changeOf({ key, kv }: ChangeRecord, place: Buffer): Change | null {
-    const former = this.newest(key, before(place))
+  private changeOf({ key, kv }: ChangeRecord, position: Buffer): Change | null {
+    const former = this.newest(key, before(position))
     const prevKv = former !== null && isThere(former) ? this.versionIn(former) : null
     if (kv !== null) return { _tag: 'Put', revision: kv.modRevision, key, kv, prevKv }
-    return prevKv && deleteAt(revisionIn(place), prevKv)
+    return prevKv && deleteAt(revisionIn(position), prevKv)
   }
 
   private writesAt(r: Revision): Writes {
     const { page, next } = this.pageAt(r, 0, whole)
     if (next === null) return { count: page.length, pages: [page] }
-    const [last] = this.database.changes.getKeys({ start: placeOf(r, lastChange), reverse: true, limit: 1 })
+    const [last] = this.database.changes.getKeys({ start: positionOf(r, lastChange), reverse: true, limit: 1 })
     // It is checked by a search for it.
     this.pageAt(r, numberIn(last!), whole)
     return { count: numberIn(last!) + 1, pages: this.recordsAt(r, whole) }
   }
 
   private sumsBefore(r: Revision): Sums | null {
-    for (const { value } of changesFrom(this.database, placeOf(r, 0))) return readSums(value)
+    for (const { value } of changesFrom(this.database, positionOf(r, 0))) return readSums(value)
     return null
   }
 }
 
-type Picker<T> = (record: ChangeRecord, place: Buffer) => T | null
+type Picker<T> = (record: ChangeRecord, position: Buffer) => T | null
 const whole: Picker<ChangeRecord> = (record) => record
 const goOn = (): undefined => undefined
 
-/** The place before another one, whether there is a change or not. */
-export const before = (place: Buffer): Buffer => {
-  const former = Buffer.from(place)
+/** The position before another one, whether there is a change or not. */
+export const before = (position: Buffer): Buffer => {
+  const former = Buffer.from(position)
   let i = former.length - 1
   while (former[i] === 0) former[i--] = 0xff
   former[i]! -= 1
@@ -240,7 +241,7 @@ export const before = (place: Buffer): Buffer => {
 }
 
 /** The keys of a revision. */
-class KeysAt extends SlicedMap<Key, KeyValue> {
+class KeysAt extends TimeSlicedMap<Key, KeyValue> {
   constructor(
     private readonly versions: Versions,
     private readonly at: Revision,
@@ -254,18 +255,18 @@ class KeysAt extends SlicedMap<Key, KeyValue> {
   }
 
   get(key: Key): KeyValue | undefined {
-    return this.versions.telling(() => this.versions.get(key, this.at))
+    return this.versions.reportingFailure(() => this.versions.get(key, this.at))
   }
 
   walk(low: Key, high: Key, visit: Visit<Key, KeyValue>, rest: Rest<Key>): number {
-    return this.versions.telling(() => this.versions.walk(low, high, this.at, visit, rest))
+    return this.versions.reportingFailure(() => this.versions.walk(low, high, this.at, visit, rest))
   }
 
   *counting(low: Key, high: Key): TimeSliced<number> {
-    const slices = this.versions.counting(low, high, this.at)
+    const steps = this.versions.counting(low, high, this.at)
     for (;;) {
-      const slice = this.versions.telling(() => slices.next())
-      if (slice.done === true) return slice.value
+      const step = this.versions.reportingFailure(() => steps.next())
+      if (step.done === true) return step.value
       yield
     }
   }

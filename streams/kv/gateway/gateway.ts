@@ -30,7 +30,7 @@ export interface Gateway {
    */
   execute(request: GatewayRequest): Observable<GatewayOutcome>
   /**
-   * Carries out many requests here, each encoded by `encodeRequest`. They are not forwarded: a client that sends
+   * Executes many requests here, each encoded by `encodeRequest`. They are not forwarded: a client that sends
    * batches knows all servers, and asks the leader itself. Only stale reads need no leader.
    */
   batch(requests: ReadonlyArray<Uint8Array>, timeoutMs: number, how?: ReadOptions): Observable<BatchOutcome>
@@ -40,10 +40,10 @@ export interface Gateway {
   watch(request: WatchRequest): either.Either<WatchRefusal, BeginWatch>
   /** The members of the cluster, as they are now (§6). */
   members(timeoutMs: number): Observable<MembersOutcome>
-  /** Brings a change of members to the leader. Unsubscribing drops the story and undoes nothing. */
+  /** Brings a change of members to the leader. Unsubscribing stops the progress reports and undoes nothing. */
   changeMembers(request: ChangeRequest): Observable<ChangeOutcome>
-  /** The figures of a server. Null if it cannot be asked now. */
-  readonly figures: Peers['figures']
+  /** The metrics of a server. Null if it cannot be asked now. */
+  readonly metrics: Peers['metrics']
   /**
    * Emits why this server takes no batch; null if it does. During an election it waits a little for the result, so that
    * a client need not ask one server after another.
@@ -82,7 +82,7 @@ export const gateway = (options: GatewayOptions): Gateway => {
     watch: (request) => watches.watch(request),
     members: (timeoutMs) => members.list(timeoutMs),
     changeMembers: (request) => members.change(request),
-    figures: (id, token) => options.peers.figures(id, token),
+    metrics: (id, token) => options.peers.metrics(id, token),
     notLeader,
     leader: () => requests.leader,
     counts: () => ({ requests: requests.size, forwarded: requests.forwarded, watches: watches.size }),

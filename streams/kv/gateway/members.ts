@@ -44,8 +44,8 @@ export interface ChangeRequest {
 
 /** The beginning of a change of members. */
 export type ChangeOutcome =
-  /** `story` emits the stages. `first` is the first one, which may be a refusal. */
-  | { readonly _tag: 'Begun'; readonly first: ReportedStage; readonly story: Observable<ReportedStage> }
+  /** `stage$` emits the stages. `first` is the first one, which may be a refusal. */
+  | { readonly _tag: 'Begun'; readonly first: ReportedStage; readonly stage$: Observable<ReportedStage> }
   | Refused
   | Overloaded
   | Indeterminate
@@ -95,12 +95,12 @@ export class Members {
       const leader = this.leader()
       const asked = leader === null ? null : this.options.peers.changeMembers(leader, change, by)
       const removesItself = leader !== null && (change.remove?.includes(leader) ?? false)
-      const story = (removesItself ? this.withEnd(asked, change) : asked)?.pipe(shareReplay({ bufferSize: atOnce, refCount: false }))
-      return story === undefined
+      const stage$ = (removesItself ? this.withEnd(asked, change) : asked)?.pipe(shareReplay({ bufferSize: atOnce, refCount: false }))
+      return stage$ === undefined
         ? of(null)
-        : story.pipe(
+        : stage$.pipe(
             take(1),
-            map((first) => begun(first, story)),
+            map((first) => begun(first, stage$)),
             defaultIfEmpty(indeterminate),
           )
     }
@@ -108,12 +108,12 @@ export class Members {
   }
 
   /** A leader that removes itself may be gone before it answers. Then the log says whether the change is done. */
-  private withEnd(story: ReturnType<Peers['changeMembers']>, change: Membership): typeof story {
-    if (story === null) return null
+  private withEnd(stage$: ReturnType<Peers['changeMembers']>, change: Membership): typeof stage$ {
+    if (stage$ === null) return null
     let isOver = false
-    const told$ = story.pipe(tap(({ _tag }) => (isOver = !isInFlight(_tag))))
+    const reported$ = stage$.pipe(tap(({ _tag }) => (isOver = !isInFlight(_tag))))
     return concat(
-      told$,
+      reported$,
       defer(() => (isOver ? EMPTY : this.committed(change))),
     )
   }
@@ -167,7 +167,9 @@ const isMadeIn = ({ add = [], promote = [], demote = [], remove = [], move = [] 
 }
 
 /** Null if nothing was done. */
-const begun = (first: ReportedStage | Refused, story: Observable<ReportedStage | Refused>): ChangeOutcome | null => {
+const begun = (first: ReportedStage | Refused, stage$: Observable<ReportedStage | Refused>): ChangeOutcome | null => {
   if (first._tag === 'AuthRefused') return first
-  return first._tag === 'NotLeader' || first._tag === 'Stopped' ? null : { _tag: 'Begun', first, story: story as Observable<ReportedStage> }
+  return first._tag === 'NotLeader' || first._tag === 'Stopped'
+    ? null
+    : { _tag: 'Begun', first, stage$: stage$ as Observable<ReportedStage> }
 }

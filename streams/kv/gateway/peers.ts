@@ -7,7 +7,7 @@ import { present } from '../../base/rx/present.js'
 import type { Membership } from '../../raft/server/membershipRequest.js'
 import type { TransferEvent } from '../../raft/sinks/leadershipTransfer.js'
 import { decodeReplies } from '../batchCodec.js'
-import { Figures } from '../dashboard/state.js'
+import { StatusMetrics } from '../dashboard/state.js'
 import type { NotRearranged } from '../notRearranged.js'
 import { decodeJson, encodeQuestion, type Question } from '../question.js'
 import type { KvReply } from '../reply.js'
@@ -37,8 +37,8 @@ export interface Peers {
   /** Emits the stages of the change. Completes before the last one if an answer was lost. */
   changeMembers(leader: string, change: Membership, by: Operator): Observable<ReportedStage | Refused> | null
   transfer(leader: string, to: string | null, by: Operator): Observable<TransferEnd | Refused> | null
-  /** Emits the figures of that server once, or completes without them. */
-  figures(server: string, token: string | null): Observable<Figures> | null
+  /** Emits the metrics of that server once, or completes without them. */
+  metrics(server: string, token: string | null): Observable<StatusMetrics> | null
 }
 
 /** The way to servers that `raft.ask` may not reach. */
@@ -99,12 +99,12 @@ export const peersOf = ({ server, scheduler, former, isRebuilding = () => false 
       ) ??
       former?.transfer(leader, to, by) ??
       null,
-    figures: (id, token) =>
+    metrics: (id, token) =>
       ask(id, { _tag: 'ShowFigures' })?.pipe(
-        map((answer) => Figures.decode(decodeJson(answer))),
-        mergeMap((figures) => (either.isRight(figures) ? [figures.right] : [])),
+        map((answer) => StatusMetrics.decode(decodeJson(answer))),
+        mergeMap((metrics) => (either.isRight(metrics) ? [metrics.right] : [])),
       ) ??
-      former?.figures(id, token) ??
+      former?.metrics(id, token) ??
       null,
   }
 }

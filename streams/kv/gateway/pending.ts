@@ -13,18 +13,18 @@ export class Pending {
    * however often it arrives, or a renewal of a lease.
    */
   readonly isRepeatable: boolean
-  /** The attempt under way, if there is one. */
+  /** The attempt in progress, if there is one. */
   attempt = Subscription.EMPTY
   /** The server of the last attempt. */
   asked: string | null = null
-  /** True if no attempt is under way, because there is no leader. */
+  /** True if no attempt is in progress, because there is no leader. */
   isWaiting = false
   /** True if an attempt to write may have arrived. */
   isInDoubt = false
 
   constructor(
     readonly request: GatewayRequest,
-    readonly tell: (outcome: GatewayOutcome) => void,
+    readonly respond: (outcome: GatewayOutcome) => void,
     private readonly begunAt: number,
     private readonly leaderWaitMs: number,
   ) {

@@ -7,7 +7,7 @@ import type { ReadOptions } from '../../raft/sinks/reads.js'
 export interface GatewayRequest {
   /** The caller and the command. The session, the revision of a read and the condition of a write are part of them. */
   readonly request: KvRequest
-  /** What the client has shown. Only servers of former releases are told it: the request has the user. */
+  /** The client's credentials. Only servers of former releases get them: the request has the user. */
   readonly token: string | null
   /** How current a read is. Default: linearizable. A stale read needs no leader. */
   readonly consistency?: Required<ReadOptions>['consistency']
@@ -19,7 +19,7 @@ export interface GatewayRequest {
 export interface Operator {
   /** The user in the store; null while it has none. */
   readonly user: RequestUser | null
-  /** What the client has shown. Only servers of former releases are told it. */
+  /** The client's credentials. Only servers of former releases get them. */
   readonly token: string | null
 }
 

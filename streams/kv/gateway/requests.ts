@@ -26,15 +26,15 @@ const sweepMs = 100
  */
 export class Requests {
   private pending = new Set<Pending>()
-  private readonly living = new Subscription()
+  private readonly subscription = new Subscription()
   private knownLeader: string | null = null
   private forwardedCount = 0
   private hasStopped = false
 
   constructor(private readonly options: RequestsOptions) {
     const { server, scheduler } = options
-    this.living.add(server.raft.leader$.subscribe({ next: (leader) => this.onLeader(leader), complete: () => this.onStopped() }))
-    this.living.add(interval(sweepMs, scheduler).subscribe(() => this.sweep()))
+    this.subscription.add(server.raft.leader$.subscribe({ next: (leader) => this.onLeader(leader), complete: () => this.onStopped() }))
+    this.subscription.add(interval(sweepMs, scheduler).subscribe(() => this.sweep()))
   }
 
   get leader(): string | null {
@@ -53,12 +53,12 @@ export class Requests {
   execute(request: GatewayRequest): Observable<GatewayOutcome> {
     return new Observable((subscriber) => {
       const { maxRequests, scheduler, leaderWaitMs } = this.options
-      const tell = (outcome: GatewayOutcome): void => {
+      const respond = (outcome: GatewayOutcome): void => {
         subscriber.next(outcome)
         subscriber.complete()
       }
-      if (this.pending.size >= maxRequests) return tell({ _tag: 'Overloaded', limit: 'maxRequests' })
-      const one = new Pending(request, tell, scheduler.now(), leaderWaitMs)
+      if (this.pending.size >= maxRequests) return respond({ _tag: 'Overloaded', limit: 'maxRequests' })
+      const one = new Pending(request, respond, scheduler.now(), leaderWaitMs)
       this.pending.add(one)
       subscriber.add(() => {
         this.pending.delete(one)
@@ -69,7 +69,7 @@ export class Requests {
   }
 
   stop(): void {
-    this.living.unsubscribe()
+    this.subscription.unsubscribe()
   }
 
   private onLeader(leader: string | null): void {
@@ -144,6 +144,6 @@ export class Requests {
   }
 
   private end(one: Pending, outcome: GatewayOutcome): void {
-    if (this.pending.delete(one)) one.tell(outcome)
+    if (this.pending.delete(one)) one.respond(outcome)
   }
 }

@@ -13,7 +13,7 @@ export interface WatchesOptions {
   readonly maxWatches: number
   /** The most revisions that may pass while a watch is paused; the next one ends it with `TooSlow`. */
   readonly maxWatchBehind: number
-  /** The time between two signs of life. */
+  /** The time between two keep-alives. */
   readonly watchHeartbeatMs: number
 }
 
@@ -21,7 +21,7 @@ export interface WatchRequest {
   readonly range: KeyRange
   /** The first revision to send; null: the one after the present one. */
   readonly fromRevision: Revision | null
-  /** When this emits, the watch tells its position. Default: never. */
+  /** When this emits, the watch reports its position. Default: never. */
   readonly asked$?: Observable<unknown>
   /** As in `WatchOptions`. */
   readonly joinBytes?: number

@@ -37,7 +37,7 @@ export interface HashChecked {
 export interface CheckingOptions<S extends HashChecked> {
   readonly raft: Pick<Raft, 'id' | 'state$' | 'restore$' | 'propose'>
   readonly store$: Observable<S> & { readonly value: S }
-  /** True while a snapshot takes the place of the store. */
+  /** True while a snapshot replaces the store. */
   readonly isRestoring: () => boolean
   /** True if every member can apply the commands of a check. */
   readonly mayCheck: () => boolean

@@ -20,15 +20,15 @@ export const paced = <T>(scheduler: SchedulerLike, work: () => TimeSliced<T>): O
   new Observable((subscriber) => {
     // The other time of a scheduler stands still while it works.
     const wallNow = wallNowOf(scheduler)
-    const slices = work()
+    const steps = work()
     let turn: Subscription | undefined
     const pauseMs = (): number => Math.max(0, (pausedUntil.get(scheduler) ?? 0) - scheduler.now())
-    const slice = (): void => {
+    const runTimeSlice = (): void => {
       if (pauseMs() > 0) return schedule()
       const begunAt = wallNow()
       let did: IteratorResult<void, T>
       try {
-        did = slices.next()
+        did = steps.next()
       } catch (error) {
         return subscriber.error(error)
       }
@@ -38,7 +38,7 @@ export const paced = <T>(scheduler: SchedulerLike, work: () => TimeSliced<T>): O
       subscriber.complete()
     }
     const schedule = (): void => {
-      turn = scheduler.schedule(slice, pauseMs())
+      turn = scheduler.schedule(runTimeSlice, pauseMs())
     }
     subscriber.add(() => turn?.unsubscribe())
     schedule()

@@ -48,7 +48,7 @@ export const messageIn = (data: string): WatchMessage | null =>
       F.pipe(
         either.tryCatch(() => events.map(eventOf), String),
         either.chain(either.sequenceArray),
-        either.map((told) => ({ revision, events: told })),
+        either.map((decoded) => ({ revision, events: decoded })),
       ),
     ),
     either.getOrElseW(() => null),

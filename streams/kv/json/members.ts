@@ -2,7 +2,7 @@ import { membershipFailure } from '../../raft/sinks/membershipProgress.js'
 import { type HttpAnswer, json, problem } from '../../base/http/answer.js'
 import type { ReportedFailure, ReportedStage } from '../reportedStage.js'
 
-/* The stages of a change of members, as HTTP tells them. */
+/* The stages of a change of members, as HTTP sends them. */
 
 const membershipStatus: Readonly<Record<ReportedFailure['_tag'], number>> = {
   NotLeader: 421,

@@ -11,7 +11,7 @@ import { elsewhere, partsIn } from '../../../src/kv/shard.js'
 import type { KvResult } from '../../../src/kv/result.js'
 import { atOnce, type TimeSliced } from '../../../src/kv/timeSlices.js'
 import type { Store } from '../../../src/kv/store.js'
-import { pairsPerSlice } from '../../../src/kv/tree.js'
+import { pairsPerTimeSlice } from '../../../src/kv/tree.js'
 import type { KvReply } from '../reply.js'
 
 export interface AnsweringOptions {
@@ -27,8 +27,8 @@ export interface PendingRead extends Pick<KvRequest, 'anyKey'> {
   readonly history: HistoryId | undefined
   readonly user: RequestUser | undefined
   readonly reply$: AsyncSubject<KvReply>
-  /** True if there is room for an answer. */
-  readonly hasRoom: () => boolean
+  /** True if the budget allows an answer. */
+  readonly hasBudget: () => boolean
 }
 
 /** Reads that are answered from the same store. */
@@ -81,7 +81,7 @@ export const answering = (
     }
   }
 
-  /** Answers a read, or does a slice of the work for it. Gives the cost, in visited keys. */
+  /** Answers a read, or does a time slice of the work for it. Gives the cost, in visited keys. */
   const answerOne = (read: PendingRead, batch: Batch): number => {
     const { query } = read
     const { state } = batch
@@ -94,10 +94,10 @@ export const answering = (
     // In the order of the keys, a range is read up to its limit. In any other one, all of its keys are visited.
     const isLong = query._tag === 'Range' && query.select !== undefined
     // On a disk, any range may wait for pages, or pass many deleted keys.
-    const slice = isLong || state.history.base !== null ? batch.work.next() : { done: true as const, value: atOnce(batch.work) }
-    if (slice.done !== true) return pairsPerSlice
+    const step = isLong || state.history.base !== null ? batch.work.next() : { done: true as const, value: atOnce(batch.work) }
+    if (step.done !== true) return pairsPerTimeSlice
     batch.work = null
-    const reply = slice.value
+    const reply = step.value
     return end(
       read,
       batch,
@@ -119,8 +119,8 @@ export const answering = (
 }
 
 /** Why a read gets no answer from the store; null if it does. */
-const refusalOf = ({ query, history, user, hasRoom, anyKey }: PendingRead, state: Store): KvReply | null => {
-  if (!hasRoom()) return { _tag: 'Overloaded', limit: 'maxBatchReplyBytes' }
+const refusalOf = ({ query, history, user, hasBudget, anyKey }: PendingRead, state: Store): KvReply | null => {
+  if (!hasBudget()) return { _tag: 'Overloaded', limit: 'maxBatchReplyBytes' }
   if (isOther(state, history)) return { _tag: 'OtherHistory' }
   const reason = refusalFor(state, userNow(state.auth, user), query)
   return reason === null ? elsewhere(state.shard, { command: query, anyKey }) : { _tag: 'AuthRefused', reason }
@@ -133,7 +133,7 @@ function* rangeOf(state: Store, query: Range, maxKeys: number, maxBytes: number)
   const parts = partsIn(state.shard, query.range)
   const answer = parts.length === 0 ? found : { ...found, parts }
   let bytes = 0
-  // Always tell the first key, even if it is too large. Otherwise a client that reads pages could never get past it.
+  // Always return the first key, even if it is too large. Otherwise a client that reads pages could never get past it.
   const fitting = answer.kvs.findIndex(({ key, value }, i) => (bytes += key.length + value.length) > maxBytes && i > 0)
   return fitting < 0 ? answer : { ...answer, kvs: answer.kvs.slice(0, fitting), more: true }
 }

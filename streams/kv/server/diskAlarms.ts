@@ -33,11 +33,11 @@ const neededBytes = ({ storageBytes, snapshotBytes, logBytes }: DiskMetrics): nu
  * The alarms that a server must set or end: its own, and as leader also those of servers that are lost or were removed.
  * None while a member may not know the command.
  */
-export const dueAlarms = (figures: DiskMetrics, alarms: ReadonlyArray<string>, quotaBytes: number): ReadonlyArray<SetAlarm> => {
-  const { id, role, followers, stateMachineVersion } = figures
+export const dueAlarms = (metrics: DiskMetrics, alarms: ReadonlyArray<string>, quotaBytes: number): ReadonlyArray<SetAlarm> => {
+  const { id, role, followers, stateMachineVersion } = metrics
   if (stateMachineVersion < alarmVersion) return []
   const stood = alarms.includes(id)
-  const stands = neededBytes(figures) > quotaBytes * (stood ? endsBelow : 1)
+  const stands = neededBytes(metrics) > quotaBytes * (stood ? endsBelow : 1)
   const isLost = (server: string): boolean => (followers.find((follower) => follower.id === server)?.silentMs ?? Infinity) > lostAfterMs
   const lost = role === 'Leader' ? alarms.filter((server) => server !== id && isLost(server)) : []
   return [
@@ -49,35 +49,35 @@ export const dueAlarms = (figures: DiskMetrics, alarms: ReadonlyArray<string>, q
 export interface DiskAlarmsOptions {
   readonly raft: Pick<Raft<Uint8Array, KvResult>, 'metrics$' | 'state$' | 'propose'>
   readonly store: () => Store
-  /** Makes room on the disk for what was deleted. */
+  /** Frees the disk space of what was deleted. */
   readonly shrink: () => Observable<unknown>
   readonly scheduler: SchedulerLike
   readonly quotaBytes: number | null
 }
 
 /**
- * Sets the alarm of this server when its data directory needs more than its quota, and ends it when there is room
- * again. Deletes make room only when a snapshot has replaced the log, so it takes snapshots while its alarm stands.
+ * Sets the alarm of this server when its data directory needs more than its quota, and ends it when there is space
+ * again. Deletes free space only when a snapshot has replaced the log, so it takes snapshots while its alarm stands.
  * Emits nothing.
  *
- *   metrics$  --1--2--3--4--5---    1, 5: there is room; 2 to 4: there is none
+ *   metrics$  --1--2--3--4--5---    1, 5: there is space; 2 to 4: there is none
  *   propose   -----S--------E---    S: the alarm stands, E: it ends
  *   shrink    --------s---------
  */
 export const diskAlarms = ({ raft, store, shrink, scheduler, quotaBytes }: DiskAlarmsOptions): Observable<never> => {
   const quota = quotaBytes ?? Infinity
   // An incomplete snapshot would count twice.
-  const figures$ = raft.metrics$.pipe(
+  const disk$ = raft.metrics$.pipe(
     filter(() => {
       const { taking, receiving } = present(raft.state$)!.snapshots
       return taking === null && receiving === null
     }),
   )
-  const setting$ = figures$.pipe(
-    map((figures) => dueAlarms(figures, store().alarms, quota)),
+  const setting$ = disk$.pipe(
+    map((metrics) => dueAlarms(metrics, store().alarms, quota)),
     exhaustMap((due) => from(due).pipe(concatMap((command) => raft.propose(encodeRequest({ caller: anonymous, command }))))),
   )
-  const shrinking$ = figures$.pipe(
+  const shrinking$ = disk$.pipe(
     filter(({ id, snapshotIndex }) => store().alarms.includes(id) && store().appliedIndex > snapshotIndex),
     throttleTime(snapshotEveryMs, scheduler),
     exhaustMap(shrink),

@@ -32,12 +32,7 @@ export interface ExecutorOptions {
   readonly isOutvoted?: () => boolean
 }
 
-/**
- * How a request is carried out.
- *
- * @example
- * const options: SubmitOptions = { forwards: true }
- */
+/** How a request is executed. */
 export interface SubmitOptions extends ReadOptions {
   /**
    * True: a follower proposes a write to its leader, and answers when it has applied it itself. Default false: the
@@ -61,10 +56,10 @@ const forServersAlone: Partial<Readonly<Record<KvCommand['_tag'], string>>> = {
 }
 
 /**
- * Carries out requests, each at once and only once: reads by reading, everything else through the log. Replays the
+ * Executes requests, each at once and only once: reads by reading, everything else through the log. Replays the
  * reply.
  */
-export const carrier = ({
+export const executor = ({
   propose,
   read,
   onClock,
@@ -87,7 +82,7 @@ export const carrier = ({
     const reply$ = new AsyncSubject<KvReply>()
     const { alarms } = store()
     const isDeclined = alarms.length > 0 && (command._tag === 'Put' || command._tag === 'Append')
-    const tell = (reply: KvReply): void => {
+    const respond = (reply: KvReply): void => {
       const again = isLate(reply) ? userNow(store().auth, user) : user
       // The store never takes the refused entry later on. So this is safe to try again.
       if (again !== undefined && again !== user) write({ ...request, user: again }, inNameOf(bytes, again), forwards).subscribe(reply$)
@@ -99,7 +94,7 @@ export const carrier = ({
     }
     propose(isDeclined ? declined(bytes, alarms) : bytes).subscribe((event) => {
       const reply = replyIn(event)
-      if (reply !== null) tell(event._tag === 'Applied' && options.isOutvoted?.() === true ? { _tag: 'Indeterminate' } : reply)
+      if (reply !== null) respond(event._tag === 'Applied' && options.isOutvoted?.() === true ? { _tag: 'Indeterminate' } : reply)
     })
     return reply$
   }

@@ -4,8 +4,8 @@ import type { Clients } from '../../../src/kv/sessions.js'
 import type { Store } from '../../../src/kv/store.js'
 import { type LeaderWork, whileLeading } from './leaderWork.js'
 
-/** How many times per time to live the leader checks. So a session lives at most an eighth too long. */
-const looksPerLife = 8
+/** How many times per time to live the leader checks. So a session lasts at most an eighth too long. */
+const checksPerTtl = 8
 
 /**
  * The most sessions and idempotency keys that one command ends. So no command takes long; the next one ends the others.
@@ -25,14 +25,14 @@ export interface ExpiryOptions extends Omit<LeaderWork, 'store'> {
 /**
  * The commands with which a leader ends unused sessions and idempotency keys. Times never enter the log (see `Expire`).
  * Instead the leader notes the next index on its own monotonic clock, and later names the index of one time to live
- * ago. A new leader has no notes. So a change of leader makes lives longer, never shorter.
+ * ago. A new leader has no notes. So a change of leader makes lifetimes longer, never shorter.
  */
 export const expiry = ({ role$, store, scheduler, ttlMs }: ExpiryOptions): Observable<Expire> =>
   whileLeading(
     role$,
-    interval(Math.max(1, Math.ceil(ttlMs / looksPerLife)), scheduler).pipe(
-      scan((noted: ReadonlyArray<number>) => [...noted, store().appliedIndex + 1].slice(-looksPerLife - 1), []),
-      filter((noted) => noted.length > looksPerLife),
+    interval(Math.max(1, Math.ceil(ttlMs / checksPerTtl)), scheduler).pipe(
+      scan((noted: ReadonlyArray<number>) => [...noted, store().appliedIndex + 1].slice(-checksPerTtl - 1), []),
+      filter((noted) => noted.length > checksPerTtl),
       map((noted) => noted[0]!),
       filter((unusedSince) => hasUnused(store(), unusedSince)),
       map((unusedSince): Expire => ({ _tag: 'Expire', unusedSince, limit: maxExpired })),

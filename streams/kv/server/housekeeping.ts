@@ -52,7 +52,7 @@ export interface HousekeepingOptions extends LeaderWork {
   readonly compaction: CompactionPolicy | null
 }
 
-/** While a disk is nearly full, the history goes first: a deleted value takes room until it is forgotten. */
+/** While a disk is nearly full, the history goes first: a deleted value takes space until it is forgotten. */
 const whileAlarmed: CompactionPolicy = { everyMs: 5_000 }
 
 /** Makes the leader end unused sessions and forget old revisions. Emits nothing. */

@@ -24,11 +24,11 @@ export const keyChecks = ({ group = 0, ...options }: KeyChecksOptions): HashChec
   function* hashing(store: Store): TimeSliced<number | null> {
     const { revision } = store.hashCheck!
     if (unreadable(store, revision) !== null) return null
-    for (const slices = hashingKeys(store, revision); ; yield) {
-      // A reader holds up the compaction of a database, and writes wait for the room.
+    for (const steps = hashingKeys(store, revision); ; yield) {
+      // A reader holds up the compaction of a database, and writes wait for the pages that it holds.
       if (store.history.base !== null && store$.value.alarms.length > 0) return null
-      const slice = slices.next()
-      if (slice.done === true) return slice.value
+      const step = steps.next()
+      if (step.done === true) return step.value
     }
   }
   return hashChecks({

@@ -28,7 +28,7 @@ import type { HashChecks } from '../hashCheck/hashChecks.js'
 import { withholdingSnapshots } from '../hashCheck/outvoted.js'
 import { IterableObservable } from '../../base/rx/iterable.js'
 import { beginning } from './beginning.js'
-import { carrier, type SubmitOptions } from './executor.js'
+import { executor, type SubmitOptions } from './executor.js'
 import { diskAlarms } from './diskAlarms.js'
 import { housekeeping } from './housekeeping.js'
 import { keyChecks } from './keyChecks.js'
@@ -37,7 +37,7 @@ import { onClock } from './onClock.js'
 import { peerAnswers } from './peerAnswers.js'
 import { type KvServerOptions, tunedKvServer } from './options.js'
 import { reads } from './reads.js'
-import { type KvFailure, type KvReply, noHistoryYet, sizeOfReply, withoutRoom } from '../reply.js'
+import { type KvFailure, type KvReply, noHistoryYet, sizeOfReply, overBudget } from '../reply.js'
 import { shrinking } from './shrinking.js'
 import { snapshotOf } from './storeSnapshots.js'
 import type { KvStateParts } from './state.js'
@@ -66,7 +66,7 @@ export interface KvServer {
   readonly carriesAsk?: boolean
   /** Opens the storage and joins the cluster. */
   start(): void
-  /** Finishes the write under way, then closes the storage. */
+  /** Finishes the write in flight, then closes the storage. */
   close(): Observable<StopReason>
   /** Ends at once, like a killed process. */
   kill(): void
@@ -87,18 +87,18 @@ export interface KvServer {
    */
   isOutvoted(): boolean
   /**
-   * Makes room on the disk for what was deleted and compacted. Emits once when that is done, or when the server has
+   * Frees the disk space of what was deleted and compacted. Emits once when that is done, or when the server has
    * stopped.
    */
   shrink(): Observable<unknown>
   /**
-   * Carries out a request, at once and only once. Emits the reply, and replays it. Reads are linearizable by default,
+   * Executes a request, at once and only once. Emits the reply, and replays it. Reads are linearizable by default,
    * and any server answers them. All other requests need the leader: a follower refuses them, or forwards them if
    * `options` say so.
    */
   submit(request: KvRequest, options?: SubmitOptions): Observable<KvReply>
   /**
-   * Carries out many requests, each encoded by `encodeRequest`. Emits their replies in the same order, when all are
+   * Executes many requests, each encoded by `encodeRequest`. Emits their replies in the same order, when all are
    * there. The options are for the reads among them.
    */
   submitAll(requests: ReadonlyArray<Uint8Array>, options?: ReadOptions): Observable<ReadonlyArray<KvReply>>
@@ -222,7 +222,7 @@ const serving = (
     return leader === raft.id || (forwards && leader !== null) ? null : { _tag: 'NotLeader', leader }
   }
   const clock = leaseClock({ ...tuned, role$: raft.role$, store, store$, propose, graceMs: electionTimeoutMs.max })
-  const requests = carrier({
+  const requests = executor({
     store,
     propose,
     refusal,
@@ -243,24 +243,24 @@ const serving = (
 const notRestored: ReadEvent<never> = { _tag: 'NotLeader', leader: null }
 
 const together =
-  (submit: ReturnType<typeof carrier>['submitBytes'], maxBytes: number): KvServer['submitAll'] =>
+  (submit: ReturnType<typeof executor>['submitBytes'], maxBytes: number): KvServer['submitAll'] =>
   (batch, how) => {
-    const room = replyRoom(maxBytes)
-    const replies = batch.map((bytes) => submit(bytes, { ...how, hasRoom: room.isLeft }).pipe(map(room.fitted)))
+    const budget = replyBudget(maxBytes)
+    const replies = batch.map((bytes) => submit(bytes, { ...how, hasBudget: budget.isLeft }).pipe(map(budget.fitted)))
     const replies$ = new AsyncSubject<ReadonlyArray<KvReply>>()
     forkJoin(replies).pipe(defaultIfEmpty([])).subscribe(replies$)
     return replies$
   }
 
 /** The most bytes that the replies to one batch carry together. */
-const replyRoom = (maxBytes: number) => {
+const replyBudget = (maxBytes: number) => {
   let bytes = 0
   const isLeft = (): boolean => bytes < maxBytes
   return {
     isLeft,
-    /** The reply, without its values if the replies before it took all the room. */
+    /** The reply, without its values if the replies before it took the whole budget. */
     fitted: (reply: KvReply): KvReply => {
-      const fitted = isLeft() ? reply : withoutRoom(reply, 'maxBatchReplyBytes')
+      const fitted = isLeft() ? reply : overBudget(reply, 'maxBatchReplyBytes')
       bytes += sizeOfReply(fitted)
       return fitted
     },

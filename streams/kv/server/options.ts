@@ -41,7 +41,7 @@ export interface KvServerOptions extends Omit<
    */
   readonly firstLimits?: Partial<KvLimits> | null
   /**
-   * The place of the store. By default it is in memory, and its snapshots are on the disk. `diskState` of
+   * The location of the store. By default it is in memory, and its snapshots are on the disk. `diskState` of
    * `rxraft/node` keeps keys and history on the disk. Servers of one cluster may differ.
    */
   readonly state?: KvState
@@ -71,8 +71,8 @@ export interface KvServerOptions extends Omit<
   readonly compaction?: CompactionPolicy | null
   /**
    * The bytes that the storage of this server may take, with the next snapshot. Beyond it the whole cluster takes no
-   * more values (`DiskAlarm`), only deletes, until there is room again. It may differ between servers. Default null: no
-   * quota.
+   * more values (`DiskAlarm`), only deletes, until there is space again. It may differ between servers. Default null:
+   * no quota.
    */
   readonly quotaBytes?: number | null
   /**

@@ -7,7 +7,7 @@ import type { HashAlarm } from '../hashCheck/alarm.js'
 import type { Raft } from '../../raft/server/raftServer.js'
 import { isNewsOf, type MembershipStory } from '../../raft/sinks/membershipProgress.js'
 import { encodeReplies } from '../batchCodec.js'
-import { Figures } from '../dashboard/state.js'
+import { StatusMetrics } from '../dashboard/state.js'
 import { ledByMap, undoneByMap } from '../notRearranged.js'
 import { decodeQuestion, encodeJson, type Question } from '../question.js'
 import type { KvReply } from '../reply.js'
@@ -26,11 +26,11 @@ export interface PeerAnswersOptions {
 }
 
 /** The most changes of members whose stages are kept for the servers that asked. Only one at a time can go on. */
-const maxStories = 16
+const maxChanges = 16
 
 /** Answers what other servers ask for their clients. A server asks itself in the same way. */
 export const peerAnswers = ({ raft, store, requests, hasMap, watches, hashAlarm }: PeerAnswersOptions) => {
-  const stories = new Map<string, Untold>()
+  const changes = new Map<string, UnsentStages>()
   const refusalOf = (user: RequestUser | null): AuthRefusal | null => {
     const { auth } = store()
     return refusalForRoot(auth, userNow(auth, user ?? undefined))
@@ -40,11 +40,11 @@ export const peerAnswers = ({ raft, store, requests, hasMap, watches, hashAlarm 
     if (reason !== null) return of(encodeJson([{ _tag: 'AuthRefused', reason }]))
     const refusal = hasMap ? undoneByMap(change) : null
     if (refusal !== null) return of(encodeJson([refusal]))
-    const [oldest] = stories.keys()
-    if (stories.size >= maxStories) stories.delete(oldest!)
-    const untold = new Untold(raft.changeMembership(change))
-    stories.set(name, untold)
-    return untold.next().pipe(map(encodeJson))
+    const [oldest] = changes.keys()
+    if (changes.size >= maxChanges) changes.delete(oldest!)
+    const unsent = new UnsentStages(raft.changeMembership(change))
+    changes.set(name, unsent)
+    return unsent.next().pipe(map(encodeJson))
   }
   const answer = (question: Question): Observable<Uint8Array> => {
     switch (question._tag) {
@@ -53,7 +53,7 @@ export const peerAnswers = ({ raft, store, requests, hasMap, watches, hashAlarm 
       case 'ChangeMembers':
         return changeMembers(question)
       case 'NextStages':
-        return (stories.get(question.name)?.next() ?? of(forgotten)).pipe(map(encodeJson))
+        return (changes.get(question.name)?.next() ?? of(forgotten)).pipe(map(encodeJson))
       case 'Transfer': {
         const reason = refusalOf(question.user)
         if (reason !== null) return of(encodeJson({ _tag: 'AuthRefused', reason }))
@@ -71,7 +71,7 @@ export const peerAnswers = ({ raft, store, requests, hasMap, watches, hashAlarm 
             const { revision, keys, clients, alarms } = store()
             const shown = { revision, keys: keys.size, sessions: clients.sessions.size, alarms, watches: watches() }
             const found = hashAlarm?.()
-            return encodeJson(Figures.encode({ ...metrics, ...shown, ...(found && { hashAlarms: [found] }) }))
+            return encodeJson(StatusMetrics.encode({ ...metrics, ...shown, ...(found && { hashAlarms: [found] }) }))
           }),
         )
     }
@@ -84,13 +84,13 @@ export const peerAnswers = ({ raft, store, requests, hasMap, watches, hashAlarm 
 
 const forgotten: ReadonlyArray<ReportedStage> = [{ _tag: 'Indeterminate', index: null }]
 
-/** The stages of a change of members that the server which asked for it was not told yet. */
-class Untold {
+/** The stages of a change of members that were not yet sent to the server which asked for it. */
+class UnsentStages {
   private stages: ReadonlyArray<Parameters<typeof reportedStage>[0]> = []
   private readonly added$ = new Subject<null>()
 
-  constructor(story: MembershipStory) {
-    story.subscribe((stage) => {
+  constructor(progress: MembershipStory) {
+    progress.subscribe((stage) => {
       this.stages = [...this.stages.filter((former) => !isNewsOf(former, stage)), stage]
       this.added$.next(null)
     })
@@ -101,9 +101,9 @@ class Untold {
     return defer(() => (this.stages.length > 0 ? of(null) : this.added$)).pipe(
       take(1),
       map(() => {
-        const told = this.stages.map(reportedStage)
+        const reported = this.stages.map(reportedStage)
         this.stages = []
-        return told
+        return reported
       }),
     )
   }

@@ -16,8 +16,8 @@ export interface ReadsOptions extends AnsweringOptions {
 /** A read as it was asked for. */
 export type ReadRequest = Pick<KvRequest, 'history' | 'user' | 'anyKey'> & { readonly command: Get | Range }
 
-/** Carries out reads, at once and only once. Replays the reply. `hasRoom` is called when the answer is made. */
-export type Read = (request: ReadRequest, how?: ReadOptions & { readonly hasRoom?: () => boolean }) => Observable<KvReply>
+/** Executes reads, at once and only once. Replays the reply. `hasBudget` is called when the answer is made. */
+export type Read = (request: ReadRequest, how?: ReadOptions & { readonly hasBudget?: () => boolean }) => Observable<KvReply>
 
 type Consistency = Required<ReadOptions>['consistency']
 
@@ -56,10 +56,10 @@ export const reads = ({ readIndex, store, scheduler, maxReads, ...bounds }: Read
     }
   }
 
-  return ({ command: query, history, user, anyKey }, { consistency = 'linearizable', hasRoom = always } = {}) => {
+  return ({ command: query, history, user, anyKey }, { consistency = 'linearizable', hasBudget = always } = {}) => {
     if (pending >= maxReads) return of({ _tag: 'Overloaded', limit: 'maxReads' })
     pending++
-    const read: PendingRead = { query, history, user, ...(anyKey && { anyKey }), reply$: new AsyncSubject(), hasRoom }
+    const read: PendingRead = { query, history, user, ...(anyKey && { anyKey }), reply$: new AsyncSubject(), hasBudget }
     const batch = gathered.get(consistency)
     if (batch === undefined) gathered.set(consistency, [read])
     else batch.push(read)

@@ -5,11 +5,11 @@ import { type Change, sizeOfChange } from '../../../src/kv/keyValue.js'
 
 /** The most bytes that a watch reads of one revision on a disk, as an estimate of the memory. */
 const maxRevisionBytes = 512 << 20
-/** Beyond so many, the watches of a store take turns. So many watches need no more memory than one. */
-const inTurnsFromBytes = 4 << 20
+/** Beyond so many, the watches of a store read one at a time. So many watches need no more memory than one. */
+const exclusiveFromBytes = 4 << 20
 
 /** For each store, the reader whose turn it is. */
-const turns = new WeakMap<object, RevisionReader>()
+const lockHolders = new WeakMap<object, RevisionReader>()
 
 /** Reads the changes of one revision after another for a watch. A large revision on a disk takes many calls. */
 export class RevisionReader {
@@ -27,9 +27,9 @@ export class RevisionReader {
   read(history: History, r: Revision): ReadonlyArray<Change> | 'Unfinished' | 'Waiting' | 'TooLarge' {
     if (this.pages === null) return this.begin(changesAt(history, r, this.range)[Symbol.iterator]())
     if (this.bytes > maxRevisionBytes) return 'TooLarge'
-    if (this.bytes > inTurnsFromBytes) {
-      if ((turns.get(this.store) ?? this) !== this) return 'Waiting'
-      turns.set(this.store, this)
+    if (this.bytes > exclusiveFromBytes) {
+      if ((lockHolders.get(this.store) ?? this) !== this) return 'Waiting'
+      lockHolders.set(this.store, this)
     }
     const page = this.pages.next()
     if (page.done !== true) return this.add(page.value)
@@ -40,7 +40,7 @@ export class RevisionReader {
 
   /** Forgets what was read of an unfinished revision. */
   reset(): void {
-    if (turns.get(this.store) === this) turns.delete(this.store)
+    if (lockHolders.get(this.store) === this) lockHolders.delete(this.store)
     this.pages = null
     this.changes = []
     this.bytes = 0

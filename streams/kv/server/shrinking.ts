@@ -3,7 +3,7 @@ import type { Raft } from '../../raft/server/createRaft.js'
 import type { KvStateParts } from './state.js'
 
 /**
- * Replaces the log by a snapshot of the present store. That makes room on the disk for what was deleted and compacted.
+ * Replaces the log by a snapshot of the present store. That frees the disk space of what was deleted and compacted.
  * Emits once when it is done, or when the server has stopped.
  */
 export const shrinking = (raft: Pick<Raft, 'state$' | 'snapshot'>, snapshot: Required<KvStateParts>['snapshot']): Observable<unknown> => {

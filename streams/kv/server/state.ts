@@ -8,7 +8,7 @@ import type { DurableStateMachine } from '../../raft/stateMachine/durableStateMa
 import type { Snapshot, StateMachine } from '../../raft/stateMachine/stateMachine.js'
 
 /**
- * The place of the store: in memory, or on the disk with `diskState` of `rxraft/node`.
+ * The location of the store: in memory, or on the disk with `diskState` of `rxraft/node`.
  *
  * @example
  * const inMemory: KvState = kvStateMachine // the default
@@ -16,28 +16,17 @@ import type { Snapshot, StateMachine } from '../../raft/stateMachine/stateMachin
  */
 export type KvState = (options: KvStateOptions) => KvStateParts
 
-/**
- * The options that a server passes to its `KvState`.
- *
- * @example
- * const options: KvStateOptions = { limits: { maxKeyBytes: 1_024 }, scheduler }
- * const parts = (state: KvState): KvStateParts => state(options)
- */
+/** The options that a server passes to its `KvState`. */
 export interface KvStateOptions {
   readonly limits: Partial<KvLimits>
   readonly scheduler: SchedulerLike
 }
 
-/**
- * The store as a state machine, for one server. `KvStateMachine` says what the parts mean.
- *
- * @example
- * const revisionOf = ({ store$ }: KvStateParts): number => store$.value.revision
- */
+/** The store as a state machine, for one server. `KvStateMachine` says what the parts mean. */
 export interface KvStateParts extends Pick<SnapshotOptions, 'take' | 'check'> {
   readonly stateMachine: StateMachine<Uint8Array, KvResult> | DurableStateMachine<Uint8Array, KvResult>
   readonly store$: BehaviorSubject<Store>
-  /** True while a snapshot of the leader takes the place of the store. */
+  /** True while a snapshot of the leader replaces the store. */
   readonly isRestoring: () => boolean
   /**
    * Makes a snapshot of the present store. `lastApplied` is the last command that was answered. Left out: the snapshot

@@ -45,13 +45,13 @@ export interface KvStateMachine {
    */
   readonly store$: BehaviorSubject<Store>
   /**
-   * For the option `snapshots` of `createRaft`: the present store, in slices. Emits nothing if a snapshot holds all of
-   * it already.
+   * For the option `snapshots` of `createRaft`: the present store, in time slices. Emits nothing if a snapshot holds
+   * all of it already.
    */
   readonly take: () => Observable<Snapshot>
   /**
-   * For the option `snapshots` of `createRaft`: reads a snapshot in slices and drops the result. Fails if the snapshot
-   * holds no valid store.
+   * For the option `snapshots` of `createRaft`: reads a snapshot in time slices and drops the result. Fails if the
+   * snapshot holds no valid store.
    */
   readonly check: (snapshot: Snapshot) => Observable<unknown>
   /**
@@ -62,9 +62,9 @@ export interface KvStateMachine {
 }
 
 /**
- * The key/value store as a state machine. It applies the commands of one turn in the next, in slices. All commands of a
- * slice share one copy of the store, because a copy for each would cost more. It reads a snapshot in slices too;
- * commands wait for that. Throws `InvalidOption`.
+ * The key/value store as a state machine. It applies the commands of one turn in the next, in time slices. All commands
+ * of a time slice share one copy of the store, because a copy for each would cost more. It reads a snapshot in time
+ * slices too; commands wait for that. Throws `InvalidOption`.
  *
  * @example
  * const { stateMachine } = kvStateMachine({ scheduler })

@@ -8,7 +8,7 @@ import { type Snapshot, stateMachineFailed } from '../../raft/stateMachine/state
 import { inTimeSlices } from '../../raft/stateMachine/inTimeSlices.js'
 
 /** The pieces that are joined before other work gets a turn. */
-const piecesPerSlice = 16
+const piecesPerTimeSlice = 16
 
 /**
  * Turns a store into a snapshot, a piece a turn. The store is an immutable value, so commands that are applied
@@ -30,7 +30,7 @@ function* encoding(store: Store): Generator<void, Uint8Array> {
   for (const [i, piece] of pieces.entries()) {
     whole.set(piece, at)
     at += piece.length
-    if ((i + 1) % piecesPerSlice === 0) yield
+    if ((i + 1) % piecesPerTimeSlice === 0) yield
   }
   return whole
 }

@@ -17,7 +17,7 @@ import { RevisionReader } from './revisionReader.js'
 export interface Changes {
   /** All changes up to and including this revision have been sent. */
   readonly revision: Revision
-  /** Empty for a sign of life, after `progressMs`. */
+  /** Empty for a keep-alive, after `progressMs`. */
   readonly changes: ReadonlyArray<Change>
 }
 
@@ -97,14 +97,14 @@ export const watchFrom = (
     subscriber.add(
       asked$.subscribe(() => {
         watch.read()
-        watch.tellProgress()
+        watch.emitProgress()
       }),
     )
     const begin = (first: Revision): void => {
       watch.begin(first)
       if (progressMs === undefined) return
-      watch.tellProgress()
-      subscriber.add(interval(progressMs, scheduler).subscribe(() => watch.tellProgress()))
+      watch.emitProgress()
+      subscriber.add(interval(progressMs, scheduler).subscribe(() => watch.emitProgress()))
     }
     subscriber.add(first$.pipe(take(1)).subscribe(begin))
   })
@@ -124,7 +124,7 @@ class Watch {
     private readonly scheduler: SchedulerLike,
     private readonly bounds: Required<Pick<WatchOptions, 'maxBehind' | 'joinBytes'>>,
   ) {
-    this.joined = new Joined(bounds.joinBytes, (changes) => this.tell(changes))
+    this.joined = new Joined(bounds.joinBytes, (changes) => this.deliver(changes))
     subscriber.add(() => {
       this.turn?.unsubscribe()
       reader.reset()
@@ -147,8 +147,8 @@ class Watch {
     this.schedule()
   }
 
-  tellProgress(): void {
-    if (this.next !== undefined && !this.isPaused) this.tell(none)
+  emitProgress(): void {
+    if (this.next !== undefined && !this.isPaused) this.deliver(none)
   }
 
   readonly read = (): void => {
@@ -184,7 +184,7 @@ class Watch {
     if (!this.subscriber.closed) this.turn ??= this.scheduler.schedule(this.read, delayMs)
   }
 
-  private tell(changes: ReadonlyArray<Change>): void {
+  private deliver(changes: ReadonlyArray<Change>): void {
     this.subscriber.next({ revision: revision(this.next! - 1), changes })
   }
 
@@ -200,7 +200,7 @@ class Joined {
 
   constructor(
     private readonly maxBytes: number,
-    private readonly tell: (changes: ReadonlyArray<Change>) => void,
+    private readonly deliver: (changes: ReadonlyArray<Change>) => void,
   ) {}
 
   add(changes: ReadonlyArray<Change>): void {
@@ -215,7 +215,7 @@ class Joined {
     if (found.length === 0) return
     this.found = []
     this.bytes = 0
-    this.tell(found.length === 1 ? found[0]! : found.flat())
+    this.deliver(found.length === 1 ? found[0]! : found.flat())
   }
 }
 

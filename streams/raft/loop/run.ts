@@ -39,7 +39,7 @@ export interface RunOptions {
    * Called with each new state, before its step is emitted and before its effects are performed.
    *
    * @example
-   * const told = (initial: Server, moved: (server: Server) => void) =>
+   * const watched = (initial: Server, moved: (server: Server) => void) =>
    *   run({ initial, moved, perform: () => undefined, scheduler, maxEffectsPerTurn: 1_024 })
    */
   readonly moved?: (server: Server) => void
@@ -73,7 +73,7 @@ export const run =
       let server = typeof initial === 'function' ? initial() : initial
       const queue = new EffectQueue()
       let draining = true // Wait until every source is subscribed to, also the disk.
-      let telling = false
+      let isNotifying = false
       const provoked: RaftEvent[] = []
 
       const drain = (): void => {
@@ -101,14 +101,14 @@ export const run =
         server = stepped.server
         const { effects } = stepped
         queue.add(effects)
-        telling = true
+        isNotifying = true
         if (server !== before) moved?.(server)
         subscriber.next({ at, event, before, after: server, effects })
-        telling = false
+        isNotifying = false
       }
 
       const next = (event: RaftEvent): void => {
-        if (telling) return void provoked.push(event)
+        if (isNotifying) return void provoked.push(event)
         take(event)
         while (provoked.length > 0 && !subscriber.closed) take(provoked.shift()!)
         if (!draining) drain()
@@ -129,34 +129,34 @@ export const run =
  * allocation.
  */
 class EffectQueue {
-  private places: (Effect | null)[] = []
+  private slots: (Effect | null)[] = []
   private head = 0
   private tail = 0
 
   get isEmpty(): boolean {
     if (this.head < this.tail) return false
-    if (this.tail > keptPlaces) this.places = []
+    if (this.tail > keptSlots) this.slots = []
     this.head = this.tail = 0
     return true
   }
 
   add(effects: ReadonlyArray<Effect>): void {
-    for (let i = 0; i < effects.length; i++) this.places[this.tail++] = effects[i]!
+    for (let i = 0; i < effects.length; i++) this.slots[this.tail++] = effects[i]!
   }
 
   /** Removes the effects that are done. */
   compact(): void {
-    this.places = this.places.slice(this.head, this.tail)
+    this.slots = this.slots.slice(this.head, this.tail)
     this.tail -= this.head
     this.head = 0
   }
 
   take(): Effect {
-    const effect = this.places[this.head]!
-    this.places[this.head++] = null
+    const effect = this.slots[this.head]!
+    this.slots[this.head++] = null
     return effect
   }
 }
 
 /** The largest array that is kept for later. */
-const keptPlaces = 1_024
+const keptSlots = 1_024

@@ -10,9 +10,6 @@ import { ofTag } from './ofTag.js'
  * step are performed. If a value of `state$` causes an event, that event waits until all sinks have seen the state.
  *
  * Subscribing to the answer starts a sink, unsubscribing ends it. A sink picks its own effects from `effect$`.
- *
- * @example
- * const deaf: Sink = () => EMPTY
  */
 export interface Sink<In = Effect, Out = RaftEvent> {
   (effect$: Observable<In>, state$: Observable<Server>): Observable<Out>

@@ -18,7 +18,7 @@ export interface Rejected {
 }
 
 /**
- * The events that a network tells its server.
+ * The events that a network emits to its server.
  *
  * @example
  * const lost = ({ to }: Message): NetworkEvent => ({ _tag: 'Unreachable', peer: to })
@@ -61,7 +61,7 @@ export const unknownUser: NetworkUser = { incarnation: null, configuration$: NEV
  *  - a message is never delivered within the call that caused it;
  *  - if messages to a peer were probably lost, the network emits `Unreachable { peer }`;
  *  - `from` of a received message is the server that the sender proved or was configured to be, and `incarnation` is
- *    its data directory. If storages have incarnations (`diskStorage`) and the network does not tell them, a server
+ *    its data directory. If storages have incarnations (`diskStorage`) and the network does not report them, a server
  *    counts only its own vote;
  *  - an error ends the server. Use it if the network cannot work at all, for example because its port is taken.
  */

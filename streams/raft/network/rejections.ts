@@ -22,19 +22,19 @@ const reasons: Readonly<Record<Disbelief, string>> = {
 }
 
 /**
- * A message that the core ignored, for the operator; null if the operator was told before. A copy, or another data
+ * A message that the core ignored, for the operator; null if it was reported before. A copy, or another data
  * directory, answers every heartbeat, so it is reported once for each name in a term. The names come from the
  * configuration, so there are few.
  */
 export const rejections = (): ((ignored: EffectOf<'Ignored'>, term: Term) => Rejected | null) => {
   let inTerm: Term | null = null
-  const told = new Set<NodeId>()
+  const reported = new Set<NodeId>()
   return ({ from, why }, term) => {
-    if (term !== inTerm) told.clear()
+    if (term !== inTerm) reported.clear()
     inTerm = term
     if (why === 'OtherIncarnation' || why === 'CopiedDirectory') {
-      if (told.has(from)) return null
-      told.add(from)
+      if (reported.has(from)) return null
+      reported.add(from)
     }
     const kind = why === 'CopiedDirectory' ? 'copy' : 'message'
     return { _tag: 'Rejected', from, kind, reason: `A message of ${from} was ignored: ${reasons[why]}` }

@@ -33,8 +33,8 @@ export const asking = <R>({ hasStopped, clients, readers, members, operators }: 
     propose: (command: Uint8Array): Proposal<R> => (hasStopped() ? ended(new Proposal<R>(command)) : clients.propose(command)),
     reads: { read$, readIndex: (how?: ReadOptions): Reading<LogIndex> => read$((index) => index, how) },
     changeMembership: (request: MembershipRequest): MembershipStory =>
-      hasStopped() ? told(new MembershipStory()) : members.changeMembership(request),
-    transfer: (to: NodeId | null): LeadershipTransfer => (hasStopped() ? told(new LeadershipTransfer()) : operators.transfer(to)),
+      hasStopped() ? asStopped(new MembershipStory()) : members.changeMembership(request),
+    transfer: (to: NodeId | null): LeadershipTransfer => (hasStopped() ? asStopped(new LeadershipTransfer()) : operators.transfer(to)),
   }
 }
 
@@ -43,7 +43,7 @@ const ended = <R>(proposal: Proposal<R>): Proposal<R> => {
   return proposal
 }
 
-const told = <Story extends MembershipStory | LeadershipTransfer>(story: Story): Story => {
-  story.tell(stopped)
-  return story
+const asStopped = <Progress extends MembershipStory | LeadershipTransfer>(progress: Progress): Progress => {
+  progress.tell(stopped)
+  return progress
 }

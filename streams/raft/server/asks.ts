@@ -64,7 +64,7 @@ export class Asks implements Beside {
     })
   }
 
-  /** True if the event is for this room, and not for Raft. */
+  /** True if the event is for this module, and not for Raft. */
   takes(event: NetworkEvent): boolean {
     if (event._tag === 'Unreachable')
       for (const { to, subscriber } of [...this.waiting.values()]) if (to === event.peer) subscriber.complete()
@@ -85,7 +85,7 @@ export class Asks implements Beside {
   }
 
   /**
-   * True if the last run of the member says that it answers. Storages without incarnations have no runs to tell: then
+   * True if the last run of the member says that it answers. Storages without incarnations have no runs to report: then
    * all servers count as this build.
    */
   private answers({ incarnation, log, lastRuns }: Server, to: NodeId): boolean {

@@ -16,37 +16,37 @@ const boundsMs = [1, 2, 5, 10, 20, 50, 100, 200, 500, 1_000, 2_000, 5_000, 10_00
 
 /** Counts durations. Its memory does not grow. */
 export class Histogram {
-  /** By the first bound that is long enough; the last place is for those beyond all bounds. */
+  /** By the first bound that is long enough; the last slot is for those beyond all bounds. */
   private readonly counts = Array.from({ length: boundsMs.length + 1 }, () => 0)
   private sumMs = 0
 
   add(ms: number, times = 1): void {
-    let place = 0
-    while (place < boundsMs.length && ms > boundsMs[place]!) place++
-    this.counts[place]! += times
+    let slot = 0
+    while (slot < boundsMs.length && ms > boundsMs[slot]!) slot++
+    this.counts[slot]! += times
     this.sumMs += ms * times
   }
 
   get durations(): Durations {
     let count = 0
-    const atMost = boundsMs.map((ms, place) => ({ ms, count: (count += this.counts[place]!) }))
+    const atMost = boundsMs.map((ms, slot) => ({ ms, count: (count += this.counts[slot]!) }))
     return { count: count + this.counts[boundsMs.length]!, sumMs: this.sumMs, atMost }
   }
 }
 
-/** Beyond it the newest place takes further indexes: their waits are counted a little too long. */
-const maxPlaces = 16_384
+/** Beyond it the newest slot takes further indexes: their waits are counted a little too long. */
+const maxSlots = 16_384
 
-/** So many places that are over are kept, because each removal makes a new list. */
-const keptPlaces = 256
+/** So many finished slots are kept, because each removal makes a new list. */
+const keptSlots = 256
 
 /**
  * Times how long each index of a log waits for something, such as its commitment. Indexes come in order. Those of one
- * millisecond share a place.
+ * millisecond share a slot.
  */
 export class IndexWaits {
   private readonly histogram = new Histogram()
-  /** Two lists, and no object for each place: the last of its indexes, and the time since which they wait. */
+  /** Two lists, and no object for each slot: the last of its indexes, and the time since which they wait. */
   private upTo: number[] = []
   private since: number[] = []
   private head = 0
@@ -56,7 +56,7 @@ export class IndexWaits {
   begin(index: number, at: number): void {
     const { upTo, since } = this
     const newest = upTo.length - 1
-    if (newest >= this.head && (since[newest] === at || upTo.length === maxPlaces)) upTo[newest] = index
+    if (newest >= this.head && (since[newest] === at || upTo.length === maxSlots)) upTo[newest] = index
     else {
       upTo.push(index)
       since.push(at)
@@ -67,15 +67,15 @@ export class IndexWaits {
   end(index: number, at: number): void {
     const { upTo, since } = this
     while (this.head < upTo.length && this.last < index) {
-      const place = upTo[this.head]!
-      const until = Math.min(index, place)
+      const slot = upTo[this.head]!
+      const until = Math.min(index, slot)
       if (until > this.last) this.histogram.add(at - since[this.head]!, until - this.last)
       this.last = Math.max(this.last, until)
-      if (place > index) return
+      if (slot > index) return
       this.head++
     }
     this.last = Math.max(this.last, index)
-    if (this.head > upTo.length / 2 && this.head >= keptPlaces) this.giveBack()
+    if (this.head > upTo.length / 2 && this.head >= keptSlots) this.giveBack()
   }
 
   /** Nothing waits any more. The next index to wait comes after `index`. */

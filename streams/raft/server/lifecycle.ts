@@ -27,7 +27,7 @@ export class Lifecycle {
   // Subjects, not subscriptions: a listener of the first state may stop the server before there is a subscription.
   private readonly haltLoop$ = new Subject<void>()
   private readonly releaseStorage$ = new Subject<void>()
-  /** Work that goes on after the loop has ended: the write under way, then the closing of the storage. */
+  /** Work that goes on after the loop has ended: the write in flight, then the closing of the storage. */
   private readonly finishing = new Subscription()
   private writing$: Observable<never> = EMPTY
 

@@ -7,9 +7,6 @@ import type { MembershipRequest, NewServer } from '../sinks/membershipPlan.js'
  * A server to add: its name, or its name and its addresses. It votes as soon as it has caught up; with `learner: true`
  * it never votes. `incarnation` names its data directory. You may leave it out: the leader learns it from the first
  * answer.
- *
- * @example
- * const newcomer: ServerToAdd = { id: 'n4', peerAddress: { host: '10.0.0.4', port: 7501 }, learner: true }
  */
 export type ServerToAdd =
   | string
@@ -21,12 +18,7 @@ export type ServerToAdd =
       readonly learner?: boolean
     }
 
-/**
- * A member and its new addresses. An address that is left out stays.
- *
- * @example
- * const moved: MovedServer = { id: 'n2', peerAddress: { host: '10.0.0.9', port: 7501 } }
- */
+/** A member and its new addresses. An address that is left out stays. */
 export interface MovedServer {
   readonly id: string
   readonly peerAddress?: Address

@@ -1,7 +1,7 @@
 import type { Durations } from './durations.js'
 import type { Metrics } from './metrics.js'
 
-/** Figures of one kind under one name, as Prometheus and OpenTelemetry have them. Times are in seconds. */
+/** Metrics of one kind under one name, as Prometheus and OpenTelemetry have them. Times are in seconds. */
 export interface MetricFamily {
   readonly type: 'gauge' | 'counter' | 'histogram'
   readonly name: string
@@ -59,7 +59,7 @@ export const histogram = (
 
 const roles = ['Follower', 'PreCandidate', 'Candidate', 'Leader']
 
-/** The figures of one Raft server. */
+/** The metrics of one Raft server. */
 export const raftFamilies = (metrics: Metrics): ReadonlyArray<MetricFamily> => ofGroup(metrics.group, familiesOf(metrics))
 
 /** A further group on a machine has its number as a label. */

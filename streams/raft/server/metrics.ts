@@ -8,7 +8,7 @@ import type { Inspection } from '../loop/run.js'
 import { timing, type Timings } from './timing.js'
 
 /**
- * The figures of one server.
+ * The metrics of one server.
  *
  * @example
  * const waiting = ({ commitIndex, lastApplied }: Metrics) => commitIndex - lastApplied
@@ -31,7 +31,7 @@ export interface Metrics extends Counts, Timings {
   readonly snapshotIndex: number
   readonly snapshotBytes: number
   readonly storageBytes: number
-  /** How long the oldest write has been under way; 0 if there is none. The disk hangs if this exceeds `diskStallMs`. */
+  /** How long the oldest write has been in flight; 0 if there is none. The disk hangs if this exceeds `diskStallMs`. */
   readonly diskWaitMs: number
   /** The versions that all members know (docs/versions.md): that of the cluster, and that of the commands. */
   readonly clusterVersion: number

@@ -9,17 +9,17 @@ import { changesOf, Hot, Latest } from '../../base/rx/hotInternals.js'
 import type { OpenStorage } from '../storage/storage.js'
 import { counting } from './metrics.js'
 
-/** What the other servers are told with each run. */
+/** The facts that the other servers get with each run. */
 type Known = Pick<Run, 'version' | 'stateMachineVersion' | 'answers'>
 
-/** The run as the other servers are told it. Each field by name: a spread costs many times as much. */
+/** The run as it is sent to the other servers. Each field by name: a spread costs many times as much. */
 const withKnown = ({ number, nonce, found, written }: Run, { version, stateMachineVersion, answers }: Required<Known>): Run =>
   answers
     ? { number, nonce, found, written, version, stateMachineVersion, answers }
     : { number, nonce, found, written, version, stateMachineVersion }
 
 /** A copy calls about every second. */
-const copyToldMs = 10_000
+const copyReportedMs = 10_000
 
 /** The state, the refusals and the steps of a running server. */
 export class Observed {
@@ -45,10 +45,10 @@ export class Observed {
     answers: boolean,
   ): NetworkUser {
     const { configuration$, lastRuns$ } = this
-    const told = { version: newestVersion, stateMachineVersion: settings.stateMachineVersion, answers }
+    const announced = { version: newestVersion, stateMachineVersion: settings.stateMachineVersion, answers }
     const directory = disk.directory === undefined ? {} : { directory: disk.directory }
     const known = { incarnation, ...directory, configuration$, lastRuns$, constants }
-    return disk.run === undefined ? known : { ...known, run: () => withKnown(disk.run!(), told) }
+    return disk.run === undefined ? known : { ...known, run: () => withKnown(disk.run!(), announced) }
   }
 
   readonly onStep = (inspection: Inspection): void => {
@@ -65,7 +65,7 @@ export class Observed {
 
   /** The servers that call again and again from a copy of their data directory. */
   refusedCopies(): ReadonlyArray<string> {
-    const since = this.scheduler.now() - copyToldMs
+    const since = this.scheduler.now() - copyReportedMs
     for (const [id, at] of this.copies) if (at < since) this.copies.delete(id)
     return [...this.copies.keys()].sort(byCodeUnit)
   }

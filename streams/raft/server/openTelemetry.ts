@@ -21,7 +21,7 @@ export interface Meter {
  * An instrument that asks for its values.
  *
  * @example
- * const tell = (meter: Meter, length: () => number): void => {
+ * const register = (meter: Meter, length: () => number): void => {
  *   const instrument: MeterInstrument = meter.createObservableGauge('queue_length')
  *   instrument.addCallback((result) => result.observe(length()))
  * }
@@ -34,10 +34,10 @@ export interface MeterInstrument {
 }
 
 /**
- * Tells an instrument its values.
+ * Reports the values of an instrument.
  *
  * @example
- * const roomLeft: MeterCallback = (result) => result.observe(12, { disk: 'data' })
+ * const freeSpace: MeterCallback = (result) => result.observe(12, { disk: 'data' })
  */
 export type MeterCallback = (result: { observe(value: number, attributes?: Record<string, string>): void }) => void
 

@@ -33,15 +33,15 @@ export interface Raft<C = Uint8Array, R = unknown> {
   start(): void
   /**
    * Stops in good order. A leader first hands over to another voter, for at most `electionTimeoutMs.max` (thesis
-   * §3.10). Then the write under way finishes, and the files are closed. Proposals that have not ended are
+   * §3.10). Then the write in flight finishes, and the files are closed. Proposals that have not ended are
    * `Indeterminate`. Returns `stopped$`, which emits when all is closed.
    */
   close(): Observable<StopReason>
   /** Stops at once, as a crash would. */
   kill(): void
   /**
-   * Proposes a command, at once and only once. `Proposal` tells its story. Only the leader accepts it; other servers
-   * refuse it and name the leader. With `forwardProposals` a follower sends it to the leader, and tells the result of
+   * Proposes a command, at once and only once. `Proposal` emits its progress. Only the leader accepts it; other servers
+   * refuse it and name the leader. With `forwardProposals` a follower sends it to the leader, and reports the result of
    * its own state machine. Throws if the codec cannot encode the command. Bytes are copied, so you may use them again.
    */
   propose(command: C): Proposal<R>
@@ -56,7 +56,7 @@ export interface Raft<C = Uint8Array, R = unknown> {
    */
   read$<A>(read: (index: LogIndex) => A, options?: ReadOptions): Reading<A>
   /**
-   * Changes the members (§6), at once and only once. `MembershipStage` tells the story. Servers in `add` join as
+   * Changes the members (§6), at once and only once. `MembershipStage` reports the progress. Servers in `add` join as
    * learners, catch up, and then vote. Only the leader accepts it; other servers refuse it and name the leader. Throws
    * `InvalidOption` if a name is not valid.
    */
@@ -69,7 +69,7 @@ export interface Raft<C = Uint8Array, R = unknown> {
   ask(to: string, question: Uint8Array): Observable<Uint8Array> | null
   /**
    * Hands over the leadership to the voter `to`, by default to the voter with most of the log (thesis §3.10). Acts at
-   * once and only once; `TransferEvent` tells the story. Meanwhile proposals are refused as `Transferring`. Throws
+   * once and only once; `TransferEvent` reports the progress. Meanwhile proposals are refused as `Transferring`. Throws
    * `InvalidOption` if `to` is not a valid name.
    */
   transferLeadership(to?: string): LeadershipTransfer
@@ -107,7 +107,7 @@ export interface Raft<C = Uint8Array, R = unknown> {
   readonly restore$: IterableObservable<Snapshot>
   /** Input that was refused (hot). */
   readonly rejected$: IterableObservable<Rejected>
-  /** The server's figures, every `metricsMs` from subscription on (cold). */
+  /** The server's metrics, every `metricsMs` from subscription on (cold). */
   readonly metrics$: IterableObservable<Metrics>
   /** Every step (hot). Without a subscriber it costs nothing. */
   readonly inspect$: IterableObservable<Inspection>

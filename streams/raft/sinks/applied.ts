@@ -56,9 +56,6 @@ export interface AppliedOptions<C, R> {
 /**
  * The end of a committed entry. Either the state machine answered, or a snapshot replaced all entries up to `index` and
  * their answers.
- *
- * @example
- * const indexOf = (result: Result<unknown>) => result.index
  */
 export type Result<R> =
   | { readonly _tag: 'Applied'; readonly index: LogIndex; readonly term: Term; readonly result: R }
@@ -131,7 +128,7 @@ class Applying<C, R> {
   private turn: Subscription | undefined
   private inTurn = false
   private restoring = false
-  /** Answered commands that the core has not been told about. */
+  /** Answered commands that were not yet reported to the core. */
   private reached: LogIndex | null = null
 
   constructor(
@@ -164,7 +161,7 @@ class Applying<C, R> {
     this.inTurn = true
     const left = this.queue.giveTo(this.give, this.options.maxAppliesPerTurn, this.goesOn)
     this.inTurn = false
-    this.tellReached()
+    this.reportReached()
     if (left === 0) this.schedule()
     else this.restoreNext()
   }
@@ -199,11 +196,11 @@ class Applying<C, R> {
     const term = this.queue.answered()
     this.reached = index
     this.seen.result$.next(result === hadBefore ? { _tag: 'Restored', index } : { _tag: 'Applied', index, term, result })
-    // A state machine may answer hundreds of commands in a row: the core is told once, in the next turn.
+    // A state machine may answer hundreds of commands in a row: the core is notified once, in the next turn.
     if (!this.inTurn) this.schedule()
   }
 
-  private tellReached(): void {
+  private reportReached(): void {
     const index = this.reached
     if (index === null) return
     this.reached = null
@@ -239,7 +236,7 @@ class Applying<C, R> {
   private begin(snapshot: Snapshot | null): void {
     const { stateMachine } = this.options
     this.machine?.unsubscribe()
-    if (snapshot !== null) this.tellRestored(snapshot)
+    if (snapshot !== null) this.reportRestored(snapshot)
     this.apply$ = new Hot<ApplyMsg<C>>()
     this.machine = defer(() => (stateMachine === null ? NEVER : stateMachine(this.apply$, snapshot))).subscribe({
       next: (answer: Applied<R> | undefined) => {
@@ -254,7 +251,7 @@ class Applying<C, R> {
     })
   }
 
-  private tellRestored(snapshot: Snapshot): void {
+  private reportRestored(snapshot: Snapshot): void {
     const { index } = snapshot
     this.seen.given(index)
     this.seen.result$.next({ _tag: 'Restored', index })

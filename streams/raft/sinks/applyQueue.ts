@@ -15,7 +15,7 @@ export class ApplyQueue {
   /** Oldest first. The runs after the first snapshot wait for it. */
   private runs: CommandRun[] = []
   private readonly restores: { readonly restore: Restore; readonly runs: CommandRun[] }[] = []
-  /** The place in `runs` of the first run that was not given completely. */
+  /** The position in `runs` of the first run that was not given completely. */
   private giving = 0
 
   add(effect: Apply | Restore): void {

@@ -7,8 +7,8 @@ interface EarlyResult<R> {
 }
 
 /**
- * The results of commands that a follower applies while it waits for its leader's answer. Only that answer tells which
- * of them are its own. At most `maxResults`; one more replaces the oldest.
+ * The results of commands that a follower applies while it waits for its leader's answer. Only that answer shows
+ * which of them are its own. At most `maxResults`; one more replaces the oldest.
  */
 export class EarlyResults<R> {
   private readonly results = new Map<LogIndex, EarlyResult<R>>()

@@ -4,7 +4,7 @@ import type { NodeId, Term } from '../../../src/raft/ids.js'
 import { type Stopped, stoppedSentence } from './stopped.js'
 
 /**
- * The story of a transfer, in order: started, transferred. Or it ends early, with a `TransferFailure`.
+ * The progress of a transfer, in order: started, transferred. Or it ends early, with a `TransferFailure`.
  *
  * @example
  * const isLast = ({ _tag }: TransferEvent) => _tag !== 'Started'
@@ -76,7 +76,7 @@ export const transferSentence = (reason: TransferFailure): string => {
 }
 
 /**
- * A transfer of leadership: an Observable of its story. It replays to late subscribers and completes with its last
+ * A transfer of leadership: an Observable of its progress. It replays to late subscribers and completes with its last
  * event. The call starts the transfer once; subscribing and unsubscribing only watch it.
  *
  * @example
@@ -85,11 +85,11 @@ export const transferSentence = (reason: TransferFailure): string => {
  */
 export class LeadershipTransfer extends Observable<TransferEvent> {
   /** It holds at most two events. */
-  private readonly story$ = new ReplaySubject<TransferEvent>(2)
+  private readonly event$ = new ReplaySubject<TransferEvent>(2)
 
   /** @internal */
   constructor() {
-    super((subscriber) => this.story$.subscribe(subscriber))
+    super((subscriber) => this.event$.subscribe(subscriber))
   }
 
   /** Resolves with the new leader. Rejects with a `TransferError` if the transfer fails. */
@@ -104,7 +104,7 @@ export class LeadershipTransfer extends Observable<TransferEvent> {
 
   /** @internal */
   tell(event: TransferEvent): void {
-    this.story$.next(event)
-    if (event._tag !== 'Started') this.story$.complete()
+    this.event$.next(event)
+    if (event._tag !== 'Started') this.event$.complete()
   }
 }

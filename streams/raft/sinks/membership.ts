@@ -8,31 +8,23 @@ import { present } from '../../base/rx/present.js'
 import { MembershipPlan, type MembershipRequest } from './membershipPlan.js'
 import { MembershipStory } from './membershipProgress.js'
 
-/**
- * The options of `membership`.
- *
- * @example
- * const options: MembershipOptions = { scheduler, catchUpTimeoutMs: 60_000 }
- */
+/** The options of `membership`. */
 export interface MembershipOptions {
   readonly scheduler: SchedulerLike
   /** The time limit for new voters that receive nothing. Then the change gives up, and they stay learners. */
   readonly catchUpTimeoutMs: number
 }
 
-/**
- * Changes of members, as a sink, and the way to ask for one.
- *
- * @example
- * const removing = ({ changeMembership }: MembershipSink, id: NodeId): MembershipStory => changeMembership({ remove: [id] })
- */
+/** Changes of members, as a sink, and the way to ask for one. */
 export interface MembershipSink {
   readonly sink: Sink
   /** Asks for a change, at once and only once. */
   readonly changeMembership: (request: MembershipRequest) => MembershipStory
 }
 
-/** The most changes under way at a server, where they mostly wait for new servers. The next one is `ChangeInFlight`. */
+/**
+ * The most changes in progress at a server, where they mostly wait for new servers. The next one is `ChangeInFlight`.
+ */
 const maxChanges = 16
 
 /**
@@ -74,15 +66,15 @@ class Operators {
   )
 
   changeMembership(request: MembershipRequest): MembershipStory {
-    const story = new MembershipStory()
+    const progress = new MembershipStory()
     const { out, plans } = this
     const server = present(this.state$)
-    if (server === null || out === null) story.tell({ _tag: 'NotLeader', leader: null })
-    else if (server.role._tag !== 'Leader') story.tell({ _tag: 'NotLeader', leader: leaderOf(server) })
-    else if (plans.size >= maxChanges) story.tell({ _tag: 'ChangeInFlight', index: server.log.configurationIndex })
+    if (server === null || out === null) progress.tell({ _tag: 'NotLeader', leader: null })
+    else if (server.role._tag !== 'Leader') progress.tell({ _tag: 'NotLeader', leader: leaderOf(server) })
+    else if (plans.size >= maxChanges) progress.tell({ _tag: 'ChangeInFlight', index: server.log.configurationIndex })
     else {
       const number = ++this.requests
-      const plan = new MembershipPlan(request, story, {
+      const plan = new MembershipPlan(request, progress, {
         ...this.options,
         ask: (change) => this.out?.next({ _tag: 'MembershipRequested', request: number, change }),
         ended: () => {
@@ -97,7 +89,7 @@ class Operators {
         if (now !== null) plan.begin(now)
       })
     }
-    return story
+    return progress
   }
 
   private onState(now: Server): void {

@@ -14,18 +14,12 @@ import type { MembershipStage, MembershipStory } from './membershipProgress.js'
 /**
  * A server to add. With `learner: true` it gets the log but never votes. Otherwise it votes as soon as it has caught
  * up.
- *
- * @example
- * const newcomer = (id: NodeId): NewServer => ({ id, peerAddress: { host: '10.0.0.4', port: 7501 } })
  */
 export type NewServer = NewMember & { readonly learner?: boolean }
 
 /**
  * A request of an operator: servers to add, learners to promote, voters to demote, and members to remove. A name in
  * both `remove` and `add` gets a new data directory. It keeps its addresses, and votes again when it has caught up.
- *
- * @example
- * const inPlaceOf = (gone: NodeId, id: NodeId): MembershipRequest => ({ add: [{ id }], remove: [gone] })
  */
 export interface MembershipRequest extends Omit<MembershipChange, 'add'> {
   readonly add?: ReadonlyArray<NewServer>
@@ -49,11 +43,11 @@ interface Appended {
 interface Reached {
   readonly matchIndex: LogIndex
   readonly sentBytes: number
-  readonly toldAt: number
+  readonly reportedAt: number
 }
 
-/** The interval at which the progress of a snapshot is told. */
-const tellEveryMs = 1_000
+/** The interval at which the progress of a snapshot is reported. */
+const reportEveryMs = 1_000
 /** The time limit begins again at most so often, while a large snapshot is being made or read. */
 const maxExtensions = 60
 
@@ -72,7 +66,7 @@ export class MembershipPlan {
 
   constructor(
     private readonly request: MembershipRequest,
-    private readonly story: MembershipStory,
+    private readonly stages: MembershipStory,
     private readonly context: PlanContext,
   ) {
     const { add = [], promote = [] } = request
@@ -118,14 +112,14 @@ export class MembershipPlan {
     const configuration = server.log.configurationAt(index)
     this.entry = null
     if (configuration._tag === 'Joint') {
-      this.story.tell({ _tag: 'Joint', index, configuration })
+      this.stages.tell({ _tag: 'Joint', index, configuration })
       // The leader appended the new configuration in the same step in which it committed this one.
       const next = server.log.configurationIndex
       this.entry = { index: next > index ? next : index, term }
       if (next <= index) this.end({ _tag: 'Indeterminate', index })
       else this.onState(server)
     } else if (this.phase === 'adding') {
-      this.story.tell({ _tag: 'Added', ids: this.newcomers.map(({ id }) => id), index })
+      this.stages.tell({ _tag: 'Added', ids: this.newcomers.map(({ id }) => id), index })
       if (this.hasMore) this.catchUp(server)
       else this.end({ _tag: 'Committed', index, configuration })
     } else this.end({ _tag: 'Committed', index, configuration })
@@ -167,7 +161,7 @@ export class MembershipPlan {
     if (isReady) this.change()
   }
 
-  /** Tells how far a new voter is. Each step of it starts the time limit again. */
+  /** Reports how far a new voter is. Each step of it starts the time limit again. */
   private follow({ id, matchIndex }: Progress, sending: Sending | undefined, lastIndex: LogIndex): void {
     const now = this.context.scheduler.now()
     const known = this.reached.get(id)
@@ -175,11 +169,11 @@ export class MembershipPlan {
     const hasMoreLog = known?.matchIndex !== matchIndex
     // A snapshot that was refused begins again, and that is no progress.
     if (!hasMoreLog && sentBytes <= known.sentBytes) return
-    const isTold = hasMoreLog || now - known.toldAt >= tellEveryMs
-    this.reached.set(id, { matchIndex, sentBytes, toldAt: isTold ? now : known.toldAt })
+    const isReported = hasMoreLog || now - known.reportedAt >= reportEveryMs
+    this.reached.set(id, { matchIndex, sentBytes, reportedAt: isReported ? now : known.reportedAt })
     this.hurry()
     const snapshot = sending && !hasMoreLog && { snapshot: { sentBytes, size: sending.snapshot.size } }
-    if (isTold) this.story.tell({ _tag: 'CatchingUp', id, matchIndex, lastIndex, ...snapshot })
+    if (isReported) this.stages.tell({ _tag: 'CatchingUp', id, matchIndex, lastIndex, ...snapshot })
   }
 
   private change(): void {
@@ -187,7 +181,7 @@ export class MembershipPlan {
     this.deadline?.unsubscribe()
     this.phase = 'changing'
     const ids = this.voters.filter((id) => this.reached.has(id))
-    if (ids.length > 0) this.story.tell({ _tag: 'CaughtUp', ids })
+    if (ids.length > 0) this.stages.tell({ _tag: 'CaughtUp', ids })
     this.ask({ promote: this.voters, demote, remove: remove.filter((id) => !this.isNewcomer(id)), move })
   }
 
@@ -222,7 +216,7 @@ export class MembershipPlan {
     this.over = true
     this.deadline?.unsubscribe()
     this.context.ended()
-    this.story.tell(stage)
+    this.stages.tell(stage)
   }
 }
 

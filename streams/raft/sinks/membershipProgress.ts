@@ -5,7 +5,7 @@ import type { Configuration } from '../../../src/raft/state/configuration.js'
 import { type Stopped, stoppedSentence } from './stopped.js'
 
 /**
- * The story of a change of members, in order:
+ * The progress of a change of members, in order:
  *
  *  - `Added`: the new servers are learners, and the entry with that configuration is committed;
  *  - `CatchingUp`: how much of the log a future voter has, and of a snapshot that takes longer than a second;
@@ -36,11 +36,8 @@ export type MembershipStage =
 
 /**
  * Why a change of members did not finish. It was refused, or the server has `Stopped` before. Or it is `Indeterminate`:
- * the server stopped, or stopped leading, before it knew the result. `index` is then the place of the entry; null if
+ * the server stopped, or stopped leading, before it knew the result. `index` is then the index of the entry; null if
  * there may be none.
- *
- * @example
- * const mayAskAgain = ({ _tag }: MembershipFailure) => _tag !== 'InvalidChange'
  */
 export type MembershipFailure = MembershipRefusal | Stopped | { readonly _tag: 'Indeterminate'; readonly index: LogIndex | null }
 
@@ -66,8 +63,8 @@ export const membershipFailure = (reason: MembershipFailure): string => {
 }
 
 /**
- * A change of members: an Observable of its story. The call starts the change once; subscribing and unsubscribing only
- * watch it. A late subscriber gets the story from the beginning, with only the last `CatchingUp` of each server.
+ * A change of members: an Observable of its progress. The call starts the change once; subscribing and unsubscribing
+ * only watch it. A late subscriber gets the stages from the beginning, with only the last `CatchingUp` of each server.
  *
  * @example
  * server.changeMembership({ add: [{ id: 'n4' }] }).subscribe((stage) => console.log(stage._tag)) // Added, CatchingUp, …
@@ -75,13 +72,13 @@ export const membershipFailure = (reason: MembershipFailure): string => {
  */
 export class MembershipStory extends Observable<MembershipStage> {
   /** It holds at most one `CatchingUp` for each server, and one of each other stage. */
-  private told: ReadonlyArray<MembershipStage> = []
+  private stages: ReadonlyArray<MembershipStage> = []
   private ended = false
   private readonly watchers = new Set<Subscriber<MembershipStage>>()
 
   constructor() {
     super((subscriber) => {
-      for (const stage of this.told) subscriber.next(stage)
+      for (const stage of this.stages) subscriber.next(stage)
       if (this.ended) return subscriber.complete()
       this.watchers.add(subscriber)
       return () => this.watchers.delete(subscriber)
@@ -100,7 +97,7 @@ export class MembershipStory extends Observable<MembershipStage> {
 
   /** @internal */
   tell(stage: MembershipStage): void {
-    this.told = [...this.told.filter((former) => !isNewsOf(former, stage)), stage]
+    this.stages = [...this.stages.filter((former) => !isNewsOf(former, stage)), stage]
     this.ended = !isInFlight(stage)
     for (const watcher of [...this.watchers]) {
       watcher.next(stage)
@@ -112,6 +109,6 @@ export class MembershipStory extends Observable<MembershipStage> {
 const isInFlight = (stage: MembershipStage): stage is Exclude<MembershipStage, { readonly _tag: 'Committed' } | MembershipFailure> =>
   stage._tag === 'Added' || stage._tag === 'CatchingUp' || stage._tag === 'CaughtUp' || stage._tag === 'Joint'
 
-/** True if the stage replaces a former one, because it tells how much more of the log the same server has. */
+/** True if the stage replaces a former one, because it reports how much more of the log the same server has. */
 export const isNewsOf = (former: MembershipStage, stage: MembershipStage): boolean =>
   former._tag === 'CatchingUp' && stage._tag === 'CatchingUp' && former.id === stage.id

@@ -5,7 +5,7 @@ import { type Listener, Watcher } from '../../base/rx/watcher.js'
 import { type Stopped, stoppedSentence } from './stopped.js'
 
 /**
- * The story of a proposal, in order: appended, committed, applied. Or it ends early:
+ * The progress of a proposal, in order: appended, committed, applied. Or it ends early:
  *
  *  - `NotLeader`, `Overloaded`, `Transferring`: nothing was appended. Proposing it again is safe;
  *  - `Stopped`: nothing was appended, and this server never takes another proposal;
@@ -69,16 +69,16 @@ function watch<R>(this: Proposal<R>, subscriber: Subscriber<ProposalEvent<R>>): 
 }
 
 /**
- * A command that was proposed: an Observable of its story. It replays to late subscribers and completes with its last
- * event. `propose` makes the proposal once; subscribing and unsubscribing only watch it.
+ * A command that was proposed: an Observable of its progress. It replays to late subscribers and completes with its
+ * last event. `propose` makes the proposal once; subscribing and unsubscribing only watch it.
  *
  * @example
  * server.propose(1).subscribe((event) => console.log(event._tag)) // Appended, Committed, Applied: or one refusal
  * console.log(await server.propose(1).result())
  */
 export class Proposal<R = unknown> extends Observable<ProposalEvent<R>> {
-  // There may be a million proposals a second. So a proposal keeps its story as a few fields, and makes the events from
-  // them again.
+  // There may be a million proposals a second. So a proposal keeps its progress as a few fields, and makes the events
+  // from them again.
   /** @internal */
   index: LogIndex = logIndex(0)
   /** @internal */
@@ -96,7 +96,8 @@ export class Proposal<R = unknown> extends Observable<ProposalEvent<R>> {
   }
 
   /**
-   * Watches the story. RxJS prescribes the signature. A proposal never fails, so the second function is never called.
+   * Subscribes to the progress. RxJS prescribes the signature. A proposal never fails, so the second function is never
+   * called.
    */
   override subscribe(
     observerOrNext?: Partial<Observer<ProposalEvent<R>>> | ((event: ProposalEvent<R>) => void) | null,
@@ -145,13 +146,13 @@ export class Proposal<R = unknown> extends Observable<ProposalEvent<R>> {
   tellAppended(index: LogIndex, term: Term): void {
     this.index = index
     this.term = term
-    if (this.watcher !== null) this.tell(this.appendedEvent())
+    if (this.watcher !== null) this.emit(this.appendedEvent())
   }
 
   /** @internal */
   tellCommitted(): void {
     this.committed = true
-    if (this.watcher !== null) this.tell(this.committedEvent())
+    if (this.watcher !== null) this.emit(this.committedEvent())
   }
 
   /** @internal */
@@ -168,7 +169,7 @@ export class Proposal<R = unknown> extends Observable<ProposalEvent<R>> {
     }
   }
 
-  private tell(event: ProposalEvent<R>): void {
+  private emit(event: ProposalEvent<R>): void {
     this.watcher?.next(event)
     for (const other of this.others) other.next(event)
   }

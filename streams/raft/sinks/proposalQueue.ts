@@ -8,9 +8,9 @@ export type End<R> = (proposal: Proposal<R>, event: ProposalEvent<R>) => void
 /** Appended proposals that have not ended, in the order of their indexes. At most `maxProposals`. */
 export class ProposalQueue<R> {
   private waiting: Proposal<R>[] = []
-  /** The place of the first proposal that waits. */
+  /** The position of the first proposal that waits. */
   private head = 0
-  /** The place after the last proposal that is known to be committed. */
+  /** The position after the last proposal that is known to be committed. */
   private committed = 0
 
   constructor(private readonly end: End<R>) {}
@@ -19,7 +19,7 @@ export class ProposalQueue<R> {
     this.waiting.push(proposal)
   }
 
-  tellCommitted(server: Server): void {
+  notifyCommitted(server: Server): void {
     while (this.committed < this.waiting.length && isCommitted(server, this.waiting[this.committed]!)) {
       this.waiting[this.committed++]!.tellCommitted()
     }
@@ -30,14 +30,14 @@ export class ProposalQueue<R> {
     const next = this.waiting[this.head]
     if (next === undefined || next.index !== index || next.term !== term) return
     // A snapshot may have replaced the entry before the leader's answer came. Then only this result shows the commit.
-    const isUntold = this.committed === this.head++
-    if (isUntold) this.committed++
-    if (this.head === this.waiting.length || this.head === keptPlaces) {
+    const isUnreported = this.committed === this.head++
+    if (isUnreported) this.committed++
+    if (this.head === this.waiting.length || this.head === keptSlots) {
       this.waiting = this.waiting.slice(this.head)
       this.committed -= this.head
       this.head = 0
     }
-    if (isUntold) next.tellCommitted()
+    if (isUnreported) next.tellCommitted()
     this.end(next, { _tag: 'Applied', index, result })
   }
 
@@ -72,5 +72,5 @@ export class ProposalQueue<R> {
 const isCommitted = <R>(server: Server, { index, term }: Proposal<R>): boolean =>
   index <= server.commitIndex && server.log.termAt(index) === term
 
-/** The number of places that are removed at a time after their proposals have ended. */
-const keptPlaces = 8_192
+/** The number of slots that are removed at a time after their proposals have ended. */
+const keptSlots = 8_192

@@ -49,12 +49,7 @@ export interface ProposalCounts {
   readonly indeterminate: number
 }
 
-/**
- * Clients, as a sink, and the function with which they propose.
- *
- * @example
- * const pending = <R>(clients: ProposalsSink<R>) => clients.counts().pending
- */
+/** Clients, as a sink, and the function with which they propose. */
 export interface ProposalsSink<R> {
   readonly sink: Sink
   /** Proposes a command, at once and only once. */
@@ -166,7 +161,7 @@ class Clients<R> {
     const before = this.server
     this.server = now
     if (before === null) return
-    if (now.commitIndex !== before.commitIndex) this.appended.tellCommitted(now)
+    if (now.commitIndex !== before.commitIndex) this.appended.notifyCommitted(now)
     if (hasLostLeader(before, now)) this.appended.abandonUncommitted()
   }
 
@@ -213,7 +208,7 @@ class Clients<R> {
       else if (isLed && index > this.reached && this.out !== null) this.appended.add(proposal)
       else this.end(proposal, { _tag: 'Indeterminate', index })
     }
-    this.appended.tellCommitted(server)
+    this.appended.notifyCommitted(server)
   }
 
   private endAsked(request: RequestId, event: ProposalFailure): void {

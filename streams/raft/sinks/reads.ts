@@ -34,9 +34,6 @@ export interface ReadsOptions {
  *    without asking the others (thesis §6.4.1). All other servers, and servers without the option `leases`, treat it as
  *    a linearizable read;
  *  - `stale`: it shows what this server has applied, and asks no other server.
- *
- * @example
- * const options: ReadOptions = { consistency: 'stale' }
  */
 export interface ReadOptions {
   /** Default `linearizable`. */
@@ -55,12 +52,7 @@ export interface ReadCounts {
   readonly refused: number
 }
 
-/**
- * Readers, as a sink, and the function with which they read.
- *
- * @example
- * const pending = (readers: ReadsSink) => readers.counts().pending
- */
+/** Readers, as a sink, and the function with which they read. */
 export interface ReadsSink {
   readonly sink: Sink
   /** Calls `read` once, as soon as the state machine has everything that a reader must see now. */
@@ -71,7 +63,7 @@ export interface ReadsSink {
 
 /**
  * Readers, as a sink. It knows the waiting readers, so the core need not. All readers of a turn share one request to
- * the core. Only one request is under way at a time; later readers go into the next one. A confirmed reader waits until
+ * the core. Only one request is in flight at a time; later readers go into the next one. A confirmed reader waits until
  * the state machine has applied enough.
  *
  *   read         --(ab)--c--d-------------
@@ -104,7 +96,7 @@ const noServer: ReadRefusal = { _tag: 'NotLeader', leader: null }
 class Readers {
   /** The readers in the next request. */
   private gathered: Waiting[] = []
-  /** The readers in the request under way. */
+  /** The readers in the request in flight. */
   private asked: { readonly request: RequestId; readonly term: Term; readonly batch: Batch } | null = null
   /** The confirmed readers, in the order of their indexes. */
   private confirmed: Confirmed[] = []
@@ -204,7 +196,7 @@ class Readers {
     if (asked !== null) this.refuse(asked.batch, refusal)
   }
 
-  /** The core has answered the request under way, so the next one may follow. */
+  /** The core has answered the request in flight, so the next one may follow. */
   private settled(request: RequestId): Readers['asked'] {
     const { asked } = this
     if (asked?.request !== request) return null

@@ -90,12 +90,7 @@ export interface SnapshotPolicyOptions extends SnapshotOptions {
  */
 export const defaultSnapshots = { everyEntries: 100_000, everyBytes: 64 << 20 }
 
-/**
- * The policy as a sink, and the way to offer a snapshot from outside.
- *
- * @example
- * const offered = (policy: SnapshotPolicy, index: number, data: Uint8Array) => policy.offer(index, data)._tag
- */
+/** The policy as a sink, and the way to offer a snapshot from outside. */
 export interface SnapshotPolicy {
   readonly sink: Sink
   /** Offers the state machine's state after `index`. See `SnapshotAnswer`. */
@@ -234,7 +229,7 @@ class Policy {
 
   /**
    * The index up to which the log may be forgotten. As much as the bounds say stays after it. So does what a follower
-   * needs that is being fed or catches up, as long as there is room.
+   * needs that is being fed or catches up, as long as the limit allows.
    */
   private trailing(server: Server): LogIndex {
     const { log, role } = server

@@ -1,9 +1,4 @@
-/**
- * Refused: this server has stopped, so nothing was done, and nothing will be. Ask another server.
- *
- * @example
- * const isOver = ({ _tag }: ProposalEvent | Stopped): boolean => _tag === 'Stopped'
- */
+/** Refused: this server has stopped, so nothing was done, and nothing will be. Ask another server. */
 export interface Stopped {
   readonly _tag: 'Stopped'
 }

@@ -19,12 +19,7 @@ export interface TransfersOptions {
   readonly newLeaderWithinMs: number
 }
 
-/**
- * Operators, as a sink, and the function with which they ask for a transfer.
- *
- * @example
- * const away = (operators: TransfersSink) => operators.transfer(null)
- */
+/** Operators, as a sink, and the function with which they ask for a transfer. */
 export interface TransfersSink {
   readonly sink: Sink
   /** Makes this server hand over, at once and only once. Null: to the voter that has most of its log. */
@@ -34,13 +29,13 @@ export interface TransfersSink {
 /**
  * Requests of operators for a transfer of leadership (thesis §3.10), as a sink. The core says if the transfer began,
  * and if its time is up. The sink sees the rest in the state: this server no longer leads, and then knows another
- * leader. At most one transfer is under way; the core refuses a second one.
+ * leader. At most one transfer is in progress; the core refuses a second one.
  *
  *   transfer  --t--------------
  *   events    --r--------------     r: TransferRequested
  *   effects   --s--------------     s: TransferStarted
  *   state$    l------f---n-----     l: leads, f: follows no one yet, n: follows n2
- *   story     --S--------α-----     S: Started, α: Transferred, and the end
+ *   progress  --S--------α-----     S: Started, α: Transferred, and the end
  *
  * @example
  * const operators = transfers({ scheduler, newLeaderWithinMs: 600 })
@@ -62,7 +57,7 @@ interface InFlight {
 class Operators {
   private requests = 0
   private readonly asked = new Map<RequestId, LeadershipTransfer>()
-  /** The transfer under way, and those of earlier terms that wait for news of a leader. */
+  /** The transfer in progress, and those of earlier terms that wait for news of a leader. */
   private readonly inFlight = new Map<RequestId, InFlight>()
   private state$: Observable<Server> = EMPTY
   private readonly states = new Following<Server>((now) => this.onState(now))

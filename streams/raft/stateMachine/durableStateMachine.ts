@@ -21,19 +21,14 @@ export interface DurableStateMachine<C = Uint8Array, R = unknown> {
   open(path?: string): ObservableInput<OpenStateMachine<C, R>>
 }
 
-/**
- * The state, while one server has it open.
- *
- * @example
- * const upTo = (state: OpenStateMachine): number => state.applied()?.index ?? 0
- */
+/** The state, while one server has it open. */
 export interface OpenStateMachine<C = Uint8Array, R = unknown> {
   /**
    * The last command that the state includes; null if there is none. It is a part of the state: one write changes both.
    */
   applied(): AppliedCommand | null
   /**
-   * Carries out commands, and emits their results once, in the same order. It need not wait for the disk. After a crash
+   * Executes commands, and emits their results once, in the same order. It need not wait for the disk. After a crash
    * the state must be that after some command. The next call comes when this one has completed.
    */
   apply(commands: ReadonlyArray<ApplyMsg<C>>): ObservableInput<ReadonlyArray<R>>
@@ -52,19 +47,11 @@ export interface OpenStateMachine<C = Uint8Array, R = unknown> {
   sizeBytes?(): number
 }
 
-/**
- * A state as bytes, one piece after another.
- *
- * @example
- * const inOnePiece = (state: Uint8Array): Pieces => [state]
- */
+/** A state as bytes, one piece after another. */
 export type Pieces = Iterable<Uint8Array> | AsyncIterable<Uint8Array>
 
 /**
- * The place of a command in the log. Term 0 is for a state that came in a snapshot which does not tell the term.
- *
- * @example
- * const placeOf = ({ index, term }: ApplyMsg): AppliedCommand => ({ index, term })
+ * The position of a command in the log. Term 0 is for a state that came in a snapshot which does not include the term.
  */
 export interface AppliedCommand {
   readonly index: LogIndex

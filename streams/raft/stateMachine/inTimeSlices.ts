@@ -1,20 +1,20 @@
 import { Observable, type SchedulerLike, type Subscription } from 'rxjs'
 
 /**
- * Does long work in slices, which end where `work` yields. Other work runs between two slices. Emits the result.
- * Unsubscribing stops the work.
+ * Does long work in time slices, which end where `work` yields. Other work runs between two time slices. Emits the
+ * result. Unsubscribing stops the work.
  *
  *   turns  --s--s--s--
  *   result --------(r|)
  */
 export const inTimeSlices = <T>(scheduler: SchedulerLike, work: () => Generator<unknown, T>): Observable<T> =>
   new Observable((subscriber) => {
-    const slices = work()
+    const steps = work()
     let turn: Subscription | undefined
-    const slice = (): void => {
+    const runTimeSlice = (): void => {
       let did: IteratorResult<unknown, T>
       try {
-        did = slices.next()
+        did = steps.next()
       } catch (error) {
         return subscriber.error(error)
       }
@@ -23,7 +23,7 @@ export const inTimeSlices = <T>(scheduler: SchedulerLike, work: () => Generator<
       subscriber.complete()
     }
     const schedule = (): void => {
-      turn = scheduler.schedule(slice)
+      turn = scheduler.schedule(runTimeSlice)
     }
     subscriber.add(() => turn?.unsubscribe())
     schedule()

@@ -72,7 +72,7 @@ export const saysWhy = (error: unknown): error is StateMachineError =>
 
 /**
  * The result of a command that the state had before it was given. Its own result is not known, and a client that waits
- * for it is told that.
+ * for it is notified of that.
  *
  * @internal
  */

@@ -1,6 +1,6 @@
 import { BehaviorSubject, EMPTY, Observable, type SchedulerLike, type Subscription, tap } from 'rxjs'
 import { type Applied, type ApplyMsg, hadBefore, type Snapshot, type StateMachine } from './stateMachine.js'
-import { Slices } from './timeSlices.js'
+import { TimeSlices } from './timeSlices.js'
 
 /** A state machine whose state is an immutable value: how it goes on, and how it becomes a snapshot. */
 export interface TimeSlicedMachineOptions<S, R> {
@@ -35,10 +35,10 @@ export interface TimeSlicedMachine<S, R> {
 }
 
 /**
- * Applies the commands of one turn in the next, in slices. Other work runs between two slices. Commands wait while a
- * snapshot is being read.
+ * Applies the commands of one turn in the next, in time slices. Other work runs between two time slices. Commands wait
+ * while a snapshot is being read.
  *
- *   apply$   (123)-------     slices of two
+ *   apply$   (123)-------     time slices of two
  *   store$   -----(2)(3)-
  *   Applied  -----(12)(3)
  */
@@ -46,7 +46,7 @@ export const timeSlicedMachine = <S extends { readonly appliedIndex: number }, R
   options: TimeSlicedMachineOptions<S, R>,
 ): TimeSlicedMachine<S, R> => {
   const { applying, write, read, scheduler, maxAppliesPerSlice } = options
-  const slices = new Slices(scheduler, maxAppliesPerSlice)
+  const timeSlices = new TimeSlices(scheduler, maxAppliesPerSlice)
   const store$ = new BehaviorSubject(options.initial)
   /** The last index in a snapshot. */
   let covered = 0
@@ -62,13 +62,13 @@ export const timeSlicedMachine = <S extends { readonly appliedIndex: number }, R
       let work: ReturnType<typeof applying> | null = null
       let turn: Subscription | undefined
 
-      const slice = (): void => {
+      const runTimeSlice = (): void => {
         turn = undefined
         let did: IteratorResult<unknown, AppliedAll<S, R>>
         try {
           if (work === null) {
             for (const { index } of removeUpTo(waiting, covered)) subscriber.next({ index, result: hadBefore as R })
-            work = applying(store$.value, (given = slices.begin(waiting)))
+            work = applying(store$.value, (given = timeSlices.begin(waiting)))
           }
           did = work.next()
         } catch (error) {
@@ -79,12 +79,12 @@ export const timeSlicedMachine = <S extends { readonly appliedIndex: number }, R
           work = null
           store$.next(store)
           given.forEach(({ index }, i) => subscriber.next({ index, result: results[i]! }))
-          slices.end()
+          timeSlices.end()
         }
         schedule()
       }
       const schedule = (): void => {
-        if (!restoring && (work !== null || waiting.length > 0)) turn ??= scheduler.schedule(slice)
+        if (!restoring && (work !== null || waiting.length > 0)) turn ??= scheduler.schedule(runTimeSlice)
       }
 
       const begin = (store: S): void => {

@@ -5,12 +5,12 @@ const shortest = 32
 const tooSlowMs = 8
 
 /**
- * Cuts waiting commands into slices that take a few milliseconds each. Each message of this process waits for a slice
- * of each group that applies its log. And a command takes many times as long while its code is not compiled yet, or
- * while the process waits for a core.
+ * Cuts waiting commands into time slices that take a few milliseconds each. Each message of this process waits for a
+ * time slice of each group that applies its log. And a command takes many times as long while its code is not compiled
+ * yet, or while the process waits for a core.
  */
-export class Slices {
-  /** The wall clock, because the other time of a scheduler stands still during a slice. */
+export class TimeSlices {
+  /** The wall clock, because the other time of a scheduler stands still during a time slice. */
   private readonly now: () => number
   private length = shortest
   private begunAt = 0
@@ -22,14 +22,14 @@ export class Slices {
     this.now = wallNowOf(scheduler)
   }
 
-  /** Takes the next slice out of `waiting`. */
+  /** Takes the next time slice out of `waiting`. */
   begin<T>(waiting: T[]): ReadonlyArray<T> {
     this.begunAt = this.now()
     this.length = Math.min(this.length, this.longest)
     return waiting.splice(0, this.length)
   }
 
-  /** That slice is applied. Its time decides the length of the next one. */
+  /** That time slice is applied. Its time decides the length of the next one. */
   end(): void {
     this.length = this.now() - this.begunAt > tooSlowMs ? Math.max(shortest, this.length >> 1) : this.length + shortest
   }

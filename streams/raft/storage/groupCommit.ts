@@ -13,12 +13,7 @@ import type { OpenStorage } from './storage.js'
  */
 export type Persisted = Extract<RaftEvent, { readonly _tag: 'Persisted' }>
 
-/**
- * The disk of `groupCommit`, and the bound on what waits for it.
- *
- * @example
- * const options = (disk: OpenStorage): GroupCommitOptions => ({ write: disk.write, maxWaitingSends: 4_096 })
- */
+/** The disk of `groupCommit`, and the bound on what waits for it. */
 export interface GroupCommitOptions {
   /** Writes to the disk, and completes when the data is there. */
   readonly write: OpenStorage['write']

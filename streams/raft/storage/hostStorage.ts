@@ -6,16 +6,12 @@ import type { Storage } from './storage.js'
  * The members with which a group begins: the names of its voters, or a configuration. If the configuration names the
  * data directories of all, a majority elects the first leader; otherwise that takes every vote. A group that begins
  * without members waits until a leader of the group calls it, like a server after `bootstrapToJoin`.
- *
- * @example
- * const founders: Founders = ['n1', 'n2', 'n3']
- * const joins: Founders = []
  */
 export type Founders = ReadonlyArray<string> | Configuration
 
 /**
- * A storage with a place for each group of a host. `memoryStorage` is one; what it is by itself is the place of
- * group 0.
+ * A storage with a separate storage for each group of a host. `memoryStorage` is one; what it is by itself is the
+ * storage of group 0.
  *
  * @example
  * const disk: HostStorage = memoryStorage(['n1', 'n2', 'n3'])
@@ -23,11 +19,11 @@ export type Founders = ReadonlyArray<string> | Configuration
  */
 export interface HostStorage {
   /**
-   * The place of a group. Opening it makes it, if there is none and `founders` are given; without them it fails with
+   * The storage of a group. Opening it makes it, if there is none and `founders` are given; without them it fails with
    * `NotBootstrapped`. Founders count once: after `remove`, a group begins without members.
    */
   group(group: number, founders?: Founders): Storage
-  /** Emits the numbers of the groups that have a place now, ascending. */
+  /** Emits the numbers of the groups that have a storage now, ascending. */
   groups(): ObservableInput<ReadonlyArray<number>>
   /**
    * Deletes what a group has stored, and remembers that it was here. Completes when that would survive a power loss.

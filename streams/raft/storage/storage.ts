@@ -5,8 +5,8 @@ import type { LastRun, Run } from '../../../src/raft/state/runs.js'
 import type { Recovered } from '../../../src/raft/state/server.js'
 
 /**
- * The place where a server keeps its persistent state. `open` is cold: subscribing opens and locks, and the one value
- * tells the recovered state. Unsubscribing stops everything as a crash would.
+ * The persistent state of a server. `open` is cold: subscribing opens and locks, and the one value
+ * has the recovered state. Unsubscribing stops everything as a crash would.
  *
  * @example
  * // Opens a storage that no server uses, looks, and lets it go.
@@ -17,12 +17,7 @@ export interface Storage {
   open(): ObservableInput<OpenStorage>
 }
 
-/**
- * A storage that one server has open: the recovered state, and the calls that write.
- *
- * @example
- * const usedBytes = (open: OpenStorage): number => open.sizeBytes()
- */
+/** A storage that one server has open: the recovered state, and the calls that write. */
 export interface OpenStorage {
   readonly recovered: Recovered
   /** The incarnation of the data directory that this storage is a group of. Left out: `recovered.incarnation`. */
@@ -40,8 +35,8 @@ export interface OpenStorage {
   write(batch: ReadonlyArray<Persist>): ObservableInput<unknown>
   readonly snapshots: SnapshotStorage
   /**
-   * The run that began when this storage was opened, and how much is written by now. It tells this storage from its
-   * copies. Left out: copies are taken for it.
+   * The run that began when this storage was opened, and how much is written by now. It distinguishes this storage from
+   * its copies. Left out: copies are taken for it.
    */
   run?(): Run
   /**
@@ -56,7 +51,7 @@ export interface OpenStorage {
 }
 
 /**
- * The place for snapshots (§7), each under its ref. There is one `store` or `discard` at a time, beside the calls of
+ * The storage of snapshots (§7), each under its ref. There is one `store` or `discard` at a time, beside the calls of
  * `write`. A stored snapshot may be read at any time. The next `open` removes incomplete snapshots, and those that no
  * write points to.
  *
@@ -89,7 +84,7 @@ export interface SnapshotStorage {
  */
 export interface StorageError {
   readonly _tag:
-    /** The place was never bootstrapped. */
+    /** The storage was never bootstrapped. */
     | 'NotBootstrapped'
     /** The data belongs to another server or another cluster. */
     | 'WrongIdentity'

@@ -35,12 +35,7 @@ import { founder, names, type Site, siteOf } from './site.js'
 export type TabOptions = Pick<RaftOptions, 'id' | 'network' | 'storage'> &
   Required<Pick<RaftOptions, 'scheduler' | 'heartbeatMs' | 'electionTimeoutMs' | 'catchUpTimeoutMs'>>
 
-/**
- * A server that `joinTabs` can run: a `Raft`, or something around one, such as a `Store`.
- *
- * @example
- * const leaderOf = (server: TabServer) => ('raft' in server ? server.raft : server).leader$
- */
+/** A server that `joinTabs` can run: a `Raft`, or something around one, such as a `Store`. */
 export type TabServer = TabRaft | (Pick<TabRaft, 'start' | 'close'> & { readonly raft: TabRaft })
 
 /** A page that draws or loads may keep its server waiting for half a second. */

@@ -18,12 +18,7 @@ import type { Membership } from '../server/membershipRequest.js'
 import type { Raft } from '../server/raftServer.js'
 import type { Tabs } from './presence.js'
 
-/**
- * The part of a `Raft` that a cluster of tabs uses. It is the same for all commands.
- *
- * @example
- * const raft: TabRaft = createRaft({ id: 'n1', network, storage, codec: utf8 })
- */
+/** The part of a `Raft` that a cluster of tabs uses. It is the same for all commands. */
 export type TabRaft = Pick<
   Raft,
   'id' | 'start' | 'close' | 'stopped$' | 'role$' | 'leader$' | 'configuration$' | 'changeMembership' | 'transferLeadership'
@@ -42,7 +37,7 @@ export const changeFor = (id: string, configuration: Configuration, { open }: Ta
 }
 
 /**
- * The server that is to lead in the place of `id`: one in a tab that the user can see. The server of a closed tab also
+ * The server that is to lead in place of `id`: one in a tab that the user can see. The server of a closed tab also
  * makes way for one in a hidden tab. Null if `id` is to lead on.
  */
 export const successorOf = (id: string, configuration: Configuration, { open, visible }: Tabs): string | null => {

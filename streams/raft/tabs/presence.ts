@@ -15,7 +15,7 @@ export const lookMs = 500
 /** A tab counts as closed once it was missing in so many looks. */
 const looksUntilClosed = 4
 
-/** Tells the other tabs that the tab of `id` is open, and if the user can see it, while it is subscribed to. */
+/** Signals to the other tabs that the tab of `id` is open, and if the user can see it, while it is subscribed to. */
 export const announced = ({ locked, isVisible$, scheduler }: Site, id: string): Observable<never> => {
   // The page before this one, if it was loaded again, may have the lock for a moment longer.
   const held = (sign: string) => locked(`${sign} ${id}`).pipe(repeat({ delay: () => timer(lookMs, scheduler) }))

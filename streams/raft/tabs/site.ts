@@ -17,14 +17,14 @@ export const founder = names[0]!
 
 /** What the tabs of a site share, as one tab sees it. */
 export interface Site {
-  /** Tells what became of the lock `name`, which one tab can have. It is held while it is subscribed to. */
+  /** Emits the state of the lock `name`, which one tab can have. It is held while it is subscribed to. */
   readonly locked: (name: string) => Observable<Lock>
   /** The locks that tabs hold now. Completes. */
   readonly locks$: Observable<ReadonlyArray<string>>
   /** The name that this tab had before it was loaded again, and `remember` for the one that it has now. */
   readonly lastName: () => string | null
   readonly remember: (id: string) => void
-  /** True while the user can see this tab. Tells the present at once. */
+  /** True while the user can see this tab. Emits the current value at once. */
   readonly isVisible$: Observable<boolean>
   readonly network: (id: string) => Network
   readonly storage: (id: string) => Storage

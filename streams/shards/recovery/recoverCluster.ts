@@ -22,12 +22,7 @@ import { lastly } from '../../raft/storage/disk/lastly.js'
 import { makeFilled } from '../../raft/storage/disk/makeFilled.js'
 import { type Usable, usableGroups } from './usableGroups.js'
 
-/**
- * The source of a recovered cluster, and what is to be different.
- *
- * @example
- * const recovery: Recovery = { from: diskStorage('./data/n1'), clusterId: 'demo-2', withoutRoot: false }
- */
+/** The source of a recovered cluster, and what is to be different. */
 export interface Recovery {
   /**
    * The storage of a server that is left. It is locked while it is read, and does not change. If it has several groups
@@ -54,12 +49,7 @@ export interface Recovery {
   readonly incarnation?: string
 }
 
-/**
- * The identity of the new directory, and what the old one holds.
- *
- * @example
- * const show = ({ clusterId, former }: RecoveredCluster) => `${former.clusterId} goes on as ${clusterId}, after entry ${former.lastIndex}`
- */
+/** The identity of the new directory, and what the old one holds. */
 export interface RecoveredCluster extends Identity {
   /** The old directory, as it was found. */
   readonly former: Holdings

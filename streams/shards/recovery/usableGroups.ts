@@ -17,14 +17,14 @@ export interface Usable {
 
 /**
  * A machine of a sharded store may have copies that are no replicas: one that is still empty, one that it has not
- * deleted yet, and that of group 0, which it never deletes. Its map tells them apart.
+ * deleted yet, and that of group 0, which it never deletes. Its map distinguishes them.
  */
 export const usableGroups = (storage: DiskStorage & Partial<HostStorage>): Observable<Usable> =>
   defer(() => storage.groups?.() ?? of([rootGroup])).pipe(
     mergeMap((groups) => {
       if (!groups.includes(mapGroup)) return of({ groups, sharded: null })
-      const place = (group: number): DiskStorage => groupOnDisk(storage as HostStorage, group)
-      const read$ = place(mapGroup)
+      const storageOf = (group: number): DiskStorage => groupOnDisk(storage as HostStorage, group)
+      const read$ = storageOf(mapGroup)
         .open()
         .pipe(
           mergeMap((disk) =>
@@ -41,7 +41,7 @@ export const usableGroups = (storage: DiskStorage & Partial<HostStorage>): Obser
           const counts = (group: number): Observable<boolean> => {
             const stage = group === mapGroup ? 'Member' : groupIn(shards, group)?.replicas[id]
             // The map learns a moment later than the log that a new replica votes.
-            if (stage !== undefined && stage !== 'Member' && group !== rootGroup) return readHoldings(place(group)).pipe(map(votes))
+            if (stage !== undefined && stage !== 'Member' && group !== rootGroup) return readHoldings(storageOf(group)).pipe(map(votes))
             return of(stage === 'Member')
           }
           return from(groups).pipe(

@@ -4,11 +4,11 @@ import { record } from '../../base/options/checks.js'
 import type { IterableObservable } from '../../base/rx/iterable.js'
 import type { Dispatched } from '../dispatch.js'
 import { Outbox } from '../outbox.js'
-import { living, type Reading, readingOf } from '../reading.js'
+import { untilStopped, type Reading, readingOf } from '../reading.js'
 import { Reducing } from '../reducing.js'
 import type { AnySlice, StateOf } from '../slice.js'
 import { type Followed, hasBatch, notYet } from './followed.js'
-import { type Connection, Line } from './connection.js'
+import { type Connection, PageConnection } from './connection.js'
 import { type ConnectOptions, tunedConnect } from './options.js'
 
 /**
@@ -47,21 +47,21 @@ export const connectStore = <Slices extends Readonly<Record<string, AnySlice>>>(
   const reducing = new Reducing(slices)
   const followed$ = new BehaviorSubject<Followed>(notYet(reducing.initial))
   const stopped$ = new AsyncSubject<void>()
-  const line = new Line({ ...tuned, followed$, reducing })
+  const connection = new PageConnection({ ...tuned, followed$, reducing })
   const outbox = new Outbox({
-    carry: line.carry,
+    execute: connection.execute,
     replica$: followed$,
     isReduced: hasBatch,
     reducing,
     scheduler: tuned.scheduler,
     maxPending,
-    maxCommandBytes: () => line.maxCommandBytes,
+    maxCommandBytes: () => connection.maxCommandBytes,
   })
   const reading = readingOf({ store$: followed$, stopped$, outbox, reducing }) as Reading<StateOf<Slices>>
-  merge(line.run$, outbox.run$).pipe(takeUntil(stopped$)).subscribe()
+  merge(connection.run$, outbox.run$).pipe(takeUntil(stopped$)).subscribe()
   return {
     ...reading,
-    connection$: living(line.connection$, stopped$),
+    connection$: untilStopped(connection.connection$, stopped$),
     dispatch: (command) => outbox.add(command),
     close: () => {
       stopped$.next()

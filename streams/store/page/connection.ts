@@ -17,7 +17,7 @@ import {
 } from 'rxjs'
 import { sessionId } from '../../../src/kv/ids.js'
 import { Backoff } from '../../raft/network/tcp/backoff.js'
-import type { Carried, Carry } from '../executor.js'
+import type { Executed, Execute } from '../executor.js'
 import type { Refused } from '../outbox.js'
 import type { Reducing } from '../reducing.js'
 import type { StoreResult } from '../replica.js'
@@ -25,11 +25,11 @@ import { textOf } from '../text.js'
 import { changed, type Followed, restored } from './followed.js'
 import type { Answer, PageMessage } from './messages.js'
 import type { ConnectTuning, PageSocket } from './options.js'
-import { Reader, type Told, type Welcome } from './reader.js'
+import { Reader, type ServerUpdate, type Welcome } from './reader.js'
 import { Cut, cutBySilence, textsFrom } from './socket.js'
 
 /**
- * How a page stands with the servers.
+ * The state of a page's connection to the servers.
  *
  * @example
  * const banner = (connection: Connection) => (connection._tag === 'Waiting' ? `Offline: ${connection.reason}` : '')
@@ -41,7 +41,7 @@ export type Connection =
   /** There will be another try. */
   | { readonly _tag: 'Waiting'; readonly reason: string }
 
-export interface LineOptions extends Omit<ConnectTuning, 'maxPending'> {
+export interface PageConnectionOptions extends Omit<ConnectTuning, 'maxPending'> {
   readonly urls: ReadonlyArray<string>
   readonly followed$: BehaviorSubject<Followed>
   readonly reducing: Reducing
@@ -57,7 +57,7 @@ interface Open {
 }
 
 /** The page's way to the servers: one connection at a time, and after each cut another one. */
-export class Line {
+export class PageConnection {
   readonly connection$: BehaviorSubject<Connection>
   /** The longest entry that the last server takes. */
   maxCommandBytes = Number.MAX_SAFE_INTEGER
@@ -66,7 +66,7 @@ export class Line {
   private session: { readonly id: number; readonly proof: string } | null = null
   private turn: number
 
-  constructor(private readonly options: LineOptions) {
+  constructor(private readonly options: PageConnectionOptions) {
     const { urls, random, reconnectMs } = options
     // Pages begin with any server, so that no server has them all.
     this.turn = Math.floor(random() * urls.length)
@@ -83,7 +83,7 @@ export class Line {
    * Sends an entry over each connection until one has answered. The answer waits for the state in which it is true: a
    * server may answer before its changes arrive.
    */
-  readonly carry: Carry<StoreResult | Refused> = (entry) =>
+  readonly execute: Execute<StoreResult | Refused> = (entry) =>
     defer(() => {
       let isSent = false
       return this.open$.pipe(
@@ -99,7 +99,7 @@ export class Line {
       )
     })
 
-  private whenSeen({ result, isUnsure }: Answer): Observable<Carried<StoreResult | Refused>> {
+  private whenSeen({ result, isUnsure }: Answer): Observable<Executed<StoreResult | Refused>> {
     const { followed$ } = this.options
     const { history } = followed$.value
     const isSeen = (now: Followed): boolean => result._tag !== 'Reduced' || now.appliedIndex >= result.index || now.history !== history
@@ -161,7 +161,7 @@ export class Line {
     return { _tag: 'Hello', format: 1, token, session: this.session?.id ?? null, has }
   }
 
-  private hear(message: Told, answer$: Subject<Answer>): void {
+  private hear(message: ServerUpdate, answer$: Subject<Answer>): void {
     const { followed$, reducing } = this.options
     this.backoff.reset()
     switch (message._tag) {

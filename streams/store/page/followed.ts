@@ -2,7 +2,7 @@ import { freeze } from 'immer'
 import type { SessionId } from '../../../src/kv/ids.js'
 import type { Reducing, State } from '../reducing.js'
 import { valueOf } from '../text.js'
-import type { BatchName, Change, Place, ServerMessage } from './messages.js'
+import type { BatchName, Change, LogPosition, ServerMessage } from './messages.js'
 
 /** The state as a page knows it. */
 export interface Followed {
@@ -12,7 +12,7 @@ export interface Followed {
   readonly appliedIndex: number
   readonly version: number
   readonly state: State
-  readonly place: Place | null
+  readonly place: LogPosition | null
   /** The last batch of the page's session that the state has. */
   readonly reduced: BatchName | null
 }

@@ -3,7 +3,7 @@ import { Reduce, Register } from '../../../src/store/entry.js'
 import { valueOf } from '../text.js'
 
 /*
- * What a page and its server say to each other, as JSON with the bytes of `textOf`:
+ * The messages between a page and its server, as JSON with the bytes of `textOf`:
  *
  *   page     Hello          Propose          Propose
  *   server         Welcome          Changes          Answer  Changes
@@ -11,8 +11,8 @@ import { valueOf } from '../text.js'
  */
 
 /** The entry of the last change in a state. An index and a term name one entry of a log for ever (§5.3). */
-export const Place = t.type({ index: t.number, term: t.number })
-export type Place = t.TypeOf<typeof Place>
+export const LogPosition = t.type({ index: t.number, term: t.number })
+export type LogPosition = t.TypeOf<typeof LogPosition>
 
 /** The first serial of a batch, in its session. */
 const BatchName = t.type({ session: t.number, serial: t.number })
@@ -24,10 +24,10 @@ export const PageMessage = t.union([
     format: t.literal(1),
     token: t.union([t.string, t.null]),
     session: t.union([t.number, t.null]),
-    /** What the page has already. */
-    has: t.union([t.type({ history: t.string, place: Place }), t.null]),
+    /** The history and the log position that the page already has. */
+    has: t.union([t.type({ history: t.string, place: LogPosition }), t.null]),
   }),
-  /** Carries an entry into the log. The proof shows that the session is the page's own. */
+  /** Proposes an entry. The proof shows that the session is the page's own. */
   t.type({ _tag: t.literal('Propose'), entry: t.union([Register, Reduce]), proof: t.union([t.string, t.null]) }),
 ])
 export type PageMessage = t.TypeOf<typeof PageMessage>
@@ -37,8 +37,8 @@ const Patch = t.intersection([
   t.partial({ value: t.unknown }),
 ])
 
-/** What the entry of a batch did. */
-const Change = t.type({ place: Place, batch: BatchName, patches: t.array(Patch) })
+/** The patches that the entry of a batch made. */
+const Change = t.type({ place: LogPosition, batch: BatchName, patches: t.array(Patch) })
 export type Change = t.TypeOf<typeof Change>
 
 export const ServerMessage = t.union([
@@ -50,7 +50,7 @@ export const ServerMessage = t.union([
     history: t.string,
     appliedIndex: t.number,
     version: t.number,
-    place: t.union([Place, t.null]),
+    place: t.union([LogPosition, t.null]),
     /** The last batch of the page's session that is in the state. */
     reduced: t.union([BatchName, t.null]),
     parts: t.number,

@@ -5,12 +5,7 @@ import { InvalidOption } from '../../base/options/invalidOption.js'
 import { realClock } from '../../base/time/clock.js'
 import type { AnySlice } from '../slice.js'
 
-/**
- * The part of a `WebSocket` that a page needs. That of browsers has it, and so has that of the package `ws`.
- *
- * @example
- * const tell = (socket: PageSocket) => socket.addEventListener('close', ({ reason }) => console.log(reason))
- */
+/** The part of a `WebSocket` that a page needs. That of browsers has it, and so has that of the package `ws`. */
 export interface PageSocket {
   /** Sends a message. */
   send(text: string): void
@@ -46,7 +41,7 @@ export interface ConnectOptions<Slices extends Readonly<Record<string, AnySlice>
 }
 
 /**
- * How a page connects, with the defaults.
+ * The options of a page's connection, with their defaults.
  *
  * @example
  * import { WebSocket } from 'ws'

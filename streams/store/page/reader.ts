@@ -4,15 +4,15 @@ type Snapshot = Extract<ServerMessage, { readonly _tag: 'Snapshot' }>
 
 export type Welcome = Extract<ServerMessage, { readonly _tag: 'Welcome' }>
 
-/** What a server tells after its welcome. A snapshot comes with its text. */
-export type Told = Exclude<ServerMessage, Snapshot | Welcome> | (Snapshot & { readonly text: string })
+/** A message that a server sends after its welcome. A snapshot comes with its text. */
+export type ServerUpdate = Exclude<ServerMessage, Snapshot | Welcome> | (Snapshot & { readonly text: string })
 
 /** Reads the texts of one connection. The parts of a snapshot become one message. */
 export class Reader {
   private snapshot: Snapshot | null = null
   private parts: string[] = []
 
-  constructor(private readonly hear: (message: Told | Welcome) => void) {}
+  constructor(private readonly hear: (message: ServerUpdate | Welcome) => void) {}
 
   /** Throws if the text is no message. */
   read(text: string): void {

@@ -31,7 +31,7 @@ export const textsFrom = (connect: () => PageSocket, greet: (socket: PageSocket)
     const socket = connect()
     socket.addEventListener('open', () => greet(socket))
     socket.addEventListener('message', ({ data }) => subscriber.next(String(data)))
-    socket.addEventListener('error', () => undefined) // `close` follows, and tells more.
+    socket.addEventListener('error', () => undefined) // `close` follows, and has the reason.
     socket.addEventListener('close', ({ code, reason }) => {
       const isRefused = code === closeCodes.tokenRefused || code === closeCodes.pageRefused
       subscriber.error(new Cut(reason === '' ? `The connection was cut (${code}).` : reason, isRefused))

@@ -7,7 +7,7 @@ import type { HeapScheduler } from '../../base/time/heapScheduler.js'
 export class Alarm {
   due = 0
   order = 0
-  place = 0
+  position = 0
   private pending = false
 
   constructor(

@@ -73,7 +73,7 @@ describe('a change of members', () => {
     expect(outcome).toMatchObject({ values: [{ _tag: 'Begun', first: added }], completed: true })
     stage$.next(committed)
     const [begun] = outcome.values
-    expect(begun?._tag === 'Begun' && record(begun.story).values).toEqual([added, committed])
+    expect(begun?._tag === 'Begun' && record(begun.stage$).values).toEqual([added, committed])
     expect(asked).toEqual(['n2'])
   })
 

@@ -88,7 +88,7 @@ export const scripted = (options: Partial<GatewayOptions> = {}) => {
       execute: (leader) => (leader === 'n4' ? null : attempt<KvReply>(leader)),
       transfer: (leader, to) => (leader === 'n4' ? null : attempt<TransferEnd>(`${leader} to ${to}`)),
       changeMembers: () => null,
-      figures: () => null,
+      metrics: () => null,
     },
     scheduler,
     leaderWaitMs: 1_000,

@@ -5,7 +5,7 @@ import { type Configuration, votersOnly, withIncarnations } from '../../../src/r
 import { nodeId } from '../../../src/raft/ids.js'
 import { Counts } from '../../../streams/raft/network/tcp/counts.js'
 import { frameHeaderBytes } from '../../../streams/raft/network/tcp/frame.js'
-import { type Greeting, greetingTo, helloFrame, objection, readGreeting } from '../../../streams/raft/network/tcp/greeting.js'
+import { type Greeting, greetingTo, helloFrame, checkGreeting, readGreeting } from '../../../streams/raft/network/tcp/greeting.js'
 import { unknownUser } from '../../../streams/raft/network/network.js'
 import { settingsFor, tcpSettings } from '../../../streams/raft/network/tcp/options.js'
 import { TcpSession } from '../../../streams/raft/network/tcp/session.js'
@@ -105,8 +105,8 @@ export const incarnations: Scenario = {
       const { incarnation } = there.session.settings
       // While no disk is recorded, a caller is compared with the disk that was reached. A disk that answers at the
       // address of the name may be new.
-      const other = isCalled ? directories.objection(nodeId(guest), incarnation) : null
-      const refusal = either.isLeft(greeting) ? greeting.left : (objection(greeting.right, settings) ?? other)
+      const other = isCalled ? directories.rejection(nodeId(guest), incarnation) : null
+      const refusal = either.isLeft(greeting) ? greeting.left : (checkGreeting(greeting.right, settings) ?? other)
       const belongs = named.get(here.disk)?.disks.get(guest)
       const expected = belongs === undefined && isCalled ? here.reached.get(guest) : undefined
       const mayEnter = Object.keys(lies).length === 0 && (expected === undefined || expected === there.disk)

@@ -11,7 +11,7 @@ import {
   type Greeting,
   greetingTo,
   helloFrame,
-  objection,
+  checkGreeting,
   readGreeting,
   versionsOf,
   welcomeFrame,
@@ -128,11 +128,11 @@ describe('a greeting', () => {
 
 describe('an objection', () => {
   it('is not raised if everything is right', () => {
-    expect(objection(good, settings)).toBeNull()
+    expect(checkGreeting(good, settings)).toBeNull()
   })
 
   it('is not raised to an unknown server: the lists neither admit nor refuse servers', () => {
-    for (const from of ['n9', 'constructor'].map(nodeId)) expect(objection({ ...good, from }, settings)).toBeNull()
+    for (const from of ['n9', 'constructor'].map(nodeId)) expect(checkGreeting({ ...good, from }, settings)).toBeNull()
   })
 
   it.each<[string, Partial<Greeting>, string, string]>([
@@ -180,7 +180,7 @@ describe('an objection', () => {
       '__proto__ is not set at n1 and 1 at n2: give all servers of the cluster the same.',
     ],
   ])('to %s says what to do', (_, wrong, code, reason) => {
-    expect(objection({ ...good, ...wrong }, settings)).toEqual({ code, reason })
+    expect(checkGreeting({ ...good, ...wrong }, settings)).toEqual({ code, reason })
   })
 })
 
@@ -207,7 +207,7 @@ describe('the data directory of a greeting', () => {
       `n2 calls with the data directory ${b}, but ${a} answered at the address of n2: stop one of two servers called n2, or correct that address.`,
     ],
   ] as const)('is compared with the one that our own call has reached, while none is recorded: %s', (_, configuration, reached, reason) => {
-    expect(known(configuration, reached).objection(n2, b)).toEqual(reason === null ? null : { code: 'incarnation', reason })
+    expect(known(configuration, reached).rejection(n2, b)).toEqual(reason === null ? null : { code: 'incarnation', reason })
   })
 
   it('that differs from the recorded one is reported once, however often the configuration changes', () => {

@@ -19,7 +19,7 @@ import type { LeaseId } from '../../../../src/kv/ids.js'
 import { bytesOfKey, type Key, keyOfBytes, single, withPrefix } from '../../../../src/kv/key.js'
 import type { KeyValue } from '../../../../src/kv/keyValue.js'
 import { type Answer, allPages } from '../../../kv/client/asking.js'
-import { headOf, type LineOptions, type Place, placeIn, standing } from '../../../kv/client/waitQueue.js'
+import { headOf, type WaitQueueOptions, type Waiter, waiterKey, waitInQueue } from '../../../kv/client/waitQueue.js'
 import { WatchError } from '../../../kv/watchError.js'
 import { leaseOf } from '../commands.js'
 import { execute, type EtcdContext, headerAt } from '../context.js'
@@ -56,7 +56,7 @@ const orDenied = <T>(): MonoTypeOperatorFunction<T> =>
 
 /** Ends the wait of a user that may no longer write its own key. */
 const whileWriting =
-  (context: EtcdContext, call: Call, waiterKey: Key): MonoTypeOperatorFunction<Place> =>
+  (context: EtcdContext, call: Call, waiterKey: Key): MonoTypeOperatorFunction<Waiter> =>
   (waiter$) =>
     userOf(context, call, ['write']).pipe(
       mergeMap((user) => {
@@ -68,7 +68,7 @@ const whileWriting =
 
 /** The queues in which locks and elections wait: those of our own client, which are etcd's too. */
 const waitQueuesOf = (context: EtcdContext, random: () => number) => {
-  const reached = (call: Call): Pick<LineOptions, 'pages' | 'watch'> => ({
+  const reached = (call: Call): Pick<WaitQueueOptions, 'pages' | 'watch'> => ({
     pages: (prefix) =>
       allPages(
         (range, revision) =>
@@ -110,13 +110,13 @@ const waitQueuesOf = (context: EtcdContext, random: () => number) => {
       leased(call, given).pipe(
         mergeMap(({ lease, id }) => {
           const line = keyOfBytes(name)
-          const executeHere: LineOptions['execute'] = (command) => execute(context, call, command)
+          const executeHere: WaitQueueOptions['execute'] = (command) => execute(context, call, command)
           let isHeld = false
           const leave = (): void => {
-            if (!isHeld) remove(call, placeIn(line, id))
+            if (!isHeld) remove(call, waiterKey(line, id))
           }
-          return standing({ ...reached(call), lease$: of({ id }), execute: executeHere, name: line, value }).pipe(
-            whileWriting(context, call, placeIn(line, id)),
+          return waitInQueue({ ...reached(call), lease$: of({ id }), execute: executeHere, name: line, value }).pipe(
+            whileWriting(context, call, waiterKey(line, id)),
             take(1),
             // The lease may have ended meanwhile, and the key with it.
             mergeMap(({ key }) => read(call, key)),

@@ -5,7 +5,7 @@ import {
   type Greeting,
   type GreetingSettings,
   greetingTo,
-  objection,
+  checkGreeting,
   type HandshakeRejection,
   readGreeting,
 } from '../../../raft/network/tcp/greeting.js'
@@ -28,7 +28,7 @@ export const greetingHeaders = (peer: NodeId, settings: GreetingSettings & { rea
 /** The greeting of a caller that belongs to the cluster. Left with the reason for rejecting any other. */
 export const greetingIn = ({ headers }: IncomingMessage, settings: GreetingSettings): either.Either<HandshakeRejection, Greeting> => {
   const greeting = readGreeting(Buffer.from(String(headers[greetingHeader] ?? ''), 'base64url'), settings)
-  const wrong = either.isLeft(greeting) ? greeting.left : objection(greeting.right, settings)
+  const wrong = either.isLeft(greeting) ? greeting.left : checkGreeting(greeting.right, settings)
   return wrong === null ? greeting : either.left(wrong)
 }
 

@@ -47,7 +47,7 @@ export const fetchTransport = (options: FetchTransportOptions = {}): Transport =
       }
       const headers = { ...shown, ...readsHistory, 'content-type': 'application/octet-stream' }
       return fromFetch(`${endpoint}${batchPath(how)}`, { method: 'POST', headers, body: encodeRequests(requests), selector }).pipe(
-        // `fetch` does not tell whether anything has arrived.
+        // `fetch` does not report whether anything has arrived.
         catchError((error: unknown) => of<Delivery>({ _tag: 'Lost', message: `${endpoint}: ${String(error)}` })),
       )
     },

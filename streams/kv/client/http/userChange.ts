@@ -1,9 +1,4 @@
-/**
- * The keys that a permission is for: one key, all that begin with a prefix, or those from `start` to before `end`.
- *
- * @example
- * const secrets: PermittedKeys = { prefix: 'secrets/' }
- */
+/** The keys that a permission is for: one key, all that begin with a prefix, or those from `start` to before `end`. */
 export type PermittedKeys = { readonly key: string } | { readonly prefix: string } | { readonly start: string; readonly end?: string }
 
 /**

@@ -9,15 +9,15 @@ import { disconnected, maxProblemLength, refusedWatch, watchPath, watchReader } 
 /** Watches one server over HTTP, until the connection ends. */
 export const watchOver = (connector: Connector, to: Origin, prefix: Key, from: Revision | null): Observable<WatchMessage> =>
   new Observable((subscriber) => {
-    const place = `${to.host}:${to.port}`
-    const fail = (message: string): void => subscriber.error(disconnected(`${place}: ${message}`))
+    const hostPort = `${to.host}:${to.port}`
+    const fail = (message: string): void => subscriber.error(disconnected(`${hostPort}: ${message}`))
 
     const onResponse = (response: IncomingMessage): void => {
       response.setEncoding('utf8')
       response.on('error', (error) => fail(error.message))
       const { statusCode = 0, headers } = response
       if (statusCode !== 200) return onProblem(response, statusCode)
-      const read = watchReader(place, headers['rxraft-history'])
+      const read = watchReader(hostPort, headers['rxraft-history'])
       response.on('data', (piece: string) => {
         try {
           for (const message of read(piece)) if (!subscriber.closed) subscriber.next(message)
@@ -33,7 +33,7 @@ export const watchOver = (connector: Connector, to: Origin, prefix: Key, from: R
       response.on('data', (piece: string) => {
         body = (body + piece).slice(0, maxProblemLength)
       })
-      response.on('end', () => subscriber.error(refusedWatch(place, status, body)))
+      response.on('end', () => subscriber.error(refusedWatch(hostPort, status, body)))
     }
 
     const request = connector.request(to, {

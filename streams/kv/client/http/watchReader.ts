@@ -26,19 +26,19 @@ const compacted = (data: string): WatchError | null => {
 }
 
 /** Why a watch was refused. */
-export const refusedWatch = (place: string, status: number, body: string): WatchError => {
+export const refusedWatch = (hostPort: string, status: number, body: string): WatchError => {
   const denied = denialIn(status, body)
   if (denied !== null) return new WatchError({ _tag: 'Denied', message: denied })
-  return (status === 410 ? compacted(body) : null) ?? disconnected(`${place}: ${body}`)
+  return (status === 410 ? compacted(body) : null) ?? disconnected(`${hostPort}: ${body}`)
 }
 
 /**
- * Reads the messages of a watch from pieces of text of any size. `told` is the header `rxraft-history`. Throws a
- * `WatchError` where the watch ends.
+ * Reads the messages of a watch from pieces of text of any size. `historyHeader` is the header `rxraft-history`. Throws
+ * a `WatchError` where the watch ends.
  */
-export const watchReader = (place: string, told: unknown): ((piece: string) => Generator<WatchMessage>) => {
+export const watchReader = (hostPort: string, historyHeader: unknown): ((piece: string) => Generator<WatchMessage>) => {
   const read = sseReader(maxEventLength)
-  const history = HistoryId.is(told) ? { history: told } : {}
+  const history = HistoryId.is(historyHeader) ? { history: historyHeader } : {}
   const messageOf = ({ event, data, id }: ServerSentEvent): WatchMessage | null => {
     if (event === 'error') throw compacted(data) ?? disconnected(data)
     if (data === '' || event === 'parts') {
@@ -47,21 +47,21 @@ export const watchReader = (place: string, told: unknown): ((piece: string) => G
       return at === null ? null : { revision: revision(at), events: [], ...(parts !== null && { parts }), ...history }
     }
     const message = messageIn(data)
-    if (message === null) throw disconnected(`${place}: an event makes no sense`)
+    if (message === null) throw disconnected(`${hostPort}: an event makes no sense`)
     return { ...message, ...history }
   }
   return function* (piece) {
-    for (const event of eventsIn(read, place, piece)) {
+    for (const event of eventsIn(read, hostPort, piece)) {
       const message = messageOf(event)
       if (message !== null) yield message
     }
   }
 }
 
-const eventsIn = (read: ReturnType<typeof sseReader>, place: string, piece: string): ReadonlyArray<ServerSentEvent> => {
+const eventsIn = (read: ReturnType<typeof sseReader>, hostPort: string, piece: string): ReadonlyArray<ServerSentEvent> => {
   try {
     return read(piece)
   } catch (error) {
-    throw disconnected(`${place}: ${String(error)}`)
+    throw disconnected(`${hostPort}: ${String(error)}`)
   }
 }

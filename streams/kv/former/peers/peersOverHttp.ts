@@ -7,7 +7,7 @@ import type { ClientAddresses } from '../../../base/http/clientAddresses.js'
 import { type Connector, originOf } from '../../../base/http/connector.js'
 import { type Begun, begin, exchange } from '../../../base/http/exchange.js'
 import { sender } from '../../client/http/httpTransport.js'
-import { Figures } from '../../dashboard/state.js'
+import { StatusMetrics } from '../../dashboard/state.js'
 import { indeterminate } from '../../gateway/outcome.js'
 import type { FormerPeers, Refused, TransferEnd } from '../../gateway/peers.js'
 import { decodeJson } from '../../question.js'
@@ -23,14 +23,14 @@ export interface PeersOverHttpOptions {
   readonly server: Pick<KvServer, 'id' | 'carriesAsk'> & { readonly raft: Pick<KvServer['raft'], 'state$' | 'readIndex'> }
   readonly connector: Connector
   /** Where the other servers answer HTTP. */
-  readonly book: Pick<ClientAddresses, 'urlOf'>
+  readonly addresses: Pick<ClientAddresses, 'urlOf'>
 }
 
 /**
  * Reaches servers over HTTP, with the token of the client: those of former releases, which do not know `raft.ask`, and
  * those behind a network that may not carry it. README.md says when this folder can be deleted.
  */
-export const peersOverHttp = ({ server: { id, raft, carriesAsk = true }, connector, book }: PeersOverHttpOptions): FormerPeers => {
+export const peersOverHttp = ({ server: { id, raft, carriesAsk = true }, connector, addresses }: PeersOverHttpOptions): FormerPeers => {
   const send = sender(connector, maxAnswerBytes)
   /** A leader whose network answered when its HTTP did not. For the rest of its term it is asked over that network. */
   let withoutHttp: { readonly id: string; readonly term: number | undefined } | null = null
@@ -43,7 +43,7 @@ export const peersOverHttp = ({ server: { id, raft, carriesAsk = true }, connect
   const urlOf = (to: string): string | null => {
     const isFormer = present(raft.state$)?.lastRuns.some((last) => last.id === to && last.run.answers !== true) === true
     const mayLoseAsk = !carriesAsk && !(withoutHttp?.id === to && withoutHttp.term === termNow())
-    return to !== id && (isFormer || mayLoseAsk) ? book.urlOf(to) : null
+    return to !== id && (isFormer || mayLoseAsk) ? addresses.urlOf(to) : null
   }
   const noting = <T extends { readonly _tag: string }>(leader: string): MonoTypeOperatorFunction<T> =>
     tap(({ _tag }) => _tag === 'NeverSent' && onNeverSent(leader))
@@ -87,13 +87,13 @@ export const peersOverHttp = ({ server: { id, raft, carriesAsk = true }, connect
         }),
         defaultIfEmpty(indeterminate),
       ) ?? null,
-    figures: (server, token) => {
+    metrics: (server, token) => {
       const url = urlOf(server)
       if (url === null) return null
       const asked = { method: 'GET', path: '/v1/status', headers: headersOf(token), body: new Uint8Array(0) }
       return exchange(connector, originOf(url), asked, maxAnswerBytes).pipe(
-        map((answer) => Figures.decode(answer._tag === 'Responded' ? decodeJson(answer.body) : null)),
-        mergeMap((figures) => (either.isRight(figures) ? [figures.right] : [])),
+        map((answer) => StatusMetrics.decode(answer._tag === 'Responded' ? decodeJson(answer.body) : null)),
+        mergeMap((metrics) => (either.isRight(metrics) ? [metrics.right] : [])),
       )
     },
   }
@@ -126,18 +126,18 @@ const refusalIn = (begun: Begun): typeof notLeader | typeof indeterminate | Refu
   return status === 421 ? notLeader : refusedTo(status === 401 ? null : '')
 }
 
-interface Line {
+interface JsonLine {
   readonly stage?: string
   readonly error?: { readonly tag: string }
 }
 
-/** The lines of JSON in an answer. Empty ones are signs of life. The leader goes on, also if the connection ends. */
-const linesOf = (begun: Begun): Observable<Line> => {
+/** The lines of JSON in an answer. Empty ones are keep-alives. The leader goes on, also if the connection ends. */
+const linesOf = (begun: Begun): Observable<JsonLine> => {
   const { body } = begun as { readonly body: IncomingMessage }
   return from(createInterface({ input: body })).pipe(
     mergeMap((line) => {
       const read = decodeJson(Buffer.from(line))
-      return typeof read === 'object' && read !== null ? [read as Line] : []
+      return typeof read === 'object' && read !== null ? [read as JsonLine] : []
     }),
     finalize(() => body.destroy()),
   )

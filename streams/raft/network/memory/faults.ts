@@ -10,7 +10,7 @@ export interface Faults {
    * the scheduler.
    */
   readonly delayMs: { readonly min: number; readonly max: number }
-  /** The message never arrives, and no server is told. */
+  /** The message never arrives, and no server is notified. */
   readonly loss: number
   /** The message arrives twice. */
   readonly duplication: number
@@ -36,8 +36,8 @@ export interface Copy {
 }
 
 /**
- * Decides what happens to each message. The same dice give the same fates. Dice are drawn only for faults with a
- * probability above 0.
+ * Decides what happens to each message. The same seed gives the same results. Random numbers are drawn only for faults
+ * with a probability above 0.
  */
 export class Fates {
   constructor(private readonly random: () => number) {}

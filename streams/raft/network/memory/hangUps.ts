@@ -7,10 +7,10 @@ import { type Link, passes, type Ports, type GroupEndpoint } from './ports.js'
  * `tcpNetwork` has, and `Ends` judges what happens to them.
  */
 export class HangUps {
-  /** `tell` tells the group of `link.from` that the process of `link.to` has ended. */
+  /** `notifyEnded` notifies the group of `link.from` that the process of `link.to` has ended. */
   constructor(
     private readonly ports: Ports,
-    private readonly tell: (link: Link, group: number) => void,
+    private readonly notifyEnded: (link: Link, group: number) => void,
   ) {}
 
   /** The process at `left` has ended. The servers that it reached see it; a cut network closes nothing. */
@@ -25,13 +25,13 @@ export class HangUps {
       [a, b],
       [b, a],
     ] as const)
-      for (const seat of this.ports.port(other).seats.values()) if (seat.events !== null) this.see(one, seat, next)
+      for (const endpoint of this.ports.port(other).endpoints.values()) if (endpoint.events !== null) this.see(one, endpoint, next)
   }
 
   private see(id: string, { port, group, run }: GroupEndpoint, next: 'answered' | 'refused'): void {
-    if (id === port.id || (this.ports.port(id).seats.get(group)?.events ?? null) === null) return
+    if (id === port.id || (this.ports.port(id).endpoints.get(group)?.events ?? null) === null) return
     const present: Run | null = run === null ? null : run()
-    const ends = new Ends(() => this.tell(this.ports.link(id, port.id), group))
+    const ends = new Ends(() => this.notifyEnded(this.ports.link(id, port.id), group))
     const [called, answered] = [ends.called(port.id, present), ends.answered(port.id, present)]
     answered()
     ends.refused(port.id) // One connection is left, so this says nothing yet.

@@ -29,7 +29,7 @@ export interface MemoryNetwork {
   join(id: string): Network
   /** The network as the machine `id` sees it, for the servers of several groups (`createHost`). */
   host(id: string): HostNetwork
-  /** Stops all messages between `a` and `b`, also those under way. */
+  /** Stops all messages between `a` and `b`, also those in flight. */
   cut(a: string, b: string): void
   /**
    * The same, as a firewall does that also refuses calls. With `tellsEnds` each of the two takes the process of the
@@ -48,7 +48,7 @@ export interface MemoryNetwork {
   heal(): void
   /** Adds this delay to all messages from `from` to `to`; `null` ends it. The other direction does not change. */
   slow(from: string, to: string, moreMs: Faults['delayMs'] | null): void
-  /** Loses the messages under way between `a` and `b`, and tells both servers `Unreachable`. Later messages pass. */
+  /** Loses the messages in flight between `a` and `b`, and sends both servers `Unreachable`. Later messages pass. */
   reset(a: string, b: string): void
   /** Holds the messages that arrive for `id`, as the sockets of a stopped process do. */
   hold(id: string): void
@@ -65,8 +65,8 @@ export interface MemoryNetwork {
  * action, in the order in which they were sent. Between two servers the order is kept, except with `reordering`. The
  * same `random` and the same calls give the same run.
  *
- * If a server is not there, the sender gets `Unreachable`, as from a refused connection. No server is told of a cut or
- * a loss. A message may arrive after its receiver has restarted.
+ * If a server is not there, the sender gets `Unreachable`, as from a refused connection. No server is notified of a cut
+ * or a loss. A message may arrive after its receiver has restarted.
  *
  * @example
  * const network = memoryNetwork({ delayMs: { min: 1, max: 5 }, loss: 0.1 })
@@ -79,7 +79,7 @@ export const memoryNetwork = (options: MemoryNetworkOptions = {}): MemoryNetwork
   const stats = noStats()
   const transit = new Transit(ports, stats, { scheduler, random, maxInFlight })
   transit.setFaults(faults)
-  const hangUps = tellsEnds ? new HangUps(ports, (link, group) => transit.tellEnd(link, group)) : null
+  const hangUps = tellsEnds ? new HangUps(ports, (link, group) => transit.notifyEnded(link, group)) : null
   const bothWays = (a: string, b: string) => [ports.link(a, b), ports.link(b, a)]
   const cut = (a: string, b: string): void => {
     for (const link of bothWays(a, b)) link.cut = true
@@ -126,7 +126,7 @@ const joined = (id: string, group: number, ports: Ports, transit: Transit, hangU
   carryingAsk(
     (message$, user = unknownUser) =>
       new Observable<NetworkEvent>((subscriber) => {
-        const here = ports.seat(id, group)
+        const here = ports.endpoint(id, group)
         if (here.events !== null) return subscriber.error(taken(id))
         here.events = subscriber
         here.incarnation = user.incarnation

@@ -16,12 +16,12 @@ export interface MemoryNetworkOptions extends Partial<Faults> {
   /** Uniform in [0, 1). Only faults with a probability above 0 draw from it. Default `Math.random`. */
   readonly random?: () => number
   /**
-   * The most messages under way from one server to another. The next one is dropped, and its sender gets `Unreachable`.
+   * The most messages in flight from one server to another. The next one is dropped, and its sender gets `Unreachable`.
    * Default 16,384.
    */
   readonly maxInFlight?: number
   /**
-   * Tell a server when the process of another has ended, as `tcpNetwork` does: then a leader that was killed is
+   * Notify a server when the process of another has ended, as `tcpNetwork` does: then a leader that was killed is
    * replaced at once, not after an election timeout. Default false.
    */
   readonly tellsEnds?: boolean

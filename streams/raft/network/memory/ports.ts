@@ -5,25 +5,25 @@ import type { Run } from '../../../../src/raft/state/runs.js'
 import type { NetworkEvent } from '../network.js'
 import type { Faults } from './faults.js'
 
-/** A machine's place in the network. It stays when its servers leave. */
+/** A machine's port in the network. It stays when its servers leave. */
 export interface Port {
   readonly id: NodeId
   readonly links: Map<string, Link>
   /** By group. */
-  readonly seats: Map<number, GroupEndpoint>
+  readonly endpoints: Map<number, GroupEndpoint>
   isolated: boolean
   /** The messages that wait because the port is held. */
   held: Parcel[] | null
 }
 
-/** The place of one group at a port. */
+/** The endpoint of one group at a port. */
 export interface GroupEndpoint {
   readonly port: Port
   readonly group: number
   events: Subscriber<NetworkEvent> | null
   /** The incarnation of the server that is connected, or was last. */
   incarnation: Incarnation | null
-  /** Tells the present run of that server; null if it is not known. */
+  /** Returns the current run of that server; null if it is not known. */
   run: (() => Run) | null
 }
 
@@ -38,8 +38,8 @@ export interface Link {
    */
   delayed: number
   lastDueMs: number
-  /** The groups to which an `Unreachable` is under way: one per turn is enough. */
-  readonly told: Set<number>
+  /** The groups to which an `Unreachable` is in flight: one per turn is enough. */
+  readonly notified: Set<number>
   slowMs: Faults['delayMs'] | null
   /** The number of resets. A message that was sent before the last reset does not arrive. */
   resets: number
@@ -72,17 +72,17 @@ export class Ports {
   port(id: string): Port {
     let port = this.ports.get(id)
     if (port === undefined) {
-      port = { id: nodeId(id), links: new Map(), seats: new Map(), isolated: false, held: null }
+      port = { id: nodeId(id), links: new Map(), endpoints: new Map(), isolated: false, held: null }
       this.ports.set(id, port)
     }
     return port
   }
 
-  seat(id: string, group: number): GroupEndpoint {
+  endpoint(id: string, group: number): GroupEndpoint {
     const port = this.port(id)
-    let seat = port.seats.get(group)
-    if (seat === undefined) port.seats.set(group, (seat = { port, group, events: null, incarnation: null, run: null }))
-    return seat
+    let endpoint = port.endpoints.get(group)
+    if (endpoint === undefined) port.endpoints.set(group, (endpoint = { port, group, events: null, incarnation: null, run: null }))
+    return endpoint
   }
 
   link(from: string, to: string): Link {
@@ -92,7 +92,7 @@ export class Ports {
   linkFrom(from: Port, to: string): Link {
     let link = from.links.get(to)
     if (link === undefined) {
-      link = { from, to: this.port(to), cut: false, inFlight: 0, delayed: 0, lastDueMs: 0, told: new Set(), slowMs: null, resets: 0 }
+      link = { from, to: this.port(to), cut: false, inFlight: 0, delayed: 0, lastDueMs: 0, notified: new Set(), slowMs: null, resets: 0 }
       from.links.set(to, link)
     }
     return link

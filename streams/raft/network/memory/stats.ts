@@ -19,7 +19,7 @@ export interface MemoryNetworkStats {
   readonly absent: number
   /** Delayed by `slow`. */
   readonly slowed: number
-  /** Under way when their link was reset. */
+  /** In flight when their link was reset. */
   readonly reset: number
   /** Held for a stopped server: they wait for `release`. */
   readonly held: number

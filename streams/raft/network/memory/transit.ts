@@ -14,7 +14,7 @@ export interface TransitOptions {
   readonly maxInFlight: number
 }
 
-/** Carries messages from port to port, in turns of the scheduler. */
+/** Delivers messages from port to port, in turns of the scheduler. */
 export class Transit {
   private readonly fates: Fates
   private faults: Faults = noFaults
@@ -45,10 +45,10 @@ export class Transit {
     else this.enter(link, from, message, 0, false)
   }
 
-  /** Loses the messages under way and tells every group of their sender. */
+  /** Loses the messages in flight and notifies every group of their sender. */
   reset(link: Link): void {
     link.resets++
-    for (const group of link.from.seats.keys()) this.tellSender(link, group)
+    for (const group of link.from.endpoints.keys()) this.notifySender(link, group)
   }
 
   /** Delivers the held messages for `port`, in their order. */
@@ -75,7 +75,7 @@ export class Transit {
     const { group, incarnation } = from
     if (link.inFlight >= this.options.maxInFlight) {
       this.stats.overflowed++
-      this.tellSender(link, group)
+      this.notifySender(link, group)
       return false
     }
     link.inFlight++
@@ -123,21 +123,21 @@ export class Transit {
       receiver.held.push(parcel)
       this.stats.held++
     } else if (message === null) {
-      if (parcel.ended !== true) link.told.delete(group)
-      link.from.seats.get(group)?.events?.next({ _tag: parcel.ended === true ? 'Ended' : 'Unreachable', peer: link.to.id })
+      if (parcel.ended !== true) link.notified.delete(group)
+      link.from.endpoints.get(group)?.events?.next({ _tag: parcel.ended === true ? 'Ended' : 'Unreachable', peer: link.to.id })
     } else this.deliverMessage(parcel, message)
   }
 
   private deliverMessage({ link, group, incarnation, run, delayed, resets }: Parcel, message: Message): void {
     const { stats } = this
-    const events = link.to.seats.get(group)?.events ?? null
+    const events = link.to.endpoints.get(group)?.events ?? null
     link.inFlight--
     if (delayed) link.delayed--
     if (resets !== link.resets) stats.reset++
     else if (!passes(link)) stats.cut++
     else if (events === null) {
       stats.absent++
-      this.tellSender(link, group)
+      this.notifySender(link, group)
     } else {
       stats.delivered++
       events.next(received(message, incarnation, run))
@@ -145,10 +145,10 @@ export class Transit {
   }
 
   /**
-   * Tells a group of the sender that the process of the receiver has ended: after the last messages of that process,
+   * Notifies a group of the sender that the process of the receiver has ended: after the last messages of that process,
    * and later if the link is slow.
    */
-  tellEnd(link: Link, group: number): void {
+  notifyEnded(link: Link, group: number): void {
     const parcel: Parcel = { link, group, message: null, ended: true, incarnation: null, run: null, delayed: false, resets: 0 }
     const now = this.options.scheduler.now()
     const { slowMs, lastDueMs } = this.ports.linkFrom(link.to, link.from.id)
@@ -157,9 +157,9 @@ export class Transit {
     else this.at(dueMs, now, parcel)
   }
 
-  private tellSender(link: Link, group: number): void {
-    if (link.told.has(group)) return
-    link.told.add(group)
+  private notifySender(link: Link, group: number): void {
+    if (link.notified.has(group)) return
+    link.notified.add(group)
     this.nextTurn({ link, group, message: null, incarnation: null, run: null, delayed: false, resets: 0 })
   }
 }

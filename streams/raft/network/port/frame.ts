@@ -25,12 +25,12 @@ const Hello = t.strict({
   isAnswer: t.boolean,
 })
 /** A message for the core, as `encodeMessage` wrote it. */
-const Carried = t.strict({ _tag: t.literal('Message'), bytes: Bytes, run: t.union([Run, t.null]) })
+const MessageFrame = t.strict({ _tag: t.literal('Message'), bytes: Bytes, run: t.union([Run, t.null]) })
 /** So many messages of `session` have arrived, with so many bytes. */
 const Arrived = t.strict({ _tag: t.literal('Arrived'), session: Count, messages: Count, bytes: Count })
 /** Its sender leaves. */
 const Bye = t.strict({ _tag: t.literal('Bye') })
 
-export const PortFrame = t.union([Hello, Carried, Arrived, Bye], 'PortFrame')
+export const PortFrame = t.union([Hello, MessageFrame, Arrived, Bye], 'PortFrame')
 export type PortFrame = t.TypeOf<typeof PortFrame>
 export type Greeting = t.TypeOf<typeof Hello>

@@ -17,8 +17,8 @@ export interface PortServer {
   readonly user: NetworkUser
   /** The number that this server drew when it joined. */
   readonly session: number
-  readonly tell: (event: NetworkEvent) => void
-  /** Tells in a later turn that messages to `peer` were probably lost. */
+  readonly emit: (event: NetworkEvent) => void
+  /** Reports in a later turn that messages to `peer` were probably lost. */
   readonly lost: (peer: NodeId) => void
 }
 
@@ -40,7 +40,7 @@ export class PortLink {
   private answerDue = false
   /** True if the peer has taken nothing for too long. */
   private isStuck = false
-  private readonly life = new Subscription()
+  private readonly subscription = new Subscription()
   private deadline = new Subscription()
 
   constructor(
@@ -67,7 +67,7 @@ export class PortLink {
   }
 
   leave(): void {
-    this.life.unsubscribe()
+    this.subscription.unsubscribe()
     this.deadline.unsubscribe()
     this.port.removeEventListener('message', this.hear)
     this.post({ _tag: 'Bye' })
@@ -104,16 +104,16 @@ export class PortLink {
     this.part()
     const { settings, user } = this.server
     const { from, constants } = greeting
-    const objection =
+    const rejection =
       from === this.peer
         ? differingConstant(settings.id, user.constants ?? {}, from, constants)
         : `the port to ${this.peer} leads to ${from}: correct the peers of ${settings.id}.`
-    if (objection === null) this.greeting = greeting
-    else this.reject('handshake', objection)
+    if (rejection === null) this.greeting = greeting
+    else this.reject('handshake', rejection)
     if (!greeting.isAnswer) this.greet(true)
   }
 
-  /** The server at the other end has left, or another one came in its place. */
+  /** The server at the other end has left, or another one has replaced it. */
   private part(): void {
     if (this.greeting !== null) this.server.lost(this.peer)
     this.greeting = null
@@ -131,10 +131,10 @@ export class PortLink {
     this.arrived.bytes += bytes.length
     if (!this.answerDue) {
       this.answerDue = true
-      this.life.add(this.server.settings.scheduler.schedule(() => this.answer()))
+      this.subscription.add(this.server.settings.scheduler.schedule(() => this.answer()))
     }
     const { incarnation } = this.greeting
-    this.server.tell(admit(bytes, { from: this.peer, to: this.server.settings.id, incarnation, run }))
+    this.server.emit(admit(bytes, { from: this.peer, to: this.server.settings.id, incarnation, run }))
   }
 
   /** One answer for all messages of a turn. */
@@ -161,6 +161,6 @@ export class PortLink {
   }
 
   private reject(kind: Rejected['kind'], reason: string): void {
-    this.server.tell({ _tag: 'Rejected', from: this.peer, kind, reason })
+    this.server.emit({ _tag: 'Rejected', from: this.peer, kind, reason })
   }
 }

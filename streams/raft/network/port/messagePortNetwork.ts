@@ -30,7 +30,7 @@ export const messagePortNetwork = (options: MessagePortNetworkOptions): Network 
           settings,
           user,
           session: Math.floor(random() * 2 ** 53),
-          tell: (event) => subscriber.next(event),
+          emit: (event) => subscriber.next(event),
           lost: (peer) => lost.to(peer),
         }
         const links = new Map<string, { readonly port: MessagePortLike; readonly link: PortLink }>()

@@ -6,13 +6,7 @@ import { withDefaults } from '../../../base/options/given.js'
 import { InvalidOption } from '../../../base/options/invalidOption.js'
 import { realClock } from '../../../base/time/clock.js'
 
-/**
- * The part of a `MessagePort` that the network uses. Those of browsers and of Node's `worker_threads` have it.
- *
- * @example
- * const { port1, port2 } = new MessageChannel()
- * const ends: ReadonlyArray<MessagePortLike> = [port1, port2]
- */
+/** The part of a `MessagePort` that the network uses. Those of browsers and of Node's `worker_threads` have it. */
 export interface MessagePortLike {
   /** Sends a message, and hands over the buffers in `transfer`. */
   postMessage(message: unknown, transfer: ArrayBuffer[]): void
@@ -55,7 +49,7 @@ export interface MessagePortNetworkOptions {
   readonly maxInFlight?: number
   readonly maxInFlightBytes?: number
   /**
-   * A peer that takes none of the messages under way for so long is `Unreachable`. It gets no more until it has taken
+   * A peer that takes none of the messages in flight for so long is `Unreachable`. It gets no more until it has taken
    * one. Default 1,500.
    */
   readonly answerTimeoutMs?: number

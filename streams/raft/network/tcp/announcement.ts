@@ -5,8 +5,8 @@ import { Run } from '../../../../src/raft/state/runs.js'
 import { frameOf, frameType } from './frame.js'
 
 /*
- * The greeting tells of the server of group 0, as every version reads it. Version 5 tells of the other groups with a
- * frame for each, before the first message of the group. It tells of group 0 too, if its server comes or leaves later.
+ * The greeting announces the server of group 0, as every version reads it. Version 5 announces the other groups with a
+ * frame for each, before the first message of the group. It announces group 0 too, if its server comes or leaves later.
  */
 
 const Announcement = t.readonly(

@@ -14,7 +14,7 @@ import {
   helloFrame,
   knowsGroups,
   maxGreetingBytes,
-  objection,
+  checkGreeting,
   type HandshakeRejection,
   protocolVersions,
 } from './greeting.js'
@@ -27,7 +27,7 @@ import type { TcpSession } from './session.js'
 import type { Sockets } from './sockets.js'
 
 /**
- * Keeps one caller for each entry of the address book. A new entry starts a caller, a new address makes it call there,
+ * Keeps one caller for each entry of the address map. A new entry starts a caller, a new address makes it call there,
  * and a removed entry ends it. Messages that waited for the old address are dropped, and the server gets `Unreachable`.
  */
 export const callingAll = (session: TcpSession, sockets: Sockets): Observable<NetworkEvent> =>
@@ -68,10 +68,10 @@ class Call {
   private readonly reader = new FrameReader(maxGreetingBytes)
   private readonly counts: PeerCounts
   /** `host:port`, for messages to the operator. */
-  private readonly place: string
-  private readonly life = new Subscription()
+  private readonly hostPort: string
+  private readonly subscription = new Subscription()
   private deadline = Subscription.EMPTY
-  private trouble: string
+  private lastError: string
   /** The servers of the peer, once it has welcomed us. */
   private servers: PeerServers | null = null
   /** The server of group 0 that our hello has described. */
@@ -89,8 +89,8 @@ class Call {
   ) {
     const { connectTimeoutMs, handshakeTimeoutMs, scheduler } = session.settings
     const { host, port } = session.addressOf(peer) ?? nowhere
-    this.place = `${host}:${port}`
-    this.trouble = `${this.place} hung up`
+    this.hostPort = `${host}:${port}`
+    this.lastError = `${this.hostPort} hung up`
     this.counts = session.counts.of(peer)
     this.counts.attempts++
     this.socket = sockets.connect({ host, port })
@@ -108,14 +108,14 @@ class Call {
     this.socket.on('error', (error: NodeJS.ErrnoException) => {
       if (error.code === 'ECONNREFUSED') session.ends.refused(peer)
       else if (isProbe && this.servers === null) backoff.skip()
-      this.trouble = error.message || (error.code ?? this.trouble)
+      this.lastError = error.message || (error.code ?? this.lastError)
     })
-    this.socket.on('close', () => this.lost(this.trouble))
+    this.socket.on('close', () => this.lost(this.lastError))
   }
 
   end(): void {
     this.deadline.unsubscribe()
-    this.life.unsubscribe()
+    this.subscription.unsubscribe()
     if (this.counts.sending) {
       this.counts.sending = false
       this.counts.version = null
@@ -126,7 +126,7 @@ class Call {
 
   private within(timeoutMs: number, what: string): void {
     this.deadline.unsubscribe()
-    this.deadline = this.session.settings.scheduler.schedule(() => this.lost(`${this.place} ${what} within ${timeoutMs} ms`), timeoutMs)
+    this.deadline = this.session.settings.scheduler.schedule(() => this.lost(`${this.hostPort} ${what} within ${timeoutMs} ms`), timeoutMs)
   }
 
   /** The waiting messages stay for the next attempt. */
@@ -155,7 +155,7 @@ class Call {
   /** Says nothing to a server that does not prove its name. */
   private greet(): void {
     const { peer, session, socket, sockets } = this
-    const unproven = sockets.objection(socket, peer)
+    const unproven = sockets.rejection(socket, peer)
     this.greetedFor = session.first
     if (unproven === null) return void socket.write(helloFrame(session.greetingTo(peer)))
     this.backoff.exhaust()
@@ -164,19 +164,19 @@ class Call {
   }
 
   /** We hang up. */
-  private refuse(objection: HandshakeRejection): void {
+  private refuse(rejection: HandshakeRejection): void {
     this.hungUp = true
     this.backoff.exhaust()
-    this.subscriber.next(this.session.reject(this.socket, this.peer, objection))
-    this.lost(objection.reason)
+    this.subscriber.next(this.session.reject(this.socket, this.peer, rejection))
+    this.lost(rejection.reason)
   }
 
   private onFrame(type: number, payload: Uint8Array): boolean {
     const { servers, subscriber } = this
     if (type === frameType.close) this.refused(payload)
     else if (servers !== null) {
-      const objection = servers.take(type, payload)
-      if (objection !== null) this.refuse(objection)
+      const rejection = servers.take(type, payload)
+      if (rejection !== null) this.refuse(rejection)
     } else if (type === frameType.welcome) this.welcomed(payload)
     else this.refuse({ code: 'frame', reason: `frame ${type} has no place before a welcome` })
     return !subscriber.closed
@@ -190,21 +190,21 @@ class Call {
   }
 
   private welcomed(payload: Uint8Array): void {
-    const { peer, place, session, socket, life, counts, subscriber } = this
+    const { peer, hostPort, session, socket, subscription, counts, subscriber } = this
     const { settings, directories } = session
     const welcome = readGreeting(payload, settings)
     if (either.isLeft(welcome)) return this.refuse(welcome.left)
     const { from, incarnation, run = null } = welcome.right
     const wrong: HandshakeRejection | null =
       from !== peer
-        ? { code: 'name', reason: `${place} should be ${peer}, but ${from} answers there: correct the address.` }
-        : (objection(welcome.right, settings) ?? directories.copied(peer, incarnation, run))
+        ? { code: 'name', reason: `${hostPort} should be ${peer}, but ${from} answers there: correct the address.` }
+        : (checkGreeting(welcome.right, settings) ?? directories.copied(peer, incarnation, run))
     if (wrong !== null) return this.refuse(wrong)
     directories.reached(peer, incarnation)
-    life.add(session.contradicted(peer, incarnation).subscribe((objection) => this.refuse(objection)))
+    subscription.add(session.contradicted(peer, incarnation).subscribe((rejection) => this.refuse(rejection)))
     const followed$ = directories.followed(peer, incarnation, () => (this.servers ?? { run }).run)
-    life.add(followed$.subscribe(() => this.lost(`${peer} was started again`)))
-    life.add(directories.superseded(peer, incarnation).subscribe((objection) => subscriber.next(session.object(peer, objection))))
+    subscription.add(followed$.subscribe(() => this.lost(`${peer} was started again`)))
+    subscription.add(directories.superseded(peer, incarnation).subscribe((rejection) => subscriber.next(session.object(peer, rejection))))
     if (welcome.right.named === false) subscriber.next(session.object(peer, unnamed(settings.id, peer)))
     this.deadline.unsubscribe()
     this.socket.once('close', session.ends.answered(peer, processOf(welcome.right)))
@@ -214,10 +214,12 @@ class Call {
     counts.version = commonVersion(protocolVersions, versionsOf(welcome.right))
     counts.trouble = null
     session.counts.changed$.next()
-    life.add(session.silence(socket, welcome.right).subscribe(() => this.lost(`${place} was silent for ${settings.idleTimeoutMs} ms`)))
-    life.add(session.announcing(socket, welcome.right, this.greetedFor))
+    subscription.add(
+      session.silence(socket, welcome.right).subscribe(() => this.lost(`${hostPort} was silent for ${settings.idleTimeoutMs} ms`)),
+    )
+    subscription.add(session.announcing(socket, welcome.right, this.greetedFor))
     if (!knowsGroups(welcome.right)) counts.dropped += this.outbox.onlyFirst()
-    life.add(sendFrom(this.outbox, socket, counts, settings.scheduler))
+    subscription.add(sendFrom(this.outbox, socket, counts, settings.scheduler))
     // The peer answers over our call if it has no address for us.
     this.servers = new PeerServers(session, false, welcome.right)
   }

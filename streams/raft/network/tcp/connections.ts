@@ -19,11 +19,11 @@ export class Connections {
   constructor(private readonly session: TcpSession) {}
 
   /**
-   * Makes room for a connection. Answers null, or a sentence that says why there is no room.
+   * Admits a connection, and evicts another if it must. Answers null, or a sentence that says why it is refused.
    *
    * At a bound, the oldest unauthenticated connection is closed with `evict`, else the oldest one of a server that is
    * neither a member nor a peer. So a stranger cannot keep members out, neither by waiting nor by taking many names.
-   * Another data directory under the name of a member counts as a stranger. A connection that found no room is
+   * Another data directory under the name of a member counts as a stranger. A connection that was not admitted is
    * unauthenticated until it has closed.
    */
   enter(socket: Socket, evict: () => void): string | null {
@@ -33,7 +33,7 @@ export class Connections {
     const sharing = this.ofAddress.get(address) ?? 0
     const isFull = this.unauthenticated.size + this.admitted.size >= maxConnections
     const isCrowded = sharing >= maxConnectionsPerAddress
-    const hasRoom = (!isFull && !isCrowded) || this.evictOldest(isCrowded ? address : null)
+    const isAdmitted = (!isFull && !isCrowded) || this.evictOldest(isCrowded ? address : null)
 
     this.unauthenticated.set(socket, { socket, address, evict })
     this.ofAddress.set(address, sharing + 1)
@@ -45,7 +45,7 @@ export class Connections {
       if (left > 0) this.ofAddress.set(address, left)
       else this.ofAddress.delete(address)
     })
-    if (hasRoom) return null
+    if (isAdmitted) return null
     return isCrowded
       ? `all ${maxConnectionsPerAddress} connections that ${id} takes from ${address} are in use: raise maxConnectionsPerAddress`
       : `all ${maxConnections} connections of ${id} are in use by servers: raise maxConnections`

@@ -5,7 +5,7 @@ import type { NodeId } from '../../../../src/raft/ids.js'
 import type { NetworkEvent } from '../network.js'
 import type { Connections } from './connections.js'
 import { FrameReader, frameType } from './frame.js'
-import { type Greeting, knowsGroups, maxGreetingBytes, objection, processOf, readGreeting } from './greeting.js'
+import { type Greeting, knowsGroups, maxGreetingBytes, checkGreeting, processOf, readGreeting } from './greeting.js'
 import { unreachableStranger, welcomeFrame } from './greeting.js'
 import { PeerServers } from './peerServers.js'
 import { readClose, type RefusalCode } from './refusal.js'
@@ -27,7 +27,7 @@ class Conversation {
   /** The caller's address, for messages to the operator. */
   private readonly address: string
   private readonly reader = new FrameReader(maxGreetingBytes)
-  private readonly life = new Subscription()
+  private readonly subscription = new Subscription()
   private readonly deadline: Subscription
   /** What we speak over. With TLS it replaces the accepted connection. If one of the two closes, so does the other. */
   private socket: Socket
@@ -50,7 +50,7 @@ class Conversation {
     this.deadline = scheduler.schedule(() => this.refuse('timeout', `said no hello within ${handshakeTimeoutMs} ms`), handshakeTimeoutMs)
     session.adopt(accepted)
     accepted.on('close', () => subscriber.complete())
-    this.life.add(
+    this.subscription.add(
       sockets.accept(accepted).subscribe({
         next: (socket) => this.open(socket),
         error: (error: unknown) => this.refuse('certificate', (error as Error).message),
@@ -62,7 +62,7 @@ class Conversation {
 
   end(): void {
     this.deadline.unsubscribe()
-    this.life.unsubscribe()
+    this.subscription.unsubscribe()
   }
 
   /** We can speak from now on, and we listen if the caller has proved that it is a server. */
@@ -70,7 +70,7 @@ class Conversation {
     this.socket = socket
     this.isOpen = true
     if (socket !== this.accepted) this.session.adopt(socket)
-    const unproven = this.sockets.objection(socket, null)
+    const unproven = this.sockets.rejection(socket, null)
     if (unproven === null) socket.on('data', (chunk) => this.onData(chunk))
     else this.refuse(unproven.code, unproven.reason)
   }
@@ -107,22 +107,22 @@ class Conversation {
       subscriber.next(session.rejectedBy(caller.from, readClose(payload)))
       socket.destroy()
     } else {
-      const objection = servers.take(type, payload)
-      if (objection !== null) this.refuse(objection.code, objection.reason)
+      const rejection = servers.take(type, payload)
+      if (rejection !== null) this.refuse(rejection.code, rejection.reason)
     }
     return !subscriber.closed && !socket.destroyed
   }
 
   private greeted(payload: Uint8Array): void {
-    const { session, socket, life, subscriber } = this
+    const { session, socket, subscription, subscriber } = this
     const { settings, directories } = session
     const hello = readGreeting(payload, settings)
     if (either.isLeft(hello)) return this.refuse(hello.left.code, hello.left.reason)
     const { from, incarnation, run = null } = hello.right
     const wrong =
-      this.sockets.objection(socket, from) ??
-      objection(hello.right, settings) ??
-      session.objection(from, incarnation) ??
+      this.sockets.rejection(socket, from) ??
+      checkGreeting(hello.right, settings) ??
+      session.rejection(from, incarnation) ??
       (session.canVouchFor(from, incarnation) ? null : unreachableStranger(settings.id, from))
     if (wrong !== null) return this.refuse(wrong.code, wrong.reason)
     const copied = directories.copied(from, incarnation, run)
@@ -133,10 +133,10 @@ class Conversation {
     const named = directories.isOther(from, incarnation) ? false : undefined
     socket.write(welcomeFrame(session.greetingTo(from, named)))
     this.connections.admit(this.accepted, hello.right)
-    life.add(session.silence(socket, hello.right).subscribe(() => socket.destroy()))
-    life.add(session.contradicted(from, incarnation).subscribe(({ code, reason }) => this.refuse(code, reason)))
-    life.add(directories.followed(from, incarnation, () => (this.servers ?? { run }).run).subscribe(() => socket.destroy()))
-    life.add(directories.superseded(from, incarnation).subscribe((objection) => subscriber.next(session.object(from, objection))))
+    subscription.add(session.silence(socket, hello.right).subscribe(() => socket.destroy()))
+    subscription.add(session.contradicted(from, incarnation).subscribe(({ code, reason }) => this.refuse(code, reason)))
+    subscription.add(directories.followed(from, incarnation, () => (this.servers ?? { run }).run).subscribe(() => socket.destroy()))
+    subscription.add(directories.superseded(from, incarnation).subscribe((rejection) => subscriber.next(session.object(from, rejection))))
     this.answerOver(hello.right)
     session.callNow$.next(from)
     if (session.isListed(from, incarnation)) this.whenClosed(from, session.ends.called(from, processOf(hello.right)))
@@ -153,14 +153,14 @@ class Conversation {
 
   /** If the caller has no address, our messages to it go back over its own connection. */
   private answerOver(caller: Greeting): void {
-    const { session, socket, life } = this
+    const { session, socket, subscription } = this
     const { from } = caller
     const outbox = session.outboxes.answer(caller)
-    life.add(session.announcing(socket, caller))
+    subscription.add(session.announcing(socket, caller))
     if (!knowsGroups(caller)) outbox.onlyFirst()
     const counts = session.counts.of(from)
-    life.add(sendFrom(outbox, socket, counts, session.settings.scheduler))
-    life.add(() => {
+    subscription.add(sendFrom(outbox, socket, counts, session.settings.scheduler))
+    subscription.add(() => {
       const dropped = session.outboxes.forget(caller, outbox)
       counts.dropped += dropped
       if (dropped > 0) session.lostTo(from)

@@ -22,7 +22,7 @@ const nothing = {
   version: null,
 }
 
-/** The figures behind `metrics$`. They are plain fields, so counting costs almost nothing. */
+/** The metrics behind `metrics$`. They are plain fields, so counting costs almost nothing. */
 export class Counts {
   /** Emits when a connection opens or closes, and when something is rejected. */
   readonly changed$ = new Subject<void>()
@@ -36,13 +36,13 @@ export class Counts {
     return counts
   }
 
-  /** Forgets the figures of a peer that is neither called nor connected. */
+  /** Forgets the metrics of a peer that is neither called nor connected. */
   forget(peer: NodeId): void {
     this.peers.delete(peer)
   }
 
   /**
-   * Counts a message that could not be sent. It counts only peers that have figures, because names come from outside.
+   * Counts a message that could not be sent. It counts only peers that have metrics, because names come from outside.
    */
   dropped(peer: NodeId): void {
     const counts = this.peers.get(peer)

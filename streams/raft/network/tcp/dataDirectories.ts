@@ -62,7 +62,7 @@ export class DataDirectories {
    * Why a caller with this data directory is refused; null if it is accepted. It is refused only if the configuration
    * names none yet and our own call reached another one: the vote of either could count.
    */
-  objection(peer: NodeId, incarnation: Incarnation): HandshakeRejection | null {
+  rejection(peer: NodeId, incarnation: Incarnation): HandshakeRejection | null {
     const known = this.known(peer)
     return known === null || known === incarnation || this.named(peer) !== null ? null : reachedAnother(peer, incarnation, known)
   }
@@ -81,7 +81,7 @@ export class DataDirectories {
     return this.lastRuns$.pipe(filter(() => this.copied(peer, incarnation, run()) !== null))
   }
 
-  /** Emits once, as soon as the configuration names another data directory. The operator of this server is told. */
+  /** Emits once, as soon as the configuration names another data directory. The operator of this server is notified. */
   superseded(peer: NodeId, incarnation: Incarnation): Observable<HandshakeRejection> {
     return this.configuration$.pipe(
       filter(() => this.isOther(peer, incarnation)),

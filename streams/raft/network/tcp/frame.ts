@@ -26,7 +26,7 @@ export const frameType = {
   welcome: 2,
   /** Why the connection ends, as JSON. It is the last frame. */
   close: 3,
-  /** "I am here", from either end (signOfLife.ts). */
+  /** "I am here", from either end (keepAlive.ts). */
   alive: 4,
   /** A group and a message (wire/message.ts). */
   message: 5,

@@ -10,7 +10,7 @@ import type { RefusalCode } from './refusal.js'
 
 /*
  * The handshake. A server is admitted by what both ends say about themselves, never by the Raft configuration or the
- * address book (thesis §4.1: servers process RPCs without consulting it). Both ends look for an objection, in the same
+ * address map (thesis §4.1: servers process RPCs without consulting it). Both ends check the greeting, in the same
  * order, and send its code before they hang up. They send no values: a stranger must not learn what to say next time.
  */
 
@@ -54,7 +54,7 @@ const Greeting = t.readonly(
      * which one. Left out if nothing is wrong.
      */
     named: t.union([t.boolean, t.undefined]),
-    /** The run of the server. Left out where its storage does not tell. */
+    /** The run of the server. Left out where its storage does not report it. */
     run: t.union([Run, t.undefined]),
     /**
      * The number of the first run that this process had, if that is not `run`. The server of group 0 may leave a
@@ -80,8 +80,8 @@ export const versionsOf = ({ rxraft, oldest = rxraft }: t.TypeOf<typeof Versions
 export const knowsGroups = (greeting: Greeting): boolean => (commonVersion(protocolVersions, versionsOf(greeting)) ?? 0) >= groupsSince
 
 /**
- * What a greeting tells of its server. `first` has the constants of the server of group 0, and is null if there is
- * none.
+ * The facts that a greeting states about its server. `first` has the constants of the server of group 0, and is null if
+ * there is none.
  */
 export type GreetingSettings = Pick<TcpSettings, 'clusterId' | 'id' | 'incarnation' | 'constants' | 'maxFrameBytes'> & {
   readonly first?: SharedConstants | null
@@ -119,7 +119,7 @@ const parsed = (payload: Uint8Array): either.Either<string, unknown> =>
     () => 'it is no JSON',
   )
 
-/** The greeting in a hello or a welcome. Left with the objection if this version cannot understand it. */
+/** The greeting in a hello or a welcome. Left with the rejection if this version cannot understand it. */
 export const readGreeting = (payload: Uint8Array, { id }: GreetingSettings): either.Either<HandshakeRejection, Greeting> =>
   either.chain((json: unknown): either.Either<HandshakeRejection, Greeting> => {
     if (Versions.is(json) && commonVersion(protocolVersions, versionsOf(json)) === null) {
@@ -154,7 +154,7 @@ export interface HandshakeRejection {
  * Why `greeting` is refused; null if it is accepted. Data directories are checked in dataDirectories.ts, because a
  * greeting alone does not prove them.
  */
-export const objection = (greeting: Greeting, settings: GreetingSettings): HandshakeRejection | null => {
+export const checkGreeting = (greeting: Greeting, settings: GreetingSettings): HandshakeRejection | null => {
   const { id, clusterId } = settings
   const { from } = greeting
   if (greeting.clusterId !== clusterId) {

@@ -6,13 +6,13 @@ import { LostMessages } from '../lostMessages.js'
 import { type NetworkEvent, type NetworkUser, unknownUser } from '../network.js'
 import { DataDirectories, type Reached } from './dataDirectories.js'
 
-/** What a seat tells its server. */
+/** The events that an endpoint emits to its server. */
 export interface Listener {
   next(event: NetworkEvent): void
   error(error: unknown): void
 }
 
-/** The place of one group in this network. It stays when the group's server leaves. */
+/** The endpoint of one group in this network. It stays when the group's server leaves. */
 export class GroupEndpoint {
   /** The latest configuration in the log of the group; null while no server is here. */
   readonly configuration$ = new BehaviorSubject<Configuration | null>(null)
@@ -22,7 +22,7 @@ export class GroupEndpoint {
   private readonly lastRuns$ = new BehaviorSubject<ReadonlyArray<LastRun>>([])
   private listener: Listener | null = null
   private lost: LostMessages | null = null
-  private life = Subscription.EMPTY
+  private subscription = Subscription.EMPTY
 
   constructor(
     readonly group: number,
@@ -45,13 +45,13 @@ export class GroupEndpoint {
     this.user = user
     this.listener = listener
     this.lost = lost
-    this.life = lost.unreachable$.subscribe((event) => listener.next(event))
-    this.life.add(follow(configuration$, this.configuration$))
-    this.life.add(follow(lastRuns$, this.lastRuns$))
+    this.subscription = lost.unreachable$.subscribe((event) => listener.next(event))
+    this.subscription.add(follow(configuration$, this.configuration$))
+    this.subscription.add(follow(lastRuns$, this.lastRuns$))
   }
 
   leave(): void {
-    this.life.unsubscribe()
+    this.subscription.unsubscribe()
     this.lost?.end()
     this.lost = null
     this.listener = null
@@ -59,11 +59,11 @@ export class GroupEndpoint {
     this.lastRuns$.next([])
   }
 
-  tell(event: NetworkEvent): void {
+  emit(event: NetworkEvent): void {
     this.listener?.next(event)
   }
 
-  /** True if the server has heard of all these writes. Signs of life repeat them for each group, for ever. */
+  /** True if the server has heard of all these writes. Keep-alives repeat them for each group, for ever. */
   knows({ id, incarnation, run }: LastRun): boolean {
     const last = lastRunOf(this.lastRuns$.value, id, incarnation)
     return last !== null && last.nonce === run.nonce && last.written >= run.written
@@ -73,7 +73,7 @@ export class GroupEndpoint {
     this.listener?.error(error)
   }
 
-  /** Tells in a later turn that messages to `peer` were probably lost. */
+  /** Reports in a later turn that messages to `peer` were probably lost. */
   lostTo(peer: NodeId): void {
     this.lost?.to(peer)
   }

@@ -6,7 +6,7 @@ import { frameOf, frameType } from './frame.js'
  *
  *   written u64 of group 0, then for each other group: group u32 | written u64
  *
- * Version 4 has only the first number. A sender that does not tell its run, and has no other groups, sends nothing.
+ * Version 4 has only the first number. A sender that does not report its run, and has no other groups, sends nothing.
  */
 
 const groupBytes = 4
@@ -26,7 +26,7 @@ export const keepAlive = (groups: ReadonlyArray<Written>): Uint8Array => {
   return frameOf(frameType.alive, payload)
 }
 
-/** What a sign of life says. Numbers that no server counts to are left out. */
+/** The content of a keep-alive. Numbers that no server counts to are left out. */
 export const writtenIn = (payload: Uint8Array): ReadonlyArray<Written> => {
   const bytes = Buffer.from(payload.buffer, payload.byteOffset, payload.length)
   const groups: Written[] = []

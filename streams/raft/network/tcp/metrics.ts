@@ -5,7 +5,7 @@ import type { Rejected } from '../network.js'
  * The state of a server's links, and counts since the network was made.
  *
  * @example
- * const troubles = ({ peers }: TcpMetrics) => peers.flatMap(({ peer, trouble }) => (trouble === null ? [] : [`${peer}: ${trouble}`]))
+ * const warnings = ({ peers }: TcpMetrics) => peers.flatMap(({ peer, trouble }) => (trouble === null ? [] : [`${peer}: ${trouble}`]))
  */
 export interface TcpMetrics {
   /** Connections accepted and open. */
@@ -15,12 +15,7 @@ export interface TcpMetrics {
   readonly peers: ReadonlyArray<PeerMetrics>
 }
 
-/**
- * The traffic between this server and one other.
- *
- * @example
- * const isCutOff = ({ sending, receiving }: PeerMetrics) => !sending && !receiving
- */
+/** The traffic between this server and one other. */
 export interface PeerMetrics {
   readonly peer: NodeId
   /** True while our connection to it is open: what we send arrives. */

@@ -10,12 +10,7 @@ import { InvalidOption } from '../../../base/options/invalidOption.js'
 import type { NetworkError, NetworkUser } from '../network.js'
 import { checkPeerName } from '../port/options.js'
 
-/**
- * The settings that must be the same on every server of a cluster, by name.
- *
- * @example
- * const constants: Constants = { electionTimeoutMinMs: 300, codec: 'json' }
- */
+/** The settings that must be the same on every server of a cluster, by name. */
 export type Constants = Readonly<Record<string, number | string | boolean>>
 
 /**
@@ -39,7 +34,7 @@ export interface TcpNetworkOptions {
   readonly clusterId: string
   /** The name of this server's data directory: 32 hexadecimal digits. Default: that of its storage. */
   readonly incarnation?: string
-  /** Where to listen. Port 0 takes any free port; `listening$` tells which. */
+  /** Where to listen. Port 0 takes any free port; `listening$` emits it. */
   readonly listen: Address
   /**
    * The addresses of other servers. A member that is not listed is called at its address in the configuration, if it
@@ -81,7 +76,7 @@ export interface TcpNetworkOptions {
   /** The time limit after that for both ends to greet. Default 2,000. */
   readonly handshakeTimeoutMs?: number
   /**
-   * A connection is dead if nothing arrives for so long. Both ends send a sign of life three times as often. Default
+   * A connection is dead if nothing arrives for so long. Both ends send a keep-alive three times as often. Default
    * 1,500.
    */
   readonly idleTimeoutMs?: number
@@ -105,7 +100,7 @@ export interface TcpSettings extends Required<TcpNetworkOptions> {
   readonly first: Constants | null
 }
 
-/** The same before the storage is known. It may have to tell the incarnation. */
+/** The same before the storage is known. It may have to supply the incarnation. */
 export type TcpOptions = Omit<TcpSettings, 'incarnation' | 'first'> & { readonly incarnation: Incarnation | null }
 
 /** The incarnation that was given, or that of the storage. Throws a `NetworkError` if there is none. */

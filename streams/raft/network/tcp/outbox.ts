@@ -43,8 +43,8 @@ const shortBytes = 512
  * The queue of messages for one peer. At its bound it drops the newest message, not the oldest. AppendEntries build on
  * each other, so a follower can use the messages before a gap and none after it.
  *
- * Groups take turns, so that no group waits for the queue of another. Heartbeats, votes and answers of all groups go
- * first, in one frame. Then come short messages, then a long one of each group in turn:
+ * Groups are served round-robin, so that no group waits for the queue of another. Heartbeats, votes and answers of all
+ * groups go first, in one frame. Then come short messages, then a long one of each group in turn:
  *
  *   group 0   |h A A A|
  *   group 1   |h b A|      h: heartbeat, b: short, A: long      batches: (h h) b A A  A A
@@ -102,8 +102,8 @@ export class Outbox {
       if (lane.taken === lane.messages.length) this.lanes.delete(lane.group)
     }
     if (this.lanes.size > 1) {
-      const hasRoom = (): boolean => byteLength + shortBytes < Math.min(batchBytes, this.limits.maxFrameBytes)
-      for (const lane of this.lanes.values()) while (hasRoom() && beginsEmpty(lane)) next(lane, packed, packedHeaderBytes)
+      const fitsMore = (): boolean => byteLength + shortBytes < Math.min(batchBytes, this.limits.maxFrameBytes)
+      for (const lane of this.lanes.values()) while (fitsMore() && beginsEmpty(lane)) next(lane, packed, packedHeaderBytes)
       for (const lane of this.lanes.values()) while (byteLength < batchBytes && beginsShort(lane)) next(lane, framed, messageHeaderBytes)
     }
     while (this.lanes.size > 0 && byteLength < batchBytes) {

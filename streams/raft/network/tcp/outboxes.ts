@@ -5,7 +5,7 @@ import { Outbox, type OutboxLimits } from './outbox.js'
 
 /**
  * The queues to other servers: one for each server that is called, and one for each connection of a server that has no
- * address. So there are at most as many as entries in the address book and accepted connections (`maxConnections`).
+ * address. So there are at most as many as entries in the address map and accepted connections (`maxConnections`).
  */
 export class Outboxes {
   private readonly called = new Map<NodeId, Outbox>()

@@ -30,7 +30,7 @@ export class PeerServers {
   private readonly peer: NodeId
   private readonly directory: Incarnation
 
-  /** `isCaller` is true for one of the two connections of a pair: there we tell what is wrong with a group. */
+  /** `isCaller` is true for one of the two connections of a pair: there we report what is wrong with a group. */
   constructor(
     private readonly session: TcpSession,
     private readonly isCaller: boolean,
@@ -42,7 +42,7 @@ export class PeerServers {
     this.hear(0)
   }
 
-  /** The run of the server of group 0, as last told. */
+  /** The run of the server of group 0, as last reported. */
   get run(): Run | null {
     return this.servers.get(0)!.run
   }
@@ -66,29 +66,29 @@ export class PeerServers {
 
   private packed(payload: Uint8Array): HandshakeRejection | null {
     this.session.counts.of(this.peer).framesIn++
-    let objection: HandshakeRejection | null = null
-    const isWhole = readPacked(payload, (group, message) => (objection ??= this.message(group, message)))
-    return isWhole ? objection : { code: 'message', reason: `${payload.length} bytes end in the middle of a message` }
+    let rejection: HandshakeRejection | null = null
+    const isWhole = readPacked(payload, (group, message) => (rejection ??= this.message(group, message)))
+    return isWhole ? rejection : { code: 'message', reason: `${payload.length} bytes end in the middle of a message` }
   }
 
   private message(group: number, message: Uint8Array): HandshakeRejection | null {
     const { session, peer } = this
     const counts = session.counts.of(peer)
-    const seat = session.endpointOf(group)
+    const endpoint = session.endpointOf(group)
     const server = this.servers.get(group)
-    if (seat === undefined || server === undefined) {
+    if (endpoint === undefined || server === undefined) {
       counts.unknownGroup++
       return null
     }
     // No one has confirmed the peer's data directory yet: the configuration does not name it, and we never reached it
     // at its address. Call that address now. Raft sends the message again.
-    if (!this.isHeard(seat, server)) {
+    if (!this.isHeard(endpoint, server)) {
       counts.unauthenticated++
       return null
     }
     const event = admit(message, { from: peer, to: session.settings.id, incarnation: server.incarnation, run: server.run })
     if (event._tag === 'Rejected') return { code: 'message', reason: event.reason }
-    seat.tell(event)
+    endpoint.emit(event)
     return null
   }
 
@@ -99,9 +99,9 @@ export class PeerServers {
     if (this.servers.size >= maxGroups && !this.servers.has(group)) return { code: 'limit', reason: `it has more than ${maxGroups} groups` }
     const server: PeerServer = { incarnation, constants, run, compared: null }
     this.servers.set(group, server)
-    const seat = this.session.endpointOf(group)
-    const different = seat === undefined || !this.isCaller ? null : this.differing(seat, server)
-    if (different !== null) seat!.tell(this.session.object(this.peer, { code: 'constants', reason: `group ${group}: ${different}` }))
+    const endpoint = this.session.endpointOf(group)
+    const different = endpoint === undefined || !this.isCaller ? null : this.differing(endpoint, server)
+    if (different !== null) endpoint!.emit(this.session.object(this.peer, { code: 'constants', reason: `group ${group}: ${different}` }))
     this.hear(group)
     return null
   }
@@ -115,15 +115,15 @@ export class PeerServers {
 
   private hear(group: number): void {
     const { session, peer: id } = this
-    const [seat, server] = [session.endpointOf(group), this.servers.get(group)!]
+    const [endpoint, server] = [session.endpointOf(group), this.servers.get(group)!]
     const { incarnation, run } = server
-    if (run === null || seat === undefined || !this.isHeard(seat, server)) return
+    if (run === null || endpoint === undefined || !this.isHeard(endpoint, server)) return
     const heard = { id, incarnation, run }
-    if (!seat.knows(heard)) seat.tell({ _tag: 'RunHeard', heard })
+    if (!endpoint.knows(heard)) endpoint.emit({ _tag: 'RunHeard', heard })
   }
 
-  private isHeard(seat: GroupEndpoint, server: PeerServer): boolean {
-    return seat.isAuthenticated(this.peer, this.directory) && this.differing(seat, server) === null
+  private isHeard(endpoint: GroupEndpoint, server: PeerServer): boolean {
+    return endpoint.isAuthenticated(this.peer, this.directory) && this.differing(endpoint, server) === null
   }
 
   private differing({ user }: GroupEndpoint, server: PeerServer): string | null {

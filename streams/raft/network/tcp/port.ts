@@ -37,16 +37,16 @@ export class Port {
           const isFirst = this.session === null
           const session = (this.session ??= new TcpSession(settingsFor(user, options, group), counts, outboxes))
           if (session.endpointOf(group) !== undefined) return subscriber.error(taken(options.id, group))
-          const seat = session.join(group, user, subscriber)
+          const endpoint = session.join(group, user, subscriber)
           const send = (message: Message): void => {
             const wrong = refusalOf(message, options)
             if (wrong !== null) return isDispensable(message) ? counts.dropped(message.to) : subscriber.error(wrong)
-            if (outboxes.to(message.to, seat.directories.named(message.to))?.offer(message, group) === true) return
+            if (outboxes.to(message.to, endpoint.directories.named(message.to))?.offer(message, group) === true) return
             counts.dropped(message.to)
-            seat.lostTo(message.to)
+            endpoint.lostTo(message.to)
           }
           subscriber.add(() => {
-            session.leave(seat)
+            session.leave(endpoint)
             if (!session.isUsed) this.close(session)
           })
           subscriber.add(message$.subscribe({ next: send, error: (error: unknown) => subscriber.error(error) }))
@@ -63,7 +63,7 @@ export class Port {
         ),
       ),
     )
-    session.life.add(connected$.subscribe({ next: (event) => session.tell(event), error: (error: unknown) => session.fail(error) }))
+    session.subscription.add(connected$.subscribe({ next: (event) => session.emit(event), error: (error: unknown) => session.fail(error) }))
   }
 
   private close(session: TcpSession): void {

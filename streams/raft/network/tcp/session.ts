@@ -25,15 +25,15 @@ export class TcpSession {
   readonly callNow$ = new Subject<NodeId>()
   readonly ends = new Ends((peer) => this.ended(peer))
   /** All that ends with this session. */
-  readonly life = new Subscription()
+  readonly subscription = new Subscription()
   /** The addresses to call, from now on. */
   readonly addresses$: Observable<AddressMap>
   private readonly sockets = new Set<Socket>()
   private readonly reached$ = new BehaviorSubject<ReadonlyMap<NodeId, Incarnation>>(new Map())
-  private readonly seats = new Map<number, GroupEndpoint>()
+  private readonly endpoints = new Map<number, GroupEndpoint>()
   /** Emits when a configuration has changed, and when a group has joined or left. */
   private readonly changed$ = new BehaviorSubject(null)
-  /** Emits a seat of which the open connections must be told. */
+  /** Emits an endpoint that must be announced on the open connections. */
   private readonly news$ = new Subject<GroupEndpoint>()
   private firstRun: number | undefined
   /** What group 0 knows of data directories, and of servers that run from a copy. The core knows it for the others. */
@@ -48,24 +48,24 @@ export class TcpSession {
     this.addresses$ = this.changed$.pipe(map(() => this.addresses))
   }
 
-  /** The server `user` of a group joins, until its seat is left. */
+  /** The server `user` of a group joins, until it leaves its endpoint. */
   join(group: number, user: NetworkUser, listener: Listener): GroupEndpoint {
-    const seat = this.endpointAt(group)
-    seat.take(user, listener)
+    const endpoint = this.endpointAt(group)
+    endpoint.take(user, listener)
     if (group === 0) this.settings = { ...this.settings, first: user.constants ?? {} }
-    this.news$.next(seat)
-    return seat
+    this.news$.next(endpoint)
+    return endpoint
   }
 
   /**
-   * The others end a connection when they hear of a later run of group 0 than its own. So they are told that this run
-   * is over, before another one can begin.
+   * The others end a connection when they hear of a later run of group 0 than its own. So they are notified that this
+   * run is over, before another one can begin.
    */
-  leave(seat: GroupEndpoint): void {
-    seat.leave()
-    if (seat.group !== 0) return
+  leave(endpoint: GroupEndpoint): void {
+    endpoint.leave()
+    if (endpoint.group !== 0) return
     this.settings = { ...this.settings, first: null }
-    if (this.isUsed) this.news$.next(seat)
+    if (this.isUsed) this.news$.next(endpoint)
   }
 
   /** The server of group 0, which a greeting describes. */
@@ -74,13 +74,13 @@ export class TcpSession {
   }
 
   private endpointAt(group: number): GroupEndpoint {
-    let seat = this.seats.get(group)
-    if (seat === undefined) {
-      seat = new GroupEndpoint(group, this.settings.id, this.reached$, this.settings.scheduler)
-      this.seats.set(group, seat)
-      this.life.add(seat.configuration$.subscribe(() => this.changed$.next(null)))
+    let endpoint = this.endpoints.get(group)
+    if (endpoint === undefined) {
+      endpoint = new GroupEndpoint(group, this.settings.id, this.reached$, this.settings.scheduler)
+      this.endpoints.set(group, endpoint)
+      this.subscription.add(endpoint.configuration$.subscribe(() => this.changed$.next(null)))
     }
-    return seat
+    return endpoint
   }
 
   /** True while a server uses this network. */
@@ -88,14 +88,14 @@ export class TcpSession {
     return this.taken.length > 0
   }
 
-  /** The place of a group whose server is here. */
+  /** The endpoint of a group whose server is here. */
   endpointOf(group: number): GroupEndpoint | undefined {
-    const seat = this.seats.get(group)
-    return seat?.isTaken === true ? seat : undefined
+    const endpoint = this.endpoints.get(group)
+    return endpoint?.isTaken === true ? endpoint : undefined
   }
 
   private get taken(): ReadonlyArray<GroupEndpoint> {
-    return [...this.seats.values()].filter(({ isTaken }) => isTaken).sort((a, b) => a.group - b.group)
+    return [...this.endpoints.values()].filter(({ isTaken }) => isTaken).sort((a, b) => a.group - b.group)
   }
 
   private get addresses(): AddressMap {
@@ -104,33 +104,33 @@ export class TcpSession {
   }
 
   /**
-   * Tells what concerns a connection: a loss to all servers, and a refusal to one, since its operator is that of all.
+   * Emits an event about a connection: a loss to all servers, and a refusal to one, since its operator is that of all.
    */
-  tell(event: NetworkEvent): void {
-    for (const seat of event._tag === 'Rejected' ? this.taken.slice(0, 1) : this.taken) seat.tell(event)
+  emit(event: NetworkEvent): void {
+    for (const endpoint of event._tag === 'Rejected' ? this.taken.slice(0, 1) : this.taken) endpoint.emit(event)
   }
 
   /**
-   * The process of `peer` has ended. If there are several groups, each has another server that asks first for the place
-   * of the leader. So one server does not lead them all.
+   * The process of `peer` has ended. If there are several groups, each has another server that campaigns first for the
+   * role of the leader. So one server does not lead them all.
    */
   private ended(peer: NodeId): void {
     const { id } = this.settings
     const left = [id, ...this.addresses.keys()].filter((other) => other !== peer).sort(byCodeUnit)
-    for (const seat of this.taken) {
-      const waits = this.taken.length > 1 && left[seat.group % left.length] !== id
-      seat.tell(waits ? { _tag: 'Ended', peer, waits } : { _tag: 'Ended', peer })
+    for (const endpoint of this.taken) {
+      const waits = this.taken.length > 1 && left[endpoint.group % left.length] !== id
+      endpoint.emit(waits ? { _tag: 'Ended', peer, waits } : { _tag: 'Ended', peer })
     }
   }
 
-  /** Tells all servers that the network cannot work. */
+  /** Notifies all servers that the network cannot work. */
   fail(error: unknown): void {
-    for (const seat of this.taken) seat.fail(error)
+    for (const endpoint of this.taken) endpoint.fail(error)
   }
 
-  /** Tells all servers in a later turn that messages to `peer` were probably lost. */
+  /** Notifies all servers in a later turn that messages to `peer` were probably lost. */
   lostTo(peer: NodeId): void {
-    for (const seat of this.taken) seat.lostTo(peer)
+    for (const endpoint of this.taken) endpoint.lostTo(peer)
   }
 
   /** The greeting of this machine to `to`. */
@@ -141,8 +141,8 @@ export class TcpSession {
   }
 
   /**
-   * Tells the other end of each group that is here or joins, while the result is subscribed to. Our greeting has told
-   * of `greetedFor`. Version 4 learns of another server of group 0 only from a new connection.
+   * Announces to the other end each group that is here or joins, while the result is subscribed to. Our greeting has
+   * announced of `greetedFor`. Version 4 learns of another server of group 0 only from a new connection.
    */
   announcing(socket: Socket, greeting: Greeting, greetedFor = this.first): Subscription {
     const announce = ({ group, isTaken, user: { incarnation, constants = {}, run } }: GroupEndpoint): void => {
@@ -151,7 +151,7 @@ export class TcpSession {
       else if (group === 0 && isTaken) socket.destroy()
     }
     if (this.first !== greetedFor) announce(this.endpointAt(0))
-    for (const seat of this.taken) if (seat.group !== 0) announce(seat)
+    for (const endpoint of this.taken) if (endpoint.group !== 0) announce(endpoint)
     return this.news$.subscribe(announce)
   }
 
@@ -171,20 +171,20 @@ export class TcpSession {
 
   /** True if its messages pass now, or will pass as soon as our own call has reached it. */
   canVouchFor(peer: NodeId, directory: Incarnation): boolean {
-    return this.taken.some((seat) => seat.isAuthenticated(peer, directory)) || this.addressOf(peer) !== null
+    return this.taken.some((endpoint) => endpoint.isAuthenticated(peer, directory)) || this.addressOf(peer) !== null
   }
 
   /** Why a caller with this data directory is refused; null if one group accepts it. */
-  objection(peer: NodeId, directory: Incarnation): HandshakeRejection | null {
-    const objections = this.taken.map(({ directories }) => directories.objection(peer, directory))
-    return objections.includes(null) ? null : (objections[0] ?? null)
+  rejection(peer: NodeId, directory: Incarnation): HandshakeRejection | null {
+    const rejections = this.taken.map(({ directories }) => directories.rejection(peer, directory))
+    return rejections.includes(null) ? null : (rejections[0] ?? null)
   }
 
-  /** Emits as soon as there is an objection. */
+  /** Emits as soon as there is a rejection. */
   contradicted(peer: NodeId, directory: Incarnation): Observable<HandshakeRejection> {
     return merge(this.changed$, this.reached$).pipe(
-      map(() => this.objection(peer, directory)),
-      filter((objection) => objection !== null),
+      map(() => this.rejection(peer, directory)),
+      filter((rejection) => rejection !== null),
     )
   }
 
@@ -205,17 +205,17 @@ export class TcpSession {
   }
 
   end(): void {
-    this.life.unsubscribe()
+    this.subscription.unsubscribe()
     for (const socket of this.sockets) socket.destroy()
   }
 
-  /** Counts a rejection and tells it to the other end, whose connection then ends. */
-  reject(socket: Socket, from: string, objection: HandshakeRejection): Rejected {
-    this.hangUp(socket, objection.code)
-    return this.object(from, objection)
+  /** Counts a rejection and sends it to the other end, whose connection then ends. */
+  reject(socket: Socket, from: string, rejection: HandshakeRejection): Rejected {
+    this.hangUp(socket, rejection.code)
+    return this.object(from, rejection)
   }
 
-  /** Counts an objection that ends no connection. */
+  /** Counts a rejection that ends no connection. */
   object(from: string, { code, reason }: HandshakeRejection): Rejected {
     const kind = kindOf(code)
     this.counts.reject(kind)
@@ -229,14 +229,14 @@ export class TcpSession {
     return rejected
   }
 
-  /** Emits when nothing has arrived for `idleTimeoutMs`. Until then it sends signs of life. */
+  /** Emits when nothing has arrived for `idleTimeoutMs`. Until then it sends keep-alives. */
   silence(socket: Socket, greeting: Greeting): Observable<void> {
     return silence(socket, this.settings, () => {
       if (!socket.writableNeedDrain) socket.write(keepAlive(this.written(knowsGroups(greeting))))
     })
   }
 
-  /** How much each server has written. Servers whose storage does not tell are left out. */
+  /** How much each server has written. Servers whose storage does not report it are left out. */
   private written(ofAll: boolean): ReadonlyArray<Written> {
     const written = this.taken.flatMap(({ group, user }): ReadonlyArray<Written> => {
       const run = ofAll || group === 0 ? user.run?.() : undefined

@@ -12,7 +12,7 @@ export interface Sockets {
   /** Emits the socket to speak over with an accepted caller. Fails if there will be none. */
   accept(accepted: Socket): Observable<Socket>
   /** Why we do not believe that `peer` is at the other end, or for null, that any server is. Null if we do. */
-  objection(socket: Socket, peer: NodeId | null): HandshakeRejection | null
+  rejection(socket: Socket, peer: NodeId | null): HandshakeRejection | null
 }
 
 /** Plain TCP. It believes what a greeting says. */
@@ -20,5 +20,5 @@ export const plainSockets: Sockets = {
   connect: ({ host, port }) => connect({ host, port, noDelay: true }),
   ready: 'connect',
   accept: (accepted) => of(accepted),
-  objection: () => null,
+  rejection: () => null,
 }

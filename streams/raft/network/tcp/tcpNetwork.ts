@@ -10,7 +10,7 @@ import { Outboxes } from './outboxes.js'
 import { Port } from './port.js'
 
 /**
- * A network over TCP that also tells where it listens and how its links are.
+ * A network over TCP that also reports where it listens and how its links are.
  *
  * @example
  * const listen = { host: '127.0.0.1', port: 0 }
@@ -40,7 +40,7 @@ export interface TcpNetwork extends Network, HostNetwork {
  * one that is about to be added.
  *
  * Errors: `AddressInUse` if the port is taken, `NetworkFailed` if it cannot listen or if a message is too long for a
- * frame. Events tell everything else: `Unreachable` if messages may be lost, and one `Rejected` for a connection on
+ * frame. Events report everything else: `Unreachable` if messages may be lost, and one `Rejected` for a connection on
  * which something is wrong. Unsubscribing closes every connection and frees the port.
  *
  * By itself it is the network of group 0. With `createHost` several groups share the port and the connections.

@@ -37,8 +37,8 @@ const minVersion = 'TLSv1.3'
  * Mutual TLS 1.3. Each end shows a certificate that an authority of the other end has signed, and that has the name of
  * the server as a DNS name: `DNS:n1`.
  *
- * Node is told to refuse no certificate, because it would hang up without a word. We refuse it ourselves, before we
- * read or write anything, with a code that becomes advice at the other end.
+ * Node is configured to refuse no certificate, because it would hang up without a word. We refuse it ourselves, before
+ * we read or write anything, with a code that becomes advice at the other end.
  */
 class TlsSockets implements Sockets {
   readonly ready = 'secureConnect'
@@ -66,7 +66,7 @@ class TlsSockets implements Sockets {
 
   connect({ host, port }: Address): Socket {
     const { context: secureContext } = this
-    // The certificate names the server and not its host. `objection` compares the name.
+    // The certificate names the server and not its host. `rejection` compares the name.
     const checkServerIdentity = (): undefined => undefined
     return connect({ host, port, secureContext, minVersion, rejectUnauthorized: false, checkServerIdentity }).setNoDelay(true)
   }
@@ -80,7 +80,7 @@ class TlsSockets implements Sockets {
     })
   }
 
-  objection(socket: Socket, peer: NodeId | null): HandshakeRejection | null {
+  rejection(socket: Socket, peer: NodeId | null): HandshakeRejection | null {
     if (!(socket instanceof TLSSocket)) return refused('it does not speak TLS')
     const certificate = socket.getPeerX509Certificate()
     if (certificate === undefined) return refused('it shows no certificate')

@@ -84,11 +84,11 @@ export interface BatchPosition {
 }
 
 /** Writes `batch`, whose size is `size`, to the start of `target`. */
-export const encodeBatch = (batch: ReadonlyArray<Persist>, size: BatchSize, place: BatchPosition, target: Buffer): void => {
+export const encodeBatch = (batch: ReadonlyArray<Persist>, size: BatchSize, position: BatchPosition, target: Buffer): void => {
   let at = 0
   let left = size.records
   const seal = (kind: RecordKind, end: number): void => {
-    sealRecord(target, at, end, { kind, write: place.write, last: --left === 0, origin: place.origin, targetAt: place.offset })
+    sealRecord(target, at, end, { kind, write: position.write, last: --left === 0, origin: position.origin, targetAt: position.offset })
     at = end
   }
   for (const {

@@ -4,18 +4,13 @@ import { type Bootstrap, makeDirectory, newIdentity } from './bootstrap.js'
 import { type FileSystem, nodeFileSystem } from './fileSystem.js'
 import type { Identity } from './identity.js'
 
-/**
- * The contents of the data directory of a server that will join a running cluster.
- *
- * @example
- * const options: BootstrapToJoin = { id: 'n4', clusterId: 'demo' }
- */
+/** The contents of the data directory of a server that will join a running cluster. */
 export type BootstrapToJoin = Omit<Bootstrap, 'configuration'>
 
 /**
  * Makes the data directory of a server that will join a cluster (§6). The server knows no members, so it never stands
  * for election. It waits until a leader calls it. A leader does so once the server is added: `changeMembership({ add:
- * [{ id, peerAddress }] })`. The leader's entries, or its snapshot, tell it the configuration.
+ * [{ id, peerAddress }] })`. The leader's entries, or its snapshot, give it the configuration.
  *
  * Errors: as `bootstrap`. Throws `InvalidOption` if `id`, `clusterId` or `incarnation` is not a valid name.
  *

@@ -10,7 +10,7 @@ const callAgainMs = 100
 
 /**
  * Every call and every open file of a storage, from opening to its end. A call that was made cannot be taken back. So
- * after `release` no further call begins and all answers are ignored. When the last call under way has returned, the
+ * after `release` no further call begins and all answers are ignored. When the last call in flight has returned, the
  * open files are closed.
  */
 export class Calls {
@@ -57,7 +57,9 @@ export class Calls {
     })
   }
 
-  /** If the process may open no more files, nothing was done, and the call is made again. The operator is told once. */
+  /**
+   * If the process may open no more files, nothing was done, and the call is made again. The operator is notified once.
+   */
   private perform<A>(perform: Perform<A>, answer: Done<A>, hasWaited = false): void {
     perform(this.fileSystem, (error, value) => {
       const mustWait = hasCode(error, 'EMFILE', 'ENFILE') && !this.isEnding

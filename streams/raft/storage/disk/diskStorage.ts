@@ -33,7 +33,7 @@ const maxSegmentBytes = 2 ** 30
  * Opening locks the directory, reads all of it, and cuts off the incomplete end of a write that a crash interrupted.
  * `open()` fails with `NotBootstrapped`, `WrongIdentity`, `Locked`, `Unreadable`, `Corrupt`, `Unsupported`,
  * `StorageFull` or `StorageFailed`. The last two may also come from `write`, and then nothing more is written.
- * Unsubscribing stops everything at once, as a crash would. The next `open()` waits until the call that was under way
+ * Unsubscribing stops everything at once, as a crash would. The next `open()` waits until the call that was in flight
  * has returned.
  *
  * By itself it is the storage of group 0. With `createHost` the groups of a machine share the directory.

@@ -28,7 +28,7 @@ export const messageOf = (error: unknown): string =>
 
 export const hasCode = (error: unknown, ...codes: ReadonlyArray<string>): boolean => codes.includes(codeOf(error) ?? '')
 
-/** True if the disk has no room, or this user no more of it. */
+/** True if the disk has no space, or the user's quota is used up. */
 export const isFull = (error: unknown): boolean =>
   hasCode(error, 'ENOSPC', 'EDQUOT') || (typeof error === 'object' && error !== null && '_tag' in error && error._tag === 'StorageFull')
 

@@ -31,7 +31,7 @@ export const Group = new t.Type<number, number>(
 
 const Head = t.intersection([t.type({ format: t.string }), t.partial({ group: t.number })])
 
-/** The number of the format that `head` tells, 0 if it tells none; and the group. */
+/** The number of the format that `head` names, 0 if it names none; and the group. */
 export const readHead = (head: Buffer, kind: FileKind): { readonly format: number; readonly group?: number | undefined } => {
   const parsed = either.tryCatch(
     () => JSON.parse(head.toString('latin1')) as unknown,

@@ -2,7 +2,7 @@ import { defer, map, type MonoTypeOperatorFunction, type Observable, race, retry
 import { isFull } from './errors.js'
 import type { Notify } from './notice.js'
 
-/** How a write waits on a full disk. The operator is told `path`, and what happens until there is room. */
+/** How a write waits on a full disk. The operator's notice names `path`, and what happens until there is space. */
 export type WaitForSpace = <A>(path: string, meanwhile?: string) => MonoTypeOperatorFunction<A>
 
 /** On a full disk, a write is tried again after this time. */
@@ -15,11 +15,11 @@ export const writeAgainMs = 1_000
 export const snapshotAgainMs = (tries: number): number => Math.min(writeAgainMs * 2 ** (tries - 1), 30_000)
 
 /**
- * Does a write again, as a whole, until the disk has room for it. So a full disk is like a disk that hangs: the server
- * acknowledges nothing that is not written, and goes on by itself when there is room. Any other error ends it, and so
+ * Does a write again, as a whole, until the disk has space for it. So a full disk is like a disk that hangs: the server
+ * acknowledges nothing that is not written, and goes on by itself when there is space. Any other error ends it, and so
  * does `closing$`. `again` says how long to wait after so many tries.
  *
- *   write     -#   -#   -|     #: no room
+ *   write     -#   -#   -|     #: no space
  *   again       ---i ---i
  *   notify     f               f: Full
  */
@@ -28,11 +28,11 @@ export const waitingForSpace =
   (path, meanwhile = 'this server acknowledges nothing and gives no vote') =>
   (write) =>
     defer(() => {
-      let isTold = false
+      let isReported = false
       const onError = (error: unknown, tries: number): Observable<unknown> => {
         if (!isFull(error)) return throwError(() => error)
-        if (!isTold) notify({ _tag: 'Full', message: sentence(path, meanwhile) })
-        isTold = true
+        if (!isReported) notify({ _tag: 'Full', message: sentence(path, meanwhile) })
+        isReported = true
         const stopped$ = closing$.pipe(
           map((): never => {
             throw error

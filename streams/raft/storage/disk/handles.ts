@@ -61,10 +61,10 @@ export class Handles extends Calls {
 
   /**
    * Writes all of `bytes` durably: one call if the operating system has `O_DSYNC`, else two. `openDurable` must have
-   * opened the file. `room` may repeat the write, but never the sync.
+   * opened the file. `untilSpace` may repeat the write, but never the sync.
    */
-  writeDurably(fd: number, bytes: Uint8Array, position: number, room: MonoTypeOperatorFunction<never>): Observable<never> {
-    const written = this.write(fd, bytes, position).pipe(room)
+  writeDurably(fd: number, bytes: Uint8Array, position: number, untilSpace: MonoTypeOperatorFunction<never>): Observable<never> {
+    const written = this.write(fd, bytes, position).pipe(untilSpace)
     return this.fileSystem.O_DSYNC === 0 ? concat(written, this.fdatasync(fd)) : written
   }
 

@@ -16,14 +16,14 @@ import { replaceFile } from './replaceFile.js'
  */
 export const healIdentity = (handles: Handles, directory: string, identity: Identity, notify: Notify): Observable<number> => {
   const [path, copyPath] = [identityFile(directory), identityCopy(directory)]
-  const told = (damaged: string, outcome: string): Observable<never> =>
+  const report = (damaged: string, outcome: string): Observable<never> =>
     defer(() => {
       notify({ _tag: 'IdentityDamaged', message: `${damaged} was damaged, and the server has a second copy. ${outcome} Check the disk.` })
       return EMPTY
     })
   const heal = (damaged: string, bytes: Uint8Array): Observable<never> =>
-    concat(replaceFile(handles, damaged, bytes), told(damaged, 'It is written again, and nothing is lost.')).pipe(
-      catchError((error: unknown) => told(damaged, `It could not be written again (${messageOf(error)}).`)),
+    concat(replaceFile(handles, damaged, bytes), report(damaged, 'It is written again, and nothing is lost.')).pipe(
+      catchError((error: unknown) => report(damaged, `It could not be written again (${messageOf(error)}).`)),
     )
   return forkJoin([contentsOf(handles, path), contentsOf(handles, copyPath)]).pipe(
     mergeMap(([file, copy]) => {

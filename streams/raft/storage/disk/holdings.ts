@@ -6,12 +6,7 @@ import type { DiskStorage, OpenDisk } from './diskStorage.js'
 import type { Identity } from './identity.js'
 import { lastly } from './lastly.js'
 
-/**
- * The identity of a data directory, and what it holds.
- *
- * @example
- * const show = ({ id, lastIndex, lastTerm, bytes }: Holdings) => `${id}: ${bytes} bytes, up to entry ${lastIndex} of term ${lastTerm}`
- */
+/** The identity of a data directory, and what it holds. */
 export interface Holdings extends Identity {
   /** The latest configuration in its log (§6). */
   readonly configuration: Configuration

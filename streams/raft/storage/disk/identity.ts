@@ -12,12 +12,7 @@ import { identityCopy, identityFile } from './layout.js'
 import { lastly } from './lastly.js'
 import { originOf, readRecord, recordHeaderBytes, sealRecord } from './record.js'
 
-/**
- * The server that a data directory belongs to.
- *
- * @example
- * const isSameServer = (a: Identity, b: Identity) => a.id === b.id && a.incarnation === b.incarnation
- */
+/** The server that a data directory belongs to. */
 export interface Identity {
   readonly id: NodeId
   /** Follows the same rules as the name of a server. */

@@ -28,7 +28,7 @@ export const inFile = (fd: number): LargeBytes => ({
   },
 })
 
-export const sliceOf = ({ read }: LargeBytes, from: number, to: number): LargeBytes => ({
+export const rangeOf = ({ read }: LargeBytes, from: number, to: number): LargeBytes => ({
   size: to - from,
   read: (start, end) => read(from + start, from + end),
 })

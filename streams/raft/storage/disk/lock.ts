@@ -10,18 +10,18 @@ import { directoryMode, fileMode } from './handles.js'
 
 /*
  * The lock allows one process per data directory. It is a directory with a file that names its holder. It is made
- * beside the final place and then renamed, so it is complete or absent. A rename onto a lock that is not empty fails.
+ * beside the final path and then renamed, so it is complete or absent. A rename onto a lock that is not empty fails.
  * The calls are synchronous: there are few, they run once, and synchronous code is easier to check.
  *
  * A killed holder leaves its lock behind. The holder is identified by its process id, the start time of that process,
- * and the boot, if the system tells them (Linux does). On other systems, a new process with the same id counts as the
+ * and the boot, if the system reports them (Linux does). On other systems, a new process with the same id counts as the
  * holder. Containers that share a data directory but not their process ids cannot see each other: never mount one
  * directory twice.
  */
 
 const Holder = t.strict({
   pid: t.number,
-  /** In ticks since boot; null if the system does not tell. */
+  /** In ticks since boot; null if the system does not report it. */
   startedAt: t.union([t.string, t.null]),
   boot: t.union([t.string, t.null]),
   /** 16 hexadecimal digits, drawn at random. */
@@ -35,7 +35,7 @@ const textOf = (path: string): string | null => either.getOrElseW(() => null)(at
 
 const boot = (): string | null => textOf('/proc/sys/kernel/random/boot_id')?.trim() ?? null
 
-/** When a process was started; null if the system does not tell; undefined for a zombie, which holds nothing. */
+/** When a process was started; null if the system does not report it; undefined for a zombie, which holds nothing. */
 const startOf = (process: number): string | null | undefined => {
   const stat = textOf(`/proc/${process}/stat`)
   if (stat === null) return null
@@ -46,7 +46,7 @@ const startOf = (process: number): string | null | undefined => {
 
 const differ = (a: string | null, b: string | null): boolean => a !== null && b !== null && a !== b
 
-const lives = (holder: Holder): boolean => {
+const isAlive = (holder: Holder): boolean => {
   if (differ(holder.boot, boot())) return false
   const asked = attempt(() => kill(holder.pid, 0)) // Signal 0 only asks whether the process exists.
   if (either.isLeft(asked) && hasCode(asked.left, 'ESRCH')) return false
@@ -65,7 +65,7 @@ const holderOf = (lock: string): Holder | null | undefined => {
 }
 
 /**
- * Do not remove recursively. Once the file is gone, another process may take the place; `rmdir` then leaves its lock
+ * Do not remove recursively. Once the file is gone, another process may take the lock; `rmdir` then leaves its lock
  * alone.
  */
 const remove = (lock: string): void => {
@@ -74,7 +74,7 @@ const remove = (lock: string): void => {
 }
 
 /** Moves the lock that was prepared at `made` into place. False if there is a lock already. */
-const place = (made: string, lock: string): boolean => {
+const install = (made: string, lock: string): boolean => {
   const moved = attempt(() => renameSync(made, lock))
   if (either.isRight(moved)) return true
   if (hasCode(moved.left, 'ENOTEMPTY', 'EEXIST', 'EPERM', 'ENOTDIR')) return false
@@ -89,7 +89,7 @@ const locked = (lock: string, holder: Holder | null | undefined): StorageError =
       : `${lock} is held by ${holder.pid === pid ? 'this process' : 'the process'} with id ${holder.pid}. Stop that one first, or give this server a data directory of its own.`,
   )
 
-/** While others take and release the lock, its place is tried so often. */
+/** While others take and release the lock, it is tried at most this many times. */
 const maxTries = 100
 
 /** A lock that is held, and a way to release it. */
@@ -102,8 +102,8 @@ export type Unlock = () => void
  * is named after the dead one, and only after it has looked again. So no process removes a lock that was taken
  * meanwhile. If the process with the second lock dies, its lock is dead too, and is taken over in the same way.
  *
- * A lock without its file is being removed. It is not dead: another process may take its place at any moment. So this
- * one tries to take the place too, and removes nothing.
+ * A lock without its file is being removed. It is not dead: another process may replace it at any moment. So this
+ * one tries to take the lock too, and removes nothing.
  */
 export const takeLock = (lock: string): either.Either<StorageError, Unlock> => {
   const token = randomBytes(8).toString('hex')
@@ -114,17 +114,17 @@ export const takeLock = (lock: string): either.Either<StorageError, Unlock> => {
     writeFileSync(join(made, 'holder'), JSON.stringify(own), { mode: fileMode })
     let found: Holder | null | undefined
     for (let tries = 0; found === undefined && tries < maxTries; tries++) {
-      if (place(made, lock)) return either.right(() => remove(lock))
+      if (install(made, lock)) return either.right(() => remove(lock))
       found = holderOf(lock)
     }
-    // The file of a living holder is always complete. If it makes no sense, a power loss left it.
-    if (found === undefined || (found !== null && lives(found))) return either.left(locked(lock, found))
+    // The file of a running holder is always complete. If it makes no sense, a power loss left it.
+    if (found === undefined || (found !== null && isAlive(found))) return either.left(locked(lock, found))
     return either.chain((leaveTakeover: Unlock) => {
       try {
         const again = holderOf(lock)
         if (again === undefined || again?.token !== found?.token) return either.left(locked(lock, again))
         remove(lock)
-        return place(made, lock) ? either.right(() => remove(lock)) : either.left(locked(lock, holderOf(lock)))
+        return install(made, lock) ? either.right(() => remove(lock)) : either.left(locked(lock, holderOf(lock)))
       } finally {
         leaveTakeover()
       }

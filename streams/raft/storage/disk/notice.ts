@@ -4,7 +4,7 @@
  *  - `NotRemoved`: a file that is not needed any more could not be removed. It is tried again with the next snapshot,
  *    and at the next start;
  *  - `IdentityDamaged`: one of the two files that name the server was damaged. It is written again from the other one;
- *  - `Full`: the disk has no room. The server waits for it, and goes on by itself. If it leads, let another one lead;
+ *  - `Full`: the disk has no space. The server waits for it, and goes on by itself. If it leads, let another one lead;
  *  - `NoFileLeft`: the process may open no more files. The disk waits until others are closed;
  *  - `Progress`: a store on the disk is being copied or built, and that takes longer than a second.
  *

@@ -6,7 +6,7 @@ import type { Handles } from './handles.js'
 
 /*
  * The directories that are open within this process. After an unsubscription, a storage keeps its files until the call
- * under way has returned. The next `open` of the same directory waits for that, instead of failing.
+ * in flight has returned. The next `open` of the same directory waits for that, instead of failing.
  */
 
 interface Occupant {

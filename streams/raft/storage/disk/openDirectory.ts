@@ -63,7 +63,7 @@ export interface DiskOptions {
   readonly scheduler?: SchedulerLike
   /** Default: `node:fs`. */
   readonly fileSystem?: FileSystem
-  /** Called with what an operator should know, and what does not stop the server. Default: it is not told. */
+  /** Called with each notice for the operator that does not stop the server. Default: it is ignored. */
   readonly notify?: (notice: DiskNotice) => void
 }
 
@@ -85,11 +85,11 @@ export interface OpenDisk extends OpenStorage {
    * only the wait, not the write.
    */
   write(batch: Parameters<OpenStorage['write']>[0]): Observable<never>
-  /** Finishes the write under way, then closes the files and unlocks the directory. */
+  /** Finishes the write in flight, then closes the files and unlocks the directory. */
   close(): Observable<never>
 }
 
-/** With `waits` false, a write that finds no room on the disk fails at once. */
+/** With `waits` false, a write that finds no space on the disk fails at once. */
 type Opening = DiskOptions & { readonly waits?: boolean }
 
 /** Opens a directory that is being made. It has no identity file yet, so `identity` is given. */
@@ -102,18 +102,18 @@ export const openUnvouched = (directory: string, identity: Identity, fileSystem:
   )
 
 /** The directory of a group, and the lock of the data directory that it belongs to. */
-export interface GroupPlace {
+export interface GroupLocation {
   readonly directory: string
   readonly group: number
   readonly lock: DirectoryLock
 }
 
 /** Opens a directory that is complete. */
-export const openDirectory = (place: GroupPlace, options: DiskOptions): Observable<OpenDisk> =>
-  openWith(place, (handles) => identityIn(handles, place.directory), healIdentity, options)
+export const openDirectory = (location: GroupLocation, options: DiskOptions): Observable<OpenDisk> =>
+  openWith(location, (handles) => identityIn(handles, location.directory), healIdentity, options)
 
 const openWith = (
-  { directory, group, lock }: GroupPlace,
+  { directory, group, lock }: GroupLocation,
   identify: (handles: Handles) => Observable<Identity>,
   heal: typeof healIdentity,
   options: Opening,

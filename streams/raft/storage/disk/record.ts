@@ -9,7 +9,7 @@ import { crc32 } from 'node:zlib'
  *    it was synced. So a good record proves that every earlier write was on disk.
  *  - The highest bit of `kind` marks the last record of its write.
  *  - The checksum (CRC-32) covers everything after it. Its start value comes from the record's offset and from the
- *    file's origin, a number made of cluster, server, incarnation and file. So a record from another place, file or
+ *    file's origin, a number made of cluster, server, incarnation and file. So a record from another position, file or
  *    server is not good.
  */
 
@@ -68,8 +68,8 @@ export const sealRecord = (target: Buffer, at: number, end: number, { kind, writ
 }
 
 /**
- * The operator takes the lower 32 bits of an offset. Only snapshots have places that are 4 GiB apart, and there `write`
- * differs.
+ * The operator takes the lower 32 bits of an offset. Only snapshots have positions that are 4 GiB apart, and there
+ * `write` differs.
  */
 const begin = (origin: number, offset: number): number => (origin ^ offset) >>> 0
 

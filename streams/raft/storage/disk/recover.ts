@@ -14,7 +14,7 @@ import type { Replayed } from './replay.js'
 import { openSnapshot, type SnapshotFile } from './snapshotReader.js'
 import { isSame, readSlots, reconcile, type Slot } from './vote.js'
 
-/** The recovered state, all of it durable, and the place for the next write. */
+/** The recovered state, all of it durable, and the position of the next write. */
 export interface Found extends Pick<LogEnd, 'segment' | 'fd' | 'highest' | 'former'> {
   readonly recovered: Replayed
   /** Term and vote in the log. They are older than the recovered ones if only the vote file has the last change. */
@@ -23,7 +23,7 @@ export interface Found extends Pick<LogEnd, 'segment' | 'fd' | 'highest' | 'form
   readonly slotIsCurrent: boolean
   /** The offset of the next write. */
   readonly end: number
-  /** The length of that segment. The bytes after `end` are zeros, room for later writes. */
+  /** The length of that segment. The bytes after `end` are zeros, space for later writes. */
   readonly size: number
   /** The newest good slot of the vote file, null if there is none; and that file, open. */
   readonly slot: Slot | null

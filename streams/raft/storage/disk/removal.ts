@@ -4,9 +4,9 @@ import type { Handles } from './handles.js'
 import type { Notify } from './notice.js'
 
 /**
- * Removes a file that is not needed any more, and then does `next`. If it cannot be removed, it is told, and `next` is
- * left out: a server does not stop for a file too many. If the name comes back after a power loss, the next opening
- * removes it again.
+ * Removes a file that is not needed any more, and then does `next`. If it cannot be removed, that is reported, and
+ * `next` is left out: a server does not stop for a file too many. If the name comes back after a power loss, the next
+ * opening removes it again.
  */
 export const removeFile = (
   handles: Handles,

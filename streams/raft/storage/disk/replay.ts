@@ -83,7 +83,7 @@ export const replay = (bytes: Buffer, progress: Progress, keep: (payload: Uint8A
 }
 
 export type Ending =
-  /** The file holds only complete writes, and perhaps zeros as room for the next. */
+  /** The file holds only complete writes, and perhaps zeros as space for the next. */
   | 'whole'
   /** Parts of an interrupted write follow the last complete one. They must be cut off. */
   | 'torn'
@@ -91,9 +91,9 @@ export type Ending =
   | 'unborn'
 
 /**
- * Tells the torn end of the last write from damage, at the end of a segment that was read as far as possible. A write
- * may reach the disk in part, with its pages in any order, but it begins only after the one before it was synced. So
- * the bytes after the last complete write can be a torn next write, unless
+ * Distinguishes the torn end of the last write from damage, at the end of a segment that was read as far as possible. A
+ * write may reach the disk in part, with its pages in any order, but it begins only after the one before it was synced.
+ * So the bytes after the last complete write can be a torn next write, unless
  *
  *  - a good record of an even later write follows,
  *  - another segment follows (then `durable` is null), or

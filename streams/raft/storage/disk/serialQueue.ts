@@ -13,7 +13,7 @@ export type SerialQueue = <A>(work: () => Observable<A>) => Observable<A>
 export const serialQueues = (): (() => SerialQueue) => {
   let failed: { readonly error: unknown } | null = null
   return () => {
-    /** The first one is under way. */
+    /** The first one is in flight. */
     const row: (() => void)[] = []
     const ended = (): void => {
       row.shift()

@@ -71,14 +71,14 @@ export class SnapshotFiles {
     )
   }
 
-  /** Completes when no call is under way. */
+  /** Completes when no call is in flight. */
   settle(): Observable<never> {
     return this.row(() => EMPTY)
   }
 
   /**
-   * A snapshot of this server's own comes in one piece. If the disk has no room for it, its file gives room to the log,
-   * and it is written again later.
+   * A snapshot of this server's own comes in one piece. If the disk has no space for it, its file gives up its space to
+   * the log, and it is written again later.
    */
   private storeOwn(piece: StoreSnapshot): Observable<never> {
     return this.begin(piece).pipe(

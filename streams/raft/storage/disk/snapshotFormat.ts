@@ -12,7 +12,7 @@ import { originOf, readRecord, recordHeaderBytes, sealRecord } from './record.js
  *
  *   snapshot | block 1 | block 2 | … | block n, marked as the last
  *
- * `write` is the number of the block. The place of a block follows from its number, and each block has its own
+ * `write` is the number of the block. The position of a block follows from its number, and each block has its own
  * checksum. So a range can be read and checked without the rest.
  */
 
@@ -83,7 +83,7 @@ export const snapshotMadeLater = (file: Buffer): string | null => {
   return record?.kind === 'snapshot' ? madeLater(record.payload, 'snapshot') : null
 }
 
-export interface BlockPlace {
+export interface BlockPosition {
   readonly origin: number
   readonly number: number
   readonly last: boolean
@@ -92,14 +92,14 @@ export interface BlockPlace {
 }
 
 /** Makes a block of the bytes in `target` from `at + recordHeaderBytes` to `end`. */
-export const sealBlock = (target: Buffer, at: number, end: number, { origin, number, last, fileAt }: BlockPlace): void =>
+export const sealBlock = (target: Buffer, at: number, end: number, { origin, number, last, fileAt }: BlockPosition): void =>
   sealRecord(target, at, end, { kind: 'block', write: number, last, origin, targetAt: fileAt - at })
 
 /**
  * The bytes of the block in `bytes` at `at`; null if another block is there, or if it is damaged. `length` is the
  * expected number of bytes.
  */
-export const readBlock = (bytes: Buffer, at: number, length: number, { origin, number, last, fileAt }: BlockPlace): Buffer | null => {
+export const readBlock = (bytes: Buffer, at: number, length: number, { origin, number, last, fileAt }: BlockPosition): Buffer | null => {
   const record = readRecord(bytes, at, origin, fileAt - at)
   const isIt = record?.kind === 'block' && record.write === number && record.last === last && record.payload.length === length
   return isIt ? record.payload : null

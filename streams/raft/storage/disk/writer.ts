@@ -135,7 +135,7 @@ export class Writer {
     )
   }
 
-  /** Writes `hardState` to the places that do not have it yet. */
+  /** Writes `hardState` to the copies that do not have it yet. */
   settle(hardState: HardState): Observable<never> {
     const { lastIndex: firstIndex, commitIndex } = this.state
     const write = { snapshot: null, hardState, truncateFrom: null, firstIndex, entries: [], commitIndex }

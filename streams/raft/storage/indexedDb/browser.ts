@@ -80,9 +80,9 @@ const allOrNothing = <A>(transaction: Transaction, act: (records: Table) => A): 
 const keysOf = ({ from, to }: { readonly from: string; readonly to: string }): KeyRange => browser.IDBKeyRange.bound(from, to, false, true)
 
 const recordsIn = (database: Database): Records => ({
-  get: (places) =>
+  get: (keys) =>
     transact(database, 'readonly', (records) => {
-      const requests = places.map((place) => records.get(place))
+      const requests = keys.map((key) => records.get(key))
       return () => requests.map(({ result }) => result)
     }),
   within: (range) =>
@@ -93,7 +93,7 @@ const recordsIn = (database: Database): Records => ({
   change: (changes) =>
     transact(database, 'readwrite', (records) => {
       for (const change of changes)
-        if (change._tag === 'Put') records.put(change.record, change.place)
+        if (change._tag === 'Put') records.put(change.record, change.key)
         else records.delete(keysOf(change.range))
       return () => null
     }).pipe(ignoreElements()),

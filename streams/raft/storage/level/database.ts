@@ -15,13 +15,13 @@ const isWithin = (key: string, { from, to }: Range): boolean => from <= key && k
 const operationsOf = (changes: ReadonlyArray<Change>, stored: ReadonlyArray<string>): Operation[] => {
   const operations = new Map<string, Operation>()
   for (const change of changes)
-    if (change._tag === 'Put') operations.set(change.place, { type: 'put', key: change.place, value: change.record })
+    if (change._tag === 'Put') operations.set(change.key, { type: 'put', key: change.key, value: change.record })
     else for (const key of [...stored, ...operations.keys()]) if (isWithin(key, change.range)) operations.set(key, { type: 'del', key })
   return [...operations.values()]
 }
 
 const recordsIn = (database: Database): Records => ({
-  get: (places) => defer(() => database.getMany([...places])),
+  get: (keys) => defer(() => database.getMany([...keys])),
   within: ({ from, to }) => defer(() => database.values({ gte: from, lt: to }).all()),
   change: (changes) =>
     from(changes.flatMap((change) => (change._tag === 'Remove' ? [change.range] : []))).pipe(

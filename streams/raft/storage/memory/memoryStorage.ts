@@ -30,14 +30,14 @@ export interface MemoryStorageOptions {
   /** Required with `writeMs`. */
   readonly scheduler?: SchedulerLike
   /**
-   * The number of the write that fails with `StorageFailed`, counted from 1 over the whole life of the storage. The
+   * The number of the write that fails with `StorageFailed`, counted from 1 over the lifetime of the storage. The
    * write is lost.
    */
   readonly failAtWrite?: number
   /** The most bytes. A write that would exceed them fails with `StorageFull`. Default: no limit. */
   readonly maxBytes?: number
   /**
-   * The fate of a write under way when the storage is abandoned. `kept`: as when a process is killed. `lost`: as when
+   * The fate of a write in flight when the storage is abandoned. `kept`: as when a process is killed. `lost`: as when
    * the power fails. `torn`: only a first part of it is there, drawn with `random`. Default `kept`.
    */
   readonly onAbandon?: 'kept' | 'lost' | 'torn'
@@ -45,8 +45,8 @@ export interface MemoryStorageOptions {
   readonly random?: () => number
   /**
    * 32 hexadecimal digits that name this storage, as every data directory has them. Then the first leader needs the
-   * vote of every voter, and the others can tell a replacement from the lost storage. Give it to all servers of a
-   * cluster or to none. Default: none.
+   * vote of every voter, and the others can distinguish a replacement from the lost storage. Give it to all servers of
+   * a cluster or to none. Default: none.
    */
   readonly incarnation?: string
 }
@@ -169,7 +169,7 @@ class Memory implements GroupMemory<Memory> {
       this.snapshots.keepOnly(this.stored.snapshot?.ref ?? null)
       this.runs.begin()
       let failed: StorageError | null = null
-      /** The write under way, if it is not kept when the storage is abandoned. */
+      /** The write in flight, if it is not kept when the storage is abandoned. */
       let inFlight: ReadonlyArray<Write> | null = null
 
       const finish = (): void => {
@@ -216,7 +216,7 @@ class Memory implements GroupMemory<Memory> {
     })
   }
 
-  /** A storage without an incarnation has no runs either: the other servers could not tell whose they are. */
+  /** A storage without an incarnation has no runs either: the other servers could not know whose they are. */
   private recovered(): Pick<OpenStorage, 'recovered' | 'run' | 'remember'> {
     const { runs, stored } = this
     if (stored.incarnation === undefined) return { recovered: stored }

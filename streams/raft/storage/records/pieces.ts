@@ -4,14 +4,14 @@ import { InvariantViolation } from '../../../../src/raft/error.js'
 import type { SnapshotRef } from '../../../../src/raft/ids.js'
 import type { SnapshotStorage } from '../storage.js'
 import { put, unseal } from './record.js'
-import { piecePlace, type Records, remove, snapshots } from './records.js'
+import { pieceKey, type Records, remove, snapshots } from './records.js'
 
 interface Kept {
   readonly offsets: number[]
   size: number
 }
 
-/** The snapshots of an open database. Each piece is a record, as it came. The places of the pieces are in memory. */
+/** The snapshots of an open database. Each piece is a record, as it came. The offsets of the pieces are in memory. */
 export class Pieces {
   private readonly kept = new Map<number, Kept>()
 
@@ -56,11 +56,11 @@ export class Pieces {
 
   /** The bytes of the pieces that begin at `offsets`. */
   private pieces(ref: SnapshotRef, offsets: ReadonlyArray<number>): Observable<ReadonlyArray<Uint8Array>> {
-    const places = offsets.map((offset) => piecePlace(ref, offset))
-    return this.records.get(places).pipe(
+    const keys = offsets.map((offset) => pieceKey(ref, offset))
+    return this.records.get(keys).pipe(
       map((records) =>
-        places.map((place, i) => {
-          const piece = unseal(place, records[i])
+        keys.map((key, i) => {
+          const piece = unseal(key, records[i])
           if (piece === null) throw this.damaged(`snapshot ${ref} at byte ${offsets[i]!}`)
           return piece.payload
         }),
@@ -76,7 +76,7 @@ export class Pieces {
     // A snapshot without bytes has one empty piece.
     kept.offsets.push(offset)
     kept.size += data.length
-    const piece = put(piecePlace(ref, offset), { write: 0, payload: data })
+    const piece = put(pieceKey(ref, offset), { write: 0, payload: data })
     return this.records.change(offset === 0 ? [remove(snapshots(ref, ref + 1)), piece] : [piece])
   }
 

@@ -13,7 +13,7 @@ import type { Change } from './records.js'
  *   checksum u32 | write u64 | payload
  *
  * `write` is the number of the write that it came with. The checksum is CRC-32 over what follows it. It does not begin
- * at zero, but at the CRC-32 of the place: `state`. So a record at another place is not a good record.
+ * at zero, but at the CRC-32 of the key: `state`. So a record under another key is not a good record.
  */
 
 const headerBytes = 12
@@ -23,21 +23,21 @@ export interface Sealed {
   readonly payload: Uint8Array
 }
 
-const checksum = (place: string, bytes: Uint8Array): number => crc32(bytes.subarray(4), crc32(utf8.encode(place)))
+const checksum = (key: string, bytes: Uint8Array): number => crc32(bytes.subarray(4), crc32(utf8.encode(key)))
 
-export const put = (place: string, { write, payload }: Sealed): Change => {
+export const put = (key: string, { write, payload }: Sealed): Change => {
   const record = new Uint8Array(headerBytes + payload.length)
   writeU64(write, record, 4)
   record.set(payload, headerBytes)
-  writeU32(checksum(place, record), record, 0)
-  return { _tag: 'Put', place, record }
+  writeU32(checksum(key, record), record, 0)
+  return { _tag: 'Put', key, record }
 }
 
 /** Null if it is not what was written there. */
-export const unseal = (place: string, value: unknown): Sealed | null => {
+export const unseal = (key: string, value: unknown): Sealed | null => {
   if (!(value instanceof Uint8Array) || value.length < headerBytes) return null
   const reader = new Reader(value)
-  if (reader.u32() !== checksum(place, value)) return null
+  if (reader.u32() !== checksum(key, value)) return null
   return { write: reader.u64(), payload: value.subarray(headerBytes) }
 }
 
@@ -58,15 +58,15 @@ export type State = t.TypeOf<typeof State>
 
 const asJson = json<unknown>()
 
-export const putJson = (place: string, write: number, value: unknown): Change => put(place, { write, payload: asJson.encode(value) })
+export const putJson = (key: string, write: number, value: unknown): Change => put(key, { write, payload: asJson.encode(value) })
 
-/** The JSON value at `place`, if `codec` knows it; else null. */
+/** The JSON value at `key`, if `codec` knows it; else null. */
 export const unsealJson = <A>(
-  place: string,
+  key: string,
   value: unknown,
   codec: t.Decoder<unknown, A>,
 ): { readonly write: number; readonly value: A } | null => {
-  const sealed = unseal(place, value)
+  const sealed = unseal(key, value)
   if (sealed === null) return null
   const decoded = codec.decode(asJson.decode(sealed.payload))
   return either.isLeft(decoded) ? null : { write: sealed.write, value: decoded.right }

@@ -1,43 +1,43 @@
 import type { Observable } from 'rxjs'
 
 /**
- * A database that keeps records in the order of their places, and makes several changes as one. IndexedDB and LevelDB
+ * A database that keeps records in the order of their keys, and makes several changes as one. IndexedDB and LevelDB
  * are such databases.
  */
 export interface Records {
-  /** The record at each place; undefined where there is none. */
-  get(places: ReadonlyArray<string>): Observable<ReadonlyArray<unknown>>
+  /** The record at each key; undefined where there is none. */
+  get(keys: ReadonlyArray<string>): Observable<ReadonlyArray<unknown>>
   /** The records of a range, in order. */
   within(range: Range): Observable<ReadonlyArray<unknown>>
   /** Makes all changes, one after another, or none. Completes when they would survive a power loss. */
   change(changes: ReadonlyArray<Change>): Observable<never>
 }
 
-/** The places from `from` on and before `to`. */
+/** The keys from `from` on and before `to`. */
 export interface Range {
   readonly from: string
   readonly to: string
 }
 
 export type Change =
-  { readonly _tag: 'Put'; readonly place: string; readonly record: Uint8Array } | { readonly _tag: 'Remove'; readonly range: Range }
+  { readonly _tag: 'Put'; readonly key: string; readonly record: Uint8Array } | { readonly _tag: 'Remove'; readonly range: Range }
 
 export const remove = (range: Range): Change => ({ _tag: 'Remove', range })
 
 /*
- * The places of a server: `state`, `runs`, an entry of the log by its index, and a piece of a snapshot by its ref and
- * its first byte. Every number has 16 digits, so places and numbers have one order.
+ * The keys of a server: `state`, `runs`, an entry of the log by its index, and a piece of a snapshot by its ref and
+ * its first byte. Every number has 16 digits, so keys and numbers have one order.
  */
 
 const digits = (n: number): string => String(n).padStart(16, '0')
 
-export const entryPlace = (index: number): string => `entry ${digits(index)}`
-export const piecePlace = (ref: number, offset: number): string => `piece ${digits(ref)} ${digits(offset)}`
+export const entryKey = (index: number): string => `entry ${digits(index)}`
+export const pieceKey = (ref: number, offset: number): string => `piece ${digits(ref)} ${digits(offset)}`
 
 /** The entries from `from` on, or those from `from` on and before `to`. */
-export const entries = (from: number, to?: number): Range => ({ from: entryPlace(from), to: to === undefined ? 'entry~' : entryPlace(to) })
+export const entries = (from: number, to?: number): Range => ({ from: entryKey(from), to: to === undefined ? 'entry~' : entryKey(to) })
 /** The snapshots from `from` on, or those from `from` on and before `to`. */
 export const snapshots = (from: number, to?: number): Range => ({
-  from: piecePlace(from, 0),
-  to: to === undefined ? 'piece~' : piecePlace(to, 0),
+  from: pieceKey(from, 0),
+  to: to === undefined ? 'piece~' : pieceKey(to, 0),
 })

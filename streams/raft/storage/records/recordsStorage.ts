@@ -12,7 +12,7 @@ import type { OpenStorage, Storage, StorageError } from '../storage.js'
 import { damagedIn, isStorageError } from './errors.js'
 import { Pieces } from './pieces.js'
 import { put, putJson, type State } from './record.js'
-import { type Change, entries, entryPlace, type Records, remove, snapshots } from './records.js'
+import { type Change, entries, entryKey, type Records, remove, snapshots } from './records.js'
 import { emptyState, type Found, recover } from './recovery.js'
 
 /** A database that can hold the state of a server. */
@@ -69,7 +69,7 @@ class OpenRecords {
     private readonly records: Records,
     private readonly database: RecordsDatabase,
     private readonly found: Found,
-    private readonly life: { readonly closed: boolean },
+    private readonly subscription: { readonly closed: boolean },
   ) {
     this.stored = found.recovered
     this.written = found.write
@@ -110,7 +110,7 @@ class OpenRecords {
         this.failed ??= isStorageError(error) ? error : this.database.unwritten(error)
         return refuse(this.failed)
       }),
-      during(this.life),
+      during(this.subscription),
     )
   }
 
@@ -135,7 +135,7 @@ const changesOf = ({ snapshot, truncateFrom, firstIndex, entries: added }: Write
   ...added.map((entry, i) => {
     const payload = new Uint8Array(entriesByteLength([entry]))
     writeEntries([entry], payload, 0)
-    return put(entryPlace(after(firstIndex, i)), { write, payload })
+    return put(entryKey(after(firstIndex, i)), { write, payload })
   }),
 ]
 
@@ -146,14 +146,14 @@ const stateOf = ({ currentTerm, votedFor, log, commitIndex, snapshot }: Recovere
 
 const sizeOf = ({ log }: Recovered): number => log.bytes + (log.lastIndex - log.base.index) * entryHeaderBytes
 
-/** Tells nothing once `life` has ended. What was begun goes on. */
+/** Emits nothing once `subscription` has ended. What was begun goes on. */
 const during =
-  <A>(life: { readonly closed: boolean }): MonoTypeOperatorFunction<A> =>
+  <A>(subscription: { readonly closed: boolean }): MonoTypeOperatorFunction<A> =>
   (source) =>
     new Observable((subscriber) =>
       source.subscribe({
-        next: (value) => life.closed || subscriber.next(value),
-        error: (error: unknown) => life.closed || subscriber.error(error),
-        complete: () => life.closed || subscriber.complete(),
+        next: (value) => subscription.closed || subscriber.next(value),
+        error: (error: unknown) => subscription.closed || subscriber.error(error),
+        complete: () => subscription.closed || subscriber.complete(),
       }),
     )

@@ -9,7 +9,7 @@ import type { Recovered } from '../../../../src/raft/state/server.js'
 import { readEntries } from '../../wire/entries.js'
 import { damagedIn, laterIn } from './errors.js'
 import { State, unseal, unsealJson } from './record.js'
-import { entries, entryPlace, type Records } from './records.js'
+import { entries, entryKey, type Records } from './records.js'
 
 const LastRuns = t.readonlyArray(LastRun)
 /** A state that a later version of rxraft wrote. */
@@ -46,7 +46,7 @@ const entriesIn = (
   let former = 0
   const found = records.map((record, i) => {
     const index = after(base.index, i + 1)
-    const sealed = unseal(entryPlace(index), record)
+    const sealed = unseal(entryKey(index), record)
     const [entry] = sealed === null ? [] : (readEntries(sealed.payload) ?? [])
     // An entry that follows another one was not written before it.
     if (sealed === null || entry === undefined || sealed.write < former || sealed.write > lastWrite) throw damaged(`entry ${index}`)

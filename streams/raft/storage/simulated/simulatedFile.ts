@@ -15,7 +15,7 @@ const sectorOf = (bytes: Buffer, sector: number): Buffer => {
  * were written since the last sync: `dirty` holds what the disk has of these.
  */
 export class SimulatedFile {
-  /** The contents. Zeros follow: room for more. */
+  /** The contents. Zeros follow: space for more. */
   private bytes = Buffer.alloc(0)
   private syncedSize = 0
   private readonly dirty = new Map<number, Buffer>()
@@ -31,14 +31,14 @@ export class SimulatedFile {
 
   write(bytes: Uint8Array, position: number): void {
     const end = position + bytes.length
-    this.makeRoom(end)
+    this.grow(end)
     this.touch(position, end)
     this.bytes.set(bytes, position)
     this.size = Math.max(this.size, end)
   }
 
   truncate(length: number): void {
-    this.makeRoom(length)
+    this.grow(length)
     this.touch(length, this.size)
     this.bytes.fill(0, length, Math.max(length, this.size))
     this.size = length
@@ -79,11 +79,11 @@ export class SimulatedFile {
     this.bytes[bit >> 3]! ^= 1 << (bit & 7)
   }
 
-  private makeRoom(length: number): void {
+  private grow(length: number): void {
     if (length <= this.bytes.length) return
-    const room = Buffer.alloc(Math.max(Math.ceil(length / sectorBytes) * sectorBytes, 2 * this.bytes.length))
-    this.bytes.copy(room)
-    this.bytes = room
+    const grown = Buffer.alloc(Math.max(Math.ceil(length / sectorBytes) * sectorBytes, 2 * this.bytes.length))
+    this.bytes.copy(grown)
+    this.bytes = grown
   }
 
   /** These bytes are about to change: what the disk has of their sectors is remembered. */

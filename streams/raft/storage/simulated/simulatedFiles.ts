@@ -4,7 +4,7 @@ import type { SimulatedFile } from './simulatedFile.js'
 
 /**
  * How a call ends. `killed`: the process is killed meanwhile, and a durable write is not synced. `failed`: with an I/O
- * error; what was not synced by then never will be. `full`: the disk has no room, so no file can grow.
+ * error; what was not synced by then never will be. `full`: the disk has no space, so no file can grow.
  */
 export type Fate = 'done' | 'killed' | 'failed' | 'full'
 

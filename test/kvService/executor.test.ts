@@ -3,7 +3,7 @@ import { BehaviorSubject, NEVER } from 'rxjs'
 import { anonymous } from '../../src/kv/command.js'
 import { leaseId } from '../../src/kv/ids.js'
 import { emptyStore } from '../../src/kv/store.js'
-import { carrier } from '../../streams/kv/server/executor.js'
+import { executor } from '../../streams/kv/server/executor.js'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 import { record } from './cluster.js'
 
@@ -15,7 +15,7 @@ it.each([
 ])('a command that not all servers know yet %s', (_, later, reply) => {
   const scheduler = new VirtualScheduler()
   const version$ = new BehaviorSubject(1)
-  const requests = carrier({
+  const requests = executor({
     version$,
     scheduler,
     store: emptyStore,
