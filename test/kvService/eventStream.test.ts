@@ -30,11 +30,11 @@ it('a thousand watches cost one JSON of a change, and nothing of it stays after 
   }
   const change: Change = { _tag: 'Put', revision: at, key: kv.key, kv, prevKv: null }
   // Each watch has a list of its own if others saw more of the revision.
-  const tell = (): void => streams.forEach(({ tell }) => tell({ revision: at, changes: [change] }))
-  tell()
+  const sendToAll = (): void => streams.forEach(({ send }) => send({ revision: at, changes: [change] }))
+  sendToAll()
   expect([readings, written.length, new Set(written).size]).toEqual([1, 1_000, 1])
   expect(written[0]).toContain('"key":"a","value":"AQ=="')
   scheduler.runUntil(0)
-  tell()
+  sendToAll()
   expect(readings).toBe(2)
 })

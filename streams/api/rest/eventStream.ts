@@ -75,7 +75,7 @@ export const eventStream = (
   return {
     /** True while no event may be sent. */
     paused$,
-    tell: (changes: Changes): void => {
+    send: (changes: Changes): void => {
       if (res.destroyed) return
       const bytes = sizeOfEvent(changes)
       if (bytes > chunkBytes) return sendLong(changes, bytes)

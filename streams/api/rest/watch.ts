@@ -49,7 +49,7 @@ export const onWatch: Route['answer'] = ({ context, req, res, query }) => {
   const emit = (changes: Changes): void => {
     if (!res.headersSent) res.writeHead(200, headersFor(options.server.store()))
     if (req.method === 'HEAD') res.end()
-    else events.tell(changes)
+    else events.send(changes)
   }
   const notBegun = (): void => {
     const isRunning = options.server.store().historyId !== null && !closing$.value
