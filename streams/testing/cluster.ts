@@ -105,13 +105,16 @@ export class ClusterByHand {
   /** Steps the server at `id`, and performs the effects that need no further call. */
   happens(id: NodeId, event: RaftEvent): Step {
     const handServer = this.at(id)
-    // A message arrives with the name of its sender's data directory, or null.
-    const taken = event._tag === 'Received' ? { incarnation: this.at(event.message.from).disk.incarnation ?? null, ...event } : event
-    const stepped = this.step(this.server(id), taken, this.now)
+    const stepped = this.step(this.server(id), this.named(event), this.now)
     handServer.server = stepped.server
     for (const effect of stepped.effects) this.perform(handServer, effect)
     this.check(printEvent(event))
     return stepped
+  }
+
+  /** A message arrives with the name of its sender's data directory, or null. */
+  private named(event: RaftEvent): RaftEvent {
+    return event._tag === 'Received' ? { incarnation: this.at(event.message.from).disk.incarnation ?? null, ...event } : event
   }
 
   /** Time passes for all servers, and no timer fires by itself. */

@@ -4,6 +4,11 @@ import type { Operation } from './operation.js'
 import type { ClientOptions, ClientTuning } from './options.js'
 import type { ServerChoice } from './serverChoice.js'
 
+/** An attempt has so many periods. After each of them, the other servers are asked for the leader. */
+const periodsForLeader = 8
+/** A server that is only a guess gets less time than one that has answered as the leader. */
+const periodsForGuess = 32
+
 /**
  * Sends requests to the chosen server, and emits their fate. A machine that has lost power or hangs says nothing, and
  * one that starts says little. So while the answer is late, the other servers get empty batches. If one of them knows a
@@ -21,8 +26,7 @@ export const attempt = (
   operations: ReadonlyArray<Operation>,
 ): Observable<Delivery> => {
   const to = choice.target
-  // A server that is only a guess gets less time than one that has answered as the leader.
-  const periodMs = attemptTimeoutMs / (choice.isSearching ? 32 : 8)
+  const periodMs = attemptTimeoutMs / (choice.isSearching ? periodsForGuess : periodsForLeader)
   const send = (endpoint: string, batch: typeof requests): Observable<Delivery> =>
     defer(() => transport.send(endpoint, batch)).pipe(catchError((error: unknown) => of(lost(String(error)))))
   const mayGiveUp = operations.every((operation) => operation.isRepeatable())

@@ -30,7 +30,7 @@ export class Operations {
   history: HistoryId | null = null
   /** Retries of all operations so far. */
   retries = 0
-  readonly choice: ServerChoice
+  private readonly choice: ServerChoice
   private readonly queue: Queue
   private readonly subscription = new Subscription()
   /** Operations without an outcome. */
@@ -52,6 +52,11 @@ export class Operations {
   ) {
     this.choice = new ServerChoice(options.endpoints, options)
     this.queue = new Queue(options)
+  }
+
+  /** The server that is taken for the leader. */
+  get target$(): Observable<string> {
+    return this.choice.target$
   }
 
   /** Executes a command, at once and only once. Replays the outcome. */

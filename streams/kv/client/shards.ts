@@ -34,7 +34,7 @@ export class Shards {
     private readonly options: ClientOptions & ClientTuning,
     private readonly others: Shards | null = null,
   ) {
-    this.target$ = this.at(rootGroup).choice.target$
+    this.target$ = this.at(rootGroup).target$
   }
 
   get retries(): number {
