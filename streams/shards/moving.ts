@@ -8,17 +8,16 @@ import {
   mergeMap,
   type Observable,
   of,
-  repeat,
   type SchedulerLike,
   take,
   takeUntil,
   timeout,
-  timer,
 } from 'rxjs'
 import { anonymous } from '../../src/kv/command.js'
 import { encodeRequest } from '../../src/kv/requestCodec.js'
 import type { MembersChange } from '../../src/shards/duties.js'
 import type { NewMachine } from '../../src/shards/map.js'
+import { repeatAfter } from '../base/rx/repeating.js'
 import { replyIn } from '../kv/gateway/peers.js'
 import { readOfNothing } from '../kv/gateway/request.js'
 import { encodeQuestion } from '../kv/question.js'
@@ -65,11 +64,7 @@ export const moving = ({ server, memberOf, scheduler }: MovingOptions): Moving =
   const handOver = (to: string): Observable<unknown> => serves(to).pipe(mergeMap(() => raft.transferLeadership(to)))
 
   const applied = (id: string): Observable<unknown> =>
-    serves(id).pipe(
-      repeat({ delay: () => timer(askAgainMs, scheduler) }),
-      take(1),
-      timeout({ first: maxApplyingMs, scheduler, with: () => of(null) }),
-    )
+    serves(id).pipe(repeatAfter(askAgainMs, scheduler), take(1), timeout({ first: maxApplyingMs, scheduler, with: () => of(null) }))
 
   /** Emits when these learners could serve. A group that waits for its keys has little log, and answers no read. */
   const allApplied = (ids: ReadonlyArray<string>): Observable<unknown> =>

@@ -1,4 +1,5 @@
-import { concat, defer, ignoreElements, NEVER, type Observable, repeat, type SchedulerLike, take, timer } from 'rxjs'
+import { concat, defer, ignoreElements, NEVER, type Observable, type SchedulerLike, take } from 'rxjs'
+import { repeatAfter } from '../base/rx/repeating.js'
 
 /** Between two steps, so that one that fails at once is not tried at full speed. */
 const pauseMs = 50
@@ -14,5 +15,4 @@ export const stepwise = (
   next: () => Observable<unknown> | null,
   changed$: Observable<unknown>,
   scheduler: SchedulerLike,
-): Observable<never> =>
-  defer(() => next() ?? concat(changed$, NEVER).pipe(take(1))).pipe(ignoreElements(), repeat({ delay: () => timer(pauseMs, scheduler) }))
+): Observable<never> => defer(() => next() ?? concat(changed$, NEVER).pipe(take(1))).pipe(ignoreElements(), repeatAfter(pauseMs, scheduler))

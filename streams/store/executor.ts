@@ -1,4 +1,5 @@
-import { defer, EMPTY, mergeMap, type Observable, of, repeat, type SchedulerLike, take, timer } from 'rxjs'
+import { defer, EMPTY, mergeMap, type Observable, of, type SchedulerLike, take } from 'rxjs'
+import { repeatAfter } from '../base/rx/repeating.js'
 import type { Proposal } from '../raft/sinks/proposal.js'
 import { utf8 } from '../raft/wire/codec.js'
 import type { StoreResult } from './replica.js'
@@ -28,7 +29,7 @@ export const executor =
           isUnsure ||= event._tag === 'Indeterminate'
           return EMPTY
         }),
-        repeat({ delay: () => timer(retryMs, scheduler) }),
+        repeatAfter(retryMs, scheduler),
         take(1),
       )
     })

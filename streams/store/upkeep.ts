@@ -1,5 +1,6 @@
-import { defer, EMPTY, ignoreElements, merge, mergeMap, type Observable, repeat, type SchedulerLike, switchMap, timer } from 'rxjs'
+import { defer, EMPTY, ignoreElements, merge, mergeMap, type Observable, type SchedulerLike, switchMap } from 'rxjs'
 import type { StoreEntry } from '../../src/store/entry.js'
+import { repeatWhile } from '../base/rx/repeating.js'
 import { textOf } from './text.js'
 import { expiry } from '../kv/server/expiry.js'
 import { whileLeading } from '../kv/server/leaderWork.js'
@@ -30,9 +31,7 @@ export const upkeep = ({ raft, replica, reducing, version, scheduler, sessionTtl
   }
   const propose = (entry: StoreEntry | null): Observable<unknown> => (entry === null ? EMPTY : raft.propose(utf8.encode(textOf(entry))))
   const versions$ = stateMachineVersion$.pipe(
-    switchMap((known) =>
-      defer(() => propose(missing(known))).pipe(repeat({ delay: () => (missing(known) === null ? EMPTY : timer(retryMs, scheduler)) })),
-    ),
+    switchMap((known) => defer(() => propose(missing(known))).pipe(repeatWhile(() => missing(known) !== null, retryMs, scheduler))),
   )
   return merge(
     whileLeading(role$, versions$),

@@ -8,17 +8,16 @@ import {
   map,
   type Observable,
   of,
-  repeat,
   type SchedulerLike,
   shareReplay,
   take,
   tap,
   timeout,
-  timer,
   withLatestFrom,
 } from 'rxjs'
 import { type Configuration, isVoter, membersOf } from '../../../src/raft/state/configuration.js'
 import { present } from '../../base/rx/present.js'
+import { repeatAfter } from '../../base/rx/repeating.js'
 import type { Membership } from '../../raft/server/membershipRequest.js'
 import type { Raft } from '../../raft/server/raftServer.js'
 import { type ReportedStage, reportedStage } from '../reportedStage.js'
@@ -141,7 +140,7 @@ export class Members {
       this.asked++
       return defer(attempt).pipe(
         map((outcome) => outcome ?? (scheduler.now() - begunAt < waitedMs ? null : { _tag: 'NoLeader' as const, waitedMs })),
-        repeat({ delay: () => timer(retryMs, scheduler) }),
+        repeatAfter(retryMs, scheduler),
         filter((outcome) => outcome !== null),
         take(1),
         timeout({ first: timeoutMs, scheduler, with: () => of(late) }),

@@ -12,7 +12,6 @@ import {
   merge,
   type Observable,
   of,
-  repeat,
   type SchedulerLike,
   switchMap,
   take,
@@ -25,6 +24,7 @@ import { answers } from '../../../src/raft/rules/checkQuorum.js'
 import { type Configuration, membersOf, voterSets } from '../../../src/raft/state/configuration.js'
 import { leads } from '../../../src/raft/state/server.js'
 import { present } from '../../base/rx/present.js'
+import { repeatWhile } from '../../base/rx/repeating.js'
 import type { Raft } from '../../raft/server/raftServer.js'
 import { paced } from './paced.js'
 
@@ -109,7 +109,7 @@ export const checking = <S extends HashChecked>(options: CheckingOptions<S>): Ob
       return own !== undefined && (!own.hasReported || (hashed !== null && hashed !== own.hash))
     }
     return defer(() => (isNews() ? raft.propose(encode({ _tag: 'ReportHash', index, server: raft.id, hash: hashed })) : EMPTY)).pipe(
-      repeat({ delay: () => (isNews() ? timer(retryMs, scheduler) : EMPTY) }),
+      repeatWhile(isNews, retryMs, scheduler),
       filter(({ _tag }) => _tag === 'Applied'),
       take(1),
     )

@@ -1,4 +1,4 @@
-import { defer, EMPTY, filter, ignoreElements, type Observable, repeat, type SchedulerLike, subscribeOn, timer } from 'rxjs'
+import { defer, EMPTY, filter, ignoreElements, type Observable, type SchedulerLike, subscribeOn } from 'rxjs'
 import { type HashCheck, isOutvoted } from '../../../src/kv/hashCheck/hashCheck.js'
 import type { NodeId } from '../../../src/raft/ids.js'
 import { isSilent } from '../../../src/raft/rules/checkQuorum.js'
@@ -7,6 +7,7 @@ import type { Server } from '../../../src/raft/state/server.js'
 import { whileLeading } from '../server/leaderWork.js'
 import type { Network } from '../../raft/network/network.js'
 import { present } from '../../base/rx/present.js'
+import { repeatAfter } from '../../base/rx/repeating.js'
 import type { Raft } from '../../raft/server/raftServer.js'
 
 /*
@@ -36,7 +37,7 @@ export const handingOver = (
       const server = present(raft.state$)
       const to = server && successorOf(server, check())
       return to === null ? EMPTY : raft.transferLeadership(to)
-    }).pipe(repeat({ delay: () => timer(retryMs, scheduler) }), subscribeOn(scheduler), ignoreElements()),
+    }).pipe(repeatAfter(retryMs, scheduler), subscribeOn(scheduler), ignoreElements()),
   )
 
 /** The voter with most of the log, among those that answer, are not outvoted, and need no snapshot. */

@@ -1,4 +1,4 @@
-import { defer, EMPTY, filter, ignoreElements, merge, mergeMap, type Observable, of, repeat, switchMap, take, timer } from 'rxjs'
+import { defer, filter, ignoreElements, merge, mergeMap, type Observable, of, switchMap, take } from 'rxjs'
 import { anonymous, type KvCommand } from '../../../src/kv/command.js'
 import { historyId } from '../../../src/kv/ids.js'
 import type { Key } from '../../../src/kv/key.js'
@@ -7,6 +7,7 @@ import { encodeRequest } from '../../../src/kv/requestCodec.js'
 import type { KvResult } from '../../../src/kv/result.js'
 import type { Store } from '../../../src/kv/store.js'
 import { versionOf } from '../../../src/kv/versions.js'
+import { repeatWhile } from '../../base/rx/repeating.js'
 import type { Proposal } from '../../raft/sinks/proposal.js'
 import { randomId } from '../randomId.js'
 import type { ReadEvent } from '../../raft/sinks/reading.js'
@@ -78,5 +79,5 @@ const beginOnce = (
     filter(({ _tag }) => _tag === 'Read' && lacks(store())),
     mergeMap(() => propose(encodeRequest({ caller: anonymous, command: command() }))),
     ignoreElements(),
-    repeat({ delay: () => (lacks(store()) ? timer(retryMs, scheduler) : EMPTY) }),
+    repeatWhile(() => lacks(store()), retryMs, scheduler),
   )

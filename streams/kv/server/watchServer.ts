@@ -1,7 +1,8 @@
-import { defer, filter, finalize, map, type Observable, repeat, type SchedulerLike, take, takeUntil, timer } from 'rxjs'
+import { defer, filter, finalize, map, type Observable, type SchedulerLike, take, takeUntil } from 'rxjs'
 import { nextRevision, type Revision } from '../../../src/kv/ids.js'
 import type { Store } from '../../../src/kv/store.js'
 import { present } from '../../base/rx/present.js'
+import { repeatAfter } from '../../base/rx/repeating.js'
 import type { ReadEvent } from '../../raft/sinks/reading.js'
 import { type Changes, watchFrom, type WatchOptions } from './watch.js'
 
@@ -63,4 +64,4 @@ export const nextAtPresent = ({ store, applied$, readIndex, scheduler }: Present
       // If the store had everything already, it has the revision at the call. A write after the call has a later one.
       map((event) => nextRevision((event._tag === 'Read' && event.index <= hadAllTo ? before : store()).revision)),
     )
-  }).pipe(repeat({ delay: () => timer(retryMs, scheduler) }), take(1))
+  }).pipe(repeatAfter(retryMs, scheduler), take(1))

@@ -10,13 +10,12 @@ import {
   from,
   map,
   type Observable,
-  repeat,
   type SchedulerLike,
   take,
   tap,
   timeout,
-  timer,
 } from 'rxjs'
+import { repeatAfter } from '../../base/rx/repeating.js'
 import { utf8 } from '../../raft/wire/codec.js'
 import type { PeerEnd } from '../requestResponse.js'
 import { encodeCommand, type Reply, replyOf } from './messages.js'
@@ -52,7 +51,7 @@ export class GroupEnd<Value> {
   /** Asks until a leader answers. */
   ask(command: object): Observable<Reply<Value>> {
     return this.askOnce(command).pipe(
-      repeat({ delay: () => timer(pauseMs, this.scheduler) }),
+      repeatAfter(pauseMs, this.scheduler),
       first((reply): reply is Reply<Value> => reply !== null),
     )
   }

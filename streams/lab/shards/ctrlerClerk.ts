@@ -1,5 +1,6 @@
-import { defer, filter, map, type Observable, repeat, tap, timer } from 'rxjs'
+import { defer, filter, map, type Observable, tap } from 'rxjs'
 import { check, list, whole } from '../../base/options/checks.js'
+import { repeatAfter } from '../../base/rx/repeating.js'
 import type { PeerEnd } from '../requestResponse.js'
 import { GroupEnd } from '../service/groupEnd.js'
 import { type ClerkOptions, clerkOptions, Session } from '../service/session.js'
@@ -64,7 +65,7 @@ export const makeShardCtrlerClerk = (ctrlers: ReadonlyArray<PeerEnd>, options: C
             if (isNew) next = num + 1
           }),
           filter(() => isNew),
-          repeat({ delay: () => timer(isNew ? 0 : lookEveryMs, scheduler) }),
+          repeatAfter(() => (isNew ? 0 : lookEveryMs), scheduler),
         )
       }),
   }

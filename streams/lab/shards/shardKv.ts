@@ -11,12 +11,11 @@ import {
   merge,
   mergeMap,
   type Observable,
-  repeat,
   type SchedulerLike,
   switchMap,
   takeWhile,
-  timer,
 } from 'rxjs'
+import { repeatAfter } from '../../base/rx/repeating.js'
 import type { Persister } from '../persister.js'
 import type { PeerEnd } from '../requestResponse.js'
 import { GroupEnd } from '../service/groupEnd.js'
@@ -43,7 +42,7 @@ const reconfigure = (group: Group, ctrler: ShardCtrlerClerk, scheduler: Schedule
     switchMap(() => ctrler.configs(group.state.config.num + 1)),
     concatMap((config) => group.submit({ op: 'Configure', config })),
     takeWhile(({ err }) => err === 'OK'),
-    repeat({ delay: () => timer(lookEveryMs, scheduler) }),
+    repeatAfter(lookEveryMs, scheduler),
   )
 
 /** Sends a shard to its next group. Once that has it in its log, it is forgotten here. */

@@ -1,5 +1,6 @@
 import * as t from 'io-ts'
-import { concatMap, defer, ignoreElements, of, repeat, take, tap, timer } from 'rxjs'
+import { concatMap, defer, ignoreElements, of, take, tap } from 'rxjs'
+import { repeatAfter } from '../../base/rx/repeating.js'
 import { type Clerk, clerkOf } from '../kv/clerk.js'
 import type { PeerEnd } from '../requestResponse.js'
 import { GroupEnd, pauseMs } from '../service/groupEnd.js'
@@ -36,7 +37,7 @@ export const makeShardKvClerk = (ctrlers: ReadonlyArray<PeerEnd>, makeEnd: MakeE
   return clerkOf(random, (request) =>
     defer(() => groupOf(request.key).askOnce(request)).pipe(
       concatMap((reply) => (reply === null || reply.err === 'ErrWrongGroup' ? learn : of(reply))),
-      repeat({ delay: () => timer(pauseMs, scheduler) }),
+      repeatAfter(pauseMs, scheduler),
       take(1),
     ),
   )

@@ -10,7 +10,6 @@ import {
   merge,
   mergeMap,
   Observable,
-  repeat,
   Subscription,
   switchMap,
   takeUntil,
@@ -21,6 +20,7 @@ import {
 import { type Configuration, members, voterSets } from '../../../src/raft/state/configuration.js'
 import { freeNameIn } from '../network/tabs/freeName.js'
 import { check, fn, text } from '../../base/options/checks.js'
+import { repeatAfter } from '../../base/rx/repeating.js'
 import type { RaftOptions } from '../server/options.js'
 import { leading, type TabRaft } from './leading.js'
 import { announced, lookMs, tabs$ } from './presence.js'
@@ -117,10 +117,7 @@ export const joinSite = <S extends TabServer>(site: Site, make: (tab: TabOptions
       ignoreElements(),
     )
 
-  const name$ = defer(() => freeNameIn(site.locked, byPreference(site.lastName()))).pipe(
-    repeat({ delay: () => timer(lookMs, scheduler) }),
-    tap(site.remember),
-  )
+  const name$ = defer(() => freeNameIn(site.locked, byPreference(site.lastName()))).pipe(repeatAfter(lookMs, scheduler), tap(site.remember))
   return run(name$, null)
 }
 

@@ -1,4 +1,5 @@
-import { EMPTY, exhaustMap, ignoreElements, map, merge, type Observable, repeat, scan, switchMap, timer } from 'rxjs'
+import { EMPTY, exhaustMap, ignoreElements, map, merge, type Observable, scan, switchMap, timer } from 'rxjs'
+import { repeatAfter } from '../../base/rx/repeating.js'
 import { names, type Site } from './site.js'
 
 /** The tabs of a site, by the names of their servers. */
@@ -18,7 +19,7 @@ const looksUntilClosed = 4
 /** Signals to the other tabs that the tab of `id` is open, and if the user can see it, while it is subscribed to. */
 export const announced = ({ locked, isVisible$, scheduler }: Site, id: string): Observable<never> => {
   // The page before this one, if it was loaded again, may have the lock for a moment longer.
-  const held = (sign: string) => locked(`${sign} ${id}`).pipe(repeat({ delay: () => timer(lookMs, scheduler) }))
+  const held = (sign: string) => locked(`${sign} ${id}`).pipe(repeatAfter(lookMs, scheduler))
   return merge(held('open'), isVisible$.pipe(switchMap((isVisible) => (isVisible ? held('visible') : EMPTY)))).pipe(ignoreElements())
 }
 

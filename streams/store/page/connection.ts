@@ -9,13 +9,12 @@ import {
   map,
   type Observable,
   of,
-  repeat,
   Subject,
   switchMap,
   take,
-  timer,
 } from 'rxjs'
 import { sessionId } from '../../../src/kv/ids.js'
+import { repeatAfter } from '../../base/rx/repeating.js'
 import { Backoff } from '../../raft/network/tcp/backoff.js'
 import type { Executed, Execute } from '../executor.js'
 import type { Refused } from '../outbox.js'
@@ -75,9 +74,7 @@ export class PageConnection {
   }
 
   /** Follows the servers until it is unsubscribed. Emits nothing. */
-  readonly run$: Observable<never> = defer(() => this.follow()).pipe(
-    repeat({ delay: () => timer(this.backoff.nextMs(), this.options.scheduler) }),
-  )
+  readonly run$: Observable<never> = defer(() => this.follow()).pipe(repeatAfter(() => this.backoff.nextMs(), this.options.scheduler))
 
   /**
    * Sends an entry over each connection until one has answered. The answer waits for the state in which it is true: a

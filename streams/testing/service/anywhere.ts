@@ -1,6 +1,7 @@
-import { catchError, defer, filter, map, type Observable, of, repeat, take, timeout, timer, type SchedulerLike } from 'rxjs'
+import { catchError, defer, filter, map, type Observable, of, take, timeout, type SchedulerLike } from 'rxjs'
 import type { KvRequest } from '../../../src/kv/command.js'
 import { isAnswer, refusalMessage } from '../../../src/kv/result.js'
+import { repeatAfter } from '../../base/rx/repeating.js'
 import type { ReadOptions } from '../../raft/sinks/reads.js'
 import { indeterminate, type Outcome } from '../../kv/client/outcome.js'
 import type { GatewayOutcome } from '../../kv/gateway/outcome.js'
@@ -34,7 +35,7 @@ export const askAnywhere = (request: KvRequest, options: AnywhereOptions): Obser
     timeout({ first: attemptMs, scheduler }),
     map(outcomeOf),
     catchError(() => of(null)),
-    repeat({ delay: () => timer(whole(random, pauseMs), scheduler) }),
+    repeatAfter(() => whole(random, pauseMs), scheduler),
     filter((outcome) => outcome !== null),
     take(1),
     timeout({ first: timeoutMs, scheduler, with: () => of(indeterminate(`no answer came within ${timeoutMs} ms`)) }),

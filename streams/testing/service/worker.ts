@@ -1,21 +1,7 @@
-import {
-  catchError,
-  defer,
-  EMPTY,
-  exhaustMap,
-  interval,
-  merge,
-  NEVER,
-  type Observable,
-  repeat,
-  switchMap,
-  take,
-  takeUntil,
-  tap,
-  timer,
-} from 'rxjs'
+import { catchError, defer, EMPTY, exhaustMap, interval, merge, NEVER, type Observable, switchMap, take, takeUntil, tap, timer } from 'rxjs'
 import { filter, finalize } from 'rxjs'
 import { key, single } from '../../../src/kv/key.js'
+import { repeatAfter } from '../../base/rx/repeating.js'
 import type { Client } from '../../kv/client/client.js'
 import { createClient } from '../../kv/client/createClient.js'
 import type { Held } from '../../kv/client/waitQueue.js'
@@ -67,7 +53,7 @@ export class Worker {
     this.random = seeded(options.seed)
     const { scheduler, observer } = options.context
     defer(() => this.live())
-      .pipe(repeat({ delay: () => timer(whole(this.random, pauseMs), scheduler) }))
+      .pipe(repeatAfter(() => whole(this.random, pauseMs), scheduler))
       .subscribe({ error: (error: unknown) => observer.attempt(() => this.fail(`it throws ${String(error)}`)) })
   }
 

@@ -1,9 +1,10 @@
-import { defer, map, Observable, repeat, timer } from 'rxjs'
+import { defer, map, Observable } from 'rxjs'
 import { WebSocket } from 'ws'
 import { nodeId, type NodeId } from '../../../../src/raft/ids.js'
 import { Backoff } from '../../../raft/network/tcp/backoff.js'
 import { refusalBy } from '../../../raft/network/tcp/refusal.js'
 import { eachEntry } from '../../../base/rx/eachEntry.js'
+import { repeatAfter } from '../../../base/rx/repeating.js'
 import type { Connections } from './connections.js'
 import { greetingHeaders, refusalIn } from './headers.js'
 import { checkUrls, type WebSocketUrls } from './options.js'
@@ -26,7 +27,7 @@ export const callingAll = (urls$: Observable<WebSocketUrls>, connections: Connec
 const calling = (peer: NodeId, url: string, connections: Connections): Observable<never> => {
   const { backoffMs, random, scheduler } = connections.settings
   const backoff = new Backoff({ ...backoffMs, random })
-  return defer(() => call(peer, url, connections, backoff)).pipe(repeat({ delay: () => timer(backoff.nextMs(), scheduler) }))
+  return defer(() => call(peer, url, connections, backoff)).pipe(repeatAfter(() => backoff.nextMs(), scheduler))
 }
 
 /** One attempt to connect, and the connection that it makes. Completes when that is lost. */
