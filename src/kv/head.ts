@@ -12,7 +12,7 @@ import { PersistentTree } from './persistentTree.js'
 import { alarmsCodec, allLimits, historyIdOrNull, shardCodec } from './snapshot.js'
 import { type Draft, emptyDraft, type Store } from './store.js'
 
-/** What a store is besides its keys, its history, its clients and its leases. */
+/** The fields of a store other than its keys, history, clients and leases. */
 export interface StoreHead extends Pick<Store, 'appliedIndex' | 'revision' | 'compactRevision' | 'liveBytes' | 'areLimitsSet' | 'alarms'> {
   readonly historyId: HistoryId | null
   readonly historyBytes: number

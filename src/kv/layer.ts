@@ -16,7 +16,7 @@ import {
   walk,
 } from './tree.js'
 
-/** What a layer says about a key. */
+/** A layer's entry for a key. */
 interface Changed {
   /** Null: there is no such key. */
   readonly kv: KeyValue | null

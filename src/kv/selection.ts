@@ -5,7 +5,7 @@ import { byBytes, byNumber, byString } from './order.js'
 import type { TimeSliced } from './timeSlices.js'
 import { scanning, type SortedMap } from './tree.js'
 
-/** What the keys of a range can be sorted by. Where two are equal, the order of the keys counts. */
+/** The field by which a range is sorted. Ties are sorted by key. */
 export type SortBy = 'key' | 'version' | 'createRevision' | 'modRevision' | 'value'
 
 /**

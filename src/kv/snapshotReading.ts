@@ -15,7 +15,9 @@ import { deleteOf, putOf } from './write.js'
 const recordsPerPart = 256
 const bytesPerPart = 1 << 20
 
-/** What was read so far. Between two time slices a base may replace what the draft has in memory. */
+/**
+ * The part of a snapshot that was read so far. Between two time slices a base may replace what the draft has in memory.
+ */
 export interface SnapshotPart {
   readonly draft: Draft
   /** True when all keys with which the history begins were read. */

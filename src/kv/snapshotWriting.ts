@@ -33,7 +33,7 @@ class PieceWriter extends Writer {
   }
 }
 
-/** What a revision does with a key. */
+/** The change that a revision makes to a key. */
 export const changeCodes = { delete: 0, put: 1, leasedPut: 2 } as const
 export const leftCodec = naturalOrNull<number>()
 

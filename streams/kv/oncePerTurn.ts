@@ -1,6 +1,6 @@
 import type { SchedulerLike } from 'rxjs'
 
-/** What was made for this key in this turn, or else what `make` gives. */
+/** Returns the value that was made for this key in this turn, or else calls `make`. */
 export type Once<Key, Value extends object | string> = (key: Key, make: () => Value) => Value
 
 /**

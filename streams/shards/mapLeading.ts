@@ -23,7 +23,7 @@ export interface MapLeadingOptions {
 }
 
 /**
- * What the leader of the map does: it begins the map, makes each machine a member, which so learns the map, and notices
+ * The leader of the map begins the map, makes each machine a member so that it learns the map, and notices
  * which machines are lost. All other work is done where the groups are. Emits nothing.
  */
 export const mapLeading = ({ store, copies, lostAfterMs, scheduler }: MapLeadingOptions): Observable<never> => {

@@ -21,7 +21,7 @@ import { utf8 } from '../raft/wire/codec.js'
  * of each other group puts them into its log (docs/decisions/0051). So each group checks its requests by itself.
  */
 
-/** What a command of the map needs beside the users. */
+/** The space that a command of the map needs beside the users. */
 const envelopeBytes = 512
 
 const requestOf = (auth: Auth): string => keyOfBytes(encodeRequest({ caller: anonymous, command: { _tag: 'TakeUsers', auth } }))

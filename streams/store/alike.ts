@@ -3,8 +3,8 @@ import { isBytes } from '../../src/store/plain.js'
 import { copyOfBytes } from './text.js'
 
 /*
- * What keeps the result of a reducer alike everywhere: on a server that has reduced it, on one that was restored from a
- * snapshot, and in a page that got the patches. `sound` has the parts that a state holds already.
+ * These functions keep the result of a reducer the same everywhere: on a server that has reduced it, on one that was
+ * restored from a snapshot, and in a page that got the patches. `sound` has the parts that a state holds already.
  */
 
 type Parts = Readonly<Record<string, unknown>>

@@ -40,7 +40,7 @@ it('clients of etcd see the alarm CORRUPT, and an outvoted server sends them to 
 })
 
 it('a page leaves a server of the store that stops', async () => {
-  const living = new Subscription()
+  const subscription = new Subscription()
   const network = memoryNetwork()
   const slicesOf = (id: string) => ({ name: slice({ name: 'name', initial: '', reducers: { set: reducer(t.void, () => id) } }) })
   const stores = ids.map((id) => {
@@ -55,11 +55,11 @@ it('a page leaves a server of the store that stops', async () => {
     })
     store.hashAlarm$.subscribe()
     store.start()
-    living.add(() => store.kill())
+    subscription.add(() => store.kill())
     return store
   })
   const listening = stores.map(
-    (store) => new Promise<StoreListening>((resolve) => living.add(serveStore(store, { port: 0 }).subscribe(resolve))),
+    (store) => new Promise<StoreListening>((resolve) => subscription.add(serveStore(store, { port: 0 }).subscribe(resolve))),
   )
   const [first, second] = (await Promise.all(listening)).map(({ port }) => `ws://127.0.0.1:${port}`)
   const slices = slicesOf('')
@@ -74,5 +74,5 @@ it('a page leaves a server of the store that stops', async () => {
   await Promise.all(pages.map(({ state$ }) => until(state$, ({ name }) => name === 'right')))
   for (const page of pages) expect(await firstValueFrom(page.connection$)).toMatchObject({ _tag: 'Following', url: second })
   for (const page of pages) page.close()
-  living.unsubscribe()
+  subscription.unsubscribe()
 })

@@ -51,7 +51,7 @@ describe('a host in memory', () => {
     expect(groups.map((servers) => servers.map(commandsOf))).toEqual([0, 1, 2].map((i) => ids.map(() => [`for ${i}`])))
   })
 
-  it('tells only the group whose server is away', () => {
+  it('notifies only the group whose server is away', () => {
     const { startAll, run, network } = machines()
     const [first, second] = [startAll(0), startAll(1, ids)]
     run(2_000)

@@ -122,7 +122,7 @@ it('an alarm is of the servers of one cluster: a cluster that begins with the sa
   expect([store.alarms, endHistory(store).alarms]).toEqual([['n1'], []])
 })
 
-it('a deleted value takes no room after the second compaction; without an alarm its last revision can be watched', () => {
+it('a deleted value takes no space after the second compaction; without an alarm its last revision can be watched', () => {
   const large: TxnOp = { _tag: 'Put', key: key('a'), value: new Uint8Array(10_000), prevKv: false }
   const compactions = (store: Store): ReadonlyArray<readonly [size: number, revision: number]> => {
     const sizes: [number, number][] = []

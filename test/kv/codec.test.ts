@@ -122,7 +122,7 @@ describe('decoding', () => {
     expect(decodeRequest(encodeRequest({ caller: anonymous, command: nested(8) }))).toMatchObject({ _tag: 'Right' })
     const deep = encodeRequest({ caller: anonymous, command: nested(9) })
     expect(decodeRequest(deep)).toMatchObject({ right: { command: nested(9) } })
-    // Logs of former releases may hold these bytes, and no server has carried them out.
+    // Logs of former releases may hold these bytes, and no server has executed them.
     expect(decodeRequest(deep.subarray(1))).toMatchObject({ left: { reason: 'nested deeper than 8' } })
     expect([nested(8), nested(9)].map(versionOf)).toEqual([1, 6])
     expect(decodeRequest(encodeRequest({ caller: anonymous, command: nested(2000) }))).toMatchObject({ _tag: 'Left' })

@@ -89,15 +89,15 @@ describe('the history of a store', () => {
     expect(store.revision).toBe(2)
   })
 
-  it('tells the numbers of one cluster from those of another that was made anew', () => {
+  it('reports the numbers of one cluster from those of another that was made anew', () => {
     const session = { caller: anonymous, command: { _tag: 'Register' } } as const
     const old = after([session, { caller: anonymous, command: begin(h1) }, { history: h1, caller: inSession(0), command: put('a') }])
     const anew = after([session, { caller: anonymous, command: begin(h2) }, { history: h2, caller: inSession(0), command: put('b') }])
     // Without a name of its history, the old client gets the answer of another client's put, and its own is lost.
     const cas: KvCommand = { _tag: 'CompareAndSet', key: key('b'), modRevision: old.store.revision, value: Uint8Array.of(9), prevKv: false }
     const deceived = after([{ caller: anonymous, command: cas }], anew.store)
-    const told = after([{ history: h1, caller: anonymous, command: cas }], anew.store)
-    expect([...deceived.results, ...told.results]).toEqual([{ _tag: 'Written', revision: 3, prevKv: null }, { _tag: 'OtherHistory' }])
+    const reported = after([{ history: h1, caller: anonymous, command: cas }], anew.store)
+    expect([...deceived.results, ...reported.results]).toEqual([{ _tag: 'Written', revision: 3, prevKv: null }, { _tag: 'OtherHistory' }])
   })
 })
 

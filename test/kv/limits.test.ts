@@ -101,7 +101,7 @@ describe('limits that the log sets', () => {
     expect(run(begun, set({ maxValueBytes: 8 })).store.limits.maxValueBytes).toBe(8)
   })
 
-  it('are only told if none is named: a snapshot stays readable for an older release', () => {
+  it('are only reported if none is named: a snapshot stays readable for an older release', () => {
     const { store, result } = run(emptyStore({ maxValueBytes: 7 }), set({}))
     expect(result).toMatchObject({ _tag: 'LimitsSet', limits: { maxValueBytes: 7 } })
     expect(encodeSnapshot(store)[4]).toBe(2)

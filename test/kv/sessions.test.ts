@@ -145,7 +145,7 @@ describe('§8 "if it receives a command whose serial number has already been exe
     return s
   }
 
-  it('a retry gets the first answer, changes nothing and tells watchers nothing', () => {
+  it('a retry gets the first answer, changes nothing and sends watchers nothing', () => {
     const s = opened()
     const first = s.call(inSession(1, 1), append('a'))
     expect(first).toEqual({ _tag: 'Written', revision: 2, prevKv: null })
@@ -307,7 +307,7 @@ describe('an idempotency key', () => {
     expect(s.log).toBe(fits ? 'a' : '')
   })
 
-  it('takes no room from sessions', () => {
+  it('takes no space from sessions', () => {
     const s = server({ maxSessions: 1, maxIdempotencyKeys: 2 })
     s.call(anonymous, registration)
     for (const name of ['p', 'q', 'r']) s.call(once(name), append(name))
@@ -333,8 +333,8 @@ describe('the lab: Get, Put and Append happen exactly once', () => {
   // snapshot.
   it('with doubled entries in any order, and across snapshots', () => {
     fc.assert(
-      fc.property(fc.infiniteStream(fc.nat({ max: 999 })), fc.integer({ min: 1, max: 3 }), (dice, clientCount) => {
-        const roll = (sides: number): number => (dice.next().value as number) % sides
+      fc.property(fc.infiniteStream(fc.nat({ max: 999 })), fc.integer({ min: 1, max: 3 }), (random, clientCount) => {
+        const roll = (sides: number): number => (random.next().value as number) % sides
         let store = emptyStore()
         const enter = (bytes: Uint8Array): KvResult => {
           if (roll(8) === 0) store = right(decodeSnapshot(encodeSnapshot(store)))

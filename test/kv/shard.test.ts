@@ -23,7 +23,7 @@ const root = all(emptyStore(), giveUp('/events/', 2), giveUp('/users/', 3))
 const users = all(emptyStore(), { _tag: 'BeginHistory', id: historyId('9f86d081884c7d65'), anew: false, prefix: key('/users/') })
 
 describe('a range changes hands in the logs', () => {
-  it('the old group refuses the keys from then on, and tells who has them', () => {
+  it('the old group refuses the keys from then on, and reports who has them', () => {
     expect(after(root, put('/users/ada')).result).toEqual({ _tag: 'WrongShard', prefix: '/users/', group: 3 })
     expect(after(root, put('/user')).result).toMatchObject({ _tag: 'Written' })
   })
@@ -70,7 +70,7 @@ describe('commands over several shards', () => {
     expect(after(root, txn('/users/ada', '/events/1')).result).toEqual({ _tag: 'CrossShard', keys: ['/users/ada', '/events/1'] })
   })
 
-  it('a transaction within one other shard is told the way there', () => {
+  it('a transaction within one other shard is given the way there', () => {
     expect(after(root, txn('/users/ada', '/users/bob')).result).toEqual({ _tag: 'WrongShard', prefix: '/users/', group: 3 })
   })
 

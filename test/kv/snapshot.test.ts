@@ -183,7 +183,7 @@ describe('a snapshot', () => {
     expect([...snapshotReading(Buffer.concat(pieces))].length).toBeGreaterThan(10)
   })
 
-  it('digests tell different stores apart', () => {
+  it('digests distinguish different stores', () => {
     const digests = new Set(
       ['a', 'b', 'c'].map((k) =>
         digest(

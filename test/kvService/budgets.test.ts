@@ -124,7 +124,7 @@ describe('slices', () => {
   })
 })
 
-describe('room', () => {
+describe('space', () => {
   it('memory is taken up to the bound, and returned once', () => {
     const answers = byteBudget(10)
     const release = answers.take(6)
@@ -150,7 +150,7 @@ describe('room', () => {
   })
 })
 
-describe('events under way', () => {
+describe('events in flight', () => {
   const cuts = (...names: ReadonlyArray<string>) => {
     const cut: string[] = []
     return { cut, by: Object.fromEntries(names.map((name) => [name, () => void cut.push(name)])) }

@@ -321,7 +321,7 @@ describe('how an operation ends', () => {
 })
 
 describe('a watch "from now on", while no server answers', () => {
-  it('waits for ever, and then tells what comes (found by the simulated service)', () => {
+  it('waits for ever, and then reports what comes (found by the simulated service)', () => {
     const cluster = virtualCluster()
     ids.forEach(cluster.crash)
     const client = cluster.client({ timeoutMs: 2_000 })

@@ -30,7 +30,7 @@ describe('a quota of 200,000 bytes', () => {
   }
   const seeds = [1, 2, 3, 4, 5, 6]
 
-  it('has one server stop the writes of all, until deletes have made room there', () => {
+  it('has one server stop the writes of all, until deletes have made space there', () => {
     const leaders = new Set<boolean>()
     for (const seed of seeds) {
       const cluster = started(seed)
@@ -46,7 +46,7 @@ describe('a quota of 200,000 bytes', () => {
       cluster.run(22_000)
       expect(submit(cluster, put('a'))).toMatchObject({ _tag: 'Written' })
       expect(watch.error).toBeUndefined()
-      expect(watch.values.flatMap((told) => ('changes' in told ? told.changes : [])).map(({ _tag }) => _tag)).toEqual([
+      expect(watch.values.flatMap((reported) => ('changes' in reported ? reported.changes : [])).map(({ _tag }) => _tag)).toEqual([
         ...new Array<string>(10).fill('Delete'),
         'Put',
       ])
@@ -68,7 +68,7 @@ describe('a quota of 200,000 bytes', () => {
   })
 })
 
-it('a store on the disk makes room as fast: the log and the old versions go', async () => {
+it('a store on the disk makes space as fast: the log and the old versions go', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'rxraft-alarm-'))
   const options = { quotaBytes: 200_000, state: diskState(directory) }
   const cluster = virtualCluster(1, {}, undefined, (id) => (id === 'n3' ? options : {}))
@@ -93,7 +93,7 @@ it('a store on the disk makes room as fast: the log and the old versions go', as
 describe('the alarms that are due', () => {
   const [n1, n2] = [nodeId('n1'), nodeId('n2')]
   const heard = (silentMs: number): FollowerMetrics => ({ id: n2, behind: 0, silentMs })
-  const figures = (needed: number, more: Partial<DiskMetrics> = {}): DiskMetrics => ({
+  const metrics = (needed: number, more: Partial<DiskMetrics> = {}): DiskMetrics => ({
     id: n1,
     role: 'Follower',
     followers: [],
@@ -107,14 +107,14 @@ describe('the alarms that are due', () => {
   const end = (server: string) => ({ _tag: 'SetAlarm', server, stands: false })
 
   it.each([
-    { what: 'at the quota', figures: figures(1_000), alarms: [], due: [] },
-    { what: 'above the quota', figures: figures(1_001), alarms: ['n2'], due: [raise] },
-    { what: 'above the quota, and a server has an older build', figures: figures(1_001, { stateMachineVersion: 1 }), alarms: [], due: [] },
-    { what: 'just below the quota again', figures: figures(901), alarms: ['n1'], due: [] },
-    { what: 'well below the quota again', figures: figures(900), alarms: ['n1', 'n2'], due: [end('n1')] },
-    { what: 'a follower was heard', figures: figures(1, { role: 'Leader', followers: [heard(30_000)] }), alarms: ['n2'], due: [] },
-    { what: 'a follower is silent', figures: figures(1, { role: 'Leader', followers: [heard(30_001)] }), alarms: ['n2'], due: [end('n2')] },
-    { what: 'a follower was removed', figures: figures(1, { role: 'Leader' }), alarms: ['n2', 'n3'], due: [end('n2'), end('n3')] },
+    { what: 'at the quota', figures: metrics(1_000), alarms: [], due: [] },
+    { what: 'above the quota', figures: metrics(1_001), alarms: ['n2'], due: [raise] },
+    { what: 'above the quota, and a server has an older build', figures: metrics(1_001, { stateMachineVersion: 1 }), alarms: [], due: [] },
+    { what: 'just below the quota again', figures: metrics(901), alarms: ['n1'], due: [] },
+    { what: 'well below the quota again', figures: metrics(900), alarms: ['n1', 'n2'], due: [end('n1')] },
+    { what: 'a follower was heard', figures: metrics(1, { role: 'Leader', followers: [heard(30_000)] }), alarms: ['n2'], due: [] },
+    { what: 'a follower is silent', figures: metrics(1, { role: 'Leader', followers: [heard(30_001)] }), alarms: ['n2'], due: [end('n2')] },
+    { what: 'a follower was removed', figures: metrics(1, { role: 'Leader' }), alarms: ['n2', 'n3'], due: [end('n2'), end('n3')] },
   ])('$what', ({ figures: seen, alarms, due }) => {
     expect(dueAlarms(seen, alarms, 1_000)).toEqual(due)
   })

@@ -45,7 +45,7 @@ it('the page on HTTP names every bound with its default', () => {
 
 it('the page on HTTP lists every tag under its status, and no other', () => {
   const sources = ['streams/base/http', 'streams/api/rest', 'streams/kv/json']
-    .flatMap((room) => readdirSync(new URL(room, root)).map((name) => read(`${room}/${name}`)))
+    .flatMap((space) => readdirSync(new URL(space, root)).map((name) => read(`${space}/${name}`)))
     .join('\n')
   const problems = [...sources.matchAll(/problem\(\s*(\d{3}),\s*'(\w+)'/g)].map(([, status, tag]) => `${status} ${tag}`)
   const table = [...sources.matchAll(/(?:(?:refusal|membership|user)Status:|transferStatus =)[^{]*\{([\s\S]*?)\n\}/g)]

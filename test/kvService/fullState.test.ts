@@ -10,7 +10,7 @@ import type { DurableStateMachine } from '../../streams/raft/stateMachine/durabl
 import { done, opened } from '../../streams/testing/conformance/use.js'
 
 /**
- * The disk of all states. `room`: the engine cannot write, and neither can anybody else. `engine`: only the engine.
+ * The disk of all states. `space`: the engine cannot write, and neither can anybody else. `engine`: only the engine.
  * `header`: it gives up at the next write.
  */
 let lacking: 'nothing' | 'room' | 'engine' | 'header' = 'nothing'
@@ -70,7 +70,7 @@ const start = async (name: string) => {
   return { state, abandon, notices, put, store: (): Store => store$.value }
 }
 
-it('a state on a full disk takes commands and answers, tells it once, and is written when there is room', async () => {
+it('a state on a full disk takes commands and answers, reports it once, and is written when there is space', async () => {
   const { state, abandon, notices, put, store } = await start('waits')
   await put(1)
   await done(state.sync())
@@ -89,7 +89,7 @@ it('a state on a full disk takes commands and answers, tells it once, and is wri
   again.abandon()
 })
 
-it('closing does not wait for room, and leaves the last state that was written', async () => {
+it('closing does not wait for space, and leaves the last state that was written', async () => {
   const { state, abandon, put } = await start('closes')
   await put(1)
   await done(state.sync())
@@ -105,7 +105,7 @@ it('closing does not wait for room, and leaves the last state that was written',
   again.abandon()
 })
 
-it('a snapshot of the leader waits for room too', async () => {
+it('a snapshot of the leader waits for space too', async () => {
   const { state: leader, put, store, abandon: leave } = await start('leader')
   await put(1)
   const { state, abandon, notices } = await start('follower')

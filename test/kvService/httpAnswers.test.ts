@@ -33,7 +33,7 @@ const filled = async (options: Parameters<typeof httpCluster>[0] = {}, values = 
   return all
 }
 
-/** A connection that writes, and reads only when the test tells it to. */
+/** A connection that writes, and reads only when the test asks it to. */
 const connected = (url: string, text: string): Socket => {
   const { hostname, port } = new URL(url)
   const socket = connect(Number(port), hostname)
@@ -96,7 +96,7 @@ describe('clients that read nothing', () => {
     expect((await cluster.ask(leader, { path: range })).status).toBe(200)
   })
 
-  it('leave no room for the values of a transaction: one that wrote is in doubt', async () => {
+  it('leave no space for the values of a transaction: one that wrote is in doubt', async () => {
     const { cluster, leader } = await filled({ maxAnswerBytes: 12 * MiB })
     connected(cluster.urlOf(leader), get(range))
     await until(async () => (await answerBytes(cluster, leader)) > 12 * MiB)
@@ -145,7 +145,7 @@ describe('clients that read nothing', () => {
 })
 
 describe('pipelined requests', () => {
-  it('are carried out one after another: an answer is made only when the one before it is sent', async () => {
+  it('are executed one after another: an answer is made only when the one before it is sent', async () => {
     const { cluster, leader } = await filled()
     connected(cluster.urlOf(leader), get(range).repeat(40))
     await until(async () => (await answerBytes(cluster, leader)) > 12 * MiB)
@@ -191,24 +191,24 @@ describe('pipelined requests', () => {
 
 describe('HEAD', () => {
   it('of a range reads nothing', async () => {
-    const living = new Subscription()
-    cleanUp.push(() => living.unsubscribe())
+    const subscription = new Subscription()
+    cleanUp.push(() => subscription.unsubscribe())
     const server = createKvServer({ id: 'n1', network: memoryNetwork().join('n1'), storage: memoryStorage(['n1']) })
-    living.add(() => server.kill())
+    subscription.add(() => server.kill())
     server.start()
     const asked: KvRequest[] = []
     const submit = (request: KvRequest) => {
       asked.push(request)
       return server.submit(request)
     }
-    const { url } = await listen({ server: { ...server, submit }, port: 0 }, living)
+    const { url } = await listen({ server: { ...server, submit }, port: 0 }, subscription)
     expect(await ask(url, { method: 'HEAD', path: range })).toMatchObject({ status: 200, text: '' })
     expect(asked).toMatchObject([{ command: { _tag: 'Range', limit: 0 } }])
   })
 })
 
 describe('the answer', () => {
-  it('to a write is sent, however little room there is', async () => {
+  it('to a write is sent, however little space there is', async () => {
     const { cluster, follower } = await filled({ maxAnswerBytes: 1 })
     connected(cluster.urlOf(follower), get(range))
     await until(async () => (await answerBytes(cluster, follower)) > 100_000)
@@ -218,7 +218,7 @@ describe('the answer', () => {
 })
 
 describe('a batch', () => {
-  it('whose replies find no room makes clients repeat reads, and says that writes may have been done', async () => {
+  it('whose replies find no space makes clients repeat reads, and says that writes may have been done', async () => {
     const { cluster, leader } = await filled({ maxAnswerBytes: 12 * MiB })
     const transport = httpTransport()
     cleanUp.push(() => transport.close())

@@ -25,7 +25,7 @@ describe('a backup over HTTP', () => {
     }
   })
 
-  it('goes to one client at a time, does not show later writes, and makes room when the client leaves', async () => {
+  it('goes to one client at a time, does not show later writes, and makes space when the client leaves', async () => {
     cluster = await httpCluster({}, { keepsLeader: true, running: ['n1', 'n2'] })
     const leader = await cluster.leader()
     for (let i = 0; i < 20; i++) await put(leader, `key-${i}`, new Uint8Array(1 << 20))

@@ -40,12 +40,12 @@ export const ask = (url: string, { method = 'GET', path, headers = {}, body }: A
     request.end(body)
   })
 
-export const listen = (options: KvHttpOptions, living: Subscription): Promise<KvListening> =>
+export const listen = (options: KvHttpOptions, subscription: Subscription): Promise<KvListening> =>
   new Promise((resolve, reject) => {
-    living.add(kvHttp(options).subscribe({ next: resolve, error: reject }))
+    subscription.add(kvHttp(options).subscribe({ next: resolve, error: reject }))
   })
 
-/** Its disk seems to have been writing for long, so a follower has the leader carry out writes. */
+/** Its disk seems to have been writing for long, so a follower has the leader execute writes. */
 const withSlowDisk = (server: KvServer): KvServer => {
   const pending = [{ askedAt: Number.MIN_SAFE_INTEGER }]
   const state$ = server.raft.state$.pipe(map((state) => ({ ...state, writeProgress: { pending } })))
@@ -86,7 +86,7 @@ export const httpCluster = async (
   } = {},
 ) => {
   const network = memoryNetwork()
-  const living = new Subscription()
+  const subscription = new Subscription()
   const peers: Record<string, string> = {}
   const servers = new Map<string, KvServer>()
   const listening = new Map<string, KvListening>()
@@ -100,10 +100,10 @@ export const httpCluster = async (
     const steady = keepsLeader && { checkQuorum: false, network: Object.assign(withoutElections(joined), { carriesAsk: true }) }
     const server = createKvServer({ ...serverOptions, id, network: joined, storage: memoryStorage(ids), ...steady })
     server.start()
-    living.add(() => server.kill())
+    subscription.add(() => server.kill())
     servers.set(id, server)
     const seen = seemsTo === null ? server : seemings[seemsTo](server)
-    const face = await listen({ server: seen, port: 0, peers, ...httpOptions }, living)
+    const face = await listen({ server: seen, port: 0, peers, ...httpOptions }, subscription)
     listening.set(id, face)
     peers[id] = face.url
   }
@@ -125,7 +125,7 @@ export const httpCluster = async (
       return firstValueFrom(merge(...all.map(({ raft }) => raft.leader$.pipe(filter((id) => id !== null)))))
     },
     ask: (id: string, request: Ask): Promise<Answer> => ask(urlOf(id), request),
-    close: () => living.unsubscribe(),
+    close: () => subscription.unsubscribe(),
   }
 }
 

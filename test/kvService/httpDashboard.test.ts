@@ -55,7 +55,7 @@ const following = async (cluster: HttpCluster, id: string, headers: Readonly<Rec
 }
 
 describe('GET /v1/dashboard', () => {
-  it('tells any server’s clients who leads, who lacks how much, and what the store holds', async () => {
+  it('notifies any server’s clients who leads, who lacks how much, and what the store holds', async () => {
     const cluster = await started()
     const leader = await cluster.leader()
     const follower = [...cluster.servers.keys()].find((id) => id !== leader)!

@@ -81,15 +81,15 @@ describe('503: no leader was found in time, and nothing was done', () => {
 
   it('but a request waits for a leader that is elected meanwhile', async () => {
     const network = memoryNetwork()
-    const living = new Subscription()
-    cleanUp.push(() => living.unsubscribe())
+    const subscription = new Subscription()
+    cleanUp.push(() => subscription.unsubscribe())
     const storage = () => memoryStorage(['n1', 'n2'])
     const n1 = createKvServer({ id: 'n1', network: network.join('n1'), storage: storage() })
     const never = { min: 1_000_000, max: 1_000_000 }
     const n2 = createKvServer({ id: 'n2', network: network.join('n2'), storage: storage(), electionTimeoutMs: never })
-    living.add(() => [n1, n2].forEach((server) => server.kill()))
+    subscription.add(() => [n1, n2].forEach((server) => server.kill()))
     n1.start()
-    const { url } = await listen({ server: n1, port: 0, leaderWaitMs: 60_000, answerTimeoutMs: 60_000 }, living)
+    const { url } = await listen({ server: n1, port: 0, leaderWaitMs: 60_000, answerTimeoutMs: 60_000 }, subscription)
     const answered = ask(url, put)
     expect((await ask(url, { path: '/healthz' })).status).toBe(503)
     n2.start()
@@ -215,7 +215,7 @@ describe('a connection', () => {
     expect((await cluster.ask('n1', { path: '/metrics' })).text).toContain('rxraft_http_answers_total')
   })
 
-  it('beyond the bound of its address is closed at once, and counted; one that ends makes room', async () => {
+  it('beyond the bound of its address is closed at once, and counted; one that ends makes space', async () => {
     const cluster = await started({ maxConnectionsPerAddress: 1 }, { running: ['n1'] })
     const { hostname, port } = new URL(cluster.urlOf('n1'))
     const first = connect(Number(port), hostname)
@@ -325,15 +325,15 @@ describe('listening', () => {
   it('at a port that is taken fails with a sentence that says what to do', async () => {
     const cluster = await started({}, { running: ['n1'] })
     const { port } = cluster.listening.get('n1')!
-    const living = new Subscription()
-    const failed = listen({ server: cluster.servers.get('n1')!, port }, living)
+    const subscription = new Subscription()
+    const failed = listen({ server: cluster.servers.get('n1')!, port }, subscription)
     await expect(failed).rejects.toEqual({
       _tag: 'AddressInUse',
       message: `Port ${port} of 127.0.0.1 is taken: stop what listens there, or choose another port.`,
     })
   })
 
-  it('ends in good order: requests under way are answered, watches end, the port is free', async () => {
+  it('ends in good order: requests in flight are answered, watches end, the port is free', async () => {
     const cluster = await started({ answerTimeoutMs: 300 })
     const leader = await cluster.leader()
     const face = cluster.listening.get(leader)!

@@ -7,7 +7,7 @@ let cluster: HttpCluster
 let leader: string
 let url: string
 let port: string
-const living = new Subscription()
+const subscription = new Subscription()
 beforeAll(async () => {
   cluster = await httpCluster({ hostNames: ['db.example', 'Other.Example'] }, { keepsLeader: true })
   leader = await cluster.leader()
@@ -16,7 +16,7 @@ beforeAll(async () => {
   cluster.peers['n9'] = 'http://node9.example:7401'
 })
 afterAll(() => {
-  living.unsubscribe()
+  subscription.unsubscribe()
   cluster.close()
 })
 
@@ -118,8 +118,8 @@ describe('a page', () => {
 describe('a server on IPv6', () => {
   it('is reached by its address, and forwards to others', async () => {
     const id = [...cluster.servers.keys()].find((one) => one !== leader)!
-    const there = await listen({ server: cluster.servers.get(leader)!, host: '::1', port: 0 }, living)
-    const here = await listen({ server: cluster.servers.get(id)!, port: 0, peers: { [leader]: there.url } }, living)
+    const there = await listen({ server: cluster.servers.get(leader)!, host: '::1', port: 0 }, subscription)
+    const here = await listen({ server: cluster.servers.get(id)!, port: 0, peers: { [leader]: there.url } }, subscription)
     expect((await ask(here.url, { method: 'PUT', path: '/v1/kv/six', body: 'v' })).status).toBe(200)
   })
 })

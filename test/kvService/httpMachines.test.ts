@@ -12,7 +12,7 @@ import { httpMachines } from '../shards/httpMachines.js'
 /* The members of a store that may get shards. Its map names them, so each door changes the map, or refuses. */
 
 const machines = ['n1', 'n2', 'n3', 'n4']
-const living = new Subscription()
+const subscription = new Subscription()
 let urls: Readonly<Record<string, string>>
 let servers: ReadonlyArray<ShardedServer>
 let close: () => Promise<void>
@@ -25,7 +25,7 @@ beforeAll(async () => {
   await firstValueFrom(servers[0]!.map$.pipe(filter(({ groups: [root] }) => isComplete(root!) && root!.leader === root!.preferredLeader)))
 }, 30_000)
 afterAll(async () => {
-  living.unsubscribe()
+  subscription.unsubscribe()
   await close()
 })
 
@@ -73,7 +73,9 @@ describe('the members of a sharded store', () => {
     const groups = (await firstValueFrom(servers[0]!.map$)).groups
     const leader = servers.find(({ id }) => id === groups[0]!.leader)!
     const { host, port } = await new Promise<EtcdListening>((resolve) =>
-      living.add(shardEtcd({ groups: leader, prefix: '', port: 0, peers: urls }).subscribe((listening) => listening && resolve(listening))),
+      subscription.add(
+        shardEtcd({ groups: leader, prefix: '', port: 0, peers: urls }).subscribe((listening) => listening && resolve(listening)),
+      ),
     )
     const call = async (path: string, body: unknown) => {
       const answer = await fetch(`http://${host}:${port}/v3/${path}`, { method: 'POST', body: JSON.stringify(body) })

@@ -93,7 +93,7 @@ describe('the members over HTTP', () => {
   })
 })
 
-it('a long change of members gives a sign of life each second, while its client reads', async () => {
+it('a long change of members gives a keep-alive each second, while its client reads', async () => {
   const scheduler = new VirtualScheduler()
   const written: string[] = []
   const req = Object.assign(Readable.from([Buffer.from('{"add":["n5"]}')]), { headers: { 'content-length': '14' } })

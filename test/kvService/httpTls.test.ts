@@ -91,10 +91,10 @@ describe('a server that asks clients for certificates', () => {
 describe('a renewed certificate', () => {
   it('counts for new connections, and clients still need certificates', async () => {
     const cluster = await started(tls)
-    const living = new Subscription()
-    cleanUp.push(() => living.unsubscribe())
+    const subscription = new Subscription()
+    cleanUp.push(() => subscription.unsubscribe())
     const tls$ = new BehaviorSubject<HttpCredentials>({ ...tls, clientCa: ca })
-    const { url } = await listen({ server: cluster.servers.get(await cluster.leader())!, port: 0, tls: tls$ }, living)
+    const { url } = await listen({ server: cluster.servers.get(await cluster.leader())!, port: 0, tls: tls$ }, subscription)
     tls$.next({ ca, ...(await certify(foreign, { name: 'server', proves: ['127.0.0.1'] }, valid)), clientCa: ca })
     expect(await put(url, { ca, ...ada })).toMatchObject({ _tag: 'NeverSent' })
     expect(await put(url, { ca: foreign.cert, ...ada })).toMatchObject({ status: 200 })

@@ -100,7 +100,7 @@ describe('a server with users', () => {
       expect(await Promise.all([null, 'reader', 'writer', 'operator'].map((user) => statusOf(id, user, request)))).toEqual(expected)
   })
 
-  it('tells a client at once what it may not do, and a watch too', async () => {
+  it('notifies a client at once what it may not do, and a watch too', async () => {
     const clientOf = (token: string) =>
       createClient({ transport: httpTransport({ token }), endpoints: Object.values(cluster.peers), timeoutMs: 20_000 })
     const [reader, stranger] = [clientOf('token-of-reader'), clientOf('token-of-stranger')]
@@ -123,15 +123,15 @@ describe('a server with users', () => {
   })
 
   it('knows new users without a restart, and forgets old ones', async () => {
-    const living = new Subscription()
+    const subscription = new Subscription()
     const users$ = new BehaviorSubject(users)
-    const { url } = await listen({ server: cluster.servers.get(leader)!, port: 0, users: users$ }, living)
+    const { url } = await listen({ server: cluster.servers.get(leader)!, port: 0, users: users$ }, subscription)
     users$.next([{ name: 'late', token: 'token-of-late', may: ['read'] }])
     const statuses = await Promise.all(
       ['late', 'reader'].map(async (user) => (await ask(url, { path: '/v1/status', headers: bearer(user) })).status),
     )
     expect(statuses).toEqual([200, 401])
-    living.unsubscribe()
+    subscription.unsubscribe()
   })
 })
 

@@ -97,7 +97,7 @@ describe('a watch', () => {
     }
   })
 
-  it('sends a sign of life from which a browser can resume, even without changes', async () => {
+  it('sends a keep-alive from which a browser can resume, even without changes', async () => {
     const cluster = await started({ watchHeartbeatMs: 20 })
     const watch = watching(cluster, 'n1', '?prefix=quiet')
     await put(cluster, 'other')
@@ -175,7 +175,7 @@ describe('a watch', () => {
     expect(cut).toBe(true)
   })
 
-  it('that holds the values of a long event for too long is closed if others need the room', async () => {
+  it('that holds the values of a long event for too long is closed if others need the space', async () => {
     const cluster = await started({ maxWatchBytes: 600_000 })
     const leader = await cluster.leader()
     const slow = watching(cluster, leader, '?prefix=')
@@ -227,7 +227,7 @@ describe('a watch', () => {
     expect(seen.map(({ length }) => length)).toEqual(values.map(({ length }) => length))
   })
 
-  it('beyond the bound is refused; one that ends makes room', async () => {
+  it('beyond the bound is refused; one that ends makes space', async () => {
     const cluster = await started({ maxWatches: 1 })
     const first = watching(cluster, 'n1', '?prefix=')
     await first.opened

@@ -12,10 +12,10 @@ import { listen as listenForEtcd } from '../etcd/listen.js'
 import { ask, listen } from './httpCluster.js'
 
 const ids = ['n1', 'n2', 'n3']
-let living = new Subscription()
+let subscription = new Subscription()
 afterEach(() => {
-  living.unsubscribe()
-  living = new Subscription()
+  subscription.unsubscribe()
+  subscription = new Subscription()
 })
 
 const known = (leader$: Observable<string | null>): Promise<string> => firstValueFrom(leader$.pipe(filter((id) => id !== null)))
@@ -30,22 +30,22 @@ it('a follower without the HTTP address of any server asks the leader over the c
   )
   for (const server of servers.values()) {
     server.start()
-    living.add(() => server.kill())
+    subscription.add(() => server.kill())
   }
   const all = [...servers.values()]
   await Promise.all(all.map(({ store$ }) => firstValueFrom(store$.pipe(filter(({ historyId }) => historyId !== null)))))
   const leader = await known(all[0]!.raft.leader$)
   const follower = all.find(({ id }) => id !== leader)!
-  const { url } = await listen({ server: follower, port: 0 }, living)
+  const { url } = await listen({ server: follower, port: 0 }, subscription)
 
   const path = '/v1/leases/00000000000000a1'
   const granted = await ask(url, { method: 'PUT', path: `${path}?ttlMs=60000` })
   const [renewed, shown] = [await ask(url, { method: 'POST', path }), await ask(url, { path })]
   expect([granted.status, renewed.status, shown.status]).toEqual([200, 200, 200])
 
-  const { port } = await listenForEtcd({ server: follower, port: 0 }, living)
+  const { port } = await listenForEtcd({ server: follower, port: 0 }, subscription)
   const client = new GrpcClient(port)
-  living.add(() => client.close())
+  subscription.add(() => client.close())
   const etcdRenewed = await answer(client, '/etcdserverpb.Lease/LeaseKeepAlive', [leaseRequest, leaseKeepAliveResponse], { id: 0xa1n })
   expect(etcdRenewed).toMatchObject({ ttl: 60 })
   const third = ids.find((id) => id !== leader && id !== follower.id)!

@@ -155,7 +155,7 @@ describe('a lock', () => {
 })
 
 describe('an election', () => {
-  it('tells everyone who leads, and who follows', () => {
+  it('reports to everyone who leads, and who follows', () => {
     const cluster = virtualCluster()
     cluster.run(1_000)
     const leaders = record(cluster.client().leaderOf('shard-7'))

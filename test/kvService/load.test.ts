@@ -20,7 +20,7 @@ const loading = (entries: Iterable<string> | AsyncIterable<string>, maxInFlight 
 const broken = new Error('line 4 is broken')
 
 describe('a load', () => {
-  it('has so many entries under way, and tells its progress', () => {
+  it('has so many entries in flight, and reports its progress', () => {
     const { run, begun, recorded } = loading(['a', 'b', 'c', 'd', 'e'])
     expect(begun).toEqual(['A', 'B'])
     run(10)

@@ -18,7 +18,7 @@ const namesIn = (file: string): ReadonlyArray<string> =>
     reported.has(name) ? name : name.replace(/_(bucket|sum|count)$/, ''),
   )
 
-describe('the figures of /metrics', () => {
+describe('the metrics of /metrics', () => {
   it('are all on their page, with the help text that /metrics has', () => {
     const page = readFileSync('docs/metrics.md', 'utf8')
     const rows = [...page.matchAll(/^\| `(\w+)` \| (.+?) \|$/gm)].map(([, name, help]) => [name, help])

@@ -14,7 +14,7 @@ import { record } from './cluster.js'
 const [n4, n5] = [nodeId('n4'), nodeId('n5')]
 const catchingUp = (id: typeof n4, at: number) => ({ _tag: 'CatchingUp', id, matchIndex: logIndex(at), lastIndex: logIndex(9) }) as const
 
-/** A server that others ask. The test tells the stories. */
+/** A server that others ask. The test emits the stages. */
 const asked = (auth: Partial<Auth> = {}) => {
   const stories: MembershipStory[] = []
   const transfers: LeadershipTransfer[] = []
@@ -48,7 +48,7 @@ const change = (name: string, user: Extract<Question, { readonly _tag: 'ChangeMe
 })
 
 describe('the server that is asked for a change of members', () => {
-  it('tells the stages that came since its last answer, of each server the last news', () => {
+  it('reports the stages that came since its last answer, of each server the last news', () => {
     const { stories, ask, said } = asked()
     const first = ask(change('a 1'))
     expect(first.values).toEqual([])

@@ -91,7 +91,7 @@ it.each<[string, Range]>([
   expect(seen).toEqual([1, 2, 3])
 })
 
-it('a server whose store has no history yet answers no read: a client could not tell what the revision belongs to', () => {
+it('a server whose store has no history yet answers no read: a client would not know what the revision belongs to', () => {
   let present = emptyStore()
   const { read, take, answers } = reading({ store: () => present })
   read(all)
@@ -117,7 +117,7 @@ it('a page has a key, also one that is larger than the bound of a range: the nex
   expect(answers).toMatchObject([{ _tag: 'Ranged', more: true, kvs: [{}] }])
 })
 
-it('a read is not carried out if there is no room for its answer', () => {
+it('a read is not executed if there is no space for its answer', () => {
   const { read, take, answers } = reading()
   read(all, () => false)
   take()

@@ -96,7 +96,7 @@ describe('a client that looks for the leader', () => {
     expect(got.values).toMatchObject(done)
   })
 
-  it('has one question under way to each server, however long they are silent', () => {
+  it('has one question in flight to each server, however long they are silent', () => {
     const { run, questions } = searching({ a: 'Dead', b: 'Silent', c: 'Silent', d: 'Silent' })
     run(1_900)
     expect(questions.filter((to) => to !== 'a')).toEqual(['c', 'd'])
@@ -119,7 +119,7 @@ it('a client stays with a slow leader that has a second address among the endpoi
   expect([got.values, batches]).toMatchObject([done, ['a']])
 })
 
-it('an empty batch of memoryTransport tells who leads, also at the endpoint of a group', () => {
+it('an empty batch of memoryTransport reports who leads, also at the endpoint of a group', () => {
   const cluster = virtualCluster()
   cluster.run(2_000)
   const leader = cluster.leader().id

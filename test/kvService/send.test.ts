@@ -64,7 +64,7 @@ describe('an answer', () => {
     expect(got).toBe('é!')
   })
 
-  it('to HEAD tells the length, and has no body', async () => {
+  it('to HEAD reports the length, and has no body', async () => {
     const { reply, sent, answerBudget } = requested('HEAD')
     reply({ body: Buffer.from('abc') })
     expect(answerBudget.bytes).toBe(0)
@@ -72,7 +72,7 @@ describe('an answer', () => {
     expect([head.includes('content-length: 3'), body]).toEqual([true, ''])
   })
 
-  it('304 tells no length: it would be that of the value', async () => {
+  it('304 has no length: it would be that of the value', async () => {
     const { reply, sent } = requested('GET')
     reply({ status: 304 })
     expect((await sent()).head).not.toContain('content-length')
@@ -102,7 +102,7 @@ describe('an answer', () => {
   })
 })
 
-describe('without room in memory', () => {
+describe('without space in memory', () => {
   const value = Buffer.alloc(101)
 
   it('a read is refused, and the answer of another server is not read', async () => {
@@ -148,7 +148,7 @@ describe('a client that reads nothing', () => {
 })
 
 describe('the answer of another server', () => {
-  it('goes on as it arrives, with the length that it told', async () => {
+  it('goes on as it arrives, with the length that it reported', async () => {
     const { reply, sent, res } = requested('GET')
     const from = arriving({ 'content-length': '5' })
     reply({ body: passedOn(from) })

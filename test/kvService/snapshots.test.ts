@@ -63,7 +63,7 @@ const metrics = (cluster: VirtualCluster, server: KvServer) => {
 const stores = (cluster: VirtualCluster): ReadonlyArray<string> =>
   cluster.servers().map((server) => Buffer.from(encodeSnapshot(server.store())).toString('base64'))
 const allEqual = (cluster: VirtualCluster): boolean => new Set(stores(cluster)).size === 1
-const told = ({ values }: { readonly values: ReadonlyArray<Changes> }) => values.map(({ revision }) => revision as number)
+const reported = ({ values }: { readonly values: ReadonlyArray<Changes> }) => values.map(({ revision }) => revision as number)
 
 describe('a cluster that takes snapshots', () => {
   it('keeps the log short on every server', () => {
@@ -88,7 +88,7 @@ describe('a cluster that takes snapshots', () => {
     expect(away.store().revision).toBe(11)
     cluster.network.heal()
     cluster.run(2_000)
-    // The snapshot that was under way when it came back, and the newest one.
+    // The snapshot that was in flight when it came back, and the newest one.
     expect(metrics(cluster, away)).toMatchObject({ snapshotsInstalled: 2 })
     expect(away.store().revision).toBe(111)
     expect(allEqual(cluster)).toBe(true)
@@ -149,7 +149,7 @@ describe('a cluster that takes snapshots', () => {
     expect(found.filter((kv) => kv === null)).toHaveLength(0)
   })
 
-  it('carries out a repeated command once, across a snapshot and a change of leader', () => {
+  it('executes a repeated command once, across a snapshot and a change of leader', () => {
     const cluster = started()
     const away = follower(cluster)
     cluster.network.isolate(away.id)
@@ -182,14 +182,14 @@ describe('a watch of a server that continues with a snapshot', () => {
     write(cluster, 10)
     cluster.network.isolate(away.id)
     write(cluster, 60, 11)
-    expect(told(watched)).toEqual(Array.from({ length: 10 }, (_, i) => i + 2))
+    expect(reported(watched)).toEqual(Array.from({ length: 10 }, (_, i) => i + 2))
     cluster.network.heal()
     cluster.run(2_000)
     write(cluster, 10, 71)
     cluster.run(100)
     expect(metrics(cluster, away).snapshotsInstalled).toBe(2)
-    expect(told(watched)).toEqual(Array.from({ length: 80 }, (_, i) => i + 2))
-    expect(told(ahead)).toEqual(Array.from({ length: 32 }, (_, i) => i + 50))
+    expect(reported(watched)).toEqual(Array.from({ length: 80 }, (_, i) => i + 2))
+    expect(reported(ahead)).toEqual(Array.from({ length: 32 }, (_, i) => i + 50))
   })
 
   it('ends with the oldest remaining revision if the snapshot does not have its next one', () => {
@@ -204,10 +204,10 @@ describe('a watch of a server that continues with a snapshot', () => {
     expect(watched.error).toBeInstanceOf(WatchError)
     expect(watched.error).toMatchObject({ reason: { _tag: 'Compacted', compactRevision: expect.any(Number) } })
     const { compactRevision } = away.store()
-    expect(told(watched)).toEqual(Array.from({ length: 10 }, (_, i) => i + 2))
+    expect(reported(watched)).toEqual(Array.from({ length: 10 }, (_, i) => i + 2))
     const resumed = record(away.watch({ range: everything, fromRevision: compactRevision }))
     cluster.run(0)
-    expect(told(resumed)).toEqual(Array.from({ length: 72 - compactRevision }, (_, i) => i + compactRevision))
+    expect(reported(resumed)).toEqual(Array.from({ length: 72 - compactRevision }, (_, i) => i + compactRevision))
   })
 })
 

@@ -13,8 +13,8 @@ import { ask, errorOf, listen } from './httpCluster.js'
 
 /* A server that was started again has an old store. Users may have been enabled since. */
 
-const living = new Subscription()
-afterAll(() => living.unsubscribe())
+const subscription = new Subscription()
+afterAll(() => subscription.unsubscribe())
 
 it('a server knows the users when it has applied what a leader has committed', () => {
   const cluster = virtualCluster()
@@ -65,7 +65,7 @@ it('before that, HTTP gives no key, no change and no backup, and changes no memb
     const network = memoryNetwork()
     return of.map((id) => {
       const server = createKvServer({ id, network: network.join(id), storage: disks.get(id)!, snapshots: { everyEntries: 1 } })
-      living.add(() => server.kill())
+      subscription.add(() => server.kill())
       server.start()
       return server
     })
@@ -81,7 +81,7 @@ it('before that, HTTP gives no key, no change and no backup, and changes no memb
 
   const [alone] = start(['n1'])
   await holds(alone!)
-  const { url } = await listen({ server: alone!, port: 0, leaderWaitMs: 20 }, living)
+  const { url } = await listen({ server: alone!, port: 0, leaderWaitMs: 20 }, subscription)
   const paths = ['/v1/kv/secret?consistency=stale', '/v1/kv?consistency=stale', '/v1/watch?from=2', '/v1/backup']
   for (const request of [
     ...paths.map((path) => ({ path })),

@@ -1,6 +1,6 @@
 import { type Client, op, when } from 'rxraft/kv'
 
-/** Takes a task if it is free. Tells who has it now. */
+/** Takes a task if it is free. Reports who has it now. */
 export const claim = async (client: Client, task: string, worker: string): Promise<string> => {
   const result = await client
     .txn()

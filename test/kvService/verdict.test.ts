@@ -59,7 +59,7 @@ describe('a client judges what came of a batch', () => {
   })
 })
 
-describe('a reply without room for its values', () => {
+describe('a reply without space for its values', () => {
   const at = { revision: revision(3) }
   const kv = { key: key('a'), value: Uint8Array.of(1), createRevision: revision(2), modRevision: revision(2), version: revision(1) }
   const overloaded = { _tag: 'Overloaded', limit: 'maxAnswerBytes' }

@@ -31,7 +31,7 @@ const written = () => {
   }
 }
 
-const told = ({ values }: { readonly values: ReadonlyArray<Changes> }) =>
+const reported = ({ values }: { readonly values: ReadonlyArray<Changes> }) =>
   values.flatMap(({ revision, changes }) => changes.map((change) => `${revision}:${change.key}`))
 
 describe('a watch', () => {
@@ -44,8 +44,8 @@ describe('a watch', () => {
     run()
     write('e')
     run()
-    expect(told(fromThree)).toEqual(['3:b', '4:c', '5:d', '6:e'])
-    expect(told(fromNow)).toEqual(['5:d', '6:e'])
+    expect(reported(fromThree)).toEqual(['3:b', '4:c', '5:d', '6:e'])
+    expect(reported(fromNow)).toEqual(['5:d', '6:e'])
   })
 
   it('waits for a future revision', () => {
@@ -55,7 +55,7 @@ describe('a watch', () => {
       write(name)
       run()
     }
-    expect(told(ahead)).toEqual(['4:c', '5:d'])
+    expect(reported(ahead)).toEqual(['4:c', '5:d'])
   })
 
   it('has all changes of a revision at once', () => {
@@ -94,7 +94,7 @@ describe('a watch', () => {
     execute({ _tag: 'Txn', compares: [], success: [put('a1'), put('b'), put('a2')], failure: [] })
     write('c', 'a', 'bb')
     run()
-    expect(told(some)).toEqual(['2:a1', '2:a2', '4:a'])
+    expect(reported(some)).toEqual(['2:a1', '2:a2', '4:a'])
   })
 
   it('reads a long past a slice at a time', () => {
@@ -116,10 +116,10 @@ describe('a watch', () => {
     run()
     write('d')
     run()
-    expect(told(all)).toEqual([])
+    expect(reported(all)).toEqual([])
     paused$.next(false)
     run()
-    expect([all, pausing].map(told)).toEqual([
+    expect([all, pausing].map(reported)).toEqual([
       ['2:a', '3:b', '4:c', '5:d'],
       ['2:a', '3:b', '4:c', '5:d'],
     ])
@@ -137,7 +137,7 @@ describe('a watch', () => {
     expect(slow.error).toMatchObject({ reason: { _tag: 'TooSlow', maxBehind: 3, nextRevision: 1 } })
     const resumed = watch({ fromRevision: revision(1) })
     run()
-    expect(told(resumed)).toEqual(['2:a', '3:b', '4:c', '5:d'])
+    expect(reported(resumed)).toEqual(['2:a', '3:b', '4:c', '5:d'])
   })
 
   it('fails with the oldest remaining revision if its next one was compacted', () => {
@@ -149,12 +149,12 @@ describe('a watch', () => {
     execute({ _tag: 'Compact', revision: revision(4) })
     paused$.next(false)
     run()
-    expect(told(late)).toEqual([])
+    expect(reported(late)).toEqual([])
     expect(late.error).toMatchObject({ reason: { _tag: 'Compacted', compactRevision: 4 }, message: expect.stringContaining('4') })
-    expect(told(inTime)).toEqual(['4:c', '5:d'])
+    expect(reported(inTime)).toEqual(['4:c', '5:d'])
   })
 
-  it('tells its position, so that a watcher without changes can resume too', () => {
+  it('reports its position, so that a watcher without changes can resume too', () => {
     const { write, watch, run } = written()
     const quiet = watch({ range: withPrefix(key('z')), fromRevision: revision(2), progressMs: 10 })
     write('a', 'b')
@@ -168,7 +168,7 @@ describe('a watch', () => {
     ])
   })
 
-  it('tells its position when it is asked, after all changes up to there', () => {
+  it('reports its position when it is asked, after all changes up to there', () => {
     const { write, watch, run } = written()
     const asked$ = new Subject<void>()
     const paused$ = new BehaviorSubject(false)
@@ -207,7 +207,7 @@ describe('a watch of a server from now on', () => {
     cluster.run(3_000)
     put(cluster, 'new')
     cluster.run(200)
-    expect(told(watched)).toEqual(['52:new'])
+    expect(reported(watched)).toEqual(['52:new'])
   })
 
   it('has every write that follows the call, if the server had everything', () => {
@@ -217,7 +217,7 @@ describe('a watch of a server from now on', () => {
       const watched = record(server.watch({ range: everything }))
       put(cluster, 'next')
       cluster.run(200)
-      expect(told(watched)).toHaveLength(1)
+      expect(reported(watched)).toHaveLength(1)
     }
   })
 

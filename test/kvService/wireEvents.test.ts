@@ -6,7 +6,7 @@ import { messageIn } from '../../streams/kv/json/events.js'
 import { jsonOfChange } from '../../streams/kv/json/items.js'
 import { bytes } from './cluster.js'
 
-it('a watch over HTTP tells keys, values and leases as the store has them', () => {
+it('a watch over HTTP reports keys, values and leases as the store has them', () => {
   const at = revision(3)
   const plain = { key: key('a'), value: bytes('1'), createRevision: revision(2), modRevision: at, version: 2 }
   const leased = { ...plain, key: keyOfBytes(Uint8Array.of(255)), lease: leaseId('00000000000000ff') }

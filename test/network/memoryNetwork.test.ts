@@ -88,7 +88,7 @@ describe('faults', () => {
     reordering: fc.constantFrom(0, 0.3),
     seed: fc.nat(),
   })
-  const dice = (seed: number) => {
+  const random = (seed: number) => {
     let state = seed
     return () => (state = (Math.imul(state, 48_271) + 11) >>> 0) / 2 ** 32
   }
@@ -99,7 +99,7 @@ describe('faults', () => {
   )
 
   const run = ({ seed, ...faults }: MemoryNetworkOptions & { readonly seed: number }, steps: ReadonlyArray<readonly [Id, Id, number]>) => {
-    const { network, scheduler, heard, send } = cluster({ ...faults, random: dice(seed) })
+    const { network, scheduler, heard, send } = cluster({ ...faults, random: random(seed) })
     for (const [a, b, waitMs] of steps) {
       send(a, b)
       scheduler.runUntil(scheduler.now() + waitMs)
@@ -108,7 +108,7 @@ describe('faults', () => {
     return { heard, stats: network.stats }
   }
 
-  it('the same dice give the same run', () => {
+  it('the same seed gives the same run', () => {
     fc.assert(
       fc.property(options, script, (given, steps) => {
         expect(run(given, steps)).toEqual(run(given, steps))
@@ -185,7 +185,7 @@ describe('single links', () => {
     expect([heard[2], network.stats.slowed]).toEqual(['n1>n2 2', 1])
   })
 
-  it('a reset loses the messages under way, tells both ends, and lets later ones pass', () => {
+  it('a reset loses the messages in flight, notifies both ends, and lets later ones pass', () => {
     const { network, send, scheduler, heard } = cluster({ delayMs: { min: 10, max: 10 } })
     send('n1', 'n2')
     send('n1', 'n3')
@@ -299,7 +299,7 @@ describe('a server in the network', () => {
   })
 })
 
-it('messages under way do not cross a cut or an isolation, and `heal` ends the slowness of a link', () => {
+it('messages in flight do not cross a cut or an isolation, and `heal` ends the slowness of a link', () => {
   const { network, send, scheduler, heard } = cluster({ delayMs: { min: 10, max: 10 } })
   send('n1', 'n2')
   network.cut('n1', 'n2')

@@ -67,7 +67,7 @@ const numbers = (events: ReadonlyArray<NetworkEvent>): ReadonlyArray<unknown> =>
   events.map((event) => (event._tag === 'Received' && 're' in event.message ? event.message.re : event._tag))
 
 describe('messages that a peer does not take', () => {
-  it('are at most `maxInFlight`; the next one is dropped and told, and the first ones arrive', () => {
+  it('are at most `maxInFlight`; the next one is dropped and reported, and the first ones arrive', () => {
     const { n1, n2, pass, stop, goOn } = pair({ maxInFlight: 2 })
     stop()
     for (const re of [1, 2, 3]) n1.send('n2', re)
@@ -111,7 +111,7 @@ describe('messages that a peer does not take', () => {
 })
 
 describe('two ends that do not fit together', () => {
-  it('have different constants: both are told, and no message passes', () => {
+  it('have different constants: both are notified, and no message passes', () => {
     const { n1, n2, pass } = pair({}, [{ leaseMs: 1 }, { leaseMs: 2 }])
     n1.send('n2', 1)
     pass()
@@ -169,7 +169,7 @@ describe('a server behind a port', () => {
     expect(say({ ...hello, session: 7 })).toHaveLength(1)
   })
 
-  it('gets no message before its greeting and after its end, and that is told', () => {
+  it('gets no message before its greeting and after its end, and that is reported', () => {
     const { n1, say } = played()
     n1.send('n2', 1)
     expect(say()).toEqual([])
@@ -198,7 +198,7 @@ describe('a server behind a port', () => {
     expect(numbers(n1.events)).toEqual([1, 1, 1])
   })
 
-  it('makes room by its answers, but not by those to another session or to messages that were never sent', () => {
+  it('makes space by its answers, but not by those to another session or to messages that were never sent', () => {
     const { n1, say, session } = played({ maxInFlight: 1 })
     say(hello)
     n1.send('n2', 1)
@@ -236,7 +236,7 @@ describe('a server behind a port', () => {
 })
 
 describe('the list of ports', () => {
-  it('may change: a port that stays is left alone, one that goes is told, and its own name is ignored', () => {
+  it('may change: a port that stays is left alone, one that goes is reported, and its own name is ignored', () => {
     const scheduler = new VirtualScheduler()
     const [to2, to3] = [channel(scheduler).ports, channel(scheduler).ports]
     const peers = new Subject<Ports>()

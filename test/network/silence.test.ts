@@ -5,23 +5,23 @@ import { silence } from '../../streams/raft/network/silence.js'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 
 describe('the silence of a socket', () => {
-  it('is told after `idleTimeoutMs`; signs of life are given until then', () => {
+  it('is reported after `idleTimeoutMs`; keep-alives are given until then', () => {
     const scheduler = new VirtualScheduler()
     const socket = { bytesRead: 100 }
-    const told: string[] = []
-    const tell = (what: string) => () => told.push(`${what} at ${scheduler.now()}`)
-    const watching = silence(socket, { idleTimeoutMs: 29, scheduler }, tell('sign')).subscribe(tell('silence'))
+    const reported: string[] = []
+    const report = (what: string) => () => reported.push(`${what} at ${scheduler.now()}`)
+    const watching = silence(socket, { idleTimeoutMs: 29, scheduler }, report('sign')).subscribe(report('silence'))
     scheduler.runUntil(15)
     socket.bytesRead++
     scheduler.runUntil(50)
-    expect(told).toEqual(['sign at 10', 'sign at 20', 'sign at 30', 'sign at 40', 'silence at 50'])
+    expect(reported).toEqual(['sign at 10', 'sign at 20', 'sign at 30', 'sign at 40', 'silence at 50'])
     watching.unsubscribe()
     scheduler.runUntil(100)
-    expect(told).toHaveLength(5)
+    expect(reported).toHaveLength(5)
   })
 })
 
-describe('a sign of life', () => {
+describe('a keep-alive', () => {
   const payloadOf = (frame: Uint8Array): Uint8Array => {
     let found = new Uint8Array()
     new FrameReader(100).push(frame, (_, payload) => {

@@ -206,16 +206,16 @@ describe('committed entries stay, even if a leader says otherwise (§5.4)', () =
     { what: 'the end of a snapshot', message: installSnapshot({ term: 4, lastIncludedIndex: 2, lastIncludedTerm: 4 }) },
   ])('$what is not replaced: the message is reported, and not answered', ({ message }) => {
     const { server: now, effects } = on(server, received(message))
-    const told = [{ _tag: 'Ignored', from: n2, why: 'ReplacesCommitted' }]
-    expect(effects.filter(({ _tag }) => _tag !== 'Persist')).toEqual([armElectionTimer(2), ...told])
+    const reported = [{ _tag: 'Ignored', from: n2, why: 'ReplacesCommitted' }]
+    expect(effects.filter(({ _tag }) => _tag !== 'Persist')).toEqual([armElectionTimer(2), ...reported])
     expect(now.log).toBe(server.log)
     expect(now.commitIndex).toBe(2)
     // Its heartbeats would keep a server with the committed entries from standing.
     const { term } = message
     const next = on(now, received(appendEntries({ term, prevLogIndex: 1, prevLogTerm: 1 })))
-    expect(next.effects).toEqual(told)
+    expect(next.effects).toEqual(reported)
     expect(next.server).toBe(now)
-    expect(on(now, received(installSnapshot({ term, lastIncludedIndex: 9, lastIncludedTerm: term }))).effects).toEqual(told)
+    expect(on(now, received(installSnapshot({ term, lastIncludedIndex: 9, lastIncludedTerm: term }))).effects).toEqual(reported)
     expect(on(next.server, timeout(2)).server.role._tag).toBe('Candidate')
   })
 

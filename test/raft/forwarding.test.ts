@@ -152,7 +152,7 @@ describe('the leader appends what a follower forwards', () => {
     expect(effects.slice(1)).toEqual([send(proposeReply({ ...out, re: 40, term: 2, firstIndex: 1, count: 2 })), scheduleFlush])
   })
 
-  it('as far as there is room', () => {
+  it('as far as there is space', () => {
     const server = leader({ T: 2, settings: { maxUncommittedEntries: 1 } })
     const refusal = { _tag: 'Overloaded', limit: 'maxUncommittedEntries' } as const
     const { effects } = on(server, received(propose({ seq: 40, term: 2, texts: ['a', 'b'] })))
@@ -195,7 +195,7 @@ describe('a message that arrives twice appends its commands once', () => {
     expect(on(server, first)).toEqual({ server, effects: [] })
   })
 
-  it('a refusal is an answer too: the client was told that nothing was appended', () => {
+  it('a refusal is an answer too: the client was notified that nothing was appended', () => {
     const full = leader({ T: 2, settings: { maxUncommittedEntries: 0 } })
     const refusing = after(full, first)
     const server = { ...refusing, settings: leading().settings }

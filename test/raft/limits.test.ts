@@ -109,7 +109,7 @@ describe('each bound, at the limit and one beyond', () => {
     expect(on(two, persisted(2), proposed(1, 'x')).effects.map(({ _tag }) => _tag)).toEqual(['Persist', 'Appended', 'ScheduleFlush'])
   })
 
-  it('committed entries make room again', () => {
+  it('committed entries make space again', () => {
     const settings = { maxUncommittedEntries: 1, maxUncommittedBytes: 1 }
     const full = after(leader({ settings }), received(appendEntriesReply({ re: 3 })), proposed(9, 'a'), flush)
     expect(on(full, proposed(1, 'x')).effects).toEqual([refused(0, 'maxUncommittedEntries')])

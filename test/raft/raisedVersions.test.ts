@@ -32,7 +32,7 @@ import {
 
 /*
  * The servers of a cluster are replaced one after another (docs/decisions/0027). n1 leads, and its state machine knows
- * commands up to version 3. The others tell their versions with their runs.
+ * commands up to version 3. The others report their versions with their runs.
  */
 
 const disk = (id: NodeId): Incarnation => id.charCodeAt(1).toString(16).padStart(32, '0') as Incarnation
@@ -46,7 +46,7 @@ const running = (id: NodeId, versions: Versions = {}, written = 0): LastRun => (
 const heard = (id: NodeId, versions: Versions): RaftEvent => ({ _tag: 'RunHeard', heard: running(id, versions, 9) })
 const from = (message: Message): RaftEvent => ({ _tag: 'Received', message, incarnation: disk(message.from) })
 
-/** n1 leads in term 1. Its no-op is committed, unless told otherwise. */
+/** n1 leads in term 1. Its no-op is committed, by default. */
 const leading = (others: Readonly<Record<string, Versions>>, { configuration = old as Configuration, commits = true } = {}): Server => {
   const lastRuns = [n2, n3].flatMap((id) => (others[id] === undefined ? [] : [running(id, others[id])]))
   const log = logFrom({ index: logIndex(0), term: term(0), configuration })
@@ -113,7 +113,7 @@ describe('the versions of a cluster', () => {
     expect(versions(beat(after(leading(others), transferRequested(n3))))).toEqual([1, 1])
   })
 
-  it('wait while a change of the members is under way', () => {
+  it('wait while a change of the members is in flight', () => {
     const server = after(leading({ n2: newest, n3: newest }), { _tag: 'MembershipRequested', request: 1, change: { add: [{ id: n4 }] } })
     expect(versions(beat(server))).toEqual([1, 1])
   })
@@ -132,7 +132,7 @@ describe('the versions of a cluster', () => {
     expect(versions(beat(after(committed, heard(n4, newest))))).toEqual([newestVersion, 3])
   })
 
-  it('are those of the leader where storages have no incarnations, since the others cannot tell theirs', () => {
+  it('are those of the leader where storages have no incarnations, since the others cannot know theirs', () => {
     const unnamed = leader({ settings: { stateMachineVersion: 3, leaderNoop: true } })
     expect(versions(beat(after(unnamed, received(appendEntriesReply({ matchIndex: 1 })))))).toEqual([newestVersion, 3])
   })

@@ -28,7 +28,7 @@ describe('the followers of a leader', () => {
     expect(now.follower(n2)).toBe(known.follower(n2))
   })
 
-  it('lose the snapshot under way when they leave', () => {
+  it('lose the snapshot in progress when they leave', () => {
     const base = { index: at(1), term: leader().currentTerm, configuration: leader().log.configuration }
     const sendings = [n2, n3].map((to) => new Sending(to, { ref: snapshotRef(1), size: 1 }, base, 0, 'Reading'))
     const sending = sendings.reduce((role, each) => role.withSending(each), known)

@@ -100,7 +100,7 @@ const from = (message: Message, its: Run): RaftEvent => ({ _tag: 'Received', mes
 
 describe('a server that runs from a copy of its data directory', () => {
   const copy = run(5, 80)
-  const told = { _tag: 'Ignored', from: n2, why: 'CopiedDirectory' }
+  const reported = { _tag: 'Ignored', from: n2, why: 'CopiedDirectory' }
 
   it('elects no leader: it may have voted for another one in this term', () => {
     const server = started()
@@ -108,7 +108,7 @@ describe('a server that runs from a copy of its data directory', () => {
     const yes = requestVoteReply({ from: n2, term: 1, voteGranted: true })
     const { server: refused, effects } = on(standing, from(yes, copy))
     expect(refused.role._tag).toBe('Candidate')
-    expect(effects).toEqual([told])
+    expect(effects).toEqual([reported])
     expect(after(standing, from(yes, run(5, 90))).role._tag).toBe('Leader')
   })
 
@@ -116,7 +116,7 @@ describe('a server that runs from a copy of its data directory', () => {
     'gets no vote, leads no server, and changes no term: $_tag',
     (message) => {
       const server = started()
-      expect(on(server, from(message, copy))).toEqual({ server, effects: [told] })
+      expect(on(server, from(message, copy))).toEqual({ server, effects: [reported] })
     },
   )
 

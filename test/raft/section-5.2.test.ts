@@ -123,13 +123,13 @@ describe('"Each server will vote for at most one candidate in a given term, on a
   ])('voted for $votedFor, asked by $candidateId: $voteGranted', ({ votedFor, candidateId, voteGranted }) => {
     const { server, effects } = on(follower({ T: 1, votedFor }), received(requestVote({ from: candidateId, term: 1, seq: 4 })))
     const reply = requestVoteReply({ ...out, to: candidateId, re: 4, term: 1, voteGranted })
-    const told =
+    const reported =
       votedFor === null
         ? [persist(1, { hardState: { currentTerm: 1, votedFor: candidateId }, firstIndex: 1 }), armElectionTimer(2), send(reply, 1)]
         : voteGranted
           ? [armElectionTimer(2), send(reply)]
           : [send(reply)]
-    expect(effects).toEqual(told)
+    expect(effects).toEqual(reported)
     expect(server.votedFor).toBe(votedFor ?? candidateId)
   })
 

@@ -290,7 +290,7 @@ describe('§5.5 "Raft handles these failures by retrying indefinitely"', () => {
     expect(toN2(on(lost, flush).effects).map(shown)).toEqual([{ seq: 8, prev: 0, sent: 1 }])
   })
 
-  it('after three heartbeats without an answer, the requests under way count as lost, and the next one probes', () => {
+  it('after three heartbeats without an answer, the requests in flight count as lost, and the next one probes', () => {
     const silent = after(leads(), ack(3, 0), proposed(1, 'x'), flush, heartbeatDue(1), heartbeatDue(2), heartbeatDue(3))
     expect(known(silent)).toEqual({ nextIndex: 2, matchIndex: 0, flow: 'Replicate', inflight: [5, 6, 8, 10] })
     const probed = on(silent, heartbeatDue(4))
@@ -309,16 +309,16 @@ describe('§5.5 "Raft handles these failures by retrying indefinitely"', () => {
 describe('Unreachable: messages may be lost (architecture 14)', () => {
   it('the next heartbeat probes the follower from the known match: nothing is sent on a broken connection before', () => {
     const sent = after(leads(), ack(3, 0), proposed(1, 'x'), flush, proposed(2, 'y'), flush)
-    const told = on(sent, unreachable(n2))
-    expect(told.effects).toEqual([])
-    expect(known(told.server)).toEqual({ nextIndex: 1, matchIndex: 0, flow: 'Probe', inflight: [6] })
-    expect(toN2(on(told.server, proposed(3, 'z'), flush).effects)).toEqual([])
-    expect(toN2(on(told.server, heartbeatDue(1)).effects).map(shown)).toEqual([{ seq: 7, prev: 0, sent: 0 }])
+    const reported = on(sent, unreachable(n2))
+    expect(reported.effects).toEqual([])
+    expect(known(reported.server)).toEqual({ nextIndex: 1, matchIndex: 0, flow: 'Probe', inflight: [6] })
+    expect(toN2(on(reported.server, proposed(3, 'z'), flush).effects)).toEqual([])
+    expect(toN2(on(reported.server, heartbeatDue(1)).effects).map(shown)).toEqual([{ seq: 7, prev: 0, sent: 0 }])
   })
 
   it('if nothing was lost after all, the answer says so', () => {
-    const told = after(leads(), ack(3, 0), proposed(1, 'x'), flush, unreachable(n2))
-    expect(known(after(told, ack(5, 1)))).toEqual({ nextIndex: 2, matchIndex: 1, flow: 'Replicate', inflight: [] })
+    const reported = after(leads(), ack(3, 0), proposed(1, 'x'), flush, unreachable(n2))
+    expect(known(after(reported, ack(5, 1)))).toEqual({ nextIndex: 2, matchIndex: 1, flow: 'Replicate', inflight: [] })
   })
 
   it.each([
@@ -332,7 +332,7 @@ describe('Unreachable: messages may be lost (architecture 14)', () => {
   })
 })
 
-describe('a follower without room takes no entries and says so by its matchIndex', () => {
+describe('a follower without space takes no entries and says so by its matchIndex', () => {
   const full = { maxUnapplied: 2, maxPendingWrites: 2, maxLogBytes: 2 }
   const offered = (prevLogIndex: number) =>
     received(appendEntries({ seq: 7, term: 3, prevLogIndex, prevLogTerm: 3, entries: [entry(3, 'x')], leaderCommit: prevLogIndex }))
@@ -394,11 +394,11 @@ describe('a follower without room takes no entries and says so by its matchIndex
 
   it('the leader stops sending entries there, and tries again with one request after the next heartbeat', () => {
     const sent = after(leads({ settings: { maxEntriesPerMessage: 1 } }), ack(3, 0), proposed(1, 'x', 'y'), flush)
-    const told = on(sent, ack(5, 0))
-    expect(told.effects).toEqual([])
-    expect(known(told.server)).toEqual({ nextIndex: 1, matchIndex: 0, flow: 'Probe', inflight: [5] })
-    expect(toN2(on(told.server, proposed(2, 'z'), flush).effects)).toEqual([])
-    const beat = on(told.server, heartbeatDue(1))
+    const reported = on(sent, ack(5, 0))
+    expect(reported.effects).toEqual([])
+    expect(known(reported.server)).toEqual({ nextIndex: 1, matchIndex: 0, flow: 'Probe', inflight: [5] })
+    expect(toN2(on(reported.server, proposed(2, 'z'), flush).effects)).toEqual([])
+    const beat = on(reported.server, heartbeatDue(1))
     expect(toN2(beat.effects).map(shown)).toEqual([{ seq: 7, prev: 0, sent: 0 }])
     const probed = on(beat.server, ack(7, 0), flush)
     expect(toN2(probed.effects).map(shown)).toEqual([{ seq: 9, prev: 0, sent: 1 }])
@@ -414,12 +414,12 @@ describe('a follower that lacks acknowledged entries has an older copy of its di
   }
   const refusal = (re: number, index = 1) => received(appendEntriesReply({ re, term: 2, success: false, conflict: { term: null, index } }))
   const lastRequest = (server: Server) => progress(server, n2).inflight.at(-1)!.seq
-  const told = [{ _tag: 'Ignored', from: n2, why: 'LostAcknowledged' }]
+  const reported = [{ _tag: 'Ignored', from: n2, why: 'LostAcknowledged' }]
 
   it('is reported once, keeps its matchIndex, and gets only heartbeats', () => {
     const server = acknowledged()
     const lost = on(server, refusal(lastRequest(server)))
-    expect(lost.effects).toEqual(told)
+    expect(lost.effects).toEqual(reported)
     expect(progress(lost.server, n2)).toMatchObject({ matchIndex: 2, nextIndex: 3, flow: 'Probe', hasLost: true })
     const proposes = on(lost.server, proposed(1, 'x'), flush)
     expect(proposes.effects.flatMap((effect) => (effect._tag === 'Send' ? [effect.message.to] : []))).not.toContain(n2)
@@ -433,7 +433,7 @@ describe('a follower that lacks acknowledged entries has an older copy of its di
     expect(after(lost, refusal(lastRequest(server)))).toBe(lost)
   })
 
-  it('a refusal that was under way when the acknowledgement came proves nothing', () => {
+  it('a refusal that was in flight when the acknowledgement came proves nothing', () => {
     const asked = after(leader({ log: [1, 1], T: 2 }), heartbeatDue(1))
     const requests = progress(asked, n2).inflight.map(({ seq }) => seq)
     const matched = after(asked, received(appendEntriesReply({ re: requests[0]!, term: 2, matchIndex: 2 })))

@@ -221,7 +221,7 @@ describe('"If commitIndex > lastApplied: increment lastApplied, apply log[lastAp
     expect(on(handed.server, applied(1)).effects).toEqual([apply(3, entry(3))])
   })
 
-  it('no-ops take no room there: the commands after them follow in the same step', () => {
+  it('no-ops take no space there: the commands after them follow in the same step', () => {
     const noop = noopEntry(term(3))
     const server = follower({ T: 3, settings: { maxApplying: 1 } })
     const appended = after(server, received(appendEntries({ ...T3, entries: [noop, noop, entry(3)], leaderCommit: 3 })))

@@ -326,7 +326,7 @@ describe('§6: a leader refuses', () => {
     }
   })
 
-  it('a joint configuration if the log has no room for the new one after it', () => {
+  it('a joint configuration if the log has no space for the new one after it', () => {
     const several = { remove: [n2, n3] }
     const { bytes } = leads().log
     const joint = after(leads(), request(several)).log.bytes - bytes
@@ -348,16 +348,16 @@ describe('§6: a leader refuses', () => {
 describe('progress belongs to a data directory', () => {
   const learner = acknowledged(after(leads(), request({ add: [{ id: n4 }] })), n2)
 
-  it('the first answer tells the data directory of a learner that was added only by its name', () => {
-    const told = after(learner, flush, ack(n4, 2, learner.counters.messages, disk(4)))
-    expect(progress(told, n4)).toMatchObject({ incarnation: disk(4), matchIndex: 2 })
-    const voter = after(told, request({ promote: [n4] })).log.configuration as Simple
+  it('the first answer reports the data directory of a learner that was added only by its name', () => {
+    const reported = after(learner, flush, ack(n4, 2, learner.counters.messages, disk(4)))
+    expect(progress(reported, n4)).toMatchObject({ incarnation: disk(4), matchIndex: 2 })
+    const voter = after(reported, request({ promote: [n4] })).log.configuration as Simple
     expect(voter.voters).toContainEqual(member(n4, disk(4)))
   })
 
   it('progress of another one does not count for it', () => {
-    const told = after(learner, ack(n4, 2, learner.counters.messages, disk(4)), ack(n4, 0, learner.counters.messages, disk(5)))
-    expect(progress(told, n4)).toMatchObject({ incarnation: disk(5), matchIndex: 0 })
+    const reported = after(learner, ack(n4, 2, learner.counters.messages, disk(4)), ack(n4, 0, learner.counters.messages, disk(5)))
+    expect(progress(reported, n4)).toMatchObject({ incarnation: disk(5), matchIndex: 0 })
   })
 
   it('a name that is removed and added in one change begins again', () => {

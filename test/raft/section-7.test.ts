@@ -442,7 +442,7 @@ describe('§7 "The leader must occasionally send snapshots to followers that lag
     expect(server.role).toMatchObject({ sendings: [] })
   })
 
-  it('the snapshot under way is kept while newer ones are taken, and removed afterwards', () => {
+  it('the snapshot in progress is kept while newer ones are taken, and removed afterwards', () => {
     const newer = on(sending, snapshotTaken(4, 'abcdefgh'), snapshotStored(2, 8))
     expect(newer.effects.map(({ _tag }) => _tag)).toEqual(['Persist'])
     const written = after(newer.server, persisted(newer.server.writeProgress.written))

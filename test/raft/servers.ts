@@ -236,13 +236,13 @@ export const readIndex = (fields: Fields<ReadIndex>): ReadIndex =>
 export const readIndexReply = (fields: Fields<ReadIndexReply>): ReadIndexReply =>
   ({ _tag: 'ReadIndexReply', from: n2, to: n1, re: 1, term: 1, index: null, ...fields }) as ReadIndexReply
 
-/** With the command `x` unless told otherwise. */
+/** With the command `x` by default. */
 export const propose = (fields: Fields<Propose> & { readonly texts?: ReadonlyArray<string> }): Propose => {
   const { texts = ['x'], ...rest } = fields
   return { _tag: 'Propose', from: n2, to: n1, seq: 1, term: 1, heard: 1, ...rest, commands: texts.map(ascii) } as unknown as Propose
 }
 
-/** One command was appended at index 1, unless told otherwise. */
+/** One command was appended at index 1, by default. */
 export const proposeReply = (fields: Fields<ProposeReply>): ProposeReply =>
   ({ _tag: 'ProposeReply', from: n2, to: n1, re: 1, term: 1, firstIndex: 1, count: 1, refusal: null, ...fields }) as ProposeReply
 

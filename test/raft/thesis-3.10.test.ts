@@ -69,7 +69,7 @@ const calm = (of = 3): Server => {
 const ahead = (): Server => after(calm(), proposed(2, 'y'), persisted(3), flush)
 
 describe('a leader that is asked to hand over', () => {
-  it('tells a server that has its whole log to stand, at once', () => {
+  it('notifies a server that has its whole log to stand, at once', () => {
     const { server, effects } = on(calm(), transferRequested(n2, 7))
     const seq = server.counters.messages
     expect(effects).toEqual([{ _tag: 'TransferStarted', request: 7, to: n2 }, send(timeoutNow({ ...out, seq })), scheduleFlush])
@@ -83,7 +83,7 @@ describe('a leader that is asked to hand over', () => {
     expect(toldOf(answered)).toEqual([timeoutNow({ ...out, seq: answered.server.counters.messages })])
   })
 
-  it('does not tell it after an answer of another server, or about a part of the log', () => {
+  it('does not report it after an answer of another server, or about a part of the log', () => {
     const { server } = on(ahead(), transferRequested(n2))
     expect(toldOf(on(server, acknowledges(n3, server)))).toEqual([])
     const less = received(appendEntriesReply({ from: n2, re: server.counters.messages, matchIndex: 1 }))
@@ -147,7 +147,7 @@ describe('it is refused', () => {
     expect(transferOf(after(withLearner(), transferRequested()))).toMatchObject({ to: n2 })
   })
 
-  it('while another one is under way', () => {
+  it('while another one is in flight', () => {
     expect(refusal(after(calm(), transferRequested(n2)), n3)).toEqual({ _tag: 'Transferring', to: n2 })
   })
 })
@@ -165,7 +165,7 @@ const withLearner = (): Server => {
   )
 }
 
-describe('while a transfer is under way', () => {
+describe('while a transfer is in progress', () => {
   const handing = () => after(ahead(), transferRequested(n2))
 
   it('commands are refused, and nothing is appended', () => {
@@ -192,11 +192,11 @@ describe('while a transfer is under way', () => {
     expect(committed.commitIndex).toBe(2)
   })
 
-  it('each heartbeat tells the target again: the message may be lost', () => {
-    const told = after(calm(), transferRequested(n2))
-    const step = heartbeat(100, told)
+  it('each heartbeat notifies the target again: the message may be lost', () => {
+    const reported = after(calm(), transferRequested(n2))
+    const step = heartbeat(100, reported)
     expect(messagesOf(step).map(({ _tag, to }) => `${_tag} ${to}`)).toEqual(['AppendEntries n2', 'AppendEntries n3', 'TimeoutNow n2'])
-    expect(toldOf(on(told, acknowledges(n2, told)))).toEqual([])
+    expect(toldOf(on(reported, acknowledges(n2, reported)))).toEqual([])
   })
 })
 
@@ -238,7 +238,7 @@ describe('the end of a transfer', () => {
     expect(on(leads, received(requestVote({ ...stands, transfer: false }))).server.currentTerm).toBe(1)
   })
 
-  it('prevents leases for the rest of the term, because a server was told to stand', () => {
+  it('prevents leases for the rest of the term, because a server was asked to stand', () => {
     expect(hasToldToStand(after(ahead(), transferRequested(n2)))).toBe(false)
     const ended = heartbeat(600, after(calm(), transferRequested(n2))).server
     expect(transferOf(ended)).toBeNull()
@@ -247,7 +247,7 @@ describe('the end of a transfer', () => {
   })
 })
 
-describe('a server that is told to stand', () => {
+describe('a server that is asked to stand', () => {
   const settings = { preVote: true, checkQuorum: true }
   const follows = () => after(follower({ log: [1, 1], settings }), received(appendEntries({ prevLogIndex: 2, prevLogTerm: 1 })))
 
@@ -311,7 +311,7 @@ describe('the other voters', () => {
   const hears = () => after(follower({ settings, T: 1 }), received(appendEntries({})))
   const stands = { from: n3, term: 2, lastLogIndex: 0, lastLogTerm: 0 }
 
-  it('vote for a candidate that its leader told to stand, although they hear that leader', () => {
+  it('vote for a candidate that its leader asked to stand, although they hear that leader', () => {
     expect(after(hears(), received(requestVote({ ...stands, transfer: true })))).toMatchObject({ currentTerm: 2, votedFor: n3 })
   })
 

@@ -91,7 +91,7 @@ describe('a server that hears its leader', () => {
     expect(asked(hears(), 400, {}).server).toMatchObject({ currentTerm: 2, votedFor: n2 })
   })
 
-  it('votes at once for a server that its leader told to stand (thesis §3.10)', () => {
+  it('votes at once for a server that its leader asked to stand (thesis §3.10)', () => {
     expect(asked(hears(), 101, { transfer: true }).server).toMatchObject({ currentTerm: 2, votedFor: n2 })
   })
 

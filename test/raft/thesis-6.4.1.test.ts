@@ -111,14 +111,14 @@ describe('the basis of a lease', () => {
     expect(follower({ T: 2, settings: { ...settings, leases: null } }).counters.heardLeaderAt).toBeNull()
   })
 
-  it('a leader that has told another server to stand has no lease for the rest of its term (§3.10)', () => {
+  it('a leader that has asked another server to stand has no lease for the rest of its term (§3.10)', () => {
     const beats = beating()
     const leased = at(beats, 110, answered(beats))
     expect(leaseIndex(leased, 110)).toBe(3)
-    const told = at(leased, 110, transferRequested(n2))
-    expect(told.role).toMatchObject({ hasToldToStand: true })
-    expect(leaseIndex(told, 110)).toBeNull()
-    const again = at(told, 120, heartbeatDue(told.counters.heartbeat))
+    const reported = at(leased, 110, transferRequested(n2))
+    expect(reported.role).toMatchObject({ hasToldToStand: true })
+    expect(leaseIndex(reported, 110)).toBeNull()
+    const again = at(reported, 120, heartbeatDue(reported.counters.heartbeat))
     expect(leaseIndex(at(again, 130, answered(again)), 130)).toBeNull()
   })
 })

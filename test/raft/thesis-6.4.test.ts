@@ -44,10 +44,10 @@ const settled = (given: Given = {}): Server => {
   const acknowledged = followers.map(({ id, inflight }) =>
     received(appendEntriesReply({ from: id, re: inflight.at(-1)!.seq, term: 2, matchIndex: 3 })),
   )
-  const told = after(elected, ...acknowledged, flush)
-  const notices = told.role._tag === 'Leader' ? told.role.followers : []
+  const reported = after(elected, ...acknowledged, flush)
+  const notices = reported.role._tag === 'Leader' ? reported.role.followers : []
   return after(
-    told,
+    reported,
     ...notices.flatMap(({ id, inflight }) =>
       inflight.map(({ seq }) => received(appendEntriesReply({ from: id, re: seq, term: 2, matchIndex: 3 }))),
     ),
@@ -97,7 +97,7 @@ describe('thesis §6.4 "the leader saves its current commit index in a local var
     expect(on(asked, answered(asked)).effects).toEqual([confirmed(7, 3)])
   })
 
-  it('an answer without a request under way proves nothing: it was repeated, or belongs to an earlier run', () => {
+  it('an answer without a request in flight proves nothing: it was repeated, or belongs to an earlier run', () => {
     const asked = after(settled(), readRequested(7), flush)
     const { seq } = progress(asked, n2).inflight[0]!
     expect(on(asked, received(appendEntriesReply({ re: seq - 1, term: 2, matchIndex: 3 }))).effects).toEqual([])
@@ -125,7 +125,7 @@ describe('thesis §6.4 "the leader saves its current commit index in a local var
     expect(on(asked.server, received(acknowledged)).effects).toContainEqual(confirmed(7, 3))
   })
 
-  it('one round is under way at a time: the next one confirms a follower’s read that comes meanwhile', () => {
+  it('one round is in flight at a time: the next one confirms a follower’s read that comes meanwhile', () => {
     const asked = after(settled(), readRequested(7), flush)
     const joined = on(asked, received(readIndex({ seq: 40, term: 2 })), flush)
     expect(joined.effects).toEqual([])
@@ -137,13 +137,13 @@ describe('thesis §6.4 "the leader saves its current commit index in a local var
     expect(on(next, answered(next)).effects).toEqual([send(readIndexReply({ from: n1, to: n2, re: 40, term: 2, index: 3 }))])
   })
 
-  it('the second request of this server is refused while the first is under way', () => {
+  it('the second request of this server is refused while the first is in flight', () => {
     expect(on(settled(), readRequested(7), readRequested(8)).effects).toEqual([
       { _tag: 'ReadRefused', request: 8, refusal: { _tag: 'Overloaded', limit: 'maxReads' } },
     ])
   })
 
-  it('the inflight bound holds: without room, the read waits for the next answer or heartbeat', () => {
+  it('the inflight bound holds: without space, the read waits for the next answer or heartbeat', () => {
     const full = after(settled({ settings: { leaderNoop: true, maxInflightMessages: 1 } }), proposed(1, 'x'), flush)
     expect(on(full, readRequested(7), flush).effects).toEqual([])
   })
@@ -286,7 +286,7 @@ describe('numbers of messages go on from a number that is drawn for each run', (
     expect(on(asking, received(readIndexReply({ re: 1_001, term: 2, index: 9 }))).effects).toEqual([confirmed(7, 9)])
   })
 
-  it('a leader does not take one for an answer: it knows its requests under way', () => {
+  it('a leader does not take one for an answer: it knows its requests in flight', () => {
     const elected = after(candidate({ T: 2, firstMessage: 1_000 }), received(requestVoteReply({ re: 1_001, term: 2, voteGranted: true })))
     expect(progress(elected, n2).answered.seq).toBe(0)
   })

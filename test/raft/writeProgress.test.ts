@@ -56,9 +56,9 @@ describe('5@2 is written, truncated for 5@3, and written again: the acknowledgem
     { done: 2, durable: 4 },
     { done: 3, durable: 5 },
   ])('when $done writes are done, $durable entries are durable', ({ done, durable }) => {
-    const told = after(third, persisted(done))
-    expect(told.writeProgress.index).toBe(durable)
-    expect(lastAnswer(told, 4)).toEqual(holding(4, durable))
+    const reported = after(third, persisted(done))
+    expect(reported.writeProgress.index).toBe(durable)
+    expect(lastAnswer(reported, 4)).toEqual(holding(4, durable))
   })
 
   it('the acknowledgement of the first write must not count for the third: each waits for its own', () => {
@@ -159,7 +159,7 @@ describe('Durable, by counting writes', () => {
             writes.push(log)
           }
           const disk = writes[done]!
-          // True if no later write, still under way, removes it again.
+          // True if no later write, still in flight, removes it again.
           const survives = (n: number): boolean => writes.slice(done).every((held) => held[n] === log[n])
           const same = log.findIndex((entry, n) => disk[n] !== entry || !survives(n))
           expect(durable.index).toBe(same < 0 ? log.length : same)

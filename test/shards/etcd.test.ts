@@ -9,7 +9,7 @@ import { httpMachines } from './httpMachines.js'
 
 const machines = ['n1', 'n2', 'n3', 'n4']
 const prefix = '/registry/events/'
-const living = new Subscription()
+const subscription = new Subscription()
 const ports = new BehaviorSubject<Readonly<Record<string, EtcdListening | null>>>({})
 let urls: Readonly<Record<string, string>>
 let servers: ReadonlyArray<ShardedServer>
@@ -20,13 +20,13 @@ beforeAll(async () => {
   await lastValueFrom(servers[0]!.divide(prefix))
   for (const groups of servers) {
     const served$ = shardEtcd({ groups, prefix, port: 0, peers: urls })
-    living.add(served$.subscribe((listening) => ports.next({ ...ports.value, [groups.id]: listening })))
+    subscription.add(served$.subscribe((listening) => ports.next({ ...ports.value, [groups.id]: listening })))
   }
   await servedBy(3)
 }, 60_000)
 
 afterAll(async () => {
-  living.unsubscribe()
+  subscription.unsubscribe()
   await close()
 })
 

@@ -50,7 +50,7 @@ describe('a sharded store over HTTP', () => {
     }
   })
 
-  it('tells a watch of all shards what changes', async () => {
+  it('notifies a watch of all shards what changes', async () => {
     const other = createClient({ transport, endpoints: [peers['n2']!] })
     const events$ = other.watch('') as Observable<{ events: ReadonlyArray<{ item?: { key: string } }> }>
     const seen = firstValueFrom(

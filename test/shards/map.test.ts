@@ -73,7 +73,7 @@ describe('the actions of operators', () => {
     expect(givenBy(report(complete, { _tag: 'Given', group: 2 }, { _tag: 'Held', group: 2 }), 2)).toMatchObject([{ group: 3 }])
   })
 
-  it('a replica that is no longer wanted stays while a leader may add it, and each new term is told', () => {
+  it('a replica that is no longer wanted stays while a leader may add it, and each new term is reported', () => {
     const four = after(three, (map) => join(map, { id: 'n4' }))
     const { wanted } = four.groups[0]!
     const [from, to] = [wanted[0]!, ['n1', 'n2', 'n3', 'n4'].find((id) => !wanted.includes(id))!]

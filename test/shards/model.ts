@@ -23,7 +23,7 @@ type Check = (typeof checks)[number]
 
 /**
  * Machines that do what follows from the map, each from a copy that may be old. Raft is a table here: what its leader
- * changes is committed. `broken` tells what did not hold.
+ * changes is committed. `broken` reports what did not hold.
  */
 export class Model {
   readonly maps: ShardMap[]
@@ -111,7 +111,7 @@ export class Model {
     const voters = log.members.map(({ machine }) => machine)
     if (log.led?.by !== leader) log.led = { by: leader, term: (log.led?.term ?? 0) + 1 }
     const settled: Report = { _tag: 'Settled', group, leader, term: log.led.term, index: log.index, members: voters, epoch: map.epoch }
-    // As in leading.ts, a leader with news tells them, and changes no members until its own map has them.
+    // As in leading.ts, a leader with news announces them, and changes no members until its own map has them.
     const hasNews = reported(map, settled) !== map
     if (hasNews) this.report(settled)
     if (hasNews) this.learn(leader, Infinity)
@@ -162,7 +162,7 @@ export const anAction: fc.Arbitrary<(map: ShardMap) => Acted> = fc.oneof(
   fc.constantFrom('/a/', '/b/', '/a/b/', '/c/').map((prefix) => (map: ShardMap) => divide(map, key(prefix))),
 )
 
-/** An operator takes back the first move that is under way. */
+/** An operator takes back the first move that is in flight. */
 const giveUp = (map: ShardMap): Acted => {
   const [back] = map.groups.flatMap(({ group, wanted, replicas }) => {
     const from = wanted.find((one) => replicas[one] === 'Ready')

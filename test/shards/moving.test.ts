@@ -42,7 +42,7 @@ const movingToSlow = (entries: number) => {
 }
 
 describe('a new replica that has the log, but has not applied it', () => {
-  it('takes the place of the old one only when it has', () => {
+  it('replaces the old one only when it has', () => {
     const { run, from, slow, stages, progress } = movingToSlow(200)
     run(2_000)
     expect([progress().has > 200, progress().applied < 200]).toEqual([true, true])

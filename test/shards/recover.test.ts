@@ -68,8 +68,8 @@ describe('a recovery from a machine of a sharded store', () => {
     const host = createHost({ id: 'n1', network: memoryNetwork().host('n1'), storage: diskStorage(join(cwd, 'new')) })
     const machine = createShardedServer({ host, machines: [] })
     machine.start()
-    const isTold = ({ groups: [root] }: ShardMap): boolean => (root?.toldAt.term ?? 0) > elsewhere.toldAt.term
-    const { groups } = await firstValueFrom(machine.map$.pipe(first(isTold)))
+    const isReported = ({ groups: [root] }: ShardMap): boolean => (root?.toldAt.term ?? 0) > elsewhere.toldAt.term
+    const { groups } = await firstValueFrom(machine.map$.pipe(first(isReported)))
     const store = await firstValueFrom(machine.server(0)!.store$.pipe(first(({ historyId }) => historyId !== null)))
     await lastValueFrom(machine.close(), { defaultValue: null })
     expect(store).toMatchObject({ auth: { isEnabled: true, revision: 5 }, shard: { given: [{ prefix: '/a/', group: 2 }] } })

@@ -188,7 +188,7 @@ const lostDisk = (seed: number): string | null => {
   return store?.keys.get(key('/a/log'))?.version === 1 ? null : `${empty} holds ${store?.keys.size} keys`
 }
 
-/** What went wrong in other sharded stores while replicas moved. Each story tells what is wrong, or null. */
+/** What went wrong in other sharded stores while replicas moved. Each scenario reports what is wrong, or null. */
 export const stories: Readonly<Record<string, (seed: number) => string | null>> = {
   'an append is repeated after a move, and done once': lostAnswer,
   'the pages of a range are complete': pages,

@@ -7,7 +7,7 @@ import type { KvReply } from '../../streams/kv/reply.js'
 import { last } from '../kvService/cluster.js'
 import { machinesOf } from './cluster.js'
 
-/* What went wrong in other sharded stores, each as a story. Random faults: faults.test.ts. Old maps: map.test.ts. */
+/* What went wrong in other sharded stores, each as a scenario. Random faults: faults.test.ts. Old maps: map.test.ts. */
 
 const five = ['n1', 'n2', 'n3', 'n4', 'n5']
 const put = (k: string): KvCommand => ({ _tag: 'Put', key: key(k), value: Uint8Array.of(1), prevKv: false })
@@ -113,7 +113,7 @@ describe('sharded stores in trouble', () => {
       return end
     }
 
-    it('tells the end if it hears the others again soon', () => {
+    it('reports the end if it hears the others again soon', () => {
       expect(endAfter(100)).toBe('done')
     })
 

@@ -70,7 +70,7 @@ it('a new server never stands', async () => {
   expect(steps.map(({ after: { role, currentTerm } }) => [role._tag, currentTerm])).toEqual(steps.map(() => ['Follower', 0]))
 })
 
-it('a leader that adds it tells it the members, and it knows them after a restart', async () => {
+it('a leader that adds it gives it the members, and it knows them after a restart', async () => {
   const directory = await newcomer()
   const network = memoryNetwork()
   const n1 = run(createRaft<string>({ ...quick, id: 'n1', network: network.join('n1'), storage: memoryStorage(['n1']), codec: utf8 }))

@@ -186,15 +186,15 @@ describe('a disk', () => {
     const directory = await dataDirectory()
     const storage = diskStorage(directory)
     const { open, abandon } = await opened(storage)
-    let told = false
+    let reported = false
     open.write([first]).subscribe({
       complete: () => {
-        told = true
+        reported = true
       },
     })
     abandon()
     const again = await opened(storage)
-    expect(told).toBe(false)
+    expect(reported).toBe(false)
     expect([0, 2]).toContain(again.open.recovered.log.lastIndex)
     await done(again.open.close())
   })
@@ -245,7 +245,7 @@ describe('a disk', () => {
     })
   })
 
-  it('tells its size, which grows with each write', async () => {
+  it('reports its size, which grows with each write', async () => {
     const directory = await dataDirectory()
     await withDisk(directory, async (disk) => {
       await done(disk.write([first]))

@@ -8,9 +8,9 @@ import type { DiskNotice } from '../../streams/raft/storage/disk/notice.js'
 import { snapshotAgainMs, waitingForSpace } from '../../streams/raft/storage/disk/freeSpace.js'
 import { command, dataDirectory, done, errorOf, found, hardState, hasty, opened, persist, pointer, snapshotBytes } from './support.js'
 
-const noRoom = (code: string): NodeJS.ErrnoException => Object.assign(new Error(`${code}: as told`), { code })
+const noSpace = (code: string): NodeJS.ErrnoException => Object.assign(new Error(`${code}: as told`), { code })
 
-/** A server's disk that can be full: then a call writes the first bytes, and the next one finds no room. */
+/** A server's disk that can be full: then a call writes the first bytes, and the next one finds no space. */
 const start = async (code = 'ENOSPC') => {
   const directory = await dataDirectory()
   const disk = { isFull: false, refused: 0, onRefusal: (): void => undefined }
@@ -23,7 +23,7 @@ const start = async (code = 'ENOSPC') => {
       if (isBegun) return hasty.write(fd, bytes, offset, Math.min(20, length - 1), position, answer)
       disk.refused++
       setImmediate(() => {
-        answer(noRoom(code))
+        answer(noSpace(code))
         disk.onRefusal()
       })
     },
@@ -75,7 +75,7 @@ it.each(['ENOSPC', 'EDQUOT'])(
   },
 )
 
-it('a snapshot that finds no room gives its own to the log, and is stored when there is more', async () => {
+it('a snapshot that finds no space gives its own to the log, and is stored when there is more', async () => {
   const { directory, disk, open, told, tryAgain } = await start()
   await done(open.write([first]))
   const data = snapshotBytes(1, 200_000)
@@ -98,7 +98,7 @@ it('a snapshot waits about as long as the disk was full, and at most 30 seconds'
   const triedAtMs: number[] = []
   const write = defer(() => {
     triedAtMs.push(scheduler.now())
-    return triedAtMs.length < 8 ? throwError(() => noRoom('ENOSPC')) : of('written')
+    return triedAtMs.length < 8 ? throwError(() => noSpace('ENOSPC')) : of('written')
   })
   const again = (tries: number) => timer(snapshotAgainMs(tries), scheduler)
   const written: string[] = []
@@ -108,7 +108,7 @@ it('a snapshot waits about as long as the disk was full, and at most 30 seconds'
   expect(written).toEqual(['written'])
 })
 
-it('closing does not wait for room', async () => {
+it('closing does not wait for space', async () => {
   const { directory, disk, open, refused } = await start()
   await done(open.write([first]))
   disk.isFull = true
@@ -125,7 +125,7 @@ it.each(['EMFILE', 'ENFILE'])('a disk that finds no free file descriptor (%s) wa
   const refusing =
     <Args extends ReadonlyArray<unknown>, A>(open: (...all: [...Args, Done<A>]) => void) =>
     (...all: [...Args, Done<A>]): void => {
-      if (refusals-- > 0) setImmediate(() => (all.at(-1) as Done<A>)(noRoom(code)))
+      if (refusals-- > 0) setImmediate(() => (all.at(-1) as Done<A>)(noSpace(code)))
       else open(...all)
     }
   const fileSystem: FileSystem = {

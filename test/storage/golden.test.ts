@@ -172,7 +172,7 @@ describe('a directory of format 1', () => {
 
   it('is not written to while its format cannot rise', async () => {
     const directory = made()
-    const rename: FileSystem['rename'] = (_from, _to, told) => told(Object.assign(new Error('EIO: as told'), { code: 'EIO' }))
+    const rename: FileSystem['rename'] = (_from, _to, reported) => reported(Object.assign(new Error('EIO: as told'), { code: 'EIO' }))
     const failing = { fileSystem: { ...hasty, rename }, growBytes: 1 }
     const write = (disk: OpenDisk) => errorOf(disk.write([persist({ firstIndex: 5, entries: [command(2 ** 40, 'more')] })]))
     expect(await withDisk(directory, write, failing)).toMatchObject({ _tag: 'StorageFailed' })

@@ -10,7 +10,7 @@ import { dataDirectory, done, edit, errorOf, hasty, incarnation, opened } from '
 const identity = { id: 'n1', clusterId: 'test', incarnation }
 const files = ['identity.json', 'identity'] as const
 
-/** Opens and closes the directory, and gives what was told. */
+/** Opens and closes the directory, and gives what was reported. */
 const openedOnce = async (directory: string, fileSystem: FileSystem = hasty): Promise<ReadonlyArray<string>> => {
   const notices: string[] = []
   const { open } = await opened(diskStorage(directory, { fileSystem, notify: ({ message }) => notices.push(message) }))
@@ -23,13 +23,13 @@ it.each(files)('%s with any changed byte is written again at the next start, and
   const directory = await dataDirectory()
   const path = join(directory, name)
   const whole = readFileSync(path)
-  const told = new Set<string>()
+  const reported = new Set<string>()
   for (const at of whole.keys()) {
     edit(path, (bytes) => Buffer.from(bytes.map((byte, i) => (i === at ? byte ^ (1 << (at % 8)) : byte))))
     expect(await lastValueFrom(readIdentity(directory, hasty))).toEqual(identity)
-    for (const notice of await openedOnce(directory)) told.add(notice)
+    for (const notice of await openedOnce(directory)) reported.add(notice)
   }
-  expect([...told]).toEqual([expect.stringMatching(`^.*/${name} was damaged, .*nothing is lost`)])
+  expect([...reported]).toEqual([expect.stringMatching(`^.*/${name} was damaged, .*nothing is lost`)])
   expect(await openedOnce(directory)).toEqual([])
 })
 
@@ -47,10 +47,10 @@ it('a file that cannot be written again does not keep the server from starting',
   writeFileSync(join(directory, 'identity.json'), 'damaged')
   const full: FileSystem = {
     ...hasty,
-    open: (path, flags, mode, told) =>
+    open: (path, flags, mode, reported) =>
       basename(path) === 'identity.json.new'
-        ? setImmediate(told, Object.assign(new Error('ENOSPC: as told'), { code: 'ENOSPC' }))
-        : hasty.open(path, flags, mode, told),
+        ? setImmediate(reported, Object.assign(new Error('ENOSPC: as told'), { code: 'ENOSPC' }))
+        : hasty.open(path, flags, mode, reported),
   }
   expect(await openedOnce(directory, full)).toEqual([expect.stringContaining('could not be written again')])
   expect(await openedOnce(directory)).toHaveLength(1)

@@ -8,7 +8,7 @@ import { levelStorage } from '../../streams/raft/storage/level/levelStorage.js'
 import { putJson } from '../../streams/raft/storage/records/record.js'
 import { configuration, done, edit, errorOf, opened, persist, temporaryDirectory } from './support.js'
 
-/** Writes three terms, and tells the run. */
+/** Writes three terms, and reports the run. */
 const lived = async (directory: string) => {
   const { open } = await opened(levelStorage(directory, configuration))
   for (const currentTerm of [1, 2, 3]) await done(open.write([persist({ hardState: { currentTerm: term(currentTerm), votedFor: null } })]))
@@ -51,7 +51,7 @@ describe('levelStorage', () => {
     expect(await errorIn(directory)).toMatchObject({ _tag: 'Unsupported', message: expect.stringContaining(directory) })
   })
 
-  it('a file in the place of the directory is `Unreadable`', async () => {
+  it('a file in place of the directory is `Unreadable`', async () => {
     const file = join(temporaryDirectory(), 'n1')
     writeFileSync(file, '')
     expect(await errorIn(file)).toMatchObject({ _tag: 'Unreadable', message: expect.stringContaining('Check that it is a directory') })

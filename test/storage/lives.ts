@@ -115,7 +115,7 @@ export class Lives {
     const storage = diskStorage(simulatedPath, {
       fileSystem: this.disk.fileSystem,
       segmentBytes: this.segmentBytes,
-      growBytes: 250, // Some writes extend the file, and others use the room that those made.
+      growBytes: 250, // Some writes extend the file, and others use the space that those made.
       scheduler,
     })
     // While the disk is full, a server waits and tries again. It may be full already when it is opened.
@@ -169,7 +169,7 @@ export class Lives {
   }
 
   /**
-   * The number of batches in `recovered`: all `known` ones, and perhaps one more that was under way. Of that one, only
+   * The number of batches in `recovered`: all `known` ones, and perhaps one more that was in flight. Of that one, only
    * term and vote may be there, because they have a separate file.
    */
   private whichState(recovered: Recovered): number {

@@ -33,7 +33,7 @@ const leave = (lock: string, change: Partial<Holder> | string): void => {
 const deadPid = (): number => Number(execFileSync(process.execPath, ['-p', 'process.pid']).toString())
 
 const gone = deadPid()
-/** True if this system tells the start times of processes, and names the boot. */
+/** True if this system reports the start times of processes, and names the boot. */
 const tells = existsSync('/proc/self/stat')
 const first = '0000000000000001'
 

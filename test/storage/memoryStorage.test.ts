@@ -141,7 +141,7 @@ describe('memoryStorage', () => {
         scheduler.schedule(() => expect(storage.stored().log.lastIndex).toBe(2), 6)
       }))
 
-    it('closing finishes the write under way', () =>
+    it('closing finishes the write in flight', () =>
       virtually((scheduler) => {
         const storage = memoryStorage(['n1'], { writeMs: 5, scheduler, onAbandon: 'lost' })
         const { open } = openNow(storage)

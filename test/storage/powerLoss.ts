@@ -37,7 +37,7 @@ export class ForgetfulDisk {
     this.syncsUntilFailure = n
   }
 
-  /** The disk has no room for `calls` calls, after `before` others. */
+  /** The disk has no space for `calls` calls, after `before` others. */
   fill(before: number, calls: number): void {
     this.callsUntilFull = before
     this.fullCalls = calls

@@ -276,7 +276,7 @@ describe('a cluster that is recovered from one directory', () => {
     }
     const { directory } = await madeFrom({ open: () => diskStorage(old).open().pipe(map(watched)) }, fileSystem)
     expect(pieces).toEqual([1 << 20, 1 << 20, 1 << 20])
-    expect(Math.max(...writes)).toBeLessThan((5 << 20) / 2) // A piece, and up to 1 MiB of room for the next.
+    expect(Math.max(...writes)).toBeLessThan((5 << 20) / 2) // A piece, and up to 1 MiB of space for the next.
     expect(plain(await found(directory))).toEqual({
       ...(plain(await found(old)) as object),
       ...{ currentTerm: 2 },
@@ -334,7 +334,7 @@ describe('it is refused', () => {
     expect(() => recoverCluster(anEmptyOne(), { ...old, ...wrong })).toThrow(expect.objectContaining({ name: 'InvalidOption' }))
   })
 
-  it('a disk without room, and the old directory is given back', async () => {
+  it('a disk without space, and the old directory is given back', async () => {
     const old = await holding([persist({ snapshot: pointer(1, 100_000, 9, { keepsSuffix: false }), firstIndex: 10 })])
     const full: FileSystem = {
       ...hasty,

@@ -297,13 +297,13 @@ describe('a call that fails while a snapshot is stored', () => {
     const directory = await dataDirectory()
     const { fileSystem, arm } = failing(call, code)
     const scheduler = new VirtualTimeScheduler()
-    const told = new Subject<DiskNotice>()
-    const { open } = await opened(diskStorage(directory, { fileSystem, scheduler, notify: (notice) => told.next(notice) }))
+    const reported = new Subject<DiskNotice>()
+    const { open } = await opened(diskStorage(directory, { fileSystem, scheduler, notify: (notice) => reported.next(notice) }))
     await done(open.write([first]))
     arm(n)
     const large = pointer(1, 20 * blockBytes, 2)
     const stored = done(open.snapshots.store(piecesOf(large)[0]!))
-    expect(await firstValueFrom(told)).toMatchObject({ _tag: 'Full', message: expect.stringContaining('0000000001.snapshot') })
+    expect(await firstValueFrom(reported)).toMatchObject({ _tag: 'Full', message: expect.stringContaining('0000000001.snapshot') })
     scheduler.flush()
     await stored
     await done(open.write([persist({ snapshot: large, firstIndex: 4 })]))
@@ -352,7 +352,7 @@ describe('a file that cannot be removed', () => {
     return { state, options: { fileSystem: { ...hasty, unlink }, notify, scheduler: new VirtualTimeScheduler() } }
   }
 
-  it('is told, stops nothing, and goes with the next snapshot', async () => {
+  it('is reported, stops nothing, and goes with the next snapshot', async () => {
     const directory = await dataDirectory()
     const { state, options } = stuck()
     const { open } = await opened(diskStorage(directory, options))

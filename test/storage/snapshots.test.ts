@@ -53,7 +53,7 @@ const occupied = (directory: string): number =>
 const listening = (): { readonly fileSystem: FileSystem; readonly calls: string[] } => {
   const calls: string[] = []
   const names = new Map<number, string>()
-  const tell = (call: string, fd: number, bytes: number | '' = ''): unknown => calls.push(`${call} ${names.get(fd)} ${bytes}`.trim())
+  const report = (call: string, fd: number, bytes: number | '' = ''): unknown => calls.push(`${call} ${names.get(fd)} ${bytes}`.trim())
   const fileSystem: FileSystem = {
     ...hasty,
     open: (path, flags, mode, done) =>
@@ -62,19 +62,19 @@ const listening = (): { readonly fileSystem: FileSystem; readonly calls: string[
         done(error, fd)
       }),
     read: (fd, target, offset, length, position, done) => {
-      tell('read', fd, length)
+      report('read', fd, length)
       hasty.read(fd, target, offset, length, position, done)
     },
     write: (fd, bytes, offset, length, position, done) => {
-      tell('write', fd, length)
+      report('write', fd, length)
       hasty.write(fd, bytes, offset, length, position, done)
     },
     fdatasync: (fd, done) => {
-      tell('sync', fd)
+      report('sync', fd)
       hasty.fdatasync(fd, done)
     },
     fsync: (fd, done) => {
-      tell('sync', fd)
+      report('sync', fd)
       hasty.fsync(fd, done)
     },
     unlink: (path, done) => {

@@ -76,7 +76,7 @@ export const withDisk = async <A>(
 
 /**
  * A data directory as a crash leaves it after these writes. The durable marker is as old as their hard states, and
- * there is no room for more writes.
+ * there is no space for more writes.
  */
 export const crashedAfter = async (batches: ReadonlyArray<ReadonlyArray<Persist>>, options: DiskOptions = {}): Promise<string> => {
   const directory = await dataDirectory()

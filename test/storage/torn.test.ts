@@ -123,7 +123,7 @@ describe('the torn end of the last write', () => {
           })
           writeFileSync(segmentOne(directory), bytes)
           expect(plain(await found(directory))).toMatchObject(before)
-          // Zeros to the end are like a write that never began: room for the next.
+          // Zeros to the end are like a write that never began: space for the next.
           const blank = fates.every((fate) => fate === 'zero')
           expect(statSync(segmentOne(directory)).size).toBe(blank ? bytes.length : start)
         }),
@@ -133,13 +133,13 @@ describe('the torn end of the last write', () => {
   )
 })
 
-describe('room for more', () => {
+describe('space for more', () => {
   it('is made in large pieces, used by writes, and gone from a full segment', async () => {
     const directory = await crashedAfter([], { growBytes: 1_024 })
     const sizes: number[] = []
     const options = { fileSystem: hasty, growBytes: 1_024, segmentBytes: 1_500 }
     for (let i = 1; i <= 12; i++) {
-      // Open it again for each: the zeros are room, not a torn end.
+      // Open it again for each: the zeros are space, not a torn end.
       const entries = [command(1, 'x'.repeat(100))]
       await withDisk(directory, (disk) => done(disk.write([persist({ firstIndex: i, entries })])), options)
       sizes.push(statSync(segmentOne(directory)).size)

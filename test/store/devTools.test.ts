@@ -25,7 +25,7 @@ interface Item {
   readonly state: string
 }
 
-/** Keeps texts, as the extension does, and tells what its reader presses. */
+/** Keeps texts, as the extension does, and reports what its reader presses. */
 const fakeExtension = () => {
   const message$ = new Subject<DevToolsMessage>()
   const list: Item[] = []

@@ -69,7 +69,7 @@ describe('a store of three servers', () => {
     for (const id of ids) expect(cluster.store(id).getState().todos).toHaveLength(1)
   })
 
-  it('tells what each command of a batch did, with its own serial', () => {
+  it('reports what each command of a batch did, with its own serial', () => {
     const cluster = storeCluster(slices)
     cluster.startAll()
     cluster.run(2_000)
@@ -173,7 +173,7 @@ describe('a session', () => {
     expect(record(store.dispatch(counter.added(1))).values).toEqual([{ _tag: 'Stopped', message }])
   })
 
-  it('tells what a server that stopped knows: `Indeterminate` for what was under way, `Stopped` for the rest', () => {
+  it('reports what a server that stopped knows: `Indeterminate` for what was in flight, `Stopped` for the rest', () => {
     const cluster = storeCluster(slices)
     cluster.start('n1')
     const { values } = record(cluster.store('n1').dispatch(counter.added(1)))

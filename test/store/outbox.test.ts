@@ -93,10 +93,10 @@ describe('the commands of a turn', () => {
     expect(sent).toHaveLength(3)
   })
 
-  const room = envelopeBytes + 2 * (bytesOf(list.added('a')) + 1)
+  const space = envelopeBytes + 2 * (bytesOf(list.added('a')) + 1)
   it.each([
-    [room, [batch(7, 0, 'a', 'b'), batch(7, 2, 'c')]],
-    [room - 1, [batch(7, 0, 'a'), batch(7, 1, 'b')]],
+    [space, [batch(7, 0, 'a', 'b'), batch(7, 2, 'c')]],
+    [space - 1, [batch(7, 0, 'a'), batch(7, 1, 'b')]],
   ])('fill an entry of at most %d bytes', (maxCommandBytes, batches) => {
     const { add, run, answer, sent } = outboxWith({ maxCommandBytes })
     add('a', 'b', 'c')
@@ -185,7 +185,7 @@ it('commands are unsettled until the replica has their batch', () => {
   expect(unsettled()).toEqual(['c'])
 })
 
-it('at a stop, the end of what is under way is unknown; nothing else was proposed', () => {
+it('at a stop, the end of what is in flight is unknown; nothing else was proposed', () => {
   const { outbox, add, run, answer } = outboxWith({ maxPending: 3 })
   const ends = add('a', 'b')
   run()

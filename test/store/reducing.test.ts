@@ -94,7 +94,7 @@ describe('a reducer', () => {
     expect(reducing.reduce(initial, command, 1)).toEqual({ state: initial, patches: [], problem })
   })
 
-  it('has its clocks and dice in `prepare`, which runs once, where the command is made', () => {
+  it('has its clocks and randomness in `prepare`, which runs once, where the command is made', () => {
     let id = 0
     const made = slice({
       name: 'made',

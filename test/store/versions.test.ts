@@ -90,7 +90,7 @@ describe('the version of a store', () => {
     })
   })
 
-  it('is told by a snapshot, by an entry and by a command that older code does not know: it stops, and skips nothing', async () => {
+  it('is reported by a snapshot, by an entry and by a command that older code does not know: it stops, and skips nothing', async () => {
     const rules = { reducing: new Reducing(old), version: 1, migrations: {} }
     const tooNew = 'The store is at version 2, and the code of this server knows version 1: install the newer code.'
     const data = utf8.encode(JSON.stringify({ format: 1, appliedIndex: 7, version: 2, sessions: [], state: {} }))

@@ -16,14 +16,14 @@ describe('three servers', () => {
     expect(now(leaderAmong(servers))).toBe(leader)
   })
 
-  it('tell the story of a command, and apply it everywhere', () => {
+  it('report the progress of a command, and apply it everywhere', () => {
     const { servers, elect, run } = cluster()
     const { leader } = elect()
     const applied = servers.map(commands)
-    const told = story(leader.propose('hello'))
-    expect(told).toEqual([])
+    const reported = story(leader.propose('hello'))
+    expect(reported).toEqual([])
     run(500)
-    expect(told).toEqual(['Appended 2', 'Committed 2', 'Applied 2 HELLO', '|'])
+    expect(reported).toEqual(['Appended 2', 'Committed 2', 'Applied 2 HELLO', '|'])
     expect(applied).toEqual([['2 hello'], ['2 hello'], ['2 hello']])
   })
 
@@ -31,12 +31,12 @@ describe('three servers', () => {
     const { servers, network, elect, run } = cluster({ network: { loss: 0.05, duplication: 0.05, reordering: 0.1 } })
     const { leader } = elect()
     const applied = servers.map(commands)
-    const told = numbered(0, 50).map((_, i) => {
+    const reported = numbered(0, 50).map((_, i) => {
       run(10)
       return story(leader.propose(`c${i}`))
     })
     run(5_000)
-    expect(told.map((events) => events.at(-2))).toEqual(told.map((_, i) => `Applied ${i + 2} C${i}`))
+    expect(reported.map((events) => events.at(-2))).toEqual(reported.map((_, i) => `Applied ${i + 2} C${i}`))
     expect(applied).toEqual([1, 2, 3].map(() => numbered(2, 50)))
     const { lost, duplicated, reordered } = network.stats
     expect(Math.min(lost, duplicated, reordered)).toBeGreaterThan(0)
@@ -45,9 +45,9 @@ describe('three servers', () => {
   it('refuse a command when they do not lead, and name the leader', () => {
     const { elect, run } = cluster()
     const { leader, followers } = elect()
-    const told = followers.map((follower) => story(follower.propose('hello')))
+    const reported = followers.map((follower) => story(follower.propose('hello')))
     run(1)
-    expect(told).toEqual([1, 2].map(() => [`NotLeader ${leader.id}`, '|']))
+    expect(reported).toEqual([1, 2].map(() => [`NotLeader ${leader.id}`, '|']))
   })
 
   it('do not know the fate of entries of a leader that was cut off: it steps down', () => {

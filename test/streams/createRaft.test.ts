@@ -162,16 +162,16 @@ describe('close()', () => {
     }
   })
 
-  it('finishes the write under way, closes the storage, and then emits the reason', () => {
+  it('finishes the write in flight, closes the storage, and then emits the reason', () => {
     const events: string[] = []
     const { lead, run, disk, server } = alone({ server: ({ disk, scheduler }) => ({ storage: slow(disk, scheduler, 30, events) }) })
     const watched = streamsOf(server).map((stream$) => seen(stream$))
     lead()
-    const told = story(server.propose('under way'))
+    const reported = story(server.propose('under way'))
     run(10)
     events.length = 0
     const closed = seen(server.close())
-    expect([told, closed, events]).toEqual([['Appended 2', 'Indeterminate 2', '|'], [], []])
+    expect([reported, closed, events]).toEqual([['Appended 2', 'Indeterminate 2', '|'], [], []])
     run(20)
     expect([closed, events]).toEqual([
       [{ _tag: 'Closed' }, '|'],
@@ -276,18 +276,18 @@ describe('close()', () => {
 })
 
 describe('kill()', () => {
-  it('ends everything at once: the write under way is abandoned', () => {
+  it('ends everything at once: the write in flight is abandoned', () => {
     const events: string[] = []
     const { lead, run, server, scheduler } = alone({ server: ({ disk, scheduler }) => ({ storage: slow(disk, scheduler, 30, events) }) })
     const watched = streamsOf(server).map((stream$) => seen(stream$))
     lead()
-    const told = story(server.propose('lost'))
+    const reported = story(server.propose('lost'))
     run(10)
     events.length = 0
     server.kill()
     expect(seen(server.stopped$)).toEqual([{ _tag: 'Killed' }, '|'])
     expect(ends(watched, server)).toEqual(allComplete)
-    expect(told).toEqual(['Appended 2', 'Indeterminate 2', '|'])
+    expect(reported).toEqual(['Appended 2', 'Indeterminate 2', '|'])
     expect(scheduler.step()).toBe(false)
     expect(events).toEqual([])
   })
@@ -424,9 +424,9 @@ describe('metrics$', () => {
     network.cut(leader.id, id)
     for (let i = 0; i < 9; i++) leader.propose(`c${i}`)
     run(300)
-    const told = seen(leader.metrics$)
+    const reported = seen(leader.metrics$)
     run(0)
-    const metrics = told[0] as Metrics
+    const metrics = reported[0] as Metrics
     const between = (durations: Durations, [over, upTo]: readonly [number, number]): number =>
       durations.atMost.find(({ ms }) => ms === upTo)!.count - durations.atMost.find(({ ms }) => ms === over)!.count
     // There and back, and a write there: 30 ms. The no-op and the commands.

@@ -48,7 +48,7 @@ const servers = (ids: ReadonlyArray<string>) => {
       return { stateMachine: appending(disks.get(disk)!, given), snapshots: { everyEntries: 3 }, maxSnapshotChunkBytes: 7 }
     },
   })
-  /** Moves the virtual time, with room for the promises of the pieces. */
+  /** Moves the virtual time, with space for the promises of the pieces. */
   const run = async (ms: number): Promise<void> => {
     for (let at = 0; at < ms; at += 5) {
       it.run(5)
@@ -57,9 +57,9 @@ const servers = (ids: ReadonlyArray<string>) => {
   }
   const write = async (server: Server, text: string): Promise<void> => {
     for (const letter of text) {
-      const told = story(server.propose(letter))
+      const reported = story(server.propose(letter))
       await run(50)
-      expect(told.at(-2)).toMatch(/^Applied/)
+      expect(reported.at(-2)).toMatch(/^Applied/)
     }
   }
   return { ...it, given, run, write, stateOf: (id: string) => disks.get(it.disks.get(id)!)! }

@@ -132,8 +132,8 @@ describe('what a server times', () => {
 
 const nothing = { proposals: {}, reads: {}, counts: {}, copies: [], storageBytes: 0 } as unknown as Parameters<typeof metricsOf>[1]
 
-describe('the figures of a state', () => {
-  it('tell how long the oldest write takes, and how long a follower is silent', () => {
+describe('the metrics of a state', () => {
+  it('report how long the oldest write takes, and how long a follower is silent', () => {
     const { happen, now } = counted(leader({ T: 1 }))
     expect(metricsOf(now(), { ...nothing, nowMs: 7 })).toMatchObject({ diskWaitMs: 0, snapshotIndex: 0, snapshotBytes: 0 })
     happen([5, received(appendEntriesReply({ re: 3 }))], [10, proposed(1, 'a')], [10, flush], [20, proposed(2, 'b')])

@@ -4,14 +4,14 @@ import { cluster, leading, now, seen, story } from './cluster.js'
 const server = { forwardProposals: true }
 
 describe('a follower with forwardProposals', () => {
-  it('tells the whole story, with the result of its own state machine', () => {
+  it('reports all its stages, with the result of its own state machine', () => {
     const { elect, run } = cluster({ server })
     const { leader, followers } = elect()
     const here = followers[0]!
     const applied = seen(here.apply$, ({ command }) => command)
-    const told = story(here.propose('hello'))
+    const reported = story(here.propose('hello'))
     run(100)
-    expect(told).toEqual(['Appended 2', 'Committed 2', 'Applied 2 HELLO', '|'])
+    expect(reported).toEqual(['Appended 2', 'Committed 2', 'Applied 2 HELLO', '|'])
     expect(applied).toEqual(['hello'])
     expect(now(leader.state$)!.log.lastIndex).toBe(2)
   })

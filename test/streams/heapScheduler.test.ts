@@ -380,15 +380,15 @@ describe('an alarm', () => {
   it('rings at its last time, in its order among actions, as often as it is set', () => {
     const scheduler = new VirtualScheduler()
     const seen: string[] = []
-    const tell = (what: string) => seen.push(`${what} at ${scheduler.now()}`)
+    const report = (what: string) => seen.push(`${what} at ${scheduler.now()}`)
     const alarm = new Alarm(scheduler, () => {
-      tell('rings')
+      report('rings')
       if (scheduler.now() < 20) alarm.set(5)
     })
-    scheduler.schedule(() => tell('before'), 10)
+    scheduler.schedule(() => report('before'), 10)
     alarm.set(3)
     alarm.set(10)
-    scheduler.schedule(() => tell('after'), 10)
+    scheduler.schedule(() => report('after'), 10)
     scheduler.runUntil(100)
     expect(seen).toEqual(['before at 10', 'rings at 10', 'after at 10', 'rings at 15', 'rings at 20'])
     expect(alarm.isSet).toBe(false)

@@ -76,9 +76,9 @@ describe.each(Object.keys(kinds))('%s', (kind) => {
     })
     server.start()
     await until(run, () => now(server.role$) === 'Leader')
-    const told = story(server.propose('hello'))
-    await until(run, () => told.length === 4)
-    expect(told).toEqual(['Appended 2', 'Committed 2', 'Applied 2 HELLO', '|'])
+    const reported = story(server.propose('hello'))
+    await until(run, () => reported.length === 4)
+    expect(reported).toEqual(['Appended 2', 'Committed 2', 'Applied 2 HELLO', '|'])
     const closed = seen(server.close())
     await until(run, () => closed.length > 0)
     expect(closed).toEqual([{ _tag: 'Closed' }, '|'])
@@ -98,18 +98,18 @@ describe.each(Object.keys(kinds))('%s', (kind) => {
 
 it.each(endless)('%s can be a state machine', (kind) => {
   const { lead, run } = alone({ server: { stateMachine: (msg$) => kinds[kind]!(from(shouting(msg$, null))) } })
-  const told = story(lead().propose('hello'))
+  const reported = story(lead().propose('hello'))
   run(10)
-  expect(told.at(-2)).toBe('Applied 2 HELLO')
+  expect(reported.at(-2)).toBe('Applied 2 HELLO')
 })
 
 it('a state machine may be made by operators of another copy of RxJS', () => {
   const stateMachine: StateMachine<string, string> = (msg$) =>
     foreign.from(msg$).pipe(foreign.map(({ index, command }: ApplyMsg<string>): Applied<string> => ({ index, result: `${command}!` })))
   const { lead, run } = alone({ server: { stateMachine } })
-  const told = story(lead().propose('hello'))
+  const reported = story(lead().propose('hello'))
   run(10)
-  expect(told.at(-2)).toBe('Applied 2 hello!')
+  expect(reported.at(-2)).toBe('Applied 2 hello!')
 })
 
 it('a state machine may be an async generator', async () => {
@@ -119,9 +119,9 @@ it('a state machine may be an async generator', async () => {
   }
   const { lead, run } = alone({ server: { stateMachine: (msg$) => count(iterate(msg$)) } })
   const server = lead()
-  const told = [story(server.propose('a')), story(server.propose('b'))]
-  await until(run, () => told.every((events) => events.length === 4))
-  expect(told.map((events) => events.at(-2))).toEqual(['Applied 2 1', 'Applied 3 2'])
+  const reported = [story(server.propose('a')), story(server.propose('b'))]
+  await until(run, () => reported.every((events) => events.length === 4))
+  expect(reported.map((events) => events.at(-2))).toEqual(['Applied 2 1', 'Applied 3 2'])
 })
 
 describe('the streams of a server', () => {

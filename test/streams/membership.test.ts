@@ -55,9 +55,9 @@ const cluster = () => {
 const joining = (digit: number): MemoryStorage => memoryStorage(noMembers, { incarnation: disk(digit) })
 
 /** The stages, each in a word. Several `CatchingUp` in a row appear once. */
-const told = (story: Observable<MembershipStage>): ReadonlyArray<string> => {
+const reported = (progress: Observable<MembershipStage>): ReadonlyArray<string> => {
   const words: string[] = []
-  story.subscribe({
+  progress.subscribe({
     next: (stage) => {
       const word =
         stage._tag === 'Committed' || stage._tag === 'Joint' ? `${stage._tag} ${printConfiguration(stage.configuration)}` : stage._tag
@@ -73,12 +73,12 @@ describe('changeMembership', () => {
     const { start, run, leader } = cluster()
     start('n4', joining(4))
     const peerAddress = { host: '10.0.0.1', port: 7501 }
-    const story = leader().changeMembership({ add: ['n4'] })
+    const progress = leader().changeMembership({ add: ['n4'] })
     const others: ReadonlyArray<string>[] = []
-    story.subscribe(({ _tag }) => {
-      if (_tag === 'CatchingUp') others.push(told(leader().changeMembership({ move: [{ id: 'n1', peerAddress }] })))
+    progress.subscribe(({ _tag }) => {
+      if (_tag === 'CatchingUp') others.push(reported(leader().changeMembership({ move: [{ id: 'n1', peerAddress }] })))
     })
-    const words = told(story)
+    const words = reported(progress)
     run()
     expect(words.slice(-2)).toEqual(['Committed n1 n2 n3 n4', '|'])
     expect(others.flat()).toContain('Committed n1 n2 n3 +n4')
@@ -88,7 +88,7 @@ describe('changeMembership', () => {
     const { start, run, leader, states } = cluster()
     for (let i = 0; i < 100; i++) leader().propose(`word ${i}`)
     start('n4', joining(4))
-    const words = told(leader().changeMembership({ add: ['n4'] }))
+    const words = reported(leader().changeMembership({ add: ['n4'] }))
     run()
     expect(words).toEqual(['Added', 'CatchingUp', 'CaughtUp', 'Committed n1 n2 n3 n4', '|'])
     expect(states.get('n4')!.log.configuration).toMatchObject({
@@ -102,7 +102,7 @@ describe('changeMembership', () => {
     start('n4', joining(4))
     start('n5', joining(5))
     const others = ['n1', 'n2', 'n3'].filter((id) => id !== leader().id)
-    const words = told(leader().changeMembership({ add: ['n4', 'n5'], remove: others }))
+    const words = reported(leader().changeMembership({ add: ['n4', 'n5'], remove: others }))
     run()
     const { id } = leader()
     const learners = 'n1 n2 n3 +n4 +n5'
@@ -112,7 +112,7 @@ describe('changeMembership', () => {
   it('a learner stays a learner', () => {
     const { start, run, leader } = cluster()
     start('n4', joining(4))
-    const words = told(leader().changeMembership({ add: [{ id: 'n4', learner: true }] }))
+    const words = reported(leader().changeMembership({ add: [{ id: 'n4', learner: true }] }))
     run()
     expect(words).toEqual(['Added', 'Committed n1 n2 n3 +n4', '|'])
   })
@@ -120,7 +120,7 @@ describe('changeMembership', () => {
   it('a leader that removes itself is followed by another, long before an election timeout', () => {
     const { run, leader } = cluster()
     const { id } = leader()
-    const words = told(leader().changeMembership({ remove: [id] }))
+    const words = reported(leader().changeMembership({ remove: [id] }))
     run(100)
     expect(words).toEqual([`Committed ${['n1', 'n2', 'n3'].filter((it) => it !== id).join(' ')}`, '|'])
     expect(leader().id).not.toBe(id)
@@ -133,7 +133,7 @@ describe('changeMembership', () => {
     const lost = ['n1', 'n2', 'n3'].find((id) => id !== leader().id)!
     stop(lost)
     start(lost, joining(9))
-    const words = told(leader().changeMembership({ remove: [lost], add: [lost] }))
+    const words = reported(leader().changeMembership({ remove: [lost], add: [lost] }))
     run()
     expect(words).toEqual(['Added', 'CatchingUp', 'CaughtUp', 'Committed n1 n2 n3', '|'])
     expect(states.get(lost)!.log.configuration).toMatchObject({ voters: expect.arrayContaining([{ id: lost, incarnation: disk(9) }]) })
@@ -141,14 +141,14 @@ describe('changeMembership', () => {
 
   it('gives up after catchUpTimeoutMs if a new server receives nothing; it stays a learner', () => {
     const { run, leader } = cluster()
-    const words = told(leader().changeMembership({ add: ['n4'] }))
+    const words = reported(leader().changeMembership({ add: ['n4'] }))
     run(4_900)
     expect(words).toEqual(['Added', 'CatchingUp'])
     run(200)
     expect(words).toEqual(['Added', 'CatchingUp', 'NotCaughtUp', '|'])
   })
 
-  it('waits for a snapshot that takes longer than catchUpTimeoutMs, and tells its progress once a second', () => {
+  it('waits for a snapshot that takes longer than catchUpTimeoutMs, and reports its progress once a second', () => {
     const { start, run, leader, states } = cluster()
     leader().propose('word')
     run()
@@ -171,7 +171,7 @@ describe('changeMembership', () => {
 
   it('a change that the leader could not commit is indeterminate', () => {
     const { network, run, leader } = cluster()
-    const words = told(leader().changeMembership({ remove: [['n1', 'n2', 'n3'].find((id) => id !== leader().id)!] }))
+    const words = reported(leader().changeMembership({ remove: [['n1', 'n2', 'n3'].find((id) => id !== leader().id)!] }))
     network.isolate(leader().id)
     run()
     expect(words).toEqual(['Indeterminate', '|'])
@@ -186,13 +186,13 @@ describe('changeMembership', () => {
     await expect(result).rejects.toBeInstanceOf(MembershipError)
   })
 
-  it('a late subscriber gets the whole story', async () => {
+  it('a late subscriber gets all its stages', async () => {
     const { run, leader } = cluster()
-    const story = leader().changeMembership({ demote: [['n1', 'n2', 'n3'].find((id) => id !== leader().id)!] })
+    const progress = leader().changeMembership({ demote: [['n1', 'n2', 'n3'].find((id) => id !== leader().id)!] })
     run()
-    const again = told(story)
-    expect(again).toEqual(told(story))
-    expect(printConfiguration(await story.result())).toMatch(/^n\d n\d \+n\d$/)
+    const again = reported(progress)
+    expect(again).toEqual(reported(progress))
+    expect(printConfiguration(await progress.result())).toMatch(/^n\d n\d \+n\d$/)
   })
 
   it('configuration$ has the latest one, committed or not', () => {

@@ -5,7 +5,7 @@ import type { Metrics } from '../../streams/raft/server/metrics.js'
 import { reportMetrics } from '../../streams/raft/server/openTelemetry.js'
 import { seen } from './cluster.js'
 
-/** Each figure has another value, so that none can take the place of another. */
+/** Each figure has another value, so that none can replace another. */
 const metrics = {
   id: 'n1',
   role: 'Leader',
@@ -41,7 +41,7 @@ const metrics = {
   copies: [],
 } as unknown as Metrics
 
-describe('the figures as Prometheus has them', () => {
+describe('the metrics as Prometheus has them', () => {
   const linesOf = (of: Metrics): ReadonlyArray<string> =>
     raftFamilies(of).flatMap(({ type, name, samples }) =>
       samples.map(({ labels, value, suffix = '' }) => [type, name + suffix, ...Object.entries(labels).flat(), value].join(' ')),

@@ -30,7 +30,7 @@ it('reports to a meter of OpenTelemetry what /metrics says, for as long as it is
   reporting.unsubscribe()
   run(2_000)
   const countOf = (all: typeof points) => all.get('rxraft_steps_total')?.map(({ value }) => value)
-  expect(countOf(await collected())).toEqual(countOf(points)) // OpenTelemetry keeps the last value that it was told
+  expect(countOf(await collected())).toEqual(countOf(points)) // OpenTelemetry keeps the last value that it was given
   server.kill()
   await reader.shutdown()
 })

@@ -143,12 +143,12 @@ describe('the bounds that a proposal meets, at the limit and one beyond', () => 
   it.each(bounds)('$limit', ({ limit, server: different, fits, beyond }) => {
     const { lead, run } = alone({ server: different })
     const server = lead()
-    const told = [...fits, beyond].map((command) => {
+    const reported = [...fits, beyond].map((command) => {
       const events = story(server.propose(command))
       run(1)
       return events[0]
     })
-    expect(told).toEqual([...fits.map((_, i) => `Appended ${i + 2}`), `Overloaded ${limit}`])
+    expect(reported).toEqual([...fits.map((_, i) => `Appended ${i + 2}`), `Overloaded ${limit}`])
   })
 })
 

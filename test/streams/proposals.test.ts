@@ -66,9 +66,9 @@ const atLeader = (options: Partial<ProposalsOptions & { readonly settings: Parti
   }
 }
 
-/** The story of a proposal, from now on. */
+/** The progress of a proposal, from now on. */
 const storyOf = (proposal: Proposal<string>, then: (tag: string) => void = () => undefined): string[] => {
-  const story: string[] = []
+  const progress: string[] = []
   proposal.subscribe({
     next: (event) => {
       const where =
@@ -81,15 +81,15 @@ const storyOf = (proposal: Proposal<string>, then: (tag: string) => void = () =>
               : 'to' in event
                 ? ` ${event.to}`
                 : ''
-      story.push(`${event._tag}${where}`)
+      progress.push(`${event._tag}${where}`)
       then(event._tag)
     },
-    complete: () => story.push('|'),
+    complete: () => progress.push('|'),
   })
-  return story
+  return progress
 }
 
-describe('the story of a proposal', () => {
+describe('the progress of a proposal', () => {
   it('is appended, committed, applied, in this order', () => {
     const { propose, turn, commit, apply } = atLeader()
     const [a, b] = [storyOf(propose()), storyOf(propose())]
@@ -156,7 +156,7 @@ describe('the story of a proposal', () => {
     expect(watching.map(({ closed }) => closed)).toEqual([true, true, true, true, true])
   })
 
-  it('is one story for all subscribers: subscribing proposes nothing', () => {
+  it('is one stream for all subscribers: subscribing proposes nothing', () => {
     const { propose, turn, lastIndex } = atLeader()
     const proposal = propose()
     storyOf(proposal)
@@ -176,9 +176,9 @@ describe('the story of a proposal', () => {
     proposal.subscribe(() => {
       throw new Error('careless')
     })
-    const story = storyOf(proposal)
+    const progress = storyOf(proposal)
     turn()
-    expect(story).toEqual(['Appended 2'])
+    expect(progress).toEqual(['Appended 2'])
     expect(await thrown).toEqual(new Error('careless'))
     config.onUnhandledError = null
   })
@@ -201,10 +201,10 @@ describe('a leader that is deposed', () => {
 
   it('refuses proposals of the same turn, with the name of the new leader', () => {
     const { propose, turn, tell } = atLeader()
-    const story = storyOf(propose())
+    const progress = storyOf(propose())
     tell(fromLater())
     turn()
-    expect(story).toEqual(['NotLeader n2', '|'])
+    expect(progress).toEqual(['NotLeader n2', '|'])
   })
 
   it('notices it in the step that commits others’ entries in place of its own: those are not its clients’', () => {
@@ -227,18 +227,18 @@ describe('a leader that is deposed', () => {
 
   it('an answer for an entry of another term at the same index is not a result of the proposal', () => {
     const { propose, turn, commit, apply } = atLeader()
-    const story = storyOf(propose())
+    const progress = storyOf(propose())
     turn()
     commit()
     apply(2, 9)
-    expect(story).toEqual(['Appended 2', 'Committed 2'])
+    expect(progress).toEqual(['Appended 2', 'Committed 2'])
     apply(2, 1)
-    expect(story.at(-2)).toBe('Applied 2')
+    expect(progress.at(-2)).toBe('Applied 2')
   })
 })
 
 describe('limits', () => {
-  it('`maxProposals` proposals may be under way; the next one is Overloaded at once, until one has ended', () => {
+  it('`maxProposals` proposals may be in flight; the next one is Overloaded at once, until one has ended', () => {
     const { propose, turn, commit, apply } = atLeader({ maxProposals: 2 })
     const stories = [storyOf(propose()), storyOf(propose()), storyOf(propose())]
     expect(stories).toEqual([[], [], ['Overloaded maxProposals', '|']])
@@ -322,7 +322,7 @@ describe('a server that does not run', () => {
     )
     turn()
     commit()
-    // It did not hear that there was no room.
+    // It did not hear that there was no space.
     const refused = at === 'Appended' ? ['Indeterminate null', '|'] : expected[3]
     expect(stories).toEqual([...expected.slice(0, 3), refused])
     expect(clients.counts().pending).toBe(0)
@@ -338,11 +338,11 @@ describe('a server that does not run', () => {
     propose()
     commit()
     start()
-    const story = storyOf(propose())
+    const progress = storyOf(propose())
     turn()
     commit()
     apply(3)
-    expect(story).toEqual(['Appended 3', 'Committed 3', 'Applied 3', '|'])
+    expect(progress).toEqual(['Appended 3', 'Committed 3', 'Applied 3', '|'])
   })
 })
 
@@ -426,7 +426,7 @@ describe('proposing from within', () => {
   })
 })
 
-it('with any events, each proposal has one story, with its own result, and is counted once', () => {
+it('with any events, each proposal has one stream of events, with its own result, and is counted once', () => {
   const actions = fc.array(
     fc.oneof(
       fc.record({ do: fc.constant('propose'), n: fc.integer({ min: 1, max: 5 }) }),
@@ -434,7 +434,7 @@ it('with any events, each proposal has one story, with its own result, and is co
     ),
     { maxLength: 60, size: 'max' },
   )
-  const told =
+  const reported =
     /^(Appended (\d+)(,Committed \2)?(,Applied \2,\||,Indeterminate \2,\|)|NotLeader (n2|null),\||Stopped,\||Overloaded maxProposals,\|)$/
   fc.assert(
     fc.property(actions, (script) => {
@@ -449,7 +449,7 @@ it('with any events, each proposal has one story, with its own result, and is co
         else if (applied < commitIndex()) apply(++applied)
       }
       kill()
-      expect(stories.map((story) => story.join(',')).filter((story) => !told.test(story))).toEqual([])
+      expect(stories.map((progress) => progress.join(',')).filter((progress) => !reported.test(progress))).toEqual([])
       const { pending, applied: done, refused, indeterminate } = clients.counts()
       expect(pending).toBe(0)
       expect(done + refused + indeterminate).toBe(stories.length)
@@ -457,7 +457,7 @@ it('with any events, each proposal has one story, with its own result, and is co
   )
 })
 
-it('ten thousand under way work like one', () => {
+it('ten thousand in flight work like one', () => {
   const { clients, propose, turn, commit, apply } = atLeader({ maxProposals: 20_000 })
   const stories = Array.from({ length: 10_000 }, () => storyOf(propose()))
   turn()
@@ -467,7 +467,7 @@ it('ten thousand under way work like one', () => {
   turn()
   commit()
   for (let i = 9_000; i < 10_001; i++) apply(2 + i)
-  expect(stories.every((story) => story.length === 4 && story[2]!.startsWith('Applied'))).toBe(true)
+  expect(stories.every((progress) => progress.length === 4 && progress[2]!.startsWith('Applied'))).toBe(true)
   expect(late).toEqual(['Appended 10002', 'Committed 10002', 'Applied 10002', '|'])
   expect(clients.counts()).toEqual({ pending: 0, applied: 10_001, refused: 0, indeterminate: 0 })
 })

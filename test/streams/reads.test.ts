@@ -4,7 +4,7 @@ import { logIndex } from '../../src/raft/ids.js'
 import { ReadError, type ReadEvent } from '../../streams/raft/sinks/reading.js'
 import { alone, cluster, type Given, now, type Options, seen } from './cluster.js'
 
-const told = <A>(event: ReadEvent<A>): string => {
+const reported = <A>(event: ReadEvent<A>): string => {
   switch (event._tag) {
     case 'Read':
       return `Read ${event.index}`
@@ -24,7 +24,7 @@ describe('readIndex', () => {
     leader.propose('a')
     run(50)
     const { log, lastApplied } = now(leader.state$)!
-    const read = seen(leader.readIndex(), told)
+    const read = seen(leader.readIndex(), reported)
     expect(read).toEqual([])
     run(20)
     expect(read).toEqual([`Read ${lastApplied}`, '|'])
@@ -42,7 +42,7 @@ describe('readIndex', () => {
       tap(() => order.push('acknowledged')),
       mergeMap(() => reader.readIndex()),
     )
-    read$.subscribe((event) => order.push(told(event)))
+    read$.subscribe((event) => order.push(reported(event)))
     run(100)
     expect(order).toEqual(['acknowledged', 'applied a', 'Read 2'])
   })
@@ -52,7 +52,7 @@ describe('readIndex', () => {
     const { leader } = elect()
     const reading = leader.readIndex()
     run(20)
-    expect([seen(reading, told), seen(reading, told)]).toEqual([
+    expect([seen(reading, reported), seen(reading, reported)]).toEqual([
       ['Read 1', '|'],
       ['Read 1', '|'],
     ])
@@ -65,7 +65,7 @@ describe('readIndex', () => {
     const { elect, run } = cluster()
     const { leader } = elect()
     const asked = seen(leader.inspect$.pipe(map(({ event }) => event._tag)))
-    const reads = Array.from({ length: 100 }, () => seen(leader.readIndex(), told))
+    const reads = Array.from({ length: 100 }, () => seen(leader.readIndex(), reported))
     run(20)
     expect(reads.every(([event]) => event === 'Read 1')).toBe(true)
     expect(asked.filter((tag) => tag === 'ReadRequested')).toHaveLength(1)
@@ -78,7 +78,7 @@ describe('readIndex', () => {
     leader.inspect$.subscribe(({ effects }) => {
       for (const effect of effects) if (effect._tag === 'Send') sent.push(effect.message._tag)
     })
-    const reads = Array.from({ length: 100 }, () => seen(followers[0]!.readIndex(), told))
+    const reads = Array.from({ length: 100 }, () => seen(followers[0]!.readIndex(), reported))
     run(20)
     expect(reads.every(([event]) => event === 'Read 1')).toBe(true)
     expect(sent).toEqual(['AppendEntries', 'AppendEntries', 'ReadIndexReply'])
@@ -87,14 +87,14 @@ describe('readIndex', () => {
   it('stale: it shows the state of this server, which asks no other server', () => {
     const { elect } = cluster()
     const { followers } = elect()
-    expect(seen(followers[0]!.readIndex({ consistency: 'stale' }), told)).toEqual(['Read 1', '|'])
+    expect(seen(followers[0]!.readIndex({ consistency: 'stale' }), reported)).toEqual(['Read 1', '|'])
   })
 
   it('a leader that is cut off confirms nothing; the reader is refused when the leader learns of its successor', () => {
     const { elect, run, network, servers } = cluster()
     const { leader, followers } = elect()
     network.isolate(leader.id)
-    const read = seen(leader.readIndex(), told)
+    const read = seen(leader.readIndex(), reported)
     run(3_000)
     const next = followers.find(({ id }) => id === now(followers[0]!.leader$))!
     network.heal()
@@ -105,11 +105,11 @@ describe('readIndex', () => {
 
   it('before the start no leader is known, and after the end it has stopped', async () => {
     const { servers, elect, run } = cluster()
-    expect(seen(servers[0]!.readIndex(), told)).toEqual(['NotLeader null', '|'])
+    expect(seen(servers[0]!.readIndex(), reported)).toEqual(['NotLeader null', '|'])
     const { leader } = elect()
-    const inFlight = seen(leader.readIndex(), told)
+    const inFlight = seen(leader.readIndex(), reported)
     run(1)
-    const read = seen(leader.readIndex(), told)
+    const read = seen(leader.readIndex(), reported)
     expect([inFlight, read]).toEqual([[], []])
     leader.kill()
     expect([inFlight, read]).toEqual([
@@ -134,7 +134,7 @@ describe('readIndex', () => {
     const { leader, followers } = given.elect()
     leader.propose('a')
     given.run(50)
-    const read = seen(followers[0]!.readIndex(), told)
+    const read = seen(followers[0]!.readIndex(), reported)
     given.run(50)
     expect(read).toEqual([])
     if (killed) leader.kill()
@@ -147,11 +147,11 @@ describe('maxReads', () => {
   it('is reached and not passed; the next one is Overloaded, until some are done', () => {
     const { lead, run } = alone({ server: { maxReads: 2 } })
     const server = lead()
-    const reads = [1, 2, 3].map(() => seen(server.readIndex(), told))
+    const reads = [1, 2, 3].map(() => seen(server.readIndex(), reported))
     expect(reads).toEqual([[], [], ['Overloaded maxReads', '|']])
     run(1)
     expect(reads.map(([event]) => event)).toEqual(['Read 1', 'Read 1', 'Overloaded maxReads'])
-    const next = seen(server.readIndex(), told)
+    const next = seen(server.readIndex(), reported)
     run(1)
     expect(next).toEqual(['Read 1', '|'])
   })

@@ -4,13 +4,13 @@ import { nodeId, term } from '../../src/raft/ids.js'
 import { rejections } from '../../streams/raft/network/rejections.js'
 
 describe('messages that the core ignored', () => {
-  const told = (): ((from: string, why: Disbelief, inTerm: number) => boolean) => {
+  const reported = (): ((from: string, why: Disbelief, inTerm: number) => boolean) => {
     const rejectedOf = rejections()
     return (from, why, inTerm) => rejectedOf({ _tag: 'Ignored', from: nodeId(from), why }, term(inTerm)) !== null
   }
 
   it('from another data directory are reported once for a name in a term: it answers every heartbeat', () => {
-    const tells = told()
+    const tells = reported()
     expect(tells('n3', 'OtherIncarnation', 1)).toBe(true)
     for (let n = 0; n < 3; n++) expect(tells('n3', 'OtherIncarnation', 1)).toBe(false)
     expect(tells('n2', 'OtherIncarnation', 1)).toBe(true)
@@ -19,7 +19,7 @@ describe('messages that the core ignored', () => {
   })
 
   it('for another reason are reported each time', () => {
-    const tells = told()
+    const tells = reported()
     for (let n = 0; n < 2; n++) expect(tells('n3', 'AbsurdTerm', 1)).toBe(true)
     expect(tells('n3', 'OtherIncarnation', 1)).toBe(true)
   })

@@ -28,9 +28,9 @@ const baseOf = (server: Server): number => now(server.state$)!.log.base.index
 /** Proposes so many commands, each after the one before it was applied. */
 const write = (server: Server, run: (ms: number) => void, ...commands: ReadonlyArray<string>): void => {
   for (const command of commands) {
-    const told = story(server.propose(command))
+    const reported = story(server.propose(command))
     run(50)
-    expect(told.at(-2)).toMatch(/^Applied/)
+    expect(reported.at(-2)).toMatch(/^Applied/)
   }
 }
 
@@ -86,9 +86,9 @@ describe('snapshot()', () => {
     offer = (index) => within.server.snapshot(index, utf8.encode('state'))._tag
     within.lead()
     expect(story(within.server.propose('a'))).toEqual([])
-    const told = story(within.server.propose('b'))
+    const reported = story(within.server.propose('b'))
     within.run(50)
-    expect(told.at(-2)).toBe('Applied 3 TAKING')
+    expect(reported.at(-2)).toBe('Applied 3 TAKING')
     expect(baseOf(within.server)).toBe(3)
   })
 
@@ -175,7 +175,7 @@ describe('a server after a restart', () => {
     write(server, run, ...letters(6))
     server.kill()
     const again = create('n1')
-    const told = seen(
+    const reported = seen(
       merge(
         again.restore$.pipe(map(({ index, data }) => `restore ${index} ${utf8.decode(data)}`)),
         again.apply$.pipe(map(({ index, command }) => `apply ${index} ${command}`)),
@@ -184,7 +184,7 @@ describe('a server after a restart', () => {
     again.start()
     run(1_000)
     write(again, run, 'x')
-    expect(told).toEqual(['restore 5 abcd', 'apply 6 e', 'apply 7 f', 'apply 9 x'])
+    expect(reported).toEqual(['restore 5 abcd', 'apply 6 e', 'apply 7 f', 'apply 9 x'])
     expect(machine.state()).toBe('abcdefx')
     expect(seen(again.applyFrom(6), ({ index }) => index)).toEqual([6, 7, 9])
   })
@@ -225,17 +225,17 @@ describe('a server that was away for long', () => {
     const { elect, network, run, machineOf } = three(({ take }) => ({ snapshots: { take, everyEntries: 5 } }))
     const { leader, followers } = elect()
     const away = followers[0]!
-    const told = seen(away.restore$, ({ index, data }) => `${index} ${utf8.decode(data)}`)
+    const reported = seen(away.restore$, ({ index, data }) => `${index} ${utf8.decode(data)}`)
     write(leader, run, 'a')
     network.isolate(away.id)
     write(leader, run, ...letters(20))
     network.heal()
     run(2_000)
-    expect(told.at(-1)).toBe('20 aabcdefghijklmnopqr')
+    expect(reported.at(-1)).toBe('20 aabcdefghijklmnopqr')
     expect(machineOf(away).state()).toBe(machineOf(leader).state())
     const metrics = seen(away.metrics$)
     run(0)
-    expect(metrics).toMatchObject([{ snapshotsInstalled: told.length, snapshotsTaken: 0 }])
+    expect(metrics).toMatchObject([{ snapshotsInstalled: reported.length, snapshotsTaken: 0 }])
   })
 
   it('stops and explains it, if it has no option `snapshots`', () => {
@@ -265,9 +265,9 @@ describe('a server that was away for long', () => {
     const { leader, followers } = elect()
     write(leader, run, 'a')
     slow = leader.id
-    const told = ['b', 'c', 'd'].map((command) => story(leader.propose(command)))
+    const reported = ['b', 'c', 'd'].map((command) => story(leader.propose(command)))
     run(50)
-    expect(told).toEqual([3, 4, 5].map((index) => [`Appended ${index}`, `Committed ${index}`]))
+    expect(reported).toEqual([3, 4, 5].map((index) => [`Appended ${index}`, `Committed ${index}`]))
     network.isolate(leader.id)
     run(2_000)
     const next = leading(followers)
@@ -275,9 +275,9 @@ describe('a server that was away for long', () => {
     network.heal()
     run(2_000)
     expect(baseOf(leader)).toBeGreaterThan(5)
-    expect(told.map((events) => events.length)).toEqual([2, 2, 2])
+    expect(reported.map((events) => events.length)).toEqual([2, 2, 2])
     run(3_000)
-    expect(told.map((events) => events.slice(2))).toEqual([
+    expect(reported.map((events) => events.slice(2))).toEqual([
       ['Applied 3 ab', '|'],
       ['Indeterminate 4', '|'],
       ['Indeterminate 5', '|'],

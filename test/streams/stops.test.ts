@@ -164,11 +164,11 @@ describe('reasons to stop a server', () => {
     const watched = streamsOf(server).map((stream$) => seen(stream$))
     server.start()
     run(1_000)
-    const told = story(server.propose('hello'))
+    const reported = story(server.propose('hello'))
     run(1_000)
     expect(seen(server.stopped$)).toEqual([why, '|'])
     expect(ends(watched, server)).toEqual(allComplete)
-    expect(told.at(-1)).toBe('|')
+    expect(reported.at(-1)).toBe('|')
     expect(scheduler.step()).toBe(false)
   })
 
@@ -193,12 +193,12 @@ describe('reasons to stop a server', () => {
         acknowledged.push(event.message.matchIndex)
     })
     failing = disks.get(followers[0]!.id)
-    const told = story(leader.propose('hello'))
+    const reported = story(leader.propose('hello'))
     run(2_000)
     expect(servers.map((server) => now(server.stopped$)?._tag)).toEqual(
       servers.map((server) => (server === followers[0] ? 'StorageFailed' : undefined)),
     )
-    expect(told.at(-2)).toBe('Applied 2 HELLO')
+    expect(reported.at(-2)).toBe('Applied 2 HELLO')
     expect(acknowledged.filter((matchIndex) => matchIndex > 1)).toEqual([])
   })
 

@@ -16,12 +16,12 @@ describe('transferLeadership', () => {
     const before = story(leader.propose('before'))
     run(0)
     const began = scheduler.now()
-    const told = seen(leader.transferLeadership(to.id), tagOf)
+    const reported = seen(leader.transferLeadership(to.id), tagOf)
     const meanwhile = story(leader.propose('meanwhile'))
     while (now(to.role$) !== 'Leader') run(1)
     expect(scheduler.now() - began).toBeLessThan(electionTimeoutMs.min / 4)
     run(100)
-    expect(told).toEqual(['Started', 'Transferred', '|'])
+    expect(reported).toEqual(['Started', 'Transferred', '|'])
     expect(meanwhile).toEqual([`Transferring ${to.id}`, '|'])
     expect(before.at(-2)).toMatch(/^Applied \d+ BEFORE$/)
     const after = story(to.propose('after'))
@@ -30,7 +30,7 @@ describe('transferLeadership', () => {
     expect(servers.map((server) => now(server.leader$))).toEqual([to.id, to.id, to.id])
   })
 
-  it('acts at the call, once, and replays its story', async () => {
+  it('acts at the call, once, and replays its progress', async () => {
     const { elect, run } = cluster()
     const { leader, followers } = elect()
     const transfer = leader.transferLeadership(followers[0]!.id)
@@ -113,11 +113,11 @@ describe('close() of a leader', () => {
   it('earlier proposals are applied, and the client gets its answer', () => {
     const { elect, run } = cluster()
     const { leader } = elect()
-    const told = story(leader.propose('last words'))
+    const reported = story(leader.propose('last words'))
     run(0)
     const stopped = seen(leader.close())
     while (stopped.length === 0) run(1)
-    expect(told.at(-2)).toMatch(/^Applied \d+ LAST WORDS$/)
+    expect(reported.at(-2)).toMatch(/^Applied \d+ LAST WORDS$/)
   })
 
   it('waits no longer than the longest election timeout', () => {

@@ -9,7 +9,7 @@ const ids = ['n1', 'n2', 'n3']
 const incarnation = '0123456789abcdef0123456789abcdef'
 
 describe('a rolling upgrade', () => {
-  it('raises the version of commands when the last server was replaced, and every server tells it', () => {
+  it('raises the version of commands when the last server was replaced, and every server reports it', () => {
     const first = cluster({ ids, storage: { incarnation } })
     first.elect()
     const running: Server[] = [...first.servers]
@@ -22,9 +22,9 @@ describe('a rolling upgrade', () => {
       first.run(2_000)
     }
     expect(running.map(({ stateMachineVersion$ }) => now(stateMachineVersion$))).toEqual([2, 2, 2])
-    const figures = seen(leading(running).metrics$, ({ clusterVersion, stateMachineVersion }) => [clusterVersion, stateMachineVersion])
+    const metrics = seen(leading(running).metrics$, ({ clusterVersion, stateMachineVersion }) => [clusterVersion, stateMachineVersion])
     first.run(1)
-    expect(figures[0]).toEqual([newestVersion, 2])
+    expect(metrics[0]).toEqual([newestVersion, 2])
   })
 
   it('has no way back: an older build stops, and says what to run', async () => {

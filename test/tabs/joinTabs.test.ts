@@ -160,7 +160,7 @@ it('a server may be a part of something else, such as a store', () => {
   expect([now(tab.server.stopped$)?._tag, calls]).toEqual(['Closed', ['start', 'close']])
 })
 
-it('an option that cannot work is told, and the name is free again', () => {
+it('an option that cannot work is reported, and the name is free again', () => {
   const { open, run } = browser()
   const failures: unknown[] = []
   open({ name: null }, { heartbeatMs: 0 }).failed$.subscribe((failure) => failures.push(failure))

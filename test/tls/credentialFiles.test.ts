@@ -23,7 +23,7 @@ describe('credentials in files', () => {
     writeFileSync(files.cert, first.cert)
     writeFileSync(files.key, first.key)
     const trouble$ = new Subject<string>()
-    const troubles = lastValueFrom(
+    const warnings = lastValueFrom(
       trouble$.pipe(
         take(1),
         tap(() => writeFileSync(files.key, second.key)),
@@ -45,7 +45,7 @@ describe('credentials in files', () => {
       { ca, ...first },
       { ca, ...second },
     ])
-    expect(await troubles).toEqual([
+    expect(await warnings).toEqual([
       expect.stringMatching(/cannot be used \(.*key values mismatch\).* What was there before stays in use\.$/),
     ])
   })

@@ -71,11 +71,11 @@ it('a slow read is never begun a second time', async () => {
   reading.unsubscribe()
 })
 
-it('what is read again and has not changed is told once', async () => {
+it('what is read again and has not changed is reported once', async () => {
   const found = [either.right('a'), either.right('a'), either.left('No.'), either.left('No.'), either.right('b')]
-  const troubles: string[] = []
-  const options = { everyMs: 1, onTrouble: (message: string) => troubles.push(message), scheduler: realClock }
+  const warnings: string[] = []
+  const options = { everyMs: 1, onTrouble: (message: string) => warnings.push(message), scheduler: realClock }
   const seen$ = rereading(() => Promise.resolve(found.shift()!), 'Unusable', options)
   expect(await lastValueFrom(seen$.pipe(take(2), toArray()))).toEqual(['a', 'b'])
-  expect(troubles).toEqual(['No. What was there before stays in use.'])
+  expect(warnings).toEqual(['No. What was there before stays in use.'])
 })

@@ -1,7 +1,7 @@
 import type { Key, KeyRange } from '../key.js'
 
 /**
- * What a role may do with the keys of a range.
+ * A role's permission for a range of keys.
  *
  * @example
  * const permission: Permission = { range: withPrefix(key('users/')), may: 'READ' }

@@ -7,7 +7,7 @@ import type { Store } from '../store.js'
 import type { AuthRefusal, Permission, RequestUser } from './commands.js'
 import { type Auth, root } from './state.js'
 
-/** What the rights of a request depend on. */
+/** The inputs of a permission check. */
 export type Guarded = Pick<Store, 'auth' | 'leases'>
 
 /** Servers alone give these, and need no user for it. No server takes them from a client. */

@@ -3,7 +3,7 @@ import type { Entry } from './entry.js'
 import { type LogIndex, logIndex, maxIndex, minIndex, type Term } from '../ids.js'
 
 /**
- * What stands before the first entry: index and term of the last entry that a snapshot replaced (Figure 13's
+ * The base of a log, before its first entry: index and term of the last entry that a snapshot replaced (Figure 13's
  * lastIncludedIndex and lastIncludedTerm), and the configuration at that point (§7). In a new cluster index and term
  * are 0, and the configuration is the first.
  */

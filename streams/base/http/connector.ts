@@ -16,7 +16,7 @@ export interface Origin {
   readonly port: number
   /** True for HTTPS. */
   readonly isSecure: boolean
-  /** What comes before the path of each request: a group of a sharded store. */
+  /** The prefix of each request's path. It names a group of a sharded store. */
   readonly path?: string
 }
 

@@ -1,7 +1,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { HttpAnswer } from './answer.js'
 
-/** What a page may read of an answer, besides its body. */
+/** The headers of an answer that a page may read. */
 const exposed = 'etag, retry-after, rxraft-create-revision, rxraft-version, rxraft-history, rxraft-revision, rxraft-leader'
 
 /** How long a browser may remember that it was allowed to ask. */

@@ -18,7 +18,7 @@ export interface HostOptions {
   readonly corsOrigins: ReadonlyArray<string>
 }
 
-/** What is wrong with the host that a request names, or with the page that sent it. */
+/** The reason to reject the host that a request names, or the page that sent it. */
 export type HandshakeRejection =
   | { readonly _tag: 'BadHost' | 'ForeignOrigin' }
   /** With the name that this server does not know as its own. */

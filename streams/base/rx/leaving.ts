@@ -1,6 +1,6 @@
 /**
- * What this process gives back, by name: a lock, a directory. That takes a moment, and `gone` resolves after it. So a
- * server that is started again at once is not refused because of its previous run.
+ * The resources that this process is releasing, by name: a lock, a directory. A release takes a moment, and `gone`
+ * resolves after it. So a server that is started again at once is not refused because of its previous run.
  */
 export class Leaving {
   private readonly names = new Map<string, Promise<unknown>>()

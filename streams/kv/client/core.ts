@@ -8,7 +8,7 @@ import type { Outcome } from './outcome.js'
 /** How new the answer to a read must be. */
 export type Consistency = 'linearizable' | 'stale'
 
-/** What all methods of a client are made of. */
+/** The primitives on which all methods of a client are built. */
 export interface Core {
   /** Executes a command, at once and only once. Replays the outcome. The consistency is for reads. */
   readonly execute: (command: KvCommand, timeoutMs: number, consistency?: Consistency) => Observable<Outcome>

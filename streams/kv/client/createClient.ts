@@ -41,7 +41,7 @@ export const createClient = (clientOptions: ClientOptions): Client => {
   return clientOf(core, { options, shards, closed$ })
 }
 
-/** What a client shares with those of its namespaces. */
+/** The parts that a client shares with the clients of its namespaces. */
 export interface Shared {
   readonly options: ClientTuning
   readonly shards: Shards
@@ -55,7 +55,7 @@ interface Parts {
 
 const parts = new WeakMap<Client, Parts>()
 
-/** What a client was made of; undefined if another function has made it. */
+/** The parts of a client; undefined if another function has created it. */
 export const partsOf = (client: Client): Parts | undefined => parts.get(client)
 
 export const clientOf = (core: Core, shared: Shared): Client => {

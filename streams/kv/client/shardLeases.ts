@@ -24,7 +24,7 @@ export class ShardLeases {
 
   constructor(private readonly options: ShardLeasesOptions) {}
 
-  /** What remains to be done for a command after its outcome; null if nothing ever does. */
+  /** The follow-up work for a command after its outcome; null if it never has any. */
   after(command: KvCommand, timeoutMs: number): ((outcome: Outcome) => Observable<Outcome>) | null {
     switch (command._tag) {
       case 'GrantLease':

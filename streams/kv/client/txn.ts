@@ -10,7 +10,7 @@ import type { ClientFailure } from './outcome.js'
 import { type KvCondition, when } from './when.js'
 
 /**
- * What became of a transaction. `answers` has one answer for each operation that was done: those of `then` if it
+ * The result of a transaction. `answers` has one answer for each operation that was done: those of `then` if it
  * succeeded, otherwise those of `else`.
  *
  * @example
@@ -43,9 +43,9 @@ type Operations<Answers extends ReadonlyArray<unknown>> = { readonly [I in keyof
 export interface KvTxn<Then extends ReadonlyArray<unknown> = [], Else extends ReadonlyArray<unknown> = []> {
   /** All conditions must hold. Without any, the transaction succeeds. */
   if(...conditions: ReadonlyArray<KvCondition>): KvTxn<Then, Else>
-  /** What to do if all conditions hold, in this order. */
+  /** The operations that run if all conditions hold, in this order. */
   then<Answers extends ReadonlyArray<unknown>>(...operations: Operations<Answers>): KvTxn<[...Then, ...Answers], Else>
-  /** What to do otherwise. */
+  /** The operations that run otherwise. */
   else<Answers extends ReadonlyArray<unknown>>(...operations: Operations<Answers>): KvTxn<Then, [...Else, ...Answers]>
   /** Sends it. All of its writes get one revision. If one operation is refused, none is done. */
   commit(options?: CallOptions): Promise<KvTxnResult<Then, Else>>

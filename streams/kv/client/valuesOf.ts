@@ -33,7 +33,7 @@ export const utf8: ValueCodec<string> = {
   decode: (bytes) => new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes),
 }
 
-/** What `json` needs of a codec of io-ts. */
+/** The part of an io-ts codec that `json` needs. */
 interface Type<A> {
   readonly name: string
   readonly encode: (value: A) => unknown

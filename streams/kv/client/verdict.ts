@@ -4,7 +4,7 @@ import { isFailure, type KvReply, replyMessage } from '../reply.js'
 import type { Delivery } from '../transport.js'
 import type { Outcome } from './outcome.js'
 
-/** What a delivery means for one operation of the batch. */
+/** The meaning of a delivery for one operation of the batch. */
 export type Verdict =
   | { readonly _tag: 'Ended'; readonly outcome: Outcome }
   /** Nothing was done. */
@@ -18,7 +18,7 @@ export type Verdict =
   /** This attempt did nothing: the cluster has another history than the one that this client knows. */
   | { readonly _tag: 'HistoryEnded' }
 
-/** What a delivery says about the server that was asked. */
+/** The state of the server that was asked, as a delivery shows it. */
 export type Standing =
   | { readonly _tag: 'Leads' }
   | { readonly _tag: 'DoesNotLead'; readonly leader: string | null; readonly why: string }
@@ -34,7 +34,7 @@ export interface Judged {
 
 const again: Verdict = { _tag: 'Again' }
 
-/** What a delivery means for a batch of `count` operations. */
+/** Interprets a delivery for a batch of `count` operations. */
 export const judge = (count: number, delivery: Delivery): Judged => {
   const all = (verdict: Verdict): ReadonlyArray<Verdict> => Array<Verdict>(count).fill(verdict)
   switch (delivery._tag) {

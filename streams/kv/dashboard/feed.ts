@@ -1,6 +1,6 @@
 import { type Draft, enablePatches, Immer, type Patch } from 'immer'
 
-/** What a reader needs to come from the state that it has to the present one. */
+/** The update that brings a reader from its state to the current one. */
 export type News<State> =
   | { readonly _tag: 'State'; readonly id: string; readonly state: State }
   | { readonly _tag: 'Patches'; readonly id: string; readonly patches: ReadonlyArray<Patch> }

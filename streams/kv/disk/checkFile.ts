@@ -8,7 +8,7 @@ import { checkVersion, readRow } from './row.js'
 import { decodeState, isState } from './stateRow.js'
 import { checkTables } from './tables.js'
 
-/** What a state is: all up to the command at `index`. */
+/** Identifies a state: it includes everything up to the command at `index`. */
 export interface StateHoldings extends Pick<StoreHead, 'hashCheck'> {
   readonly index: number
   readonly revision: number

@@ -4,7 +4,7 @@ import { Damage } from './damage.js'
 
 const checksumBytes = 4
 
-/** What was written, as the value of a row. It ends with a checksum, because the engine has none. */
+/** The written bytes, as the value of a row. It ends with a checksum, because the engine has none. */
 export const takeRow = (writer: Writer): Buffer => {
   const body = writer.lend()
   const row = Buffer.allocUnsafe(body.length + checksumBytes)

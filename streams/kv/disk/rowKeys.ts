@@ -108,5 +108,5 @@ export const positionIn = (row: Buffer): Buffer => {
 export const isThere = (row: Buffer): boolean => (row.at(-1)! & flags.isThere) !== 0
 /** True for a key that stands beside others in no order: the value has all of it. */
 export const isLong = (row: Buffer): boolean => (row.at(-1)! & flags.isLong) !== 0
-/** What long keys that begin alike have in common. */
+/** The common prefix of long keys that begin alike. */
 export const groupIn = (row: Buffer): Buffer => nameIn(row).subarray(0, -hashBytes)

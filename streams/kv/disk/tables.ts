@@ -16,7 +16,7 @@ import type { Row } from './pages.js'
 import { nameOf } from './rowKeys.js'
 import { readRow, takeRow } from './row.js'
 
-/* What a store remembers for clients and leases. It is in memory, and each change is a row in `others`. */
+/* A store's tables of clients and leases. They are in memory, and each change is a row in `others`. */
 
 interface MemoryTable<K, V> {
   /** The first byte of its rows. It must never change. */

@@ -180,7 +180,7 @@ export class Versions {
     }
   }
 
-  /** What `pick` makes of the records of a revision. No view of the database stays open between two pages. */
+  /** Maps the records of a revision with `pick`. No view of the database stays open between two pages. */
   private *recordsAt<T>(r: Revision, pick: Picker<T>): Pages<T> {
     for (let n: number | null = 0; n !== null;) {
       const first: number = n

@@ -42,7 +42,7 @@ export class WrittenStore {
     readonly file: Omit<StateFile, 'state'>,
     private readonly readers: Readers,
     private tables: MemoryTables,
-    /** What older revisions need was removed. */
+    /** The rows that older revisions need were removed. */
     private compacted: Revision,
   ) {
     this.spared = compacted

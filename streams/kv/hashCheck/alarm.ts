@@ -11,7 +11,7 @@ export interface HashAlarm {
   readonly servers: ReadonlyArray<string>
   /** Those of them that are wrong: a majority of the voters agree on another hash. */
   readonly outvoted: ReadonlyArray<string>
-  /** What was found, and what to do. */
+  /** The alarm as a sentence: the finding, and what to do. */
   readonly message: string
 }
 

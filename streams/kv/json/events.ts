@@ -8,7 +8,7 @@ import { bytesOfBase64 } from '../../raft/wire/base64.js'
 import { keyOfText } from '../text.js'
 import type { WatchEvent, WatchMessage } from '../transport.js'
 
-/* What the client of a watch reads: the JSON that wireItems.ts makes. Browsers load this too. */
+/* Decodes the events of a watch for its client, from the JSON that wireItems.ts makes. Browsers load this too. */
 
 const WireKey = t.union([t.type({ key: t.string }), t.type({ keyBase64: t.string })])
 const Put = t.intersection([

@@ -25,20 +25,20 @@ const Base64 = t.brand(t.string, (text): text is t.Branded<string, Base64Brand> 
 const OfKey = t.partial({ key: t.string, keyBase64: Base64 })
 const OfValue = t.partial({ text: t.string, value: Base64 })
 
-/** What `make` makes of the key. Null unless there is one. */
+/** Calls `make` with the key. Null if there is none. */
 const onKey = <A>({ key, keyBase64 }: t.TypeOf<typeof OfKey>, make: (key: Key) => A): A | null => {
   if (keyBase64 !== undefined) return key === undefined ? make(keyOfBytes(bytesOf(keyBase64))) : null
   return key === undefined ? null : onText(key, make)
 }
 
-/** What `make` makes of the key with this text. Null if it is not valid text. */
+/** Calls `make` with the key of this text. Null if it is not valid text. */
 export const onText = <A>(text: string, make: (key: Key) => A): A | null =>
   F.pipe(
     keyOfText(text),
     either.fold(() => null, make),
   )
 
-/** What `make` makes of the value. Null unless there is one. */
+/** Calls `make` with the value. Null if there is none. */
 const onValue = <A>({ text, value }: t.TypeOf<typeof OfValue>, make: (value: Uint8Array) => A): A | null => {
   if (value !== undefined) return text === undefined ? make(bytesOf(value)) : null
   return text === undefined ? null : make(bytesOfValue(text))

@@ -20,7 +20,7 @@ const lostAfterMs = 30_000
 /** The shortest time between two snapshots that are taken because of an alarm. */
 const snapshotEveryMs = 10_000
 
-/** What an alarm depends on. */
+/** The metrics that an alarm depends on. */
 export type DiskMetrics = Pick<Metrics, 'id' | 'role' | 'followers' | 'storageBytes' | 'snapshotBytes' | 'logBytes' | 'stateMachineVersion'>
 
 /**

@@ -124,7 +124,7 @@ export interface KvServer {
  */
 export const createKvServer = (options: KvServerOptions): KvServer => kvServerOver(createRaft, options)
 
-/** What a group of a sharded store needs of the others. */
+/** The services that a group of a sharded store needs from the other groups. */
 export interface Sharding {
   /** Emits the beginning of all its keys when its history may begin. Left out: it begins at once, with all keys. */
   readonly prefix$?: Observable<Key | undefined>

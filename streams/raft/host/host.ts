@@ -21,7 +21,7 @@ export interface HostOptions {
 }
 
 /**
- * What a server of one group needs: `createRaft`, `createKvServer` and `createStore` take it.
+ * The options for the server of one group: `createRaft`, `createKvServer` and `createStore` take them.
  *
  * @example
  * const raft = ({ id, network, storage }: Group) => createRaft({ id, network, storage })

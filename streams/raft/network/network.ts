@@ -27,7 +27,7 @@ export interface Rejected {
 export type NetworkEvent = Extract<RaftEvent, { readonly _tag: 'Received' | 'RunHeard' | 'Ended' | 'Unreachable' }> | Rejected
 
 /**
- * What a network may know about the server that uses it.
+ * The facts that a network gets about the server that uses it.
  *
  * @example
  * // For a handshake of your own.

@@ -32,7 +32,7 @@ interface Waiting {
   readonly subscriber: Subscriber<Uint8Array>
 }
 
-/** What the servers of a group ask each other over the connections of the log, beside Raft. */
+/** The requests that the servers of a group send each other over the connections of the log, beside Raft. */
 export class Asks implements Beside {
   /** Questions and answers to send. */
   readonly message$ = new Hot<Message>()

@@ -24,7 +24,7 @@ export type TabRaft = Pick<
   'id' | 'start' | 'close' | 'stopped$' | 'role$' | 'leader$' | 'configuration$' | 'changeMembership' | 'transferLeadership'
 >
 
-/** What the leader `id` is to change so that the members are the open tabs; null if they are. */
+/** The change that the leader `id` must make so that the members are the open tabs; null if they are. */
 export const changeFor = (id: string, configuration: Configuration, { open }: Tabs): Membership | null => {
   const present = members(configuration)
   const voters: ReadonlyArray<string> = voterSets(configuration).flat()
@@ -52,7 +52,7 @@ export const successorOf = (id: string, configuration: Configuration, { open, vi
 const transferAgainMs = 10_000
 
 /**
- * What the leader does for a cluster of tabs: its members are the tabs that are open, and a hidden tab hands over.
+ * The leader maintains a cluster of tabs: the members are the tabs that are open, and a hidden tab hands over.
  *
  *   role$   f--l---------------f---     l: leads
  *   tabs$   -a---a--b---c---c---c--     a: n1 is open; b: n2 too; c: the user sees only n2

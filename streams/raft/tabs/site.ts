@@ -15,7 +15,7 @@ export const names: ReadonlyArray<string> = ['n1', 'n2', 'n3', 'n4', 'n5', 'n6',
 /** The server that founds the cluster. All others join it. */
 export const founder = names[0]!
 
-/** What the tabs of a site share, as one tab sees it. */
+/** The resources that the tabs of a site share, as one tab sees them. */
 export interface Site {
   /** Emits the state of the lock `name`, which one tab can have. It is held while it is subscribed to. */
   readonly locked: (name: string) => Observable<Lock>
@@ -36,7 +36,7 @@ interface Page extends Pick<EventTarget, 'addEventListener' | 'removeEventListen
   readonly visibilityState: string
 }
 
-/** What a tab keeps when it is loaded again. A tab that is duplicated has the same, so the lock of a name decides. */
+/** The data that a tab keeps across a reload. A duplicated tab has the same data, so the lock of a name decides. */
 interface Memory {
   getItem(key: string): string | null
   setItem(key: string, value: string): void

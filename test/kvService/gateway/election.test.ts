@@ -13,7 +13,7 @@ import { put } from './scripted.js'
 
 const bounds = { leaderWaitMs: 4_000, maxRequests: 10, maxWatches: 1, maxWatchBehind: 1, watchHeartbeatMs: 1_000 }
 
-/** Three voters with a leader, and n4, which no one has added. The network tells when a process has ended. */
+/** Three voters with a leader, and n4, which no one has added. The network reports when a process has ended. */
 const begun = (seed = 1) => {
   const scheduler = new VirtualScheduler()
   const random = dice(seed)

@@ -241,7 +241,7 @@ describe('a deadline', () => {
 })
 
 describe('bounds', () => {
-  it('beyond the bound, a request is overloaded; one that ends or is cancelled makes room', () => {
+  it('beyond the bound, a request is overloaded; one that ends or is cancelled makes space', () => {
     const { leader$, execute, reply, asked, isGivenUp } = scripted({ maxRequests: 2 })
     leader$.next('n1')
     const first = execute(write)
@@ -260,7 +260,7 @@ describe('bounds', () => {
   const anyRange = { range: withPrefix(key('')), fromRevision: null }
   const neverPaused = new BehaviorSubject(false)
 
-  it('beyond the bound, a watch is overloaded; one that ends makes room', () => {
+  it('beyond the bound, a watch is overloaded; one that ends makes space', () => {
     const { gateway } = scripted()
     const begin = () => {
       const watch = gateway.watch(anyRange)
@@ -286,18 +286,18 @@ describe('bounds', () => {
     const { gateway, paused, changes$ } = scripted()
     const paused$ = new BehaviorSubject(false)
     const watch = gateway.watch(anyRange)
-    const told = either.isRight(watch) ? record(watch.right(paused$)) : null
+    const reported = either.isRight(watch) ? record(watch.right(paused$)) : null
     paused$.next(true)
     expect(paused).toEqual([false, true])
     changes$.next({ revision: revision(6), changes: [] })
     changes$.complete()
-    expect(told).toMatchObject({ values: [{ revision: 6 }], completed: true })
+    expect(reported).toMatchObject({ values: [{ revision: 6 }], completed: true })
     expect(gateway.counts().watches).toBe(0)
   })
 })
 
 describe('a batch', () => {
-  it('is carried out by the leader', () => {
+  it('is executed by the leader', () => {
     const { gateway, leader$, batch$ } = scripted()
     leader$.next('n1')
     const outcome = record(gateway.batch([], 500))

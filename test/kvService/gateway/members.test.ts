@@ -63,7 +63,7 @@ const scripted = ({ maxRequests = 3 } = {}) => {
 }
 
 describe('a change of members', () => {
-  it('begins at the leader, with its first stage; its story has all of them', () => {
+  it('begins at the leader, with its first stage; its progress has all of them', () => {
     const { lead, change, asked } = scripted()
     const stage$ = new Subject<ReportedStage>()
     lead('n2', stage$)
@@ -77,7 +77,7 @@ describe('a change of members', () => {
     expect(asked).toEqual(['n2'])
   })
 
-  it('that removes the leader is told from the log, if the leader is gone before it answers', () => {
+  it('that removes the leader is reported from the log, if the leader is gone before it answers', () => {
     const { lead, change, readings } = scripted({ maxRequests: 9 })
     lead('n2', EMPTY)
     const done = change({ remove: ['n2'] })

@@ -22,7 +22,7 @@ const following = async (id: string, configuration: Configuration) => {
 const isSending = (peer: string) => (metrics: Awaited<ReturnType<Peer['metrics']>>) =>
   metrics.peers.some((it) => it.peer === peer && it.sending)
 
-describe('the address book of a server', () => {
+describe('the address map of a server', () => {
   it('follows the configuration: a member that appears is called', async () => {
     const { server: n2 } = await following('n2', members({ n1: null, n2: null }))
     const { server: n1, configuration$ } = await following('n1', members({ n1: null }))
@@ -120,7 +120,7 @@ describe('a server without an address', () => {
     expect((await n1.metrics()).peers).toEqual([])
   })
 
-  it('makes room for a member when there are too many connections', async () => {
+  it('makes space for a member when there are too many connections', async () => {
     const configuration$ = new BehaviorSubject(members({ n1: null, n2: null }))
     const n1 = await start('n1', {}, { maxConnections: 2 }, { incarnation: null, configuration$ })
     const [n8, n9] = await Promise.all(
@@ -140,7 +140,7 @@ describe('a server without an address', () => {
     await n1.event('Received')
   })
 
-  it('makes room for a member when they use its name with other data directories', async () => {
+  it('makes space for a member when they use its name with other data directories', async () => {
     const configuration$ = new BehaviorSubject(members({ n1: null, n2: null }))
     const n1 = await start('n1', {}, { maxConnections: 2 }, { incarnation: null, configuration$ })
     const others: Raw[] = []

@@ -42,7 +42,7 @@ export interface Peer {
   ): Promise<Extract<NetworkEvent, { readonly _tag: Tag }>>
   /** `count` messages, as the `re` of each. */
   received(count: number): Promise<ReadonlyArray<number>>
-  /** The figures, as soon as they match. */
+  /** The metrics, as soon as they match. */
   metrics(so?: (metrics: TcpMetrics) => boolean): Promise<TcpMetrics>
   stop(): void
 }
@@ -138,7 +138,7 @@ export const pair = async (options: Partial<TcpNetworkOptions> = {}): Promise<re
 export const connected = (peer: Peer): Promise<unknown> =>
   peer.metrics(({ peers }) => peers.every(({ sending, receiving }) => sending && receiving))
 
-/** A connection without a server. It sends what the test tells it to. */
+/** A connection without a server. It sends what the test asks it to. */
 export interface Raw {
   readonly socket: Socket
   readonly frames: ReadonlyArray<{ readonly type: number; readonly payload: Uint8Array }>

@@ -126,7 +126,7 @@ describe('a greeting', () => {
   })
 })
 
-describe('an objection', () => {
+describe('a rejection', () => {
   it('is not raised if everything is right', () => {
     expect(checkGreeting(good, settings)).toBeNull()
   })
@@ -212,12 +212,12 @@ describe('the data directory of a greeting', () => {
 
   it('that differs from the recorded one is reported once, however often the configuration changes', () => {
     const configuration$ = new BehaviorSubject<Configuration | null>(null)
-    const told: string[] = []
-    new DataDirectories(configuration$).superseded(n2, b).subscribe(({ reason }) => told.push(reason))
+    const reported: string[] = []
+    new DataDirectories(configuration$).superseded(n2, b).subscribe(({ reason }) => reported.push(reason))
     for (const next of [nobodyNamed, named({ n2: 'b' })]) configuration$.next(next)
-    expect(told).toEqual([])
+    expect(reported).toEqual([])
     for (const next of [bothNamed, named({ n2: 'b' }), bothNamed]) configuration$.next(next)
-    expect(told).toEqual([
+    expect(reported).toEqual([
       `n2 comes with the data directory ${b}, but the configuration names ${a}. No vote and no acknowledgement of it counts: ` +
         'a server that lost its disk forgot both. Start n2 with its former data directory. If that is lost, admit the new one in its place: ' +
         '`rxraft member readmit n2`.',

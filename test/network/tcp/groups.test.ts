@@ -29,7 +29,7 @@ import {
 
 const joined: Subscription[] = []
 afterEach(() => {
-  for (const seat of joined.splice(0)) seat.unsubscribe()
+  for (const endpoint of joined.splice(0)) endpoint.unsubscribe()
   closeAll()
 })
 
@@ -42,9 +42,9 @@ const join = ({ network }: Peer, group: number, user: NetworkUser = member) => {
   const events: NetworkEvent[] = []
   const event$ = new ReplaySubject<NetworkEvent>(1_000)
   event$.subscribe({ next: (event) => events.push(event), error: () => undefined })
-  const seat = from(network.group(group)(message$, user)).subscribe(event$)
-  joined.push(seat)
-  return { events, event$, send: (message: Message) => message$.next(message), leave: () => seat.unsubscribe() }
+  const endpoint = from(network.group(group)(message$, user)).subscribe(event$)
+  joined.push(endpoint)
+  return { events, event$, send: (message: Message) => message$.next(message), leave: () => endpoint.unsubscribe() }
 }
 
 type Joined = ReturnType<typeof join>
@@ -263,7 +263,7 @@ describe('several groups on one port', () => {
     expect(here.events).toMatchObject([{ _tag: 'RunHeard', heard: { run: { written: 6 } } }, { _tag: 'Received' }])
   })
 
-  it('are not told to a server of version 4, which gets the messages of group 0', async () => {
+  it('are not reported to a server of version 4, which gets the messages of group 0', async () => {
     const n1 = await start('n1', {}, {}, member)
     const here = join(n1, 7)
     const n2 = call(n1.address)

@@ -80,16 +80,16 @@ describe('the outbox', () => {
     outbox.offer(append(1), 7)
     outbox.offer(heartbeat(2), 7)
     const { frames, bytes } = outbox.take()!
-    const told = (message: Uint8Array) => {
+    const reported = (message: Uint8Array) => {
       const event = admit(message)
       return event._tag === 'Received' && 'seq' in event.message ? event.message.seq : event._tag
     }
     const [packed, ...others] = framesIn(bytes)
     const read: string[] = []
-    expect(readPacked(packed!.payload, (group, message) => read.push(`${group}: ${told(message)}`))).toBe(true)
+    expect(readPacked(packed!.payload, (group, message) => read.push(`${group}: ${reported(message)}`))).toBe(true)
     expect(readPacked(packed!.payload.subarray(0, -1), () => undefined)).toBe(false)
     expect([packed!.type, frames]).toEqual([frameType.packed, 3])
-    expect([read, others.map(({ payload }) => told(messageIn(payload)))]).toEqual([
+    expect([read, others.map(({ payload }) => reported(messageIn(payload)))]).toEqual([
       ['7: 7', '8: 8', '9: 9'],
       [1, 2],
     ])

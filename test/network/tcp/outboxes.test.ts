@@ -41,7 +41,7 @@ describe('the outboxes', () => {
     expect([outboxes.forget(caller, present), outboxes.to(n2, null)]).toEqual([0, undefined])
   })
 
-  it('tell what waits for a server, and nothing waits after `clear`', () => {
+  it('report what waits for a server, and nothing waits after `clear`', () => {
     const outboxes = made()
     const both = [outboxes.call(n2), outboxes.answer({ from: n2, incarnation: a })]
     for (const outbox of both) outbox.offer(vote('n1', 'n2', 1))
@@ -53,24 +53,24 @@ describe('the outboxes', () => {
   })
 })
 
-it('lost messages are told once for each server and turn, until the end', () => {
+it('lost messages are reported once for each server and turn, until the end', () => {
   const scheduler = new VirtualScheduler()
   const lost = new LostMessages(scheduler)
-  const told: unknown[] = []
-  lost.unreachable$.subscribe((event) => told.push('peer' in event && event.peer))
+  const reported: unknown[] = []
+  lost.unreachable$.subscribe((event) => reported.push('peer' in event && event.peer))
   for (const peer of [n2, n3, n2]) lost.to(peer)
-  expect(told).toEqual([])
+  expect(reported).toEqual([])
   scheduler.runUntil(0)
   lost.to(n2)
   scheduler.runUntil(0)
-  expect(told).toEqual(['n2', 'n3', 'n2'])
+  expect(reported).toEqual(['n2', 'n3', 'n2'])
   lost.to(n3)
   lost.end()
   scheduler.runUntil(0)
-  expect(told).toHaveLength(3)
+  expect(reported).toHaveLength(3)
 })
 
-it('counts are told by name, in their order, with what waits; a server that is forgotten counts anew', () => {
+it('counts are reported by name, in their order, with what waits; a server that is forgotten counts anew', () => {
   const [counts, outboxes] = [new Counts(), new Outboxes({ maxQueueMessages: 10, maxQueueBytes: 1_000, maxFrameBytes: 20 << 20 })]
   let changes = 0
   counts.changed$.subscribe(() => changes++)

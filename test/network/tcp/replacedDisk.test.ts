@@ -80,7 +80,7 @@ describe('a server that lost its disk', () => {
     const empty = incarnationOf('e')
     const n3 = await start('n3', memoryStorage(noMembers, { incarnation: empty }), empty)
     await write('meanwhile')
-    // Requests reach it, so it has the log. Its own log names another data directory, and its operator is told so.
+    // Requests reach it, so it has the log. Its own log names another data directory, and its operator is notified.
     await firstValueFrom(n3.refused$.pipe(filter((reason) => /^n[12] knows n3 with another data directory\./.test(reason))))
     await firstValueFrom(
       running.get('n1')!.refused$.pipe(filter((reason) => reason.startsWith(`n3 comes with the data directory ${empty}`))),

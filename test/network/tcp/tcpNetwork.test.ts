@@ -244,7 +244,7 @@ describe('the port', () => {
     })
   })
 
-  it('that could not accept a connection tells it, and accepts the next one', async () => {
+  it('that could not accept a connection reports it, and accepts the next one', async () => {
     const listen = jest.spyOn(Server.prototype, 'listen')
     const n1 = await start('n1', {})
     const server = listen.mock.contexts[0] as Server

@@ -83,7 +83,7 @@ describe('a connection on which nothing arrives', () => {
     expect(n2.frames.some(isAlive)).toBe(true)
   })
 
-  it('is not one on which the other end sends signs of life', async () => {
+  it('is not one on which the other end sends keep-alives', async () => {
     const time = new VirtualScheduler()
     const n2 = await port()
     const n1 = await start('n1', { n2: n2.address }, { scheduler: time, idleTimeoutMs: 300 })
@@ -301,9 +301,9 @@ describe('after a connection was lost', () => {
 })
 
 describe('the back-off', () => {
-  it('doubles from min to max, less a random half, and starts again when told to', () => {
-    const dice = [0, 0, 0, 0.999, 0.5, 0, 0]
-    const backoff = new Backoff({ min: 50, max: 300, random: () => dice.shift()! })
+  it('doubles from min to max, less a random half, and starts again when asked to', () => {
+    const random = [0, 0, 0, 0.999, 0.5, 0, 0]
+    const backoff = new Backoff({ min: 50, max: 300, random: () => random.shift()! })
     expect([1, 2, 3, 4, 5].map(() => backoff.nextMs())).toEqual([50, 100, 200, 151, 225])
     backoff.reset()
     expect(backoff.nextMs()).toBe(50)

@@ -94,7 +94,7 @@ describe('a caller', () => {
     await n1.metrics(({ connections }) => connections === 0)
   })
 
-  it('that never begins with TLS makes room for a server', async () => {
+  it('that never begins with TLS makes space for a server', async () => {
     const n1 = await n1Alone({ maxConnections: 2 })
     const silent = [1, 2].map(() => raw(connectPlain({ host, port: n1.address.port })))
     await n1.metrics(({ connections }) => connections === 2)

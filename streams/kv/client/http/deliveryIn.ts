@@ -17,7 +17,7 @@ export interface BatchAnswer {
   readonly body: Uint8Array
 }
 
-/** What the answer says about the batch. */
+/** Reads the delivery of a batch from an HTTP answer. */
 export const deliveryIn = (endpoint: string, { status, leader, body }: BatchAnswer): Delivery => {
   const text = status === 200 ? '' : new TextDecoder().decode(body)
   const denied = denialIn(status, text)

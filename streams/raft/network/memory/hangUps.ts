@@ -3,8 +3,8 @@ import { Ends } from '../ends.js'
 import { type Link, passes, type Ports, type GroupEndpoint } from './ports.js'
 
 /**
- * What servers see of each other's connections. This network has none, so each pair gets two for a moment, as
- * `tcpNetwork` has, and `Ends` judges what happens to them.
+ * Simulates the connections that servers see of each other. This network has none, so each pair gets two for a moment,
+ * as `tcpNetwork` has, and `Ends` judges what happens to them.
  */
 export class HangUps {
   /** `notifyEnded` notifies the group of `link.from` that the process of `link.to` has ended. */

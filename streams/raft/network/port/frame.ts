@@ -3,8 +3,8 @@ import { Incarnation, NodeId } from '../../../../src/raft/ids.js'
 import { Run } from '../../../../src/raft/state/runs.js'
 
 /*
- * What two servers post to each other through a port. `session` is a number that each draws when it joins, so that
- * nothing that was meant for the one before counts.
+ * The frames that two servers post to each other through a port. `session` is a number that each draws when it joins,
+ * so that nothing that was meant for the one before counts.
  */
 
 const Count = t.refinement(t.number, (n) => Number.isSafeInteger(n) && n >= 0, 'Count')

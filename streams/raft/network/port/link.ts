@@ -11,7 +11,7 @@ import type { NetworkEvent, NetworkUser, Rejected } from '../network.js'
 import { type Greeting, PortFrame } from './frame.js'
 import type { MessagePortLike, PortSettings } from './options.js'
 
-/** What a link shares with the other links of its server. */
+/** The parts that a link shares with the other links of its server. */
 export interface PortServer {
   readonly settings: PortSettings
   readonly user: NetworkUser

@@ -30,7 +30,7 @@ interface Bus {
 }
 const { BroadcastChannel } = globalThis as unknown as { readonly BroadcastChannel: new (name: string) => Bus }
 
-/** What one server posts to another. All hear it, and only `to` takes it. */
+/** A message that one server posts to another. All hear it, and only `to` takes it. */
 interface Letter {
   readonly from: string
   readonly to: string

@@ -29,7 +29,10 @@ class Conversation {
   private readonly reader = new FrameReader(maxGreetingBytes)
   private readonly subscription = new Subscription()
   private readonly deadline: Subscription
-  /** What we speak over. With TLS it replaces the accepted connection. If one of the two closes, so does the other. */
+  /**
+   * The socket that frames are sent over. With TLS it replaces the accepted connection. If one of the two closes, so
+   * does the other.
+   */
   private socket: Socket
   /** True as soon as we can speak: with TLS, after its handshake. */
   private isOpen = false

@@ -12,7 +12,7 @@ import {
 } from './frame.js'
 
 export interface OutboxLimits {
-  /** Of each group. */
+  /** The limit for each group. */
   readonly maxQueueMessages: number
   readonly maxQueueBytes: number
   readonly maxFrameBytes: number

@@ -36,7 +36,7 @@ export class TcpSession {
   /** Emits an endpoint that must be announced on the open connections. */
   private readonly news$ = new Subject<GroupEndpoint>()
   private firstRun: number | undefined
-  /** What group 0 knows of data directories, and of servers that run from a copy. The core knows it for the others. */
+  /** Group 0's record of data directories, and of servers that run from a copy. The core knows it for the others. */
   readonly directories: DataDirectories
 
   constructor(

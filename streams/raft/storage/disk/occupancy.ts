@@ -10,7 +10,7 @@ import type { Handles } from './handles.js'
  */
 
 interface Occupant {
-  /** What opened it: the same owner may enter again. */
+  /** The owner that opened it. The same owner may enter again. */
   readonly owner: object
   /** The number of its handles that are in use, and of those that still have files. */
   staying: number

@@ -67,7 +67,7 @@ const transact = <A>(database: Database, mode: 'readonly' | 'readwrite', act: (r
     }
   })
 
-/** What `act` asked for before it failed must not be written either. */
+/** The changes that `act` requested before it failed must not be written either. */
 const allOrNothing = <A>(transaction: Transaction, act: (records: Table) => A): A => {
   try {
     return act(transaction.objectStore(table))

@@ -8,7 +8,7 @@ import { refuse } from '../refuse.js'
 import { replicaIn } from '../replica.js'
 import type { OpenStorage } from '../storage.js'
 
-/** What one group has stored. */
+/** The stored data of one group. */
 export interface GroupMemory<M> {
   readonly isOpen: boolean
   readonly stored: Recovered

@@ -41,7 +41,7 @@ export const unseal = (key: string, value: unknown): Sealed | null => {
   return { write: reader.u64(), payload: value.subarray(headerBytes) }
 }
 
-/** What stands beside the entries. It is written with each write. */
+/** The state other than the entries. It is written with each write. */
 export const State = t.strict({
   format: t.literal(1),
   incarnation: Incarnation,

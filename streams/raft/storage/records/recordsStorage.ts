@@ -19,7 +19,7 @@ import { emptyState, type Found, recover } from './recovery.js'
 export interface RecordsDatabase {
   /** Its name, for messages. */
   readonly name: string
-  /** What a new one begins with. */
+  /** The initial contents of a new database. */
   readonly configuration: Configuration
   /** Opens and locks it, while it is subscribed to. */
   readonly records$: Observable<Records>

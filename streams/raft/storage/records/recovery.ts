@@ -15,7 +15,7 @@ const LastRuns = t.readonlyArray(LastRun)
 /** A state that a later version of rxraft wrote. */
 const Later = t.type({ format: t.refinement(t.number, (format) => format > 1) })
 
-/** What a server finds when it opens the database. */
+/** The state that a server recovers when it opens the database. */
 export interface Found {
   readonly recovered: Recovered
   readonly state: State
