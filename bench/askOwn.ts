@@ -1,6 +1,7 @@
-import { type ChildProcess, fork } from 'node:child_process'
+import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import { fileURLToPath } from 'node:url'
+import { Running } from '../test/e2e/processes.js'
 import type { ClientTask } from './ownClient.js'
 
 /** What a client measured: answers per second, and how long they took. */
@@ -17,11 +18,11 @@ export interface OwnMeasured extends Measured {
 }
 
 /** Starts our own client in a process of its own. */
-export const forkOwn = (urls: Iterable<string>): ChildProcess =>
-  fork(fileURLToPath(new URL('ownClient.js', import.meta.url)), [[...urls].join()])
+export const forkOwn = (urls: Iterable<string>): Running =>
+  new Running(fork(fileURLToPath(new URL('ownClient.js', import.meta.url)), [[...urls].join()]))
 
-export const askOwn = async (own: ChildProcess, task: ClientTask): Promise<OwnMeasured> => {
-  const answered = once(own, 'message') as Promise<[OwnMeasured]>
-  own.send(task)
+export const askOwn = async ({ child }: Running, task: ClientTask): Promise<OwnMeasured> => {
+  const answered = once(child, 'message') as Promise<[OwnMeasured]>
+  child.send(task)
   return (await answered)[0]
 }

@@ -1,12 +1,13 @@
-import { type ChildProcess, execFile, spawn } from 'node:child_process'
+import { execFile, spawn } from 'node:child_process'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
+import { freePorts, killEach, Running } from '../test/e2e/processes.js'
 import { askOwn, forkOwn, type Measured } from './askOwn.js'
 import { median } from './measure.js'
 import type { ClientTask } from './ownClient.js'
-import { freePorts, inDirectory } from './processes.js'
-import { end, pause, served, wholeWithinMs } from './served.js'
+import { inDirectory } from './processes.js'
+import { pause, served, wholeWithinMs } from './served.js'
 import { withEtcd } from './stores.js'
 
 /** The same requests to each place. */
@@ -61,7 +62,7 @@ const beside = (theirs: ReadonlyArray<number>, { etcd, seconds }: EtcdOptions): 
     const client = join(directory, 'client')
     await run('go', ['build', '-o', client, '.'], { cwd: source })
     const [answering, ...ours] = await freePorts(4)
-    const children: ChildProcess[] = [spawn(client, ['-answer', endpointsAt([answering!])], { stdio: 'ignore' })]
+    const children = [new Running(spawn(client, ['-answer', endpointsAt([answering!])], { stdio: 'ignore' }))]
     const endpoints = { etcd: endpointsAt(theirs), rxraft: endpointsAt(ours), answering: endpointsAt([answering!]) }
     const measure = async (place: Exclude<Place, 'own'>, { operation, clients, seconds }: ClientTask): Promise<Measured> => {
       const args = ['-endpoints', endpoints[place], '-operation', operation, '-clients', `${clients}`, '-seconds', `${seconds}`]
@@ -87,7 +88,7 @@ const beside = (theirs: ReadonlyArray<number>, { etcd, seconds }: EtcdOptions): 
         },
       )
     } finally {
-      await end(children)
+      await killEach(children)
     }
   })
 

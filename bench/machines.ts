@@ -1,5 +1,5 @@
 import { askOwn, forkOwn, type OwnMeasured } from './askOwn.js'
-import { end, served } from './served.js'
+import { served } from './served.js'
 import { settledShards, sumsAt } from './shards.js'
 import { type Limit, withLimits } from './share.js'
 
@@ -75,7 +75,7 @@ const measured = (limit: Limit, shards: number, shares: ReadonlyArray<number>): 
         }
         return rows
       } finally {
-        await end([clients])
+        await clients.kill('SIGKILL')
       }
     },
     3 * shards,

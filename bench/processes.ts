@@ -2,32 +2,13 @@ import { type ChildProcess, fork } from 'node:child_process'
 import { once } from 'node:events'
 import { closeSync, existsSync, fdatasync, mkdtempSync, openSync, rmSync, write } from 'node:fs'
 import { Agent, createServer as createHttpServer, request } from 'node:http'
-import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
+import { freePorts, killEach, Running } from '../test/e2e/processes.js'
 import type { Task } from './durableServer.js'
 import { keepUnderWay, perSecond } from './measure.js'
-
-/** Below the ports that the system gives to clients, so a port stays free while its server is down. */
-let nextPort = 30_000 + Math.floor(Math.random() * 2_000)
-
-const isFree = (port: number): Promise<boolean> =>
-  new Promise((resolve) => {
-    const server = createServer().on('error', () => resolve(false))
-    server.listen(port, '127.0.0.1', () => server.close(() => resolve(true)))
-  })
-
-/** Ports that no process listens on. None is given twice. */
-export const freePorts = async (count: number): Promise<ReadonlyArray<number>> => {
-  const ports: number[] = []
-  while (ports.length < count) {
-    const port = nextPort++
-    if (await isFree(port)) ports.push(port)
-  }
-  return ports
-}
 
 /** A file system in memory, where a sync costs only the call; null if there is none. */
 export const memoryFiles: string | null = existsSync('/dev/shm') ? '/dev/shm' : null
@@ -72,14 +53,12 @@ export const threeProcesses = <A>(
     const peers = JSON.stringify(Object.fromEntries(cluster.map((id, i) => [id, ports[i]])))
     const file = fileURLToPath(new URL(script, import.meta.url))
     const children = cluster.map((id) => fork(file, [id, join(directory, id), peers, JSON.stringify(ports)]))
+    const running = children.map((child) => new Running(child))
     try {
       const [leader, message] = await told(children, (said, child) => (said['role'] === 'Leader' ? ([child, said] as const) : undefined))
       return await use(leader, message)
     } finally {
-      for (const child of children) child.kill('SIGKILL')
-      await Promise.all(
-        children.filter((child) => child.exitCode === null && child.signalCode === null).map((child) => once(child, 'exit')),
-      )
+      await killEach(running)
     }
   }, within)
 

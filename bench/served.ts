@@ -1,13 +1,9 @@
-import { type ChildProcess, execFile, spawn } from 'node:child_process'
-import { once } from 'node:events'
 import { readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
-import { freePorts, inDirectory } from './processes.js'
+import { freePorts, killEach, run, type Running, start } from '../test/e2e/processes.js'
+import { inDirectory } from './processes.js'
 import { tell } from './report.js'
-
-const bin = fileURLToPath(new URL('../../../bin/rxraft.js', import.meta.url))
 
 /** The time after which a request without an answer is given up. */
 export const requestTimeoutMs = 2_000
@@ -32,19 +28,13 @@ const statusOf = async (url: string): Promise<Status | null> => {
   }
 }
 
-/** Kills processes, and waits until they have ended. */
-export const end = async (children: ReadonlyArray<ChildProcess>): Promise<void> => {
-  const left = children.filter(({ exitCode, signalCode }) => exitCode === null && signalCode === null)
-  const ended = left.map((child) => once(child, 'exit'))
-  for (const child of left) child.kill('SIGKILL')
-  await Promise.all(ended)
-}
-
 /** Gives the process back. If it ends by itself, the benchmark says so: it would wait for that server in silence. */
-export const watched = (name: string, child: ChildProcess): ChildProcess =>
-  child.on('exit', (code) => {
-    if (code !== null) tell(`${name} has ended by itself, with the code ${code}: ${child.spawnargs.join(' ')}`)
+export const watched = (name: string, running: Running): Running => {
+  void running.exited.then(({ code, stderr }) => {
+    if (code !== null) tell(`${name} has ended by itself, with the code ${code}: ${running.child.spawnargs.join(' ')}\n${stderr}`)
   })
+  return running
+}
 
 /** Processes of `rxraft serve`. */
 export interface Served {
@@ -67,28 +57,31 @@ export const served = <A>(optionsOf: (n: number) => ReadonlyArray<string>, use: 
     const urls = new Map(ids.map((id, i) => [id, `http://127.0.0.1:${ports[i]!}`]))
     const peers = ids.map((id, i) => `${id}=127.0.0.1:${ports[ids.length + i]!}/${ports[i]!}`).join()
     const argsOf = (id: string): ReadonlyArray<string> => ['--id', id, '--peers', peers, '--data', id]
-    const running = new Map<string, ChildProcess>()
-    const start = (id: string): void => {
-      const options = optionsOf(ids.indexOf(id))
-      running.set(id, watched(id, spawn(process.execPath, [bin, 'serve', ...argsOf(id), ...options], { cwd, stdio: 'ignore' })))
+    const running = new Map<string, Running>()
+    const here = { cwd, env: process.env }
+    const cli = async (...args: ReadonlyArray<string>): Promise<void> => {
+      const { code, stderr } = await run(args, here)
+      if (code !== 0) throw new Error(`rxraft ${args.join(' ')}: ${stderr}`)
     }
-    await Promise.all(ids.map((id) => promisify(execFile)(process.execPath, [bin, 'init', ...argsOf(id)], { cwd })))
-    for (const id of ids) start(id)
+    const serve = (id: string): void =>
+      void running.set(id, watched(id, start(['serve', ...argsOf(id), ...optionsOf(ids.indexOf(id))], here)))
+    const kill = (id: string): Promise<void> => killEach([running.get(id)!])
+    await Promise.all(ids.map((id) => cli('init', ...argsOf(id))))
+    for (const id of ids) serve(id)
     try {
       return await use({
         urls,
-        start,
+        start: serve,
         whole: () => whole([...urls.values()]),
-        kill: (id) => end([running.get(id)!]),
-        pidOf: (id) => running.get(id)!.pid!,
+        kill,
+        pidOf: (id) => running.get(id)!.child.pid!,
         replaceDisk: async (id) => {
           const other = ids.find((one) => one !== id)!
           const { clusterId } = JSON.parse(await readFile(join(cwd, other, 'identity.json'), 'utf8')) as { readonly clusterId: string }
-          await end([running.get(id)!])
+          await kill(id)
           await rm(join(cwd, id), { recursive: true })
-          const cli = (...args: ReadonlyArray<string>) => promisify(execFile)(process.execPath, [bin, ...args], { cwd })
           await cli('init', '--join', '--id', id, '--cluster', clusterId, '--data', id)
-          start(id)
+          serve(id)
           const member = (verb: string): Promise<unknown> => cli('member', verb, id, '--endpoints', new URL(urls.get(other)!).host)
           // After an election the server is still a learner.
           const promote = (error: Error): Promise<unknown> => {
@@ -99,7 +92,7 @@ export const served = <A>(optionsOf: (n: number) => ReadonlyArray<string>, use: 
         },
       })
     } finally {
-      await end([...running.values()])
+      await killEach(running.values())
     }
   })
 

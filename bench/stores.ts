@@ -1,9 +1,10 @@
-import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
+import { spawn, spawnSync } from 'node:child_process'
 import { rm } from 'node:fs/promises'
 import { Agent, request } from 'node:http'
 import { join } from 'node:path'
-import { freePorts, inDirectory } from './processes.js'
-import { end, pause, served, watched } from './served.js'
+import { freePorts, killEach, Running } from '../test/e2e/processes.js'
+import { inDirectory } from './processes.js'
+import { pause, served, watched } from './served.js'
 
 /** Three processes with etcd's API, each with its own disk. They have the numbers 0 to 2. */
 export interface Servers {
@@ -43,7 +44,7 @@ export const withEtcd = <A>(program: string, use: (servers: Servers) => Promise<
     const all = await freePorts(6)
     const ports = all.slice(0, 3)
     const urls = all.map((port) => `http://127.0.0.1:${port}`)
-    const running: ChildProcess[] = []
+    const running: Running[] = []
     const start = (n: number, state = 'new'): void => {
       const options = {
         name: `e${n}`,
@@ -60,9 +61,9 @@ export const withEtcd = <A>(program: string, use: (servers: Servers) => Promise<
         'election-timeout': 300,
       }
       const flags = Object.entries(options).map(([name, value]) => `--${name}=${value}`)
-      running[n] = watched(options.name, spawn(program, flags, { stdio: 'ignore' }))
+      running[n] = watched(options.name, new Running(spawn(program, flags, { stdio: 'ignore' })))
     }
-    const kill = (n: number): Promise<void> => end([running[n]!])
+    const kill = (n: number): Promise<void> => killEach([running[n]!])
     const replaceDisk = async (n: number): Promise<void> => {
       const other = ports[(n + 1) % 3]!
       const { header } = await statusAt(ports[n]!)
@@ -75,7 +76,7 @@ export const withEtcd = <A>(program: string, use: (servers: Servers) => Promise<
       start(n, 'existing')
     }
     for (const n of ports.keys()) start(n)
-    return use({ ports, pidOf: (n) => running[n]!.pid!, kill, start, replaceDisk }).finally(() => end(running))
+    return use({ ports, pidOf: (n) => running[n]!.child.pid!, kill, start, replaceDisk }).finally(() => killEach(running))
   })
 
 const agent = new Agent({ keepAlive: true })

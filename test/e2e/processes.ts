@@ -4,7 +4,7 @@ import { createServer } from 'node:net'
 import { resolve } from 'node:path'
 import { createInterface } from 'node:readline'
 import type { Readable } from 'node:stream'
-import { filter, firstValueFrom, fromEvent, merge, type Observable, ReplaySubject, Subject, takeUntil } from 'rxjs'
+import { EMPTY, filter, firstValueFrom, fromEvent, merge, type Observable, ReplaySubject, Subject, takeUntil } from 'rxjs'
 
 /** The command of this build. npm and jest run in the package's own directory. */
 export const bin = resolve('bin/rxraft.js')
@@ -16,7 +16,7 @@ export interface Ran {
   readonly stderr: string
 }
 
-/** A process of `rxraft` that is running. */
+/** A process that is running. Tests, tools and benchmarks all start theirs with this file. */
 export class Running {
   /** The last thousand lines of both outputs. */
   private readonly line$ = new ReplaySubject<string>(1_000)
@@ -53,7 +53,7 @@ export class Running {
 }
 
 const linesOf = (stream: Readable | null): Observable<string> =>
-  fromEvent(createInterface({ input: stream! }), 'line') as Observable<string>
+  stream === null ? EMPTY : (fromEvent(createInterface({ input: stream }), 'line') as Observable<string>)
 
 const living = new Set<Running>()
 
@@ -61,16 +61,21 @@ const killed$ = new Subject<void>()
 /** Emits when a test is over and its processes are killed. */
 export const over$ = killed$.asObservable()
 
+/** Kills processes, and waits until they have ended. */
+export const killEach = async (all: Iterable<Running>): Promise<void> => {
+  await Promise.all([...all].map((running) => running.kill('SIGKILL')))
+}
+
 /** For `afterEach`: ends all processes, whatever happened. */
 export const killAll = (): Promise<unknown> => {
   killed$.next()
-  return Promise.all([...living].map((running) => running.kill('SIGKILL')))
+  return killEach(living)
 }
 
 /** Starts `rxraft` in `cwd`. Its only configuration is `env`. `program` is the command of another build. */
 export const start = (
   args: ReadonlyArray<string>,
-  { cwd, env = {}, program = bin }: { readonly cwd: string; readonly env?: Record<string, string>; readonly program?: string },
+  { cwd, env = {}, program = bin }: { readonly cwd: string; readonly env?: NodeJS.ProcessEnv; readonly program?: string },
 ): Running =>
   new Running(
     spawn(process.execPath, [program, ...args], { cwd, env: { PATH: process.env['PATH'] ?? '', ...env }, stdio: ['pipe', 'pipe', 'pipe'] }),
@@ -94,13 +99,17 @@ const isFree = async (port: number): Promise<boolean> => {
   return free
 }
 
+const [lanes, basesPerLane] = [11, 6]
+let turn = Math.floor(Math.random() * basesPerLane)
+
 /**
  * A port base whose ports are all free, for so many servers. It is below the range from which the system gives ports to
- * clients. Each worker of jest has bases of its own, so a port stays free while a test has stopped its servers.
+ * clients. Each worker of jest has a lane of its own, and takes its bases in turn. So a port stays free while a server
+ * starts or is down.
  */
-export const freePortBase = async (servers = 3): Promise<number> => {
+export const freePortBase = async (servers = 3, lane = Number(process.env['JEST_WORKER_ID'] ?? 0)): Promise<number> => {
   for (;;) {
-    const base = 10_000 + 300 * (11 * Math.floor(Math.random() * 6) + (Number(process.env['JEST_WORKER_ID'] ?? 0) % 11))
+    const base = 10_000 + 300 * (lanes * (turn++ % basesPerLane) + (lane % lanes))
     const free = await Promise.all(
       Array.from({ length: servers }, (_, i) => [i + 1, i + 101, i + 201])
         .flat()
@@ -108,4 +117,10 @@ export const freePortBase = async (servers = 3): Promise<number> => {
     )
     if (free.every(Boolean)) return base
   }
+}
+
+/** The first ports after such a base, at most 99. */
+export const freePorts = async (count: number): Promise<ReadonlyArray<number>> => {
+  const base = await freePortBase(count)
+  return Array.from({ length: count }, (_, i) => base + 1 + i)
 }
