@@ -1,6 +1,7 @@
 /**
- * Compiles dist/esm and dist/cjs and bundles dist/cli and dist/web, side by side, in a new directory that then replaces
- * dist. So a failed build leaves the old one complete, and a running server or test never reads a half-written one.
+ * Compiles dist/esm and dist/cjs and bundles dist/cli, dist/web and dist/lmdb, side by side, in a new directory that
+ * then replaces dist. So a failed build leaves the old one complete, and a running server or test never reads a
+ * half-written one.
  */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -8,6 +9,7 @@ import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { bundle } from './bundle.js'
 import { keepReachable } from './declarations.js'
+import { bundleLmdb } from './lmdb.js'
 import { markPure } from './pure.js'
 import { bundlePages } from './web.js'
 
@@ -24,7 +26,7 @@ const compile = async (format) => {
 }
 
 try {
-  const bundled = Promise.all([bundle(`${next}/cli`), bundlePages(`${next}/web`)])
+  const bundled = Promise.all([bundle(`${next}/cli`), bundlePages(`${next}/web`), bundleLmdb(`${next}/lmdb`)])
   const compiled = await Promise.all([compile('esm'), compile('cjs'), bundled])
   if (compiled.every(Boolean)) {
     for (const format of ['esm', 'cjs']) keepReachable(`${next}/${format}`)

@@ -1,4 +1,5 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
+import { loadEngine } from './engine.js'
 import type { UntilSpace } from './fullDisk.js'
 
 /** A sorted table of the engine. Reads are answered at once. */
@@ -66,12 +67,9 @@ export interface Database {
   close(): Promise<void>
 }
 
-/** Loaded when the first state is opened. So nothing else needs the package, and no bundler follows the name. */
-const engine: string = 'lmdb'
-
 /** With `noSync` no write waits for the disk, and a power loss may damage the file. */
 export const openDatabase = async (file: string, untilSpace: UntilSpace, { noSync = false } = {}): Promise<Database> => {
-  const { open } = (await import(engine)) as Engine
+  const { open } = (await loadEngine()) as Engine
   /** The writes of the batch that is being gathered. Each returns a promise of the engine. */
   let gathered: (() => unknown)[] = []
   const tableIn = (root: Root, name: string): Table => {
