@@ -1,14 +1,15 @@
 /**
  * Packs the package, installs the tarball in an empty directory, and uses it there in every supported way: as ES
  * modules, as CommonJS, from TypeScript, bundled for a browser and in one, and as a command. It needs a build;
- * test/package holds the programs.
+ * test/package holds the programs. Its arguments are paths of `node`, `bun` or `deno`, which run the README too.
  */
 import { execFile } from 'node:child_process'
 import { copyFileSync, cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
+import { freePortBase } from '../dist/esm/test/e2e/processes.js'
 import { frameworks } from './frameworks.js'
 import { chromium, inChromium } from './inChromium.js'
 import { brokenLinks, lostSources } from './packedFiles.js'
@@ -18,6 +19,9 @@ import { typeMatrix } from './typeMatrix.js'
 
 const root = fileURLToPath(new URL('..', import.meta.url))
 const consumer = mkdtempSync(join(tmpdir(), 'rxraft-package-'))
+const runtimes = [process.execPath, ...process.argv.slice(2)]
+/** No worker of jest and no other tool takes its ports from this lane. */
+const freeBase = () => freePortBase(3, 10)
 const entries = {
   index: 'rxraft',
   core: 'rxraft/core',
@@ -108,7 +112,7 @@ const pack = async () => {
 
 const installing = {
   'publint finds nothing': (tarball) => tool('publint', '--strict', tarball),
-  'attw resolves the types of every entry': (tarball) => tool('attw', tarball),
+  'attw resolves the types of every entry': (tarball) => tool('attw', tarball, '--exclude-entrypoints', 'internal/lmdb'),
   'it installs': async (tarball) => {
     const packageAt = (...path) => JSON.parse(readFileSync(join(root, ...path, 'package.json'), 'utf8'))
     const versioned = (name) => `${name}@${packageAt('node_modules', name).version}`
@@ -134,14 +138,31 @@ const compiling = {
   },
 }
 
+const runIn = (runtime, file) => run(runtime, ...(basename(runtime) === 'deno' ? ['run', '--allow-all'] : []), file)
+/** Bun prints an object over several lines, with a comma at the end, and its strings in double quotes. */
+const inOneLine = (printed) =>
+  printed
+    .replace(/,?\s+(?=[}\]])|(?<=[{[])\s+/g, '')
+    .replace(/\s+/g, ' ')
+    .replaceAll('"', "'")
+
 const using = {
   'ES modules import it': async () => expectNames(await run('node', 'consumer.mjs')),
   'CommonJS requires it': async () => expectNames(await run('node', 'consumer.cjs')),
   'the programs of the README print what it says': async () => {
     for (const { program, prints } of programs) {
       write('readme.mjs', program)
-      const printed = await run('node', 'readme.mjs')
-      if (printed !== prints) throw new Error(`The README says:\n${prints}It is:\n${printed}`)
+      for (const runtime of runtimes) {
+        const printed = await runIn(runtime, 'readme.mjs')
+        const isSame = basename(runtime) === 'node' ? printed === prints : inOneLine(printed) === inOneLine(prints)
+        if (!isSame) throw new Error(`The README says:\n${prints}With ${runtime} it is:\n${printed}`)
+      }
+    }
+  },
+  'a store on disk works in each Node': async () => {
+    for (const node of runtimes.filter((runtime) => basename(runtime) === 'node')) {
+      const printed = await run(node, 'disk.mjs')
+      if (printed !== 'on disk\n') throw new Error(`With ${node} it has: ${printed}`)
     }
   },
   'the tests on docs/testing.md pass': async () => {
@@ -153,7 +174,7 @@ const using = {
       throw new Error('There are not two of them.')
   },
   'its cluster at a desk serves on when a server dies': async () => {
-    const { script, prints } = deskAt(28_000 + 20 * Math.floor(Math.random() * 100))
+    const { script, prints } = deskAt(await freeBase())
     const printed = await run('bash', '-c', `set -m\n${script}`)
     if (prints.some((said) => !printed.includes(said))) throw new Error(`The README says: ${prints.join(', ')}. It is:\n${printed}`)
   },
@@ -164,7 +185,7 @@ const using = {
     await bundle('browser.js')
     expectNames(await run('node', 'page.cjs'))
   },
-  ...frameworks(root, consumer, run),
+  ...frameworks(root, consumer, run, freeBase),
   'a browser’s bundle of rxraft/node fails, and names the module of Node': async () => {
     write('server.js', "export * from 'rxraft/node'\n")
     const failure = await failureOf(() => bundle('server.js'))

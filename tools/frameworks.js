@@ -1,11 +1,12 @@
 /**
  * Uses the installed package with the tools that its users have: test frameworks, Vite and NestJS. `consumer` is the
  * directory with the package, the programs of test/package and their dependencies. `run` runs a command there.
+ * `freeBase` gives a number after which three ports are free.
  */
 import { cpSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
-export const frameworks = (root, consumer, run) => {
+export const frameworks = (root, consumer, run, freeBase) => {
   const node = (...args) => run(process.execPath, ...args)
   const ours = (...path) => join(root, 'node_modules', ...path)
   const theirs = (...path) => join(consumer, 'node_modules', ...path)
@@ -23,7 +24,7 @@ export const frameworks = (root, consumer, run) => {
       writeFileSync(join(consumer, 'nest/package.json'), '{ "type": "module" }')
       const options = ['--module', 'nodenext', '--target', 'es2022', '--strict', '--skipLibCheck', '--experimentalDecorators']
       await node(ours('typescript-5.9/bin/tsc'), ...options, '--types', 'node', '--typeRoots', ours('@types'), 'nest/main.ts')
-      await node('nest.mjs')
+      await node('nest.mjs', String((await freeBase()) + 1))
     },
   }
 }

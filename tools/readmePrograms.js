@@ -12,6 +12,6 @@ const [, desk = ''] = /```sh\n(export RXRAFT_PEERS.*?)```/s.exec(readme) ?? []
 
 /** The cluster at a desk as a script for bash, on other ports than those of a cluster that may run here, and what it prints. */
 export const deskAt = (base) => ({
-  script: `${desk.replace(/127\.0\.0\.1:750(\d)\/740\d/g, (_, n) => `127.0.0.1:${base + 10 + Number(n)}/${base + Number(n)}`)}kill %2 %3; wait\n`,
+  script: `${desk.replace(/127\.0\.0\.1:750(\d)\/740\d/g, (_, n) => `127.0.0.1:${base + 100 + Number(n)}/${base + Number(n)}`)}kill %2 %3; wait\n`,
   prints: [...desk.matchAll(/npx rxraft (?:put|get).*# (.*)/g)].map(([, said]) => said),
 })

@@ -1,26 +1,10 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { createServer } from 'node:net'
 
 /* Three processes of examples/nest take votes. Then they start again, and the votes are still there. */
 
-const isFree = (port) =>
-  new Promise((resolve) => {
-    const server = createServer()
-    server.on('error', () => resolve(false))
-    server.listen(port, '127.0.0.1', () => server.close(() => resolve(true)))
-  })
-
-/** The first of three free ports, below those that the system gives to clients. */
-const freePorts = async () => {
-  for (;;) {
-    const first = 10_000 + Math.floor(Math.random() * 20_000)
-    const free = await Promise.all([0, 1, 2].map((i) => isFree(first + i)))
-    if (free.every(Boolean)) return first
-  }
-}
-
-const RAFT_PORT = String(await freePorts())
+/** The first of three free ports. */
+const [RAFT_PORT] = process.argv.slice(2)
 
 /** Resolves with the address that the process prints. */
 const start = (ID) => {
