@@ -80,7 +80,7 @@ export const writePages = (root, to, parts) => {
     .filter((entry) => entry.isFile())
     .map((entry) => relative(root, join(entry.parentPath, entry.name)))
   const atRoot = readdirSync(root).filter((name) => name.endsWith('.md'))
-  const files = [...atRoot, ...docs, 'marbles/vocabulary.md']
+  const files = [...atRoot, ...docs, 'marbles/vocabulary.md', 'streams/README.md']
   for (const file of files) {
     const address = join(to, addressOf(file))
     mkdirSync(dirname(address), { recursive: true })
