@@ -1,6 +1,6 @@
-import * as t from 'io-ts'
 import { memoryNetwork, memoryStorage } from 'rxraft'
-import { createStore, reducer, slice } from 'rxraft/store'
+import { createStore, slice } from 'rxraft/store'
+import { z } from 'zod'
 
 interface Todo {
   id: string
@@ -11,18 +11,18 @@ interface Todo {
 const todos = slice({
   name: 'todos',
   initial: [] as Todo[],
-  reducers: {
+  reducers: (reducer) => ({
     added: reducer(
-      t.type({ id: t.string, text: t.string }),
-      (draft: Todo[], { id, text }) => {
+      z.object({ id: z.string(), text: z.string().min(1) }),
+      (draft, { id, text }) => {
         draft.push({ id, text, done: false })
       },
       { prepare: (text: string) => ({ id: crypto.randomUUID(), text }) }, // random numbers belong here: it runs once
     ),
-    toggled: reducer(t.string, (draft: Todo[], id) => {
+    toggled: reducer(z.string(), (draft, id) => {
       for (const todo of draft) if (todo.id === id) todo.done = !todo.done
     }),
-  },
+  }),
 })
 
 const cluster = ['n1', 'n2', 'n3']

@@ -4,10 +4,19 @@
  *
  * @module rxraft/store
  */
-export type { StoreCommand } from '../src/store/entry.js'
+export type { LoggedCommand, StoreCommand } from '../src/store/entry.js'
+export type { Signal, WaitOptions } from './base/abort.js'
+export type { StandardSchema } from './base/options/standardSchema.js'
 export type { HashAlarm } from './kv/hashCheck/alarm.js'
 export { createStore, type Store } from './store/createStore.js'
-export { Dispatched, DispatchError, type DispatchEvent, type DispatchFailure } from './store/dispatch.js'
+export {
+  Dispatched,
+  DispatchError,
+  type DispatchEvent,
+  type DispatchFailure,
+  type DispatchOptions,
+  type DispatchOutcome,
+} from './store/dispatch.js'
 export {
   devTools,
   type DevTools,
@@ -23,15 +32,7 @@ export type { Connection } from './store/page/connection.js'
 export type { ConnectOptions, ConnectTuning, PageSocket } from './store/page/options.js'
 export { InvalidCommand } from './store/reducing.js'
 export type { Migration, StoreChange } from './store/replica.js'
+export { type Answer, answer, type Decline, decline } from './store/reply.js'
 export { shallow } from './store/shallow.js'
-export {
-  type Recipe,
-  type Reducer,
-  reducer,
-  type ReducerContext,
-  type ReducerOptions,
-  type Slice,
-  slice,
-  type SliceOptions,
-  type StateOf,
-} from './store/slice.js'
+export { type Recipe, type Reducer, reducer, type ReducerContext, type ReducerFor, type ReducerOptions } from './store/reducer.js'
+export { type Command, type CommandTypeOf, type Slice, slice, type SliceOptions, type StateOf } from './store/slice.js'

@@ -8,6 +8,22 @@ export interface StoreCommand<P = unknown> {
   readonly payload?: P
 }
 
+/** A command as the log holds it. */
+export interface LoggedCommand extends StoreCommand {
+  /** The id of the user who dispatched it. Only a server writes this. */
+  readonly user?: string
+}
+
+/**
+ * The newest format of a store's log. Format 2 brought users and answers. It comes in force with the entry that begins
+ * the state or raises its version: only then is it known that all servers have new code.
+ */
+export const newestLogFormat = 2
+
+/** A reducer's answer, or the reason for which it declined. */
+export const Reply = t.intersection([t.type({ isDeclined: t.boolean }), t.partial({ value: t.unknown })])
+export type Reply = t.TypeOf<typeof Reply>
+
 const Command = t.intersection([t.type({ type: t.string }), t.partial({ payload: t.unknown })])
 
 /** Opens a session. Its name is the index of this entry. */
@@ -15,6 +31,24 @@ export const Register = t.type({ _tag: t.literal('Register') })
 
 /** Commands of a session, with the serials from `serial` on. They are reduced together, and once. */
 export const Reduce = t.type({ _tag: t.literal('Reduce'), session: t.number, serial: t.number, commands: t.array(Command) })
+
+/**
+ * `Reduce` as the log holds it. With users it has a tag of its own, at which an older release stops: it would ignore
+ * them, and reach another state. A schema may give another payload at each retry, so `hash` then names the batch as it
+ * was before its schemas ran.
+ */
+const LoggedReduce = t.intersection([
+  t.type({
+    ...Reduce.props,
+    _tag: t.keyof({ Reduce: null, ReduceWithUsers: null }),
+    commands: t.array(t.intersection([Command, t.partial({ user: t.string })])),
+  }),
+  t.partial({ hash: t.number }),
+])
+export type LoggedReduce = t.TypeOf<typeof LoggedReduce>
+
+/** Older releases write no `logFormat`, and ignore it. */
+const versioned = t.intersection([t.type({ version: t.number, initial: t.UnknownRecord }), t.partial({ logFormat: t.number })])
 
 export const Voters = t.readonlyArray(t.readonlyArray(t.string))
 export const replicaName = { id: t.string, incarnation: t.union([t.string, t.null]) }
@@ -35,13 +69,13 @@ export const hashEntry = (hashCheck: HashCommand): StoreEntry => ({ _tag: 'Expir
 /** An entry in the log of a store. */
 export const StoreEntry = t.union([
   Register,
-  Reduce,
+  LoggedReduce,
   /** Ends sessions that were not used since an index, or is a `hashEntry`. */
   t.intersection([t.type({ _tag: t.literal('Expire'), unusedSince: t.number, limit: t.number }), t.partial({ hashCheck: Hashing })]),
   /** Begins the state: later servers may have other initial values. The first one counts. */
-  t.type({ _tag: t.literal('Begin'), version: t.number, initial: t.UnknownRecord }),
+  t.intersection([t.type({ _tag: t.literal('Begin') }), versioned]),
   /** Raises the version. `initial` has the slices that came since. */
-  t.type({ _tag: t.literal('Raise'), version: t.number, initial: t.UnknownRecord }),
+  t.intersection([t.type({ _tag: t.literal('Raise') }), versioned]),
   /** The key with which servers sign the sessions of pages. The first one counts. */
   t.type({ _tag: t.literal('PagesKey'), key: t.string }),
 ])

@@ -10,7 +10,8 @@ import { checkedSince, divideProblem, joinProblem, knownNameProblem, moveProblem
 import { noMap, type ShardMap } from '../../src/shards/map.js'
 import { type Report, reported } from '../../src/shards/reports.js'
 import type { State } from '../store/reducing.js'
-import { type Reducer, reducer, slice } from '../store/slice.js'
+import { type Reducer, reducer } from '../store/reducer.js'
+import { slice } from '../store/slice.js'
 
 /** Only machines themselves give these two, so every log has valid ones. */
 const name = t.refinement(t.string, (text): boolean => isNodeId(text), 'the name of a server')

@@ -1,5 +1,7 @@
 import { merge, type Observable, type SchedulerLike, type Subscription, takeUntil, timer } from 'rxjs'
-import type { StoreCommand } from '../../src/store/entry.js'
+import { signalIn } from '../base/abort.js'
+import { disposing, type Disposing } from '../base/dispose.js'
+import { optional } from '../base/options/checks.js'
 import type { HashAlarm } from '../kv/hashCheck/alarm.js'
 import { withholdingSnapshots } from '../kv/hashCheck/outvoted.js'
 import { timeSlicedMachine } from '../raft/stateMachine/timeSlicedMachine.js'
@@ -10,13 +12,15 @@ import { defaultTuning } from '../raft/server/options.js'
 import type { Raft, StopReason } from '../raft/server/createRaft.js'
 import { warn } from '../base/warn.js'
 import { executor } from './executor.js'
-import { Dispatched } from './dispatch.js'
+import { checkUser } from './batch.js'
+import { Dispatched, type DispatchOptions } from './dispatch.js'
+import { type LinearizableReads, linearizableReads } from './linearizableReads.js'
 import { type StoreOptions, tunedStore } from './options.js'
 import { Outbox } from './outbox.js'
 import { withParts } from './parts.js'
 import { Reducing } from './reducing.js'
 import { applyEntries, emptyReplica, isReduced, type Replica, type StoreResult } from './replica.js'
-import type { AnySlice, StateOf } from './slice.js'
+import type { AnySlice, Command, CommandTypeOf, StateOf } from './slice.js'
 import { replicaOf, snapshotOf } from './snapshots.js'
 import { type StateChecks, stateChecks } from './stateChecks.js'
 import { upkeep } from './upkeep.js'
@@ -24,7 +28,7 @@ import { type Views, viewsOf } from './views.js'
 
 /**
  * A server with a replicated state. The state is an immutable value, and the same on every server. Its streams complete
- * when the server stops.
+ * when the server stops. `Type` names the commands that it takes.
  *
  * @example
  * const show = (store: Store<{ readonly counter: number }>) => {
@@ -32,7 +36,7 @@ import { type Views, viewsOf } from './views.js'
  *   store.start()
  * }
  */
-export interface Store<S> extends Views<S> {
+export interface Store<S, Type extends string = string> extends Views<S>, LinearizableReads<S>, Disposing {
   readonly id: string
   /** The Raft server that holds the log. */
   readonly raft: Raft<Uint8Array, StoreResult>
@@ -53,7 +57,7 @@ export interface Store<S> extends Views<S> {
    * Dispatches a command, once, from any server. It is sent to the leader until it is answered, and every server
    * reduces it once. Commands of one server keep their order. Throws `InvalidCommand` if no server could reduce it.
    */
-  dispatch(command: StoreCommand): Dispatched
+  dispatch<V = unknown, E = never>(command: Command<Type, V, E>, options?: DispatchOptions): Dispatched<V, E>
 }
 
 /**
@@ -66,8 +70,9 @@ export interface Store<S> extends Views<S> {
  * store.select((state) => state.counter).subscribe((sum) => console.log(sum))
  * await store.dispatch(counter.added(2)).result() // committed, and reduced here
  */
-export const createStore = <Slices extends Readonly<Record<string, AnySlice>>>(options: StoreOptions<Slices>): Store<StateOf<Slices>> =>
-  storeOver(createRaft, options)
+export const createStore = <Slices extends Readonly<Record<string, AnySlice>>>(
+  options: StoreOptions<Slices>,
+): Store<StateOf<Slices>, CommandTypeOf<Slices>> => storeOver(createRaft, options)
 
 /** A command that has waited so long for `start()` causes a warning, and waits on. */
 const startWaitMs = 10_000
@@ -84,7 +89,7 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
 ): Store<StateOf<Slices>> => {
   const tuned = tunedStore(options)
   const { slices, version, migrations, scheduler, snapshots, maxPending, maxHistory, sessionTtlMs } = tuned
-  const { maxCommandBytes = defaultTuning.maxCommandBytes } = tuned
+  const { maxCommandBytes = defaultTuning.maxCommandBytes, maxReads = defaultTuning.maxReads } = tuned
   const reducing = new Reducing(slices)
   const rules = { reducing, version, migrations }
   const { stateMachine, store$, take, check, isRestoring } = timeSlicedMachine<Replica, StoreResult>({
@@ -117,7 +122,7 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
     maxCommandBytes: () => maxCommandBytes,
   })
   raft.stopped$.subscribe((reason) => outbox.stop('message' in reason ? reason.message : undefined))
-  const views = viewsOf({ store$: served$, stopped$: raft.stopped$, outbox, reducing, maxHistory })
+  const views = viewsOf({ store$: served$, stopped$: raft.stopped$, outbox, reducing, maxHistory }) as Views<StateOf<Slices>>
   let keeping: Subscription | undefined
   let warning: Subscription | undefined
   const store: Store<StateOf<Slices>> = {
@@ -133,12 +138,16 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
     },
     close: () => raft.close(),
     kill: () => raft.kill(),
-    dispatch: (command) => {
+    dispatch: <V, E>(command: Command, how?: DispatchOptions) => {
+      const signal = signalIn(how, 'user')
+      optional(checkUser)('user', how?.user)
       if (keeping === undefined) warning ??= warnOfStart(raft, scheduler)
-      if (isStopped$.value) return new Dispatched().end({ _tag: 'Stopped', message: checks.alarm()!.message })
-      return outbox.add(command)
+      if (isStopped$.value) return new Dispatched<V, E>().end({ _tag: 'Stopped', message: checks.alarm()!.message })
+      return outbox.add(reducing.checked(command), signal, how?.user) as Dispatched<V, E>
     },
-    ...(views as Views<StateOf<Slices>>),
+    ...views,
+    ...linearizableReads({ raft, state: () => (isStopped$.value ? null : views.getState()), scheduler, maxReads }),
+    ...disposing(() => raft.close()),
   }
   return withParts(store, { replica$: served$, reducing, execute, maxCommandBytes, scheduler, stopped$: raft.stopped$, isStopped$ })
 }

@@ -1,29 +1,51 @@
-import { AsyncSubject, Observable } from 'rxjs'
+import { AsyncSubject, Observable, takeUntil } from 'rxjs'
+import { type Aborted, signalIn, type WaitOptions, whenAborted } from '../base/abort.js'
+import { warnOfAwait } from '../base/awaited.js'
 import { type Stopped, stoppedSentence } from '../raft/sinks/stopped.js'
 
 /**
  * How a command ended:
  *
  *  - `Reduced`: it is committed, and the state of this server has it. `index` is its index in the log;
+ *  - `Declined`: it is committed, and its reducer returned `decline(reason)`. The state is as it was;
  *  - `Threw`: it is committed, and its reducer threw the same on every server. The state is as it was;
- *  - `Overloaded`, `NotInForce`, `Refused`, `Stopped`: it was not proposed;
- *  - `Indeterminate`: its session was lost, or this server or page stopped, before the end was known. It may be
- * reduced.
+ *  - `Overloaded`, `NotInForce`, `Refused`, `Stopped`, `Aborted`: it was not proposed;
+ *  - `Indeterminate`: its session was lost, this server or page stopped, or its signal was aborted, before the end was
+ *    known. It may be reduced.
  *
  * @example
  * store.dispatch(counter.added(1)).subscribe((event: DispatchEvent) => console.log(event._tag))
  */
-export type DispatchEvent = { readonly _tag: 'Reduced'; readonly index: number } | DispatchFailure
+export type DispatchEvent<V = unknown, E = unknown> = Reduced<V> | DispatchFailure<E>
+
+/** `answer` is the value that the reducer gave to `answer(…)`, or undefined. */
+type Reduced<V> = { readonly _tag: 'Reduced'; readonly index: number } & (undefined extends V
+  ? { readonly answer?: V }
+  : { readonly answer: V })
+
+type Declined<E> = [E] extends [never] ? never : { readonly _tag: 'Declined'; readonly index: number; readonly reason: E }
+
+/** The verdict of the reducer: it answered with a `V`, or it declined with an `E`. */
+export type DispatchOutcome<V = unknown, E = unknown> = Reduced<V> | Declined<E>
+
+/** The options of `dispatch` at a server. A page has only `signal`. */
+export interface DispatchOptions extends WaitOptions {
+  /** The id of the user on whose behalf the server dispatches. The reducer gets it as `user`. */
+  readonly user?: string | undefined
+}
 
 /** Why a command changed nothing, or perhaps nothing. */
-export type DispatchFailure =
+export type DispatchFailure<E = unknown> =
+  | Declined<E>
   | { readonly _tag: 'Threw'; readonly index: number; readonly message: string }
   | { readonly _tag: 'Overloaded'; readonly limit: 'maxPending' | 'maxCommandBytes' }
   /** The reducer came with version `since`, and some servers run older code still. */
   | { readonly _tag: 'NotInForce'; readonly since: number }
-  /** Only for pages: the code of their server does not take this command. */
+  /** The server does not take this command: it does not fit the server's code, or its user may not dispatch it. */
   | { readonly _tag: 'Refused'; readonly message: string }
   | { readonly _tag: 'Indeterminate' }
+  /** Its signal was aborted before any server could take it. */
+  | Aborted
   /** No command ends so: it waits for `start()`. Programs may still name this case. */
   | { readonly _tag: 'NotStarted' }
   /** `message` says why, unless the server was stopped on purpose. */
@@ -37,13 +59,24 @@ export type DispatchFailure =
  */
 export class DispatchError extends Error {
   override readonly name = 'DispatchError'
-  constructor(readonly reason: DispatchFailure) {
-    super(sentence(reason))
+  /** True if the command was applied, or can still be. False: it has changed nothing, and never will. */
+  readonly mayBeApplied: boolean
+
+  constructor(
+    readonly reason: DispatchFailure,
+    options?: { readonly cause?: unknown },
+  ) {
+    super(sentence(reason), options)
+    this.mayBeApplied = reason._tag === 'Indeterminate'
   }
 }
 
 const sentence = (reason: DispatchFailure): string => {
   switch (reason._tag) {
+    case 'Declined':
+      return `The reducer declined, and the state is as it was: ${JSON.stringify(reason.reason)}`
+    case 'Aborted':
+      return 'Aborted: the command was withdrawn, and will never be applied.'
     case 'Threw':
       return `The reducer threw, and the state is as it was: ${reason.message}`
     case 'Overloaded':
@@ -53,7 +86,7 @@ const sentence = (reason: DispatchFailure): string => {
     case 'Refused':
       return `The server does not take this command, and nothing was proposed: ${reason.message}`
     case 'Indeterminate':
-      return 'The outcome is unknown: the session was lost, or the store stopped. Look at the state before you dispatch it again.'
+      return 'The outcome is unknown: the session was lost, the store stopped, or the wait was aborted. The command may still be applied. Look at the state before you dispatch it again.'
     case 'NotStarted':
       return 'This store was never started, and nothing was proposed: call `start()`.'
     case 'Stopped':
@@ -63,25 +96,50 @@ const sentence = (reason: DispatchFailure): string => {
 
 /**
  * A command that was dispatched: an Observable that emits how it ended, and completes. It replays that to late
- * subscribers. The call dispatches once; subscribing and unsubscribing only watch.
+ * subscribers. The call dispatches once; subscribing and unsubscribing only watch. It is no promise: await its
+ * `result()` or its `outcome()`.
  *
  * @example
  * const dispatched: Dispatched = store.dispatch(counter.added(1))
  * await dispatched.result() // committed, and reduced here
  */
-export class Dispatched extends Observable<DispatchEvent> {
+export class Dispatched<V = unknown, E = unknown> extends Observable<DispatchEvent<V, E>> {
   private readonly end$ = new AsyncSubject<DispatchEvent>()
+  private aborted: { readonly cause: unknown } | undefined
 
-  /** @internal */
-  constructor() {
-    super((subscriber) => this.end$.subscribe(subscriber))
+  /** @internal `withdraw` ends the command as `Aborted`, or as `Indeterminate` if it is too late for that. */
+  constructor(private readonly withdraw: () => void = () => undefined) {
+    super((subscriber) => (this.end$ as Observable<DispatchEvent<V, E>>).subscribe(subscriber))
   }
 
-  /** Resolves with the command's index in the log. Rejects with a `DispatchError` if it was not reduced. */
-  result(): Promise<number> {
-    return new Promise((resolve, reject) => {
-      this.subscribe((event) => (event._tag === 'Reduced' ? resolve(event.index) : reject(new DispatchError(event))))
-    })
+  /**
+   * Resolves with the command's index in the log. Rejects with a `DispatchError` if it was not reduced. A `signal` here
+   * acts as one at `dispatch`.
+   */
+  result(options?: WaitOptions): Promise<number> {
+    return this.settled(options, (event) => (event._tag === 'Reduced' ? event.index : null))
+  }
+
+  /**
+   * Resolves with the reducer's verdict: `Reduced` with its `answer`, or `Declined` with its `reason`. Rejects with a
+   * `DispatchError` at any other ending.
+   */
+  outcome(options?: WaitOptions): Promise<DispatchOutcome<V, E>> {
+    return this.settled(options, (event) =>
+      event._tag === 'Reduced' || event._tag === 'Declined' ? (event as DispatchOutcome<V, E>) : null,
+    )
+  }
+
+  /** @internal */
+  abortWith(signal: WaitOptions['signal']): this {
+    if (signal === undefined) return this
+    whenAborted(signal)
+      .pipe(takeUntil(this.end$))
+      .subscribe((cause) => {
+        this.aborted = { cause }
+        this.withdraw()
+      })
+    return this
   }
 
   /** @internal */
@@ -89,5 +147,19 @@ export class Dispatched extends Observable<DispatchEvent> {
     this.end$.next(event)
     this.end$.complete()
     return this
+  }
+
+  private get then(): undefined {
+    return warnOfAwait('store.dispatch(…)')
+  }
+
+  private settled<T>(options: WaitOptions | undefined, valueOf: (event: DispatchEvent) => T | null): Promise<T> {
+    return new Promise((resolve, reject) => {
+      this.abortWith(signalIn(options)).end$.subscribe((event) => {
+        const value = valueOf(event)
+        if (value === null) reject(new DispatchError(event as DispatchFailure, this.aborted))
+        else resolve(value)
+      })
+    })
   }
 }

@@ -1,4 +1,4 @@
-import { defer, EMPTY, mergeMap, type Observable, of, type SchedulerLike, take } from 'rxjs'
+import { defer, EMPTY, mergeMap, type Observable, of, type SchedulerLike, take, tap } from 'rxjs'
 import { repeatAfter } from '../base/rx/repeating.js'
 import type { Proposal } from '../raft/sinks/proposal.js'
 import { utf8 } from '../raft/wire/codec.js'
@@ -10,25 +10,32 @@ export interface Executed<R = StoreResult> {
   readonly isUnsure: boolean
 }
 
-/** Proposes an entry, given as text, and emits the answer once. */
-export type Execute<R = StoreResult> = (entry: string) => Observable<Executed<R>>
+/**
+ * Proposes an entry, given as text, and emits the answer once. `track` is called with false while no log can have the
+ * entry, and with true before it is sent again.
+ */
+export type Execute<R = StoreResult> = (entry: string, track?: (mayBeApplied: boolean) => void) => Observable<Executed<R>>
 
 /** Between two tries, while there is no leader. */
-const retryMs = 50
+export const retryMs = 50
 
 /** Proposes an entry until the log has answered. */
 export const executor =
   (propose: (command: Uint8Array) => Proposal<StoreResult>, scheduler: SchedulerLike): Execute =>
-  (entry) => {
+  (entry, track) => {
     const bytes = utf8.encode(entry)
     return defer(() => {
       let isUnsure = false
-      return defer(() => propose(bytes)).pipe(
+      return defer(() => {
+        track?.(true)
+        return propose(bytes)
+      }).pipe(
         mergeMap((event) => {
           if (event._tag === 'Applied') return of({ result: event.result, isUnsure })
           isUnsure ||= event._tag === 'Indeterminate'
           return EMPTY
         }),
+        tap({ complete: () => track?.(isUnsure) }),
         repeatAfter(retryMs, scheduler),
         take(1),
       )

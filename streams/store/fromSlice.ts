@@ -3,7 +3,8 @@ import * as t from 'io-ts'
 import { fn, record } from '../base/options/checks.js'
 import { InvalidOption } from '../base/options/invalidOption.js'
 import { InvalidCommand } from './reducing.js'
-import { type AnyReducer, reducer, type Reducer, type Slice, slice } from './slice.js'
+import { type AnyReducer, reducer, type Reducer } from './reducer.js'
+import { type Slice, slice } from './slice.js'
 
 /**
  * A slice of Redux Toolkit, by its structure.

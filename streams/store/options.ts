@@ -3,6 +3,7 @@ import { check, type Check, flag, orNull, record, whole } from '../base/options/
 import { checkedStep } from '../../src/raft/invariants.js'
 import { withDefaults } from '../base/options/given.js'
 import { InvalidOption } from '../base/options/invalidOption.js'
+import { checkSpelling } from '../base/options/misspelt.js'
 import { defaultClock, type RaftOptions } from '../raft/server/options.js'
 import type { SnapshotOptions } from '../raft/sinks/snapshotPolicy.js'
 import type { Migration, StoreResult } from './replica.js'
@@ -82,6 +83,8 @@ export const tunedStore = <Slices extends Readonly<Record<string, AnySlice>>>(op
     scheduler: defaultClock,
     step: checkedStep,
   }
+  record('options', options)
+  checkSpelling(options, ['slices', ...Object.keys(defaults)])
   const tuned = withDefaults(defaults, options)
   const { slices, version, migrations, maxPending, maxHistory, sessionTtlMs, snapshots } = tuned
   check(

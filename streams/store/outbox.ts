@@ -15,16 +15,19 @@ import {
   Subject,
   subscribeOn,
   take,
+  takeUntil,
   tap,
 } from 'rxjs'
 import { serial, type SessionId } from '../../src/kv/ids.js'
-import type { StoreCommand } from '../../src/store/entry.js'
+import type { LoggedCommand } from '../../src/store/entry.js'
+import { aborted, type Signal } from '../base/abort.js'
 import { Session } from '../kv/client/session.js'
 import { stopped } from '../raft/sinks/stopped.js'
 import { utf8 } from '../raft/wire/codec.js'
+import { batchText, whyNoUsers, withUser } from './batch.js'
 import type { Executed, Execute } from './executor.js'
 import { Dispatched, type DispatchEvent, type DispatchFailure } from './dispatch.js'
-import type { Reducing } from './reducing.js'
+import type { Checked, Reducing } from './reducing.js'
 import type { StoreResult } from './replica.js'
 
 export interface OutboxOptions<R> {
@@ -46,7 +49,7 @@ export interface Refused {
 }
 
 interface Pending {
-  readonly command: StoreCommand
+  readonly command: LoggedCommand
   /** The command as the log will hold it, and its size. */
   readonly text: string
   readonly bytes: number
@@ -59,6 +62,8 @@ interface Batch {
   readonly session: Session
   readonly first: number
   readonly items: ReadonlyArray<Pending>
+  /** False while no log can have it. */
+  mayBeApplied: boolean
 }
 
 /** The bytes that a batch needs beside its commands. */
@@ -72,9 +77,10 @@ const envelopeBytes = 128
  *   propose    ---A---B--B-----     B is sent twice: the leader was lost
  *   reduced    ------a-----(bc)
  */
-export class Outbox<R extends { readonly version: number }> {
+export class Outbox<R extends { readonly version: number; readonly logFormat?: number }> {
   /** Emits when a command came, or went without an effect. */
   readonly changed$ = new Subject<void>()
+  private readonly withdrawn$ = new Subject<void>()
   private pending: ReadonlyArray<Pending> = []
   private batch: Batch | null = null
   private session: Session | null = null
@@ -86,24 +92,25 @@ export class Outbox<R extends { readonly version: number }> {
   /** Sends what is dispatched. Emits nothing. */
   readonly run$: Observable<never> = defer(() => merge(of(undefined), this.changed$)).pipe(exhaustMap(() => this.sendAll()))
 
-  add(given: StoreCommand): Dispatched {
+  add(checked: Checked, signal?: Signal, user?: string): Dispatched {
     const { reducing, replica$, maxPending } = this.options
-    const { text, command } = reducing.checked(given)
+    const { text, command } = user === undefined ? checked : { text: withUser(checked.text, user), command: { ...checked.command, user } }
     const { since } = reducing.reducerOf(command.type)!
     const bytes = utf8.encode(text).length
-    const dispatched = new Dispatched()
+    const dispatched = new Dispatched(() => this.withdraw(item))
     const item: Pending = { command, text, bytes, since, dispatched }
     if (this.over !== null) return dispatched.end(this.over)
+    if (signal?.aborted === true) return dispatched.abortWith(signal)
     if (this.pending.length >= maxPending) return dispatched.end({ _tag: 'Overloaded', limit: 'maxPending' })
     const unfit = this.whyUnfit(item, replica$.value)
     if (unfit !== null) return dispatched.end(unfit)
     this.pending = [...this.pending, item]
     this.changed$.next()
-    return dispatched
+    return dispatched.abortWith(signal)
   }
 
   /** The commands of which the replica has no effect yet, in order. */
-  unsettled(replica: R): ReadonlyArray<StoreCommand> {
+  unsettled(replica: R): ReadonlyArray<LoggedCommand> {
     const { batch, pending } = this
     const settled = batch !== null && this.options.isReduced(replica, batch.session.id, batch.first) ? batch.items.length : 0
     return pending.slice(settled).map(({ command }) => command)
@@ -119,6 +126,23 @@ export class Outbox<R extends { readonly version: number }> {
     this.batch = null
     ended.forEach(({ dispatched }, i) => dispatched.end(i < unsure ? { _tag: 'Indeterminate' } : over))
     this.changed$.complete()
+  }
+
+  /** A command that a log may have stays in its batch, so that the others in it are reduced once. Only its wait ends. */
+  private withdraw(item: Pending): void {
+    const batch = this.batch?.items.includes(item) === true ? this.batch : null
+    if (batch?.mayBeApplied === true) return void item.dispatched.end({ _tag: 'Indeterminate' })
+    if (batch !== null) this.release(batch)
+    this.pending = this.pending.filter((other) => other !== item)
+    if (batch !== null) this.withdrawn$.next()
+    this.changed$.next()
+    item.dispatched.end(aborted)
+  }
+
+  /** The serials of the batch are not used again. */
+  private release({ session, first, items }: Batch): void {
+    this.batch = null
+    items.forEach((_, i) => session.release(serial(first + i)))
   }
 
   private sendAll(): Observable<never> {
@@ -142,9 +166,13 @@ export class Outbox<R extends { readonly version: number }> {
   }
 
   /** Why a command cannot go out; null if it can. Before the state has begun, its version is not known. */
-  private whyUnfit({ bytes, since }: Pending, { version }: R): DispatchFailure | null {
+  private whyUnfit({ bytes, since, command }: Pending, replica: R): DispatchFailure | null {
+    const { version } = replica
     if (bytes + envelopeBytes > this.options.maxCommandBytes()) return { _tag: 'Overloaded', limit: 'maxCommandBytes' }
-    return version > 0 && since > version ? { _tag: 'NotInForce', since } : null
+    if (version === 0) return null
+    if (since > version) return { _tag: 'NotInForce', since }
+    const message = command.user === undefined ? null : whyNoUsers(replica)
+    return message === null ? null : { _tag: 'Refused', message }
   }
 
   /** Ends the commands for which there is a reason. */
@@ -172,9 +200,14 @@ export class Outbox<R extends { readonly version: number }> {
     const batch = this.nextBatch(session)
     if (batch.items.length === 0) return EMPTY
     this.batch = batch
-    const commands = batch.items.map(({ text }) => text).join()
-    const text = `{"_tag":"Reduce","session":${session.id},"serial":${batch.first},"commands":[${commands}]}`
-    return this.options.execute(text).pipe(tap((executed) => this.settle(batch, executed)))
+    const hasUsers = batch.items.some(({ command }) => command.user !== undefined)
+    const entry = batchText({ session: session.id, serial: batch.first, commands: batch.items.map(({ text }) => text), hasUsers })
+    return this.options
+      .execute(entry, (mayBeApplied) => (batch.mayBeApplied = mayBeApplied))
+      .pipe(
+        takeUntil(this.withdrawn$),
+        tap((executed) => this.settle(batch, executed)),
+      )
   }
 
   private nextBatch(session: Session): Batch {
@@ -189,7 +222,7 @@ export class Outbox<R extends { readonly version: number }> {
       if (items.length === 0) first = ticket.serial
       items.push(item)
     }
-    return { session, first, items }
+    return { session, first, items, mayBeApplied: true }
   }
 
   /**
@@ -197,10 +230,11 @@ export class Outbox<R extends { readonly version: number }> {
    * refused it. Then it goes out again in a new session. If a server refused one command, the others go out again in
    * the same session.
    */
-  private settle({ session, first, items }: Batch, { result, isUnsure }: Executed<StoreResult | Refused>): void {
+  private settle(batch: Batch, { result, isUnsure }: Executed<StoreResult | Refused>): void {
+    const { items } = batch
     this.batch = null
     const isRefused = result._tag === 'Refused' && !isUnsure
-    if (result._tag === 'Reduced' || isRefused) items.forEach((_, i) => session.release(serial(first + i)))
+    if (result._tag === 'Reduced' || isRefused) this.release(batch)
     else this.session = null
     if (isRefused) return this.refuse((item) => (item === items[result.at] ? { _tag: 'Refused', message: result.message } : null))
     if (result._tag === 'UnknownSession' && !isUnsure) return
@@ -212,7 +246,10 @@ export class Outbox<R extends { readonly version: number }> {
 
 const endOf = (result: StoreResult | Refused, i: number): DispatchEvent => {
   if (result._tag !== 'Reduced') return { _tag: 'Indeterminate' }
-  const { index, problems } = result
+  const { index, problems, replies } = result
+  const reply = replies?.[i] ?? null
+  if (reply !== null)
+    return reply.isDeclined ? { _tag: 'Declined', index, reason: reply.value } : { _tag: 'Reduced', index, answer: reply.value }
   const message = problems[i] ?? null
   return message === null ? { _tag: 'Reduced', index } : { _tag: 'Threw', index, message }
 }

@@ -1,11 +1,15 @@
 import { enablePatches, freeze, Immer, type Patch } from 'immer'
-import type { StoreCommand } from '../../src/store/entry.js'
+import * as either from '../../src/either.js'
+import type { LoggedCommand, Reply, StoreCommand } from '../../src/store/entry.js'
 import { type Flaw, flawOf, isBytes } from '../../src/store/plain.js'
 import { asRestored, exactPatches, trust } from './alike.js'
 import { textOf, valueOf } from './text.js'
 import { InvalidOption } from '../base/options/invalidOption.js'
 import { explain } from '../base/options/explain.js'
-import { type AnyReducer, type AnySlice, definition, type SliceDefinition } from './slice.js'
+import { validated } from '../base/options/standardSchema.js'
+import type { AnyReducer } from './reducer.js'
+import { type Answer, type Decline, isDecline, isReply } from './reply.js'
+import { type AnySlice, definition, type SliceDefinition } from './slice.js'
 
 /** The state of all slices, by their names. */
 export type State = Readonly<Record<string, unknown>>
@@ -15,6 +19,14 @@ export interface Reduced {
   readonly state: State
   readonly patches: ReadonlyArray<Patch>
   readonly problem: string | null
+  /** Absent unless the reducer answered or declined. */
+  readonly reply?: Reply
+}
+
+/** A command that may be dispatched: as a reducer gets it, and as the text that is sent. */
+export interface Checked {
+  readonly command: StoreCommand
+  readonly text: string
 }
 
 /**
@@ -44,6 +56,9 @@ const immer = new Immer({ autoFreeze: true })
 /** The longest problem that is kept for a client. */
 const maxProblem = 1_000
 
+/** The longest answer or reason, as JSON. Every server keeps it for a retry, so this is part of the log's format. */
+const maxReply = 1 << 16
+
 /** The slices of a store as one pure function. */
 export class Reducing {
   readonly initial: State
@@ -66,8 +81,8 @@ export class Reducing {
     return reducers !== undefined && Object.hasOwn(reducers, name) ? reducers[name] : undefined
   }
 
-  /** The command as the log will hold it. Throws `InvalidCommand`. */
-  checked(given: StoreCommand): { readonly text: string; readonly command: StoreCommand } {
+  /** A command that a program dispatches, checked. It is a copy, so the caller may change its own. Throws `InvalidCommand`. */
+  checked(given: StoreCommand): Checked {
     if (typeof given === 'function')
       throw new InvalidCommand('a function', 'thunks cannot be replicated: call it yourself, and dispatch its result')
     if (typeof (given as Partial<StoreCommand> | null | undefined)?.type !== 'string')
@@ -75,52 +90,59 @@ export class Reducing {
     const { type, payload } = given
     const known = this.reducerOf(type)
     if (known === undefined) throw new InvalidCommand(type, 'no slice of this store has such a reducer')
-    const { codec } = known
-    const decoded = codec.decode(payload)
-    if (!codec.is(payload))
-      throw new InvalidCommand(type, decoded._tag === 'Left' ? explain(decoded.left) : `the payload is not ${codec.name}`)
-    const encoded = codec.encode(payload)
-    const flaw = encoded === undefined ? null : flawOf(encoded, 'payload')
-    if (flaw !== null) throw new InvalidCommand(type, sentenceOf(flaw))
-    const text = textOf(encoded === undefined ? { type } : { type, payload: encoded })
-    // A copy, so that the caller may change its own values later.
+    const logged = known.schema === undefined ? encoded(known.codec, payload) : validated(known.schema, payload, 'payload')
+    if (either.isLeft(logged)) throw new InvalidCommand(type, logged.left)
+    const text = plainTextOf(type, logged.right)
     return { text, command: valueOf(text) as StoreCommand }
   }
 
-  reduce(state: State, { type, payload }: StoreCommand, version: number): Reduced {
+  /** The same at a page. Its server runs the schema itself, so `text` has the payload as it was given. */
+  checkedAtPage(given: StoreCommand): Checked {
+    const checked = this.checked(given)
+    return this.reducerOf(given.type)!.schema === undefined ? checked : { ...checked, text: plainTextOf(given.type, given.payload) }
+  }
+
+  /** A command of a page as the log will hold it. Left: why no server may reduce it. `version` is the one in force. */
+  admitted({ type, payload }: StoreCommand, version: number): either.Either<string, StoreCommand> {
+    const refused = (why: string): either.Either<string, never> => either.left(`${type}: ${why}`.slice(0, maxProblem))
+    const known = this.reducerOf(type)
+    if (known === undefined) return refused('no slice of this store has such a reducer')
+    if (known.since > version) return refused(`it came with version ${known.since}, and version ${version} is in force`)
+    const flaw = flawIn(payload, 'payload')
+    if (flaw !== null) return refused(flaw)
+    try {
+      if (known.schema !== undefined) return either.right(this.checked({ type, payload }).command)
+      const decoded = known.codec.decode(payload)
+      return decoded._tag === 'Left' ? refused(explain(decoded.left)) : either.right(commandOf(type, payload))
+    } catch (error) {
+      return error instanceof InvalidCommand ? either.left(error.message.slice(0, maxProblem)) : refused(String(error))
+    }
+  }
+
+  reduce(state: State, { type, payload, user }: LoggedCommand, version: number): Reduced {
     const { codec, recipe } = this.reducerOf(type)!
     const name = type.slice(0, type.indexOf('/'))
     const failed = (problem: string): Reduced => ({ state, patches: [], problem: problem.slice(0, maxProblem) })
+    let replied: Pick<Reduced, 'reply'> = {}
     try {
       const decoded = codec.decode(payload)
       if (decoded._tag === 'Left') return failed(explain(decoded.left))
       const before = state[name]
-      const reduced = (draft: unknown): unknown => recipe(draft, decoded.right, { version })
+      const reduced = (draft: unknown): unknown => {
+        const returned: unknown = recipe(draft, decoded.right, { version, user: user ?? null })
+        if (!isReply(returned)) return returned
+        replied = { reply: replyOf(returned) }
+        if (isDecline(returned)) throw new Error('The reducer declined the command.') // Immer then discards the draft.
+        return returned.state
+      }
       const [next, made] = isBytes(before) ? bytesWithPatches(before, reduced) : immer.produceWithPatches(before, reduced)
       const flaw = this.flawOf(next, name, before)
       if (flaw !== null) return failed(sentenceOf(flaw))
-      if (next === before) return { state, patches: [], problem: null }
+      if (next === before) return { state, patches: [], problem: null, ...replied }
       const patches = exactPatches(before, next, made, this.sound).map((patch) => ({ ...patch, path: [name, ...patch.path] }))
-      return { state: Object.freeze({ ...state, [name]: asRestored(next, this.sound) }), patches, problem: null }
+      return { state: Object.freeze({ ...state, [name]: asRestored(next, this.sound) }), patches, problem: null, ...replied }
     } catch (error) {
-      return failed(error instanceof Error ? error.message : String(error))
-    }
-  }
-
-  /**
-   * Why no server may reduce a command in the form that the log has; null if it may. `version` is the one in force.
-   */
-  problemOf({ type, payload }: StoreCommand, version: number): string | null {
-    const known = this.reducerOf(type)
-    if (known === undefined) return `${type}: no slice of this store has such a reducer`
-    if (known.since > version) return `${type}: it came with version ${known.since}, and version ${version} is in force`
-    const flaw = payload === undefined ? null : flawOf(payload, 'payload')
-    if (flaw !== null) return `${type}: ${sentenceOf(flaw)}`
-    try {
-      const decoded = known.codec.decode(payload)
-      return decoded._tag === 'Left' ? `${type}: ${explain(decoded.left)}` : null
-    } catch (error) {
-      return `${type}: ${String(error)}`
+      return { ...failed(error instanceof Error ? error.message : String(error)), ...(replied.reply?.isDeclined === true && replied) }
     }
   }
 
@@ -134,6 +156,37 @@ export class Reducing {
     trust(before, this.sound)
     return flawOf(state, path, this.sound)
   }
+}
+
+const commandOf = (type: string, payload: unknown): StoreCommand => (payload === undefined ? { type } : { type, payload })
+
+const encoded = (codec: AnyReducer['codec'], payload: unknown): either.Either<string, unknown> => {
+  const decoded = codec.decode(payload)
+  if (codec.is(payload)) return either.right(codec.encode(payload))
+  return either.left(decoded._tag === 'Left' ? explain(decoded.left) : `the payload is not ${codec.name}`)
+}
+
+/** Why a value cannot be replicated; null if it can. It may be `undefined` as a whole, and is then left out. */
+const flawIn = (value: unknown, path: string): string | null => {
+  const flaw = value === undefined ? null : flawOf(value, path)
+  return flaw === null ? null : sentenceOf(flaw)
+}
+
+const plainTextOf = (type: string, payload: unknown): string => {
+  const flaw = flawIn(payload, 'payload')
+  if (flaw !== null) throw new InvalidCommand(type, flaw)
+  return textOf(commandOf(type, payload))
+}
+
+/** A copy, because the value may have parts of the draft, which end with the recipe. Throws if it cannot be kept. */
+const replyOf = (returned: Answer<unknown, unknown> | Decline<unknown>): Reply => {
+  const { value } = returned
+  const isDeclined = isDecline(returned)
+  const flaw = flawIn(value, isDeclined ? 'the reason' : 'the answer')
+  if (flaw !== null) throw new Error(flaw)
+  const text = textOf({ isDeclined, value })
+  if (text.length > maxReply) throw new Error(`A reply has at most ${maxReply} characters as JSON: keep a larger value in the state.`)
+  return freeze(valueOf(text) as Reply, true)
 }
 
 /** Immer makes no draft of bytes. So a reducer gets them as they are, and returns others or nothing. */

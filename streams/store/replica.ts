@@ -16,7 +16,7 @@ import {
   remember,
   sealClients,
 } from '../../src/kv/sessions.js'
-import { type StoreCommand, StoreEntry } from '../../src/store/entry.js'
+import { type LoggedCommand, type LoggedReduce, type Reply, StoreEntry } from '../../src/store/entry.js'
 import { textOf, valueOf } from './text.js'
 import type { ApplyMsg, StateMachineError } from '../raft/stateMachine/stateMachine.js'
 import { utf8 } from '../raft/wire/codec.js'
@@ -34,13 +34,13 @@ export interface StoreChange {
   /** The term of its entry in the log; null where the state comes from a snapshot. */
   readonly term: number | null
   /** Null where the whole state was replaced: at its beginning, by a migration or by a snapshot from the leader. */
-  readonly command: StoreCommand | null
+  readonly command: LoggedCommand | null
   /** The session of the server that dispatched the command, and the number of the command in it. */
   readonly session: number | null
   readonly serial: number | null
   /** Immer's patches: applied to the state before, they give the state after. */
   readonly patches: ReadonlyArray<Patch>
-  /** Why the reducer changed nothing; null if it did not throw. */
+  /** Why the reducer changed nothing; null if it neither threw nor declined. */
   readonly problem: string | null
 }
 
@@ -49,6 +49,10 @@ export interface BatchAnswer {
   readonly _tag: 'Reduced'
   readonly index: number
   readonly problems: ReadonlyArray<string | null>
+  /** The reply of each command, or null. Absent if none has one. */
+  readonly replies?: ReadonlyArray<Reply | null>
+  /** The size of the replies, as far as it counts for the limit of the sessions. */
+  readonly replyBytes?: number
 }
 
 /** The answers of the state machine. */
@@ -60,6 +64,8 @@ export interface Replica {
   readonly appliedIndex: number
   /** The version in force. 0: the first leader has not begun the state yet. */
   readonly version: number
+  /** The format of the log that is in force: see `newestLogFormat`. */
+  readonly logFormat: number
   readonly state: State
   readonly clients: Clients<BatchAnswer>
   /** Signs the sessions of pages; null before the first server has served pages. */
@@ -73,7 +79,7 @@ export interface Replica {
 }
 
 /** Problems are not counted: two engines may say the same in different words, and must end the same sessions. */
-const sizeOfAnswer = ({ problems }: BatchAnswer): number => 64 + 16 * problems.length
+const sizeOfAnswer = ({ problems, replyBytes = 0 }: BatchAnswer): number => 64 + 16 * problems.length + replyBytes
 
 export const emptyClients = (): Clients<BatchAnswer> => noClients(sizeOfAnswer, emptyList)
 
@@ -81,6 +87,7 @@ export const emptyClients = (): Clients<BatchAnswer> => noClients(sizeOfAnswer, 
 export const emptyReplica = ({ initial: state }: Pick<Reducing, 'initial'>): Replica => ({
   appliedIndex: 0,
   version: 0,
+  logFormat: 1,
   state,
   clients: emptyClients(),
   pagesKey: null,
@@ -111,6 +118,7 @@ export interface Rules {
 
 interface Draft extends Omit<Replica, 'changes'> {
   version: number
+  logFormat: number
   state: State
   pagesKey: string | null
   hashCheck: HashCheck | null
@@ -142,16 +150,17 @@ const apply = (rules: Rules, draft: Draft, msg: ApplyMsg): StoreResult => {
     case 'Register':
       return { _tag: 'Registered', session: register(draft.clients, defaultLimits, index) }
     case 'Reduce':
-      return reduceOnce(rules, draft, msg, entry, crc32(bytes))
+    case 'ReduceWithUsers':
+      return reduceOnce(rules, draft, msg, entry, entry.hash ?? crc32(bytes))
     case 'Expire':
       expire(draft.clients, entry)
       if (entry.hashCheck !== undefined) check(draft, index, entry.hashCheck)
       return { _tag: 'Done' }
     case 'Begin':
-      if (draft.version === 0) replace(rules, draft, msg, entry.version, begun(draft.state, entry.initial))
+      if (draft.version === 0) replace(rules, draft, msg, entry, begun(draft.state, entry.initial))
       return { _tag: 'Done' }
     case 'Raise':
-      if (entry.version > draft.version) replace(rules, draft, msg, entry.version, migrated(rules, draft, entry))
+      if (entry.version > draft.version) replace(rules, draft, msg, entry, migrated(rules, draft, entry))
       return { _tag: 'Done' }
     case 'PagesKey':
       draft.pagesKey ??= entry.key
@@ -170,33 +179,38 @@ const entryIn = (index: number, bytes: Uint8Array): StoreEntry => {
   throw new CannotApply(`The entry ${index} is unknown here: it was written by a later release of rxraft. Install that one.`)
 }
 
-type Reduce = Extract<StoreEntry, { readonly _tag: 'Reduce' }>
-
 const reduceOnce = (
   rules: Rules,
   draft: Draft,
   { index, term }: Position,
-  { session, serial: first, commands }: Reduce,
+  { session, serial: first, commands }: LoggedReduce,
   hash: number,
 ): StoreResult => {
   const { clients } = draft
   const caller = { _tag: 'Session', session: sessionId(session), serial: serial(first), firstUnanswered: serial(first) } as const
   const known = admit(clients, defaultLimits, index, caller, hash)
   if (known !== null) return known
-  const problems = commands.map((command, i) => {
+  const ends = commands.map((command, i) => {
     if (rules.reducing.reducerOf(command.type) === undefined) {
       throw new CannotApply(
         `The code of this server has no reducer for ${command.type} (entry ${index}), and other servers have one. Install the same code here. A new reducer needs \`since\` and a new version of the store.`,
       )
     }
-    const { state, patches, problem } = rules.reducing.reduce(draft.state, command, draft.version)
+    const { state, patches, problem, reply = null } = rules.reducing.reduce(draft.state, command, draft.version)
     draft.state = state
     draft.changes.push({ index, term, command, session, serial: first + i, patches, problem })
-    return problem
+    return { problem, reply }
   })
-  const answer: BatchAnswer = { _tag: 'Reduced', index, problems }
+  const answer: BatchAnswer = { _tag: 'Reduced', index, problems: ends.map(({ problem }) => problem), ...repliesIn(ends, draft) }
   remember(clients, defaultLimits, index, caller, { hash, result: answer })
   return answer
+}
+
+/** Older releases keep no replies. So these count only in a format that all servers know, or they would end other sessions. */
+const repliesIn = (ends: ReadonlyArray<{ readonly reply: Reply | null }>, { logFormat }: Draft): Partial<BatchAnswer> => {
+  if (ends.every(({ reply }) => reply === null)) return {}
+  const replies = ends.map(({ reply }) => reply)
+  return { replies, replyBytes: logFormat < 2 ? 0 : textOf(replies).length }
 }
 
 /** The same value as before if the log has the initial values of this server's code: then nothing changes. */
@@ -221,9 +235,16 @@ const migrated = (rules: Rules, { version, state }: Draft, raised: { version: nu
   return frozen(next)
 }
 
-const replace = (rules: Rules, draft: Draft, { index, term }: Position, version: number, state: State): void => {
-  checkVersion(rules, version)
-  draft.version = version
+const replace = (
+  rules: Rules,
+  draft: Draft,
+  { index, term }: Position,
+  to: { version: number; logFormat?: number },
+  state: State,
+): void => {
+  checkVersion(rules, to.version)
+  draft.version = to.version
+  draft.logFormat = Math.max(draft.logFormat, to.logFormat ?? 1)
   draft.state = state
   draft.changes.push(replaced(index, term, state))
 }

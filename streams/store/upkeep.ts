@@ -1,5 +1,5 @@
 import { defer, EMPTY, ignoreElements, merge, mergeMap, type Observable, type SchedulerLike, switchMap } from 'rxjs'
-import type { StoreEntry } from '../../src/store/entry.js'
+import { newestLogFormat as logFormat, type StoreEntry } from '../../src/store/entry.js'
 import { repeatWhile } from '../base/rx/repeating.js'
 import { textOf } from './text.js'
 import { expiry } from '../kv/server/expiry.js'
@@ -25,9 +25,9 @@ export const upkeep = ({ raft, replica, reducing, version, scheduler, sessionTtl
   const missing = (known: number): StoreEntry | null => {
     const { initial } = reducing
     const inForce = replica().version
-    if (inForce === 0) return { _tag: 'Begin', version, initial }
+    if (inForce === 0) return { _tag: 'Begin', version, initial, logFormat }
     const next = Math.min(known, version)
-    return next > inForce ? { _tag: 'Raise', version: next, initial } : null
+    return next > inForce ? { _tag: 'Raise', version: next, initial, logFormat } : null
   }
   const propose = (entry: StoreEntry | null): Observable<unknown> => (entry === null ? EMPTY : raft.propose(utf8.encode(textOf(entry))))
   const versions$ = stateMachineVersion$.pipe(

@@ -15,7 +15,8 @@ import { tcpNetwork } from '../../streams/raft/network/tcp/tcpNetwork.js'
 import { bootstrap } from '../../streams/raft/storage/disk/bootstrap.js'
 import { diskStorage } from '../../streams/raft/storage/disk/diskStorage.js'
 import { createStore } from '../../streams/store/createStore.js'
-import { reducer, slice } from '../../streams/store/slice.js'
+import { reducer } from '../../streams/store/reducer.js'
+import { slice } from '../../streams/store/slice.js'
 
 const ids = ['n1', 'n2', 'n3']
 const clusterId = 'shop'

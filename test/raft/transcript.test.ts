@@ -47,10 +47,10 @@ describe('transcript', () => {
     { script: 'cluster 3\ntimeout n4', line: 'line 2, timeout n4: there is no server n4: the servers are n1 n2 n3' },
     { script: 'cluster 3\ntimeout', line: 'line 2, timeout: write which server: n1' },
     { script: 'cluster 3\ndeliver n1 n2', line: 'line 2, deliver n1 n2: write from whom and to whom: n1 → n2' },
-    { script: 'cluster 3\ndeliver n1 → n2', line: 'line 2, deliver n1 → n2: 0 messages are under way from n1 to n2: there is no #1' },
+    { script: 'cluster 3\ndeliver n1 → n2', line: 'line 2, deliver n1 → n2: 0 messages are in flight from n1 to n2: there is no #1' },
     {
       script: 'cluster 3\nduplicate n1 → n2 #3',
-      line: 'line 2, duplicate n1 → n2 #3: 0 messages are under way from n1 to n2: there is no #3',
+      line: 'line 2, duplicate n1 → n2 #3: 0 messages are in flight from n1 to n2: there is no #3',
     },
     { script: 'cluster 3\ncut n1 n2', line: 'line 2, cut n1 n2: write a | between the two sides: cut n1 n2 | n3' },
     { script: 'cluster 3\ncrash n1\ntimeout n1', line: 'line 3, timeout n1: n1 is down: restart it first' },

@@ -128,7 +128,7 @@ describe('any log of the map', () => {
         let state = begun
         for (const [command, settles] of commands) {
           const { state: next, problem } = reducing.reduce(state, command, version)
-          const ofReducer = reducing.problemOf(command, version) === null ? problem : null
+          const ofReducer = reducing.admitted(command, version)._tag === 'Right' ? problem : null
           expect([ofReducer].filter((one) => one !== null && !sentences.test(one))).toEqual([])
           const after = settles ? settled(next, version) : next
           use(mapIn(state), mapIn(after), voters)

@@ -1,6 +1,7 @@
 import { expect, it } from '@jest/globals'
 import * as t from 'io-ts'
-import { reducer, slice } from '../../streams/store/slice.js'
+import { reducer } from '../../streams/store/reducer.js'
+import { slice } from '../../streams/store/slice.js'
 import { checkSlices } from '../../streams/testing/store/checkSlices.js'
 import { counter, todos } from './cluster.js'
 

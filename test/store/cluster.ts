@@ -3,7 +3,8 @@ import { memoryNetwork } from '../../streams/raft/network/memory/memoryNetwork.j
 import { memoryStorage } from '../../streams/raft/storage/memory/memoryStorage.js'
 import { createStore, type Store } from '../../streams/store/createStore.js'
 import type { StoreOptions } from '../../streams/store/options.js'
-import { type AnySlice, reducer, slice, type StateOf } from '../../streams/store/slice.js'
+import { reducer } from '../../streams/store/reducer.js'
+import { type AnySlice, slice, type StateOf } from '../../streams/store/slice.js'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 import { dice, last } from '../kvService/cluster.js'
 

@@ -5,7 +5,8 @@ import { memoryStorage } from '../../streams/raft/storage/memory/memoryStorage.j
 import { createStore } from '../../streams/store/createStore.js'
 import { devTools } from '../../streams/store/devTools.js'
 import { shallow } from '../../streams/store/shallow.js'
-import { reducer, slice } from '../../streams/store/slice.js'
+import { reducer } from '../../streams/store/reducer.js'
+import { slice } from '../../streams/store/slice.js'
 import { record } from '../kvService/cluster.js'
 import { counter, storeCluster, todos } from './cluster.js'
 

@@ -7,7 +7,8 @@ import type { Executed } from '../../streams/store/executor.js'
 import { Outbox, type Refused } from '../../streams/store/outbox.js'
 import { Reducing } from '../../streams/store/reducing.js'
 import type { StoreResult } from '../../streams/store/replica.js'
-import { reducer, slice } from '../../streams/store/slice.js'
+import { reducer } from '../../streams/store/reducer.js'
+import { slice } from '../../streams/store/slice.js'
 import { valueOf } from '../../streams/store/text.js'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 import { record } from '../kvService/cluster.js'
@@ -20,6 +21,8 @@ const list = slice({
     sorted: reducer(t.void, (draft: string[]) => void draft.sort(), { since: 2 }),
   },
 })
+
+const reducing = new Reducing({ list })
 
 /** Beside its commands, an entry needs so many bytes. */
 const envelopeBytes = 128
@@ -40,7 +43,7 @@ const outboxWith = ({ version = 1, maxCommandBytes = 10_000, maxPending = 100 } 
       }),
     replica$,
     isReduced: ({ reduced }, _, first) => reduced >= first,
-    reducing: new Reducing({ list }),
+    reducing,
     scheduler,
     maxPending,
     maxCommandBytes: () => maxCommandBytes,
@@ -52,7 +55,7 @@ const outboxWith = ({ version = 1, maxCommandBytes = 10_000, maxPending = 100 } 
     replica$,
     sent,
     run,
-    add: (...texts: ReadonlyArray<string>) => texts.map((text) => record(outbox.add(list.added(text))).values),
+    add: (...texts: ReadonlyArray<string>) => texts.map((text) => record(outbox.add(reducing.checked(list.added(text)))).values),
     answer: (result: StoreResult | Refused, isUnsure = false): void => {
       answer$.next({ result, isUnsure })
       run()
@@ -163,13 +166,13 @@ describe('before the state has begun', () => {
   it('commands wait, and those of a later version end when it is known', () => {
     const { outbox, add, run, replica$, sent } = outboxWith({ version: 0 })
     const [early] = add('a')
-    const { values: later } = record(outbox.add(list.sorted()))
+    const { values: later } = record(outbox.add(reducing.checked(list.sorted())))
     run()
     expect([early, later, sent]).toEqual([[], [], []])
     replica$.next({ version: 1, reduced: -1 })
     run()
     expect([early, later, sent]).toEqual([[], [{ _tag: 'NotInForce', since: 2 }], [{ _tag: 'Register' }]])
-    expect(record(outbox.add(list.sorted())).values).toEqual([{ _tag: 'NotInForce', since: 2 }])
+    expect(record(outbox.add(reducing.checked(list.sorted()))).values).toEqual([{ _tag: 'NotInForce', since: 2 }])
   })
 })
 

@@ -2,7 +2,8 @@ import { describe, expect, it } from '@jest/globals'
 import * as t from 'io-ts'
 import { partsOf, piecesOf, textOf, valueOf } from '../../streams/store/text.js'
 import { InvalidCommand, Reducing } from '../../streams/store/reducing.js'
-import { reducer, slice } from '../../streams/store/slice.js'
+import { reducer } from '../../streams/store/reducer.js'
+import { slice } from '../../streams/store/slice.js'
 import { counter, todos } from './cluster.js'
 
 const anything = slice({
@@ -19,6 +20,11 @@ const anything = slice({
 })
 const reducing = new Reducing({ todos, counter, any: anything })
 const { initial } = reducing
+
+const problemOf = (judging: Reducing, ...args: Parameters<Reducing['admitted']>) => {
+  const admitted = judging.admitted(...args)
+  return admitted._tag === 'Left' ? admitted.left : null
+}
 
 describe('a payload', () => {
   const itself: unknown[] = []
@@ -50,15 +56,15 @@ describe('a payload', () => {
   it('from elsewhere is judged in the form that the log has, and by the version in force', () => {
     const later = slice({ name: 'later', initial: 0, reducers: { added: reducer(t.number, (sum: number, n) => sum + n, { since: 2 }) } })
     const judging = new Reducing({ later })
-    expect([1, 2, 3].map((version) => judging.problemOf(later.added(1), version))).toEqual([
+    expect([1, 2, 3].map((version) => problemOf(judging, later.added(1), version))).toEqual([
       'later/added: it came with version 2, and version 1 is in force',
       null,
       null,
     ])
-    expect(judging.problemOf({ type: 'later/gone' }, 2)).toBe('later/gone: no slice of this store has such a reducer')
-    expect(judging.problemOf({ type: 'later/added', payload: -0 }, 2)).toContain('later/added: payload is -0')
-    expect(judging.problemOf({ type: 'later/added', payload: 'x' }, 2)).toContain('not number')
-    expect(judging.problemOf({ type: 'later/added' }, 2)).toContain('not number')
+    expect(problemOf(judging, { type: 'later/gone' }, 2)).toBe('later/gone: no slice of this store has such a reducer')
+    expect(problemOf(judging, { type: 'later/added', payload: -0 }, 2)).toContain('later/added: payload is -0')
+    expect(problemOf(judging, { type: 'later/added', payload: 'x' }, 2)).toContain('not number')
+    expect(problemOf(judging, { type: 'later/added' }, 2)).toContain('not number')
   })
 
   it.each([

@@ -46,7 +46,7 @@ describe('a leader', () => {
     expect(proposed).toEqual([])
     role$.next('Leader')
     runUntil(200)
-    const entry = { _tag: 'Begin', version: 3, initial }
+    const entry = { _tag: 'Begin', version: 3, initial, logFormat: 2 }
     expect(proposed).toEqual([
       { at: 50, entry },
       { at: 150, entry },
@@ -68,8 +68,8 @@ describe('a leader', () => {
     reach(3)
     runUntil(2_000)
     expect(proposed).toEqual([
-      { at: 500, entry: { _tag: 'Raise', version: 2, initial } },
-      { at: 1_000, entry: { _tag: 'Raise', version: 3, initial } },
+      { at: 500, entry: { _tag: 'Raise', version: 2, initial, logFormat: 2 } },
+      { at: 1_000, entry: { _tag: 'Raise', version: 3, initial, logFormat: 2 } },
     ])
   })
 })

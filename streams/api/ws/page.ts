@@ -17,9 +17,11 @@ import {
 } from 'rxjs'
 import type { RawData, WebSocket } from 'ws'
 import { isAlarmed } from '../../../src/kv/hashCheck/hashCheck.js'
+import { crc32 } from '../../../src/crc32.js'
 import { Serial, sessionId } from '../../../src/kv/ids.js'
 import { defaultLimits } from '../../../src/kv/limits.js'
 import { type BatchName, closeCodes, messageIn, PageMessage, type ServerMessage } from '../../store/page/messages.js'
+import { batchText } from '../../store/batch.js'
 import type { StoreParts } from '../../store/parts.js'
 import { isReduced, type Replica, type StoreResult } from '../../store/replica.js'
 import { textOf } from '../../store/text.js'
@@ -235,11 +237,14 @@ export class Page {
     const { session, serial, commands } = entry
     if (!isProof(pagesKey!, session, proof)) return this.answer({ _tag: 'UnknownSession', session }, false)
     this.session = session
-    const problems = commands.map((command) => reducing.problemOf(command, version))
-    const at = problems.findIndex((problem) => problem !== null)
-    if (at !== -1) return this.answer({ _tag: 'Refused', at, message: problems[at]! }, false)
-    const plain = commands.map(({ type, payload }) => (payload === undefined ? { type } : { type, payload }))
-    const text = textOf({ _tag: 'Reduce', session, serial, commands: plain })
+    const texts: string[] = []
+    for (const command of commands) {
+      const admitted = reducing.admitted(command, version)
+      if (admitted._tag === 'Left') return this.answer({ _tag: 'Refused', at: texts.length, message: admitted.left }, false)
+      texts.push(textOf(admitted.right))
+    }
+    const hasSchema = commands.some(({ type }) => reducing.reducerOf(type)!.schema !== undefined)
+    const text = batchText({ session, serial, commands: texts, hash: hasSchema ? crc32(Buffer.from(textOf(commands))) : undefined })
     const isFit = Serial.is(serial) && commands.length <= defaultLimits.maxUnanswered && Buffer.byteLength(text) <= maxCommandBytes
     if (isFit) this.execute(text)
     else this.end(closeCodes.badMessage, 'The batch is too long.')
@@ -268,7 +273,10 @@ export class Page {
         return this.answer({ _tag: 'Registered', session, proof: proofOf(this.context.store.replica$.value.pagesKey!, session) }, isUnsure)
       }
       case 'Reduced':
-        return this.answer({ _tag: 'Reduced', index: result.index, problems: [...result.problems] }, isUnsure)
+        return this.answer(
+          { _tag: 'Reduced', index: result.index, problems: result.problems, ...(result.replies && { replies: result.replies }) },
+          isUnsure,
+        )
       case 'UnknownSession':
         return this.answer({ _tag: 'UnknownSession', session: result.session }, isUnsure)
       default:

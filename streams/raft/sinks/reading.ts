@@ -1,6 +1,7 @@
 import { AsyncSubject, Observable } from 'rxjs'
 import type { ReadRefusal } from '../../../src/raft/error.js'
 import type { LogIndex } from '../../../src/raft/ids.js'
+import type { Aborted } from '../../base/abort.js'
 import { type Stopped, stoppedSentence } from './stopped.js'
 
 /**
@@ -23,12 +24,16 @@ export type ReadEvent<A> = { readonly _tag: 'Read'; readonly index: LogIndex; re
  */
 export class ReadError extends Error {
   override readonly name = 'ReadError'
-  constructor(readonly reason: ReadRefusal | Stopped) {
-    super(sentence(reason))
+  constructor(
+    readonly reason: ReadRefusal | Stopped | Aborted,
+    options?: { readonly cause?: unknown },
+  ) {
+    super(sentence(reason), options)
   }
 }
 
-const sentence = (reason: ReadRefusal | Stopped): string => {
+const sentence = (reason: ReadError['reason']): string => {
+  if (reason._tag === 'Aborted') return 'Aborted: nothing was read.'
   if (reason._tag === 'Stopped') return stoppedSentence
   if (reason._tag === 'Overloaded') return `Overloaded: ${reason.limit} is reached. Nothing was read; try again when some reads are done.`
   return reason.leader === null

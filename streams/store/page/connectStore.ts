@@ -1,12 +1,13 @@
 import { AsyncSubject, BehaviorSubject, merge, takeUntil } from 'rxjs'
-import type { StoreCommand } from '../../../src/store/entry.js'
+import { signalIn, type WaitOptions } from '../../base/abort.js'
+import { disposing, type Disposing } from '../../base/dispose.js'
 import { record } from '../../base/options/checks.js'
 import type { IterableObservable } from '../../base/rx/iterable.js'
 import type { Dispatched } from '../dispatch.js'
 import { Outbox } from '../outbox.js'
 import { untilStopped, type Reading, readingOf } from '../reading.js'
 import { Reducing } from '../reducing.js'
-import type { AnySlice, StateOf } from '../slice.js'
+import type { AnySlice, Command, CommandTypeOf, StateOf } from '../slice.js'
 import { type Followed, hasBatch, notYet } from './followed.js'
 import { type Connection, PageConnection } from './connection.js'
 import { type ConnectOptions, tunedConnect } from './options.js'
@@ -18,14 +19,14 @@ import { type ConnectOptions, tunedConnect } from './options.js'
  * const banner = ({ connection$ }: ConnectedStore<{ readonly counter: number }>) =>
  *   connection$.subscribe(({ _tag }) => console.log(_tag === 'Following' ? 'online' : 'offline'))
  */
-export interface ConnectedStore<S> extends Reading<S> {
+export interface ConnectedStore<S, Type extends string = string> extends Reading<S>, Disposing {
   /** How this page stands with the servers; replays the last. */
   readonly connection$: IterableObservable<Connection>
   /**
    * Dispatches a command, once. It waits while no server is reached, and is reduced once, over whatever servers it
    * goes. Commands of one page keep their order. Throws `InvalidCommand` if no server could reduce it.
    */
-  dispatch(command: StoreCommand): Dispatched
+  dispatch<V = unknown, E = never>(command: Command<Type, V, E>, options?: WaitOptions): Dispatched<V, E>
   /** Ends the connection. What was sent and has no answer ends as `Indeterminate`. */
   close(): void
 }
@@ -41,7 +42,7 @@ export interface ConnectedStore<S> extends Reading<S> {
  */
 export const connectStore = <Slices extends Readonly<Record<string, AnySlice>>>(
   options: ConnectOptions<Slices>,
-): ConnectedStore<StateOf<Slices>> => {
+): ConnectedStore<StateOf<Slices>, CommandTypeOf<Slices>> => {
   const { slices, maxPending, ...tuned } = tunedConnect(options)
   record('slices', slices)
   const reducing = new Reducing(slices)
@@ -59,14 +60,16 @@ export const connectStore = <Slices extends Readonly<Record<string, AnySlice>>>(
   })
   const reading = readingOf({ store$: followed$, stopped$, outbox, reducing }) as Reading<StateOf<Slices>>
   merge(connection.run$, outbox.run$).pipe(takeUntil(stopped$)).subscribe()
+  const close = (): void => {
+    stopped$.next()
+    stopped$.complete()
+    outbox.stop()
+  }
   return {
     ...reading,
     connection$: untilStopped(connection.connection$, stopped$),
-    dispatch: (command) => outbox.add(command),
-    close: () => {
-      stopped$.next()
-      stopped$.complete()
-      outbox.stop()
-    },
+    dispatch: (command, how) => outbox.add(reducing.checkedAtPage(command), signalIn(how)) as Dispatched<never, never>,
+    close,
+    ...disposing(close),
   }
 }

@@ -80,14 +80,16 @@ export class PageConnection {
    * Sends an entry over each connection until one has answered. The answer waits for the state in which it is true: a
    * server may answer before its changes arrive.
    */
-  readonly execute: Execute<StoreResult | Refused> = (entry) =>
+  readonly execute: Execute<StoreResult | Refused> = (entry, track) =>
     defer(() => {
       let isSent = false
+      track?.(false)
       return this.open$.pipe(
         switchMap((open) => {
           if (open === null) return EMPTY
           const wasSent = isSent
           isSent = true
+          track?.(true)
           open.socket.send(`{"_tag":"Propose","proof":${JSON.stringify(this.session?.proof ?? null)},"entry":${entry}}`)
           return open.answer$.pipe(map((answer) => ({ ...answer, isUnsure: answer.isUnsure || wasSent })))
         }),

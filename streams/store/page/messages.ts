@@ -1,5 +1,5 @@
 import * as t from 'io-ts'
-import { Reduce, Register } from '../../../src/store/entry.js'
+import { Reduce, Register, Reply } from '../../../src/store/entry.js'
 import { valueOf } from '../text.js'
 
 /*
@@ -61,7 +61,10 @@ export const ServerMessage = t.union([
     isUnsure: t.boolean,
     result: t.union([
       t.type({ _tag: t.literal('Registered'), session: t.number, proof: t.string }),
-      t.type({ _tag: t.literal('Reduced'), index: t.number, problems: t.array(t.union([t.string, t.null])) }),
+      t.intersection([
+        t.type({ _tag: t.literal('Reduced'), index: t.number, problems: t.readonlyArray(t.union([t.string, t.null])) }),
+        t.partial({ replies: t.readonlyArray(t.union([Reply, t.null])) }),
+      ]),
       t.type({ _tag: t.literal('UnknownSession'), session: t.number }),
       t.type({ _tag: t.literal('Refused'), at: t.number, message: t.string }),
     ]),

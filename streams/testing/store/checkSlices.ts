@@ -1,5 +1,5 @@
 import { freeze } from 'immer'
-import type { StoreCommand } from '../../../src/store/entry.js'
+import type { LoggedCommand, StoreCommand } from '../../../src/store/entry.js'
 import { InvalidOption } from '../../base/options/invalidOption.js'
 import { whole } from '../../base/options/checks.js'
 import { stateTextOf, valueOf } from '../../store/text.js'
@@ -20,7 +20,7 @@ export interface SliceFlaw {
  * reduced all of them, and later on one that was restored from a snapshot before each. A reducer that reads a clock,
  * random numbers, a variable or the identity of an object gives two states. So does one that writes into a
  * `Uint8Array`. Throws `InvalidCommand` for a command that cannot be dispatched, and `InvalidOption` if there is none.
- * If every reducer throws, nothing was checked, and that is a flaw too.
+ * If every reducer throws, nothing was checked, and that is a flaw too. A command may have a `user`.
  *
  * @example
  * import { reducer, slice } from 'rxraft/store'
@@ -31,13 +31,13 @@ export interface SliceFlaw {
  */
 export const checkSlices = (
   slices: Readonly<Record<string, AnySlice>>,
-  commands: ReadonlyArray<StoreCommand>,
+  commands: ReadonlyArray<LoggedCommand>,
   { version = 1 } = {},
 ): ReadonlyArray<SliceFlaw> => {
   whole()('version', version)
   if (commands.length === 0) throw new InvalidOption('commands', 'is empty, so nothing would be checked: give some for each reducer')
   const reducing = new Reducing(slices)
-  const checked = commands.map((command) => reducing.checked(command).command)
+  const checked = commands.map((given) => ({ ...reducing.checked(given).command, ...(given.user !== undefined && { user: given.user }) }))
   const found: SliceFlaw[] = []
   const steps: { readonly before: State; readonly after: string; readonly problem: string | null }[] = []
   let state = reducing.initial
@@ -60,7 +60,7 @@ export const checkSlices = (
   return found.sort((a, b) => a.at - b.at)
 }
 
-const endOf = ({ state, problem }: Reduced): string => stateTextOf({ state, problem })
+const endOf = ({ state, problem, reply }: Reduced): string => stateTextOf({ state, problem, reply })
 
 /** A reducer that reads a clock must read another time. */
 const letTimePass = (): void => {

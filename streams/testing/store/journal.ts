@@ -1,13 +1,14 @@
 import * as t from 'io-ts'
 import { crc32 } from '../../../src/crc32.js'
-import type { StoreCommand } from '../../../src/store/entry.js'
 import type { Migration } from '../../store/replica.js'
-import { reducer, slice } from '../../store/slice.js'
+import { type Answer, answer, decline } from '../../store/reply.js'
+import { reducer, type ReducerContext } from '../../store/reducer.js'
+import { type Command, slice } from '../../store/slice.js'
 import { utf8 } from '../../raft/wire/codec.js'
 import { oneOf } from '../simulate/random.js'
 
 /** What the store of a simulation holds. It stays small, and yet shows every command and their order. */
-interface Journal {
+export interface Journal {
   /** How many commands were reduced. */
   count: number
   /** A checksum of all of them in their order, each with the version in which it was reduced. */
@@ -18,11 +19,13 @@ interface Journal {
   versions: number[]
 }
 
-const note = (draft: Journal, token: string, { version }: { readonly version: number }): void => {
+/** Answers with the number of the command. */
+const note = (draft: Journal, token: string, { version, user }: ReducerContext): Answer<number> => {
   draft.count++
-  draft.checksum = crc32(utf8.encode(`${draft.checksum} ${version} ${token}`))
+  draft.checksum = crc32(utf8.encode(`${draft.checksum} ${version} ${user} ${token}`))
   draft.last.push(token)
   if (draft.last.length > 10) draft.last.shift()
+  return answer(draft.count)
 }
 
 const initial: Journal = { count: 0, checksum: 0, last: [], versions: [] }
@@ -39,15 +42,19 @@ const journal = slice({
       note(draft, token, context)
       throw new Error('a reducer that fails')
     }),
+    declined: reducer(t.string, (draft: Journal, token, context) => {
+      note(draft, token, context)
+      return decline(token)
+    }),
   },
 })
 
 export const slices = { journal }
 
-const kinds = [journal.added, journal.added, journal.added, journal.addedLater, journal.failed] as const
+const kinds = [journal.added, journal.added, journal.added, journal.addedLater, journal.failed, journal.declined] as const
 
 /** The next command. No other has its token. */
-export const drawCommand = (random: () => number, token: string): StoreCommand<string> => oneOf(random, kinds)(token)
+export const drawCommand = (random: () => number, token: string): Command<string, unknown, unknown, string> => oneOf(random, kinds)(token)
 
 /** The migrations that a release has. */
 export const migrationsTo = (release: number): Readonly<Record<number, Migration>> =>

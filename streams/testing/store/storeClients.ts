@@ -1,3 +1,4 @@
+import { catchError, EMPTY } from 'rxjs'
 import type { NodeId } from '../../../src/raft/ids.js'
 import type { DispatchEvent } from '../../store/dispatch.js'
 import type { Store } from '../../store/createStore.js'
@@ -10,15 +11,15 @@ import { oneOf, whole } from '../simulate/random.js'
 import type { Asked } from '../simulate/observer.js'
 import type { ClientsOptions, SimulatedMachine, SimulatedClients } from '../simulate/software.js'
 import type { BrokenProperty } from '../simulate/violation.js'
-import { drawCommand } from './journal.js'
+import { drawCommand, type Journal } from './journal.js'
 import type { StoreTruth } from './storeTruth.js'
 
 /** The stores that run, or ran last, by the names of their machines. */
-export type Stores = ReadonlyMap<NodeId, Pick<Store<unknown>, 'dispatch' | 'getState'>>
+export type Stores = ReadonlyMap<NodeId, Pick<Store<unknown>, 'dispatch' | 'getState' | 'read$'>>
 
 /**
  * Programs that dispatch commands, each at its own pace and each time at any server. Like a page, they do not wait for
- * the end of one before the next.
+ * the end of one before the next. Some commands have a user, some are aborted, and some come with a read.
  */
 export class StoreClients implements SimulatedClients {
   areCalling = true
@@ -29,6 +30,9 @@ export class StoreClients implements SimulatedClients {
   /** How each command ended, by its token; null: it has not ended. */
   private readonly ends = new Map<string, DispatchEvent | null>()
   private readonly random: () => number
+  /** The highest number that an answer or a read has shown. A later read shows at least that. */
+  private newest = 0
+  private staleRead: string | null = null
 
   constructor(
     { seeds, operationsPerSecond, random }: ClientsOptions,
@@ -60,18 +64,35 @@ export class StoreClients implements SimulatedClients {
     this.context.scheduler.schedule(work, whole(random, { min: Math.max(1, everyMs >> 1), max: everyMs + (everyMs >> 1) }))
   }
 
-  private dispatch(client: number, serial: number, random: () => number, store: Pick<Store<unknown>, 'dispatch'>): void {
+  private dispatch(client: number, serial: number, random: () => number, store: Pick<Store<unknown>, 'dispatch' | 'read$'>): void {
     const { observer, scheduler } = this.context
     const token = `${client}.${serial}`
     const command = drawCommand(random, token)
     const asked: Asked = { client, serial, command, call: scheduler.now() }
     this.ends.set(token, null)
     this.owed++
-    store.dispatch(command).subscribe((end) => observer.attempt(() => this.ended(asked, token, end)))
+    const controller = new AbortController()
+    if (random() < 0.2) scheduler.schedule(() => controller.abort(token), whole(random, { min: 0, max: 200 }))
+    if (random() < 0.3) this.read(store)
+    store
+      .dispatch(command, { signal: controller.signal, user: oneOf(random, [undefined, `user ${client}`]) })
+      .subscribe((end) => observer.attempt(() => this.ended(asked, token, end)))
+  }
+
+  private read(store: Pick<Store<unknown>, 'read$'>): void {
+    const least = this.newest
+    store
+      .read$((state) => (state as { readonly journal: Journal }).journal.count)
+      .pipe(catchError(() => EMPTY)) // Its server has stopped.
+      .subscribe((count) => {
+        if (count < least) this.staleRead ??= `a read saw ${count} commands, and ${least} were acknowledged before it began`
+        this.newest = Math.max(this.newest, count)
+      })
   }
 
   private ended(asked: Asked, token: string, end: DispatchEvent): void {
     this.owed--
+    if (end._tag === 'Reduced' && typeof end.answer === 'number') this.newest = Math.max(this.newest, end.answer)
     const isLost = 'index' in end && this.losesAnswer()
     this.ends.set(token, isLost ? { _tag: 'Indeterminate' } : end)
     if ('index' in end && !isLost) this.context.observer.gotAnswer(asked, end.index, end._tag)
@@ -87,7 +108,10 @@ export class StoreClients implements SimulatedClients {
   scan(committed: Window<Committed>): BrokenProperty | null {
     const { context, machines, stores, truth } = this
     context.observer.catchUp()
+    if (this.staleRead !== null) return { name: 'a read sees every acknowledged command (§8)', message: this.staleRead }
     for (const [token, end] of this.ends) {
+      if ((end?._tag === 'Reduced' && end.answer !== truth.numbers.get(token)) || (end?._tag === 'Declined' && end.reason !== token))
+        return { name: 'a command gets the reply of its reducer, also after a retry', message: `${token} ended as ${JSON.stringify(end)}` }
       const indexes = truth.indexesOf(token)
       if (isRight(end, indexes)) continue
       const message = `${token} ended as ${end === null ? 'nothing' : JSON.stringify(end)}, and was reduced at [${indexes.join(', ')}]`

@@ -13,13 +13,19 @@ export class StoreTruth implements WorkloadModel<Uint8Array, StoreResult> {
   /** The indexes in the log where a command was reduced, by its token. */
   private readonly indexes = new Map<unknown, number[]>()
 
+  /** The number of each command among all that were reduced, by its token. Its reducer answers with that. */
+  readonly numbers = new Map<unknown, number>()
+
   apply(index: number, command: Uint8Array): StoreResult {
     const { reducing, release: version } = this
     const rules = { reducing, version, migrations: migrationsTo(version) }
     const { store, results } = applyEntries(rules, this.replica, [{ index: logIndex(index), term: term(0), command }])
     this.replica = store
-    for (const { command: reduced, problem } of store.changes)
-      if (reduced !== null && problem === null) this.indexes.set(reduced.payload, [...this.indexesOf(reduced.payload), index])
+    for (const { command: reduced, problem } of store.changes) {
+      if (reduced === null || problem !== null) continue
+      this.indexes.set(reduced.payload, [...this.indexesOf(reduced.payload), index])
+      this.numbers.set(reduced.payload, this.numbers.size + 1)
+    }
     return results[0]!
   }
 

@@ -1,0 +1,59 @@
+import { Observable } from 'rxjs'
+import { having, optional, record } from './options/checks.js'
+import { InvalidOption } from './options/invalidOption.js'
+import { checkSpelling } from './options/misspelt.js'
+
+/** An `AbortSignal`, by its structure: so these types need neither those of Node nor those of the DOM. */
+export interface Signal {
+  readonly aborted: boolean
+  readonly reason?: unknown
+  addEventListener(type: 'abort', listener: () => void): void
+}
+
+/** The options of a call that waits. */
+export interface WaitOptions {
+  /** Ends the wait. The error then has the signal's reason as its `cause`. */
+  readonly signal?: Signal | undefined
+}
+
+/** The wait was ended by its signal. */
+export interface Aborted {
+  readonly _tag: 'Aborted'
+}
+
+export const aborted: Aborted = { _tag: 'Aborted' }
+
+/** The signal in the options of a call, which may have the options `others` too. Throws `InvalidOption`. */
+export const signalIn = (options: WaitOptions | undefined, ...others: ReadonlyArray<string>): Signal | undefined => {
+  if (options === undefined) return undefined
+  record('options', options)
+  if ('aborted' in options) throw new InvalidOption('options', 'is a signal: write { signal }')
+  checkSpelling(options, ['signal', ...others])
+  optional(having('addEventListener'))('signal', options.signal)
+  return options.signal
+}
+
+/** Many calls may share one signal, and Node warns of more than ten listeners. So each signal gets only one. */
+const waiters = new WeakMap<Signal, Set<() => void>>()
+
+const waitersOf = (signal: Signal): Set<() => void> => {
+  const known = waiters.get(signal)
+  if (known !== undefined) return known
+  const made = new Set<() => void>()
+  waiters.set(signal, made)
+  signal.addEventListener('abort', () => made.forEach((waiter) => waiter()))
+  return made
+}
+
+/** Emits the reason when the signal is aborted, or at once if it is already. Without a signal it never emits. */
+export const whenAborted = (signal: Signal | undefined): Observable<unknown> =>
+  new Observable((subscriber) => {
+    if (signal === undefined) return undefined
+    const abort = (): void => {
+      subscriber.next(signal.reason)
+      subscriber.complete()
+    }
+    if (signal.aborted) return abort()
+    const all = waitersOf(signal).add(abort)
+    return () => all.delete(abort)
+  })

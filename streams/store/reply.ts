@@ -1,0 +1,46 @@
+/** Marks what `answer` and `decline` return. No state can have it, because a state has no symbols. */
+const kind: unique symbol = Symbol.for('rxraft.reply')
+
+/** A reducer's answer of type `V`. `S` is the type of the next state, if the reducer gives one. */
+export interface Answer<V, S = never> {
+  readonly [kind]: 'Answer'
+  readonly value: V
+  readonly state: S | undefined
+}
+
+/** A reducer's refusal, with a reason of type `E`. */
+export interface Decline<E> {
+  readonly [kind]: 'Decline'
+  readonly value: E
+}
+
+/**
+ * A reducer returns this to answer the dispatcher of its command, which gets the value from `outcome()`. The changes of
+ * the draft count. A reducer that replaces its state gives the next one as `state`.
+ *
+ * @example
+ * const tickets = slice({ name: 'tickets', initial: 0, reducers: (reducer) => ({ drawn: reducer((last) => answer(last + 1, last + 1)) }) })
+ * const store = createStore({ id: 'n1', network, storage, slices: { tickets } })
+ * const { answer: ticket } = await store.dispatch(tickets.drawn()).outcome()
+ */
+export const answer = <V, S = never>(value: V, state?: S): Answer<V, S> => ({ [kind]: 'Answer', value, state })
+
+/**
+ * A reducer returns this to refuse its command. The state stays as it was, even if the draft was changed. The dispatcher
+ * gets the reason from `outcome()`, with its type.
+ *
+ * @example
+ * const booked = reducer(t.string, (draft: string[], slot) => (draft.includes(slot) ? decline('taken') : void draft.push(slot)))
+ */
+export const decline = <const E>(reason: E): Decline<E> => ({ [kind]: 'Decline', value: reason })
+
+export const isReply = (returned: unknown): returned is Answer<unknown, unknown> | Decline<unknown> =>
+  typeof returned === 'object' && returned !== null && kind in returned
+
+export const isDecline = (reply: Answer<unknown, unknown> | Decline<unknown>): reply is Decline<unknown> => reply[kind] === 'Decline'
+
+/** The answer of a reducer that returns `R`. */
+export type AnswerOf<R> = R extends Answer<infer V, unknown> ? V : R extends Decline<unknown> ? never : undefined
+
+/** The reasons for which a reducer that returns `R` declines. */
+export type ReasonOf<R> = R extends Decline<infer E> ? E : never
