@@ -3,6 +3,7 @@ import * as fc from 'fast-check'
 import { NEVER, Subject, timer } from 'rxjs'
 import type { Effect } from '../../src/raft/effect.js'
 import { electionTimer } from '../../streams/raft/sinks/electionTimer.js'
+import { endTimeSlice } from '../../streams/base/time/clock.js'
 import { eventLoop } from './eventLoop.js'
 
 describe('now', () => {
@@ -181,6 +182,17 @@ describe('a turn', () => {
       seen.push(ran)
     }
     expect(seen).toEqual([4, 8, 12])
+  })
+
+  it('may end the time slice: the others follow in the next one, in their order', () => {
+    const loop = eventLoop()
+    const seen: string[] = []
+    loop.clock.schedule(() => endTimeSlice(loop.clock))
+    for (const name of ['second', 'third']) loop.clock.schedule(() => seen.push(name))
+    loop.turn()
+    expect(seen).toEqual([])
+    loop.turn()
+    expect(seen).toEqual(['second', 'third'])
   })
 
   it('does not keep timers from acting, however many turns there are', () => {

@@ -42,6 +42,8 @@ class Clock extends HeapScheduler {
   private actingAt: number | null = null
   /** Timers that are due until this time may act. Earlier input will have been read before the next time slice. */
   private timersUpTo = -Infinity
+  /** The time at which the running time slice ends. */
+  private endMs = -Infinity
 
   constructor(private readonly host: ClockHost) {
     super()
@@ -53,6 +55,10 @@ class Clock extends HeapScheduler {
 
   wallNow(): number {
     return this.host.wallNow?.() ?? this.now()
+  }
+
+  endTimeSlice(): void {
+    this.endMs = -Infinity
   }
 
   protected present(): number {
@@ -96,10 +102,10 @@ class Clock extends HeapScheduler {
 
   private readonly runTimeSlice = (): void => {
     let now = this.host.now()
-    const endMs = now + maxTimeSliceMs
+    this.endMs = now + maxTimeSliceMs
     const { timersUpTo } = this
     try {
-      for (this.actingAt = now; now < endMs && this.runNext(timersUpTo); this.actingAt = now) now = this.host.now()
+      for (this.actingAt = now; now < this.endMs && this.runNext(timersUpTo); this.actingAt = now) now = this.host.now()
     } finally {
       this.actingAt = null
       this.turnComing = false
@@ -164,6 +170,12 @@ export const realClock: SchedulerLike = clockWith((task, delayMs) => {
 /** The wall clock of a scheduler. A scheduler without one, such as a virtual one, gives its own time. */
 export const wallNowOf = (scheduler: SchedulerLike & { readonly wallNow?: () => number }): (() => number) =>
   typeof scheduler.wallNow === 'function' ? () => scheduler.wallNow!() : () => scheduler.now()
+
+/**
+ * Ends the time slice after the running action, so that the callbacks of promises run before the next one. The actions
+ * keep their order. A scheduler without time slices, such as a virtual one, ignores it.
+ */
+export const endTimeSlice = (scheduler: SchedulerLike & { readonly endTimeSlice?: () => void }): void => scheduler.endTimeSlice?.()
 
 /** When this process started, in milliseconds since 1970. */
 export const processStartedAtMs = (): number => performance.timeOrigin

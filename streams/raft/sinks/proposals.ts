@@ -5,6 +5,7 @@ import { after, logIndex } from '../../../src/raft/ids.js'
 import { leaderOf, type Server } from '../../../src/raft/state/server.js'
 import { type Sink, sinkOf } from '../loop/sink.js'
 import { byteArray } from '../../base/options/checks.js'
+import { endTimeSlice } from '../../base/time/clock.js'
 import type { Result } from './applied.js'
 import { EarlyResults } from './earlyResults.js'
 import { Proposal, type ProposalEvent, type ProposalFailure } from './proposal.js'
@@ -221,6 +222,8 @@ class Clients<R> {
     this.pending--
     this.ended[event._tag === 'Applied' ? 'applied' : event._tag === 'Indeterminate' ? 'indeterminate' : 'refused']++
     proposal.end(event)
+    // A client that awaits the result can then propose before the flush, and its command leaves with the commit.
+    if (this.pending === 0 && event._tag === 'Applied') endTimeSlice(this.options.scheduler)
   }
 
   private stop(): void {
