@@ -9,7 +9,7 @@ export const immer = async (): Promise<{ readonly ns: Record<string, number>; re
   for (const [name, does] of Object.entries({ copy: checkedStep, immer: immerStep })) {
     ns[`heartbeat, ${name}`] = heartbeatNs(does)
     ns[`append, ${name}`] = appendStepNs(does)
-    const rates = await memory({ 1: 20_000, 256: 200_000 }, does)
+    const rates = await memory({ 1: 20_000, 256: 200_000 }, { step: does })
     for (const [concurrency, rate] of Object.entries(rates)) commits[`${concurrency}, ${name}`] = rate
   }
   return { ns, commits }

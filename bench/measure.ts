@@ -1,3 +1,12 @@
+import { setFlagsFromString } from 'node:v8'
+import { runInNewContext } from 'node:vm'
+
+/** Collects all garbage, so that a measurement does not pay for the one before it. Node needs no flag for it. */
+export const collectGarbage = (): void => {
+  setFlagsFromString('--expose-gc')
+  runInNewContext('gc()')
+}
+
 /**
  * Whole operations per second: after a warm-up, the median of `rounds`. `run(n)` resolves when n operations are done.
  */

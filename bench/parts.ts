@@ -4,6 +4,7 @@ import { type IdleGroups, idleGroups, usPerWrite } from './groups.js'
 import { immer } from './immer.js'
 import { linearizability } from './linearizability.js'
 import { machines } from './machines.js'
+import { collectGarbage } from './measure.js'
 import { bareSubject, memory } from './memory.js'
 import { peers } from './peers.js'
 import { durable, http, memoryFiles } from './processes.js'
@@ -36,7 +37,7 @@ export const parts = {
   append: () => {
     const figures = appendNs([1e3, 1e4, 1e5, 1e6, 1e7])
     table('append: one entry, by the length of the log (one shared command)', figures, 'ns')
-    globalThis.gc?.()
+    collectGarbage()
     return figures
   },
   immer: async () => {
@@ -136,6 +137,8 @@ export const parts = {
     const figures = await peers({ 1: 20_000, 16: 80_000, 256: 300_000, 4096: 300_000 })
     const title = {
       rxraft: 'rxraft',
+      awaited: 'rxraft, with await',
+      watched: 'rxraft, with a subscriber of each state$',
       checkedStep: 'rxraft with checkedStep',
       etcd: 'etcd’s library, in one loop',
       hashicorp: 'hashicorp/raft',

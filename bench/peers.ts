@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { memory } from './memory.js'
 import { inDirectory } from './processes.js'
-import { immerStep } from '../streams/core.js'
+import { checkedStep } from '../streams/core.js'
 
 /** Commits per second, by how many commands are under way: `c1`, `c16` and so on. */
 type Rates = Readonly<Record<string, number>>
@@ -18,7 +18,7 @@ const run = promisify(execFile)
  */
 export const peers = (
   operations: Readonly<Record<number, number>>,
-): Promise<Readonly<Record<'rxraft' | 'checkedStep' | 'etcd' | 'hashicorp', Rates>>> =>
+): Promise<Readonly<Record<'rxraft' | 'awaited' | 'watched' | 'checkedStep' | 'etcd' | 'hashicorp', Rates>>> =>
   inDirectory(async (directory) => {
     const program = join(directory, 'peers')
     await run('go', ['build', '-o', program, '.'], { cwd: source })
@@ -31,8 +31,10 @@ export const peers = (
       return rates
     }
     return {
-      rxraft: await memory(operations, immerStep),
-      checkedStep: await memory(operations),
+      rxraft: await memory(operations),
+      awaited: await memory(operations, { awaits: true }),
+      watched: await memory(operations, { watches: true }),
+      checkedStep: await memory(operations, { step: checkedStep }),
       etcd: await ratesOf('etcd'),
       hashicorp: await ratesOf('hashicorp'),
     }
