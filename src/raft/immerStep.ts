@@ -5,7 +5,7 @@ import type { Server } from './state/server.js'
 import type { Step } from './step.js'
 
 /** The settings of immer are ours alone: a program may change those of its own copy. */
-const immer = new Immer({ autoFreeze: true })
+const immer = new Immer({ autoFreeze: false })
 
 /**
  * `checkedStep`, with the next state made by immer: frozen, so that no reader of a state can change it. Unchanged
@@ -18,17 +18,21 @@ const immer = new Immer({ autoFreeze: true })
  */
 export const immerStep = (server: Server, event: RaftEvent, at: number): Step => {
   const { server: next, effects } = checkedStep(server, event, at)
-  if (next === server) return { server, effects }
-  if (next.log !== server.log) Object.freeze(next.log)
-  const fields = Object.keys(next) as ReadonlyArray<keyof Server>
-  const produced = immer.produce(server, (draft: Record<keyof Server, unknown>) => {
-    for (const field of fields) if (next[field] !== server[field]) draft[field] = next[field]
-  })
-  return { server: produced, effects }
+  return { server: next === server ? server : produced(server, next), effects }
 }
 
-/** The state before the first step, frozen too. A log is frozen by itself: immer would go through all its entries. */
+/** The state `next`, made by immer from an earlier one, and frozen. It shares all its parts with `next`. */
+export const produced = (earlier: Server, next: Server): Server =>
+  frozen(
+    immer.produce(earlier, (draft: Record<keyof Server, unknown>) => {
+      for (const field of Object.keys(next) as ReadonlyArray<keyof Server>) if (next[field] !== earlier[field]) draft[field] = next[field]
+    }),
+  )
+
+/** Freezes a state deeply. A log is frozen without its entries, because its chunks grow in place. */
 export const frozen = (server: Server): Server => {
-  Object.freeze(server.log)
+  const { base, configuration } = Object.freeze(server.log)
+  freeze(base, true)
+  freeze(configuration, true)
   return freeze(server, true)
 }

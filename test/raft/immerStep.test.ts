@@ -10,6 +10,7 @@ import type { Step } from '../../src/raft/step.js'
 import { ClusterByHand } from '../../streams/testing/cluster.js'
 import { mend, play, settings, shortSchedule } from './schedule.js'
 import { appendEntries, ascii, follower, leader, received } from './servers.js'
+import { thawedIn } from './thawed.js'
 
 /** A log by its contents: two logs may hold the same entries in different chunks. */
 const plain = (field: keyof Server, server: Server): unknown => (field === 'log' ? [server.log.base, ...server.log] : server[field])
@@ -28,13 +29,6 @@ const differences = (before: Server, copied: Step, drafted: Step): ReadonlyArray
     if (a !== b && !isDeepStrictEqual(plain(field, drafted.server), plain(field, copied.server))) found.push(`${field} differs`)
   }
   return found
-}
-
-/** The paths of what is not frozen. What a log holds is its own, and bytes cannot be frozen. */
-const thawedIn = (value: unknown, path: string): ReadonlyArray<string> => {
-  if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) return []
-  const within = path === 'server.log' ? [] : Object.entries(value).flatMap(([name, part]) => thawedIn(part, `${path}.${name}`))
-  return Object.isFrozen(value) ? within : [path, ...within]
 }
 
 const histories = 2_000

@@ -1,0 +1,11 @@
+import type { Log } from '../../src/raft/state/log.js'
+
+const partsOf = (value: object, path: string): object =>
+  path.endsWith('.log') ? { base: (value as Log).base, configuration: (value as Log).configuration } : value
+
+/** The paths of what is not frozen. The entries of a log are its own, and bytes cannot be frozen. */
+export const thawedIn = (value: unknown, path: string): ReadonlyArray<string> => {
+  if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) return []
+  const within = Object.entries(partsOf(value, path)).flatMap(([name, part]) => thawedIn(part, `${path}.${name}`))
+  return Object.isFrozen(value) ? within : [path, ...within]
+}
