@@ -5,9 +5,12 @@
  * @module rxraft/kv
  */
 export * as kv from '../src/kv/index.js'
+export type { Signal, WaitOptions } from './base/abort.js'
+export type { StandardSchema } from './base/options/standardSchema.js'
 export type { CallOptions, KvReadOptions } from './kv/client/asking.js'
 export type { Client, KvEntry, LoadOptions, LockOptions } from './kv/client/client.js'
 export { createClient } from './kv/client/createClient.js'
+export { type Acquired, Holding } from './kv/client/holding.js'
 export type { KvChanges, KvConflict, KvDeleted, KvEvent, KvItem, KvPage, KvWritten } from './kv/client/items.js'
 export type { HeldLease } from './kv/client/lease.js'
 export type { Held } from './kv/client/waitQueue.js'

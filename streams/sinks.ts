@@ -4,6 +4,11 @@
  *
  * @module rxraft/sinks
  */
+export type { Aborted, Call, Signal, WaitOptions } from './base/abort.js'
+export type { Disposing } from './base/dispose.js'
+export type { NewLeader } from './raft/sinks/leadershipTransfer.js'
+export type { IoTsCodec } from './raft/wire/checkedJson.js'
+
 export { ofTag } from './raft/loop/ofTag.js'
 export { raft, type RaftSinks } from './raft/loop/raft.js'
 export { run, type RunOptions } from './raft/loop/run.js'

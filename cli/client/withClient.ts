@@ -55,6 +55,7 @@ export const outcomeOf = (failure: ClientFailure, endpoints: ReadonlyArray<strin
     case 'Denied':
     case 'Overloaded':
     case 'Closed':
+    case 'Aborted':
       return refused(failure._tag, failure.message)
     case 'Indeterminate':
       return unknown(failure._tag, failure.message)

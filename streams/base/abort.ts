@@ -1,4 +1,4 @@
-import { Observable } from 'rxjs'
+import { catchError, EMPTY, endWith, ignoreElements, Observable, takeUntil } from 'rxjs'
 import { having, optional, record } from './options/checks.js'
 import { InvalidOption } from './options/invalidOption.js'
 import { checkSpelling } from './options/misspelt.js'
@@ -25,7 +25,8 @@ export const aborted: Aborted = { _tag: 'Aborted' }
 
 /** The signal in the options of a call, which may have the options `others` too. Throws `InvalidOption`. */
 export const signalIn = (options: WaitOptions | undefined, ...others: ReadonlyArray<string>): Signal | undefined => {
-  if (options === undefined) return undefined
+  // `commands.map(server.propose)` passes an index.
+  if (options === undefined || typeof options === 'number') return undefined
   record('options', options)
   if ('aborted' in options) throw new InvalidOption('options', 'is a signal: write { signal }')
   checkSpelling(options, ['signal', ...others])
@@ -56,4 +57,33 @@ export const whenAborted = (signal: Signal | undefined): Observable<unknown> =>
     if (signal.aborted) return abort()
     const all = waitersOf(signal).add(abort)
     return () => all.delete(abort)
+  })
+
+/** Emits the reason if the signal is aborted before `call$` has ended. */
+export const abortedBefore = (call$: Observable<unknown>, signal: Signal | undefined): Observable<unknown> =>
+  whenAborted(signal).pipe(
+    takeUntil(
+      call$.pipe(
+        ignoreElements(),
+        catchError(() => EMPTY),
+        endWith(null),
+      ),
+    ),
+  )
+
+/** A call that has begun: a stream of its progress, which replays, and a promise of its result. */
+export interface Call<Event, Result> extends Observable<Event> {
+  /** Resolves with the result. A signal ends only this wait, and the call goes on. */
+  result(options?: WaitOptions): Promise<Result>
+}
+
+/** `call.result()`. If the signal is aborted first, it rejects with the error that `errorOf` makes. */
+export const resultUnlessAborted = <Result>(
+  call: Call<unknown, Result>,
+  options: WaitOptions,
+  errorOf: (options: { readonly cause: unknown }) => Error,
+): Promise<Result> =>
+  new Promise((resolve, reject) => {
+    abortedBefore(call, signalIn(options)).subscribe((cause) => reject(errorOf({ cause })))
+    call.result().then(resolve, reject)
   })

@@ -8,14 +8,14 @@ export interface Disposing {
 }
 
 /** Where the engine has no such symbol, compilers look for this one. */
-const asyncDispose = (Symbol as Partial<SymbolConstructor>).asyncDispose ?? Symbol.for('Symbol.asyncDispose')
+export const asyncDispose: typeof Symbol.asyncDispose = ((Symbol as Partial<SymbolConstructor>).asyncDispose ??
+  Symbol.for('Symbol.asyncDispose')) as typeof Symbol.asyncDispose
 
 /** The method for `await using`. It calls `close`, and waits for the promise or the stream that this returns. */
 // eslint-disable-next-line @typescript-eslint/no-invalid-void-type -- some things close at once
-export const disposing = (close: () => Observable<unknown> | Promise<unknown> | void): Disposing =>
-  ({
-    [asyncDispose]: async (): Promise<void> => {
-      const closing = close()
-      await (isObservable(closing) ? lastValueFrom(closing, { defaultValue: null }) : closing)
-    },
-  }) as unknown as Disposing
+export const disposing = (close: () => Observable<unknown> | Promise<unknown> | void): Disposing => ({
+  [asyncDispose]: async (): Promise<void> => {
+    const closing = close()
+    await (isObservable(closing) ? lastValueFrom(closing, { defaultValue: null }) : closing)
+  },
+})

@@ -15,7 +15,7 @@ export const jsonOfMembers = (configuration: Configuration) => ({
  */
 export type ReportedStage = ReportedFailure | { readonly _tag: Exclude<MembershipStage, MembershipFailure>['_tag'] } | ShardStep
 
-export type ReportedFailure = MembershipFailure | NotRearranged
+export type ReportedFailure = Exclude<MembershipFailure, { readonly _tag: 'Aborted' }> | NotRearranged
 
 export const reportedStage = (stage: MembershipStage): ReportedStage => {
   if (stage._tag !== 'Joint' && stage._tag !== 'Committed') return stage

@@ -4,6 +4,7 @@ import * as either from '../../src/either.js'
 import { isComplete } from '../../src/shards/duties.js'
 import { groupIn, type ShardMap } from '../../src/shards/map.js'
 import { type ShardStep, stepsBetween } from '../../src/shards/steps.js'
+import { aborted, signalIn, type WaitOptions, whenAborted } from '../base/abort.js'
 import { IterableObservable } from '../base/rx/iterable.js'
 import type { Store } from '../store/createStore.js'
 import { DispatchError } from '../store/dispatch.js'
@@ -31,7 +32,9 @@ export const rearranging =
     { dispatch, getState, state$, raft }: Pick<Store<{ readonly shards: ShardMap }>, 'dispatch' | 'getState' | 'state$' | 'raft'>,
     scheduler: SchedulerLike,
   ) =>
-  (action: MapAction): IterableObservable<ShardStep> => {
+  (action: MapAction, options?: WaitOptions): IterableObservable<ShardStep> => {
+    const signal = signalIn(options)
+    let isDispatched = false
     const command = action(getState().shards)
     if (either.isLeft(command))
       return new IterableObservable(throwError(() => new DispatchError({ _tag: 'Refused', message: command.left })))
@@ -53,14 +56,19 @@ export const rearranging =
       filter(() => getState().shards.machines[raft.id] === undefined),
       mergeMap(() => unknownEnd$),
     )
+    const aborted$ = whenAborted(signal).pipe(
+      mergeMap((cause) => throwError(() => new DispatchError(isDispatched ? { _tag: 'Indeterminate' } : aborted, { cause }))),
+    )
     map$
       .pipe(
         first(({ epoch }) => epoch > 0),
-        concatMap((before) =>
-          dispatch(command.right).pipe(
+        concatMap((before) => {
+          isDispatched = true
+          return dispatch(command.right).pipe(
             concatMap((event) => (event._tag === 'Reduced' ? steps(before) : throwError(() => new DispatchError(event)))),
-          ),
-        ),
+          )
+        }),
+        takeUntil(aborted$),
       )
       .subscribe(step$)
     return new IterableObservable(step$)

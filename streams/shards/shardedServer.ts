@@ -8,6 +8,8 @@ import { type Report, reported } from '../../src/shards/reports.js'
 import type { ShardStep } from '../../src/shards/steps.js'
 import type { Group } from '../raft/host/host.js'
 import type { KvServer } from '../kv/server/kvServer.js'
+import type { WaitOptions } from '../base/abort.js'
+import { disposing, type Disposing } from '../base/dispose.js'
 import { IterableObservable } from '../base/rx/iterable.js'
 import { present } from '../base/rx/present.js'
 import type { Founders } from '../raft/storage/hostStorage.js'
@@ -25,7 +27,8 @@ import { stepwise } from './stepwise.js'
 /**
  * A machine of a sharded store. It keeps replicas of several groups, each of which is a whole key/value store with the
  * keys of its shard. The actions dispatch at once and only once, from any machine. Their streams emit each step, and
- * complete when the replicas are where they should be. They fail with a `DispatchError` that says why.
+ * complete when the replicas are where they should be. They fail with a `DispatchError` that says why, also when their
+ * signal is aborted.
  *
  * @example
  * const moveAll = (machine: ShardedServer) => {
@@ -33,7 +36,7 @@ import { stepwise } from './stepwise.js'
  *   return lastValueFrom(machine.drain('n2'))
  * }
  */
-export interface ShardedServer {
+export interface ShardedServer extends Disposing {
   readonly id: string
   /** Opens the storage and joins the cluster. */
   start(): void
@@ -54,15 +57,18 @@ export interface ShardedServer {
   /** The server of a group, if this machine has one. */
   server(group: number): KvServer | undefined
   /** Gives the keys with a prefix a group of their own. It waits until no such key is there. Text counts as UTF-8. */
-  divide(prefix: string | Uint8Array): IterableObservable<ShardStep>
+  divide(prefix: string | Uint8Array, options?: WaitOptions): IterableObservable<ShardStep>
   /** A machine joins, or takes replicas again after `drain`. */
-  join(machine: string | NewMachine): IterableObservable<ShardStep>
+  join(machine: string | NewMachine, options?: WaitOptions): IterableObservable<ShardStep>
   /** Moves all replicas away from a machine. */
-  drain(machine: string): IterableObservable<ShardStep>
+  drain(machine: string, options?: WaitOptions): IterableObservable<ShardStep>
   /** A machine leaves for good. If it is lost, its replicas are made anew elsewhere. */
-  leave(machine: string): IterableObservable<ShardStep>
+  leave(machine: string, options?: WaitOptions): IterableObservable<ShardStep>
   /** Moves one replica of a group, by default away from the machine with most of them. */
-  move(replica: { readonly group: number; readonly from?: string; readonly to: string }): IterableObservable<ShardStep>
+  move(
+    replica: { readonly group: number; readonly from?: string; readonly to: string },
+    options?: WaitOptions,
+  ): IterableObservable<ShardStep>
 }
 
 /**
@@ -114,6 +120,13 @@ export const createShardedServer = (options: ShardedServerOptions): ShardedServe
   // A map of long ago could name a founder that has founded already. The map that has this command is newer.
   const keeping$ = concat(defer(() => store.dispatch(mapSlice.seen())).pipe(ignoreElements()), stepwise(next, later(map$), scheduler))
   const act = rearranging(store, scheduler)
+  const close = (): Observable<never> => {
+    running.unsubscribe()
+    return merge(
+      replicas.stop((server) => server.close()),
+      store.close(),
+    ).pipe(ignoreElements())
+  }
 
   return {
     id: host.id,
@@ -123,13 +136,8 @@ export const createShardedServer = (options: ShardedServerOptions): ShardedServe
       const work$ = merge(concat(replicas.startStored(), keeping$), mapLeading({ store, copies, lostAfterMs, scheduler }))
       running.add(work$.pipe(takeUntil(store.raft.stopped$)).subscribe())
     },
-    close: () => {
-      running.unsubscribe()
-      return merge(
-        replicas.stop((server) => server.close()),
-        store.close(),
-      ).pipe(ignoreElements())
-    },
+    close,
+    ...disposing(close),
     kill: () => {
       running.unsubscribe()
       for (const server of replicas.servers$.value.values()) server.kill()
@@ -140,11 +148,11 @@ export const createShardedServer = (options: ShardedServerOptions): ShardedServe
     steps$: new IterableObservable(stepsOf(map$)),
     servers$: new IterableObservable(replicas.servers$),
     server: (group) => replicas.servers$.value.get(group),
-    divide: (prefix) => act(dividing(prefix)),
-    join: (machine) => act(joining(machine)),
-    drain: (machine) => act(draining(machine)),
-    leave: (machine) => act(leaving(machine)),
-    move: (replica) => act(movingReplica(replica)),
+    divide: (prefix, how) => act(dividing(prefix), how),
+    join: (machine, how) => act(joining(machine), how),
+    drain: (machine, how) => act(draining(machine), how),
+    leave: (machine, how) => act(leaving(machine), how),
+    move: (replica, how) => act(movingReplica(replica), how),
   }
 }
 

@@ -1,7 +1,9 @@
 import type { Draft } from 'immer'
 import * as t from 'io-ts'
 import { fn, record } from '../base/options/checks.js'
+import { withDefaults } from '../base/options/given.js'
 import { InvalidOption } from '../base/options/invalidOption.js'
+import type { StandardSchema } from '../base/options/standardSchema.js'
 import { InvalidCommand } from './reducing.js'
 import { type AnyReducer, reducer, type Reducer } from './reducer.js'
 import { type Slice, slice } from './slice.js'
@@ -32,8 +34,10 @@ export interface ReduxSlice<S, Actions> {
  * const options: FromSliceOptions = { codecs: { added: t.number } }
  */
 export interface FromSliceOptions {
-  /** The io-ts codecs of payloads, by the names of their reducers. Other payloads may be any JSON. */
-  readonly codecs?: Readonly<Record<string, t.Mixed>>
+  /**
+   * The Standard Schemas or io-ts codecs of payloads, by the names of their reducers. Other payloads may be any JSON.
+   */
+  readonly codecs?: Readonly<Record<string, t.Mixed | StandardSchema>>
 }
 
 type ActionCreator = (...args: never) => { readonly payload?: unknown }
@@ -55,8 +59,9 @@ type ActionCreator = (...args: never) => { readonly payload?: unknown }
  */
 export const fromSlice = <S, Actions extends { readonly [Name in keyof Actions]: ActionCreator }>(
   { name, getInitialState, caseReducers, actions }: ReduxSlice<S, Actions>,
-  { codecs = {} }: FromSliceOptions = {},
+  options: FromSliceOptions = {},
 ): Slice<S, { readonly [Name in keyof Actions]: Reducer<Draft<S>, unknown, Parameters<Actions[Name]>> }> => {
+  const { codecs } = withDefaults({ codecs: {} as NonNullable<FromSliceOptions['codecs']> }, options)
   fn('getInitialState', getInitialState)
   record('caseReducers', caseReducers)
   record('actions', actions)
@@ -71,7 +76,7 @@ export const fromSlice = <S, Actions extends { readonly [Name in keyof Actions]:
     fn(`actions.${key}`, action)
     return [
       key,
-      reducer(codecs[key] ?? t.unknown, (draft: unknown, payload) => (reduce as CaseReducer)(draft, { type, payload }), {
+      reducer((codecs[key] ?? t.unknown) as t.Mixed, (draft: unknown, payload) => (reduce as CaseReducer)(draft, { type, payload }), {
         prepare: (...args: unknown[]) => payloadOf(type, action(...args)),
       }),
     ]

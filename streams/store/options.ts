@@ -83,9 +83,8 @@ export const tunedStore = <Slices extends Readonly<Record<string, AnySlice>>>(op
     scheduler: defaultClock,
     step: checkedStep,
   }
-  record('options', options)
-  checkSpelling(options, ['slices', ...Object.keys(defaults)])
   const tuned = withDefaults(defaults, options)
+  checkSpelling(options, ['slices'])
   const { slices, version, migrations, maxPending, maxHistory, sessionTtlMs, snapshots } = tuned
   check(
     { slices, version, maxPending, maxHistory, sessionTtlMs, snapshots },

@@ -1,5 +1,6 @@
 import type { AddressInfo, Server, Socket } from 'node:net'
 import { AsyncSubject, Observable, type Subscriber, Subject, Subscription, takeUntil, type TeardownLogic, throwError } from 'rxjs'
+import { disposing, type Disposing } from '../../base/dispose.js'
 import { Access } from '../../kv/auth/access.js'
 import { gateway } from '../../kv/gateway/gateway.js'
 import { peersOf } from '../../kv/gateway/peers.js'
@@ -47,7 +48,7 @@ import { scoped } from '../../base/http/requestScope.js'
  *   process.once('SIGTERM', () => close().subscribe())
  * })
  */
-export interface EtcdListening {
+export interface EtcdListening extends Disposing {
   readonly host: string
   readonly port: number
   /**
@@ -133,7 +134,7 @@ const listen = (
     return closed$
   }
   const { port, host } = options
-  server.listen(port, host, () => subscriber.next({ host, port: (server.address() as AddressInfo).port, close }))
+  server.listen(port, host, () => subscriber.next({ host, port: (server.address() as AddressInfo).port, close, ...disposing(close) }))
   return () => {
     lifetime.unsubscribe()
     server.close()

@@ -3,6 +3,7 @@ import { createServer as createSecureServer } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { AsyncSubject, BehaviorSubject, Observable, type Subscriber, Subscription, type TeardownLogic } from 'rxjs'
+import { disposing, type Disposing } from '../../base/dispose.js'
 import { Access } from '../../kv/auth/access.js'
 import { storeUsers } from '../../kv/auth/storeUsers.js'
 import { gateway } from '../../kv/gateway/gateway.js'
@@ -42,7 +43,7 @@ import { scoped } from '../../base/http/requestScope.js'
  *   process.once('SIGTERM', () => close().subscribe())
  * })
  */
-export interface KvListening {
+export interface KvListening extends Disposing {
   readonly host: string
   readonly port: number
   /** `http://host:port`, with TLS `https://host:port`. */
@@ -107,7 +108,7 @@ const listen = (ends: Ends<Server>, options: TunedHttp, subscriber: Subscriber<K
   server.listen(options.port, options.host, () => {
     const { host } = options
     const { port } = server.address() as AddressInfo
-    subscriber.next({ host, port, url: urlAt({ host, port, isSecure: options.tls !== null }), close })
+    subscriber.next({ host, port, url: urlAt({ host, port, isSecure: options.tls !== null }), close, ...disposing(close) })
   })
   return () => {
     renewing.unsubscribe()

@@ -1,16 +1,28 @@
 import { InvalidOption } from './invalidOption.js'
 
-/** Throws for a name that differs from a known one in case, or by one letter. Other names may belong to the caller. */
-export const checkSpelling = (options: object, known: ReadonlyArray<string>): void => {
+/** Each is an option of one function, and near an option of another. A program may give both the same object. */
+const ofOthers = ['group', 'groups', 'maxBatchBytes', 'maxWatchBytes']
+
+/**
+ * Throws for a name that is near a known one, if that one is left out. Other names may belong to the caller, who
+ * spreads a larger object into the options. `path` begins the name in the error.
+ */
+export const checkSpelling = (options: object, known: ReadonlyArray<string>, path = ''): void => {
   for (const name of Object.keys(options)) {
-    const meant = known.includes(name) ? undefined : known.find((one) => isNear(name.toLowerCase(), one.toLowerCase()))
-    if (meant !== undefined) throw new InvalidOption(name, `is no option: did you mean ${meant}?`)
+    if (known.includes(name) || ofOthers.includes(name)) continue
+    const meant = known.find((one) => !(one in options) && (one === `${name}Ms` || isNear(name.toLowerCase(), one.toLowerCase())))
+    if (meant !== undefined) throw new InvalidOption(path + name, `is no option: did you mean ${meant}?`)
   }
 }
 
-const isNear = (a: string, b: string): boolean => {
+/**
+ * True if they differ in one letter, or in the order of two. Another letter makes another word of a short name: `host`
+ * is no mistake for `lost`.
+ */
+const isNear = (name: string, known: string): boolean => {
   let same = 0
-  while (same < a.length && a[same] === b[same]) same++
-  const [restOfA, restOfB] = [a.slice(same + 1), b.slice(same + 1)]
-  return restOfA === restOfB || a.slice(same) === restOfB || restOfA === b.slice(same)
+  while (same < name.length && name[same] === known[same]) same++
+  const [a, b] = [name.slice(same), known.slice(same)]
+  const isSwapped = a[0] === b[1] && a[1] === b[0] && a.slice(2) === b.slice(2)
+  return a === b || isSwapped || a === b.slice(1) || (known.length > 4 && (a.slice(1) === b || a.slice(1) === b.slice(1)))
 }

@@ -1,14 +1,15 @@
-import { defer, EMPTY, expand, lastValueFrom, map, mergeMap, type Observable, of, throwError } from 'rxjs'
+import { defer, EMPTY, expand, lastValueFrom, map, mergeMap, type MonoTypeOperatorFunction, Observable, of, throwError } from 'rxjs'
 import * as either from '../../../src/either.js'
 import type { KvCommand } from '../../../src/kv/command.js'
 import type { Revision } from '../../../src/kv/ids.js'
 import { key as asKey, type KeyRange, withPrefix } from '../../../src/kv/key.js'
 import type { KvAnswer } from '../../../src/kv/result.js'
+import { type Signal, signalIn, type WaitOptions, whenAborted } from '../../base/abort.js'
 import { oneOf, optional, record, whole } from '../../base/options/checks.js'
 import { rangeCommand, type RangeOptions } from '../rangeOptions.js'
 import * as commands from './commands.js'
 import type { Consistency, Core } from './core.js'
-import { ClientError, type Outcome } from './outcome.js'
+import { abortedWith, ClientError, type Outcome } from './outcome.js'
 
 /**
  * The options of one call.
@@ -16,7 +17,7 @@ import { ClientError, type Outcome } from './outcome.js'
  * @example
  * await client.get('greeting', { timeoutMs: 500 })
  */
-export interface CallOptions {
+export interface CallOptions extends WaitOptions {
   /** Default: the client's. */
   readonly timeoutMs?: number
 }
@@ -44,9 +45,10 @@ export interface Question<A, C extends KvCommand = KvCommand> {
   readonly answerOf: (answer: KvAnswer) => A
 }
 
-/** How long a call may take. Throws `InvalidOption`. */
+/** How long a call may take. Checks the other options that all calls have too. Throws `InvalidOption`. */
 export const timeoutOf = (options: CallOptions, defaultMs: number): number => {
   record('options', options) // `put(key, value, lease)` must not write a key that stays for ever.
+  signalIn(options, 'timeoutMs', 'consistency', 'revision', 'fromRevision', 'lease', 'ttlMs', 'maxInFlight')
   const { timeoutMs } = options
   if (timeoutMs === undefined) return defaultMs
   whole()('timeoutMs', timeoutMs)
@@ -60,10 +62,10 @@ const consistencyOf = ({ consistency }: KvReadOptions): Consistency | undefined 
 
 /** Asks the store and expects an answer of one kind. Everything else becomes a `ClientError`. */
 export const asking = ({ execute }: Core, defaultMs: number) => {
-  const begin = (command: commands.Command, timeoutMs: number, consistency?: Consistency): Observable<Outcome> =>
-    either.isLeft(command) ? of(command.left) : execute(command.right, timeoutMs, consistency)
+  const begin = (command: commands.Command, timeoutMs: number, consistency?: Consistency, signal?: Signal): Observable<Outcome> =>
+    either.isLeft(command) ? of(command.left) : execute(command.right, timeoutMs, consistency, signal)
   const beginWith = (command: commands.Command, given: KvReadOptions): Observable<Outcome> =>
-    begin(command, timeoutOf(given, defaultMs), consistencyOf(given))
+    begin(command, timeoutOf(given, defaultMs), consistencyOf(given), given.signal)
 
   const page = (range: KeyRange, query: RangeOptions & KvReadOptions = {}): Observable<Answer<'Ranged'>> =>
     beginWith(either.right(rangeCommand(range, query)), query).pipe(map(answerIn), map(expecting('Ranged')))
@@ -100,6 +102,15 @@ export const inRange = <T>(prefix: string, use: (range: KeyRange) => Observable<
   const key = commands.keyIn(prefix)
   return either.isLeft(key) ? throwError(() => new ClientError(key.left)) : use(withPrefix(key.right))
 }
+
+/** Fails with a `ClientError` when the signal is aborted. It does not subscribe if that has happened already. */
+export const failingOnAbort =
+  <T>(signal: Signal | undefined, isInDoubt = (): boolean => false): MonoTypeOperatorFunction<T> =>
+  (source$) =>
+    new Observable((subscriber) => {
+      subscriber.add(whenAborted(signal).subscribe((cause) => subscriber.error(new ClientError(abortedWith(cause, isInDoubt())))))
+      return subscriber.closed ? undefined : source$.subscribe(subscriber)
+    })
 
 /** The answer. Throws a `ClientError` for any other outcome. */
 export const answerIn = (outcome: Outcome): KvAnswer => {

@@ -1,8 +1,10 @@
 import type { Observable } from 'rxjs'
 import type { KvCommand } from '../../../src/kv/command.js'
+import type { Disposing } from '../../base/dispose.js'
 import type { IterableObservable } from '../../base/rx/iterable.js'
 import type { RangeOptions } from '../rangeOptions.js'
 import type { CallOptions, KvReadOptions } from './asking.js'
+import type { Holding } from './holding.js'
 import type { KvChanges, KvConflict, KvDeleted, KvItem, KvPage, KvWritten } from './items.js'
 import type { HeldLease } from './lease.js'
 import type { Held } from './waitQueue.js'
@@ -24,13 +26,14 @@ export interface LoadOptions extends CallOptions {
 /**
  * A client of the store. Its promises reject with a `ClientError`, whose `reason` distinguishes "not done" from
  * "unknown". By default it opens a session, in which an operation is applied once, even if it is tried several times.
+ * Each call takes a `signal`, which ends it with a `ClientError`. `await using` closes the client.
  *
  * @example
  * const { revision } = await client.put('greeting', 'hello')
  * await client.compareAndSet('greeting', 'bye', { revision }) // { _tag: 'Written', revision: 3 }, or a Conflict
  * for await (const { key } of client.scan('')) console.log(key) // greeting
  */
-export interface Client {
+export interface Client extends Disposing {
   /** Writes a value. With `lease`, the key is deleted when that lease ends. */
   put(key: string, value: string | Uint8Array, options?: CallOptions & { readonly lease?: string }): Promise<KvWritten>
   /** Writes the old value followed by `value`. */
@@ -86,17 +89,17 @@ export interface Client {
    * granted, or when it is lost. When you unsubscribe, the lease ends, and its keys are deleted. Throws
    * `InvalidOption`.
    */
-  lease(options: CallOptions & { readonly ttlMs: number }): IterableObservable<HeldLease>
+  lease(options: CallOptions & { readonly ttlMs: number }): Holding<HeldLease>
   /**
    * Waits until this client alone holds the lock, and emits it with its fencing token. Fails with a `ClientError` when
    * it is lost. When you unsubscribe, the next one gets it. Throws `InvalidOption`.
    */
-  lock(name: string, options?: LockOptions): IterableObservable<Held>
+  lock(name: string, options?: LockOptions): Holding<Held>
   /**
    * Stands for election under `name`, and emits when this client is elected. `value` says who that is. Everything else
    * is as with `lock`.
    */
-  campaign(name: string, value: string | Uint8Array, options?: LockOptions): IterableObservable<Held>
+  campaign(name: string, value: string | Uint8Array, options?: LockOptions): Holding<Held>
   /**
    * The holder of a lock, or the one that was elected under `name`; null if there is none. Emits the present one, and
    * then each change. Its `createRevision` is its fencing token.

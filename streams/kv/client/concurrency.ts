@@ -1,17 +1,18 @@
 import { catchError, map, type Observable, takeUntil, throwError } from 'rxjs'
 import * as either from '../../../src/either.js'
 import { type Key, withPrefix } from '../../../src/kv/key.js'
-import { whole } from '../../base/options/checks.js'
+import { record, whole } from '../../base/options/checks.js'
 import { IterableObservable } from '../../base/rx/iterable.js'
 import { WatchError } from '../watchError.js'
 import { textOfKey } from '../text.js'
-import { answerIn, type Asking, type CallOptions, timeoutOf } from './asking.js'
+import { answerIn, type Asking, type CallOptions, failingOnAbort, timeoutOf } from './asking.js'
 import type { Client, LockOptions } from './client.js'
 import { keyIn, valueIn } from './commands.js'
 import type { Core } from './core.js'
+import { type Holding, holding, type OnRevoke } from './holding.js'
 import { itemOrNull } from './items.js'
-import { leasing, type LeasingOptions } from './lease.js'
-import { type Held, headOf, type WaitQueueOptions, waitInQueue } from './waitQueue.js'
+import { type HeldLease, leasing, type LeasingOptions } from './lease.js'
+import { type Held, headOf, type Waiter, type WaitQueueOptions, waitInQueue } from './waitQueue.js'
 import type { ClientTuning } from './options.js'
 import { ClientError, historyEnded } from './outcome.js'
 
@@ -28,31 +29,42 @@ export const concurrencyOf = (
     pages: (prefix) => pages(withPrefix(prefix), given),
     watch: (prefix, fromRevision) => watch(prefix, fromRevision, null).pipe(catchError(asClientError)),
   })
-  const enqueue = (name: string, value: string | Uint8Array, { ttlMs = 10_000, ...given }: LockOptions = {}): IterableObservable<Held> => {
-    const lease$ = client().lease({ ttlMs, ...given })
+  /** Checks the options at once. */
+  const leaseFor = (ttlMs: number, given: CallOptions): ((onRevoke: OnRevoke) => Observable<HeldLease>) => {
+    whole()('ttlMs', ttlMs)
+    const timeoutMs = timeoutOf(given, options.timeoutMs)
+    const execute: LeasingOptions['execute'] = (command, forMs) => begin(either.right(command), forMs)
+    return (onRevoke) => leasing({ ...options, execute, ttlMs, timeoutMs, onRevoke }).pipe(takeUntil(closed$))
+  }
+  const enqueue = (name: string, value: string | Uint8Array, lockOptions: LockOptions = {}): Holding<Held> => {
+    record('options', lockOptions)
+    const { ttlMs = 10_000, signal, ...given } = lockOptions
+    const lease = leaseFor(ttlMs, lockOptions)
     const execute: WaitQueueOptions['execute'] = (command) => client().execute(command, given).pipe(map(answerIn))
     const bytes = valueIn(value)
-    const waiter$ = either.isLeft(bytes)
-      ? throwError(() => new ClientError(bytes.left))
-      : named(name, (key) => waitInQueue({ ...reached(given), lease$, execute, name: key, value: bytes.right }))
-    return new IterableObservable(
-      waiter$.pipe(
+    const waiter = (onRevoke: OnRevoke): Observable<Waiter> =>
+      either.isLeft(bytes)
+        ? throwError(() => new ClientError(bytes.left))
+        : named(name, (key) => waitInQueue({ ...reached(given), lease$: lease(onRevoke), execute, name: key, value: bytes.right }))
+    return holding(signal, (onRevoke) =>
+      waiter(onRevoke).pipe(
         map(({ key, token }) => ({ key: textOfKey(key), token })),
         takeUntil(closed$),
       ),
     )
   }
   return {
-    lease: ({ ttlMs, ...given }) => {
-      whole()('ttlMs', ttlMs)
-      const timeoutMs = timeoutOf(given, options.timeoutMs)
-      const execute: LeasingOptions['execute'] = (command, forMs) => begin(either.right(command), forMs)
-      return new IterableObservable(leasing({ ...options, execute, ttlMs, timeoutMs }).pipe(takeUntil(closed$)))
+    lease: (given) => {
+      record('options', given)
+      return holding(given.signal, leaseFor(given.ttlMs, given))
     },
     lock: (name, given) => enqueue(name, '', given),
     campaign: enqueue,
-    leaderOf: (name, given = {}) =>
-      new IterableObservable(named(name, (key) => headOf(reached(given), key)).pipe(map(itemOrNull), takeUntil(closed$))),
+    leaderOf: (name, given = {}) => {
+      timeoutOf(given, options.timeoutMs)
+      const head$ = named(name, (key) => headOf(reached(given), key))
+      return new IterableObservable(head$.pipe(map(itemOrNull), failingOnAbort(given.signal), takeUntil(closed$)))
+    },
   }
 }
 

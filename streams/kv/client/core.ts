@@ -2,6 +2,7 @@ import type { Observable } from 'rxjs'
 import type { KvCommand } from '../../../src/kv/command.js'
 import type { Revision } from '../../../src/kv/ids.js'
 import type { Key } from '../../../src/kv/key.js'
+import type { Signal } from '../../base/abort.js'
 import type { WatchMessage } from '../transport.js'
 import type { Outcome } from './outcome.js'
 
@@ -11,7 +12,7 @@ export type Consistency = 'linearizable' | 'stale'
 /** The primitives on which all methods of a client are built. */
 export interface Core {
   /** Executes a command, at once and only once. Replays the outcome. The consistency is for reads. */
-  readonly execute: (command: KvCommand, timeoutMs: number, consistency?: Consistency) => Observable<Outcome>
+  readonly execute: (command: KvCommand, timeoutMs: number, consistency?: Consistency, signal?: Signal) => Observable<Outcome>
   /** From the next revision on if it is null. `cutOffMs`: how long it may be without any server; null: for ever. */
   readonly watch: (prefix: Key, fromRevision: Revision | null, cutOffMs: number | null) => Observable<WatchMessage>
 }

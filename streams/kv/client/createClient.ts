@@ -2,10 +2,11 @@ import { AsyncSubject, defer, lastValueFrom, map, mergeMap, type Observable, tak
 import { isQuery } from '../../../src/kv/command.js'
 import { revision } from '../../../src/kv/ids.js'
 import type { KeyRange } from '../../../src/kv/key.js'
+import { disposing } from '../../base/dispose.js'
 import { IterableObservable } from '../../base/rx/iterable.js'
 import { optional, whole } from '../../base/options/checks.js'
 import { checkRange } from '../rangeOptions.js'
-import { asking, inRange, timeoutOf } from './asking.js'
+import { asking, failingOnAbort, inRange, timeoutOf } from './asking.js'
 import type { Client, KvEntry } from './client.js'
 import * as commands from './commands.js'
 import type { Core } from './core.js'
@@ -13,6 +14,7 @@ import { changesOf, itemOf, type KvChanges, pageOf } from './items.js'
 import { load } from './load.js'
 import { compareAndSet, op } from './op.js'
 import { type ClientOptions, type ClientTuning, tunedClient } from './options.js'
+import type { Outcome } from './outcome.js'
 import { Shards } from './shards.js'
 import { staleReads } from './staleReads.js'
 import { concurrencyOf } from './concurrency.js'
@@ -34,8 +36,8 @@ export const createClient = (clientOptions: ClientOptions): Client => {
   const closed$ = new AsyncSubject<true>()
   const stale = staleReads(options, shards, closed$)
   const core: Core = {
-    execute: (command, timeoutMs, consistency) =>
-      consistency === 'stale' && isQuery(command) ? stale(command, timeoutMs) : shards.execute(command, timeoutMs),
+    execute: (command, timeoutMs, consistency, signal) =>
+      consistency === 'stale' && isQuery(command) ? stale(command, timeoutMs, signal) : shards.execute(command, timeoutMs, signal),
     watch: (prefix, fromRevision, cutOffMs) => shards.watch(prefix, fromRevision, cutOffMs),
   }
   return clientOf(core, { options, shards, closed$ })
@@ -61,6 +63,11 @@ export const partsOf = (client: Client): Parts | undefined => parts.get(client)
 export const clientOf = (core: Core, shared: Shared): Client => {
   const { options, shards, closed$ } = shared
   const { begin, beginWith, ask, page, pages } = asking(core, options.timeoutMs)
+  const close = (): void => {
+    closed$.next(true)
+    closed$.complete()
+    shards.close()
+  }
   const client: Client = {
     put: (key, value, given) => ask(op.put(key, value, given), given),
     append: (key, value, given) => ask(op.append(key, value), given),
@@ -80,37 +87,35 @@ export const clientOf = (core: Core, shared: Shared): Client => {
     scan: (prefix, given = {}) => {
       const timeoutMs = timeoutOf(given, options.timeoutMs)
       return new IterableObservable(
-        defer(() => inRange(prefix, (range) => pages(range, { timeoutMs }))).pipe(mergeMap(({ kvs }) => kvs.map(itemOf))),
+        defer(() => inRange(prefix, (range) => pages(range, { timeoutMs, signal: given.signal }))).pipe(
+          mergeMap(({ kvs }) => kvs.map(itemOf)),
+        ),
       )
     },
     execute: (command, given = {}) => beginWith(commands.checked(command), given),
-    watch: (prefix, { fromRevision, timeoutMs } = {}) => {
+    watch: (prefix, given = {}) => {
+      timeoutOf(given, options.timeoutMs)
+      const { fromRevision, timeoutMs, signal } = given
       optional(whole(0))('fromRevision', fromRevision)
-      optional(whole())('timeoutMs', timeoutMs)
       const watched = (range: KeyRange): Observable<KvChanges> =>
         core.watch(range.start, fromRevision === undefined ? null : revision(fromRevision), timeoutMs ?? null).pipe(map(changesOf))
-      return new IterableObservable(defer(() => inRange(prefix, watched)).pipe(takeUntil(closed$)))
+      return new IterableObservable(defer(() => inRange(prefix, watched)).pipe(failingOnAbort(signal), takeUntil(closed$)))
     },
     ...concurrencyOf(() => client, { ...options, watch: core.watch, begin, pages, closed$ }),
     load: (entries, { maxInFlight = options.maxInFlight, ...given } = {}) => {
       const timeoutMs = timeoutOf(given, options.timeoutMs)
       whole()('maxInFlight', maxInFlight)
-      return new IterableObservable(
-        load<KvEntry>({
-          entries,
-          maxInFlight,
-          put: ({ key, value }) => begin(commands.put(key, value), timeoutMs),
-          retries: () => shards.retries,
-          scheduler: options.scheduler,
-        }),
-      )
+      let hasBegun = false
+      const put = ({ key, value }: KvEntry): Observable<Outcome> => {
+        hasBegun = true
+        return begin(commands.put(key, value), timeoutMs, undefined, given.signal)
+      }
+      const progress$ = load({ entries, maxInFlight, put, retries: () => shards.retries, scheduler: options.scheduler })
+      return new IterableObservable(progress$.pipe(failingOnAbort(given.signal, () => hasBegun)))
     },
     endpoint$: new IterableObservable(shards.target$),
-    close: () => {
-      closed$.next(true)
-      closed$.complete()
-      shards.close()
-    },
+    close,
+    ...disposing(close),
   }
   parts.set(client, { core, shared })
   return client

@@ -18,6 +18,7 @@ import type { KvCommand } from '../../../src/kv/command.js'
 import { type LeaseId, leaseId } from '../../../src/kv/ids.js'
 import { type LeaseNotFound, refusalMessage } from '../../../src/kv/result.js'
 import { randomId } from '../randomId.js'
+import type { OnRevoke } from './holding.js'
 import { ClientError, type Outcome } from './outcome.js'
 
 /**
@@ -37,6 +38,7 @@ export interface LeasingOptions {
   readonly random: () => number
   readonly ttlMs: number
   readonly timeoutMs: number
+  readonly onRevoke?: OnRevoke
 }
 
 /** So many renewals fit into one time to live. A lost one does no harm. */
@@ -52,7 +54,7 @@ const trusted = 0.9
  *   grant    g-
  *   renew    -----r--r--r--
  */
-export const leasing = ({ execute, scheduler, random, ttlMs, timeoutMs }: LeasingOptions): Observable<HeldLease> =>
+export const leasing = ({ execute, scheduler, random, ttlMs, timeoutMs, onRevoke }: LeasingOptions): Observable<HeldLease> =>
   defer(() => {
     const id = leaseId(randomId(random))
     const everyMs = Math.max(1, Math.floor(ttlMs / renewalsPerTtl))
@@ -76,7 +78,11 @@ export const leasing = ({ execute, scheduler, random, ttlMs, timeoutMs }: Leasin
         switchMap((sentAt) => timer(Math.max(0, sentAt + trusted * ttlMs - scheduler.now()), scheduler)),
         mergeMap(() => throwError(() => lost(id))),
       )
-    const revoke = (): void => void execute({ _tag: 'RevokeLease', id }, timeoutMs).subscribe()
+    const revoke = (): void => {
+      const outcome$ = execute({ _tag: 'RevokeLease', id }, timeoutMs)
+      outcome$.subscribe()
+      onRevoke?.(outcome$)
+    }
     return using(
       () => new Subscription(revoke),
       () => granted$.pipe(mergeMap((grantedAt) => merge(of({ id, ttlMs }), lost$(grantedAt)))),

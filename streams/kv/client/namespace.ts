@@ -29,8 +29,8 @@ const coreUnder = (prefix: Key, { execute, watch }: Core): Core => {
   const eventWithout = (event: WatchEvent): WatchEvent =>
     event._tag === 'Put' ? { _tag: 'Put', kv: kvWithout(prefix, event.kv) } : { _tag: 'Delete', key: keyWithout(prefix, event.key) }
   return {
-    execute: (command, timeoutMs, consistency) =>
-      execute(commandUnder(prefix, command), timeoutMs, consistency).pipe(
+    execute: (command, timeoutMs, consistency, signal) =>
+      execute(commandUnder(prefix, command), timeoutMs, consistency, signal).pipe(
         map((outcome) => (outcome._tag === 'Done' ? { ...outcome, answer: answerWithout(prefix, outcome.answer) } : outcome)),
       ),
     watch: (inside, fromRevision, cutOffMs) =>

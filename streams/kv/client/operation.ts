@@ -3,8 +3,9 @@ import * as either from '../../../src/either.js'
 import { anonymous, isRead, type KvCommand } from '../../../src/kv/command.js'
 import type { HistoryId } from '../../../src/kv/ids.js'
 import { encodeRequest } from '../../../src/kv/requestCodec.js'
+import type { Signal } from '../../base/abort.js'
 import type { ClientTuning } from './options.js'
-import { type ClientFailure, closed, indeterminate, malformed, type Outcome, unavailable } from './outcome.js'
+import { abortedWith, type ClientFailure, closed, indeterminate, malformed, type Outcome, unavailable } from './outcome.js'
 import type { Ticket } from './session.js'
 
 /** An operation from its call to its outcome. */
@@ -28,6 +29,7 @@ export class Operation {
     readonly command: KvCommand,
     readonly timeoutMs: number,
     { scheduler }: Pick<ClientTuning, 'scheduler'>,
+    readonly signal?: Signal,
   ) {
     this.deadline = scheduler.now() + timeoutMs
     this.reads = isRead(command)
@@ -52,8 +54,9 @@ export class Operation {
   }
 
   /** The outcome of an operation that the client gives up. */
-  outcomeAt(giving: 'deadline' | 'close', why: string | null): Outcome {
+  outcomeAt(giving: 'deadline' | 'close' | 'abort', why: string | null): Outcome {
     const inDoubt = !this.reads && (this.isInDoubt || this.isAway)
+    if (giving === 'abort') return abortedWith(this.signal?.reason, inDoubt)
     if (inDoubt) return indeterminate(giving === 'deadline' ? `no answer came within ${this.timeoutMs} ms` : 'this client was closed')
     return giving === 'close' ? closed : unavailable(this.timeoutMs, why)
   }

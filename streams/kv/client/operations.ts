@@ -3,6 +3,7 @@ import * as either from '../../../src/either.js'
 import type { KvCommand } from '../../../src/kv/command.js'
 import type { HistoryId } from '../../../src/kv/ids.js'
 import type { Part } from '../../../src/kv/part.js'
+import { abortedBefore, type Signal } from '../../base/abort.js'
 import type { Delivery } from '../transport.js'
 import { attempt } from './attempt.js'
 import { Operation } from './operation.js'
@@ -60,12 +61,12 @@ export class Operations {
   }
 
   /** Executes a command, at once and only once. Replays the outcome. */
-  execute(command: KvCommand, timeoutMs: number): Observable<Outcome> {
+  execute(command: KvCommand, timeoutMs: number, signal?: Signal): Observable<Outcome> {
     const { maxQueued } = this.options
     if (this.subscription.closed) return of(closed)
     if (this.hasHistoryEnded) return of(historyEnded)
     if (this.queue.length >= maxQueued) return of(overloaded(maxQueued))
-    const operation = new Operation(command, timeoutMs, this.options)
+    const operation = new Operation(command, timeoutMs, this.options, signal)
     this.adopt(operation)
     return operation.outcome$
   }
@@ -97,6 +98,8 @@ export class Operations {
     this.watchOver(operation)
     this.queue.push(operation)
     this.schedule()
+    if (operation.signal === undefined) return
+    abortedBefore(operation.outcome$, operation.signal).subscribe(() => this.end(operation, operation.outcomeAt('abort', null)))
   }
 
   private end(operation: Operation, outcome: Outcome): void {

@@ -12,8 +12,10 @@ export type ClientFailure =
   | { readonly _tag: 'Overloaded'; readonly message: string }
   /** Not done: the client was closed. */
   | { readonly _tag: 'Closed'; readonly message: string }
-  /** Unknown: it may have been done, or may still be done. */
-  | { readonly _tag: 'Indeterminate'; readonly message: string }
+  /** Not done: the signal was aborted. `cause` is its reason. */
+  | { readonly _tag: 'Aborted'; readonly message: string; readonly cause: unknown }
+  /** Unknown: it may have been done, or may still be done. `cause` is the reason of a signal that ended the wait. */
+  | { readonly _tag: 'Indeterminate'; readonly message: string; readonly cause?: unknown }
 
 /**
  * How an operation ended.
@@ -32,8 +34,12 @@ export type Outcome<A = KvAnswer> = { readonly _tag: 'Done'; readonly answer: A 
  */
 export class ClientError extends Error {
   override readonly name = 'ClientError'
+  /** True if the operation was done, or can still be. False: it has changed nothing, and never will. */
+  readonly mayBeApplied: boolean
+
   constructor(readonly reason: ClientFailure) {
-    super(reason.message)
+    super(reason.message, 'cause' in reason ? { cause: reason.cause } : undefined)
+    this.mayBeApplied = reason._tag === 'Indeterminate'
   }
 }
 
@@ -51,6 +57,12 @@ export const indeterminate = (why: string): ClientFailure => ({
   _tag: 'Indeterminate',
   message: `The outcome is unknown: ${why}. It may have been done, or may yet be; read what is there before trying again.`,
 })
+
+/** The outcome of an operation whose signal was aborted with the reason `cause`. */
+export const abortedWith = (cause: unknown, isInDoubt: boolean): ClientFailure =>
+  isInDoubt
+    ? { _tag: 'Indeterminate', message: indeterminate('the wait was aborted').message, cause }
+    : { _tag: 'Aborted', message: 'Aborted: nothing was changed.', cause }
 
 export const unavailable = (timeoutMs: number, why: string | null): ClientFailure => ({
   _tag: 'Unavailable',

@@ -2,12 +2,13 @@ import { forkJoin, map, mergeMap, type Observable, of } from 'rxjs'
 import type { KvCommand, TxnOp } from '../../../src/kv/command.js'
 import type { LeaseId } from '../../../src/kv/ids.js'
 import { rootGroup } from '../../../src/kv/part.js'
+import type { Signal } from '../../base/abort.js'
 import type { Outcome } from './outcome.js'
 
 export interface ShardLeasesOptions {
   /** The group that has the keys of a command. */
   readonly groupOf: (command: KvCommand) => number
-  readonly ask: (group: number, command: KvCommand, timeoutMs: number) => Observable<Outcome>
+  readonly ask: (group: number, command: KvCommand, timeoutMs: number, signal?: Signal) => Observable<Outcome>
 }
 
 interface Lease {
@@ -25,7 +26,7 @@ export class ShardLeases {
   constructor(private readonly options: ShardLeasesOptions) {}
 
   /** The follow-up work for a command after its outcome; null if it never has any. */
-  after(command: KvCommand, timeoutMs: number): ((outcome: Outcome) => Observable<Outcome>) | null {
+  after(command: KvCommand, timeoutMs: number, signal?: Signal): ((outcome: Outcome) => Observable<Outcome>) | null {
     switch (command._tag) {
       case 'GrantLease':
         this.leases.set(command.id, { ttlMs: command.ttlMs, groups: new Set() })
@@ -37,7 +38,7 @@ export class ShardLeases {
         return groups.length === 0 ? null : (outcome) => this.inAll(groups, command, timeoutMs, outcome)
       }
       default:
-        return this.leases.size > 0 && hasLease(command) ? (outcome) => this.granted(command, timeoutMs, outcome) : null
+        return this.leases.size > 0 && hasLease(command) ? (outcome) => this.granted(command, timeoutMs, outcome, signal) : null
     }
   }
 
@@ -48,7 +49,7 @@ export class ShardLeases {
   }
 
   /** Grants a lease that the root has in the group of the keys too, and tries again. */
-  private granted(command: KvCommand, timeoutMs: number, outcome: Outcome): Observable<Outcome> {
+  private granted(command: KvCommand, timeoutMs: number, outcome: Outcome, signal?: Signal): Observable<Outcome> {
     const { groupOf, ask } = this.options
     const id = outcome._tag === 'Refused' && outcome.refusal._tag === 'LeaseNotFound' ? outcome.refusal.id : null
     const lease = id === null ? undefined : this.leases.get(id)
@@ -56,7 +57,7 @@ export class ShardLeases {
     if (id === null || lease === undefined || group === rootGroup || lease.groups.has(group)) return of(outcome)
     lease.groups.add(group)
     return ask(group, { _tag: 'GrantLease', id, ttlMs: lease.ttlMs }, timeoutMs).pipe(
-      mergeMap((grant) => (grant._tag === 'Done' ? ask(group, command, timeoutMs) : of(grant))),
+      mergeMap((grant) => (grant._tag === 'Done' ? ask(group, command, timeoutMs, signal) : of(grant))),
     )
   }
 }

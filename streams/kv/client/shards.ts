@@ -4,6 +4,7 @@ import { nextRevision, type Revision, revision } from '../../../src/kv/ids.js'
 import { type Key, type KeyRange, withPrefix } from '../../../src/kv/key.js'
 import { type Part, rootGroup } from '../../../src/kv/part.js'
 import { isWithin, rangesOf } from '../../../src/kv/shard.js'
+import type { Signal } from '../../base/abort.js'
 import { WatchError } from '../watchError.js'
 import { transportTo, type WatchMessage } from '../transport.js'
 import { mergedRange } from './mergedRange.js'
@@ -26,7 +27,7 @@ export class Shards {
   private parts: ReadonlyArray<Part> = []
   private readonly leases = new ShardLeases({
     groupOf: (command) => this.groupOf(command),
-    ask: (group, command, timeoutMs) => this.ask(group, command, timeoutMs),
+    ask: (...asked) => this.ask(...asked),
   })
 
   /** `others` know the histories of the groups already. */
@@ -42,10 +43,12 @@ export class Shards {
   }
 
   /** Executes a command, at once and only once. Replays the outcome. */
-  execute(command: KvCommand, timeoutMs: number): Observable<Outcome> {
+  execute(command: KvCommand, timeoutMs: number, signal?: Signal): Observable<Outcome> {
     const more =
-      command._tag === 'Range' ? (outcome: Outcome) => this.withParts(command, outcome, timeoutMs) : this.leases.after(command, timeoutMs)
-    const outcome$ = this.ask(this.groupOf(command), command, timeoutMs)
+      command._tag === 'Range'
+        ? (outcome: Outcome) => this.withParts(command, outcome, timeoutMs, signal)
+        : this.leases.after(command, timeoutMs, signal)
+    const outcome$ = this.ask(this.groupOf(command), command, timeoutMs, signal)
     if (more === null) return outcome$
     const whole$ = new AsyncSubject<Outcome>()
     outcome$.pipe(mergeMap(more)).subscribe(whole$)
@@ -93,13 +96,13 @@ export class Shards {
   }
 
   /** A range that other groups have parts of: asks them too. */
-  private withParts(query: Range, outcome: Outcome, timeoutMs: number): Observable<Outcome> {
+  private withParts(query: Range, outcome: Outcome, timeoutMs: number, signal?: Signal): Observable<Outcome> {
     if (outcome._tag !== 'Done' || outcome.answer._tag !== 'Ranged' || outcome.answer.parts === undefined) return of(outcome)
     const { parts } = outcome.answer
     this.learn(parts)
     if (query.revision !== null) return of(refused({ _tag: 'CrossShard', keys: [query.range.start, parts[0]!.prefix] }))
     const first = outcome.answer
-    const others = parts.map((part) => this.execute({ ...query, range: common(query.range, withPrefix(part.prefix)) }, timeoutMs))
+    const others = parts.map((part) => this.execute({ ...query, range: common(query.range, withPrefix(part.prefix)) }, timeoutMs, signal))
     return forkJoin(others).pipe(
       map((outcomes): Outcome => {
         const failure = outcomes.find(({ _tag }) => _tag !== 'Done')
@@ -108,10 +111,10 @@ export class Shards {
     )
   }
 
-  private ask(group: number, command: KvCommand, timeoutMs: number): Observable<Outcome> {
+  private ask(group: number, command: KvCommand, timeoutMs: number, signal?: Signal): Observable<Outcome> {
     const operations = this.at(group)
     operations.history ??= this.others?.at(group).history ?? null
-    return operations.execute(command, timeoutMs)
+    return operations.execute(command, timeoutMs, signal)
   }
 
   /** The group that has all keys of a command, as far as it is known. */

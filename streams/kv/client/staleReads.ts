@@ -1,5 +1,6 @@
 import type { Observable } from 'rxjs'
 import type { Get, Range } from '../../../src/kv/command.js'
+import type { Signal } from '../../base/abort.js'
 import type { ClientOptions, ClientTuning } from './options.js'
 import type { Outcome } from './outcome.js'
 import { inAnyOrder } from './serverChoice.js'
@@ -13,7 +14,7 @@ export const staleReads = (
   options: ClientOptions & ClientTuning,
   shards: Shards,
   closed$: Observable<unknown>,
-): ((query: Get | Range, timeoutMs: number) => Observable<Outcome>) => {
+): ((query: Get | Range, timeoutMs: number, signal?: Signal) => Observable<Outcome>) => {
   const { transport } = options
   let reads: Shards | undefined
   const begin = (): Shards => {
@@ -29,5 +30,5 @@ export const staleReads = (
     closed$.subscribe(() => stale.close())
     return stale
   }
-  return (query, timeoutMs) => (reads ??= begin()).execute(query, timeoutMs)
+  return (query, timeoutMs, signal) => (reads ??= begin()).execute(query, timeoutMs, signal)
 }

@@ -1,6 +1,9 @@
 import { map } from 'rxjs'
 import { IterableObservable } from '../../base/rx/iterable.js'
-import { jsonOf } from '../../raft/wire/json.js'
+import { having } from '../../base/options/checks.js'
+import { InvalidOption } from '../../base/options/invalidOption.js'
+import { isStandardSchema, type StandardSchema } from '../../base/options/standardSchema.js'
+import { checkedJson, type IoTsCodec, outputOf } from '../../raft/wire/checkedJson.js'
 import type { RangeOptions } from '../rangeOptions.js'
 import type { CallOptions, KvReadOptions } from './asking.js'
 import type { Client } from './client.js'
@@ -15,9 +18,9 @@ import type { KvChanges, KvConflict, KvItem, KvPage, KvWritten } from './items.j
  *   decode: (bytes) => new Date(utf8.decode(bytes)),
  * }
  */
-export interface ValueCodec<A> {
+export interface ValueCodec<A, Input = A> {
   /** The text or the bytes of a value. */
-  readonly encode: (value: A) => string | Uint8Array
+  readonly encode: (value: Input) => string | Uint8Array
   /** The value of such bytes. */
   readonly decode: (bytes: Uint8Array) => A
 }
@@ -33,13 +36,6 @@ export const utf8: ValueCodec<string> = {
   decode: (bytes) => new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes),
 }
 
-/** The part of an io-ts codec that `json` needs. */
-interface Type<A> {
-  readonly name: string
-  readonly encode: (value: A) => unknown
-  readonly decode: (json: unknown) => { readonly _tag: 'Left' } | { readonly _tag: 'Right'; readonly right: A }
-}
-
 /**
  * Values that are JSON, checked by a codec of io-ts. Servers of another release may have written them.
  *
@@ -47,14 +43,27 @@ interface Type<A> {
  * const users = valuesOf(namespace(client, 'users/'), json(t.type({ name: t.string, born: t.number })))
  * await users.put('ada', { name: 'Ada', born: 1815 })
  */
-export const json = <A>(type: Type<A>): ValueCodec<A> => ({
-  encode: (value) => jsonOf(type.encode(value)),
-  decode: (bytes) => {
-    const decoded = type.decode(JSON.parse(utf8.decode(bytes)))
-    if (decoded._tag === 'Left') throw new TypeError(`it is no ${type.name}`)
-    return decoded.right
-  },
-})
+export function json<A>(codec: IoTsCodec<A> & { readonly '~standard'?: undefined }): ValueCodec<A>
+/**
+ * Values that are JSON, described by a Standard Schema (zod, valibot, arktype). It runs once, before a write, and its
+ * output is stored. A read checks nothing, unless you give the schema `stored` for it.
+ *
+ * @example
+ * import { z } from 'zod'
+ *
+ * const User = z.object({ name: z.string(), born: z.number() })
+ * await valuesOf(namespace(client, 'users/'), json(User, User)).put('ada', { name: 'Ada', born: 1815 })
+ */
+export function json<Input, Output>(
+  schema: StandardSchema<Input, Output>,
+  stored?: StandardSchema<unknown, NoInfer<Output>>,
+): ValueCodec<Output, Input>
+export function json(schema: StandardSchema | IoTsCodec<unknown>, stored?: StandardSchema): ValueCodec<unknown> {
+  const { write, read } = checkedJson(schema)
+  if (stored !== undefined && !isStandardSchema(stored)) throw new InvalidOption('stored', 'must be a Standard Schema')
+  const checked = (value: unknown): unknown => (stored === undefined ? value : outputOf(stored, value))
+  return { encode: write, decode: (bytes) => checked(read(utf8.decode(bytes))) }
+}
 
 /**
  * The store has a value that the codec cannot read. Nothing else is wrong: read it without the codec, or delete it.
@@ -80,15 +89,15 @@ export class UnreadableValue extends Error {
  * const counters: Values<number> = valuesOf(namespace(client, 'counters/'), json(t.number))
  * const { items } = await counters.range('', { sortBy: 'modRevision', descending: true, limit: 1 })
  */
-export interface Values<A> {
+export interface Values<A, Input = A> {
   /** Writes a value. */
-  put(key: string, value: A, options?: CallOptions & { readonly lease?: string }): Promise<KvWritten>
+  put(key: string, value: Input, options?: CallOptions & { readonly lease?: string }): Promise<KvWritten>
   /** Reads a value, now or as it was at a revision. Null: there is no such key. */
   get(key: string, options?: KvReadOptions & { readonly revision?: number }): Promise<KvItem<A> | null>
   /** Writes a value if the key still has this mod revision; 0: if there is no such key. */
   compareAndSet(
     key: string,
-    value: A,
+    value: Input,
     options: CallOptions & { readonly revision: number },
   ): Promise<({ readonly _tag: 'Written' } & KvWritten) | KvConflict<A>>
   /** Reads a page of the keys that begin with `prefix`. */
@@ -107,7 +116,10 @@ export interface Values<A> {
  * const texts = valuesOf(client, utf8)
  * texts.watch('greeting').subscribe(({ events }) => console.log(events))
  */
-export const valuesOf = <A>(client: Client, { encode, decode }: ValueCodec<A>): Values<A> => {
+export const valuesOf = <A, Input = A>(client: Client, codec: ValueCodec<A, Input>): Values<A, Input> => {
+  if (isStandardSchema(codec)) throw new InvalidOption('codec', 'is a schema: write json(schema)')
+  having('encode', 'decode')('codec', codec)
+  const { encode, decode } = codec
   const itemIn = (item: KvItem): KvItem<A> => {
     try {
       return { ...item, value: decode(item.value) }

@@ -26,6 +26,7 @@ import type { ReadOptions } from '../../raft/sinks/reads.js'
 import type { HashAlarm } from '../hashCheck/alarm.js'
 import type { HashChecks } from '../hashCheck/hashChecks.js'
 import { withholdingSnapshots } from '../hashCheck/outvoted.js'
+import { disposing, type Disposing } from '../../base/dispose.js'
 import { IterableObservable } from '../../base/rx/iterable.js'
 import { beginning } from './beginning.js'
 import { executor, type SubmitOptions } from './executor.js'
@@ -56,7 +57,7 @@ export type { KvServerOptions } from './options.js'
  *   server.start()
  * }
  */
-export interface KvServer {
+export interface KvServer extends Disposing {
   readonly id: string
   /** The number of its group, where a machine runs several; else 0. */
   readonly group: number
@@ -159,6 +160,7 @@ export const kvServerOver = (
   const { requests, watches, clock, readIndex } = serving(tuned, raft, parts, checks, usersTaken)
   const hasMap = (prefix$ ?? usersTaken) !== undefined
   const answerPeers = peerAnswers({ raft, store, requests, hasMap, watches: watches.open, hashAlarm: checks.alarm })
+  const close = (): Observable<StopReason> => raft.close().pipe(delayWhen(() => closed()))
   let keeping: Subscription | undefined
 
   return {
@@ -180,7 +182,8 @@ export const kvServerOver = (
         .pipe(takeUntil(raft.stopped$))
         .subscribe()
     },
-    close: () => raft.close().pipe(delayWhen(() => closed())),
+    close,
+    ...disposing(close),
     kill: () => raft.kill(),
     store,
     store$: new IterableObservable(store$.pipe(takeUntil(raft.stopped$))),

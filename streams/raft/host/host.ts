@@ -2,8 +2,9 @@ import { from, type Observable } from 'rxjs'
 import { isNodeId, type NodeId } from '../../../src/raft/ids.js'
 import type { HostNetwork } from '../network/hostNetwork.js'
 import type { Network } from '../network/network.js'
-import { check, having, whole } from '../../base/options/checks.js'
+import { check, having, record, whole } from '../../base/options/checks.js'
 import { InvalidOption } from '../../base/options/invalidOption.js'
+import { checkSpelling } from '../../base/options/misspelt.js'
 import type { Founders, HostStorage } from '../storage/hostStorage.js'
 import type { Storage } from '../storage/storage.js'
 
@@ -70,6 +71,8 @@ export interface Host {
  * for (const server of servers) server.start()
  */
 export const createHost = (options: HostOptions): Host => {
+  record('options', options)
+  checkSpelling(options, Object.keys(checks))
   const { id, network, storage } = options
   check<HostOptions>(options, checks)
   if (!isNodeId(id)) throw new InvalidOption('id', `must match [a-z0-9][a-z0-9._-]{0,63}, not ${JSON.stringify(id)}`)

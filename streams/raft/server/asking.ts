@@ -1,16 +1,22 @@
-import type { LogIndex, NodeId } from '../../../src/raft/ids.js'
-import type { MembershipRequest } from '../sinks/membershipPlan.js'
+import type { LogIndex } from '../../../src/raft/ids.js'
+import { aborted, signalIn, type WaitOptions } from '../../base/abort.js'
+import { fn, oneOf, optional } from '../../base/options/checks.js'
 import type { MembershipSink } from '../sinks/membership.js'
-import { MembershipStory } from '../sinks/membershipProgress.js'
-import { LeadershipTransfer } from '../sinks/leadershipTransfer.js'
-import { Proposal } from '../sinks/proposal.js'
+import { MembershipError, type MembershipFailure, MembershipStory } from '../sinks/membershipProgress.js'
+import { LeadershipTransfer, TransferError, type TransferFailure } from '../sinks/leadershipTransfer.js'
+import { Proposal, ProposalError, type ProposalFailure } from '../sinks/proposal.js'
 import type { ProposalsSink } from '../sinks/proposals.js'
-import { Reading } from '../sinks/reading.js'
+import { ReadError, Reading } from '../sinks/reading.js'
 import type { ReadOptions, ReadsSink } from '../sinks/reads.js'
 import { stopped } from '../sinks/stopped.js'
 import type { TransfersSink } from '../sinks/transfer.js'
+import { abortable } from './abortable.js'
+import { type Membership, membershipRequest } from './membershipRequest.js'
+import { checkedId } from './options.js'
+import type { Raft } from './raftServer.js'
 
-export interface AskingOptions<R> {
+export interface AskingOptions<R, Input> {
+  readonly encode: (command: Input) => Uint8Array
   readonly hasStopped: () => boolean
   readonly clients: Pick<ProposalsSink<R>, 'propose'>
   readonly readers: Pick<ReadsSink, 'read'>
@@ -22,21 +28,55 @@ export interface AskingOptions<R> {
  * Everything that one can ask a server for. A server that does not run yet refuses as one without a leader: ask again
  * soon. A server that has stopped says so.
  */
-export const asking = <R>({ hasStopped, clients, readers, members, operators }: AskingOptions<R>) => {
-  const read$ = <A>(read: (index: LogIndex) => A, how?: ReadOptions): Reading<A> => {
+export const asking = <R, Input>(options: AskingOptions<R, Input>): Calls<R, Input> => {
+  const { hasStopped, encode, clients, readers, members, operators } = options
+  const propose = (command: Uint8Array): Proposal<R> => (hasStopped() ? ended(new Proposal<R>(command)) : clients.propose(command))
+  const beginRead = <A>(read: (index: LogIndex) => A, how?: ReadOptions): Reading<A> => {
     if (!hasStopped()) return readers.read(read, how)
     const reading = new Reading(read)
     reading.refuse(stopped)
     return reading
   }
-  return {
-    propose: (command: Uint8Array): Proposal<R> => (hasStopped() ? ended(new Proposal<R>(command)) : clients.propose(command)),
-    reads: { read$, readIndex: (how?: ReadOptions): Reading<LogIndex> => read$((index) => index, how) },
-    changeMembership: (request: MembershipRequest): MembershipStory =>
-      hasStopped() ? asStopped(new MembershipStory()) : members.changeMembership(request),
-    transfer: (to: NodeId | null): LeadershipTransfer => (hasStopped() ? asStopped(new LeadershipTransfer()) : operators.transfer(to)),
+  const read$ = <A>(read: (index: LogIndex) => A, how?: ReadOptions & WaitOptions) => {
+    const signal = signalIn(how, 'consistency')
+    fn('read', read)
+    aConsistency('consistency', how?.consistency)
+    if (signal === undefined) return beginRead(read, how)
+    return abortable(signal, reads, () => beginRead((index) => (signal.aborted ? undefined : read(index)), how))
   }
+  // Only a call with a signal can end as `Aborted`. The overloads of `Raft` say so.
+  return {
+    propose: (command: Input, how?: WaitOptions) => {
+      const signal = signalIn(how)
+      const bytes = encode(command)
+      return signal === undefined ? propose(bytes) : abortable(signal, proposals, propose.bind(null, bytes))
+    },
+    read$,
+    readIndex: (how?: ReadOptions & WaitOptions) => read$((index) => index, how),
+    changeMembership: (change: Membership, how?: WaitOptions) => {
+      const signal = signalIn(how)
+      const request = membershipRequest(change)
+      const begin = (): MembershipStory => (hasStopped() ? asStopped(new MembershipStory()) : members.changeMembership(request))
+      return signal === undefined ? begin() : abortable(signal, changes, begin)
+    },
+    transferLeadership: (to?: string, how?: WaitOptions) => {
+      const signal = signalIn(how)
+      const id = to === undefined ? null : checkedId(to, 'to')
+      const begin = (): LeadershipTransfer => (hasStopped() ? asStopped(new LeadershipTransfer()) : operators.transfer(id))
+      return signal === undefined ? begin() : abortable(signal, transfers, begin)
+    },
+  } as Calls<R, Input>
 }
+
+export type Calls<R, Input> = Pick<Raft<never, R, Input>, 'propose' | 'read$' | 'readIndex' | 'changeMembership' | 'transferLeadership'>
+
+const aConsistency = optional(oneOf('linearizable', 'lease', 'stale'))
+
+const failureOf = <Failure>(call: { indeterminate(): Failure }): Failure => call.indeterminate()
+const proposals = { name: 'server.propose(…)', failureOf: failureOf<ProposalFailure>, Error: ProposalError }
+const reads = { name: 'server.readIndex()` or `await server.read$(…)', failureOf: () => aborted, Error: ReadError }
+const changes = { name: 'server.changeMembership(…)', failureOf: failureOf<MembershipFailure>, Error: MembershipError }
+const transfers = { name: 'server.transferLeadership(…)', failureOf: failureOf<TransferFailure>, Error: TransferError }
 
 const ended = <R>(proposal: Proposal<R>): Proposal<R> => {
   proposal.end(stopped)

@@ -1,6 +1,6 @@
 import type { Observable } from 'rxjs'
 import { frozen, immerStep } from '../../../src/raft/immerStep.js'
-import { isNodeId, maxFirstMessage, type NodeId } from '../../../src/raft/ids.js'
+import { maxFirstMessage } from '../../../src/raft/ids.js'
 import { settingsOf } from '../../../src/raft/settings.js'
 import { type Recovered, restart, type Server } from '../../../src/raft/state/server.js'
 import { raft } from '../loop/raft.js'
@@ -24,8 +24,7 @@ import { Observed } from './observed.js'
 import { byteArray } from '../../base/options/checks.js'
 import { InvalidOption } from '../../base/options/invalidOption.js'
 import { leasing } from './leasing.js'
-import { membershipRequest } from './membershipRequest.js'
-import { checkParts, defaultClock, type RaftOptions, tuned, type Tuning } from './options.js'
+import { checkedId, checkNames, checkParts, defaultClock, type RaftOptions, tuned, type Tuning } from './options.js'
 import type { Raft } from './raftServer.js'
 import { stateLocation } from './stateLocation.js'
 import { views } from './views.js'
@@ -48,7 +47,9 @@ type NeedsCodec = 'Commands that are no Uint8Array need the option codec, such a
  * const servers = cluster.map((id) => createRaft({ id, network: network.join(id), storage: memoryStorage(cluster), codec: utf8 }))
  * for (const server of servers) server.start()
  */
-export function createRaft<C = Uint8Array, R = undefined>(options: RaftOptions<C, R> & { readonly codec: Codec<C> }): Raft<C, R>
+export function createRaft<C = Uint8Array, R = undefined, Input = C>(
+  options: RaftOptions<C, R, Input> & { readonly codec: Codec<C, Input> },
+): Raft<C, R, Input>
 /**
  * Makes a Raft server (§5) whose commands are bytes. Commands of another type need the option `codec`.
  *
@@ -66,6 +67,7 @@ export function createRaft<C = Uint8Array, R = undefined>(
  */
 export function createRaft<C = Uint8Array, R = undefined>(options: RaftOptions<C, R>): Raft<C, R>
 export function createRaft<C, R>(options: RaftOptions<C, R>): Raft<C, R> | NeedsCodec {
+  checkNames(options)
   const { network, snapshots, step = immerStep, scheduler = defaultClock, random = Math.random } = options
   const codec = options.codec ?? (bytes as unknown as Codec<C>) // `commandBytes` checks each command.
   const tuning = tuned(options)
@@ -109,7 +111,8 @@ export function createRaft<C, R>(options: RaftOptions<C, R>): Raft<C, R> | Needs
   }
   const completes = [observed.state$, machine.apply$, machine.restore$, observed.rejected$, observed.inspect$]
   const lifecycle: Lifecycle = new Lifecycle({ storage: location.storage, loop, onStep: observed.onStep, completes })
-  const ask = asking({ hasStopped: () => lifecycle.isEnding, clients, readers, members, operators })
+  const encode = (command: C): Uint8Array => commandBytes(codec, command)
+  const calls = asking({ encode, hasStopped: () => lifecycle.isEnding, clients, readers, members, operators })
   const close = closing({ lifecycle, operators, state$: observed.state$, scheduler, handOverWithinMs: tuning.electionTimeoutMs.max })
 
   return {
@@ -120,10 +123,7 @@ export function createRaft<C, R>(options: RaftOptions<C, R>): Raft<C, R> | Needs
       byteArray('question', question)
       return asks?.ask(checkedId(to, 'to'), new Uint8Array(question)) ?? null
     },
-    transferLeadership: (to) => ask.transfer(to === undefined ? null : checkedId(to, 'to')),
-    propose: (command) => ask.propose(commandBytes(codec, command)),
-    ...ask.reads,
-    changeMembership: (request) => ask.changeMembership(membershipRequest(request)),
+    ...calls,
     snapshot: snapshots === undefined ? takesNone : (index, data) => policy.offer(index, data),
     ...views<C>({ observed, machine, codec, scheduler, metricsMs: tuning.metricsMs, clients, readers, lifecycle, close }),
   }
@@ -150,9 +150,4 @@ const givenAway = (server: Server): (() => Server) => {
     kept = null
     return given
   }
-}
-
-const checkedId = (id: string, option = 'id'): NodeId => {
-  if (isNodeId(id)) return id
-  throw new InvalidOption(option, `must match [a-z0-9][a-z0-9._-]{0,63}, not ${JSON.stringify(id)}`)
 }

@@ -8,7 +8,7 @@ import type { Raft } from './createRaft.js'
  * @example
  * const leader = await firstValueFrom(leaderAmong(servers))
  */
-export const leaderAmong = <C, R>(servers: ReadonlyArray<Raft<C, R>>): Observable<Raft<C, R>> =>
+export const leaderAmong = <C, R, Input = C>(servers: ReadonlyArray<Raft<C, R, Input>>): Observable<Raft<C, R, Input>> =>
   merge(
     ...servers.map((server) =>
       server.role$.pipe(

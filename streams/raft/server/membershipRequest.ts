@@ -1,6 +1,7 @@
 import { isIncarnation, isNodeId, type NodeId } from '../../../src/raft/ids.js'
 import { type Address, isAddress } from '../../../src/raft/state/address.js'
 import { InvalidOption } from '../../base/options/invalidOption.js'
+import { checkSpelling } from '../../base/options/misspelt.js'
 import type { MembershipRequest, NewServer } from '../sinks/membershipPlan.js'
 
 /**
@@ -49,6 +50,7 @@ export const membershipRequest = (membership: Membership): MembershipRequest => 
   const names = Object.keys(membership).filter((name) => name !== 'force')
   if (Array.isArray(membership) || (names.length > 0 && !names.some((name) => lists.includes(name))))
     throw new InvalidOption('membership', `must have one of ${lists.join(', ')}`)
+  checkSpelling(membership, [...lists, 'force'], 'membership.')
   const { force = false } = membership
   if (typeof (force as unknown) !== 'boolean') throw new InvalidOption('membership.force', 'must be true or false')
   return {
@@ -87,6 +89,7 @@ const fields: Fields<NewServer> = {
 
 const serverIn = <A extends { readonly id: NodeId }>(list: 'add' | 'move', known: Fields<A>, server: Exclude<ServerToAdd, string>): A => {
   nameIn(list)((server as { readonly id?: string } | null)?.id as string)
+  checkSpelling(server, Object.keys(known), `membership.${list}.`)
   const given = Object.entries<(value: unknown) => boolean>(known).flatMap(([name, isFit]) => {
     const value = server[name as keyof typeof server]
     if (value === undefined) return []

@@ -1,5 +1,5 @@
 import type { SchedulerLike } from 'rxjs'
-import { isNodeId } from '../../../src/raft/ids.js'
+import { isNodeId, type NodeId } from '../../../src/raft/ids.js'
 import type { checkedStep } from '../../../src/raft/invariants.js'
 import { defaultSettings, type Leases, type Settings } from '../../../src/raft/settings.js'
 import { type FormerOptions, underPresentNames } from './formerOptions.js'
@@ -8,6 +8,8 @@ import type { StateMachine } from '../stateMachine/stateMachine.js'
 import type { SnapshotOptions } from '../sinks/snapshotPolicy.js'
 import { check, flag, fn, having, list, optional, record, scheduler as isScheduler, text, whole } from '../../base/options/checks.js'
 import { InvalidOption } from '../../base/options/invalidOption.js'
+import { checkSpelling } from '../../base/options/misspelt.js'
+import { isStandardSchema } from '../../base/options/standardSchema.js'
 import { realClock } from '../../base/time/clock.js'
 import { maxEntriesPerMessage as maxEntriesPerFrame } from '../wire/message.js'
 import type { Codec } from '../wire/codec.js'
@@ -79,6 +81,7 @@ export const defaultTuning: Tuning = {
 
 /**
  * The options of `createRaft`. `C` is the type of commands, `R` the type of the state machine's answers.
+ * `Input` is the type that `propose` takes, if a schema makes commands of it.
  *
  * @example
  * // C is string, R is number.
@@ -87,7 +90,7 @@ export const defaultTuning: Tuning = {
  * createRaft({ id: 'n1', network, storage, codec: utf8, stateMachine, snapshots: { everyEntries: 10_000 }, scheduler, random })
  * createRaft({ id: 'n1', network, storage, group: 7, answer: (question) => of(question) })
  */
-export interface RaftOptions<C = Uint8Array, R = unknown> extends Partial<Tuning> {
+export interface RaftOptions<C = Uint8Array, R = unknown, Input = C> extends Partial<Tuning> {
   /** This server: `[a-z0-9][a-z0-9._-]{0,63}`, a voter of the cluster that `storage` was made for. */
   readonly id: string
   readonly network: Network
@@ -118,7 +121,7 @@ export interface RaftOptions<C = Uint8Array, R = unknown> extends Partial<Tuning
    */
   readonly lost?: ReadonlyArray<string>
   /** Default: commands are `Uint8Array`s, and `propose` throws for anything else. */
-  readonly codec?: Codec<C>
+  readonly codec?: Codec<C, Input>
   /** Default: the real clock. With a `VirtualScheduler`, time moves only when you move it. */
   readonly scheduler?: SchedulerLike
   /** Uniform in [0, 1). Default `Math.random`. */
@@ -188,6 +191,13 @@ const checkLeases = ({ leases, checkQuorum }: Tuning): void => {
  */
 export const defaultClock: SchedulerLike = realClock
 
+/** Throws `InvalidOption` if the options are no object, or one of them is misspelt. */
+export const checkNames = (options: Pick<RaftOptions, 'snapshots'>): void => {
+  record('options', options)
+  checkSpelling(options, ['id', ...Object.keys(defaultTuning), ...Object.keys(parts)])
+  checkSpelling({ ...options.snapshots }, ['take', 'check', 'everyEntries', 'everyBytes'], 'snapshots.')
+}
+
 /** Checks the parts that make up a server. Throws `InvalidOption`. */
 export const checkParts = <C, R>(options: RaftOptions<C, R>): void => {
   const { network, storage, group, answer, stateMachine, snapshots, lost, codec, scheduler, random, step } = options
@@ -210,7 +220,16 @@ const parts = {
   stateMachine: optional((name, value) => (isDurable(value) ? having('open') : fn)(name, value)),
   snapshots: optional(record),
   lost: optional(list(text)),
-  codec: optional(having('encode', 'decode')),
+  codec: optional((name, value) => {
+    if (isStandardSchema(value)) throw new InvalidOption(name, 'is a schema: write json(schema)')
+    having('encode', 'decode')(name, value)
+  }),
   scheduler: optional(isScheduler),
   random: optional(fn),
+}
+
+/** Throws `InvalidOption` unless it is the name of a server. */
+export const checkedId = (id: string, option = 'id'): NodeId => {
+  if (isNodeId(id)) return id
+  throw new InvalidOption(option, `must match [a-z0-9][a-z0-9._-]{0,63}, not ${JSON.stringify(id)}`)
 }

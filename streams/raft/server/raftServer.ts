@@ -5,11 +5,13 @@ import type { Role } from '../../../src/raft/state/role.js'
 import type { Server } from '../../../src/raft/state/server.js'
 import type { Inspection } from '../loop/run.js'
 import type { Rejected } from '../network/network.js'
+import type { Aborted, Call, Signal, WaitOptions } from '../../base/abort.js'
+import type { Disposing } from '../../base/dispose.js'
 import type { IterableObservable } from '../../base/rx/iterable.js'
-import type { MembershipStory } from '../sinks/membershipProgress.js'
-import type { LeadershipTransfer } from '../sinks/leadershipTransfer.js'
-import type { Proposal } from '../sinks/proposal.js'
-import type { Reading } from '../sinks/reading.js'
+import type { MembershipStage, MembershipStory } from '../sinks/membershipProgress.js'
+import type { LeadershipTransfer, NewLeader, TransferEvent } from '../sinks/leadershipTransfer.js'
+import type { Proposal, ProposalEvent } from '../sinks/proposal.js'
+import type { ReadEvent, Reading } from '../sinks/reading.js'
 import type { ReadOptions } from '../sinks/reads.js'
 import type { SnapshotAnswer } from '../sinks/snapshotPolicy.js'
 import type { ApplyMsg, Snapshot } from '../stateMachine/stateMachine.js'
@@ -17,9 +19,15 @@ import type { Membership } from './membershipRequest.js'
 import type { Metrics } from './metrics.js'
 import type { StopReason } from './stopReason.js'
 
+type AbortableRead = ReadOptions & { readonly signal: Signal | undefined }
+
 /**
  * A server of a cluster. `createRaft` makes it. It runs from `start()` to `close()` or `kill()`. Subscribing to its
  * streams only watches. They complete when the server stops, and `stopped$` says why. Only `applyFrom` can fail.
+ * `await using` closes it.
+ *
+ * Each call that waits takes a `signal`. If that is aborted already, nothing is done, and the call ends as `Aborted`.
+ * Later it ends as `Indeterminate`, and a read as `Aborted`.
  *
  * @example
  * server.start()
@@ -27,7 +35,7 @@ import type { StopReason } from './stopReason.js'
  * console.log(await server.propose(1).result()) // the state machine's answer
  * await firstValueFrom(server.close()) // { _tag: 'Closed' }
  */
-export interface Raft<C = Uint8Array, R = unknown> {
+export interface Raft<C = Uint8Array, R = unknown, Input = C> extends Disposing {
   readonly id: NodeId
   /** Opens the storage and joins the cluster. A second call does nothing. */
   start(): void
@@ -39,22 +47,30 @@ export interface Raft<C = Uint8Array, R = unknown> {
   close(): Observable<StopReason>
   /** Stops at once, as a crash would. */
   kill(): void
+  /** Proposes a command, and waits until the signal is aborted. */
+  propose(command: Input, options: WaitOptions | undefined): Call<ProposalEvent<R> | Aborted, R>
   /**
    * Proposes a command, at once and only once. `Proposal` emits its progress. Only the leader accepts it; other servers
    * refuse it and name the leader. With `forwardProposals` a follower sends it to the leader, and reports the result of
    * its own state machine. Throws if the codec cannot encode the command. Bytes are copied, so you may use them again.
    */
-  propose(command: C): Proposal<R>
+  propose(command: Input): Proposal<R>
+  /** Reads an index, and waits until the signal is aborted. */
+  readIndex(options: AbortableRead): Call<ReadEvent<LogIndex> | Aborted, LogIndex>
   /**
    * Emits an index when the state machine here has applied everything up to it. That includes everything that any
    * server acknowledged before the call (thesis §6.4). Any server can answer. Nothing is written.
    */
   readIndex(options?: ReadOptions): Reading<LogIndex>
+  /** Reads a value, and waits until the signal is aborted. After that, `read` is not called. */
+  read$<A>(read: (index: LogIndex) => A, options: AbortableRead): Call<ReadEvent<A> | Aborted, A>
   /**
    * Like `readIndex`, but then calls `read` with the index, once and at once, and emits its result. Use it to read your
    * own state machine. If `read` throws, the stream fails with that error.
    */
   read$<A>(read: (index: LogIndex) => A, options?: ReadOptions): Reading<A>
+  /** Changes the members, and waits until the signal is aborted. The change then goes on. */
+  changeMembership(change: Membership, options: WaitOptions | undefined): Call<MembershipStage | Aborted, Configuration>
   /**
    * Changes the members (§6), at once and only once. `MembershipStage` reports the progress. Servers in `add` join as
    * learners, catch up, and then vote. Only the leader accepts it; other servers refuse it and name the leader. Throws
@@ -67,6 +83,8 @@ export interface Raft<C = Uint8Array, R = unknown> {
    * answer is too long for the network. Null if that member, or this one, has no such option or is of an older release.
    */
   ask(to: string, question: Uint8Array): Observable<Uint8Array> | null
+  /** Hands over the leadership, and waits until the signal is aborted. The transfer then goes on. */
+  transferLeadership(to: string | undefined, options: WaitOptions | undefined): Call<TransferEvent | Aborted, NewLeader>
   /**
    * Hands over the leadership to the voter `to`, by default to the voter with most of the log (thesis §3.10). Acts at
    * once and only once; `TransferEvent` reports the progress. Meanwhile proposals are refused as `Transferring`. Throws

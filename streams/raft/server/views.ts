@@ -1,6 +1,7 @@
 import { filter, map, type Observable, type SchedulerLike, takeUntil, timer } from 'rxjs'
 import { stateMachineVersionOf } from '../../../src/raft/state/configuration.js'
 import { leaderOf } from '../../../src/raft/state/server.js'
+import { disposing } from '../../base/dispose.js'
 import { changesOf } from '../../base/rx/hotInternals.js'
 import { IterableObservable } from '../../base/rx/iterable.js'
 import type { AppliedSink } from '../sinks/applied.js'
@@ -12,6 +13,7 @@ import type { Lifecycle } from './lifecycle.js'
 import { metricsOf } from './metrics.js'
 import type { Observed } from './observed.js'
 import type { Raft } from './raftServer.js'
+import type { StopReason } from './stopReason.js'
 
 export interface ViewsOptions<C> {
   readonly observed: Observed
@@ -35,11 +37,13 @@ export const views = <C>(options: ViewsOptions<C>): Views<C> => {
   const { observed, machine, lifecycle } = options
   const { state$, rejected$, inspect$ } = observed
   const { stopped$ } = lifecycle
+  const close = (): Observable<StopReason> => {
+    options.close()
+    return iterable(stopped$)
+  }
   return {
-    close: () => {
-      options.close()
-      return iterable(stopped$)
-    },
+    close,
+    ...disposing(close),
     state$: iterable(state$),
     role$: iterable(state$.pipe(changesOf(({ role }) => role._tag))),
     leader$: iterable(state$.pipe(changesOf(leaderOf))),

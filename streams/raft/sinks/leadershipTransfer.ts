@@ -1,6 +1,8 @@
 import { Observable, ReplaySubject } from 'rxjs'
 import type { TransferRefusal } from '../../../src/raft/error.js'
 import type { NodeId, Term } from '../../../src/raft/ids.js'
+import { type Aborted, resultUnlessAborted, type WaitOptions } from '../../base/abort.js'
+import { warnOfAwait } from '../../base/awaited.js'
 import { type Stopped, stoppedSentence } from './stopped.js'
 
 /**
@@ -13,12 +15,12 @@ import { type Stopped, stoppedSentence } from './stopped.js'
 export type TransferEvent =
   | { readonly _tag: 'Started'; readonly to: NodeId }
   | { readonly _tag: 'Transferred'; readonly leader: NodeId; readonly term: Term }
-  | TransferFailure
+  | Exclude<TransferFailure, Aborted>
 
 /**
  * Why the chosen server does not lead:
  *
- *  - a refusal, or `Stopped`: nothing was done;
+ *  - a refusal, `Stopped` or `Aborted`: nothing was done;
  *  - `TimedOut`: it did not take over in time. The old leader goes on, and accepts proposals again;
  *  - `OtherLeader`: another server was elected;
  *  - `Indeterminate`: the old leader no longer leads, or has stopped, and heard of no new leader in time.
@@ -30,6 +32,7 @@ export type TransferEvent =
 export type TransferFailure =
   | TransferRefusal
   | Stopped
+  | Aborted
   | { readonly _tag: 'TimedOut'; readonly to: NodeId }
   | { readonly _tag: 'OtherLeader'; readonly leader: NodeId; readonly term: Term }
   | { readonly _tag: 'Indeterminate' }
@@ -42,9 +45,24 @@ export type TransferFailure =
  */
 export class TransferError extends Error {
   override readonly name = 'TransferError'
-  constructor(readonly reason: TransferFailure) {
-    super(transferSentence(reason))
+  /** True if the chosen server was asked to take over, and may still do so. */
+  readonly mayBeApplied: boolean
+
+  constructor(
+    readonly reason: TransferFailure,
+    options?: { readonly cause?: unknown },
+  ) {
+    super(options && reason._tag === 'Indeterminate' ? goesOn : transferSentence(reason), options)
+    this.mayBeApplied = reason._tag === 'Indeterminate' || reason._tag === 'TimedOut'
   }
+}
+
+const goesOn = 'The outcome is unknown: the wait was aborted, and the transfer goes on. Look who leads.'
+
+/** The server that leads after a transfer. */
+export interface NewLeader {
+  readonly leader: NodeId
+  readonly term: Term
 }
 
 /** An early end as a sentence that says what to do. */
@@ -68,6 +86,8 @@ export const transferSentence = (reason: TransferFailure): string => {
       return `${reason.to} did not take over in time, and the leader leads on: try again, or name another voter.`
     case 'OtherLeader':
       return `${reason.leader} was elected instead, in term ${reason.term}: try again there if it must not lead.`
+    case 'Aborted':
+      return 'Aborted: nothing was done.'
     case 'Stopped':
       return stoppedSentence
     case 'Indeterminate':
@@ -92,14 +112,27 @@ export class LeadershipTransfer extends Observable<TransferEvent> {
     super((subscriber) => this.event$.subscribe(subscriber))
   }
 
-  /** Resolves with the new leader. Rejects with a `TransferError` if the transfer fails. */
-  result(): Promise<{ readonly leader: NodeId; readonly term: Term }> {
+  /**
+   * Resolves with the new leader. Rejects with a `TransferError` if the transfer fails, or if the signal is aborted
+   * first.
+   */
+  result(options?: WaitOptions): Promise<NewLeader> {
+    if (options !== undefined) return resultUnlessAborted<NewLeader>(this, options, (how) => new TransferError(this.indeterminate(), how))
     return new Promise((resolve, reject) => {
       this.subscribe((event) => {
         if (event._tag === 'Transferred') resolve({ leader: event.leader, term: event.term })
         else if (event._tag !== 'Started') reject(new TransferError(event))
       })
     })
+  }
+
+  private get then(): undefined {
+    return warnOfAwait('server.transferLeadership(…)')
+  }
+
+  /** @internal */
+  indeterminate(): TransferFailure {
+    return { _tag: 'Indeterminate' }
   }
 
   /** @internal */

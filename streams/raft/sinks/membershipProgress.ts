@@ -2,6 +2,8 @@ import { Observable, type Subscriber } from 'rxjs'
 import type { LogIndex, NodeId } from '../../../src/raft/ids.js'
 import { type MembershipRefusal, membershipSentence } from '../../../src/raft/membershipRefusal.js'
 import type { Configuration } from '../../../src/raft/state/configuration.js'
+import { type Aborted, resultUnlessAborted, type WaitOptions } from '../../base/abort.js'
+import { warnOfAwait } from '../../base/awaited.js'
 import { type Stopped, stoppedSentence } from './stopped.js'
 
 /**
@@ -32,14 +34,14 @@ export type MembershipStage =
   | { readonly _tag: 'CaughtUp'; readonly ids: ReadonlyArray<NodeId> }
   | { readonly _tag: 'Joint'; readonly index: LogIndex; readonly configuration: Configuration }
   | { readonly _tag: 'Committed'; readonly index: LogIndex; readonly configuration: Configuration }
-  | MembershipFailure
+  | Exclude<MembershipFailure, Aborted>
 
 /**
- * Why a change of members did not finish. It was refused, or the server has `Stopped` before. Or it is `Indeterminate`:
- * the server stopped, or stopped leading, before it knew the result. `index` is then the index of the entry; null if
- * there may be none.
+ * Why a change of members did not finish. It was refused, or the server has `Stopped` or the signal was `Aborted`
+ * before. Or it is `Indeterminate`: the server stopped, or stopped leading, before it knew the result. `index` is then
+ * the index of the entry; null if there may be none.
  */
-export type MembershipFailure = MembershipRefusal | Stopped | { readonly _tag: 'Indeterminate'; readonly index: LogIndex | null }
+export type MembershipFailure = MembershipRefusal | Stopped | Aborted | { readonly _tag: 'Indeterminate'; readonly index: LogIndex | null }
 
 /**
  * The error that `result()` rejects with. `reason` says how the change ended.
@@ -49,14 +51,24 @@ export type MembershipFailure = MembershipRefusal | Stopped | { readonly _tag: '
  */
 export class MembershipError extends Error {
   override readonly name = 'MembershipError'
-  constructor(readonly reason: MembershipFailure) {
-    super(membershipFailure(reason))
+  /** True if the change was committed, or can still be. */
+  readonly mayBeApplied: boolean
+
+  constructor(
+    readonly reason: MembershipFailure,
+    options?: { readonly cause?: unknown },
+  ) {
+    super(options && reason._tag === 'Indeterminate' ? goesOn : membershipFailure(reason), options)
+    this.mayBeApplied = reason._tag === 'Indeterminate'
   }
 }
+
+const goesOn = 'The outcome is unknown: the wait was aborted, and the change goes on. Look at the members before you ask again.'
 
 /** An early end as a sentence that says what to do. */
 export const membershipFailure = (reason: MembershipFailure): string => {
   if (reason._tag === 'Stopped') return stoppedSentence
+  if (reason._tag === 'Aborted') return 'Aborted: nothing was changed.'
   return reason._tag === 'Indeterminate'
     ? 'The outcome is unknown: this server stopped leading before the change was committed, and a later leader may yet commit it. Look at the members before you ask again.'
     : membershipSentence(reason)
@@ -85,14 +97,28 @@ export class MembershipStory extends Observable<MembershipStage> {
     })
   }
 
-  /** Resolves with the last committed configuration. Rejects with a `MembershipError` if the change fails. */
-  result(): Promise<Configuration> {
+  /**
+   * Resolves with the last committed configuration. Rejects with a `MembershipError` if the change fails, or if the
+   * signal is aborted first.
+   */
+  result(options?: WaitOptions): Promise<Configuration> {
+    if (options !== undefined)
+      return resultUnlessAborted<Configuration>(this, options, (how) => new MembershipError(this.indeterminate(), how))
     return new Promise((resolve, reject) => {
       this.subscribe((stage) => {
         if (stage._tag === 'Committed') resolve(stage.configuration)
         else if (!isInFlight(stage)) reject(new MembershipError(stage))
       })
     })
+  }
+
+  private get then(): undefined {
+    return warnOfAwait('server.changeMembership(…)')
+  }
+
+  /** @internal */
+  indeterminate(): MembershipFailure {
+    return { _tag: 'Indeterminate', index: null }
   }
 
   /** @internal */

@@ -1,6 +1,8 @@
 import { Observable, type Observer, type Subscriber, type Subscription } from 'rxjs'
 import type { Refusal } from '../../../src/raft/error.js'
 import { type LogIndex, logIndex, term, type Term } from '../../../src/raft/ids.js'
+import { type Aborted, resultUnlessAborted, type WaitOptions } from '../../base/abort.js'
+import { warnOfAwait } from '../../base/awaited.js'
 import { type Listener, Watcher } from '../../base/rx/watcher.js'
 import { type Stopped, stoppedSentence } from './stopped.js'
 
@@ -23,12 +25,16 @@ export type ProposalEvent<R = unknown> =
   | ProposalFailure
 
 /**
- * Why a proposal has no result: it was refused, or it is `Indeterminate` and may have been done.
+ * Why a proposal has no result: it was refused, its signal was `Aborted` before, or it is `Indeterminate` and may have
+ * been done.
  *
  * @example
  * const mayOfferAgain = ({ _tag }: ProposalFailure) => _tag !== 'Indeterminate'
  * server.propose(1).result().catch((error) => error instanceof ProposalError && mayOfferAgain(error.reason))
  */
+export type ProposalErrorReason = ProposalFailure | Aborted
+
+/** The early ends of a proposal that has begun. */
 export type ProposalFailure = Refusal | Stopped | { readonly _tag: 'Indeterminate'; readonly index: LogIndex | null }
 
 /**
@@ -39,13 +45,22 @@ export type ProposalFailure = Refusal | Stopped | { readonly _tag: 'Indeterminat
  */
 export class ProposalError extends Error {
   override readonly name = 'ProposalError'
-  constructor(readonly reason: ProposalFailure) {
-    super(sentence(reason))
+  /** True if the command was applied, or can still be. False: no log has it, and none ever will. */
+  readonly mayBeApplied: boolean
+
+  constructor(
+    readonly reason: ProposalErrorReason,
+    options?: { readonly cause?: unknown },
+  ) {
+    super(sentence(reason), options)
+    this.mayBeApplied = reason._tag === 'Indeterminate'
   }
 }
 
-const sentence = (reason: ProposalFailure): string => {
+const sentence = (reason: ProposalErrorReason): string => {
   switch (reason._tag) {
+    case 'Aborted':
+      return 'Aborted: nothing was appended.'
     case 'NotLeader':
       return reason.leader === null
         ? 'Not the leader, and no leader is known: try again soon.'
@@ -57,7 +72,7 @@ const sentence = (reason: ProposalFailure): string => {
     case 'Stopped':
       return stoppedSentence
     case 'Indeterminate':
-      return 'The outcome is unknown: the leader was lost, or this server stopped, before the command was known to be committed. It may still be committed.'
+      return 'The outcome is unknown: the leader was lost, this server stopped, or the wait was aborted, before the command was known to be committed. It may still be committed.'
   }
 }
 
@@ -122,8 +137,12 @@ export class Proposal<R = unknown> extends Observable<ProposalEvent<R>> {
     else this.others = [...this.others, listener]
   }
 
-  /** Resolves with the state machine's result. Rejects with a `ProposalError` if there is none. */
-  result(): Promise<R> {
+  /**
+   * Resolves with the state machine's result. Rejects with a `ProposalError` if there is none, or if the signal is
+   * aborted first.
+   */
+  result(options?: WaitOptions): Promise<R> {
+    if (options !== undefined) return resultUnlessAborted<R>(this, options, (how) => new ProposalError(this.indeterminate(), how))
     return new Promise((resolve, reject) => {
       this.subscribe((event) => {
         switch (event._tag) {
@@ -140,6 +159,15 @@ export class Proposal<R = unknown> extends Observable<ProposalEvent<R>> {
         }
       })
     })
+  }
+
+  private get then(): undefined {
+    return warnOfAwait('server.propose(…)')
+  }
+
+  /** @internal */
+  indeterminate(): ProposalFailure {
+    return { _tag: 'Indeterminate', index: this.index > 0 ? this.index : null }
   }
 
   /** @internal */

@@ -1,7 +1,8 @@
 import { AsyncSubject, Observable } from 'rxjs'
 import type { ReadRefusal } from '../../../src/raft/error.js'
 import type { LogIndex } from '../../../src/raft/ids.js'
-import type { Aborted } from '../../base/abort.js'
+import { type Aborted, aborted, resultUnlessAborted, type WaitOptions } from '../../base/abort.js'
+import { warnOfAwait } from '../../base/awaited.js'
 import { type Stopped, stoppedSentence } from './stopped.js'
 
 /**
@@ -24,6 +25,9 @@ export type ReadEvent<A> = { readonly _tag: 'Read'; readonly index: LogIndex; re
  */
 export class ReadError extends Error {
   override readonly name = 'ReadError'
+  /** A read changes nothing. */
+  readonly mayBeApplied = false
+
   constructor(
     readonly reason: ReadRefusal | Stopped | Aborted,
     options?: { readonly cause?: unknown },
@@ -56,14 +60,19 @@ export class Reading<A> extends Observable<ReadEvent<A>> {
     super((subscriber) => this.end$.subscribe(subscriber))
   }
 
-  /** Resolves with the value. Rejects with a `ReadError` if nothing was read. */
-  result(): Promise<A> {
+  /** Resolves with the value. Rejects with a `ReadError` if nothing was read, or if the signal is aborted first. */
+  result(options?: WaitOptions): Promise<A> {
+    if (options !== undefined) return resultUnlessAborted<A>(this, options, (how) => new ReadError(aborted, how))
     return new Promise((resolve, reject) => {
       this.subscribe({
         next: (event) => (event._tag === 'Read' ? resolve(event.value) : reject(new ReadError(event))),
         error: reject,
       })
     })
+  }
+
+  private get then(): undefined {
+    return warnOfAwait('server.readIndex()` or `await server.read$(…)')
   }
 
   /** @internal */

@@ -1,9 +1,11 @@
 import { isBytes, kindOf } from '../../base/options/kind.js'
+import type { StandardSchema } from '../../base/options/standardSchema.js'
+import { checkedJson, type IoTsCodec } from './checkedJson.js'
 import { jsonOf } from './json.js'
 
 /**
  * Turns commands into bytes and back. Every server of a cluster must use the same codec. `decode` gets what the
- * `encode` of any server made, perhaps years ago.
+ * `encode` of any server made, perhaps years ago. `Input` differs from `C` if `encode` also converts, as a schema does.
  *
  * @example
  * const numbers: Codec<number> = {
@@ -11,9 +13,9 @@ import { jsonOf } from './json.js'
  *   decode: (text) => Number(new TextDecoder().decode(text)),
  * }
  */
-export interface Codec<C> {
+export interface Codec<C, Input = C> {
   /** The bytes of a command. If it throws, `propose` throws, and nothing is proposed. */
-  readonly encode: (command: C) => Uint8Array
+  readonly encode: (command: Input) => Uint8Array
   /** The command in these bytes. They are a plain `Uint8Array`, never a `Buffer`, and must not be changed. */
   readonly decode: (bytes: Uint8Array) => C
 }
@@ -52,10 +54,30 @@ export const utf8: Codec<string> = {
  * @example
  * createRaft({ id: 'n1', network, storage, codec: json<{ add: number }>() })
  */
-export const json = <C>(): Codec<C> => ({
-  encode: (value) => encoder.encode(jsonOf(value)),
-  decode: (command) => JSON.parse(decoder.decode(command)) as C,
-})
+export function json<C>(): Codec<C>
+/**
+ * JSON that a Standard Schema (zod, valibot, arktype) describes. The schema runs once, in `propose`, which throws a
+ * `TypeError` if the value does not fit. Its output is replicated, so defaults and transforms may use the clock. That
+ * output must be plain JSON: a `Date` is a `TypeError`.
+ *
+ * @example
+ * import { z } from 'zod'
+ *
+ * const codec = json(z.object({ add: z.number(), at: z.number().default(() => Date.now()) }))
+ * createRaft({ id: 'n1', network, storage, codec }).propose({ add: 1 }) // apply$ has { add, at }
+ */
+export function json<Input, Output>(schema: StandardSchema<Input, Output>): Codec<Output, Input>
+/**
+ * JSON that a codec of io-ts describes. It checks in `propose`, and decodes at each server.
+ *
+ * @example
+ * createRaft({ id: 'n1', network, storage, codec: json(t.type({ add: t.number })) })
+ */
+export function json<C>(codec: IoTsCodec<C>): Codec<C>
+export function json(schema?: StandardSchema | IoTsCodec<unknown>): Codec<unknown> {
+  const { write, read } = schema === undefined ? { write: jsonOf, read: JSON.parse } : checkedJson(schema)
+  return { encode: (value) => encoder.encode(write(value)), decode: (command) => read(decoder.decode(command)) as unknown }
+}
 
 /**
  * The bytes of a command, for the log. They are a copy: the caller may use its own again, and the leader decodes the

@@ -1,33 +1,53 @@
 import { classOf, kindOf } from '../../base/options/kind.js'
 
-/** The JSON of a value. Throws a `TypeError` if it has none, or if a part of its contents would be lost. */
-export const jsonOf = (value: unknown): string => {
+/**
+ * The JSON of a value. Throws a `TypeError` if it has none, or if a part of its contents would be lost. With `isExact`,
+ * a value with `toJSON` counts as lost: it would come back with another type.
+ */
+export const jsonOf = (value: unknown, isExact = false): string => {
   const text = JSON.stringify(value) as string | undefined
   if (text === undefined) throw new TypeError(`${String(value)} has no JSON: propose a value that has.`)
-  const loss = jsonLossIn(value)
+  const walk: Walk = { isExact, hasMinusZero: false }
+  const loss = jsonLossIn(value, walk)
   if (loss !== null) throw new TypeError(`value${loss}, which JSON does not give back: convert it, or use a codec of your own.`)
-  return text
+  return walk.hasMinusZero ? withMinusZero(value, text) : text
+}
+
+interface Walk {
+  readonly isExact: boolean
+  hasMinusZero: boolean
+}
+
+/**
+ * `JSON.parse` reads `-0`, but `JSON.stringify` writes `0`. A mark that is nowhere in the text stands for it meanwhile.
+ */
+const withMinusZero = (value: unknown, text: string): string => {
+  let mark = '~'
+  while (text.includes(mark)) mark += mark
+  return JSON.stringify(value, (_, part: unknown) => (Object.is(part, -0) ? mark : part)).replaceAll(`"${mark}"`, '-0')
 }
 
 /**
  * The first part of a value whose contents JSON loses, such as `.price is NaN`; null if there is none. A value with
  * `toJSON` counts as what that returns. The value must have no cycle.
  */
-const jsonLossIn = (given: unknown): string | null => {
+const jsonLossIn = (given: unknown, walk: Walk): string | null => {
+  if (walk.isExact && hasToJson(given)) return ` is ${kindOf(given)} with toJSON`
   const value = hasToJson(given) ? given.toJSON() : given
+  if (Object.is(value, -0)) walk.hasMinusZero = true
   if (typeof value === 'number') return Number.isFinite(value) ? null : ` is ${value}`
   if (value === null) return classOf(given) === 'Date' ? ' is an invalid Date' : null
   if (typeof value !== 'object') return isLeftOut(value) ? ` is ${kindOf(value)}` : null
   if (Array.isArray(value)) {
     for (let i = 0; i < value.length; i++) {
-      const loss = jsonLossIn(value[i])
+      const loss = jsonLossIn(value[i], walk)
       if (loss !== null) return `[${i}]${loss}`
     }
     return null
   }
   if (ArrayBuffer.isView(value) || opaque.test(classOf(value))) return ` is ${kindOf(value)}`
   for (const [name, field] of Object.entries(value)) {
-    const loss = isLeftOut(field) ? null : jsonLossIn(field)
+    const loss = isLeftOut(field) ? null : jsonLossIn(field, walk)
     if (loss !== null) return `.${name}${loss}`
   }
   return null

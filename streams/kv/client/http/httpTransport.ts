@@ -1,4 +1,5 @@
 import { map, type ObservableInput } from 'rxjs'
+import { disposing, type Disposing } from '../../../base/dispose.js'
 import { check, orNull, text, whole } from '../../../base/options/checks.js'
 import { withDefaults } from '../../../base/options/given.js'
 import { readsHistory } from '../../former/registered.js'
@@ -51,7 +52,7 @@ export interface HttpTransportOptions {
  * client.close()
  * transport.close()
  */
-export interface HttpTransport extends Transport {
+export interface HttpTransport extends Transport, Disposing {
   /** With a token, the requests are those of its user. */
   send(
     endpoint: string,
@@ -88,6 +89,7 @@ export const httpTransport = (options: HttpTransportOptions = {}): HttpTransport
     send: sender(connector, maxAnswerBytes),
     watch: (endpoint, prefix, fromRevision) => watchOver(connector, originOf(endpoint), prefix, fromRevision),
     close: () => connector.destroy(),
+    ...disposing(() => connector.destroy()),
   }
 }
 

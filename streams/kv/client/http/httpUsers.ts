@@ -1,9 +1,11 @@
 import { either, function as F } from 'fp-ts'
 import type * as t from 'io-ts'
 import { concat, defaultIfEmpty, filter, firstValueFrom, map, type Observable, of, timeout } from 'rxjs'
+import { signalIn, type WaitOptions } from '../../../base/abort.js'
 import { check, list, orNull, text, whole } from '../../../base/options/checks.js'
 import { withDefaults } from '../../../base/options/given.js'
 import { checkCredentials, type Credentials } from '../../../base/tls/credentials.js'
+import { failingOnAbort } from '../asking.js'
 import { ClientError, type ClientFailure, indeterminate, malformed, unavailable } from '../outcome.js'
 import { refusalOfUser } from '../../json/refusals.js'
 import { Connector, originOf } from '../../../base/http/connector.js'
@@ -41,15 +43,15 @@ export interface HttpUsersOptions {
  */
 export interface HttpUsers {
   /** Changes users or roles, once. `revision` rises with each change. */
-  change(change: UserChange): Promise<t.TypeOf<typeof AuthChanged>>
+  change(change: UserChange, options?: WaitOptions): Promise<t.TypeOf<typeof AuthChanged>>
   /** All users, in the order of their names. */
-  users(): Promise<t.TypeOf<typeof Users>['users']>
+  users(options?: WaitOptions): Promise<t.TypeOf<typeof Users>['users']>
   /** All roles, in the order of their names. */
-  roles(): Promise<t.TypeOf<typeof Roles>['roles']>
+  roles(options?: WaitOptions): Promise<t.TypeOf<typeof Roles>['roles']>
   /** True if every request needs a user. */
-  isEnabled(): Promise<boolean>
+  isEnabled(options?: WaitOptions): Promise<boolean>
   /** A token for `httpTransport`, `fetchTransport` and `httpUsers`. It ends after a day, or with the password. */
-  logIn(name: string, password: string): Promise<string>
+  logIn(name: string, password: string, options?: WaitOptions): Promise<string>
 }
 
 const defaults = { tls: {}, token: null, timeoutMs: 10_000 }
@@ -94,7 +96,9 @@ export const httpUsers = (options: HttpUsersOptions): HttpUsers => {
   const { endpoints, tls, token, timeoutMs } = tuned
   const connector = new Connector({}, tls, token)
 
-  const ask = <A>({ path, body, isChange = false, answer }: Question<A>): Promise<A> => {
+  const ask = async <A>({ path, body, isChange = false, answer }: Question<A>, how?: WaitOptions): Promise<A> => {
+    const signal = signalIn(how)
+    const isInDoubt = isChange && signal?.aborted !== true
     const bytes = Buffer.from(body === undefined ? '' : JSON.stringify(body))
     const request = { method: body === undefined ? 'GET' : 'POST', path, headers: { 'content-type': 'application/json' }, body: bytes }
     const attempts = endpoints.map((endpoint): Observable<Verdict<A>> =>
@@ -111,16 +115,17 @@ export const httpUsers = (options: HttpUsersOptions): HttpUsers => {
             throw new ClientError(failure)
           }),
         ),
+        failingOnAbort(signal, () => isInDoubt),
       ),
     )
   }
 
   return {
-    change: (change) => ask({ path: '/v1/auth', body: change, isChange: true, answer: AuthChanged }),
-    users: async () => (await ask({ path: '/v1/users', answer: Users })).users,
-    roles: async () => (await ask({ path: '/v1/roles', answer: Roles })).roles,
-    isEnabled: async () => (await ask({ path: '/v1/auth', answer: AuthStatus })).enabled,
-    logIn: async (name, password) => (await ask({ path: '/v1/login', body: { name, password }, answer: Token })).token,
+    change: (change, how) => ask({ path: '/v1/auth', body: change, isChange: true, answer: AuthChanged }, how),
+    users: async (how) => (await ask({ path: '/v1/users', answer: Users }, how)).users,
+    roles: async (how) => (await ask({ path: '/v1/roles', answer: Roles }, how)).roles,
+    isEnabled: async (how) => (await ask({ path: '/v1/auth', answer: AuthStatus }, how)).enabled,
+    logIn: async (name, password, how) => (await ask({ path: '/v1/login', body: { name, password }, answer: Token }, how)).token,
   }
 }
 

@@ -4,6 +4,7 @@ import type { Persist, Write } from '../../../../src/raft/effect.js'
 import { Incarnation, type LogIndex, logIndex, term } from '../../../../src/raft/ids.js'
 import { logFrom } from '../../../../src/raft/state/chunkedLog.js'
 import { fresh, type Recovered } from '../../../../src/raft/state/server.js'
+import { checkSpelling } from '../../../base/options/misspelt.js'
 import { check, fn, oneOf, optional, scheduler, text, whole } from '../../../base/options/checks.js'
 import { given } from '../../../base/options/given.js'
 import { InvalidOption } from '../../../base/options/invalidOption.js'
@@ -82,6 +83,7 @@ export interface MemoryStorage extends Storage, HostStorage {
  */
 export const memoryStorage = (cluster: ReadonlyArray<string> | Configuration, memoryOptions: MemoryStorageOptions = {}): MemoryStorage => {
   const options = given(memoryOptions)
+  checkSpelling(options, Object.keys(checks))
   check(options, checks)
   if (options.writeMs !== undefined && options.scheduler === undefined)
     throw new InvalidOption('scheduler', 'is needed where writes take time')
