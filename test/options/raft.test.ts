@@ -75,6 +75,7 @@ const tables = [
       listen: { host: '127.0.0.1', port: 0 },
       peers: {},
       tls: { ca: authority.cert, ...authority },
+      secret: null,
       constants: {},
       maxFrameBytes: 1,
       maxQueueMessages: 1,
@@ -90,8 +91,9 @@ const tables = [
       scheduler: realClock,
     },
     required: ['id', 'clusterId', 'listen', 'peers'],
-    nullable: ['tls'],
+    nullable: ['tls', 'secret'],
     wrong: {
+      secret: ['short', []],
       tls: [{}, { ca: authority.cert }, { ca: '', ...authority }, { ...authority, ca: authority.cert, key: 'no key' }],
       listen: [{ host: 'h' }, { host: 'h', port: '80' }, { port: 80 }],
       peers: [{ n2: null }, { n2: 'n2:80' }, { n2: { host: 'n2', port: -1 } }],

@@ -4,7 +4,7 @@ import { Observable, type Subscriber, Subscription } from 'rxjs'
 import type { NodeId } from '../../../../src/raft/ids.js'
 import type { NetworkEvent } from '../network.js'
 import type { Connections } from './connections.js'
-import { FrameReader, frameType } from './frame.js'
+import { frameOf, FrameReader, frameType } from './frame.js'
 import { type Greeting, knowsGroups, maxGreetingBytes, checkGreeting, processOf, readGreeting } from './greeting.js'
 import { unreachableStranger, welcomeFrame } from './greeting.js'
 import { PeerServers } from './peerServers.js'
@@ -12,6 +12,7 @@ import { readClose, type RefusalCode } from './refusal.js'
 import { sendFrom } from './sendFrom.js'
 import type { TcpSession } from './session.js'
 import type { Sockets } from './sockets.js'
+import { maxProbeBytes } from './probe.js'
 
 /**
  * An accepted connection from its first byte to its last: first hello, then messages. If something is wrong, it ends
@@ -26,7 +27,7 @@ export const converse = (accepted: Socket, connections: Connections, session: Tc
 class Conversation {
   /** The caller's address, for messages to the operator. */
   private readonly address: string
-  private readonly reader = new FrameReader(maxGreetingBytes)
+  private readonly reader: FrameReader
   private readonly subscription = new Subscription()
   private readonly deadline: Subscription
   /**
@@ -48,6 +49,7 @@ class Conversation {
     private readonly subscriber: Subscriber<NetworkEvent>,
   ) {
     const { handshakeTimeoutMs, scheduler } = session.settings
+    this.reader = new FrameReader(session.settings.answerProbe === undefined ? maxGreetingBytes : maxProbeBytes)
     this.socket = accepted
     this.address = `${accepted.remoteAddress ?? 'unknown'}:${accepted.remotePort ?? '?'}`
     this.deadline = scheduler.schedule(() => this.refuse('timeout', `said no hello within ${handshakeTimeoutMs} ms`), handshakeTimeoutMs)
@@ -105,6 +107,8 @@ class Conversation {
     const { caller, servers, session, socket, subscriber } = this
     if (caller === null || servers === null) {
       if (type === frameType.hello) this.greeted(payload)
+      else if (type === frameType.probe && session.settings.answerProbe !== undefined)
+        this.probed(session.settings.answerProbe(payload, socket, this.sockets))
       else this.refuse('frame', `frame ${type} has no place before a hello`)
     } else if (type === frameType.close) {
       subscriber.next(session.rejectedBy(caller.from, readClose(payload)))
@@ -114,6 +118,13 @@ class Conversation {
       if (rejection !== null) this.refuse(rejection.code, rejection.reason)
     }
     return !subscriber.closed && !socket.destroyed
+  }
+
+  /** The deadline for a hello stays, and ends a connection that the caller leaves open. */
+  private probed(answer: Uint8Array | null): void {
+    if (answer === null) return this.refuse('frame', 'its probe is not understood, or its certificate has another name')
+    this.socket.removeAllListeners('data').resume().end(frameOf(frameType.probe, answer))
+    this.reader.maxBytes = 0
   }
 
   private greeted(payload: Uint8Array): void {

@@ -34,6 +34,8 @@ export const frameType = {
   group: 6,
   /** Messages of several groups. Since version 5. */
   packed: 7,
+  /** In place of a hello: a question, or its answer, after which the connection ends (probe.ts). */
+  probe: 8,
 } as const
 
 export const frameHeaderBytes = 5

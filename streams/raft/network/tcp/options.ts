@@ -1,5 +1,6 @@
 import { either } from 'fp-ts'
-import type { SchedulerLike } from 'rxjs'
+import type { Socket } from 'node:net'
+import type { Observable, SchedulerLike } from 'rxjs'
 import { checkCredentials, type Credentials, type Renewable } from '../../../base/tls/credentials.js'
 import { Incarnation, NodeId } from '../../../../src/raft/ids.js'
 import { realClock } from '../../../base/time/clock.js'
@@ -9,6 +10,8 @@ import type { Address } from '../../../../src/raft/state/address.js'
 import { InvalidOption } from '../../../base/options/invalidOption.js'
 import type { NetworkError, NetworkUser } from '../network.js'
 import { checkPeerName } from '../port/options.js'
+import { checkSecret } from './secretSockets.js'
+import type { Sockets } from './sockets.js'
 
 /** The settings that must be the same on every server of a cluster, by name. */
 export type Constants = Readonly<Record<string, number | string | boolean>>
@@ -48,6 +51,11 @@ export interface TcpNetworkOptions {
    * certificate without a restart. Default null: no TLS, and any caller is believed.
    */
   readonly tls?: Renewable<Credentials> | null
+  /**
+   * In place of `tls`: TLS 1.3 with a key that all servers share. It has at least 32 characters. Of a list, the first
+   * is shown and all are accepted, so a secret can be replaced without a stop. Default null.
+   */
+  readonly secret?: string | ReadonlyArray<string> | null
   /** Settings that both ends compare in the handshake, as they do with `maxFrameBytes`. Default none. */
   readonly constants?: Constants
   /**
@@ -93,7 +101,15 @@ export interface TcpNetworkOptions {
   readonly scheduler?: SchedulerLike
 }
 
-export interface TcpSettings extends Required<TcpNetworkOptions> {
+/** The hooks by which the autopilot uses the port. */
+export interface TcpHooks {
+  /** Replaces `peers` while the network runs. */
+  readonly peers$?: Observable<TcpNetworkOptions['peers']>
+  /** Answers the question of a probe. Null: it is not understood. */
+  readonly answerProbe?: (question: Uint8Array, socket: Socket, sockets: Sockets) => Uint8Array | null
+}
+
+export interface TcpSettings extends Required<TcpNetworkOptions>, TcpHooks {
   readonly id: NodeId
   readonly incarnation: Incarnation
   /** The constants of the server of group 0; null while there is none. */
@@ -116,6 +132,7 @@ export const knownIncarnation = ({ id, incarnation }: Pick<TcpOptions, 'id' | 'i
 
 const defaults = {
   tls: null,
+  secret: null,
   constants: {},
   maxFrameBytes: 16 << 20,
   maxQueueMessages: 4_096,
@@ -161,6 +178,7 @@ export const tcpSettings = (options: TcpNetworkOptions): TcpOptions => {
     checkPeerName(peer)
     checkAddress('peers', `${peer} must be at`, address)
   }
+  if (settings.tls !== null && settings.secret !== null) throw new InvalidOption('secret', 'cannot be used with tls: give one of the two')
   checkAddress('listen', 'must be', settings.listen)
   return { ...settings, ...identity }
 }
@@ -172,6 +190,7 @@ const checks = {
   listen: record,
   peers: record,
   tls: orNull((name, value) => checkCredentials(name, value, ['ca', 'cert', 'key'])),
+  secret: orNull(checkSecret),
   constants: record,
   maxFrameBytes: whole(),
   maxQueueMessages: whole(),

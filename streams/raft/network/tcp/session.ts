@@ -46,6 +46,12 @@ export class TcpSession {
   ) {
     this.directories = this.endpointAt(0).directories
     this.addresses$ = this.changed$.pipe(map(() => this.addresses))
+    this.subscription.add(
+      settings.peers$?.subscribe((peers) => {
+        this.settings = { ...this.settings, peers }
+        this.changed$.next(null)
+      }),
+    )
   }
 
   /** The server `user` of a group joins, until it leaves its endpoint. */

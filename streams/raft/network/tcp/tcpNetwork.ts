@@ -5,7 +5,7 @@ import type { HostNetwork } from '../hostNetwork.js'
 import type { Network } from '../network.js'
 import { Counts } from './counts.js'
 import type { TcpMetrics } from './metrics.js'
-import { tcpSettings, type TcpNetworkOptions } from './options.js'
+import { tcpSettings, type TcpNetworkOptions, type TcpOptions } from './options.js'
 import { Outboxes } from './outboxes.js'
 import { Port } from './port.js'
 
@@ -53,8 +53,10 @@ export interface TcpNetwork extends Network, HostNetwork {
  *   constants: { electionTimeoutMinMs: 300 },
  * })
  */
-export const tcpNetwork = (options: TcpNetworkOptions): TcpNetwork => {
-  const settings = tcpSettings(options)
+export const tcpNetwork = (options: TcpNetworkOptions): TcpNetwork => tcpNetworkOf(tcpSettings(options))
+
+/** The same from options that are checked. */
+export const tcpNetworkOf = (settings: TcpOptions): TcpNetwork => {
   const { id, peers, scheduler, metricsMs } = settings
   const counts = new Counts()
   const outboxes = new Outboxes(settings)

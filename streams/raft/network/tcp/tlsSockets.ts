@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net'
-import { connect, createSecureContext, createServer, type SecureContext, type Server, TLSSocket } from 'node:tls'
-import { catchError, EMPTY, mergeMap, Observable, of, type Subscriber, throwError } from 'rxjs'
+import { connect, createSecureContext, type SecureContext, TLSSocket } from 'node:tls'
+import { catchError, defer, EMPTY, mergeMap, type Observable, of, throwError } from 'rxjs'
 import type { Address } from '../../../../src/raft/state/address.js'
 import type { NodeId } from '../../../../src/raft/ids.js'
 import { type Credentials, renewals } from '../../../base/tls/credentials.js'
@@ -8,12 +8,15 @@ import type { NetworkError } from '../network.js'
 import type { HandshakeRejection } from './greeting.js'
 import type { TcpSettings } from './options.js'
 import { plainSockets, type Sockets } from './sockets.js'
+import { secretSockets } from './secretSockets.js'
+import { minVersion, TlsAcceptor } from './tlsAcceptor.js'
 
 /**
  * Emits the sockets of a network once, as soon as its first credentials are there. Later credentials renew them. Fails
  * with a `NetworkError` if credentials cannot be used.
  */
-export const socketsOf = ({ id, tls }: Pick<TcpSettings, 'id' | 'tls'>): Observable<Sockets> => {
+export const socketsOf = ({ id, tls, secret }: Pick<TcpSettings, 'id' | 'tls' | 'secret'>): Observable<Sockets> => {
+  if (secret !== null) return defer(() => of(secretSockets([secret].flat())))
   if (tls === null) return of(plainSockets)
   let sockets: TlsSockets | null = null
   return renewals(tls).pipe(
@@ -31,8 +34,6 @@ const unusable = (id: NodeId, error: unknown): NetworkError => ({
   message: `The certificate of ${id} cannot be used: ${(error as Error).message}`,
 })
 
-const minVersion = 'TLSv1.3'
-
 /**
  * Mutual TLS 1.3. Each end shows a certificate that an authority of the other end has signed, and that has the name of
  * the server as a DNS name: `DNS:n1`.
@@ -42,26 +43,18 @@ const minVersion = 'TLSv1.3'
  */
 class TlsSockets implements Sockets {
   readonly ready = 'secureConnect'
-  /** Adds TLS to accepted connections. It does not listen itself. */
-  private readonly server: Server
-  /** The accepted connections whose TLS handshake is not over. */
-  private readonly waiting = new Map<string, Subscriber<Socket>>()
+  private readonly acceptor = new TlsAcceptor({ requestCert: true, rejectUnauthorized: false }, 'it does not speak TLS 1.3')
   private context!: SecureContext
 
   /** Throws if the credentials cannot be used. */
   constructor(credentials: Credentials) {
-    this.server = createServer({ requestCert: true, rejectUnauthorized: false })
-    this.server.on('secureConnection', (socket) => this.waiting.get(endsOf(socket))?.next(socket))
-    this.server.on('tlsClientError', (error, socket) =>
-      this.waiting.get(endsOf(socket))?.error(new Error(`it does not speak TLS 1.3 (${error.message})`)),
-    )
     this.renew(credentials)
   }
 
   /** The credentials count for connections from now on. Throws if they cannot be used. */
   renew(credentials: Credentials): void {
     this.context = createSecureContext({ ...credentials, minVersion })
-    this.server.setSecureContext({ ...credentials, minVersion })
+    this.acceptor.server.setSecureContext({ ...credentials, minVersion })
   }
 
   connect({ host, port }: Address): Socket {
@@ -72,12 +65,7 @@ class TlsSockets implements Sockets {
   }
 
   accept(accepted: Socket): Observable<Socket> {
-    return new Observable((subscriber) => {
-      const ends = endsOf(accepted)
-      this.waiting.set(ends, subscriber)
-      this.server.emit('connection', accepted)
-      return () => this.waiting.delete(ends)
-    })
+    return this.acceptor.accept(accepted)
   }
 
   rejection(socket: Socket, peer: NodeId | null): HandshakeRejection | null {
@@ -89,9 +77,6 @@ class TlsSockets implements Sockets {
     return refused(`its certificate does not name ${peer}, but ${certificate.subjectAltName ?? 'no server'}`)
   }
 }
-
-/** A TCP connection is known by its two ends. */
-const endsOf = ({ remoteAddress, remotePort, localAddress }: Socket): string => `${remoteAddress} ${remotePort} ${localAddress}`
 
 const refused = (why: string): HandshakeRejection => ({
   code: 'certificate',

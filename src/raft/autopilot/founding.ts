@@ -1,0 +1,87 @@
+import { byCodeUnit, type NodeId } from '../ids.js'
+import { type Directory, type Founding, namesText, type Status } from './status.js'
+
+/*
+ * Which cluster does an empty data directory belong to? The answer only opens the network. A founding becomes a cluster
+ * by its first election, which needs the vote of every founder (docs/decisions/0012). So an answer that rests on
+ * outdated statuses costs time, and nothing else.
+ */
+
+export type FoundingDecision =
+  /** The directory keeps its founding. */
+  | { readonly _tag: 'Stay' }
+  /** `through` has the data of that cluster. */
+  | { readonly _tag: 'Join'; readonly founding: Founding; readonly through: NodeId }
+  | { readonly _tag: 'Found'; readonly founding: Founding }
+  | { readonly _tag: 'Wait'; readonly why: string }
+
+const stay: FoundingDecision = { _tag: 'Stay' }
+const wait = (why: string): FoundingDecision => ({ _tag: 'Wait', why })
+
+/**
+ * The decision of the replica `self`, from the recent statuses of the others. `mayFound` is the operator's permission.
+ */
+export const decideFounding = (self: Status, heard: ReadonlyArray<Status>, mayFound: boolean): FoundingDecision => {
+  // A directory with data never founds, and never joins another cluster.
+  if (self.hasData) return stay
+  const holders = heard.filter((other) => other.hasData && other.founding !== null && mayFollow(self, other))
+  if (holders.length > 0) return join(self, holders)
+  if (!self.peers.includes(self.id)) return wait('no replica with data has answered, and only those in `peers` found a cluster')
+  // Empty disks never outvote one with data, also when that one falls silent.
+  if (self.founding !== null && !isFounder(self, self.founding))
+    return wait(`it has seen data of the cluster ${self.founding.clusterId}, and no replica with that data answers now`)
+  if (!mayFound) return wait('no replica with data has answered, and founding is forbidden')
+  return found(self, heard)
+}
+
+/** True if this data directory is one of those that founded the cluster. */
+export const isFounder = ({ incarnation }: Directory, { founders }: Founding): boolean =>
+  founders.some((founder) => founder.incarnation === incarnation)
+
+/**
+ * A founder may have voted in its founding already. If it then returned to an earlier founding that counts it too, both
+ * could have a majority. So it returns only with one of its fellow founders, whose data shows that no vote was
+ * complete.
+ */
+const mayFollow = (self: Status, holder: Status): boolean =>
+  self.founding === null ||
+  self.founding.clusterId === holder.founding!.clusterId ||
+  !isFounder(self, self.founding) ||
+  !isFounder(self, holder.founding!) ||
+  isFounder(holder, self.founding)
+
+const join = (self: Status, holders: ReadonlyArray<Status>): FoundingDecision => {
+  const clusterIds = new Set(holders.map(({ founding }) => founding!.clusterId))
+  if (self.founding !== null && clusterIds.has(self.founding.clusterId)) return stay
+  if (clusterIds.size === 1) return { _tag: 'Join', founding: holders[0]!.founding!, through: holders[0]!.id }
+  const owners = holders.map(({ id, founding }) => `${id} has ${founding!.clusterId}`).sort(byCodeUnit)
+  return wait(`there is data of several clusters (${namesText(owners)}): stop the replicas of all but one`)
+}
+
+/** Every founder must have answered that it is empty, and has the same list. Silence never means "no cluster". */
+const found = (self: Status, heard: ReadonlyArray<Status>): FoundingDecision => {
+  const answers = self.peers.map((id) => (id === self.id ? self : firstCalled(id, heard)))
+  const silent = self.peers.filter((_, i) => answers[i] === undefined)
+  if (silent.length > 0) return wait(`a new cluster needs an answer of every founder, and has none of ${namesText(silent)}`)
+  const founders = answers.filter((answer) => answer !== undefined)
+  const other = founders.find(({ peers }) => peers.join() !== self.peers.join())
+  if (other !== undefined) return wait(`${other.id} has the peers ${namesText(other.peers)}: give all replicas the same \`peers\``)
+  const founding = foundingBy(self.cluster, founders)
+  return founding.clusterId === self.founding?.clusterId ? stay : { _tag: 'Found', founding }
+}
+
+/** Of two empty processes with one name, all founders choose the same. */
+const firstCalled = (id: NodeId, heard: ReadonlyArray<Status>): Status | undefined =>
+  heard.filter((other) => other.id === id && !other.hasData).sort((a, b) => byCodeUnit(a.incarnation, b.incarnation))[0]
+
+/**
+ * Two foundings have the same indexes and terms with other entries, so they must never exchange one. The identity of a
+ * founding is made of the random incarnations of its founders: all of them compute the same, and a new disk changes it.
+ */
+const foundingBy = (cluster: string, founders: ReadonlyArray<Directory>): Founding => {
+  const mixed = founders.reduce((sum, { incarnation }) => sum ^ BigInt(`0x${incarnation}`), 0n)
+  return {
+    clusterId: `${cluster}-${mixed.toString(16).padStart(32, '0')}`,
+    founders: founders.map(({ id, incarnation }) => ({ id, incarnation })),
+  }
+}

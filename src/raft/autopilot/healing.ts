@@ -1,0 +1,193 @@
+import type { NodeId } from '../ids.js'
+import { isQuorum } from '../quorum.js'
+import { type Address, isSameAddress } from '../state/address.js'
+import { type Member, memberOf, type Simple } from '../state/configuration.js'
+import type { MembershipChange } from '../state/membershipChange.js'
+import { maxMembers, namesText, type Status } from './status.js'
+
+/* The leader's policy: from the members, who answers since when, and who asks, to the next change (§6) or none. */
+
+/** The limits of the policy. */
+export interface Healing {
+  /** Promotions aim at an odd number of voters up to this one. Further replicas stay learners. Default 5. */
+  readonly maxVoters: number
+  /** A learner votes when it has caught up, and has answered for so long. Default 2,000. */
+  readonly promoteAfterMs: number
+  /** A new data directory takes the name of one that is silent for so long. Default 3,000. */
+  readonly readmitAfterMs: number
+  /** A voter that is silent for so long becomes a learner, if three voters remain. Default 5,000. */
+  readonly demoteAfterMs: number
+  /** A learner that is silent for so long is removed. Default 86,400,000: a day. */
+  readonly removeAfterMs: number
+}
+
+export const defaultHealing: Healing = {
+  maxVoters: 5,
+  promoteAfterMs: 2_000,
+  readmitAfterMs: 3_000,
+  demoteAfterMs: 5_000,
+  removeAfterMs: 86_400_000,
+}
+
+/** The leader's experience with another member. */
+export interface Contact {
+  readonly id: NodeId
+  /** The time since its last answer, also one to a chunk of a snapshot, or since this leader began to call it. */
+  readonly silentMs: number
+  /** The time for which it has answered without a pause; null while it does not answer. */
+  readonly answeringMs: number | null
+  readonly isCaughtUp: boolean
+}
+
+/** The cluster as its leader sees it. */
+export interface Situation {
+  readonly self: Status
+  /** It is committed. */
+  readonly configuration: Simple
+  readonly contacts: ReadonlyArray<Contact>
+  /** The recent statuses of the other replicas of this cluster. */
+  readonly heard: ReadonlyArray<Status>
+}
+
+/** A step of the policy, with its reason as a sentence. `Waiting` changes nothing. */
+export type Remedy =
+  | {
+      readonly _tag: 'Readmitted' | 'Added' | 'Promoted' | 'Demoted' | 'Removed' | 'Moved'
+      readonly change: MembershipChange
+      readonly message: string
+    }
+  | { readonly _tag: 'Waiting'; readonly message: string }
+
+type Rule = (situation: Situation, healing: Healing) => Remedy | null
+
+/** One change at a time, the most urgent first. Null: all is well. */
+export const nextRemedy = (situation: Situation, healing: Healing): Remedy | null => {
+  const remedies = [readmit, add, promote, demote, remove, move].flatMap((rule) => rule(situation, healing) ?? [])
+  return remedies.find((remedy) => 'change' in remedy && keepsMajority(situation, remedy.change)) ?? remedies.find(isWaiting) ?? null
+}
+
+const isWaiting = ({ _tag }: Remedy): boolean => _tag === 'Waiting'
+
+/** No change is made that leaves no majority that answers. */
+const keepsMajority = (situation: Situation, { promote = [], demote = [], remove = [] }: MembershipChange): boolean => {
+  const stay = situation.configuration.voters.map(({ id }) => id).filter((id) => !demote.includes(id) && !remove.includes(id))
+  return isQuorum([[...stay, ...promote]], (id) => answers(situation, id))
+}
+
+/** A lost volume. Two live processes with one name must not take turns, so the former directory must be silent. */
+const readmit: Rule = (situation, { readmitAfterMs }) => {
+  const { configuration, heard } = situation
+  const isHeard = ({ incarnation }: Member): boolean => heard.some((other) => other.incarnation === incarnation)
+  let waiting: Remedy | null = null
+  for (const asker of askers(situation)) {
+    const { id } = asker
+    const former = memberOf(configuration, id)
+    if (former === undefined || former.incarnation === null) continue
+    const contact = contactOf(situation, id)
+    if (contact === undefined || contact.answeringMs !== null)
+      waiting = { _tag: 'Waiting', message: `A second process has the name ${id}, and is not admitted while the member ${id} answers.` }
+    else if (contact.silentMs >= readmitAfterMs && !isHeard(former)) {
+      const message = `${id} has a new data directory, and its former one is silent. It is a learner until it has caught up.`
+      return { _tag: 'Readmitted', change: { remove: [id], add: [memberFor(asker)] }, message }
+    }
+  }
+  return waiting
+}
+
+const add: Rule = (situation) => {
+  const { voters, learners } = situation.configuration
+  const asker = askers(situation).find(({ id }) => memberOf(situation.configuration, id) === undefined)
+  if (asker === undefined) return null
+  if (voters.length + learners.length >= maxMembers)
+    return { _tag: 'Waiting', message: `${asker.id} asks to join, and the cluster has ${maxMembers} members already: remove one.` }
+  return { _tag: 'Added', change: { add: [memberFor(asker)] }, message: `${asker.id} has asked to join, and is a learner.` }
+}
+
+/** The first three founders always vote. Others are promoted as far as the number of voters becomes odd. */
+const promote: Rule = (situation, { maxVoters, promoteAfterMs, demoteAfterMs }) => {
+  const { self, configuration, heard } = situation
+  const { voters, learners } = configuration
+  const isStable = ({ id }: Member): boolean => {
+    const contact = contactOf(situation, id)
+    return contact !== undefined && contact.isCaughtUp && (contact.answeringMs ?? -1) >= promoteAfterMs
+  }
+  // One founder alone cannot tell a lost volume from a first day: it would found again, beside the other voters.
+  const foundsWithOthers = ({ incarnation }: Member): boolean =>
+    heard.some((other) => other.incarnation === incarnation && other.peers.length >= 3)
+  const stable = learners.filter(isStable)
+  const fit = voters.length > 1 ? stable : self.peers.length >= 3 ? stable.filter(foundsWithOthers) : []
+  const founders = fit.filter(({ id }) => isAnchor(situation, id))
+  // A founder keeps its place among the voters. While it catches up, it counts for the odd number too.
+  const missing = learners.filter((learner) => isAnchor(situation, learner.id) && !fit.includes(learner))
+  const coming = missing.filter(({ id }) => (contactOf(situation, id)?.silentMs ?? 0) < demoteAfterMs).length
+  const wanted = odd(Math.min(maxVoters - (missing.length - coming), voters.length + fit.length + coming))
+  const others = fit.filter(({ id }) => !isAnchor(situation, id)).slice(0, Math.max(0, wanted - voters.length - founders.length - coming))
+  const ids = [...founders, ...others].map(({ id }) => id)
+  if (ids.length > 0 && voters.length + ids.length >= 3)
+    return {
+      _tag: 'Promoted',
+      change: { promote: ids },
+      message: `${namesText(ids)} caught up: ${voters.length + ids.length} replicas vote.`,
+    }
+  if (voters.length > 1 || stable.length === 0) return null
+  return { _tag: 'Waiting', message: `${self.id} stays the only voter until three replicas run, each with three names in \`peers\`.` }
+}
+
+const odd = (count: number): number => (count % 2 === 1 ? count : count - 1)
+
+/** Silence demotes, it does not remove. */
+const demote: Rule = (situation, { demoteAfterMs }) => {
+  const { voters } = situation.configuration
+  const id = voters.length > 3 ? silentAmong(situation, voters, demoteAfterMs) : undefined
+  if (id === undefined) return null
+  return {
+    _tag: 'Demoted',
+    change: { demote: [id] },
+    message: `${id} is silent, and a learner until it is back: ${voters.length - 1} replicas vote.`,
+  }
+}
+
+const remove: Rule = (situation, { removeAfterMs }) => {
+  const id = silentAmong(situation, situation.configuration.learners, removeAfterMs)
+  if (id === undefined) return null
+  return { _tag: 'Removed', change: { remove: [id] }, message: `${id} was silent for long, and is no member. It may ask to join again.` }
+}
+
+const move: Rule = ({ self, configuration, heard }) => {
+  const moved = [self, ...heard].find(({ id, incarnation, address, clientAddress }) => {
+    const member = memberOf(configuration, id)
+    return member?.incarnation === incarnation && (differs(address, member.peerAddress) || differs(clientAddress, member.clientAddress))
+  })
+  if (moved === undefined) return null
+  const { incarnation: _, ...member } = memberFor(moved)
+  return { _tag: 'Moved', change: { move: [member] }, message: `${moved.id} is at ${moved.address.host}:${moved.address.port}.` }
+}
+
+const differs = (now: Address | undefined, known: Address | undefined): boolean =>
+  now !== undefined && (known === undefined || !isSameAddress(now, known))
+
+/** The replicas that are no members with their data directories. One that an operator has removed stays out. */
+const askers = ({ self, configuration, heard }: Situation): ReadonlyArray<Status> =>
+  heard.filter(({ id, incarnation }) => memberOf(configuration, id)?.incarnation !== incarnation && !self.expelled.includes(incarnation))
+
+/** The first three founders are who remains after shrinking, and who must not found again. */
+const isAnchor = ({ self }: Situation, id: NodeId): boolean => self.peers.slice(0, 3).includes(id)
+
+const silentAmong = (situation: Situation, members: ReadonlyArray<Member>, forMs: number): NodeId | undefined =>
+  members.find(({ id }) => !isAnchor(situation, id) && (contactOf(situation, id)?.silentMs ?? 0) >= forMs)?.id
+
+const contactOf = ({ contacts }: Situation, id: NodeId): Contact | undefined => contacts.find((contact) => contact.id === id)
+
+const answers = (situation: Situation, id: NodeId): boolean =>
+  id === situation.self.id || (contactOf(situation, id)?.answeringMs ?? null) !== null
+
+const memberFor = ({ id, incarnation, address, clientAddress }: Status): Member => ({
+  id,
+  incarnation,
+  peerAddress: address,
+  ...(clientAddress && { clientAddress }),
+})
+
+/** The number of further voters that may fail while the others stay a majority. */
+export const failureTolerance = (voterSets: ReadonlyArray<ReadonlyArray<NodeId>>, isAnswering: (id: NodeId) => boolean): number =>
+  Math.max(0, Math.min(...voterSets.map((voters) => voters.filter(isAnswering).length - (Math.floor(voters.length / 2) + 1))))

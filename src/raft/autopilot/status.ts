@@ -1,0 +1,50 @@
+import * as t from 'io-ts'
+import { Incarnation, NodeId } from '../ids.js'
+import { Address } from '../state/address.js'
+
+/*
+ * Not in the paper. Replicas that found and heal their cluster by themselves exchange their statuses, beside Raft and
+ * before it (docs/replicas.md). No status decides a vote or a commit.
+ */
+
+/** The most members that the autopilot admits, and the most expelled data directories that it remembers. */
+export const maxMembers = 32
+export const maxExpelled = 64
+
+/** A data directory, by the name of its replica. */
+export const Directory = t.type({ id: NodeId, incarnation: Incarnation })
+export type Directory = t.TypeOf<typeof Directory>
+
+/** The cluster that a data directory belongs to. It can change only while the log is empty. */
+export const Founding = t.type({
+  /** Servers exchange messages of Raft only if this is the same. */
+  clusterId: t.string,
+  /** The data directories that founded it. Empty for a cluster that an operator made. */
+  founders: t.readonlyArray(Directory),
+})
+export type Founding = t.TypeOf<typeof Founding>
+
+/** The facts that a replica states about itself, to each replica that it asks or answers. */
+export const Status = t.type({
+  ...Directory.props,
+  /** The name of the cluster, as the operator gave it. */
+  cluster: t.string,
+  /** The names in its `peers`, sorted. */
+  peers: t.readonlyArray(NodeId),
+  address: Address,
+  clientAddress: t.union([Address, t.undefined]),
+  founding: t.union([Founding, t.null]),
+  /** True if its log has an entry. Until then it counts as empty. */
+  hasData: t.boolean,
+  /** The addresses of the members that it knows. They are worth asking, and prove nothing. */
+  referrals: t.readonlyArray(Address),
+  /** The data directories that an operator has removed. */
+  expelled: t.readonlyArray(Incarnation),
+  /** Only from a leader that hears a majority: the number of further voters that may fail. */
+  failureTolerance: t.union([t.number, t.null]),
+})
+export type Status = t.TypeOf<typeof Status>
+
+/** The sentence for a list of names: `n1, n2 and n3`. */
+export const namesText = (names: ReadonlyArray<string>): string =>
+  names.length <= 1 ? names.join('') : `${names.slice(0, -1).join(', ')} and ${names.at(-1)!}`
