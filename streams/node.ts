@@ -3,6 +3,12 @@
  *
  * @module rxraft/node
  */
+export { openRaft, openStore } from './api/replica/open.js'
+export type { ReplicaOptions } from './api/replica/options.js'
+export type { Peers } from './api/replica/peers.js'
+export { OpenError, type Replica, type ReplicaHealth } from './api/replica/replica.js'
+export type { Healing } from '../src/raft/autopilot/healing.js'
+export type { ReplicaEvent } from './raft/autopilot/events.js'
 export type { KvUser, Right } from './kv/auth/access.js'
 export { flightRecorder, type FlightRecorderOptions } from './recorder/flightRecorder.js'
 export { diskState, type DiskStateOptions } from './kv/disk/diskState.js'

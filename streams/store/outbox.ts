@@ -128,7 +128,9 @@ export class Outbox<R extends { readonly version: number; readonly logFormat?: n
     this.changed$.complete()
   }
 
-  /** A command that a log may have stays in its batch, so that the others in it are reduced once. Only its wait ends. */
+  /**
+   * A command that a log may have stays in its batch, so that the others in it are reduced once. Only its wait ends.
+   */
   private withdraw(item: Pending): void {
     const batch = this.batch?.items.includes(item) === true ? this.batch : null
     if (batch?.mayBeApplied === true) return void item.dispatched.end({ _tag: 'Indeterminate' })

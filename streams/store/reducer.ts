@@ -13,8 +13,8 @@ export interface ReducerContext {
   /** The version of the store that is in force. */
   readonly version: number
   /**
-   * The id of the user who dispatched the command: the one that `authenticate` named for a page, or the option `user` of
-   * `dispatch` at a server. Null if there is none.
+   * The id of the user who dispatched the command: the one that `authenticate` named for a page, or the option `user`
+   * of `dispatch` at a server. Null if there is none.
    */
   readonly user: string | null
 }

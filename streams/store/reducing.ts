@@ -81,7 +81,10 @@ export class Reducing {
     return reducers !== undefined && Object.hasOwn(reducers, name) ? reducers[name] : undefined
   }
 
-  /** A command that a program dispatches, checked. It is a copy, so the caller may change its own. Throws `InvalidCommand`. */
+  /**
+   * A command that a program dispatches, checked. It is a copy, so the caller may change its own. Throws
+   * `InvalidCommand`.
+   */
   checked(given: StoreCommand): Checked {
     if (typeof given === 'function')
       throw new InvalidCommand('a function', 'thunks cannot be replicated: call it yourself, and dispatch its result')

@@ -206,7 +206,10 @@ const reduceOnce = (
   return answer
 }
 
-/** Older releases keep no replies. So these count only in a format that all servers know, or they would end other sessions. */
+/**
+ * Older releases keep no replies. So these count only in a format that all servers know, or they would end other
+ * sessions.
+ */
 const repliesIn = (ends: ReadonlyArray<{ readonly reply: Reply | null }>, { logFormat }: Draft): Partial<BatchAnswer> => {
   if (ends.every(({ reply }) => reply === null)) return {}
   const replies = ends.map(({ reply }) => reply)

@@ -26,8 +26,8 @@ export interface Decline<E> {
 export const answer = <V, S = never>(value: V, state?: S): Answer<V, S> => ({ [kind]: 'Answer', value, state })
 
 /**
- * A reducer returns this to refuse its command. The state stays as it was, even if the draft was changed. The dispatcher
- * gets the reason from `outcome()`, with its type.
+ * A reducer returns this to refuse its command. The state stays as it was, even if the draft was changed. The
+ * dispatcher gets the reason from `outcome()`, with its type.
  *
  * @example
  * const booked = reducer(t.string, (draft: string[], slot) => (draft.includes(slot) ? decline('taken') : void draft.push(slot)))

@@ -122,7 +122,9 @@ export type StateOf<Slices extends Readonly<Record<string, AnySlice>>> = {
   readonly [Name in keyof Slices]: Slices[Name][typeof definition]['initial']
 }
 
-/** The `type`s of the commands that a store with these slices takes. `string` if the compiler does not know them all. */
+/**
+ * The `type`s of the commands that a store with these slices takes. `string` if the compiler does not know them all.
+ */
 export type CommandTypeOf<Slices extends Readonly<Record<string, AnySlice>>> = OrAny<
   { [Name in keyof Slices]: TypesIn<Slices[Name]> }[keyof Slices]
 >

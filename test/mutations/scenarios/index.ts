@@ -1,3 +1,4 @@
+import { autopilotRules, replicas } from './autopilot.js'
 import { byHand, membersByHand } from './byHand.js'
 import { copies } from './copies.js'
 import { differingReplica } from './differingReplica.js'
@@ -53,6 +54,7 @@ export const scenarios: ReadonlyArray<Scenario> = [
   stranger,
   streams,
   differingReplica,
+  autopilotRules,
   shardUsers,
   spoiledMap,
   shardMoves,
@@ -60,5 +62,6 @@ export const scenarios: ReadonlyArray<Scenario> = [
   service,
   formerLeaders,
   replicatedStore,
+  replicas,
   realDisk,
 ]

@@ -6,6 +6,7 @@ import { type SnapshotRef, snapshotRef } from '../../../../src/raft/ids.js'
  *
  *   identity.json         the server it belongs to; written last by `bootstrap`; only its format changes
  *   identity              the same, under a checksum
+ *   cluster.json          only with an autopilot: the founding that it belongs to
  *   lock/                 the process that has it open
  *   vote                  term, vote and durable marker, in two slots
  *   runs                  the last run of each other server
@@ -20,6 +21,7 @@ export const identityFile = (directory: string): string => join(directory, 'iden
 /** It is written completely before it gets the name of `identityFile`. */
 export const newIdentityFile = (directory: string): string => `${identityFile(directory)}.new`
 export const identityCopy = (directory: string): string => join(directory, 'identity')
+export const belongingFile = (directory: string): string => join(directory, 'cluster.json')
 export const lockPath = (directory: string): string => join(directory, 'lock')
 export const voteFile = (directory: string): string => join(directory, 'vote')
 export const runsFile = (directory: string): string => join(directory, 'runs')

@@ -16,9 +16,9 @@ import { encodeSlot, slotOffset, voteFileBytes } from './vote.js'
 /** A freshly formatted disk has this directory. */
 const ownOfDisk = 'lost+found'
 
-/** Step 1 makes the directory itself, which must be empty. */
-export const makeEmpty = (handles: Handles, directory: string): Observable<never> => {
-  const made = handles
+/** Makes a directory and its parents, durably, unless it is there. */
+export const makeParents = (handles: Handles, directory: string): Observable<never> =>
+  handles
     .call<string | undefined>((fs, done) => fs.mkdir(directory, { recursive: true, mode: directoryMode }, done))
     .pipe(
       mergeMap((first) =>
@@ -26,6 +26,9 @@ export const makeEmpty = (handles: Handles, directory: string): Observable<never
       ),
       whileReading(directory),
     )
+
+/** Step 1 makes the directory itself, which must be empty. */
+export const makeEmpty = (handles: Handles, directory: string): Observable<never> => {
   const empty = handles
     .call<string[]>((fs, done) => fs.readdir(directory, done))
     .pipe(
@@ -43,7 +46,7 @@ export const makeEmpty = (handles: Handles, directory: string): Observable<never
             ),
       ),
     )
-  return concat(made, empty)
+  return concat(makeParents(handles, directory), empty)
 }
 
 /** The directories that got a new name when `first` and all directories below it down to `directory` were made. */

@@ -1,0 +1,65 @@
+import { concat, defer, NEVER, type Observable, of, switchMap, take, throwError } from 'rxjs'
+import type { Address } from '../../../src/raft/state/address.js'
+import { Autopilot } from '../../raft/autopilot/autopilot.js'
+import type { PeerPort } from '../../raft/autopilot/peerPort.js'
+import { type TcpNetworkOptions, tcpSettings } from '../../raft/network/tcp/options.js'
+import { defaultClock } from '../../raft/server/options.js'
+import { belongingOnDisk, ensureDirectory } from '../../raft/storage/disk/belongingFile.js'
+import { type DiskOptions, diskStorage } from '../../raft/storage/disk/diskStorage.js'
+import type { TunedReplica } from './options.js'
+import { TcpPort } from './tcpPort.js'
+
+/** The settings that only `rxraft serve` has. */
+export interface MachineOptions {
+  readonly clientAddress?: Address
+  readonly tcp?: Partial<TcpNetworkOptions>
+  readonly disk?: DiskOptions
+}
+
+export interface Machine {
+  readonly autopilot: Autopilot
+  /** Null for a replica without a port. */
+  readonly port: TcpPort | null
+  /** Emits once, when the others can connect. */
+  readonly listening$: Observable<unknown>
+}
+
+/** The autopilot on a real disk and TCP. It opens nothing before its server starts. Throws `InvalidOption`. */
+export const machineOf = (options: TunedReplica, { clientAddress, tcp, disk }: MachineOptions = {}): Machine => {
+  const { id, cluster: clusterId, data, listen, own, secret = null, tls = null, scheduler = defaultClock } = options
+  const port =
+    listen === null ? null : new TcpPort(tcpSettings({ ...tcp, id, clusterId, listen, peers: {}, secret, tls, scheduler }), { ...own })
+  const files = diskStorage(data, {
+    id,
+    notify: ({ _tag, message }) => autopilot.events.report({ _tag: 'Notice', level: _tag === 'Progress' ? 'info' : 'warn', message }),
+    ...disk,
+  })
+  const autopilot: Autopilot = new Autopilot({
+    ...options,
+    clientAddress,
+    scheduler,
+    port: port ?? noPort(options.peers.get(id)!),
+    storage: {
+      open: () =>
+        concat(
+          ensureDirectory(data, { id, clusterId }),
+          defer(() => files.open()),
+        ),
+    },
+    belonging: belongingOnDisk(data),
+  })
+  const listening$ =
+    port === null
+      ? of(null)
+      : port.network$.pipe(
+          switchMap((network) => network.listening$),
+          take(1),
+        )
+  return { autopilot, port, listening$ }
+}
+
+const noPort = (address: Address): PeerPort => ({
+  address: () => address,
+  network: () => () => NEVER,
+  probe: () => throwError(() => new Error("`peers` is 'local'")),
+})

@@ -1,0 +1,364 @@
+import {
+  BehaviorSubject,
+  concat,
+  concatMap,
+  defer,
+  distinctUntilChanged,
+  EMPTY,
+  filter,
+  ignoreElements,
+  map,
+  merge,
+  mergeAll,
+  mergeMap,
+  NEVER,
+  type Observable,
+  of,
+  type SchedulerLike,
+  Subject,
+  switchMap,
+  takeUntil,
+  tap,
+  timer,
+} from 'rxjs'
+import { decideFounding, isFounder } from '../../../src/raft/autopilot/founding.js'
+import type { Healing } from '../../../src/raft/autopilot/healing.js'
+import { type Directory, type Founding, namesText, type Status } from '../../../src/raft/autopilot/status.js'
+import { byCodeUnit, type NodeId } from '../../../src/raft/ids.js'
+import type { Message } from '../../../src/raft/messages.js'
+import { hearsLeader } from '../../../src/raft/rules/checkQuorum.js'
+import { type Address, isSameAddress } from '../../../src/raft/state/address.js'
+import { logFrom } from '../../../src/raft/state/chunkedLog.js'
+import { incarnationOf, members, membersOf, votersOnly } from '../../../src/raft/state/configuration.js'
+import { leaderOf, leads, type Server } from '../../../src/raft/state/server.js'
+import { carryingAsk, type Network, type NetworkError } from '../network/network.js'
+import type { OpenStorage, Storage } from '../storage/storage.js'
+import { type Belonging, Belongings, type BelongingStorage } from './belonging.js'
+import { Events } from './events.js'
+import { Healer, type Piloted, toleranceAt } from './healer.js'
+import type { PeerAddresses, PeerPort } from './peerPort.js'
+import { addressText, Probing } from './probing.js'
+import { addressesFor, hasEntries, isMember, maySend } from './standing.js'
+import { keptMs, recentMs, Statuses } from './statuses.js'
+
+export interface AutopilotOptions {
+  readonly id: NodeId
+  readonly cluster: string
+  /** The founders. */
+  readonly peers: ReadonlyMap<NodeId, Address>
+  readonly clientAddress?: Address | undefined
+  readonly mayFound: boolean
+  /** Null: a cluster heals if it has founded itself. */
+  readonly heals: boolean | null
+  readonly healing: Healing
+  readonly port: PeerPort
+  /** It has an incarnation. A new one has no members. */
+  readonly storage: Storage
+  readonly belonging: BelongingStorage
+  readonly scheduler: SchedulerLike
+}
+
+const tickMs = 100
+/** The time between two probes of an address: while something is missing, after a while of that, and at rest. */
+const probeMs = { eager: 200, patient: 1_000, leader: 2_000, atRest: keptMs / 3 }
+const patienceMs = 5_000
+/** A founder listens for so long before it founds. By then a member with data that it does not know has called. */
+const graceMs = 1.5 * probeMs.patient
+
+/**
+ * Lets a Raft server found its cluster, join it and heal it (docs/replicas.md). It stands between the server and its
+ * sinks: give the server `network` and `storage`, and call `steer` before it starts.
+ *
+ *   statuses ──▶ decideFounding ──▶ the founding on the disk ──▶ the network of that cluster
+ *       └──────▶ nextRemedy, at the leader ──▶ changeMembership
+ */
+export class Autopilot {
+  readonly events: Events
+  private readonly belongings: Belongings
+  private readonly statuses: Statuses
+  private readonly probing: Probing
+  private readonly healer: Healer
+  private readonly peers$ = new BehaviorSubject<PeerAddresses>({})
+  /** An error here stops the server. */
+  private readonly stop$ = new Subject<never>()
+  /** They are known when the storage is open. Nothing asks before. */
+  private self!: Directory
+  private server!: Server
+  /** True for the directory of an operator, which names its members before it has an entry. */
+  private isBootstrapped = false
+  private startedAt = 0
+  private settledAt = 0
+
+  constructor(private readonly options: AutopilotOptions) {
+    const { scheduler, port } = options
+    this.events = new Events(scheduler)
+    this.belongings = new Belongings(options.belonging)
+    this.statuses = new Statuses(scheduler)
+    this.probing = new Probing(port, () => this.status(), scheduler)
+    this.healer = new Healer(options.healing)
+  }
+
+  readonly storage: Storage = {
+    open: () =>
+      defer(() => this.options.storage.open()).pipe(
+        concatMap((opened) => this.options.belonging.read().pipe(mergeMap((belonging) => this.begin(opened, belonging)))),
+      ),
+  }
+
+  readonly network: Network = carryingAsk((message$, user) => {
+    const sent$ = message$.pipe(filter((message) => this.maySend(message)))
+    const peers$ = this.peers$.pipe(distinctUntilChanged((a, b) => JSON.stringify(a) === JSON.stringify(b)))
+    const networkOf = (founding: Founding | null): Network =>
+      this.options.port.network(founding?.clusterId ?? `none-${this.self.incarnation}`, peers$, (status) => this.answer(status))
+    const event$ = this.belongings.open$.pipe(switchMap((founding) => (founding === 'Closed' ? NEVER : networkOf(founding)(sent$, user))))
+    return merge(event$, this.belongings.run$, this.stop$)
+  })
+
+  /** Steers the server until it stops. */
+  steer(raft: Piloted): void {
+    const started$ = new Subject<void>()
+    raft.state$.subscribe((server) => {
+      const before = this.server as Server | undefined
+      this.server = server
+      if (before === undefined) started$.next()
+      else this.moved(before, server)
+    })
+    started$
+      .pipe(
+        switchMap(() => timer(0, tickMs, this.options.scheduler)),
+        mergeMap(() => this.tick(raft)),
+        takeUntil(raft.stopped$),
+      )
+      .subscribe({ error: (error: unknown) => this.stop$.error(error) })
+  }
+
+  /** Why this replica does not serve; null if it does. */
+  whyNotReady(): string | null {
+    const { server } = this
+    const { id, commitIndex, lastApplied, log, currentTerm } = server
+    if (!this.hasData) return this.whyWaiting() ?? `${id} is empty, and waits for a leader.`
+    if (!hearsLeader(server, this.now) || leaderOf(server) === null) return `${id} hears no leader.`
+    if (!isMember(server)) return `${id} is no member yet.`
+    const isCurrent = log.termAt(commitIndex) === currentTerm && commitIndex - lastApplied <= maxApplyLag
+    return isCurrent ? null : `${id} is catching up.`
+  }
+
+  /** The number of further voters that may fail, as the leader has last said. 0 without a leader. */
+  failureTolerance(): number {
+    const { server, now } = this
+    if (!hearsLeader(server, now)) return 0
+    const ofLeader = this.fellows(keptMs).findLast(({ id }) => id === leaderOf(server))
+    return toleranceAt(server, now) ?? ofLeader?.failureTolerance ?? 0
+  }
+
+  get heals(): boolean {
+    return this.options.heals ?? (this.belongings.value.founding?.founders.length ?? 0) > 0
+  }
+
+  private get now(): number {
+    return this.options.scheduler.now()
+  }
+
+  private get hasData(): boolean {
+    return this.isBootstrapped || hasEntries(this.server)
+  }
+
+  /** An empty founder gets the founders as its first configuration. It is not stored, so `peers` may still change. */
+  private begin(opened: OpenStorage, stored: Belonging): Observable<OpenStorage> {
+    const { id, peers, mayFound, belonging: storage } = this.options
+    const { log, incarnation } = opened.recovered
+    this.self = { id, incarnation: incarnation! }
+    this.startedAt = this.settledAt = this.now
+    this.isBootstrapped = members(log.base.configuration).length > 0
+    const { founding } = stored
+    const hasJoined = founding !== null && !isFounder(this.self, founding)
+    if (this.isBootstrapped || log.lastIndex > 0 || hasJoined || !peers.has(id) || (founding === null && !mayFound)) {
+      this.belongings.begin(stored)
+      return of(opened)
+    }
+    const configuration = votersOnly([...peers].map(([name, peerAddress]) => ({ id: name, peerAddress })))
+    const ready = { ...opened, recovered: { ...opened.recovered, log: logFrom({ ...log.base, configuration }) } }
+    const isSameList = founding?.founders.map((founder) => founder.id).join() === this.names.join()
+    const belonging = { ...stored, founding: isSameList ? founding : null }
+    // One founder elects itself without the network. So its founding is durable before it starts.
+    const alone = peers.size === 1 ? decideFounding({ ...this.facts(), founding: null }, [], true) : null
+    if (alone?._tag !== 'Found') {
+      this.belongings.begin(belonging)
+      return of(ready)
+    }
+    this.reportFounding(alone.founding)
+    const founded = { ...stored, founding: alone.founding }
+    return concat(storage.write(founded).pipe(ignoreElements(), tap({ complete: () => this.belongings.begin(founded) })), of(ready))
+  }
+
+  private get names(): ReadonlyArray<NodeId> {
+    return [...this.options.peers.keys()].sort(byCodeUnit)
+  }
+
+  /** The status of a replica that knows nothing yet. */
+  private facts(): Status {
+    const { cluster, clientAddress, port } = this.options
+    const { founding, expelled } = this.belongings.value
+    const given = { cluster, peers: this.names, address: port.address(), clientAddress }
+    return { ...this.self, ...given, founding, expelled, hasData: false, referrals: [], failureTolerance: null }
+  }
+
+  private status(): Status {
+    const { server, hasData } = this
+    const { log, commitIndex } = server
+    const facts = this.facts()
+    const named = [log.configuration, log.configurationAt(commitIndex)].flatMap(membersOf).map(({ incarnation }) => incarnation)
+    return {
+      ...facts,
+      hasData,
+      referrals: membersOf(log.configuration).flatMap(({ id, peerAddress }) => this.peers$.value[id] ?? peerAddress ?? []),
+      expelled: facts.expelled.filter((incarnation) => !named.includes(incarnation)), // An operator may add one again.
+      failureTolerance: toleranceAt(server, this.now),
+    }
+  }
+
+  /** The statuses of the last `ms` that belong to the founding of this replica. */
+  private fellows(ms: number): ReadonlyArray<Status> {
+    const clusterId = this.belongings.value.founding?.clusterId
+    return this.statuses.within(ms).filter(({ founding }) => founding !== null && founding.clusterId === clusterId)
+  }
+
+  private maySend(message: Message): boolean {
+    return maySend(message, this.self, this.belongings.value.founding, this.hasData)
+  }
+
+  private answer(status: Status): Status {
+    this.hear(status)
+    return this.status()
+  }
+
+  private hear(other: Status): void {
+    const { id, cluster } = this.options
+    const { founding } = this.belongings.value
+    if (other.incarnation === this.self.incarnation) return
+    const who = `${other.id} at ${addressText(other.address)}`
+    if (other.cluster !== cluster)
+      return this.warn(`${who} is of the cluster ${other.cluster}, and ${id} of ${cluster}: correct \`peers\` or \`cluster\`.`)
+    this.statuses.add(other)
+    if (founding === null || other.founding === null) return
+    if (other.founding.clusterId !== founding.clusterId) {
+      if (this.hasData && other.hasData)
+        this.warn(
+          `${who} has data of ${other.founding.clusterId}, and ${id} of ${founding.clusterId}. They never mix: stop the one that is wrong, and move its directory away.`,
+        )
+      return
+    }
+    if (this.belongings.expel(other.expelled)) this.probing.hurry()
+    if (other.failureTolerance !== null && other.expelled.includes(this.self.incarnation)) this.stop$.error(expelled(id))
+  }
+
+  private warn(message: string): void {
+    this.events.holds({ _tag: 'Rejected', level: 'warn', message }, 0)
+  }
+
+  private moved(before: Server, server: Server): void {
+    const { configuration } = server.log
+    if (leads(before) && leads(server) && configuration !== before.log.configuration)
+      if (this.belongings.expel(this.healer.expelledBy(before.log.configuration, configuration))) this.probing.hurry()
+    if (before.role === server.role) return
+    const leader = leaderOf(server)
+    if (leader === null || leader === leaderOf(before)) return
+    this.probing.hurry()
+    this.events.report({ _tag: 'Leader', level: 'info', message: `${leader} leads in term ${server.currentTerm}.` })
+  }
+
+  private tick(raft: Piloted): Observable<unknown> {
+    if (this.belongings.open$.value === 'Closed') return EMPTY
+    this.peers$.next(addressesFor(this.server, this.options.peers, this.fellows(keptMs), this.fellows(recentMs)))
+    if (this.hasData) this.watch()
+    else this.foundOrJoin()
+    return merge(this.probe(), this.heal(raft))
+  }
+
+  private probe(): Observable<unknown> {
+    const { server, now, options } = this
+    const { configuration } = server.log
+    const isSettled = isMember(server) && hearsLeader(server, now)
+    if (isSettled) this.settledAt = now
+    const heard = this.statuses.within(keptMs)
+    const leader = heard.findLast(({ id }) => id === leaderOf(server))?.address
+    const everyMs = (address: Address): number => {
+      if (!isSettled) return now - this.settledAt < patienceMs ? probeMs.eager : probeMs.patient
+      return leader !== undefined && isSameAddress(address, leader) ? probeMs.leader : probeMs.atRest
+    }
+    const addresses = [
+      ...[...options.peers].flatMap(([id, address]) => (id === options.id ? [] : address)),
+      ...membersOf(configuration).flatMap(({ id, peerAddress }) => (id === options.id ? [] : (this.peers$.value[id] ?? peerAddress ?? []))),
+      // A replica that is no member yet must find the leader, and one without a leader the others.
+      ...(isSettled ? [] : heard.flatMap(({ address, referrals }) => [address, ...referrals])),
+    ]
+    return of(...this.probing.due(addresses, everyMs)).pipe(
+      mergeAll(),
+      map((status) => this.hear(status)),
+    )
+  }
+
+  /** Why an empty replica waits; null if nothing is missing. */
+  private whyWaiting(): string | null {
+    const decision = decideFounding(this.status(), this.statuses.within(recentMs), this.options.mayFound)
+    if (decision._tag !== 'Wait') return null
+    const { id, peers } = this.options
+    const failures = [...peers].flatMap(([name, address]) => {
+      const failure = name === id ? null : this.probing.failureAt(address)
+      return failure === null ? [] : [` ${name} at ${addressText(address)}: ${failure}.`]
+    })
+    return `${id} is empty, and waits: ${decision.why}.${failures.join('')}`
+  }
+
+  private foundOrJoin(): void {
+    const { id, mayFound } = this.options
+    const decision = decideFounding(this.status(), this.statuses.within(recentMs), mayFound)
+    if (decision._tag === 'Stay' || (decision._tag === 'Found' && this.now - this.startedAt < graceMs)) return
+    if (decision._tag === 'Wait') return this.events.holds({ _tag: 'Waiting', level: 'warn', message: this.whyWaiting()! })
+    const { founding } = decision
+    this.belongings.bind(founding)
+    if (decision._tag === 'Found') return this.reportFounding(founding)
+    this.events.report({
+      _tag: 'Joining',
+      level: 'info',
+      message: `${id} is empty, and joins ${founding.clusterId}, whose data ${decision.through} has.`,
+    })
+  }
+
+  private reportFounding({ clusterId, founders }: Founding): void {
+    const names = namesText(founders.map(({ id }) => id))
+    const message = `Founding the NEW, EMPTY cluster ${clusterId}, because no data was found at ${names}. If there should be data, stop, and check the volumes.`
+    this.events.report({ _tag: 'Founding', level: 'warn', message })
+  }
+
+  /** Reports why a replica with data does not serve. */
+  private watch(): void {
+    const { server, options } = this
+    const why = this.whyNotReady()
+    if (why === null) return
+    const recent = this.fellows(recentMs)
+    const isHeard = (id: NodeId): boolean => recent.some((other) => other.incarnation === incarnationOf(server.log.configuration, id))
+    const missing = members(server.log.configuration).filter((id) => id !== options.id && !isHeard(id))
+    const message = missing.length === 0 ? why : `${why} No member with data answers as ${namesText(missing)}.`
+    this.events.holds({ _tag: 'Waiting', level: 'warn', message }, patienceMs)
+  }
+
+  private heal(raft: Piloted): Observable<unknown> {
+    if (!this.heals || !leads(this.server)) return this.healer.rest()
+    return this.healer.heal(raft, this.server, this.now, { self: this.status(), heard: this.fellows(recentMs) }).pipe(
+      map(({ _tag, message }) => {
+        if (_tag === 'Waiting') this.events.holds({ _tag, level: 'warn', message })
+        else
+          this.events.report({ _tag, level: _tag === 'Demoted' || _tag === 'Readmitted' || _tag === 'Removed' ? 'warn' : 'info', message })
+      }),
+    )
+  }
+}
+
+/** A replica whose state machine is further behind is not ready. */
+const maxApplyLag = 10_000
+
+const expelled = (id: NodeId): NetworkError => ({
+  _tag: 'NetworkFailed',
+  message: `An operator has removed ${id} from the cluster. To let it join again, start it with an empty data directory.`,
+})

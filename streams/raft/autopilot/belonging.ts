@@ -1,0 +1,74 @@
+import * as t from 'io-ts'
+import { BehaviorSubject, concatMap, defer, ignoreElements, type Observable, Subject, tap } from 'rxjs'
+import { Founding, maxExpelled } from '../../../src/raft/autopilot/status.js'
+import { Incarnation } from '../../../src/raft/ids.js'
+
+/** The autopilot's own durable state, which is part of the data directory. */
+export const Belonging = t.type({
+  founding: t.union([Founding, t.null]),
+  /** The data directories that an operator has removed. */
+  expelled: t.readonlyArray(Incarnation),
+})
+export type Belonging = t.TypeOf<typeof Belonging>
+
+export const belongsNowhere: Belonging = { founding: null, expelled: [] }
+
+export interface BelongingStorage {
+  /** It is read while the storage of the log is open. */
+  read(): Observable<Belonging>
+  /** Completes when it would survive a power loss. One write at a time. */
+  write(belonging: Belonging): Observable<unknown>
+}
+
+/**
+ * Keeps the `Belonging` on the disk. The network closes before the founding changes, and opens when the new one is
+ * durable. So no entry ever lies under another founding than its own.
+ *
+ *   bind      ---b--------
+ *   written   ------w-----
+ *   open$     a--x--b-----     x: closed
+ */
+export class Belongings {
+  /** The founding whose network is open, null before the first; `Closed` while it changes. */
+  readonly open$ = new BehaviorSubject<Founding | null | 'Closed'>('Closed')
+  value = belongsNowhere
+  private readonly changed$ = new Subject<Belonging>()
+
+  constructor(private readonly storage: BelongingStorage) {}
+
+  /** Writes each change. Emits nothing, and fails if the disk does. */
+  readonly run$: Observable<never> = this.changed$.pipe(
+    concatMap((belonging) => defer(() => this.storage.write(belonging)).pipe(tap({ complete: () => this.written(belonging) }))),
+    ignoreElements(),
+  )
+
+  /** The value that is on the disk at the start. */
+  begin(belonging: Belonging): void {
+    this.value = belonging
+    this.written(belonging)
+  }
+
+  bind(founding: Founding): void {
+    this.open$.next('Closed')
+    this.change({ ...this.value, founding })
+  }
+
+  /** True if one of them is news. */
+  expel(incarnations: ReadonlyArray<Incarnation>): boolean {
+    const { expelled } = this.value
+    // Sorted, so that all replicas keep the same ones at the limit.
+    const all = [...new Set([...expelled, ...incarnations])].sort().slice(-maxExpelled)
+    if (all.join() === expelled.join()) return false
+    this.change({ ...this.value, expelled: all })
+    return true
+  }
+
+  private change(belonging: Belonging): void {
+    this.value = belonging
+    this.changed$.next(belonging)
+  }
+
+  private written({ founding }: Belonging): void {
+    if (this.open$.value === 'Closed' && founding === this.value.founding) this.open$.next(founding)
+  }
+}

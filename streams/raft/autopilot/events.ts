@@ -1,0 +1,50 @@
+import { ReplaySubject, type SchedulerLike } from 'rxjs'
+import type { Remedy } from '../../../src/raft/autopilot/healing.js'
+
+/**
+ * A thing that a replica did or noticed by itself. `message` says what and why, for people.
+ *
+ *  - `Founding`, `Joining`: its empty data directory takes part in a new cluster, or in one that has data;
+ *  - `Readmitted`, `Added`, `Promoted`, `Demoted`, `Removed`, `Moved`: as the leader, it has changed the members;
+ *  - `Waiting`: something is missing, and the message names it;
+ *  - `Leader`: it knows another leader;
+ *  - `Rejected`, `Notice`: it refused another process, or its disk needs attention;
+ *  - `Stopped`: it has stopped, and nothing was asked for.
+ */
+export interface ReplicaEvent {
+  readonly _tag: 'Founding' | 'Joining' | Remedy['_tag'] | 'Leader' | 'Rejected' | 'Notice' | 'Stopped'
+  readonly level: 'info' | 'warn' | 'error'
+  readonly message: string
+}
+
+/** A condition that has ended is forgotten after this time. */
+const forgetMs = 10_000
+const repeatMs = 60_000
+const maxConditions = 64
+
+/** The events of a replica. */
+export class Events {
+  /** Replays the last events, so that a subscriber sees those of the start too. */
+  readonly event$ = new ReplaySubject<ReplicaEvent>(64)
+  private readonly conditions = new Map<string, { reportAt: number; seenAt: number }>()
+
+  constructor(private readonly scheduler: Pick<SchedulerLike, 'now'>) {}
+
+  report(event: ReplicaEvent): void {
+    this.event$.next(event)
+  }
+
+  /**
+   * For a condition that is seen again and again. It is reported when it has held for `afterMs`, and then each minute.
+   */
+  holds(event: ReplicaEvent, afterMs = 2_000): void {
+    const { conditions } = this
+    const now = this.scheduler.now()
+    for (const [message, { seenAt }] of conditions) if (now - seenAt > forgetMs) conditions.delete(message)
+    const condition = conditions.get(event.message) ?? { reportAt: now + afterMs, seenAt: now }
+    if (conditions.size >= maxConditions && !conditions.has(event.message)) return
+    const isDue = now >= condition.reportAt
+    conditions.set(event.message, { reportAt: isDue ? now + repeatMs : condition.reportAt, seenAt: now })
+    if (isDue) this.report(event)
+  }
+}

@@ -1,0 +1,111 @@
+import { join } from 'node:path'
+import { catchError, concat, concatMap, defer, EMPTY, from, ignoreElements, map, mergeMap, type Observable, of, throwError } from 'rxjs'
+import { noMembers } from '../../../../src/raft/state/configuration.js'
+import { Belonging, type BelongingStorage, belongsNowhere } from '../../autopilot/belonging.js'
+import { refuse } from '../refuse.js'
+import { newIdentity } from './bootstrap.js'
+import { DirectoryLock } from './directoryLock.js'
+import { corrupt, hasCode, storageError, whileReading } from './errors.js'
+import { type FileSystem, nodeFileSystem } from './fileSystem.js'
+import { type Handles, handlesOn, readWhole } from './handles.js'
+import { identityIn } from './identity.js'
+import { lastly } from './lastly.js'
+import { belongingFile } from './layout.js'
+import { begin, makeParents, vouch } from './newDirectory.js'
+import { replaceFile } from './replaceFile.js'
+
+/* The data directory of a replica that founds or joins its cluster by itself. It has the file `cluster.json`. */
+
+const using = <A>(fileSystem: FileSystem, work: (handles: Handles) => Observable<A>): Observable<A> =>
+  defer(() => {
+    const handles = handlesOn(fileSystem)
+    return work(handles).pipe(lastly(() => handles.release()))
+  })
+
+/** Null if the directory has no such file: an operator has made it. */
+export const readBelonging = (directory: string, fileSystem: FileSystem = nodeFileSystem): Observable<Belonging | null> =>
+  using(fileSystem, (handles) => belongingIn(handles, directory))
+
+export const writeBelonging = (directory: string, belonging: Belonging, fileSystem: FileSystem = nodeFileSystem): Observable<never> =>
+  using(fileSystem, (handles) => write(handles, directory, belonging))
+
+/** A directory of an operator belongs to the cluster that its identity names. */
+export const belongingOnDisk = (directory: string, fileSystem: FileSystem = nodeFileSystem): BelongingStorage => ({
+  read: () =>
+    using(fileSystem, (handles) =>
+      belongingIn(handles, directory).pipe(
+        mergeMap((belonging) =>
+          belonging === null
+            ? identityIn(handles, directory).pipe(map(({ clusterId }) => ({ founding: { clusterId, founders: [] }, expelled: [] })))
+            : of(belonging),
+        ),
+      ),
+    ),
+  write: (belonging) => writeBelonging(directory, belonging, fileSystem),
+})
+
+const write = (handles: Handles, directory: string, belonging: Belonging): Observable<never> =>
+  replaceFile(handles, belongingFile(directory), Buffer.from(`${JSON.stringify(belonging, null, 2)}\n`))
+
+const belongingIn = (handles: Handles, directory: string): Observable<Belonging | null> => {
+  const path = belongingFile(directory)
+  const decode = (bytes: Buffer): Observable<Belonging> => {
+    try {
+      const belonging: unknown = JSON.parse(bytes.toString())
+      if (Belonging.is(belonging)) return of(belonging)
+    } catch {
+      // The same damage.
+    }
+    return refuse(corrupt(path, 0, 'it does not name a founding'))
+  }
+  return readWhole(handles, path).pipe(
+    mergeMap(decode),
+    catchError((error: unknown) => (hasCode(error, 'ENOENT') ? of(null) : throwError(() => error))),
+    whileReading(path),
+  )
+}
+
+/** A new disk has the first, the lock the second, and a crash may leave the third. */
+const harmless = /^(lost\+found|lock(\..*)?|cluster\.json(\.new)?)$/
+/** The files of a directory that was not finished. */
+const unfinished = /^(0000000001\.log|vote|identity\.json\.new)$/
+
+/**
+ * Makes the directory of a new replica, unless it holds a server. `cluster.json` is written first, and has no founding
+ * before the directory is complete. So that file shows that what a crash has left may be removed. Nothing else ever is.
+ */
+export const ensureDirectory = (
+  directory: string,
+  names: Parameters<typeof newIdentity>[0],
+  fileSystem: FileSystem = nodeFileSystem,
+): Observable<never> =>
+  using(fileSystem, (handles) => {
+    const list$ = handles.call<string[]>((fs, done) => fs.readdir(directory, done)).pipe(whileReading(directory))
+    const unlessMade = (work: (found: ReadonlyArray<string>) => Observable<never>): Observable<never> =>
+      list$.pipe(mergeMap((found) => (found.includes('identity.json') || found.includes('identity') ? EMPTY : work(found))))
+    const make = (found: ReadonlyArray<string>, belonging: Belonging | null): Observable<never> => {
+      const left = belonging?.founding === null ? found.filter((name) => unfinished.test(name)) : []
+      const foreign = found.filter((name) => !harmless.test(name) && !left.includes(name))
+      if (foreign.length > 0) return refuse(notEmpty(directory, foreign))
+      const identity = newIdentity(names)
+      const remove = (name: string): Observable<unknown> => handles.call((fs, done) => fs.unlink(join(directory, name), done))
+      return concat(
+        from(left).pipe(concatMap(remove), ignoreElements(), whileReading(directory)),
+        write(handles, directory, belongsNowhere),
+        begin(handles, directory, identity, noMembers),
+        vouch(handles, directory, identity),
+      )
+    }
+    const lock$ = fileSystem.isShared === false ? EMPTY : new DirectoryLock(directory).take(handles)
+    const make$ = unlessMade((found) => belongingIn(handles, directory).pipe(mergeMap((belonging) => make(found, belonging))))
+    return concat(
+      makeParents(handles, directory),
+      unlessMade(() => concat(lock$, make$)),
+    )
+  })
+
+const notEmpty = (directory: string, names: ReadonlyArray<string>) =>
+  storageError(
+    'WrongIdentity',
+    `${directory} holds no replica, and is not empty (${names.slice(0, 3).join(', ')}${names.length > 3 ? ', …' : ''}). Nothing was changed. Give the replica a directory of its own.`,
+  )

@@ -1,0 +1,154 @@
+import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { filter, firstValueFrom, interval, lastValueFrom, NEVER } from 'rxjs'
+import { nodeId, votersOnly } from '../../streams/core.js'
+import { utf8 } from '../../streams/index.js'
+import { bootstrap, openRaft, openStore, type Replica, type ReplicaOptions } from '../../streams/node.js'
+import { freePorts } from '../e2e/processes.js'
+import { counter } from '../store/cluster.js'
+
+const secret = 'ein Geheimnis, das lang genug ist: äöü'
+const heal = { promoteAfterMs: 100, readmitAfterMs: 300 }
+let root: string
+let opened: { kill(): void }[]
+
+beforeEach(() => {
+  root = mkdtempSync(join(tmpdir(), 'rxraft-open-'))
+  opened = []
+})
+afterEach(() => {
+  for (const one of opened) one.kill()
+  rmSync(root, { recursive: true, force: true, maxRetries: 10 })
+})
+
+const open = async (id: string, options: Partial<ReplicaOptions>) => {
+  const store = await openStore({ id, peers: 'local', data: join(root, id), log: null, ...options, slices: { counter } })
+  opened.push(store)
+  return store
+}
+const until = (isSo: () => boolean) => firstValueFrom(interval(20).pipe(filter(isSo)))
+const eventOf = ({ event$ }: Replica, pattern: RegExp) => firstValueFrom(event$.pipe(filter(({ message }) => pattern.test(message))))
+const peersAt = (ports: ReadonlyArray<number>) =>
+  ports
+    .slice(0, 3)
+    .map((port, i) => `n${i + 1}=127.0.0.1:${port}`)
+    .join()
+
+describe('openStore over TCP and real disks', () => {
+  it('founds a cluster, readmits a wiped replica, admits a further one, and returns at new addresses', async () => {
+    const ports = await freePorts(8)
+    const same = { peers: peersAt(ports), secret, heal }
+    const first = await open('n1', same)
+    expect(first.health()).toMatchObject({ isLive: true, isReady: false, reason: expect.stringContaining('has none of n2 and n3') })
+    const [n2, n3] = [await open('n2', same), await open('n3', { ...same, secret: [secret, 'x'.repeat(32)] })]
+    await first.dispatch(counter.added(1)).result()
+    expect(await eventOf(n3, /^Founding/)).toMatchObject({ _tag: 'Founding', level: 'warn' })
+
+    await lastValueFrom(n3.close())
+    expect(n3.health()).toMatchObject({ isLive: false, isReady: false })
+    rmSync(join(root, 'n3'), { recursive: true, maxRetries: 10 })
+    const wiped = await open('n3', same)
+    const n4 = await open('n4', { ...same, listen: `127.0.0.1:${ports[3]}` })
+    const all = [first, n2, wiped, n4]
+    await until(() =>
+      all
+        .map((one) => one.health())
+        .every(({ isReady, voters, failureTolerance }) => isReady && voters.length === 3 && failureTolerance === 1),
+    )
+    expect(n4.health()).toMatchObject({ voters: ['n1', 'n2', 'n3'], learners: ['n4'] })
+    await n4.dispatch(counter.added(2)).result()
+    expect(await wiped.read()).toEqual({ counter: 3 })
+
+    for (const one of all) await lastValueFrom(one.close())
+    const moved = { ...same, peers: peersAt(ports.slice(4)), mayFound: false }
+    const again = [await open('n3', moved), await open('n1', moved)]
+    expect(await again[0]!.read()).toEqual({ counter: 3 })
+  }, 90_000)
+
+  it('lets no replica with another secret in, and says why', async () => {
+    const peers = peersAt(await freePorts(3))
+    const n1 = await open('n1', { peers, secret })
+    const n2 = await open('n2', { peers, secret: 'y'.repeat(32) })
+    await open('n3', { peers })
+    await eventOf(n1, /n2 at 127.0.0.1:\d+: it has another secret.* n3 at 127.0.0.1:\d+: it has another secret/)
+    expect((await eventOf(n2, /it has another secret, or none/))._tag).toBe('Rejected')
+  }, 30_000)
+
+  it("keeps the data of one replica in development, and of an operator's directory", async () => {
+    await lastValueFrom(bootstrap(join(root, 'old'), { id: 'old', clusterId: 'shop', configuration: votersOnly([nodeId('old')]) }))
+    for (const id of ['new', 'old'])
+      for (const sum of [1, 2]) {
+        await using store = await open(id, {})
+        await store.dispatch(counter.added(1)).result()
+        expect(store.getState()).toEqual({ counter: sum })
+      }
+    expect(['new', 'old'].map((id) => existsSync(join(root, id, 'cluster.json')))).toEqual([true, false])
+  }, 30_000)
+
+  it('opens a bare Raft server too', async () => {
+    const server = await openRaft({ id: 'n1', peers: 'local', data: root, codec: utf8, log: null })
+    opened.push(server)
+    await until(() => server.health().isReady)
+    await server.propose('hello').result()
+    expect((await firstValueFrom(server.applyFrom(1))).command).toBe('hello')
+  }, 30_000)
+
+  it('finishes a directory that a crash left half made, and removes nothing else', async () => {
+    const fill = (id: string, belonging: object | null): void => {
+      mkdirSync(join(root, id, 'lost+found'), { recursive: true })
+      writeFileSync(join(root, id, 'vote'), 'half')
+      if (belonging !== null) writeFileSync(join(root, id, 'cluster.json'), JSON.stringify({ ...belonging, expelled: [] }))
+    }
+    fill('half', { founding: null })
+    expect((await open('half', {})).health().isLive).toBe(true)
+    fill('used', { founding: { clusterId: 'a', founders: [] } })
+    fill('foreign', null)
+    for (const id of ['used', 'foreign']) {
+      await expect(open(id, {})).rejects.toMatchObject({ name: 'OpenError', message: expect.stringContaining('is not empty (vote)') })
+      expect(readdirSync(join(root, id))).toContain('vote')
+    }
+  }, 30_000)
+
+  it('rejects if its directory or its port is in use, or its signal is aborted', async () => {
+    await open('n1', {})
+    await expect(open('n1', {})).rejects.toMatchObject({ reason: { _tag: 'Locked' } })
+    await expect(open('n2', { signal: AbortSignal.abort('enough') })).rejects.toMatchObject({ name: 'OpenError', cause: 'enough' })
+    const ports = await freePorts(3)
+    const other = createServer()
+    await new Promise<void>((done) => other.listen(ports[2], '127.0.0.1', done))
+    await expect(open('n3', { peers: peersAt(ports) })).rejects.toMatchObject({ reason: { _tag: 'AddressInUse' } })
+    other.close()
+  }, 30_000)
+})
+
+describe('openStore refuses, and makes no directory', () => {
+  const three = 'n1=127.0.0.1:1,n2=127.0.0.1:2,n3=127.0.0.1:3'
+  it.each([
+    [{ peers: undefined }, 'peers: is not set'],
+    [{ peers: ' , ' }, 'peers: is not set'],
+    [{ id: undefined }, 'id: is not set'],
+    [{ id: 'N1' }, 'id: must match'],
+    [{ data: undefined }, 'data: is not set'],
+    [{ peers: 'n1=127.0.0.1:1,n2=127.0.0.1:2' }, 'has two names'],
+    [{ peers: 'n1=127.0.0.1:1,n1=127.0.0.1:2,n3=127.0.0.1:3' }, 'names n1 twice'],
+    [{ peers: 'n1=127.0.0.1,n2=127.0.0.1,n3=127.0.0.1' }, 'the same address'],
+    [{ peers: '10.0.0.1,10.0.0.2,10.0.0.3' }, '10.0.0.1 needs a name'],
+    [{ peers: 'n1=http://a:1,n2=b,n3=c' }, 'is no address'],
+    [{ peers: 'n1.shop n2.shop n3.shop' }, 'secret: is not set'],
+    [{ peers: three, listen: '0.0.0.0' }, 'secret: is not set'],
+    [{ peers: three, secret: 'short' }, 'at least 32 characters'],
+    [{ peers: three, secret, tls: NEVER }, 'give one of the two'],
+    [{ peers: three, secret: '' }, 'at least 32 characters'],
+    [{ peers: three, id: 'n4' }, 'n4 is not in `peers`'],
+    [{ heal: { maxVoters: 4 } }, 'must be odd'],
+    [{ heal: { demoteMs: 4 } }, 'heal.demoteMs: is no option'],
+    [{ secrets: secret }, 'did you mean secret?'],
+    [{ maxPending: 0 }, 'maxPending'],
+  ])('%#', async (options, sentence) => {
+    await expect(open('n1', options as Partial<ReplicaOptions>)).rejects.toThrow(sentence)
+    expect(readdirSync(root)).toEqual([])
+  })
+})
