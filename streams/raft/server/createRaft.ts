@@ -1,10 +1,12 @@
 import type { Observable } from 'rxjs'
-import { frozen, immerStep } from '../../../src/raft/immerStep.js'
+import { frozen } from '../../../src/raft/immerStep.js'
+import { checkedStep } from '../../../src/raft/invariants.js'
 import { maxFirstMessage } from '../../../src/raft/ids.js'
 import { settingsOf } from '../../../src/raft/settings.js'
 import { type Recovered, restart, type Server } from '../../../src/raft/state/server.js'
 import { raft } from '../loop/raft.js'
 import type { Inspection } from '../loop/run.js'
+import { throughImmer } from '../loop/throughImmer.js'
 import { applied, type AppliedSink } from '../sinks/applied.js'
 import { electionTimer } from '../sinks/electionTimer.js'
 import { flush } from '../sinks/flush.js'
@@ -68,7 +70,7 @@ export function createRaft<C = Uint8Array, R = undefined>(
 export function createRaft<C = Uint8Array, R = undefined>(options: RaftOptions<C, R>): Raft<C, R>
 export function createRaft<C, R>(options: RaftOptions<C, R>): Raft<C, R> | NeedsCodec {
   checkNames(options)
-  const { network, snapshots, step = immerStep, scheduler = defaultClock, random = Math.random } = options
+  const { network, snapshots, step = checkedStep, scheduler = defaultClock, random = Math.random } = options
   const codec = options.codec ?? (bytes as unknown as Codec<C>) // `commandBytes` checks each command.
   const tuning = tuned(options)
   checkParts(options)
@@ -93,7 +95,8 @@ export function createRaft<C, R>(options: RaftOptions<C, R>): Raft<C, R> | Needs
   const stateMachine = [policy.sink, lastRuns({ storage: () => lifecycle.storage!, scheduler }), machine.sink]
 
   const loop = (recovered: Recovered, opened: LoopStorage): Observable<Inspection> => {
-    const initial = frozen(restart(id, settingsOf(tuning), recovered, { firstMessage: drawnFrom(random), lost: options.lost }))
+    const restarted = restart(id, settingsOf(tuning), recovered, { firstMessage: drawnFrom(random), lost: options.lost })
+    const initial = step === checkedStep ? restarted : frozen(restarted)
     observed.state$.next(initial)
     return raft(givenAway(initial), {
       scheduler,
@@ -114,6 +117,7 @@ export function createRaft<C, R>(options: RaftOptions<C, R>): Raft<C, R> | Needs
   const encode = (command: C): Uint8Array => commandBytes(codec, command)
   const calls = asking({ encode, hasStopped: () => lifecycle.isEnding, clients, readers, members, operators })
   const close = closing({ lifecycle, operators, state$: observed.state$, scheduler, handOverWithinMs: tuning.electionTimeoutMs.max })
+  const states = options.step === undefined ? throughImmer(observed) : observed
 
   return {
     id,
@@ -125,7 +129,7 @@ export function createRaft<C, R>(options: RaftOptions<C, R>): Raft<C, R> | Needs
     },
     ...calls,
     snapshot: snapshots === undefined ? takesNone : (index, data) => policy.offer(index, data),
-    ...views<C>({ observed, machine, codec, scheduler, metricsMs: tuning.metricsMs, clients, readers, lifecycle, close }),
+    ...views<C>({ observed, states, machine, codec, scheduler, metricsMs: tuning.metricsMs, clients, readers, lifecycle, close }),
   }
 }
 

@@ -4,6 +4,7 @@ import { leaderOf } from '../../../src/raft/state/server.js'
 import { disposing } from '../../base/dispose.js'
 import { changesOf } from '../../base/rx/hotInternals.js'
 import { IterableObservable } from '../../base/rx/iterable.js'
+import type { States } from '../loop/throughImmer.js'
 import type { AppliedSink } from '../sinks/applied.js'
 import type { ProposalsSink } from '../sinks/proposals.js'
 import type { ReadsSink } from '../sinks/reads.js'
@@ -17,6 +18,8 @@ import type { StopReason } from './stopReason.js'
 
 export interface ViewsOptions<C> {
   readonly observed: Observed
+  /** The states as users get them. */
+  readonly states: States
   readonly machine: Pick<AppliedSink<C, never>, 'apply$' | 'restore$' | 'givenIndex'>
   readonly codec: Codec<C>
   readonly scheduler: SchedulerLike
@@ -35,7 +38,7 @@ type Views<C> = Omit<
 /** The streams of a server for its users. Subscribing only watches. */
 export const views = <C>(options: ViewsOptions<C>): Views<C> => {
   const { observed, machine, lifecycle } = options
-  const { state$, rejected$, inspect$ } = observed
+  const { state$, rejected$ } = observed
   const { stopped$ } = lifecycle
   const close = (): Observable<StopReason> => {
     options.close()
@@ -44,7 +47,7 @@ export const views = <C>(options: ViewsOptions<C>): Views<C> => {
   return {
     close,
     ...disposing(close),
-    state$: iterable(state$),
+    state$: iterable(options.states.state$),
     role$: iterable(state$.pipe(changesOf(({ role }) => role._tag))),
     leader$: iterable(state$.pipe(changesOf(leaderOf))),
     configuration$: iterable(observed.configuration$),
@@ -56,7 +59,7 @@ export const views = <C>(options: ViewsOptions<C>): Views<C> => {
     restore$: iterable(machine.restore$),
     rejected$: iterable(rejected$),
     metrics$: iterable(metrics(options)),
-    inspect$: iterable(inspect$),
+    inspect$: iterable(options.states.inspect$),
     stopped$: iterable(stopped$),
   }
 }
