@@ -1,6 +1,7 @@
 import type { Socket } from 'node:net'
 import { defer, map, merge, type Observable, ignoreElements, ReplaySubject, switchMap, take, tap } from 'rxjs'
 import { Status } from '../../../src/raft/autopilot/status.js'
+import type { NodeId } from '../../../src/raft/ids.js'
 import type { Address } from '../../../src/raft/state/address.js'
 import type { PeerAddresses, PeerPort } from '../../raft/autopilot/peerPort.js'
 import type { Network } from '../../raft/network/network.js'
@@ -27,8 +28,8 @@ export class TcpPort implements PeerPort {
   }
 
   network(clusterId: string, peers$: Observable<PeerAddresses>, answer: (status: Status) => Status): Network {
-    const answerProbe = (question: Uint8Array, socket: Socket, sockets: Sockets): Uint8Array | null => {
-      const status = statusIn(question, socket, sockets)
+    const answerProbe = (question: Uint8Array, socket: Socket, mayBe: (peer: NodeId) => boolean): Uint8Array | null => {
+      const status = statusIn(question, mayBe)
       this.learnHost(socket)
       return status === null ? null : bytesOf(answer(status))
     }
@@ -54,7 +55,7 @@ export class TcpPort implements PeerPort {
       switchMap((sockets) =>
         probe(sockets, address, question, this.options.scheduler).pipe(
           map(({ answer, socket }) => {
-            const other = statusIn(answer, socket, sockets)
+            const other = statusIn(answer, (peer) => sockets.rejection(socket, peer) === null)
             if (other === null) throw new Error('its answer is not understood, or its certificate has another name')
             return other
           }),
@@ -71,10 +72,10 @@ export class TcpPort implements PeerPort {
 const bytesOf = (status: Status): Uint8Array => Buffer.from(JSON.stringify(status))
 
 /** Null unless it is a status, of a replica that the other end may speak for. */
-const statusIn = (bytes: Uint8Array, socket: Socket, sockets: Sockets): Status | null => {
+const statusIn = (bytes: Uint8Array, mayBe: (peer: NodeId) => boolean): Status | null => {
   try {
     const status = Status.decode(JSON.parse(Buffer.from(bytes).toString()))
-    return status._tag === 'Right' && sockets.rejection(socket, status.right.id) === null ? status.right : null
+    return status._tag === 'Right' && mayBe(status.right.id) ? status.right : null
   } catch {
     return null
   }

@@ -108,7 +108,7 @@ class Conversation {
     if (caller === null || servers === null) {
       if (type === frameType.hello) this.greeted(payload)
       else if (type === frameType.probe && session.settings.answerProbe !== undefined)
-        this.probed(session.settings.answerProbe(payload, socket, this.sockets))
+        this.probed(session.settings.answerProbe(payload, socket, (peer) => this.sockets.rejection(socket, peer) === null))
       else this.refuse('frame', `frame ${type} has no place before a hello`)
     } else if (type === frameType.close) {
       subscriber.next(session.rejectedBy(caller.from, readClose(payload)))

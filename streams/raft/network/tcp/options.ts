@@ -10,8 +10,7 @@ import type { Address } from '../../../../src/raft/state/address.js'
 import { InvalidOption } from '../../../base/options/invalidOption.js'
 import type { NetworkError, NetworkUser } from '../network.js'
 import { checkPeerName } from '../port/options.js'
-import { checkSecret } from './secretSockets.js'
-import type { Sockets } from './sockets.js'
+import { checkSecret } from '../../../base/tls/secret.js'
 
 /** The settings that must be the same on every server of a cluster, by name. */
 export type Constants = Readonly<Record<string, number | string | boolean>>
@@ -105,8 +104,8 @@ export interface TcpNetworkOptions {
 export interface TcpHooks {
   /** Replaces `peers` while the network runs. */
   readonly peers$?: Observable<TcpNetworkOptions['peers']>
-  /** Answers the question of a probe. Null: it is not understood. */
-  readonly answerProbe?: (question: Uint8Array, socket: Socket, sockets: Sockets) => Uint8Array | null
+  /** Answers the question of a probe. `mayBe` is false for a name that the caller has not proved. Null: no answer. */
+  readonly answerProbe?: (question: Uint8Array, socket: Socket, mayBe: (peer: NodeId) => boolean) => Uint8Array | null
 }
 
 export interface TcpSettings extends Required<TcpNetworkOptions>, TcpHooks {

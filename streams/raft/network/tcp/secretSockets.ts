@@ -1,19 +1,7 @@
 import { createHmac } from 'node:crypto'
 import { connect, createSecureContext, TLSSocket } from 'node:tls'
-import type { Check } from '../../../base/options/checks.js'
-import { InvalidOption } from '../../../base/options/invalidOption.js'
 import type { Sockets } from './sockets.js'
 import { minVersion, TlsAcceptor } from './tlsAcceptor.js'
-
-/** A recorded handshake lets an attacker try secrets offline. So a secret must be too long to guess. */
-const minSecretLength = 32
-
-/** Never shows the value. */
-export const checkSecret: Check = (name, value) => {
-  const secrets: ReadonlyArray<unknown> = [value].flat()
-  if (secrets.length === 0 || !secrets.every((secret) => typeof secret === 'string' && secret.trim().length >= minSecretLength))
-    throw new InvalidOption(name, `must be a random text of at least ${minSecretLength} characters: make one with \`openssl rand -hex 32\``)
-}
 
 /** The files of secrets often end with a line break, so white space at the ends does not count. */
 const keyOf = (secret: string): { readonly psk: Buffer; readonly identity: string } => {
