@@ -132,7 +132,13 @@ export const clusterProperties: ReadonlyArray<ClusterProperty> = [
         // A leader counts by the latest configuration in its log (§6). That may come after the entry, at an index that
         // this server's log does not have.
         const counted = (members: Configuration): boolean => isQuorum(voterSets(members), holds)
-        return counted(log.configurationAt(commitIndex)) || logs(cluster).some((it) => configurationsFrom(it, commitIndex).some(counted))
+        // A server that joins knows no members before its first configuration. The other logs know those of that time.
+        const knowsMembers = voterSets(log.configurationAt(commitIndex)).flat().length > 0
+        const knowing = knowsMembers ? [log] : logs(cluster).filter((it) => isSame(it.at(commitIndex), entry))
+        return (
+          knowing.some((it) => counted(it.configurationAt(commitIndex))) ||
+          logs(cluster).some((it) => configurationsFrom(it, commitIndex).some(counted))
+        )
       }),
   },
 ]

@@ -1,8 +1,9 @@
 import { describe, expect, it } from '@jest/globals'
 import type { Apply, Restore } from '../../src/raft/effect.js'
 import { InvariantViolation } from '../../src/raft/error.js'
-import { logIndex, type NodeId, snapshotRef, term } from '../../src/raft/ids.js'
+import { logIndex, nodeId, type NodeId, snapshotRef, term } from '../../src/raft/ids.js'
 import type { Message } from '../../src/raft/messages.js'
+import { noMembers } from '../../src/raft/state/configuration.js'
 import { commandEntry, type Entry, noopEntry } from '../../src/raft/state/entry.js'
 import type { Recovered, Server } from '../../src/raft/state/server.js'
 import { isOnDisk } from '../../streams/testing/disk.js'
@@ -78,6 +79,16 @@ describe('the properties of a cluster are checked after each move', () => {
     [
       'a committed entry that two servers have in memory, and one on its disk',
       [[given(n1, { log: [1], commit: 1 }), watched(follower({ id: n2, log: [1] }), diskOf(follower()))]],
+      'what is committed is on the disks of a majority, from then on (§5.3)',
+    ],
+    [
+      'a committed entry at a majority, and at a server that joins and knows no members',
+      [[given(n1, { log: [1] }), given(n2, { log: [1] }), given(n3, { log: [1], commit: 1, configuration: noMembers })]],
+      null,
+    ],
+    [
+      'the same without a majority',
+      [[given(n1, { log: [1] }), given(n2, {}), given(nodeId('n4'), { log: [1], commit: 1, configuration: noMembers })]],
       'what is committed is on the disks of a majority, from then on (§5.3)',
     ],
   ]
