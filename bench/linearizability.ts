@@ -4,7 +4,7 @@ import { median } from './measure.js'
 type KvOperation = Operation<KeyValueInput, KeyValueOutput>
 
 /** Uniform whole numbers below `n`, the same ones in every run. */
-const dice = (seed: number) => {
+const seededRandom = (seed: number) => {
   let state = seed
   return (n: number): number => {
     state = (Math.imul(state, 1_103_515_245) + 12_345) >>> 0
@@ -17,7 +17,7 @@ const dice = (seed: number) => {
  * hundred has no answer.
  */
 const historyOf = (operations: number, keys: number, clients: number): ReadonlyArray<KvOperation> => {
-  const roll = dice(1)
+  const roll = seededRandom(1)
   const states = Array.from({ length: keys }, () => keyValueModel.initial)
   return Array.from({ length: operations }, (_, i): KvOperation => {
     const place = i % keys

@@ -35,7 +35,7 @@ export const nsPerCall = (run: (i: number) => void, calls: number, rounds = 7): 
 export const median = (values: ReadonlyArray<number>): number => [...values].sort((a, b) => a - b)[Math.floor(values.length / 2)] ?? 0
 
 /**
- * Keeps `concurrency` operations under way until `total` are done. Each acknowledgement starts the next operation.
+ * Keeps `concurrency` operations in flight until `total` are done. Each acknowledgement starts the next operation.
  * `operation` gives a function that starts one and calls `done` once.
  */
 export const keepUnderWay = (

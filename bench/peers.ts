@@ -6,7 +6,7 @@ import { memory } from './memory.js'
 import { inDirectory } from './processes.js'
 import { checkedStep } from '../streams/core.js'
 
-/** Commits per second, by how many commands are under way: `c1`, `c16` and so on. */
+/** Commits per second, by how many commands are in flight: `c1`, `c16` and so on. */
 type Rates = Readonly<Record<string, number>>
 
 const source = fileURLToPath(new URL('../../../bench/peers', import.meta.url))

@@ -204,7 +204,7 @@ describe('comments, titles, messages and pages are in plain English', () => {
     expect(pages().flatMap(hardWordsOfPage)).toEqual([])
   })
 
-  it.each(['nobody', 'Somebody', 'whoever', 'nought', 'of-whom', 'that-there-is-not'])(
+  it.each(['nobody', 'Somebody', 'whoever', 'nought', 'of-whom', 'that-there-is-not', 'under-way', 'dice'])(
     'a violation is detected, in every kind of comment and text: %s',
     (name) => {
       const word = name.replaceAll('-', ' ')

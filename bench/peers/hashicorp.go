@@ -47,7 +47,7 @@ func newHashicorpServer(transport *raft.InmemTransport, members raft.Configurati
 	config.LocalID = raft.ServerID(transport.LocalAddr())
 	config.LogOutput = io.Discard
 	config.LogLevel = "ERROR"
-	// Faster than the defaults when many commands are under way.
+	// Faster than the defaults when many commands are in flight.
 	config.BatchApplyCh = true
 	config.MaxAppendEntries = 1024
 	store, snapshots := raft.NewInmemStore(), raft.NewInmemSnapshotStore()

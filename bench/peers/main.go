@@ -18,12 +18,12 @@ const (
 	rounds       = 5
 )
 
-// A run commits so many commands, with so many under way, and returns when the last one is applied at the leader.
+// A run commits so many commands, with so many in flight, and returns when the last one is applied at the leader.
 type run func(clients, commands int)
 
 func main() {
 	library := flag.String("library", "etcd", "etcd or hashicorp")
-	clients := flag.Int("clients", 1, "commands under way")
+	clients := flag.Int("clients", 1, "commands in flight")
 	commands := flag.Int("commands", 20_000, "commands in a round")
 	flag.Parse()
 	libraries := map[string]func() run{"etcd": etcd, "hashicorp": hashicorp}

@@ -80,7 +80,7 @@ export const replyMessage = (reply: KvRefusal | KvFailure): string => {
     case 'NotLeader':
       return reply.leader === null ? 'No leader is known here: try again soon.' : `Not the leader: ask ${reply.leader}.`
     case 'Overloaded':
-      return `Overloaded: ${reply.limit} is reached. Nothing was done; try again when some of what is under way is done.`
+      return `Overloaded: ${reply.limit} is reached. Nothing was done; try again when some of what is in flight is done.`
     case 'Indeterminate':
       return 'The outcome is unknown: it may have been done. Read what is there, or retry under the same session serial or idempotency key.'
     default:

@@ -23,7 +23,7 @@ interface Asked {
 }
 const asked = tool('cluster', 'Real processes under load, which are killed and replaced. Exits with 1 if something is wrong.')
   .option('--operations <N>', 'end after so many operations', count, 100_000)
-  .option('--clients <N>', 'clients, each with one operation under way', count, 32)
+  .option('--clients <N>', 'clients, each with one operation in flight', count, 32)
   .option('--seed <N>', 'decides what is killed and asked', count, 1)
   .option('--kill-every-ms <MS>', 'time between kills', count, 5_000)
   .option('--election-timeout-ms <MIN-MAX>', 'as of `rxraft serve`', '300-600')

@@ -6,7 +6,7 @@ import type { FileSystem } from '../../streams/raft/storage/disk/fileSystem.js'
 import { memoryStorage } from '../../streams/raft/storage/memory/memoryStorage.js'
 import { simulatedPath } from '../../streams/raft/storage/simulated/simulatedFiles.js'
 import type { StorageConformance } from '../../streams/testing/conformance/storageConformance.js'
-import { dice } from '../storage/lives.js'
+import { seededRandom } from '../storage/lives.js'
 import { ForgetfulDisk } from '../storage/powerLoss.js'
 import { configuration, dataDirectory, edit, hasty, incarnation, segmentOne } from '../storage/support.js'
 
@@ -34,7 +34,7 @@ const identity = { id: 'n1', clusterId: 'test', configuration, incarnation }
 export const forgetful = async (changed: (fileSystem: FileSystem) => FileSystem = (same) => same) => {
   const disk = new ForgetfulDisk()
   await lastValueFrom(bootstrap(simulatedPath, identity, disk.fileSystem))
-  const random = dice(7)
+  const random = seededRandom(7)
   return {
     storage: diskStorage(simulatedPath, { fileSystem: changed(disk.fileSystem) }),
     losePower: () => disk.losePower(random),

@@ -7,14 +7,14 @@ import { memoryStorage } from '../../streams/raft/storage/memory/memoryStorage.j
 import type { Founders } from '../../streams/raft/storage/hostStorage.js'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 import { utf8 } from '../../streams/raft/wire/codec.js'
-import { dice } from '../streams/cluster.js'
+import { seededRandom } from '../streams/cluster.js'
 
 const ids = ['n1', 'n2', 'n3']
 
 /** Three machines in memory and in virtual time. */
 const machines = () => {
   const scheduler = new VirtualScheduler()
-  const random = dice(1)
+  const random = seededRandom(1)
   const network = memoryNetwork({ scheduler, random, delayMs: { min: 1, max: 5 } })
   const hosts = ids.map((id, i) =>
     createHost({ id, network: network.host(id), storage: memoryStorage(ids, { incarnation: `${i}`.repeat(32) }) }),

@@ -9,7 +9,7 @@ import { memoryNetwork } from '../../streams/raft/network/memory/memoryNetwork.j
 import { memoryStorage } from '../../streams/raft/storage/memory/memoryStorage.js'
 
 /** Mulberry32: the same seed gives the same run. */
-export const dice = (seed: number) => {
+export const seededRandom = (seed: number) => {
   let state = seed
   return (): number => {
     state = (state + 0x6d2b79f5) | 0
@@ -32,7 +32,7 @@ export const virtualCluster = (
   optionsOf: (id: string) => Partial<KvServerOptions> = () => ({}),
 ) => {
   const scheduler = new VirtualScheduler()
-  const random = dice(seed)
+  const random = seededRandom(seed)
   const network = memoryNetwork({ scheduler, random, delayMs: { min: 1, max: 3 } })
   const disks = new Map(ids.map((id) => [id as string, memoryStorage(ids)]))
   const servers = new Map<string, KvServer>()

@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import { ServerChoice } from '../../streams/kv/client/serverChoice.js'
 
-/** A client that asks `a` first. Without dice, a pause has half of its greatest length. */
+/** A client that asks `a` first. Without random numbers, a pause has half of its greatest length. */
 const choosing = () => new ServerChoice(['a', 'b', 'c'], { backoffMs: { min: 20, max: 100 }, random: () => 0 })
 const hint = (leader: string | null) => ({ _tag: 'DoesNotLead', leader, why: '' }) as const
 

@@ -9,7 +9,7 @@ import { emptyStore } from '../../src/kv/store.js'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 import { type Changes, type WatchOptions, watchStore } from '../../streams/kv/server/watch.js'
 import { WatchError } from '../../streams/kv/watchError.js'
-import { bytes, dice, ids, record, text, type VirtualCluster, virtualCluster } from './cluster.js'
+import { bytes, seededRandom, ids, record, text, type VirtualCluster, virtualCluster } from './cluster.js'
 
 /** A store in virtual time, with writes and watches. */
 const written = () => {
@@ -236,7 +236,7 @@ describe('a watch of a server from now on', () => {
 describe('a client that watches', () => {
   it.each([1, 2, 3])('gets everything once and in order, whichever servers crash or compact (seed %i)', (seed) => {
     const cluster = virtualCluster(seed, { compaction: { keepRevisions: 60, everyMs: 200 } })
-    const random = dice(seed)
+    const random = seededRandom(seed)
     cluster.run(1_000)
     const client = cluster.client({ timeoutMs: 60_000, watchIdleMs: 3_000 })
     const watched = record(client.watch('k', { fromRevision: 1 }))

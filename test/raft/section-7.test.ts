@@ -311,7 +311,7 @@ describe('Figure 13, InstallSnapshot RPC, receiver', () => {
     expect(effects).toContainEqual(discard([1], null))
   })
 
-  it("a leader’s snapshot replaces the server's own one under way", () => {
+  it("a leader’s snapshot replaces the server's own one in flight", () => {
     const taking = after(after(behind, applied(1)), snapshotTaken(1, 'a'))
     const { server, effects } = on(taking, chunk(9, 0, 'abc', true), snapshotStored(2, 3))
     expect(effects).toEqual([

@@ -5,7 +5,7 @@ import { createShardedServer, type ShardedServer } from '../../streams/shards/sh
 import type { ShardedServerOptions } from '../../streams/shards/options.js'
 import { memoryStorage } from '../../streams/raft/storage/memory/memoryStorage.js'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
-import { dice, last } from '../kvService/cluster.js'
+import { seededRandom, last } from '../kvService/cluster.js'
 
 /** Machines of a sharded store, in virtual time. Their disks survive `crash`. */
 export const machinesOf = (
@@ -15,7 +15,7 @@ export const machinesOf = (
   { writeMs = 0, tellsEnds = false } = {},
 ) => {
   const scheduler = new VirtualScheduler()
-  const random = dice(seed)
+  const random = seededRandom(seed)
   const network = memoryNetwork({ scheduler, random, delayMs: { min: 1, max: 3 }, tellsEnds })
   const disks = new Map<string, ReturnType<typeof memoryStorage>>()
   const servers = new Map<string, ShardedServer>()

@@ -12,7 +12,7 @@ interface Asked {
 }
 const asked = tool('soak', 'Three real servers under a steady load. Exits with 1 if their memory or their disks do not settle.')
   .option('--minutes <N>', 'time from a full history on', amount, 10)
-  .option('--clients <N>', 'clients, each with one operation under way', count, 16)
+  .option('--clients <N>', 'clients, each with one operation in flight', count, 16)
   .option('--seed <N>', 'decides what is asked', count, 1)
   .parse()
   .opts<Asked>()

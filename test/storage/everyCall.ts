@@ -1,4 +1,4 @@
-import { dice, Lives, type LivesOptions, type Script } from './lives.js'
+import { seededRandom, Lives, type LivesOptions, type Script } from './lives.js'
 
 /* Ends the run of a server at each call to its disk, one after another. It does not use jest. */
 
@@ -40,7 +40,7 @@ export const endAtEveryCall = async (script: Script, ending: Ending, { times = 1
     call++
     for (let time = 0; time < times; time++) {
       try {
-        complete = await endAt(await Lives.of(script, options), ending, call, dice(call * times + time))
+        complete = await endAt(await Lives.of(script, options), ending, call, seededRandom(call * times + time))
       } catch (cause) {
         const where = `call ${call}, time ${time + 1} of ${times}, O_DSYNC: ${options.dsync === true}`
         throw new Error(`The server ${ending} at ${where}: ${String(cause)}`, { cause })

@@ -61,7 +61,7 @@ export const aHistory: fc.Arbitrary<History> = fc.record({
 })
 
 /** Repeatable random numbers. */
-export const dice = (seed: number): (() => number) => {
+export const seededRandom = (seed: number): (() => number) => {
   let state = Math.imul(seed + 1, 0x9e37_79b1) // Neighbouring seeds give very different numbers.
   return () => {
     state = (Math.imul(state, 1_664_525) + 1_013_904_223) >>> 0
@@ -146,7 +146,7 @@ export class Lives {
     if (failSync !== null) this.disk.failSync(failSync)
     if (full !== null) this.disk.fill(full.before, full.calls)
     await this.live(stops)
-    if (power) this.disk.losePower(dice(seed))
+    if (power) this.disk.losePower(seededRandom(seed))
     else this.disk.kill()
   }
 

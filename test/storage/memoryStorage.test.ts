@@ -119,7 +119,7 @@ describe('memoryStorage', () => {
     it.each([
       { onAbandon: 'kept', entries: 2 },
       { onAbandon: 'lost', entries: 0 },
-    ] as const)('a write under way is $onAbandon when it is abandoned', ({ onAbandon, entries }) =>
+    ] as const)('a write in flight is $onAbandon when it is abandoned', ({ onAbandon, entries }) =>
       virtually((scheduler) => {
         const storage = memoryStorage(['n1'], { writeMs: 5, scheduler, onAbandon })
         const { open, abandon } = openNow(storage)

@@ -5,7 +5,7 @@ import { bootstrap } from '../../streams/raft/storage/disk/bootstrap.js'
 import { diskStorage } from '../../streams/raft/storage/disk/diskStorage.js'
 import { simulatedPath } from '../../streams/raft/storage/simulated/simulatedFiles.js'
 import { endAtEveryCall, endings } from './everyCall.js'
-import { aHistory, dice, Lives, statesOf } from './lives.js'
+import { aHistory, seededRandom, Lives, statesOf } from './lives.js'
 import { ForgetfulDisk } from './powerLoss.js'
 import { aScript } from './scripts.js'
 import { command, configuration, hardState, incarnation, opened, persist, plain, pointer, tagOf } from './support.js'
@@ -44,7 +44,7 @@ describe('every acknowledged write is there, and at most one more', () => {
         const lives = await Lives.of(script, { segmentBytes: 800 })
         await lives.live(lives.disk.stopAfter(calls))
         ;({ complete } = lives)
-        lives.disk.losePower(dice(calls * 2 + seed))
+        lives.disk.losePower(seededRandom(calls * 2 + seed))
         await lives.finish()
       }
     }
@@ -71,7 +71,7 @@ describe('every acknowledged write is there, and at most one more', () => {
         const disk = new ForgetfulDisk()
         const stops = disk.stopAfter(calls)
         complete = (await Promise.race([lastValueFrom(bootstrap(simulatedPath, identity, disk.fileSystem)), stops])) !== 'stopped'
-        disk.losePower(dice(seed))
+        disk.losePower(seededRandom(seed))
         outcomes.push(
           await opened(diskStorage(simulatedPath, { fileSystem: disk.fileSystem })).then(({ open }) => plain(open.recovered), tagOf),
         )

@@ -13,7 +13,7 @@ import type { FileSystem } from '../../streams/raft/storage/disk/fileSystem.js'
 import { handlesOn, readWhole } from '../../streams/raft/storage/disk/handles.js'
 import type { OpenStorage, Storage } from '../../streams/raft/storage/storage.js'
 import { simulatedPath } from '../../streams/raft/storage/simulated/simulatedFiles.js'
-import { dice } from './lives.js'
+import { seededRandom } from './lives.js'
 import { ForgetfulDisk } from './powerLoss.js'
 import {
   bytesOf,
@@ -387,7 +387,7 @@ describe('a crash at any call', () => {
             })
           })
           if (seed === 0) disk.kill()
-          else disk.losePower(dice(calls * 3 + seed))
+          else disk.losePower(seededRandom(calls * 3 + seed))
           outcomes.push(
             await opened(diskStorage(simulatedPath, { fileSystem: disk.fileSystem })).then(async ({ open, abandon }) => {
               const state = plain(open.recovered) as object

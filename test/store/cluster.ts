@@ -6,7 +6,7 @@ import type { StoreOptions } from '../../streams/store/options.js'
 import { reducer } from '../../streams/store/reducer.js'
 import { type AnySlice, slice, type StateOf } from '../../streams/store/slice.js'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
-import { dice, last } from '../kvService/cluster.js'
+import { seededRandom, last } from '../kvService/cluster.js'
 
 export interface Todo {
   id: string
@@ -42,7 +42,7 @@ type Slices = Readonly<Record<string, AnySlice>>
 /** Three servers of a store in virtual time. Their disks survive `crash`. */
 export const storeCluster = <S extends Slices>(slices: S, options: Partial<StoreOptions<S>> = {}, seed = 1) => {
   const scheduler = new VirtualScheduler()
-  const random = dice(seed)
+  const random = seededRandom(seed)
   const network = memoryNetwork({ scheduler, random, delayMs: { min: 1, max: 3 } })
   const disks = new Map(ids.map((id) => [id, memoryStorage(ids)]))
   const stores = new Map<string, Store<StateOf<S>>>()

@@ -5,7 +5,7 @@ import type { Answering } from '../../streams/raft/server/asks.js'
 import { createRaft } from '../../streams/raft/server/createRaft.js'
 import { memoryStorage } from '../../streams/raft/storage/memory/memoryStorage.js'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
-import { dice } from './cluster.js'
+import { seededRandom } from './cluster.js'
 
 const ids = ['n1', 'n2', 'n3']
 const doubled: Answering = (question) => of(question.map((n) => n * 2))
@@ -13,7 +13,7 @@ const doubled: Answering = (question) => of(question.map((n) => n * 2))
 /** Three servers in virtual time. A null answers nothing, like a server of an older release. */
 const started = (answers: Readonly<Record<string, Answering | null>> = {}) => {
   const scheduler = new VirtualScheduler()
-  const random = dice(1)
+  const random = seededRandom(1)
   const network = memoryNetwork({ scheduler, random, delayMs: { min: 1, max: 5 } })
   const servers = ids.map((id, i) => {
     const answer = answers[id] === undefined ? doubled : answers[id]

@@ -19,7 +19,7 @@ export const shouting: StateMachine<string, string> = map(({ index, command }: A
 }))
 
 /** The same seed gives the same numbers. */
-export const dice = (seed: number) => (): number => {
+export const seededRandom = (seed: number) => (): number => {
   seed = (seed + 0x6d2b79f5) | 0
   let t = Math.imul(seed ^ (seed >>> 15), 1 | seed)
   t = (t + Math.imul(t ^ (t >>> 7), 61 | t)) ^ t
@@ -44,7 +44,7 @@ export interface ClusterOptions {
 /** Servers with their network and disks in memory and in virtual time, not started. */
 export const cluster = ({ ids = ['n1', 'n2', 'n3'], seed = 1, network: faults, storage: disk, server: different }: ClusterOptions = {}) => {
   const scheduler = new VirtualScheduler()
-  const random = dice(seed)
+  const random = seededRandom(seed)
   const network = memoryNetwork({ scheduler, random, delayMs: { min: 1, max: 5 }, ...faults })
   const disks = new Map<string, MemoryStorage>(ids.map((id) => [id, memoryStorage(ids, { scheduler, random, ...disk })]))
   const create = (id: string, options: Partial<Options> = {}): Server => {

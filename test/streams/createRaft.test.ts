@@ -167,7 +167,7 @@ describe('close()', () => {
     const { lead, run, disk, server } = alone({ server: ({ disk, scheduler }) => ({ storage: slow(disk, scheduler, 30, events) }) })
     const watched = streamsOf(server).map((stream$) => seen(stream$))
     lead()
-    const reported = story(server.propose('under way'))
+    const reported = story(server.propose('in flight'))
     run(10)
     events.length = 0
     const closed = seen(server.close())

@@ -10,14 +10,14 @@ import { MembershipError, type MembershipStage } from '../../streams/raft/sinks/
 import { memoryStorage, type MemoryStorage } from '../../streams/raft/storage/memory/memoryStorage.js'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 import { utf8 } from '../../streams/raft/wire/codec.js'
-import { dice } from './cluster.js'
+import { seededRandom } from './cluster.js'
 
 const disk = (digit: number): string => String(digit).repeat(32)
 
 /** Servers n1, n2 and n3, with named disks, in virtual time. Others may start and join. */
 const cluster = () => {
   const scheduler = new VirtualScheduler()
-  const random = dice(1)
+  const random = seededRandom(1)
   const network = memoryNetwork({ scheduler, random, delayMs: { min: 1, max: 5 } })
   const servers = new Map<string, Raft<string, undefined>>()
   const states = new Map<string, Server>()

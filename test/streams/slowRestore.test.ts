@@ -4,11 +4,11 @@ import { noMembers } from '../../src/raft/state/configuration.js'
 import { createRaft, memoryNetwork, memoryStorage } from '../../streams/index.js'
 import type { AppliedCommand, OpenStateMachine } from '../../streams/raft/stateMachine/durableStateMachine.js'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
-import { dice } from './cluster.js'
+import { seededRandom } from './cluster.js'
 
 it('a new server that reads its snapshot for long gets no second one, and becomes a voter', async () => {
   const scheduler = new VirtualScheduler()
-  const network = memoryNetwork({ scheduler, random: dice(1), delayMs: { min: 1, max: 5 } })
+  const network = memoryNetwork({ scheduler, random: seededRandom(1), delayMs: { min: 1, max: 5 } })
   const read$ = new Subject<never>()
   let copies = 0
   const start = (id: string, storage: ReturnType<typeof memoryStorage>) => {
@@ -22,7 +22,7 @@ it('a new server that reads its snapshot for long gets no second one, and become
     }
     const tuning = {
       scheduler,
-      random: dice(2),
+      random: seededRandom(2),
       snapshots: { everyEntries: 10 },
       maxUnapplied: 20,
       maxEntriesPerMessage: 5,

@@ -3,12 +3,12 @@ import { memoryNetwork } from '../../streams/raft/network/memory/memoryNetwork.j
 import { createRaft } from '../../streams/raft/server/createRaft.js'
 import { memoryStorage } from '../../streams/raft/storage/memory/memoryStorage.js'
 import { utf8 } from '../../streams/raft/wire/codec.js'
-import { dice, now } from './cluster.js'
+import { seededRandom, now } from './cluster.js'
 import { eventLoop } from './eventLoop.js'
 
 it('a client that awaits each result needs twelve steps for a commit: its next command carries the news of the commit', async () => {
   const loop = eventLoop()
-  const [ids, scheduler, random] = [['n1', 'n2', 'n3'], loop.clock, dice(1)]
+  const [ids, scheduler, random] = [['n1', 'n2', 'n3'], loop.clock, seededRandom(1)]
   const network = memoryNetwork({ scheduler })
   const servers = ids.map((id) =>
     createRaft({ id, network: network.join(id), storage: memoryStorage(ids), codec: utf8, scheduler, random }),

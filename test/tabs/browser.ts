@@ -8,7 +8,7 @@ import { joinSite, type TabServer } from '../../streams/raft/tabs/joinTabs.js'
 import { founder, type Site } from '../../streams/raft/tabs/site.js'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 import { utf8 } from '../../streams/raft/wire/codec.js'
-import { dice, now, type Options, type Server, shouting } from '../streams/cluster.js'
+import { seededRandom, now, type Options, type Server, shouting } from '../streams/cluster.js'
 
 /** The locks of a site. A test may also take or free some of them by hand. */
 export const tabLocks = (...taken: ReadonlyArray<string>) => {
@@ -26,7 +26,7 @@ export const tabLocks = (...taken: ReadonlyArray<string>) => {
 /** A browser in virtual time, with the tabs of one site. */
 export const browser = () => {
   const scheduler = new VirtualScheduler()
-  const random = dice(1)
+  const random = seededRandom(1)
   const network = memoryNetwork({ scheduler, random, delayMs: { min: 1, max: 2 } })
   const disks = new Map<string, MemoryStorage>()
   const { locked, locks$ } = tabLocks()

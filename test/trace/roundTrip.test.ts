@@ -21,12 +21,12 @@ const recordedIn =
  * Servers that elect, replicate, take snapshots and send them. One server is away for a while and comes back with its
  * disk.
  */
-const raftRun = (ids: ReadonlyArray<string>, dice: number, everyEntries: number): Recordings => {
+const raftRun = (ids: ReadonlyArray<string>, drawn: number, everyEntries: number): Recordings => {
   const recordings: Recordings = []
   const recorded = recordedIn(recordings)
   const { servers, create, run, elect, network } = cluster({
     ids,
-    seed: dice,
+    seed: drawn,
     network: { loss: 0.02, duplication: 0.02, reordering: 0.02 },
     server: {
       snapshots: { everyEntries, take: (index) => of({ index, data: new Uint8Array([0, 255, 1, everyEntries]) }) },
@@ -53,11 +53,11 @@ const raftRun = (ids: ReadonlyArray<string>, dice: number, everyEntries: number)
   return recordings
 }
 
-const kvRun = (dice: number, everyEntries: number): Recordings => {
+const kvRun = (drawn: number, everyEntries: number): Recordings => {
   const recordings: Recordings = []
   const recorded = recordedIn(recordings)
   const options = { snapshots: { everyEntries }, maxSnapshotChunkBytes: 64 }
-  const { servers, run, client, crash, start, leader } = virtualCluster(dice, options, ({ raft }) => recorded(raft))
+  const { servers, run, client, crash, start, leader } = virtualCluster(drawn, options, ({ raft }) => recorded(raft))
   run(2_000)
   const one = client()
   const put = (i: number): void => void one.put(`key ${i % 3}`, new Uint8Array([i, 0, 255])).catch(() => undefined)
@@ -95,8 +95,8 @@ const clusters = fc.constantFrom(['n1'], ['n1', 'n2', 'n3'], ['constructor', '1'
 describe('the recording of a real server', () => {
   it('can be read back, and replays', () => {
     fc.assert(
-      fc.property(clusters, fc.nat(1_000), fc.integer({ min: 3, max: 20 }), (ids, dice, everyEntries) => {
-        const recordings = raftRun(ids, dice, everyEntries)
+      fc.property(clusters, fc.nat(1_000), fc.integer({ min: 3, max: 20 }), (ids, drawn, everyEntries) => {
+        const recordings = raftRun(ids, drawn, everyEntries)
         expect(recordings).toHaveLength(ids.length + 1)
         expectExact(recordings)
       }),
@@ -106,8 +106,8 @@ describe('the recording of a real server', () => {
 
   it('of the key/value store too', () => {
     fc.assert(
-      fc.property(fc.nat(1_000), fc.integer({ min: 3, max: 20 }), (dice, everyEntries) => {
-        const recordings = kvRun(dice, everyEntries)
+      fc.property(fc.nat(1_000), fc.integer({ min: 3, max: 20 }), (drawn, everyEntries) => {
+        const recordings = kvRun(drawn, everyEntries)
         expect(recordings).toHaveLength(4)
         expectExact(recordings)
       }),

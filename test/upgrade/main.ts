@@ -21,7 +21,7 @@ const { from, ...asked } = tool(
   'Replaces real servers of an older commit by this build, under load. Exits with 1 if something is wrong.',
 )
   .requiredOption('--from <COMMIT>', 'a commit or tag of this repository')
-  .option('--clients <N>', 'clients, each with one operation under way', count, 16)
+  .option('--clients <N>', 'clients, each with one operation in flight', count, 16)
   .option('--seed <N>', 'decides what is asked', count, 1)
   .option('--between-ms <MS>', 'time from one replacement to the next', count, 10_000)
   .option('--election-timeout-ms <MIN-MAX>', 'as of `rxraft serve`', '1000-2000')

@@ -64,7 +64,7 @@ export const problem = (
 export const soon = { 'retry-after': '1' }
 
 export const overloaded = (limit: string): HttpAnswer =>
-  problem(429, 'Overloaded', `Overloaded: ${limit} is reached. Nothing was done; try again when some of what is under way is done.`, soon)
+  problem(429, 'Overloaded', `Overloaded: ${limit} is reached. Nothing was done; try again when some of what is in flight is done.`, soon)
 
 /** For a read whose answer would exceed the memory for answers. */
 export const overAnswerBudget = (): HttpAnswer =>

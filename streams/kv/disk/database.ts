@@ -56,10 +56,10 @@ export interface Database {
   /** Everything else: a row for the state, and one for each session, idempotency key, lease and key with a lease. */
   readonly others: Table
   /**
-   * Carries out the writes of these slices as a whole. Other work gets a turn between two slices. Resolves when they
-   * would survive a power loss. On a full disk it waits for room.
+   * Executes these batches of writes as a whole. Other work gets a turn between two batches. Resolves when they
+   * would survive a power loss. On a full disk it waits for space.
    */
-  readonly write: (slices: Iterable<() => void>) => Promise<void>
+  readonly write: (batches: Iterable<() => void>) => Promise<void>
   /** True while the thread writes to the file. */
   isWriting(): boolean
   /** The bytes that are in use in the file. */

@@ -66,7 +66,7 @@ const sentence = (reason: ProposalErrorReason): string => {
         ? 'Not the leader, and no leader is known: try again soon.'
         : `Not the leader: propose to ${reason.leader}.`
     case 'Overloaded':
-      return `Overloaded: ${reason.limit} is reached. Nothing was appended; try again when some of what is under way is done.`
+      return `Overloaded: ${reason.limit} is reached. Nothing was appended; try again when some of what is in flight is done.`
     case 'Transferring':
       return `The leader hands over to ${reason.to}: nothing was appended. Try again soon.`
     case 'Stopped':

@@ -8,7 +8,7 @@ import { createKvServer } from '../../../streams/kv/server/kvServer.js'
 import { memoryNetwork } from '../../../streams/raft/network/memory/memoryNetwork.js'
 import { memoryStorage } from '../../../streams/raft/storage/memory/memoryStorage.js'
 import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
-import { dice, ids, last, record } from '../cluster.js'
+import { seededRandom, ids, last, record } from '../cluster.js'
 import { put } from './scripted.js'
 
 const bounds = { leaderWaitMs: 4_000, maxRequests: 10, maxWatches: 1, maxWatchBehind: 1, watchHeartbeatMs: 1_000 }
@@ -16,7 +16,7 @@ const bounds = { leaderWaitMs: 4_000, maxRequests: 10, maxWatches: 1, maxWatchBe
 /** Three voters with a leader, and n4, which no one has added. The network reports when a process has ended. */
 const begun = (seed = 1) => {
   const scheduler = new VirtualScheduler()
-  const random = dice(seed)
+  const random = seededRandom(seed)
   const network = memoryNetwork({ scheduler, random, delayMs: { min: 2, max: 4 }, tellsEnds: true })
   const start = (id: string, members: ReadonlyArray<string>) => {
     const server = createKvServer({ id, network: network.join(id), storage: memoryStorage(members), scheduler, random })

@@ -30,7 +30,7 @@ export const copies: Scenario = {
     const users = new Map<Id, NetworkUser>()
     const servers = new Map<Id, Raft<string>>()
 
-    /** Once a second the others say how much they have written, as the signs of life of `tcpNetwork` do. */
+    /** Once a second the others say how much they have written, as the keep-alives of `tcpNetwork` do. */
     const signsOfLife$ = interval(1_000, scheduler).pipe(
       mergeMap(() => [...users]),
       map(([id, { run }]): NetworkEvent => ({ _tag: 'RunHeard', heard: { id: nodeId(id), incarnation: incarnationOf(id), run: run!() } })),

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { AssertionError } from 'node:assert'
-import { aHistory, dice, type History, Lives } from '../../storage/lives.js'
+import { aHistory, seededRandom, type History, Lives } from '../../storage/lives.js'
 import { tagOf } from '../../storage/use.js'
 import { findings, type Scenario, spread } from './scenario.js'
 
@@ -30,7 +30,7 @@ export const disk: Scenario = {
       const lives = await Lives.of(script, { segmentBytes, dsync: seed % 2 === 1 })
       for (const fate of fates) await lives.suffer(fate)
       await lives.finish()
-      const random = dice(seed)
+      const random = seededRandom(seed)
       for (let bits = 0; bits < 4; bits++) {
         await lives.expectAll(lives.disk.aged(random)).catch((error: unknown) => {
           if (error instanceof AssertionError) say('decay', error.message)

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { AssertionError } from 'node:assert'
-import { dice, Lives } from '../../storage/lives.js'
+import { seededRandom, Lives } from '../../storage/lives.js'
 import { aScript, manySnapshots } from '../../storage/scripts.js'
 import { tagOf } from '../../storage/use.js'
 import { findings, type Scenario, spread } from './scenario.js'
@@ -18,7 +18,7 @@ export const shortLife: Scenario = {
   run: async (seed) => {
     const { say, violations } = findings()
     const [script] = fc.sample(aScript(6, 6, manySnapshots), { numRuns: 1, seed: spread(seed) })
-    const random = dice(seed)
+    const random = seededRandom(seed)
     const lives = await Lives.of(script!, { segmentBytes: seed % 2 === 0 ? 1 : 900 })
     try {
       for (let kills = 0; kills < 2; kills++)
