@@ -1,12 +1,19 @@
 import type { Socket } from 'node:net'
 import { TLSSocket } from 'node:tls'
+import { throwError } from 'rxjs'
 import { keyOfName } from '../../kv/text.js'
 import { tokenFor } from '../../kv/auth/tokens.js'
 import { wallNowOf } from '../../base/time/clock.js'
 import type { EtcdContext } from './context.js'
 import type { Methods } from './grpc.js'
-import { failure } from './status.js'
+import { failure, other } from './status.js'
 import { tokenIn } from './users.js'
+
+/** The methods of a client that lacks the certificate: all refuse. */
+export const withoutCertificate: Methods = {
+  get: () => () =>
+    throwError(() => other('Unauthenticated', 'this server asks for a certificate that an authority of its clientCa has signed')),
+}
 
 /** It is made anew for each command, and another server may have to check it. */
 const ttlMs = 60_000

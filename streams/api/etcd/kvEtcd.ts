@@ -1,5 +1,5 @@
 import type { AddressInfo, Server, Socket } from 'node:net'
-import { AsyncSubject, Observable, type Subscriber, Subject, Subscription, takeUntil, type TeardownLogic, throwError } from 'rxjs'
+import { AsyncSubject, Observable, type Subscriber, Subject, Subscription, takeUntil, type TeardownLogic } from 'rxjs'
 import { disposing, type Disposing } from '../../base/dispose.js'
 import { Access } from '../../kv/auth/access.js'
 import { gateway } from '../../kv/gateway/gateway.js'
@@ -13,7 +13,7 @@ import { refusedBySender } from '../../base/http/hosts.js'
 import { failUnlessListening, unusable } from '../../base/http/listenError.js'
 import { storeUsers } from '../../kv/auth/storeUsers.js'
 import { wallNowOf } from '../../base/time/clock.js'
-import { asCertified } from './certificateUser.js'
+import { asCertified, withoutCertificate } from './certificateUser.js'
 import { clientUrlsOf } from './clientUrls.js'
 import { type EtcdContext, idsOf } from './context.js'
 import { connectionsOf, etcdListener, headersTimeoutMs } from './connections.js'
@@ -34,7 +34,7 @@ import { leaseService } from './services/lease.js'
 import { maintenanceService } from './services/maintenance.js'
 import { electionService, lockService } from './services/concurrency.js'
 import { watchService } from './services/watch.js'
-import { failure, other } from './status.js'
+import { failure } from './status.js'
 import { bugReporter } from '../../base/http/bugs.js'
 import type { Handle } from '../../base/http/pipelining.js'
 import { scoped } from '../../base/http/requestScope.js'
@@ -154,12 +154,6 @@ const untilStopped = (methods: Methods, stopped$: Observable<never>): Methods =>
     return (request$, call) => method(request$.pipe(takeUntil(stopped$)), call)
   },
 })
-
-/** Refuses every method. */
-const withoutCertificate: Methods = {
-  get: () => () =>
-    throwError(() => other('Unauthenticated', 'this server asks for a certificate that an authority of its clientCa has signed')),
-}
 
 /** What the services share, until `lifetime` is unsubscribed. */
 const contextOf = (

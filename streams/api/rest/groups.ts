@@ -69,6 +69,8 @@ export const groupsHandler = (
     const server = groups.server(group ?? rootGroup)
     // Group 0 may have come back to this machine with another server.
     if (group === null) return (server === undefined ? main : at(server)).handleForMachine(req, res)
+    // It refuses. A request that is passed on would have the certificate of this server.
+    if (!context.isCertified(req.socket)) return main.handle(req, res)
     req.url = url
     const planned = map && groupIn(map, group)
     if (server !== undefined && !(planned && isOutside(server, planned) && ofGroups.test(url))) return at(server).handle(req, res)

@@ -8,6 +8,7 @@ import type { Histogram } from '../../raft/server/durations.js'
 import type { LiveDashboard } from './dashboard.js'
 import type { HttpContext, TimedMethod } from './httpContext.js'
 import { refusedIfOutvoted } from './outvoted.js'
+import { isProbe } from './ready.js'
 import { noLeader } from './refused.js'
 import { refusedByRights, tokenIn } from './rights.js'
 import type { Asked } from './route.js'
@@ -19,7 +20,7 @@ export const handler =
   (context: HttpContext, dashboard: LiveDashboard | null) =>
   (req: IncomingMessage, res: ServerResponse): void => {
     const { options, addresses } = context
-    const refusal = context.isCertified(req.socket) ? refusedBySender(req, options, addresses) : uncertified
+    const refusal = context.isCertified(req.socket) || isProbe(req) ? refusedBySender(req, options, addresses) : uncertified
     if (refusal !== null) return reply(context, res, refusal)
     allowOrigin(options.corsOrigins, req, res)
     const found = preflightAnswer(req) ?? routeOf(req.method ?? 'GET', req.url ?? '/')

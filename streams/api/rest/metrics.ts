@@ -13,8 +13,9 @@ export const metricsText = (all: ReadonlyArray<Metrics>, stores: ReadonlyArray<K
     ...stores.flatMap((one) => ofGroup(one.group, [...storeFamilies(one.store()), ...checkFamilies(one)])),
   ]
   return (
-    [...joined(families), alarmFamily(context), ...httpFamilies(context)].map((family) => textOf('rxraft_', family)).join('') +
-    processText()
+    [...joined(families), alarmFamily(context), ...toleranceFamilies(context), ...httpFamilies(context)]
+      .map((family) => textOf('rxraft_', family))
+      .join('') + processText()
   )
 }
 
@@ -74,6 +75,9 @@ const checkFamilies = (server: KvServer): ReadonlyArray<MetricFamily> => {
 
 const alarmFamily = (context: HttpContext): MetricFamily =>
   gauge('hash_alarms', 'Groups on this server whose replicas have different states.', hashAlarmsOf(context).length)
+
+const toleranceFamilies = ({ options: { failureTolerance } }: HttpContext): ReadonlyArray<MetricFamily> =>
+  failureTolerance === null ? [] : [gauge('failure_tolerance', 'Voters that may still fail.', failureTolerance())]
 
 const httpFamilies = ({ counted, gateway, buffered, answerBudget, eventBudget }: HttpContext): ReadonlyArray<MetricFamily> => {
   const { requests, forwarded, watches } = gateway.counts()

@@ -1,12 +1,23 @@
+import type { IncomingMessage } from 'node:http'
 import { map, type Observable, of } from 'rxjs'
 import { anonymous } from '../../../src/kv/command.js'
 import { rootGroup } from '../../../src/kv/part.js'
 import { isAnswer, type KvResult } from '../../../src/kv/result.js'
 import { type HttpAnswer, json } from '../../base/http/answer.js'
+import { splitUrl } from '../../base/http/path.js'
+import { present } from '../../base/rx/present.js'
 import { readOfNothing } from '../../kv/gateway/request.js'
 import { notRunning, refused } from './refused.js'
 import { answerOf, answerOfOther } from './outcome.js'
 import type { Asked } from './route.js'
+
+/** True for the requests of a platform's probes. These have no client certificate. */
+export const isProbe = ({ method, url = '' }: IncomingMessage): boolean =>
+  (method === 'GET' || method === 'HEAD') && ['/livez', '/readyz'].includes(splitUrl(url).path)
+
+/** True until the server has stopped. One without a leader is live: a restart would not help it. */
+export const liveOf = ({ context: { options } }: Asked): Observable<HttpAnswer> =>
+  of(present((options.groups ?? options.server).raft.stopped$) === null ? json(200, { ok: true }) : notRunning())
 
 /** A probe gives up soon, so the answer must not come later. */
 const readyWithinMs = 1_000

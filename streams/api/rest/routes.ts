@@ -6,7 +6,7 @@ import { onFollow, onPage } from './dashboard.js'
 import { onAppend, onDelete, onGet, onPut, onRange, onSession } from './keys.js'
 import { onLease } from './leases.js'
 import { membersNow, onChangeMembers } from './members.js'
-import { readyOf } from './ready.js'
+import { liveOf, readyOf } from './ready.js'
 import { noSuchPath } from './refused.js'
 import { answerWith, type Route } from './route.js'
 import { onRearrange, shardsNow } from './shards.js'
@@ -55,6 +55,7 @@ export const routes: ReadonlyArray<Route> = [
   { method: 'GET', path: '/v1/steps', right: 'operate', isLocal: true, answer: onSteps },
   { method: 'GET', path: '/metrics', right: 'read', isLocal: true, answer: answerWith(metricsOf) },
   { method: 'GET', path: '/healthz', right: null, answer: answerWith(healthOf) },
+  { method: 'GET', path: '/livez', right: null, answer: answerWith(liveOf) },
   { method: 'GET', path: '/readyz', right: null, answer: answerWith(readyOf) },
 
   { method: 'GET', path: '/v1/dashboard', right: 'read', isLocal: true, isStream: true, answer: onFollow },
