@@ -49,7 +49,9 @@ export const incident: Command = async (call) => {
     ...coveredBy(summary.runs),
     ...(summary.absent.length === 0
       ? []
-      : [`There are no steps of ${listed(summary.absent)}. Add a data directory, or an address to --endpoints.`]),
+      : [
+          `There are no steps of ${listed(summary.absent)}. Add ${args.length > 0 ? 'a data directory' : 'an address to --endpoints, or name data directories'}.`,
+        ]),
     '',
     ...timelineOf(summary, elections),
     '',
@@ -101,7 +103,7 @@ const noSteps = ({ missing, parts }: Collected): Outcome =>
       ? `There are no steps of this group, but of ${[...new Set(parts.map(({ group }) => group))].sort((a, b) => a - b).join(', ')}.`
       : [
           ...missing,
-          'Name data directories, or servers with --endpoints. Servers record their last steps unless --recorder-bytes is 0.',
+          'Name data directories, or servers of `rxraft serve` with --endpoints. Servers record their last steps unless --recorder-bytes (option recorderBytes) is 0.',
         ].join('\n'),
   )
 

@@ -2,15 +2,20 @@ import { either } from 'fp-ts'
 import { lastValueFrom } from 'rxjs'
 import { bootstrap } from '../../streams/raft/storage/disk/bootstrap.js'
 import { bootstrapToJoin } from '../../streams/raft/storage/disk/bootstrapToJoin.js'
+import { readIdentity } from '../../streams/raft/storage/disk/identity.js'
 import type { Command } from '../command.js'
-import { refusedBy } from '../commandError.js'
-import { done, usage } from '../outcome.js'
+import { expected, refusedBy } from '../commandError.js'
+import type { Settings } from '../config/settings.js'
+import { done, type Outcome, refused, usage } from '../outcome.js'
 import { clusterNameOf, configurationOf } from '../server/directories.js'
 import { directoryOf, membershipOf, unnamed } from '../server/member.js'
+import { setAsideUnfinished } from '../server/unfinished.js'
 
 /** `rxraft init`: makes the data directory of one server. With `--join` the server joins a running cluster. */
 export const init: Command = async (call) => {
   const { settings, options } = call
+  const present = options['ifEmpty'] === true ? await alreadyThere(settings) : null
+  if (present !== null) return present
   if (options['join'] === true) return join(call)
   const membership = membershipOf(settings)
   if (either.isLeft(membership)) return membership.left
@@ -19,11 +24,35 @@ export const init: Command = async (call) => {
   const server = { id: self.id, clusterId: cluster, configuration: configurationOf(peers) }
   try {
     const { id, clusterId, incarnation } = await lastValueFrom(bootstrap(directory, server))
-    return done({ id, cluster: clusterId, incarnation, directory }, made(directory, clusterId, id, peers))
+    return done(
+      { id, cluster: clusterId, incarnation, directory },
+      made(directory, clusterId, id, peers) + (options['ifEmpty'] === true ? ifWiped(id) : ''),
+    )
   } catch (error) {
     return refusedBy(error)
   }
 }
+
+/** The outcome if the directory holds a server. Null if it is to be made. */
+const alreadyThere = async ({ id, cluster, data }: Settings): Promise<Outcome | null> => {
+  if (id === undefined) return unnamed
+  const directory = directoryOf(id, data)
+  try {
+    const { id: owner, clusterId, incarnation } = await lastValueFrom(readIdentity(directory))
+    const text = `${directory} is ${owner} of ${clusterId}`
+    if (owner !== id || (cluster ?? clusterId) !== clusterId)
+      return refused('WrongIdentity', `${text}. Nothing was changed: correct --id, --cluster or --data.`)
+    return done({ id, cluster: clusterId, incarnation, directory, existed: true }, `${text} already. Nothing was changed.\n`)
+  } catch (error) {
+    if (expected(error)._tag !== 'NotBootstrapped') return refusedBy(error)
+    await setAsideUnfinished(directory)
+    return null
+  }
+}
+
+/** A wiped volume looks like a first start here. The other servers notice it: they know the former directory. */
+const ifWiped = (id: string): string =>
+  `If the cluster exists and ${id} has lost its volume, the others do not count it until \`rxraft member readmit ${id}\`, unless they have --heal.\n`
 
 const join: Command = async ({ settings: { id, cluster, data } }) => {
   if (id === undefined) return unnamed

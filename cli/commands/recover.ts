@@ -1,4 +1,7 @@
 import { randomBytes } from 'node:crypto'
+import { once } from 'node:events'
+import { existsSync } from 'node:fs'
+import { connect } from 'node:net'
 import { either } from 'fp-ts'
 import { lastValueFrom } from 'rxjs'
 import { anonymous } from '../../src/kv/command.js'
@@ -6,10 +9,13 @@ import { historyId } from '../../src/kv/ids.js'
 import { rootGroup } from '../../src/kv/part.js'
 import { encodeRequest } from '../../src/kv/requestCodec.js'
 import { mapGroup } from '../../src/shards/map.js'
+import type { Address } from '../../src/raft/state/address.js'
 import { membersOf } from '../../src/raft/state/configuration.js'
 import { checkStates } from '../../streams/kv/disk/checkBeside.js'
 import { diskStorage } from '../../streams/raft/storage/disk/diskStorage.js'
 import { type Holdings, readHoldings } from '../../streams/raft/storage/disk/holdings.js'
+import { belongingFile } from '../../streams/raft/storage/disk/layout.js'
+import { kindOfLog, type LogKind } from '../../streams/shards/recovery/keyValueLog.js'
 import { recoverCluster, type RecoveredCluster } from '../../streams/shards/recovery/recoverCluster.js'
 import { usableGroups } from '../../streams/shards/recovery/usableGroups.js'
 import { connecting } from '../client/connecting.js'
@@ -35,6 +41,11 @@ export const recover: Command = async ({ args: [from = '', directory = ''], sett
   try {
     const root = await lastValueFrom(readHoldings(storage))
     const { sharded } = await lastValueFrom(usableGroups(storage))
+    if (sharded === null && root.lastIndex === 0 && membersOf(root.configuration).length === 0)
+      return refused(
+        'Empty',
+        `${from} has no data: ${root.id} has not joined its cluster. Recover from another server, or restore a backup.`,
+      )
     // Group 0 may know only some machines. The map's group has all.
     const former = sharded === null ? root : { ...root, configuration: sharded.members }
     const running = await answering(former, settings)
@@ -42,21 +53,27 @@ export const recover: Command = async ({ args: [from = '', directory = ''], sett
     for (const { found, isInLog } of await lastValueFrom(checkStates(storage, checkingStore(io))))
       if (either.isLeft(found)) return damagedStore(from, found.left, isInLog)
     const moved = peers.find(({ id }) => id === former.id)
-    const recovery = { from: storage, commands, withoutRoot: options['withoutRoot'] === true, ...(moved && addressesOf(moved)) }
+    const kind = sharded === null ? await lastValueFrom(kindOfLog(storage)) : 'KeyValue'
+    const recovery = {
+      from: storage,
+      commands: kind === 'KeyValue' ? commands : [],
+      withoutRoot: options['withoutRoot'] === true,
+      ...(moved && addressesOf(moved)),
+    }
     const recovered = await lastValueFrom(recoverCluster(directory, recovery))
     const machines = sharded === null ? null : Object.keys(sharded.shards.machines).filter((machine) => machine !== former.id)
     const { id, clusterId, incarnation, groups } = recovered
     const details = { id, cluster: clusterId, incarnation, directory, from, groups, mayLackWritesOf: machines ?? others(former) }
     return done(
       { ...details, former: holdingsDetails(root) },
-      summaryOf(from, directory, recovered, { configuration: former.configuration, machines, moved }),
+      summaryOf(from, directory, recovered, { configuration: former.configuration, machines, moved, kind }),
     )
   } catch (error) {
     return refusedBy(error)
   }
 }
 
-/** The map of a sharded store is no store with a history. */
+/** Only for a key/value store: any other state machine would fail at such a command. A map of shards has no history. */
 const commands = (group: number): ReadonlyArray<Uint8Array> => (group === mapGroup ? [] : [anew()])
 
 /**
@@ -68,16 +85,31 @@ const anew = (): Uint8Array => {
   return encodeRequest({ caller: anonymous, command: { _tag: 'BeginHistory', id, anew: true } })
 }
 
-/** The members of the old cluster that answer clients. Two clusters must not serve the same clients. */
+/**
+ * The members of the old cluster that answer clients, or servers if they have no port for clients. Two clusters must
+ * not serve the same clients.
+ */
 const answering = ({ configuration }: Holdings, settings: Settings): Promise<ReadonlyArray<string>> =>
   connecting(settings, async (connector) => {
-    const asked = membersOf(configuration).map(async ({ id, clientAddress }) => {
-      if (clientAddress === undefined) return []
+    const asked = membersOf(configuration).map(async ({ id, clientAddress, peerAddress }) => {
+      if (clientAddress === undefined) return peerAddress !== undefined && (await isListening(peerAddress)) ? [id] : []
       const url = urlAt({ ...clientAddress, isSecure: isSecure(settings) })
       return either.isRight((await ask(connector, url, answerMs)).answer) ? [id] : []
     })
     return (await Promise.all(asked)).flat()
   })
+
+const isListening = async (address: Address): Promise<boolean> => {
+  const socket = connect(address)
+  try {
+    await once(socket, 'connect', { signal: AbortSignal.timeout(answerMs) })
+    return true
+  } catch {
+    return false
+  } finally {
+    socket.destroy()
+  }
+}
 
 const stopThem = ({ clusterId }: Holdings, running: ReadonlyArray<string>): string =>
   `${listed(running)} still ${running.length === 1 ? 'answers' : 'answer'}. If a majority of ${clusterId} can be started, start it, and nothing is lost. ` +
@@ -98,20 +130,14 @@ interface Circumstances extends Pick<Holdings, 'configuration'> {
   /** The other machines in the map; null if the store has no shards. */
   readonly machines: ReadonlyArray<string> | null
   readonly moved: Peer | undefined
+  readonly kind: LogKind
 }
 
 /** What is kept, what may be gone, and the next steps. */
-const summaryOf = (
-  from: string,
-  directory: string,
-  { id, clusterId, former, groups }: RecoveredCluster,
-  { configuration, machines, moved }: Circumstances,
-): string => {
+const summaryOf = (from: string, directory: string, recovered: RecoveredCluster, circumstances: Circumstances): string => {
+  const { id, clusterId, former, groups } = recovered
   const { lastIndex, commitIndex } = former
   const gone = others(former)
-  const self = moved === undefined ? membersOf(configuration).find((member) => member.id === id) : addressesOf(moved)
-  const [peers, clients] = [self?.peerAddress, self?.clientAddress]
-  const address = peers && clients ? `${inUrl(peers.host)}:${peers.port}/${clients.port}` : 'HOST:PEER-PORT/HTTP-PORT'
   const ofRoot = [
     `${holdingsText(from, former)} It has not changed.`,
     gone.length === 0
@@ -127,14 +153,38 @@ const summaryOf = (
       : [`THE KEYS OF GROUP 0 ARE LOST: ${id} has no replica of it. It begins with the users and no keys.`]),
     '',
     `${directory} is ${id} of the new cluster ${clusterId}, and its only member. Next:`,
+    ...nextSteps(directory, recovered, circumstances),
+    `Never start a server from a directory of ${existsSync(belongingFile(from)) ? 'the old cluster' : former.clusterId} again: a majority of them would serve your clients too.`,
+    '',
+  ].join('\n')
+}
+
+/** They depend on what runs the directory: an autopilot, a program of its own, or `rxraft serve`. */
+const nextSteps = (
+  directory: string,
+  { id, clusterId, groups }: RecoveredCluster,
+  { configuration, machines, moved, kind }: Circumstances,
+): ReadonlyArray<string> => {
+  if (existsSync(belongingFile(directory)))
+    return [
+      `  Start ${id} as before, with ${directory} as its data directory.`,
+      '  Start the others as before, each with an empty directory. They join by themselves.',
+    ]
+  if (kind === 'Other')
+    return [
+      `  Start ${id} with ${directory} as its data directory, and with the clusterId ${clusterId}.`,
+      '  Make a new directory for each other server with `bootstrapToJoin`, start it, and add it with `changeMembership`.',
+    ]
+  const self = moved === undefined ? membersOf(configuration).find((member) => member.id === id) : addressesOf(moved)
+  const [peers, clients] = [self?.peerAddress, self?.clientAddress]
+  const address = peers && clients ? `${inUrl(peers.host)}:${peers.port}/${clients.port}` : 'HOST:PEER-PORT/HTTP-PORT'
+  return [
     `  rxraft serve --id ${id} --cluster ${clusterId} --peers ${id}=${address} --data ${directory}`,
     ...(machines === null ? [] : shardsText(groups, machines)),
     'Then add other servers, each with a new directory:',
     `  rxraft init --join --id NAME --cluster ${clusterId} --data DIR`,
     `  rxraft serve …, and rxraft ${machines === null ? 'member add' : 'shards join'} …`,
-    `Never start a server from a directory of ${former.clusterId} again: a majority of them would serve your clients too.`,
-    '',
-  ].join('\n')
+  ]
 }
 
 /** A sharded store: its map still has the lost machines. It waits for a machine until the last one has left. */

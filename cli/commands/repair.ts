@@ -1,14 +1,17 @@
 import { either } from 'fp-ts'
 import { randomBytes } from 'node:crypto'
-import { mkdir, realpath, rename } from 'node:fs/promises'
+import { existsSync } from 'node:fs'
+import { mkdir, realpath } from 'node:fs/promises'
 import { resolve } from 'node:path'
-import { from, lastValueFrom, type Observable } from 'rxjs'
+import { concat, from, lastValueFrom, type Observable } from 'rxjs'
 import { checkStates, type StateBesideLog } from '../../streams/kv/disk/checkBeside.js'
+import { type Belonging, belongsNowhere } from '../../streams/raft/autopilot/belonging.js'
+import { ensureDirectory, readBelonging, writeBelonging } from '../../streams/raft/storage/disk/belongingFile.js'
 import { bootstrapToJoin } from '../../streams/raft/storage/disk/bootstrapToJoin.js'
 import { diskStorage } from '../../streams/raft/storage/disk/diskStorage.js'
-import { groupOnDisk, readHoldings } from '../../streams/raft/storage/disk/holdings.js'
+import { groupOnDisk, type Holdings, readHoldings } from '../../streams/raft/storage/disk/holdings.js'
 import type { Identity } from '../../streams/raft/storage/disk/identity.js'
-import { dataDirectoryOf, stateDirectory } from '../../streams/raft/storage/disk/layout.js'
+import { belongingFile, dataDirectoryOf, stateDirectory } from '../../streams/raft/storage/disk/layout.js'
 import { ownerOf, repairIdentity } from '../../streams/raft/storage/disk/repairIdentity.js'
 import type { HostStorage } from '../../streams/raft/storage/hostStorage.js'
 import { messageOf } from '../client/backupFile.js'
@@ -18,8 +21,10 @@ import type { Command, CommandCall } from '../command.js'
 import { type CommandError, expected, firstSentence, refusedBy } from '../commandError.js'
 import { done, type Outcome, refused } from '../outcome.js'
 import { print } from '../print.js'
-import { setAside } from '../server/damagedReplica.js'
+import { setAsideReplica } from '../server/damagedReplica.js'
+import { setAside } from '../server/setAside.js'
 import { stateIn } from '../server/state.js'
+import { votersIn } from '../view/holdings.js'
 
 /** `rxraft repair DIR`: brings back a server whose data directory is damaged. */
 export const repair: Command = async (call) => {
@@ -30,6 +35,8 @@ export const repair: Command = async (call) => {
   const storage = diskStorage(directory, { notify: ({ message }) => notices.push(message) })
   const found = await attempt(readHoldings(storage))
   if (either.isRight(found)) {
+    const belonging = await attempt(readBelonging(directory))
+    if (either.isLeft(belonging)) return withoutFounding(call, directory, found.right, belonging.left)
     const damaged = await damagedGroup(storage)
     if (damaged !== null) return replaceReplica(call, directory, found.right, damaged)
     for (const state of await lastValueFrom(checkStates(storage, checkingStore(call.io)))) {
@@ -49,6 +56,14 @@ export const repair: Command = async (call) => {
   if (damage._tag === 'Unsupported') return refusedBy(damage)
   const owner = await attempt(ownerOf(directory))
   return either.isLeft(owner) ? refusedBy(damage) : replaceDirectory(call, directory, owner.right, damage)
+}
+
+/** The log is whole, but nothing says which founding it belongs to. */
+const withoutFounding = async (call: CommandCall, directory: string, holdings: Holdings, damage: CommandError): Promise<Outcome> => {
+  if (damage._tag !== 'Corrupt') return refusedBy(damage)
+  if (votersIn(holdings).some((id) => id !== holdings.id)) return replaceDirectory(call, directory, holdings, damage)
+  const advice = `Nothing was changed. ${holdings.id} is the only voter, and its log is whole: \`rxraft recover ${directory} NEW-DIR\` keeps all data.`
+  return refused(damage._tag, `${firstSentence(damage)} ${advice}`)
 }
 
 const outvotedIn = (directory: string): CommandError => ({
@@ -84,7 +99,7 @@ const replaceReplica = async (
   { group, damage }: DamagedGroup,
 ): Promise<Outcome> => {
   if (damage._tag !== 'Corrupt') return refusedBy(damage)
-  const { kept, incarnation } = await setAside(directory, group, former)
+  const { kept, incarnation } = await setAsideReplica(directory, group, former)
   const { json, io, settings } = call
   const text = `${firstSentence(damage)}\nThe replica of group ${group} is kept as ${kept}. Start ${id}: it gets the group from the others.\n`
   await print(json ? io.stderr : io.stdout, text)
@@ -102,22 +117,19 @@ const repairState = async (
   if (damage._tag !== 'Corrupt') return refusedBy(damage)
   if (!isInLog)
     return group === 0 ? replaceDirectory(call, directory, identity, damage) : replaceReplica(call, directory, identity, { group, damage })
-  const kept = `${directory}.damaged-state-${randomBytes(4).toString('hex')}`
+  let kept: string
   try {
-    await rename(state, kept)
+    kept = await setAside(directory, state, `damaged-state-${randomBytes(4).toString('hex')}`)
     await mkdir(state, { mode: 0o700 })
   } catch (error) {
-    return refused(
-      'NotMoved',
-      `${damage.message} ${state} cannot be moved to ${kept} (${messageOf(error)}). Move it, and make an empty one.`,
-    )
+    return refused('NotMoved', `${damage.message} ${state} cannot be moved (${messageOf(error)}). Move it, and make an empty one.`)
   }
   const text = `${firstSentence(damage)}\nIt is kept as ${kept}. Start ${identity.id} as before: it makes the store anew from its log. Nothing is lost.\n`
   return done({ directory, damaged: true, lost: false, kept }, text)
 }
 
 const identityText = (directory: string, { id }: Identity): string =>
-  `Both files with the identity were damaged, and are written again from the log. ${id} has lost nothing. Start it as before, with --data ${directory}\n`
+  `Both files with the identity were damaged, and are written again from the log. ${id} has lost nothing. Start it as before, with the directory ${directory}\n`
 
 /**
  * The damaged directory may lack entries that the server acknowledged, and votes. So the server comes back as a new
@@ -129,24 +141,46 @@ const replaceDirectory = async (
   { id, clusterId, incarnation: former }: Identity,
   damage: CommandError,
 ): Promise<Outcome> => {
-  const kept = `${directory}.damaged-${former.slice(0, 8)}`
+  const belonging = await belongingOf(directory)
+  let kept: string
   try {
-    await rename(directory, kept)
+    kept = await setAside(directory, directory, `damaged-${former.slice(0, 8)}`)
   } catch (error) {
+    const next = belonging === null ? byHand(id, clusterId) : `start ${id} as before.`
     return refused(
       'NotMoved',
-      `${damage.message} The directory cannot be moved to ${kept} (${messageOf(error)}). Move what it holds, then: ${byHand(id, clusterId)}`,
+      `${firstSentence(damage)} The files of ${directory} cannot be moved (${messageOf(error)}). Move them, then: ${next}`,
     )
+  }
+  // A server keeps its store on the disk if it finds this directory.
+  const keepState = async (): Promise<void> => {
+    if (stateIn(kept, undefined, () => undefined) !== undefined) await mkdir(stateDirectory(directory), { mode: 0o700 })
+  }
+  if (belonging !== null) {
+    // A directory that knows its founding, and is none of the founders, never founds another cluster.
+    await lastValueFrom(concat(ensureDirectory(directory, { id, clusterId }), writeBelonging(directory, belonging)), { defaultValue: null })
+    await keepState()
+    return done({ directory, damaged: true, kept }, `${firstSentence(damage)}\n${keptText(directory, kept, id)}${byItself(belonging)}`)
   }
   const made = await attempt(bootstrapToJoin(directory, { id, clusterId }))
   if (either.isLeft(made)) return refusedBy(made.left)
-  // A server keeps its store on the disk if it finds this directory.
-  if (stateIn(kept, undefined, () => undefined) !== undefined) await mkdir(stateDirectory(directory), { mode: 0o700 })
+  await keepState()
   const { json, io } = call
   await print(json ? io.stderr : io.stdout, `${firstSentence(damage)}\n${keptText(directory, kept, id)}`)
   const outcome = await changeMembers(call, { remove: [id], add: [{ id, incarnation: made.right.incarnation }] })
   return outcome._tag === 'Done' ? outcome : { ...outcome, message: `${outcome.message} ${afterwards(id)}` }
 }
+
+/** Null for a directory without an autopilot. */
+const belongingOf = async (directory: string): Promise<Belonging | null> => {
+  if (!existsSync(belongingFile(directory))) return null
+  const read = await attempt(readBelonging(directory))
+  return either.isRight(read) ? read.right : belongsNowhere
+}
+
+const byItself = ({ founding }: Belonging): string =>
+  `The leader admits it by itself${founding?.founders.length === 0 ? ', if the servers have the option `heal`' : ''}. That needs a majority without it. ` +
+  'If there is none, recover from the whole directory of another server (`rxraft recover`), or restore a backup.\n'
 
 const byHand = (id: string, clusterId: string): string =>
   `\`rxraft init --join --id ${id} --cluster ${clusterId} --data DIR\`, start the server, and \`rxraft member readmit ${id}\`.`

@@ -2,6 +2,7 @@ import { either } from 'fp-ts'
 import { stat } from 'node:fs/promises'
 import { lastValueFrom } from 'rxjs'
 import { checkStates, type StateBesideLog } from '../../streams/kv/disk/checkBeside.js'
+import { readBelonging } from '../../streams/raft/storage/disk/belongingFile.js'
 import { diskStorage } from '../../streams/raft/storage/disk/diskStorage.js'
 import { readHoldings, readOtherGroups } from '../../streams/raft/storage/disk/holdings.js'
 import { readBackup } from '../client/backupFile.js'
@@ -28,7 +29,10 @@ const verifyDirectory = async (path: string, io: Io): Promise<Outcome> => {
   try {
     const notices: string[] = []
     const storage = diskStorage(path, { notify: ({ message }) => notices.push(message) })
-    const holdings = await lastValueFrom(readHoldings(storage))
+    const found = await lastValueFrom(readHoldings(storage))
+    // With an autopilot, the founding says which cluster this is. Its name alone does not.
+    const founding = (await lastValueFrom(readBelonging(path)))?.founding
+    const holdings = { ...found, clusterId: founding?.clusterId ?? found.clusterId }
     const groups = await lastValueFrom(readOtherGroups(storage))
     const states = await lastValueFrom(checkStates(storage, checkingStore(io)))
     const damaged = states.map(({ found }) => found).find(either.isLeft)

@@ -11,8 +11,13 @@ export interface Described {
 
 export const described = {
   id: { value: 'NAME', help: 'the name of this server, one of --peers' },
-  cluster: { value: 'NAME', help: 'the name of the cluster (default: derived from --peers)' },
+  cluster: { value: 'NAME', help: 'the name of the cluster (default: derived from --peers; with --autopilot: rxraft)' },
   peers: { value: 'LIST', help: 'all servers of the cluster: n1=HOST:PEER-PORT/HTTP-PORT,n2=…' },
+  autopilot: { value: null, help: 'found, join and heal the cluster without `init`. --peers names the founders' },
+  mayFound: { value: null, isOn: true, help: 'with --autopilot: never found a cluster. Use it after the first deployment' },
+  heal: { value: null, help: 'let the leader admit and replace members, also in a cluster that `init` made' },
+  address: { value: 'ADDRESS', help: 'with --autopilot: HOST:PEER-PORT/HTTP-PORT of a server that --peers does not name' },
+  secretFile: { value: 'FILE', help: 'the secret that all servers share, in place of --peer-cert (default: RXRAFT_SECRET)' },
   data: { value: 'DIR', help: 'data directory' },
   listen: { value: 'HOST', help: 'address to listen on (default: the own HOST in --peers)' },
   hostNames: { value: 'LIST', help: 'more host names that clients use for this server, besides those in --peers' },

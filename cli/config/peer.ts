@@ -31,6 +31,12 @@ export const peer = (text: string): Peer | null => {
   return Host.is(host) && Port.is(raft) && Port.is(http) ? { id, host, peerPort: raft, httpPort: http } : null
 }
 
+/** Reads `10.0.0.4:7501/7401`; null for any other text. */
+export const ownAddress = (text: string): Omit<Peer, 'id'> | null => {
+  const read = peer(`self=${text}`)
+  return read && { host: read.host, peerPort: read.peerPort, httpPort: read.httpPort }
+}
+
 /** Its addresses as they stand in the configuration. */
 export const addressesOf = ({ host, peerPort, httpPort }: Peer): { readonly peerAddress: Address; readonly clientAddress: Address } => ({
   peerAddress: { host, port: peerPort },

@@ -4,7 +4,7 @@ import { NodeId } from '../../src/raft/ids.js'
 import { maxPrefixBytes } from '../../src/shards/checks.js'
 import { hostName } from './hostName.js'
 import type { SettingName } from './names.js'
-import { peer, peerNotation } from './peer.js'
+import { ownAddress, peer, peerNotation } from './peer.js'
 
 /*
  * Each setting once, as a codec whose name ends the sentence "… is X, not …". Files hold these values as JSON.
@@ -89,6 +89,11 @@ export const codecs = {
   id,
   cluster: id,
   peers,
+  autopilot: t.boolean,
+  mayFound: t.boolean,
+  heal: t.boolean,
+  address: parsed('HOST:PEER-PORT/HTTP-PORT', ownAddress),
+  secretFile: file,
   data: path,
   listen: host,
   hostNames,
@@ -161,6 +166,9 @@ const shapes: Partial<Record<SettingName, (text: string) => unknown>> = {
   lostAfterMs: number,
   servers: number,
   group: number,
+  autopilot: flag,
+  mayFound: flag,
+  heal: flag,
   dashboard: flag,
   etcdPort: number,
   etcdProgressMs: number,

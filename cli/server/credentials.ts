@@ -1,5 +1,5 @@
 import { either, function as F } from 'fp-ts'
-import { isIPv4 } from 'node:net'
+import { isLoopback } from '../../streams/api/replica/peers.js'
 import type { HttpCredentials } from '../../streams/base/http/credentials.js'
 import type { Credentials } from '../../streams/base/tls/credentials.js'
 import type { Settings } from '../config/settings.js'
@@ -11,21 +11,25 @@ export interface TlsFiles {
   readonly clientTls: HttpCredentials | null
 }
 
-/** What `serve` needs for TLS. Left: a sentence that says what is missing. */
-export const tlsFilesOf = (settings: Settings, host: string): either.Either<Outcome, TlsFiles> =>
+/**
+ * What `serve` needs for TLS. A secret protects the port for servers only. Left: a sentence that says what is missing.
+ */
+export const tlsFilesOf = (settings: Settings, host: string, hasSecret = false): either.Either<Outcome, TlsFiles> =>
   F.pipe(
     either.Do,
     either.bind('peerTls', () => peerFilesOf(settings)),
     either.bind('clientTls', () => clientFilesOf(settings)),
-    either.chain((files) => (settings.insecure === true || isLoopback(host) ? either.right(files) : checkExposed(files, host))),
+    either.filterOrElseW(
+      ({ peerTls }) => peerTls === null || !hasSecret,
+      () => usage('Configuration', 'Servers use a secret or --peer-cert: give one of the two.'),
+    ),
+    either.chain((files) => (settings.insecure === true || isLoopback(host) ? either.right(files) : checkExposed(files, host, hasSecret))),
   )
 
-const isLoopback = (host: string): boolean => host === 'localhost' || host === '::1' || (isIPv4(host) && host.startsWith('127.'))
-
 /** Other machines can reach the ports. */
-const checkExposed = (files: TlsFiles, host: string): either.Either<Outcome, TlsFiles> => {
+const checkExposed = (files: TlsFiles, host: string, hasSecret: boolean): either.Either<Outcome, TlsFiles> => {
   const open = [
-    ...(files.peerTls === null ? ['other servers (--peer-ca, --peer-cert, --peer-key)'] : []),
+    ...(files.peerTls === null && !hasSecret ? ['other servers (--peer-ca, --peer-cert, --peer-key)'] : []),
     ...(files.clientTls === null ? ['clients (--cert, --key)'] : []),
   ]
   if (open.length === 0) return either.right(files)
@@ -33,6 +37,7 @@ const checkExposed = (files: TlsFiles, host: string): either.Either<Outcome, Tls
     usage(
       'Insecure',
       `Other machines can connect to ${host}, and there is no TLS for ${open.join(' and ')}. Anybody who reaches a port could read and write. ` +
+        (hasSecret ? 'The secret protects only the port for servers. ' : '') +
         'Make certificates with `rxraft cert`, or say --insecure if only your own machines can connect.',
     ),
   )

@@ -1,8 +1,10 @@
-import { defer, filter, last, map, merge, mergeMap, type Observable, of, ReplaySubject } from 'rxjs'
+import { defer, EMPTY, filter, last, map, merge, mergeMap, type Observable, of, ReplaySubject } from 'rxjs'
 import { members } from '../../src/raft/state/configuration.js'
 import { mapGroup } from '../../src/shards/map.js'
 import type { ShardStep } from '../../src/shards/steps.js'
-import { createHost, type HostOptions } from '../../streams/raft/host/host.js'
+import { rewordRejections } from '../../streams/api/replica/advice.js'
+import type { Autopilot } from '../../streams/raft/autopilot/autopilot.js'
+import { createHost, type Group, type HostOptions } from '../../streams/raft/host/host.js'
 import { refusedByMap } from '../../streams/api/rest/shards.js'
 import { createKvServer, type KvServer } from '../../streams/kv/server/kvServer.js'
 import { alarmEvents } from '../../streams/api/eventLog/alarms.js'
@@ -25,6 +27,8 @@ export interface RunningMachine {
   readonly server: KvServer
   /** Null if the store has no shards. */
   readonly groups: ShardedServer | null
+  /** Null if its operator changes the members. */
+  readonly autopilot: Autopilot | null
   /** It runs for as long as the machine. */
   readonly raft: Pick<Raft, 'state$' | 'stopped$'>
   /** What an operator should see. */
@@ -47,19 +51,15 @@ export interface MachineOptions extends HostOptions {
 
 /** A store that has shards keeps them: the data directory then has the group of the map. */
 export const machineIn = (options: MachineOptions): Observable<RunningMachine> => {
-  const { storage, shards, tuning, memory } = options
-  const isOnDisk = tuning.state !== undefined
-  const forGroups = (count: number): MachineOptions => {
-    const snapshots = { ...(!isOnDisk && snapshotsFor(memory, count)), ...tuning.snapshots }
-    return { ...options, tuning: { ...tuning, snapshots, firstLimits: firstLimits(isOnDisk, memory, count) } }
-  }
+  const { id, network, storage, shards } = options
+  const unsharded = (): RunningMachine => alone(createHost({ id, network, storage }).group(0), options, null)
   return defer(() => storage.groups()).pipe(
     mergeMap((groups) => {
-      const sharded = forGroups(Math.max(groups.length - 1, new Set(shards).size + 1))
+      const sharded = { ...options, tuning: forGroups(options, Math.max(groups.length - 1, new Set(shards).size + 1)) }
       if (!groups.includes(mapGroup)) {
         // The members of the store begin the map. A directory that is to join has none, and waits for the others.
         return shards === undefined
-          ? of(alone(forGroups(1)))
+          ? of(unsharded())
           : readHoldings(storage).pipe(
               last(),
               map(({ configuration }) => withShards(sharded, configuration)),
@@ -68,10 +68,23 @@ export const machineIn = (options: MachineOptions): Observable<RunningMachine> =
       if (shards !== undefined || groups.length > 2) return of(withShards(sharded, []))
       return readHoldings(groupOnDisk(storage, mapGroup)).pipe(
         last(),
-        map((map) => (hasNotBegun(map) ? alone(forGroups(1)) : withShards(sharded, []))),
+        map((map) => (hasNotBegun(map) ? unsharded() : withShards(sharded, []))),
       )
     }),
   )
+}
+
+/** A server that founds, joins and heals by itself. */
+export const machineWith = (autopilot: Autopilot, options: Sizing & Pick<MachineOptions, 'id'>): RunningMachine =>
+  alone({ id: options.id, network: autopilot.network, storage: autopilot.storage }, options, autopilot)
+
+type Sizing = Pick<MachineOptions, 'tuning' | 'memory'>
+
+/** The tuning for each of so many groups, which share the memory. */
+const forGroups = ({ tuning, memory }: Sizing, count: number): ServerTuning => {
+  const isOnDisk = tuning.state !== undefined
+  const snapshots = { ...(!isOnDisk && snapshotsFor(memory, count)), ...tuning.snapshots }
+  return { ...tuning, snapshots, firstLimits: firstLimits(isOnDisk, memory, count) }
 }
 
 /** True for a map that was founded here and never had a leader, as if the other servers were not given --shards. */
@@ -85,15 +98,35 @@ const happened = (server: string, mood: 'Plain' | 'Bad', text: string): ViewEven
   text,
 })
 
-const alone = ({ id, network, storage, tuning, memory }: MachineOptions): RunningMachine => {
-  const server = createKvServer({ ...createHost({ id, network, storage }).group(0), ...tuning })
+/** The log of the server reports each leader already. */
+const eventsOf = (id: string, { events }: Autopilot): Observable<ViewEvent> =>
+  events.event$.pipe(
+    filter(({ _tag }) => _tag !== 'Leader'),
+    map(({ level, message }) => happened(id, level === 'info' ? 'Plain' : 'Bad', message)),
+  )
+
+const alone = (
+  parts: Pick<Group, 'network' | 'storage'> & Pick<HostOptions, 'id'>,
+  sizing: Sizing,
+  autopilot: Autopilot | null,
+): RunningMachine => {
+  const { id } = parts
+  const { memory } = sizing
+  const tuning = forGroups(sizing, 1)
+  const server = createKvServer({ ...parts, ...tuning })
+  if (autopilot !== null) {
+    autopilot.steer(server.raft)
+    rewordRejections(server.raft, autopilot, 'start the servers with --heal, or say `rxraft member readmit NAME`')
+  }
   return {
     server,
     groups: null,
+    autopilot,
     raft: server.raft,
     events$: merge(
       viewEventsOf(server.raft, Date.now),
       alarmEvents(server, Date.now),
+      autopilot === null ? EMPTY : eventsOf(id, autopilot),
       memoryWarnings(of([server]), memory, tuning).pipe(map((text) => happened(id, 'Bad', text))),
     ),
     handOver: () => void server.raft.transferLeadership().subscribe(),
@@ -120,6 +153,7 @@ const withShards = ({ id, network, storage, tuning, memory, shards = [] }: Machi
   return {
     server: groups.server(0)!,
     groups,
+    autopilot: null,
     raft: groups.raft,
     events$: merge(
       viewEventsOf(groups.raft, Date.now),

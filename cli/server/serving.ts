@@ -14,11 +14,15 @@ import {
   ReplaySubject,
   shareReplay,
   Subject,
+  switchMap,
   take,
   takeUntil,
   tap,
 } from 'rxjs'
+import { existsSync } from 'node:fs'
 import { join } from 'node:path'
+import { machineOf } from '../../streams/api/replica/machine.js'
+import { tunedReplica } from '../../streams/api/replica/options.js'
 import { urlAt } from '../../streams/base/http/connector.js'
 import { kvHttp } from '../../streams/api/rest/http.js'
 import { hashEventsOfGroups } from '../../streams/api/eventLog/alarms.js'
@@ -26,19 +30,21 @@ import type { TcpNetworkOptions } from '../../streams/raft/network/tcp/options.j
 import { type TcpNetwork, tcpNetwork } from '../../streams/raft/network/tcp/tcpNetwork.js'
 import { flightRecorder } from '../../streams/recorder/flightRecorder.js'
 import { defaultTuning } from '../../streams/raft/server/options.js'
-import { diskStorage } from '../../streams/raft/storage/disk/diskStorage.js'
+import { type DiskOptions, diskStorage } from '../../streams/raft/storage/disk/diskStorage.js'
 import { type Identity, readIdentity } from '../../streams/raft/storage/disk/identity.js'
+import { belongingFile } from '../../streams/raft/storage/disk/layout.js'
 import type { DiskNotice } from '../../streams/raft/storage/disk/notice.js'
 import { credentialFiles } from '../../streams/base/tls/credentialFiles.js'
 import { refuse } from '../commandError.js'
 import type { Peer } from '../config/peer.js'
 import type { Settings } from '../config/settings.js'
 import { writingAddresses } from './addresses.js'
+import type { AutopilotSetup } from './autopilot.js'
 import type { TlsFiles } from './credentials.js'
 import { disablingAuth } from './disablingAuth.js'
 import { type EtcdPorts, servingEtcd } from './etcd.js'
 import { version } from '../version.js'
-import { type RunningMachine, machineIn } from './machine.js'
+import { type RunningMachine, machineIn, type MachineOptions, machineWith } from './machine.js'
 import { memoryHere, shareOf } from './memory.js'
 import { removal } from './removal.js'
 import { keepHeapSmall, stateIn } from './state.js'
@@ -49,9 +55,13 @@ import type { ViewEvent } from '../view/reduce.js'
 
 export interface Setup extends Partial<TlsFiles> {
   readonly self: Peer
-  /** All servers of the cluster. */
+  /** All servers of the cluster; with an autopilot, its founders. */
   readonly peers: ReadonlyArray<Peer>
   readonly directory: string
+  /** Without it, the operator makes the directory and changes the members. */
+  readonly autopilot?: AutopilotSetup | undefined
+  /** In place of `peerTls`. */
+  readonly secret?: ReadonlyArray<string> | undefined
   /** The name or address to listen on, if it differs from the one that others use. */
   readonly listen?: string | undefined
   /** More host names under which clients reach this server. */
@@ -95,19 +105,57 @@ export interface Serving {
  * was stopped. Fails with an error whose `message` says what to do: a port that is taken, a directory that cannot be
  * used, or later the reason why the server stopped. Unsubscribing kills it.
  */
-export const serving = (setup: Setup): Observable<Serving> =>
-  readIdentity(setup.directory).pipe(mergeMap((identity) => run(setup, identity)))
+export const serving = (setup: Setup): Observable<Serving> => {
+  const { autopilot, directory } = setup
+  if (autopilot === undefined) return readIdentity(directory).pipe(mergeMap((identity) => run(setup, byOperator(identity))))
+  return concat(autopilot.mayBeEmpty ? EMPTY : readIdentity(directory).pipe(ignoreElements()), run(setup, byAutopilot(autopilot)))
+}
+
+/** Puts a machine on its disk and its network. With an autopilot, each founding has a network of its own. */
+type Assembly = (
+  setup: Setup,
+  parts: Pick<MachineOptions, 'id' | 'tuning' | 'memory'> & { readonly tcp: TcpSetup; readonly disk: DiskOptions },
+) => { readonly machine$: Observable<RunningMachine>; readonly network$: Observable<TcpNetwork> }
+
+const byOperator =
+  ({ clusterId, incarnation }: Identity): Assembly =>
+  ({ directory, cluster, shards }, { tcp, disk, ...parts }) => {
+    const network = tcpNetwork({ ...tcp, clusterId, incarnation })
+    const storage = diskStorage(directory, { ...disk, ...(cluster !== undefined && { clusterId: cluster }) })
+    return { machine$: machineIn({ ...parts, network, storage, shards }), network$: of(network) }
+  }
+
+const byAutopilot =
+  ({ address, mayFound, heal }: AutopilotSetup): Assembly =>
+  ({ self, directory: data, cluster }, { tcp, disk, ...parts }) => {
+    const { id, peers, listen, secret, tls } = tcp
+    const options = tunedReplica({
+      id,
+      peers,
+      data,
+      cluster,
+      listen,
+      address,
+      mayFound,
+      heal,
+      secret: secret ?? undefined,
+      tls: tls ?? undefined,
+    })
+    // A directory of `init` has the name of its cluster in its identity.
+    const named = cluster === undefined || existsSync(belongingFile(data)) ? {} : { clusterId: cluster }
+    const { autopilot, port } = machineOf(options, { clientPort: self.httpPort, tcp, disk: { ...disk, ...named } })
+    return { machine$: of(machineWith(autopilot, parts)), network$: port!.network$ }
+  }
 
 /** The warnings of a server that starts are kept until it is shown. */
 const maxWarnings = 16
 
-const run = (setup: Setup, identity: Identity): Observable<Serving> =>
+const run = (setup: Setup, assemble: Assembly): Observable<Serving> =>
   defer(() => {
-    const { self, directory, cluster, shards } = setup
+    const { self, directory } = setup
     const { id } = self
     const warning$ = new ReplaySubject<string>(maxWarnings)
     const onTrouble = (warning: string): void => warning$.next(warning)
-    const network = tcpNetwork(networkOptions(setup, identity, onTrouble))
     const progress$ = new Subject<ViewEvent>()
     const full$ = new Subject<void>()
     const notify = ({ _tag, message }: DiskNotice): void => {
@@ -118,20 +166,21 @@ const run = (setup: Setup, identity: Identity): Observable<Serving> =>
     const state = stateIn(directory, setup.state, notify)
     if (state !== undefined) keepHeapSmall()
     const tuning = { ...setup.tuning, ...(state && { state }) }
-    const storage = diskStorage(directory, {
+    const { machine$, network$ } = assemble(setup, {
       id,
-      notify,
-      growBytes: growBytesFor(tuning),
-      ...(cluster !== undefined && { clusterId: cluster }),
+      tuning,
+      memory: shareOf(memoryHere(), setup.serversInProcess ?? 1),
+      tcp: networkOptions(setup, onTrouble),
+      disk: { id, notify, growBytes: growBytesFor(tuning) },
     })
-    return machineIn({ id, network, storage, tuning, shards, memory: shareOf(memoryHere(), setup.serversInProcess ?? 1) }).pipe(
+    return machine$.pipe(
       mergeMap((machine) => {
         // Only a leader does this, and the others may be better off.
         const handingOver$ = full$.pipe(
           tap(() => machine.handOver()),
           ignoreElements(),
         )
-        return serve(setup, machine, network, { warning$, onTrouble, progress$ }).pipe((serving$) =>
+        return serve(setup, machine, network$, { warning$, onTrouble, progress$ }).pipe((serving$) =>
           merge(serving$, handingOver$.pipe(takeUntil(machine.raft.stopped$))),
         )
       }),
@@ -148,12 +197,12 @@ interface Notices {
 const serve = (
   setup: Setup,
   machine: RunningMachine,
-  network: TcpNetwork,
+  network$: Observable<TcpNetwork>,
   { warning$, onTrouble, progress$ }: Notices,
 ): Observable<Serving> => {
   const { self, peers, listen = self.host, hostNames = [], corsOrigins = [], dashboard = true, users, etcd, clientTls = null } = setup
   const { directory, recorderBytes } = setup
-  const { server, groups, events$ } = machine
+  const { server, groups, autopilot, events$ } = machine
   const { state$, stopped$ } = machine.raft
   const forClients = {
     users: users === undefined ? null : userFile(users, onTrouble).pipe(shareReplay({ bufferSize: 1, refCount: true })),
@@ -178,12 +227,19 @@ const serve = (
     port: self.httpPort,
     corsOrigins,
     dashboard,
+    failureTolerance: autopilot && (() => autopilot.failureTolerance()),
   })
   const etcd$ = etcd === undefined ? of(null) : servingEtcd(etcd, machine, forClients, onTrouble)
 
   const takingPart$ = defer(() => {
     machine.start()
-    return combineLatest([state$.pipe(take(1)), network.listening$.pipe(take(1))])
+    return combineLatest([
+      state$.pipe(take(1)),
+      network$.pipe(
+        switchMap(({ listening$ }) => listening$),
+        take(1),
+      ),
+    ])
   })
   const up$ = combineLatest([http$, etcd$]).pipe(
     mergeMap(([http, etcd]) =>
@@ -206,8 +262,8 @@ const serve = (
   const urls = Object.entries(forClients.peers).flatMap(([id, url]) => (id === self.id ? [] : [url]))
   const noted$ = merge(
     setup.disableAuth === true ? disablingAuth(server) : EMPTY,
-    groups === null ? withoutShards(self.id, network) : EMPTY,
-    urls.length > 0 ? removal(server.raft, { endpoints: urls, ...clientTls }) : EMPTY,
+    groups === null ? withoutShards(self.id, { metrics$: network$.pipe(switchMap(({ metrics$ }) => metrics$)) }) : EMPTY,
+    urls.length > 0 && autopilot === null ? removal(server.raft, { endpoints: urls, ...clientTls }) : EMPTY,
   )
   return merge(up$, failed$, noted$.pipe(tap(onTrouble), ignoreElements()), writingAddresses(server.raft, peers)).pipe(
     takeUntil(closed$),
@@ -218,14 +274,14 @@ const serve = (
 /** A log file grows ahead of what is written. That must not fill a small quota. */
 const growBytesFor = ({ quotaBytes }: ServerTuning): number => Math.min(1 << 20, Math.ceil((quotaBytes ?? Infinity) / 32))
 
+type TcpSetup = Omit<TcpNetworkOptions, 'clusterId' | 'incarnation'>
+
 const networkOptions = (
-  { self, peers, listen = self.host, peerTls = null, tuning: { electionTimeoutMs } }: Setup,
-  { clusterId, incarnation }: Identity,
+  { self, peers, listen = self.host, peerTls = null, secret, tuning: { electionTimeoutMs } }: Setup,
   onTrouble: (warning: string) => void,
-): TcpNetworkOptions => ({
+): TcpSetup => ({
   id: self.id,
-  clusterId,
-  incarnation,
+  secret: secret ?? null,
   listen: { host: listen, port: self.peerPort },
   peers: Object.fromEntries(peers.map((peer) => [peer.id, { host: peer.host, port: peer.peerPort }])),
   tls: peerTls === null ? null : credentialFiles(peerTls, { onTrouble }),

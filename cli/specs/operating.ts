@@ -165,6 +165,7 @@ export const operating: ReadonlyArray<CommandSpec> = [
       'If only the identity files are damaged, it restores them, and nothing is lost.',
       'Otherwise it creates an empty directory, and keeps the damaged one beside it. A majority of the cluster must',
       'run without this server, admit the new directory, and send it all data. Start the server while the command waits.',
+      'A server with an autopilot (`openStore`, `openRaft`, --autopilot) needs no --endpoints: it is admitted when it starts.',
       'It does the same for a server whose keys differ from those of the majority.',
     ],
     examples: ['rxraft repair /var/lib/rxraft --endpoints 10.0.0.1:7401,10.0.0.3:7401'],

@@ -75,7 +75,7 @@ const invalid = ({ why, id }: InvalidChange): string => {
     case 'NoMember':
       return `${id} is no member: only a member can be promoted, demoted or removed.`
     case 'AlreadyMember':
-      return `${id} is a member already: promote or demote it. If its disk is lost, admit the new one: \`rxraft member readmit ${id}\`.`
+      return `${id} is a member already: promote or demote it. If its disk is lost, remove and add it in one change. For \`rxraft serve\` that is \`rxraft member readmit ${id}\`.`
     case 'NoLearner':
       return `${id} is a voter already.`
     case 'NoVoter':

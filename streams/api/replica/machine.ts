@@ -11,7 +11,8 @@ import { TcpPort } from './tcpPort.js'
 
 /** The settings that only `rxraft serve` has. */
 export interface MachineOptions {
-  readonly clientAddress?: Address
+  /** Clients reach it there, on the host at which the other replicas do. */
+  readonly clientPort?: number
   readonly tcp?: Partial<TcpNetworkOptions>
   readonly disk?: DiskOptions
 }
@@ -25,7 +26,7 @@ export interface Machine {
 }
 
 /** The autopilot on a real disk and TCP. It opens nothing before its server starts. Throws `InvalidOption`. */
-export const machineOf = (options: TunedReplica, { clientAddress, tcp, disk }: MachineOptions = {}): Machine => {
+export const machineOf = (options: TunedReplica, { clientPort, tcp, disk }: MachineOptions = {}): Machine => {
   const { id, cluster: clusterId, data, listen, own, secret = null, tls = null, scheduler = defaultClock } = options
   const port =
     listen === null ? null : new TcpPort(tcpSettings({ ...tcp, id, clusterId, listen, peers: {}, secret, tls, scheduler }), { ...own })
@@ -36,7 +37,9 @@ export const machineOf = (options: TunedReplica, { clientAddress, tcp, disk }: M
   })
   const autopilot: Autopilot = new Autopilot({
     ...options,
-    clientAddress,
+    get clientAddress() {
+      return clientPort === undefined || port === null ? undefined : { host: port.address().host, port: clientPort }
+    },
     scheduler,
     port: port ?? noPort(options.peers.get(id)!),
     storage: {

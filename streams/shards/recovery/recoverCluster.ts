@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto'
-import { concat, concatMap, EMPTY, from as each, ignoreElements, map, mergeMap, type Observable } from 'rxjs'
+import { catchError, concat, concatMap, EMPTY, from as each, ignoreElements, map, mergeMap, type Observable, of } from 'rxjs'
 import { rootGroup } from '../../../src/kv/part.js'
 import { Address } from '../../../src/raft/state/address.js'
 import { type Configuration, memberOf, stateMachineVersionOf, votersOnly } from '../../../src/raft/state/configuration.js'
@@ -7,6 +7,8 @@ import { groupIn, mapGroup, type ShardMap } from '../../../src/shards/map.js'
 import { type Check, check, flag, having, list, optional } from '../../base/options/checks.js'
 import { InvalidOption } from '../../base/options/invalidOption.js'
 import { refuse } from '../../raft/storage/refuse.js'
+import { belongsNowhere } from '../../raft/autopilot/belonging.js'
+import { readBelonging, writeBelonging } from '../../raft/storage/disk/belongingFile.js'
 import { incarnationName, name, newIdentity } from '../../raft/storage/disk/bootstrap.js'
 import { copyFiles } from '../../raft/storage/disk/copyFiles.js'
 import { copyInto } from '../../raft/storage/disk/copyInto.js'
@@ -61,7 +63,7 @@ export interface RecoveredCluster extends Identity {
  * Begins a *new* cluster with the data of one server of an old cluster: the snapshot and the log of each group,
  * including entries that were not committed. Use it if a cluster lost the disks of a majority, or if a stranger used up
  * the terms (docs/operations.md). The server keeps its name and is the only member. So it leads as soon as it starts,
- * and other servers are added as to any cluster.
+ * and other servers are added as to any cluster. With an autopilot (`openStore`), they join when they start empty.
  *
  * It makes a new directory, and the old one does not change. The cluster has a new name, so it lets no server of the
  * old cluster in. The new directory is in the term of the last entry and has no vote. Entries that name the members of
@@ -123,7 +125,7 @@ export const recoverCluster = (
   const makeAll = (old: OpenDisk, former: Holdings, identity: Identity, usable: Usable): Observable<Identity> => {
     const { groups, sharded } = usable
     if (identity.clusterId === former.clusterId) return sameCluster(identity)
-    const others = makeOthers(usable, identity)
+    const others = concat(makeOthers(usable, identity), foundAnew(old.path, directory, identity, fileSystem))
     if (sharded === null || groups.includes(rootGroup)) return make(old, directory, identity, usable, others)
     if (!withoutRoot) return noRoot(former, sharded.shards)
     return makeEmptyRoot({ ...former, configuration: sharded.members }, identity, sharded.shards, others)
@@ -139,6 +141,20 @@ export const recoverCluster = (
     }),
   )
 }
+
+/**
+ * The directory of an autopilot begins a founding of its own. It is the only founder, unless an operator made the old
+ * cluster: that one heals only if it is asked to. The old founding is of no use, so it may be damaged.
+ */
+const foundAnew = (old: string, directory: string, { id, clusterId, incarnation }: Identity, fileSystem: FileSystem): Observable<never> =>
+  readBelonging(old, fileSystem).pipe(
+    catchError(() => of(belongsNowhere)),
+    mergeMap((former) => {
+      if (former === null) return EMPTY
+      const founders = former.founding?.founders.length === 0 ? [] : [{ id, incarnation }]
+      return writeBelonging(directory, { founding: { clusterId, founders }, expelled: [] }, fileSystem)
+    }),
+  )
 
 const bytes: Check = (option, value) => {
   if (!(value instanceof Uint8Array)) throw new InvalidOption(option, 'must be a list of Uint8Array')

@@ -10,7 +10,7 @@ import { type FileSystem, nodeFileSystem } from './fileSystem.js'
 import { type Handles, handlesOn, readWhole } from './handles.js'
 import { identityIn } from './identity.js'
 import { lastly } from './lastly.js'
-import { belongingFile } from './layout.js'
+import { belongingFile, isBesideData } from './layout.js'
 import { begin, makeParents, vouch } from './newDirectory.js'
 import { replaceFile } from './replaceFile.js'
 
@@ -65,8 +65,8 @@ const belongingIn = (handles: Handles, directory: string): Observable<Belonging 
   )
 }
 
-/** A new disk has the first, the lock the second, and a crash may leave the third. */
-const harmless = /^(lost\+found|lock(\..*)?|cluster\.json(\.new)?)$/
+/** The lock, and what a crash may leave before any other file. */
+const harmless = /^(lock(\..*)?|cluster\.json(\.new)?)$/
 /** The files of a directory that was not finished. */
 const unfinished = /^(0000000001\.log|vote|identity\.json\.new)$/
 
@@ -85,7 +85,7 @@ export const ensureDirectory = (
       list$.pipe(mergeMap((found) => (found.includes('identity.json') || found.includes('identity') ? EMPTY : work(found))))
     const make = (found: ReadonlyArray<string>, belonging: Belonging | null): Observable<never> => {
       const left = belonging?.founding === null ? found.filter((name) => unfinished.test(name)) : []
-      const foreign = found.filter((name) => !harmless.test(name) && !left.includes(name))
+      const foreign = found.filter((name) => !isBesideData(name) && !harmless.test(name) && !left.includes(name))
       if (foreign.length > 0) return refuse(notEmpty(directory, foreign))
       const identity = newIdentity(names)
       const remove = (name: string): Observable<unknown> => handles.call((fs, done) => fs.unlink(join(directory, name), done))

@@ -13,7 +13,8 @@ import { type SnapshotRef, snapshotRef } from '../../../../src/raft/ids.js'
  *   0000000001.log        the segments of the log; the one with the highest number is being written
  *   0000000007.snapshot   snapshots, each under its number
  *   state/                the store, if it is kept on the disk; streams/kv/disk has it
- *   groups/7-1/           the same for the first replica of group 7; what lies beside it belongs to group 0
+ *   damaged-1f0c9a7e/     files that `rxraft repair` could not move out; `unfinished-…/`: those of an interrupted
+ *   `init` groups/7-1/           the same for the first replica of group 7; what lies beside it belongs to group 0
  *   groups/7-1.removed/   the first replica of group 7 was removed; it is empty
  */
 
@@ -32,6 +33,11 @@ export const replicaDirectory = (directory: string, group: number, replica: numb
   join(groupsDirectory(directory), `${group}-${replica}`)
 export const removedReplica = (directory: string, group: number, replica: number): string =>
   `${replicaDirectory(directory, group, replica)}.removed`
+
+/**
+ * True for a name in a data directory that is no part of its server: that of a new disk, or files that were set aside.
+ */
+export const isBesideData = (name: string): boolean => /^(lost\+found|(damaged|unfinished)-[\w-]+)$/.test(name)
 
 /** The data directory that the directory of a replica lies in. Any other one is a data directory itself. */
 export const dataDirectoryOf = (directory: string): string => directory.replace(/[\\/]groups[\\/]\d+-\d+$/, '')

@@ -6,15 +6,12 @@ import { refuse } from '../refuse.js'
 import { storageError, whileReading, whileWriting } from './errors.js'
 import { directoryMode, type Handles } from './handles.js'
 import { encodeIdentity, encodeIdentityCopy, type Identity } from './identity.js'
-import { identityCopy, identityFile, newIdentityFile, segmentFile, voteFile } from './layout.js'
+import { identityCopy, identityFile, isBesideData, newIdentityFile, segmentFile, voteFile } from './layout.js'
 import { replaceFile } from './replaceFile.js'
 import { encodeSegment } from './segment.js'
 import { encodeSlot, slotOffset, voteFileBytes } from './vote.js'
 
 /* A data directory is made in three steps. The last one writes the identity file, and no server starts without it. */
-
-/** A freshly formatted disk has this directory. */
-const ownOfDisk = 'lost+found'
 
 /** Makes a directory and its parents, durably, unless it is there. */
 export const makeParents = (handles: Handles, directory: string): Observable<never> =>
@@ -33,7 +30,7 @@ export const makeEmpty = (handles: Handles, directory: string): Observable<never
     .call<string[]>((fs, done) => fs.readdir(directory, done))
     .pipe(
       whileReading(directory),
-      map((names) => names.filter((name) => name !== ownOfDisk)),
+      map((names) => names.filter((name) => !isBesideData(name))),
       mergeMap((names) =>
         names.length === 0
           ? EMPTY

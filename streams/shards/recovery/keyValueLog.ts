@@ -1,0 +1,38 @@
+import { existsSync } from 'node:fs'
+import { from, map, mergeMap, type Observable, of } from 'rxjs'
+import { Reader } from '../../../src/kv/bytes.js'
+import { decodeRequest } from '../../../src/kv/requestCodec.js'
+import { readVersion } from '../../../src/kv/snapshot.js'
+import type { Log } from '../../../src/raft/state/log.js'
+import type { DiskStorage, OpenDisk } from '../../raft/storage/disk/diskStorage.js'
+import { lastly } from '../../raft/storage/disk/lastly.js'
+import { stateDirectory } from '../../raft/storage/disk/layout.js'
+
+/** The state machine that a log is for. `Unknown`: it has neither a command nor a snapshot. */
+export type LogKind = 'KeyValue' | 'Other' | 'Unknown'
+
+/** A directory does not name its state machine, so its contents must show it. Errors: those of `open()`. */
+export const kindOfLog = (storage: DiskStorage): Observable<LogKind> =>
+  storage.open().pipe(mergeMap((disk) => kindIn(disk).pipe(lastly(() => disk.close()))))
+
+const kindIn = ({ path, snapshots, recovered: { snapshot, log } }: OpenDisk): Observable<LogKind> => {
+  if (existsSync(stateDirectory(path))) return of('KeyValue')
+  if (snapshot === null) return of(kindOfCommands(log))
+  return from(snapshots.read(snapshot.ref, 0, 16)).pipe(
+    map((bytes) => readVersion(new Reader(bytes))),
+    map((version) => (version._tag === 'Left' && version.left._tag === 'NoSnapshot' ? 'Other' : 'KeyValue')),
+  )
+}
+
+/** A key/value store begins a history first. In a log without one, every command must be a request. */
+const kindOfCommands = (log: Log): LogKind => {
+  let kind: LogKind = 'Unknown'
+  for (const entry of log) {
+    if (entry.kind !== 'command') continue
+    const request = decodeRequest(entry.command)
+    if (request._tag === 'Left') return 'Other'
+    kind = 'KeyValue'
+    if (request.right.command._tag === 'BeginHistory') break
+  }
+  return kind
+}

@@ -1,0 +1,117 @@
+import { afterAll, describe, expect, it } from '@jest/globals'
+import * as fs from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { PassThrough } from 'node:stream'
+import { filter, firstValueFrom, lastValueFrom, NEVER } from 'rxjs'
+import type { Io } from '../../cli/io.js'
+import { run } from '../../cli/program.js'
+import { openRaft } from '../../streams/api/replica/open.js'
+import { utf8 } from '../../streams/index.js'
+import { diskStorage } from '../../streams/raft/storage/disk/diskStorage.js'
+import { readHoldings } from '../../streams/raft/storage/disk/holdings.js'
+
+const scratch = fs.mkdtempSync(join(tmpdir(), 'rxraft-cli-autopilot-'))
+afterAll(() => fs.rmSync(scratch, { recursive: true }))
+const fresh = (): string => join(fs.mkdtempSync(join(scratch, 'case-')), 'n1')
+
+const say = async (args: string[], env = {}) => {
+  const io = { env, stdin: new PassThrough(), stdout: new PassThrough(), stderr: new PassThrough(), interrupt$: NEVER } as unknown as Io
+  const outcome = (await run(args, '0', () => undefined, io))!
+  return { tag: outcome._tag, text: JSON.stringify(outcome) }
+}
+
+const peers = ['--peers', 'n1=127.0.0.1:7501/7401,n2=127.0.0.1:7502/7402,n3=127.0.0.1:7503/7403']
+const secret = { RXRAFT_SECRET: 'a secret of more than thirty-two characters' }
+
+it.each([
+  [[], {}, 'rxraft serve --autopilot'],
+  [['--heal'], {}, 'holds no server'],
+  [['--autopilot', '--shards', '/a/'], {}, 'init --if-empty'],
+  [['--autopilot', '--lost', 'n2'], {}, 'leave out --lost'],
+  [['--autopilot', '--id', 'n4'], {}, '--address HOST:PEER-PORT/HTTP-PORT'],
+  [['--address', '127.0.0.1:1/2'], {}, '--address needs --autopilot'],
+  [['--autopilot', '--listen', '0.0.0.0', '--insecure'], {}, '--insecure is not enough'],
+  [['--autopilot', '--listen', '0.0.0.0'], secret, 'The secret protects only the port for servers'],
+  [['--autopilot', '--peer-ca', 'a', '--peer-cert', 'b', '--peer-key', 'c'], secret, 'one of the two'],
+  [['--autopilot'], { RXRAFT_SECRET: 'a secret, but short' }, 'at least 32 characters'],
+  [['--autopilot', '--secret-file', join(scratch, 'none')], secret, 'none'],
+])('serve %j is refused, makes no directory and shows no secret', async (flags, env, advice) => {
+  const data = fresh()
+  const { tag, text } = await say(['serve', '--id', 'n1', ...peers, '--data', data, ...flags], env)
+  expect([tag === 'Done', fs.existsSync(data), /a secret of|but short/.test(text)]).toEqual([false, false, false])
+  expect(text).toContain(advice)
+})
+
+/** The directory of a bare server that has committed a command. */
+const withData = async (): Promise<string> => {
+  const data = fresh()
+  const server = await openRaft({ id: 'n1', peers: 'local', data, codec: utf8, log: null, recorderBytes: 0 })
+  await firstValueFrom(server.leader$.pipe(filter(Boolean)))
+  expect(await lastValueFrom(server.propose('kept'))).toMatchObject({ _tag: 'Applied' })
+  await lastValueFrom(server.close(), { defaultValue: null })
+  return data
+}
+
+const remove = (data: string, ...names: string[]): void => names.forEach((name) => fs.rmSync(join(data, name), { force: true }))
+
+describe('init --if-empty', () => {
+  const init = (data: string, id = 'n1') => say(['init', '--if-empty', '--id', id, ...peers, '--data', data])
+
+  it('keeps the server that is there, and refuses another one', async () => {
+    const data = fresh()
+    await init(data)
+    const identity = fs.readFileSync(join(data, 'identity.json'))
+    expect([(await init(data)).tag, (await init(data, 'n2')).tag]).toEqual(['Done', 'Refused'])
+    expect(fs.readFileSync(join(data, 'identity.json'))).toEqual(identity)
+  })
+
+  it.each([
+    ['before the identity had its name', (data: string) => fs.renameSync(join(data, 'identity.json'), join(data, 'identity.json.new'))],
+    ['within the vote', (data: string) => (remove(data, 'identity.json'), fs.truncateSync(join(data, 'vote'), 9))],
+    ['within the log', (data: string) => (remove(data, 'identity.json', 'vote'), fs.truncateSync(join(data, '0000000001.log'), 9))],
+  ])('finishes after a crash %s', async (_, crash) => {
+    const data = fresh()
+    await init(data)
+    remove(data, 'identity')
+    crash(data)
+    expect([(await init(data)).tag, (await say(['verify', data])).tag]).toEqual(['Done', 'Done'])
+  })
+
+  it('changes nothing where a log with entries has lost its identity', async () => {
+    const data = await withData()
+    remove(data, 'identity', 'identity.json', 'cluster.json', 'runs', 'vote')
+    expect((await init(data)).tag).toBe('Refused')
+    expect(fs.readdirSync(data)).toEqual(['0000000001.log'])
+  })
+})
+
+it('recover appends nothing to the log of a state machine that is no key/value store', async () => {
+  const [data, recovered] = [await withData(), fresh()]
+  remove(data, 'cluster.json') // as `bootstrap` makes it
+  expect((await say(['recover', data, recovered])).text).toContain('bootstrapToJoin')
+  const lastIndexIn = async (directory: string) => (await lastValueFrom(readHoldings(diskStorage(directory)))).lastIndex
+  expect(await lastIndexIn(recovered)).toBe(await lastIndexIn(data))
+})
+
+it('repair keeps the files within a directory that cannot be renamed, and its replica founds no cluster', async () => {
+  const data = await withData()
+  const { incarnation } = JSON.parse(fs.readFileSync(join(data, 'identity.json'), 'utf8')) as { incarnation: string }
+  const kept = `damaged-${incarnation.slice(0, 8)}`
+  fs.mkdirSync(`${data}.${kept}/taken`, { recursive: true }) // The rename fails, as that of a mount point does.
+  const damaged = fs.readFileSync(join(data, '0000000001.log')).fill(0xff, 30, 60)
+  fs.writeFileSync(join(data, '0000000001.log'), damaged)
+  expect((await say(['repair', data])).tag).toBe('Done')
+  expect(fs.readFileSync(join(data, kept, '0000000001.log')).equals(damaged)).toBe(true)
+  expect((await say(['recover', data, fresh()])).text).toContain('has no data')
+  const server = await openRaft({ id: 'n1', peers: 'local', data, log: null, recorderBytes: 0 })
+  expect(server.health().reason).toContain('it has seen data')
+  await lastValueFrom(server.close(), { defaultValue: null })
+})
+
+it('repair does not set the whole log of the only voter aside for a damaged cluster.json', async () => {
+  const data = await withData()
+  fs.writeFileSync(join(data, 'cluster.json'), '')
+  expect((await say(['repair', data])).text).toContain('rxraft recover')
+  expect((await say(['recover', data, fresh()])).tag).toBe('Done')
+})
