@@ -7,6 +7,7 @@ import { checkSpelling } from './options/misspelt.js'
 export interface Signal {
   readonly aborted: boolean
   readonly reason?: unknown
+  /** Calls `listener` when the signal is aborted. */
   addEventListener(type: 'abort', listener: () => void): void
 }
 

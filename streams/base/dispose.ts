@@ -4,6 +4,7 @@ import { isObservable, lastValueFrom, type Observable } from 'rxjs'
 
 /** A thing that `await using` closes at the end of its block. */
 export interface Disposing {
+  /** Closes it, and resolves when it is closed. */
   [Symbol.asyncDispose](): Promise<void>
 }
 

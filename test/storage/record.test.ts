@@ -1,6 +1,13 @@
 import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
-import { findLaterWrite, originOf, readRecord, recordHeaderBytes, type RecordKind, sealRecord } from '../../streams/raft/storage/disk/record.js'
+import {
+  findLaterWrite,
+  originOf,
+  readRecord,
+  recordHeaderBytes,
+  type RecordKind,
+  sealRecord,
+} from '../../streams/raft/storage/disk/record.js'
 
 const origin = originOf(['log', 'test', 'n1', '1'])
 

@@ -3,6 +3,7 @@ import type { Apply, Restore } from '../../src/raft/effect.js'
 import { InvariantViolation } from '../../src/raft/error.js'
 import { logIndex, nodeId, type NodeId, snapshotRef, term } from '../../src/raft/ids.js'
 import type { Message } from '../../src/raft/messages.js'
+import { logFrom } from '../../src/raft/state/chunkedLog.js'
 import { noMembers } from '../../src/raft/state/configuration.js'
 import { commandEntry, type Entry, noopEntry } from '../../src/raft/state/entry.js'
 import type { Recovered, Server } from '../../src/raft/state/server.js'
@@ -46,6 +47,9 @@ const watched = (server: Server, disk = diskOf(server)): Watched => ({ id: serve
 const given = (id: NodeId, of: Given): Watched => watched(follower({ ...of, id }))
 const leads = (id: NodeId, of: Given): Watched => watched({ ...leader(of), id })
 
+const fourth = follower({ id: nodeId('n4'), log: [1], commit: 1 })
+const joining = watched({ ...fourth, log: logFrom({ ...fourth.log.base, configuration: noMembers }, fourth.log.from(logIndex(1))) })
+
 describe('the properties of a cluster are checked after each move', () => {
   const cases: ReadonlyArray<readonly [what: string, moves: ReadonlyArray<ReadonlyArray<Watched>>, name: string | null]> = [
     ['one leader for each term', [[leads(n1, { T: 2 }), leads(n2, { T: 3 })]], null],
@@ -83,12 +87,12 @@ describe('the properties of a cluster are checked after each move', () => {
     ],
     [
       'a committed entry at a majority, and at a server that joins and knows no members',
-      [[given(n1, { log: [1] }), given(n2, { log: [1] }), given(n3, { log: [1], commit: 1, configuration: noMembers })]],
+      [[given(n1, { log: [1] }), given(n2, { log: [1] }), joining]],
       null,
     ],
     [
       'the same without a majority',
-      [[given(n1, { log: [1] }), given(n2, {}), given(nodeId('n4'), { log: [1], commit: 1, configuration: noMembers })]],
+      [[given(n1, { log: [1] }), given(n2, {}), joining]],
       'what is committed is on the disks of a majority, from then on (§5.3)',
     ],
   ]

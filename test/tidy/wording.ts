@@ -4,10 +4,10 @@ import { linesOutsideCode, type Page } from './prose.js'
 import { nodesOf, type Source } from './source.js'
 
 /** Words that are hard for readers who learned English as a second language. Name the subject instead. */
-const vague = 'nobody|somebody|whoever|nought|of whom|that there is not'
+const vague = /nobody|somebody|whoever|nought|of whom|that there is not/
 /** Write in flight, execute, keep-alive, random and rejection. A transcript prints `nothing is under way`. */
-const unsearchable = '(?<!nothing is )under way|carr(y|ies|ied) out|signs? of life|dice|objections?'
-const hardWords = new RegExp(String.raw`\b(${vague}|${unsearchable})\b`, 'gi')
+const unsearchable = /(?<!nothing is )under way|carr(y|ies|ied) out|signs? of life|dice|objections?/
+const hardWords = new RegExp(String.raw`\b(${vague.source}|${unsearchable.source})\b`, 'gi')
 
 const hardWordsIn = (text: string): ReadonlyArray<string> => [...text.matchAll(hardWords)].map(([word]) => word)
 

@@ -39,6 +39,7 @@ export interface ReplicaHealth {
 export interface Replica {
   /** The things that it does and notices by itself, each with its reason. Replays the last 64. */
   readonly event$: IterableObservable<ReplicaEvent>
+  /** Its condition at this moment. */
   health(): ReplicaHealth
 }
 

@@ -7,6 +7,7 @@ import * as either from '../../../src/either.js'
 export interface StandardSchema<Input = unknown, Output = Input> {
   readonly '~standard': {
     readonly version: 1
+    /** The output for a value, or its faults. */
     readonly validate: (value: unknown) => Validation<Output> | Promise<Validation<Output>>
     readonly types?: { readonly input: Input; readonly output: Output } | undefined
   }

@@ -5,7 +5,10 @@ import type { Operator } from './request.js'
 /** How a transfer ended. `NotLeader`: nothing was done, since no leader is known that can be asked. */
 export type TransferOutcome = Exclude<TransferEnd, { readonly _tag: 'Stopped' }> | Refused
 
-/** Brings a transfer to the leader, once. It is not tried again: the operator sees the outcome and can ask again. */
+/**
+ * Brings a leadership transfer to the leader, once. It is not tried again: the operator sees the outcome and can ask
+ * again.
+ */
 export const transferThrough = (
   peers: Pick<Peers, 'transfer'>,
   { to, by }: { readonly to: string | null; readonly by: Operator },

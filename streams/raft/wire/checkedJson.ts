@@ -5,7 +5,9 @@ import { jsonOf } from './json.js'
 /** A codec of io-ts, by its structure. */
 export interface IoTsCodec<A> {
   readonly name: string
+  /** The form of a value that is stored. */
   readonly encode: (value: A) => unknown
+  /** The value in that form, or its faults. */
   readonly decode: (json: unknown) => { readonly _tag: 'Left' } | { readonly _tag: 'Right'; readonly right: A }
 }
 

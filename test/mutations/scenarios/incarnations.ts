@@ -95,7 +95,7 @@ export const incarnations: Scenario = {
       for (const { configuration$ } of running.values()) configuration$.next(configuration)
     }
 
-    /** True if `host` has no objection to `guest`, which sends `lies` in its greeting. */
+    /** True if `host` has no rejection to `guest`, which sends `lies` in its greeting. */
     const accepts = (host: Id, guest: Id, lies: Partial<Greeting>, isCalled: boolean): boolean => {
       const [here, there] = [running.get(host)!, running.get(guest)!]
       const { session } = here
