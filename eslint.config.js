@@ -47,6 +47,9 @@ export default defineConfig(
     },
   },
   // What former releases offered, and programs that use it.
-  { files: ['streams/former/**/*.ts', 'test/releases/**/*.ts'], rules: { '@typescript-eslint/no-deprecated': 'off' } },
+  {
+    files: ['streams/former/**/*.ts', 'streams/raft/server/formerOptions.ts', 'test/releases/**/*.ts'],
+    rules: { '@typescript-eslint/no-deprecated': 'off' },
+  },
   { files: ['**/*.js', '**/*.mjs'], languageOptions: { globals: { process: 'readonly', console: 'readonly', URL: 'readonly' } } },
 )

@@ -7,8 +7,7 @@ const warned = new Set<string>()
  * So the getter shows the mistake, once for each kind of call. The handle cannot become a promise: programs return it
  * from async functions, and would get its result in its place.
  */
-export const warnOfAwait = (call: string): undefined => {
+export const warnOfAwait = (call: string): void => {
   if (!warned.has(call)) warn(`\`await ${call}\` does not wait, and neither does an async function that returns it: add \`.result()\`.`)
   warned.add(call)
-  return undefined
 }

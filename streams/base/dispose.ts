@@ -1,4 +1,4 @@
-// eslint-disable-next-line @typescript-eslint/triple-slash-reference -- a program compiles whatever its own `lib` is
+// With this line, a program compiles whatever its own `lib` is.
 /// <reference lib="esnext.disposable" preserve="true" />
 import { isObservable, lastValueFrom, type Observable } from 'rxjs'
 

@@ -150,7 +150,8 @@ export class Dispatched<V = unknown, E = unknown> extends Observable<DispatchEve
   }
 
   private get then(): undefined {
-    return warnOfAwait('store.dispatch(…)')
+    warnOfAwait('store.dispatch(…)')
+    return undefined
   }
 
   private settled<T>(options: WaitOptions | undefined, valueOf: (event: DispatchEvent) => T | null): Promise<T> {

@@ -207,8 +207,8 @@ export class Outbox<R extends { readonly version: number; readonly logFormat?: n
     return this.options
       .execute(entry, (mayBeApplied) => (batch.mayBeApplied = mayBeApplied))
       .pipe(
-        takeUntil(this.withdrawn$),
         tap((executed) => this.settle(batch, executed)),
+        takeUntil(this.withdrawn$),
       )
   }
 

@@ -98,9 +98,12 @@ export function reducer<Input, Output, D = any, R extends Returned<NoInfer<D>> =
   recipe: Recipe<D, Output, R>,
   options?: ReducerOptions<NoInfer<Input>, Args>,
 ): Reducer<D, Output, NoInfer<Args>, R>
-export function reducer(payload: unknown, recipe?: unknown, options: unknown = {}): AnyReducer {
-  if (typeof payload === 'function' && !isStandardSchema(payload) && typeof recipe !== 'function')
-    return reducer(t.void, payload as Recipe<any, void>, recipe as ReducerOptions<void> | undefined)
+export function reducer(payload: unknown, recipe?: unknown, options?: unknown): unknown {
+  if (typeof payload === 'function' && !isStandardSchema(payload) && typeof recipe !== 'function') return reducerOf(t.void, payload, recipe)
+  return reducerOf(payload, recipe, options)
+}
+
+const reducerOf = (payload: unknown, recipe: unknown, options: unknown = {}): unknown => {
   record('options', options)
   checkSpelling(options as object, ['prepare', 'since'])
   const { prepare, since = 1 } = options as ReducerOptions<unknown, any>

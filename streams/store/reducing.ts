@@ -105,23 +105,6 @@ export class Reducing {
     return this.reducerOf(given.type)!.schema === undefined ? checked : { ...checked, text: plainTextOf(given.type, given.payload) }
   }
 
-  /** A command of a page as the log will hold it. Left: why no server may reduce it. `version` is the one in force. */
-  admitted({ type, payload }: StoreCommand, version: number): either.Either<string, StoreCommand> {
-    const refused = (why: string): either.Either<string, never> => either.left(`${type}: ${why}`.slice(0, maxProblem))
-    const known = this.reducerOf(type)
-    if (known === undefined) return refused('no slice of this store has such a reducer')
-    if (known.since > version) return refused(`it came with version ${known.since}, and version ${version} is in force`)
-    const flaw = flawIn(payload, 'payload')
-    if (flaw !== null) return refused(flaw)
-    try {
-      if (known.schema !== undefined) return either.right(this.checked({ type, payload }).command)
-      const decoded = known.codec.decode(payload)
-      return decoded._tag === 'Left' ? refused(explain(decoded.left)) : either.right(commandOf(type, payload))
-    } catch (error) {
-      return error instanceof InvalidCommand ? either.left(error.message.slice(0, maxProblem)) : refused(String(error))
-    }
-  }
-
   reduce(state: State, { type, payload, user }: LoggedCommand, version: number): Reduced {
     const { codec, recipe } = this.reducerOf(type)!
     const name = type.slice(0, type.indexOf('/'))
@@ -158,6 +141,23 @@ export class Reducing {
   flawOf(state: unknown, path: string, before: unknown): Flaw | null {
     trust(before, this.sound)
     return flawOf(state, path, this.sound)
+  }
+}
+
+/** A command of a page as the log will hold it. Left: why no server may reduce it. `version` is the one in force. */
+export const admitted = (reducing: Reducing, { type, payload }: StoreCommand, version: number): either.Either<string, StoreCommand> => {
+  const refused = (why: string): either.Either<string, never> => either.left(`${type}: ${why}`.slice(0, maxProblem))
+  const known = reducing.reducerOf(type)
+  if (known === undefined) return refused('no slice of this store has such a reducer')
+  if (known.since > version) return refused(`it came with version ${known.since}, and version ${version} is in force`)
+  const flaw = flawIn(payload, 'payload')
+  if (flaw !== null) return refused(flaw)
+  try {
+    if (known.schema !== undefined) return either.right(reducing.checked({ type, payload }).command)
+    const decoded = known.codec.decode(payload)
+    return decoded._tag === 'Left' ? refused(explain(decoded.left)) : either.right(commandOf(type, payload))
+  } catch (error) {
+    return error instanceof InvalidCommand ? either.left(error.message.slice(0, maxProblem)) : refused(String(error))
   }
 }
 

@@ -62,13 +62,15 @@ export const simulateReplicas = (seed: number): Report => {
       world.run(4_900)
     }
   }
-  for (const endMs = world.now + world.whole(2_000, 16_000); world.now < endMs; world.run(world.whole(100, 700))) {
+  const endMs = world.now + world.whole(2_000, 16_000)
+  while (world.now < endMs) {
     write(nemesis.any())
     if (world.random() < nemesis.rate) nemesis.strike(nemesis.any())
     for (const { id, store } of world.machines) {
       const stopped = store === null ? null : present(store.stopped$)
       if (stopped !== null) say('no stop', `${id}: ${JSON.stringify(stopped)}`)
     }
+    world.run(world.whole(100, 700))
   }
   nemesis.end()
 

@@ -92,7 +92,10 @@ export class World {
   /** Runs until it is so, and returns how long that took; null if it is not so within `ms`. */
   until(isSo: () => boolean, ms = 30_000): number | null {
     const began = this.now
-    for (; this.now - began <= ms; this.run(100)) if (isSo()) return this.now - began
+    while (this.now - began <= ms) {
+      if (isSo()) return this.now - began
+      this.run(100)
+    }
     return null
   }
 

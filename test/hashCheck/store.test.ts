@@ -90,7 +90,11 @@ it('a healthy store is checked once, with entries that a former release applies 
 })
 
 it('the simulator finds a server that reduces other payloads than its log has', () => {
-  const altered = (msg: ApplyMsg): ApplyMsg => ({ ...msg, command: bytes(text(msg.command).replaceAll('"payload":"', '"payload":"x')) })
+  // No reply shows these payloads, so only the hash check can see the difference.
+  const altered = (msg: ApplyMsg): ApplyMsg => ({
+    ...msg,
+    command: bytes(text(msg.command).replaceAll('added","payload":"', 'added","payload":"x')),
+  })
   const spoiled = (): Software => {
     const software = replicatedStore()
     return {

@@ -103,7 +103,7 @@ it('a long change of members gives a keep-alive each second, while its client re
     write: (text: string) => written.push(text),
   })
   const context = {
-    gateway: { changeMembers: () => of({ _tag: 'Begun', first: { _tag: 'CatchingUp' }, story: NEVER }) },
+    gateway: { changeMembers: () => of({ _tag: 'Begun', first: { _tag: 'CatchingUp' }, stage$: NEVER }) },
     options: { scheduler, maxBodyBytes: 100, maxBufferedBytes: 100, answerTimeoutMs: 100 },
     buffered: { bytes: 0 },
     counted: { answers: {} },

@@ -16,7 +16,7 @@ import { serverOn } from '../../streams/shards/mapLeading.js'
 import { mapSlice, mapStore } from '../../streams/shards/mapSlice.js'
 import { prefixText } from '../../streams/kv/prefix.js'
 import type { ShardedServer } from '../../streams/shards/shardedServer.js'
-import { Reducing, type State } from '../../streams/store/reducing.js'
+import { admitted, Reducing, type State } from '../../streams/store/reducing.js'
 import { last } from '../kvService/cluster.js'
 import { machinesOf } from './cluster.js'
 
@@ -128,7 +128,7 @@ describe('any log of the map', () => {
         let state = begun
         for (const [command, settles] of commands) {
           const { state: next, problem } = reducing.reduce(state, command, version)
-          const ofReducer = reducing.admitted(command, version)._tag === 'Right' ? problem : null
+          const ofReducer = admitted(reducing, command, version)._tag === 'Right' ? problem : null
           expect([ofReducer].filter((one) => one !== null && !sentences.test(one))).toEqual([])
           const after = settles ? settled(next, version) : next
           use(mapIn(state), mapIn(after), voters)

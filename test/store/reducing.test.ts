@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import * as t from 'io-ts'
 import { partsOf, piecesOf, textOf, valueOf } from '../../streams/store/text.js'
-import { InvalidCommand, Reducing } from '../../streams/store/reducing.js'
+import { admitted, InvalidCommand, Reducing } from '../../streams/store/reducing.js'
 import { reducer } from '../../streams/store/reducer.js'
 import { slice } from '../../streams/store/slice.js'
 import { counter, todos } from './cluster.js'
@@ -21,9 +21,9 @@ const anything = slice({
 const reducing = new Reducing({ todos, counter, any: anything })
 const { initial } = reducing
 
-const problemOf = (judging: Reducing, ...args: Parameters<Reducing['admitted']>) => {
-  const admitted = judging.admitted(...args)
-  return admitted._tag === 'Left' ? admitted.left : null
+const problemOf = (...args: Parameters<typeof admitted>) => {
+  const logged = admitted(...args)
+  return logged._tag === 'Left' ? logged.left : null
 }
 
 describe('a payload', () => {

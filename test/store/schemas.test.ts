@@ -5,7 +5,7 @@ import * as v from 'valibot'
 import { z } from 'zod'
 import { memoryNetwork, memoryStorage } from '../../streams/index.js'
 import { answer, createStore, decline, reducer, slice, type Store } from '../../streams/store.js'
-import { Reducing } from '../../streams/store/reducing.js'
+import { admitted, Reducing } from '../../streams/store/reducing.js'
 import { record } from '../kvService/cluster.js'
 import { counter, storeCluster } from './cluster.js'
 
@@ -58,8 +58,10 @@ describe('a payload with a Standard Schema', () => {
   it('is sent by a page as it was given, and its server runs the schema', () => {
     const { text, command } = reducing.checkedAtPage(names.zod({ name: ' a ' }))
     expect([JSON.parse(text), command.payload]).toEqual([{ type: 'names/zod', payload: { name: ' a ' } }, { name: 'a' }])
-    expect(reducing.admitted({ type: 'names/zod', payload: { name: ' a ', more: 1 } }, 1)).toMatchObject({ right: command })
-    expect(reducing.admitted({ type: 'names/zod', payload: 7 }, 1)).toMatchObject({ left: expect.stringMatching(/^names\/zod: payload: /) })
+    expect(admitted(reducing, { type: 'names/zod', payload: { name: ' a ', more: 1 } }, 1)).toMatchObject({ right: command })
+    expect(admitted(reducing, { type: 'names/zod', payload: 7 }, 1)).toMatchObject({
+      left: expect.stringMatching(/^names\/zod: payload: /),
+    })
   })
 })
 
@@ -90,7 +92,7 @@ it('the compiler knows drafts, commands, answers and reasons', async () => {
       // @ts-expect-error the draft has no such field
       misspelt: reducer(t.number, (draft, n) => void (draft.boked = n)),
       // @ts-expect-error a text is no state of this slice
-      mistyped: reducer(z.number(), (_, n) => String(n)),
+      mistyped: reducer(t.number, (_, n) => String(n)),
       prepared: reducer(z.number(), (draft, n) => void (draft.booked = n), { prepare: (text: string) => text.length }),
       booked: reducer(z.number().default(1), (draft, n) => {
         if (n > 9) return decline({ why: 'many', most: 9 })

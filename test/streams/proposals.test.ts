@@ -361,13 +361,13 @@ describe('result()', () => {
       ending: 'Indeterminate',
       stop: 'kill',
       message:
-        'The outcome is unknown: the leader was lost, or this server stopped, before the command was known to be committed. It may still be committed.',
+        'The outcome is unknown: the leader was lost, this server stopped, or the wait was aborted, before the command was known to be committed. It may still be committed.',
     },
     {
       ending: 'Indeterminate',
       stop: 'depose',
       message:
-        'The outcome is unknown: the leader was lost, or this server stopped, before the command was known to be committed. It may still be committed.',
+        'The outcome is unknown: the leader was lost, this server stopped, or the wait was aborted, before the command was known to be committed. It may still be committed.',
     },
   ])('rejects with a ProposalError, $ending by $stop', async ({ ending, stop, message }) => {
     const { propose, turn, kill, tell } = atLeader()

@@ -23,6 +23,7 @@ import { defaultLimits } from '../../../src/kv/limits.js'
 import { type BatchName, closeCodes, messageIn, PageMessage, type ServerMessage } from '../../store/page/messages.js'
 import { batchText } from '../../store/batch.js'
 import type { StoreParts } from '../../store/parts.js'
+import { admitted } from '../../store/reducing.js'
 import { isReduced, type Replica, type StoreResult } from '../../store/replica.js'
 import { textOf } from '../../store/text.js'
 import type { TunedServeStore } from './options.js'
@@ -239,9 +240,9 @@ export class Page {
     this.session = session
     const texts: string[] = []
     for (const command of commands) {
-      const admitted = reducing.admitted(command, version)
-      if (admitted._tag === 'Left') return this.answer({ _tag: 'Refused', at: texts.length, message: admitted.left }, false)
-      texts.push(textOf(admitted.right))
+      const logged = admitted(reducing, command, version)
+      if (logged._tag === 'Left') return this.answer({ _tag: 'Refused', at: texts.length, message: logged.left }, false)
+      texts.push(textOf(logged.right))
     }
     const hasSchema = commands.some(({ type }) => reducing.reducerOf(type)!.schema !== undefined)
     const text = batchText({ session, serial, commands: texts, hash: hasSchema ? crc32(Buffer.from(textOf(commands))) : undefined })

@@ -66,10 +66,10 @@ export const holding = <T extends object>(signal: Signal | undefined, hold: (onR
         return revoked$
       })
       const aborted$ = whenAborted(signal).pipe(
-        takeUntil(held$),
         map((cause) => {
           throw new ClientError(abortedWith(cause, false))
         }),
+        takeUntil(held$),
       )
       return hold((outcome$) => (revoked$ = outcome$)).pipe(
         map((value) => {

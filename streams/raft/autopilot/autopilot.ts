@@ -19,6 +19,7 @@ import {
   switchMap,
   takeUntil,
   tap,
+  throwError,
   timer,
 } from 'rxjs'
 import { decideFounding, isFounder } from '../../../src/raft/autopilot/founding.js'
@@ -79,8 +80,8 @@ export class Autopilot {
   private readonly probing: Probing
   private readonly healer: Healer
   private readonly peers$ = new BehaviorSubject<PeerAddresses>({})
-  /** An error here stops the server. */
-  private readonly stop$ = new Subject<never>()
+  /** A value here stops the server, as an error of its network. */
+  private readonly stop$ = new Subject<unknown>()
   /** They are known when the storage is open. Nothing asks before. */
   private self!: Directory
   private server!: Server
@@ -111,7 +112,7 @@ export class Autopilot {
     const networkOf = (founding: Founding | null): Network =>
       this.options.port.network(founding?.clusterId ?? `none-${this.self.incarnation}`, peers$, (status) => this.answer(status))
     const event$ = this.belongings.open$.pipe(switchMap((founding) => (founding === 'Closed' ? NEVER : networkOf(founding)(sent$, user))))
-    return merge(event$, this.belongings.run$, this.stop$)
+    return merge(event$, this.belongings.run$, this.stop$.pipe(mergeMap((reason) => throwError(() => reason))))
   })
 
   /** Steers the server until it stops. */
@@ -129,7 +130,7 @@ export class Autopilot {
         mergeMap(() => this.tick(raft)),
         takeUntil(raft.stopped$),
       )
-      .subscribe({ error: (error: unknown) => this.stop$.error(error) })
+      .subscribe({ error: (error: unknown) => this.stop$.next(error) })
   }
 
   /** Why this replica does not serve; null if it does. */
@@ -249,7 +250,7 @@ export class Autopilot {
       return
     }
     if (this.belongings.expel(other.expelled)) this.probing.hurry()
-    if (other.failureTolerance !== null && other.expelled.includes(this.self.incarnation)) this.stop$.error(expelled(id))
+    if (other.failureTolerance !== null && other.expelled.includes(this.self.incarnation)) this.stop$.next(expelled(id))
   }
 
   private warn(message: string): void {

@@ -48,6 +48,7 @@ class Watched<Event, Result> extends Observable<Event> {
   }
 
   private get then(): undefined {
-    return warnOfAwait(this.name)
+    warnOfAwait(this.name)
+    return undefined
   }
 }

@@ -37,7 +37,7 @@ export const asking = <R, Input>(options: AskingOptions<R, Input>): Calls<R, Inp
     reading.refuse(stopped)
     return reading
   }
-  const read$ = <A>(read: (index: LogIndex) => A, how?: ReadOptions & WaitOptions) => {
+  const read$ = (read: (index: LogIndex) => unknown, how?: ReadOptions & WaitOptions) => {
     const signal = signalIn(how, 'consistency')
     fn('read', read)
     aConsistency('consistency', how?.consistency)
@@ -45,6 +45,7 @@ export const asking = <R, Input>(options: AskingOptions<R, Input>): Calls<R, Inp
     return abortable(signal, reads, () => beginRead((index) => (signal.aborted ? undefined : read(index)), how))
   }
   // Only a call with a signal can end as `Aborted`. The overloads of `Raft` say so.
+  /* eslint-disable @typescript-eslint/no-unsafe-class-instance-assignment -- the overloads give another type */
   return {
     propose: (command: Input, how?: WaitOptions) => {
       const signal = signalIn(how)

@@ -37,8 +37,6 @@ export type { StopReason } from './stopReason.js'
 /** What `createRaft` is to the compiler if its commands are no bytes, and it has no codec. */
 type NeedsCodec = 'Commands that are no Uint8Array need the option codec, such as utf8 or json().'
 
-/* eslint-disable @typescript-eslint/unified-signatures -- the order of the signatures decides */
-
 /**
  * Makes a Raft server (§5). It opens and sends nothing before `start()`. Throws `InvalidOption` if an option cannot
  * work.

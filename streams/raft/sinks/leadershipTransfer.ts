@@ -127,7 +127,8 @@ export class LeadershipTransfer extends Observable<TransferEvent> {
   }
 
   private get then(): undefined {
-    return warnOfAwait('server.transferLeadership(…)')
+    warnOfAwait('server.transferLeadership(…)')
+    return undefined
   }
 
   /** @internal */

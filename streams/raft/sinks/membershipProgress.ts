@@ -113,7 +113,8 @@ export class MembershipStory extends Observable<MembershipStage> {
   }
 
   private get then(): undefined {
-    return warnOfAwait('server.changeMembership(…)')
+    warnOfAwait('server.changeMembership(…)')
+    return undefined
   }
 
   /** @internal */

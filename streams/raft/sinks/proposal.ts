@@ -162,7 +162,8 @@ export class Proposal<R = unknown> extends Observable<ProposalEvent<R>> {
   }
 
   private get then(): undefined {
-    return warnOfAwait('server.propose(…)')
+    warnOfAwait('server.propose(…)')
+    return undefined
   }
 
   /** @internal */

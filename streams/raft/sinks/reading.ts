@@ -72,7 +72,8 @@ export class Reading<A> extends Observable<ReadEvent<A>> {
   }
 
   private get then(): undefined {
-    return warnOfAwait('server.readIndex()` or `await server.read$(…)')
+    warnOfAwait('server.readIndex()` or `await server.read$(…)')
+    return undefined
   }
 
   /** @internal */

@@ -73,6 +73,7 @@ export function json<Input, Output>(schema: StandardSchema<Input, Output>): Code
  * @example
  * createRaft({ id: 'n1', network, storage, codec: json(t.type({ add: t.number })) })
  */
+// eslint-disable-next-line @typescript-eslint/unified-signatures -- a Standard Schema must be tried before this one
 export function json<C>(codec: IoTsCodec<C>): Codec<C>
 export function json(schema?: StandardSchema | IoTsCodec<unknown>): Codec<unknown> {
   const { write, read } = schema === undefined ? { write: jsonOf, read: JSON.parse } : checkedJson(schema)
