@@ -227,7 +227,7 @@ const serve = (
     port: self.httpPort,
     corsOrigins,
     dashboard,
-    failureTolerance: autopilot && (() => autopilot.failureTolerance()),
+    failureTolerance: () => autopilot?.failureTolerance() ?? null,
   })
   const etcd$ = etcd === undefined ? of(null) : servingEtcd(etcd, machine, forClients, onTrouble)
 

@@ -25,7 +25,7 @@ const peers = ['--peers', 'n1=127.0.0.1:7501/7401,n2=127.0.0.1:7502/7402,n3=127.
 const secret = { RXRAFT_SECRET: 'a secret of more than thirty-two characters' }
 
 it.each([
-  [[], {}, 'rxraft serve --autopilot'],
+  [[], {}, 'or serve with --autopilot'],
   [['--heal'], {}, 'holds no server'],
   [['--autopilot', '--shards', '/a/'], {}, 'init --if-empty'],
   [['--autopilot', '--lost', 'n2'], {}, 'leave out --lost'],

@@ -76,8 +76,10 @@ const checkFamilies = (server: KvServer): ReadonlyArray<MetricFamily> => {
 const alarmFamily = (context: HttpContext): MetricFamily =>
   gauge('hash_alarms', 'Groups on this server whose replicas have different states.', hashAlarmsOf(context).length)
 
-const toleranceFamilies = ({ options: { failureTolerance } }: HttpContext): ReadonlyArray<MetricFamily> =>
-  failureTolerance === null ? [] : [gauge('failure_tolerance', 'Voters that may still fail.', failureTolerance())]
+const toleranceFamilies = ({ options }: HttpContext): ReadonlyArray<MetricFamily> => {
+  const voters = options.failureTolerance()
+  return voters === null ? [] : [gauge('failure_tolerance', 'Voters that may still fail.', voters)]
+}
 
 const httpFamilies = ({ counted, gateway, buffered, answerBudget, eventBudget }: HttpContext): ReadonlyArray<MetricFamily> => {
   const { requests, forwarded, watches } = gateway.counts()

@@ -83,8 +83,8 @@ export const readIdentity = (directory: string, fileSystem: FileSystem = nodeFil
 const notBootstrapped = (directory: string): StorageError =>
   storageError(
     'NotBootstrapped',
-    `${directory} holds no server. \`rxraft serve --autopilot\`, \`openStore\` and \`openRaft\` make one by themselves. ` +
-      'Without an autopilot: for a new cluster, make one there with `rxraft init`, once, and then start it. If a member lost its disk, ' +
+    `${directory} holds no server. For a new cluster, make one there with \`rxraft init\`, once, and then start it, ` +
+      'or serve with --autopilot. If a member lost its disk, ' +
       'make an empty server with `rxraft init --join`, start it, and admit it in place of the lost one: `rxraft member readmit NAME`.',
   )
 

@@ -13,8 +13,9 @@ import { type SnapshotRef, snapshotRef } from '../../../../src/raft/ids.js'
  *   0000000001.log        the segments of the log; the one with the highest number is being written
  *   0000000007.snapshot   snapshots, each under its number
  *   state/                the store, if it is kept on the disk; streams/kv/disk has it
- *   damaged-1f0c9a7e/     files that `rxraft repair` could not move out; `unfinished-…/`: those of an interrupted
- *   `init` groups/7-1/           the same for the first replica of group 7; what lies beside it belongs to group 0
+ *   damaged-1f0c9a7e/     files that `rxraft repair` could not move out
+ *   unfinished-1f0c9a7e/  files of an `init` that was interrupted
+ *   groups/7-1/           the same for the first replica of group 7; what lies beside it belongs to group 0
  *   groups/7-1.removed/   the first replica of group 7 was removed; it is empty
  */
 
