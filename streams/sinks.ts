@@ -6,6 +6,7 @@
  */
 export type { Aborted, Call, Signal, WaitOptions } from './base/abort.js'
 export type { Disposing } from './base/dispose.js'
+export { type Change, ChangesError, type ChangesOptions } from './raft/server/changes.js'
 export type { NewLeader } from './raft/sinks/leadershipTransfer.js'
 export type { IoTsCodec } from './raft/wire/checkedJson.js'
 

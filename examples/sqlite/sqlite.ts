@@ -113,10 +113,13 @@ export const sqlite = (file: string): DurableStateMachine<Sql, Answer> => ({
         apply: (commands) => of(commands.map((command) => execute(db, command))),
         sync: () => of(db.run('PRAGMA wal_checkpoint')),
         read: async function* () {
-          const copy = `${file}.${Date.now()}`
-          db.run('VACUUM INTO ?', [copy])
-          yield* createReadStream(copy) as AsyncIterable<Buffer>
-          rmSync(copy)
+          const copy = `${file}.${crypto.randomUUID()}`
+          try {
+            db.run('VACUUM INTO ?', [copy])
+            yield* createReadStream(copy) as AsyncIterable<Buffer>
+          } finally {
+            rmSync(copy, { force: true })
+          }
         },
         replace: async (pieces) => {
           await pipeline(Readable.from(pieces), createWriteStream(`${file}.new`, { flush: true }))

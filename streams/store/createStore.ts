@@ -7,12 +7,14 @@ import { withholdingSnapshots } from '../kv/hashCheck/outvoted.js'
 import { timeSlicedMachine } from '../raft/stateMachine/timeSlicedMachine.js'
 import { shrinking } from '../kv/server/shrinking.js'
 import type { IterableObservable } from '../base/rx/iterable.js'
+import type { ChangesOptions } from '../raft/server/changes.js'
 import { createRaft } from '../raft/server/createRaft.js'
 import { defaultTuning } from '../raft/server/options.js'
 import type { Raft, StopReason } from '../raft/server/createRaft.js'
 import { warn } from '../base/warn.js'
 import { executor } from './executor.js'
 import { checkUser } from './batch.js'
+import { type StateChange, stateChanges } from './changes.js'
 import { Dispatched, type DispatchOptions } from './dispatch.js'
 import { type LinearizableReads, linearizableReads } from './linearizableReads.js'
 import { type StoreOptions, tunedStore } from './options.js'
@@ -58,6 +60,13 @@ export interface Store<S, Type extends string = string> extends Views<S>, Linear
    * reduces it once. Commands of one server keep their order. Throws `InvalidCommand` if no server could reduce it.
    */
   dispatch<V = unknown, E = never>(command: Command<Type, V, E>, options?: DispatchOptions): Dispatched<V, E>
+  /**
+   * Every command after a position, once and in order, with its patches and the state after it. Where the log no longer
+   * has the next one, and where a migration replaces the state, the whole state comes. `for await` reads at its own
+   * pace, without a buffer. It completes only when the server is closed or killed, and fails with a `ChangesError`.
+   * Throws `InvalidOption` if `after` is no position.
+   */
+  changes(options?: ChangesOptions): IterableObservable<StateChange<S>>
 }
 
 /**
@@ -145,6 +154,7 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
       if (isStopped$.value) return new Dispatched<V, E>().end({ _tag: 'Stopped', message: checks.alarm()!.message })
       return outbox.add(reducing.checked(command), signal, how?.user) as Dispatched<V, E>
     },
+    changes: (how) => stateChanges({ raft, rules, isStopped$, scheduler }, how) as IterableObservable<StateChange<StateOf<Slices>>>,
     ...views,
     ...linearizableReads({ raft, state: () => (isStopped$.value ? null : views.getState()), scheduler, maxReads }),
     ...disposing(() => raft.close()),

@@ -19,8 +19,9 @@ import {
 import { type LoggedCommand, type LoggedReduce, type Reply, StoreEntry } from '../../src/store/entry.js'
 import { textOf, valueOf } from './text.js'
 import type { ApplyMsg, StateMachineError } from '../raft/stateMachine/stateMachine.js'
+import { positionText, statePosition } from '../raft/server/position.js'
 import { utf8 } from '../raft/wire/codec.js'
-import { frozen, type Reducing, type State } from './reducing.js'
+import { frozen, type Reduced, type Reducing, type State } from './reducing.js'
 
 /**
  * The change that a command made to the state.
@@ -29,8 +30,12 @@ import { frozen, type Reducing, type State } from './reducing.js'
  * store.patches$.subscribe(({ command, patches }: StoreChange) => console.log(command?.type, patches))
  */
 export interface StoreChange {
-  /** The position in the log. */
+  /** The index in the log. The commands of one batch share it. */
   readonly index: number
+  /**
+   * Each change has its own, the same on every server. Positions are texts that rise. `changes` can go on after one.
+   */
+  readonly position: string
   /** The term of its entry in the log; null where the state comes from a snapshot. */
   readonly term: number | null
   /** Null where the whole state was replaced: at its beginning, by a migration or by a snapshot from the leader. */
@@ -114,6 +119,8 @@ export interface Rules {
   /** The version of this server's code. */
   readonly version: number
   readonly migrations: Readonly<Record<number, Migration>>
+  /** Gets each change, with the state after it and the reply of its reducer. */
+  readonly onChange?: (change: StoreChange, end: Pick<Reduced, 'state' | 'reply'>) => void
 }
 
 interface Draft extends Omit<Replica, 'changes'> {
@@ -126,7 +133,7 @@ interface Draft extends Omit<Replica, 'changes'> {
   changes: StoreChange[]
 }
 
-type Position = Pick<ApplyMsg, 'index' | 'term'>
+type Entry = Pick<ApplyMsg, 'index' | 'term'>
 
 /**
  * The replica after these entries, and their results. Throws a `StateMachineError` for an entry that this code cannot
@@ -151,7 +158,7 @@ const apply = (rules: Rules, draft: Draft, msg: ApplyMsg): StoreResult => {
       return { _tag: 'Registered', session: register(draft.clients, defaultLimits, index) }
     case 'Reduce':
     case 'ReduceWithUsers':
-      return reduceOnce(rules, draft, msg, entry, entry.hash ?? crc32(bytes))
+      return reduceOnce(rules, draft, msg, entry, crc32(bytes))
     case 'Expire':
       expire(draft.clients, entry)
       if (entry.hashCheck !== undefined) check(draft, index, entry.hashCheck)
@@ -182,10 +189,11 @@ const entryIn = (index: number, bytes: Uint8Array): StoreEntry => {
 const reduceOnce = (
   rules: Rules,
   draft: Draft,
-  { index, term }: Position,
-  { session, serial: first, commands }: LoggedReduce,
-  hash: number,
+  { index, term }: Entry,
+  { session, serial: first, commands, ...entry }: LoggedReduce,
+  checksum: number,
 ): StoreResult => {
+  const hash = entry.hash ?? checksum
   const { clients } = draft
   const caller = { _tag: 'Session', session: sessionId(session), serial: serial(first), firstUnanswered: serial(first) } as const
   const known = admit(clients, defaultLimits, index, caller, hash)
@@ -196,9 +204,10 @@ const reduceOnce = (
         `The code of this server has no reducer for ${command.type} (entry ${index}), and other servers have one. Install the same code here. A new reducer needs \`since\` and a new version of the store.`,
       )
     }
-    const { state, patches, problem, reply = null } = rules.reducing.reduce(draft.state, command, draft.version)
-    draft.state = state
-    draft.changes.push({ index, term, command, session, serial: first + i, patches, problem })
+    const reduced = rules.reducing.reduce(draft.state, command, draft.version)
+    const { patches, problem, reply = null } = reduced
+    const position = positionText({ index, part: i === commands.length - 1 ? Infinity : i, term, checksum })
+    change(rules, draft, { index, position, term, command, session, serial: first + i, patches, problem }, reduced)
     return { problem, reply }
   })
   const answer: BatchAnswer = { _tag: 'Reduced', index, problems: ends.map(({ problem }) => problem), ...repliesIn(ends, draft) }
@@ -238,23 +247,23 @@ const migrated = (rules: Rules, { version, state }: Draft, raised: { version: nu
   return frozen(next)
 }
 
-const replace = (
-  rules: Rules,
-  draft: Draft,
-  { index, term }: Position,
-  to: { version: number; logFormat?: number },
-  state: State,
-): void => {
+const replace = (rules: Rules, draft: Draft, { index, term }: Entry, to: { version: number; logFormat?: number }, state: State): void => {
   checkVersion(rules, to.version)
   draft.version = to.version
   draft.logFormat = Math.max(draft.logFormat, to.logFormat ?? 1)
-  draft.state = state
-  draft.changes.push(replaced(index, term, state))
+  change(rules, draft, replaced(index, term, state), { state })
+}
+
+const change = ({ onChange }: Rules, draft: Draft, made: StoreChange, end: Pick<Reduced, 'state' | 'reply'>): void => {
+  draft.state = end.state
+  draft.changes.push(made)
+  onChange?.(made, end)
 }
 
 /** The change by which the whole state became another. */
 export const replaced = (index: number, term: number | null, state: State): StoreChange => ({
   index,
+  position: statePosition(index, term),
   term,
   command: null,
   session: null,

@@ -77,6 +77,22 @@ describe('openStore over TCP and real disks', () => {
     expect((await eventOf(n2, /it has another secret, or none/))._tag).toBe('Rejected')
   }, 30_000)
 
+  it('has changes that go on after a kept position at the next start', async () => {
+    const first = await open('n1', {})
+    await first.dispatch(counter.added(1)).result()
+    const { position } = await firstValueFrom(first.changes().pipe(filter(({ _tag }) => _tag === 'Command')))
+    await first.dispatch(counter.added(2)).result()
+    await lastValueFrom(first.close())
+    const second = await open('n1', {})
+    expect(await firstValueFrom(second.changes({ after: position }))).toMatchObject({ command: { payload: 2 }, state: { counter: 3 } })
+
+    const raft = await openRaft({ id: 'n1', peers: 'local', data: join(root, 'raft'), log: null, codec: utf8 })
+    opened.push(raft)
+    await firstValueFrom(raft.role$.pipe(filter((role) => role === 'Leader')))
+    raft.propose('a')
+    expect(await firstValueFrom(raft.changes())).toMatchObject({ _tag: 'Command', command: 'a' })
+  })
+
   it("keeps the data of one replica in development, and of an operator's directory", async () => {
     await lastValueFrom(bootstrap(join(root, 'old'), { id: 'old', clusterId: 'shop', configuration: votersOnly([nodeId('old')]) }))
     for (const id of ['new', 'old'])

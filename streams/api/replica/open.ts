@@ -37,7 +37,7 @@ export const openStore = <Slices extends Readonly<Record<string, AnySlice>>>(
  * import { utf8 } from 'rxraft'
  *
  * const server = await openRaft({ id: 'n1', peers: 'local', data: './data', codec: utf8 })
- * server.applyFrom(1).subscribe(({ command }) => console.log(command))
+ * server.changes().subscribe((change) => console.log(change))
  */
 export const openRaft = <C = Uint8Array, R = undefined>(
   options: ReplicaOptions & Omit<RaftOptions<C, R>, Own>,

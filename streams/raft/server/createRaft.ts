@@ -116,6 +116,7 @@ export function createRaft<C, R>(options: RaftOptions<C, R>): Raft<C, R> | Needs
   const calls = asking({ encode, hasStopped: () => lifecycle.isEnding, clients, readers, members, operators })
   const close = closing({ lifecycle, operators, state$: observed.state$, scheduler, handOverWithinMs: tuning.electionTimeoutMs.max })
   const states = options.step === undefined ? throughImmer(observed) : observed
+  const sources = { observed, states, machine, clients, readers, lifecycle, readState: location.readState, readIndex: calls.readIndex }
 
   return {
     id,
@@ -127,7 +128,7 @@ export function createRaft<C, R>(options: RaftOptions<C, R>): Raft<C, R> | Needs
     },
     ...calls,
     snapshot: snapshots === undefined ? takesNone : (index, data) => policy.offer(index, data),
-    ...views<C>({ observed, states, machine, codec, scheduler, metricsMs: tuning.metricsMs, clients, readers, lifecycle, close }),
+    ...views<C>({ ...sources, codec, scheduler, metricsMs: tuning.metricsMs, close }),
   }
 }
 

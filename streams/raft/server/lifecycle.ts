@@ -25,7 +25,8 @@ export class Lifecycle {
   storage: Omit<OpenStorage, 'recovered'> | null = null
   private phase: 'built' | 'running' | 'closing' | 'stopped' = 'built'
   // Subjects, not subscriptions: a listener of the first state may stop the server before there is a subscription.
-  private readonly haltLoop$ = new Subject<void>()
+  /** Emits when the server begins to stop. Its storage is still open then. */
+  readonly haltLoop$ = new Subject<void>()
   private readonly releaseStorage$ = new Subject<void>()
   /** Work that goes on after the loop has ended: the write in flight, then the closing of the storage. */
   private readonly finishing = new Subscription()

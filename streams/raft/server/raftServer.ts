@@ -15,6 +15,7 @@ import type { ReadEvent, Reading } from '../sinks/reading.js'
 import type { ReadOptions } from '../sinks/reads.js'
 import type { SnapshotAnswer } from '../sinks/snapshotPolicy.js'
 import type { ApplyMsg, Snapshot } from '../stateMachine/stateMachine.js'
+import type { Change, ChangesOptions } from './changes.js'
 import type { Membership } from './membershipRequest.js'
 import type { Metrics } from './metrics.js'
 import type { StopReason } from './stopReason.js'
@@ -23,8 +24,8 @@ type AbortableRead = ReadOptions & { readonly signal: Signal | undefined }
 
 /**
  * A server of a cluster. `createRaft` makes it. It runs from `start()` to `close()` or `kill()`. Subscribing to its
- * streams only watches. They complete when the server stops, and `stopped$` says why. Only `applyFrom` can fail.
- * `await using` closes it.
+ * streams only watches. They complete when the server stops, and `stopped$` says why. Only `changes` and `applyFrom`
+ * can fail. `await using` closes it.
  *
  * Each call that waits takes a `signal`. If that is aborted already, nothing is done, and the call ends as `Aborted`.
  * Later it ends as `Indeterminate`, and a read as `Aborted`.
@@ -111,8 +112,14 @@ export interface Raft<C = Uint8Array, R = unknown, Input = C> extends Disposing 
    * came with a version only from then on. It rises by itself when the last server was replaced. Replays the last.
    */
   readonly stateMachineVersion$: IterableObservable<number>
-  /** Every command as the state machine gets it, from now on (hot). Use `applyFrom` for earlier ones. */
+  /** Every command as the state machine gets it, from now on (hot). Use `changes` for earlier ones. */
   readonly apply$: IterableObservable<ApplyMsg<C>>
+  /**
+   * Every command after a position, once and in order, when it is applied here. Where the log no longer has the next
+   * one, the state comes in its place. `for await` reads at its own pace, without a buffer. It completes only when the
+   * server is closed or killed, and fails with a `ChangesError`. Throws `InvalidOption` if `after` is no position.
+   */
+  changes(options?: ChangesOptions): IterableObservable<Change<C>>
   /**
    * Every command from `index` on: those in the log, then `apply$`, without a gap. Fails with `LogCompacted` if a
    * snapshot has replaced the next one, at once or later. Throws `InvalidOption` if `index` is no whole number.

@@ -1,8 +1,9 @@
-import type { ObservableInput, SchedulerLike } from 'rxjs'
+import { defer, map, type Observable, type ObservableInput, type SchedulerLike } from 'rxjs'
 import type { LogIndex, SnapshotRef } from '../../../src/raft/ids.js'
+import type { Server } from '../../../src/raft/state/server.js'
 import type { SnapshotPolicyOptions } from '../sinks/snapshotPolicy.js'
 import { durableParts } from '../stateMachine/durableParts.js'
-import type { StateMachine } from '../stateMachine/stateMachine.js'
+import type { Snapshot, StateMachine } from '../stateMachine/stateMachine.js'
 import type { SnapshotStorage, Storage } from '../storage/storage.js'
 import { isDurable, type RaftOptions } from './options.js'
 
@@ -13,6 +14,8 @@ export interface StateLocation<C, R> {
   readonly policy: Omit<SnapshotPolicyOptions, 'scheduler' | 'maxEveryBytes'>
   /** Reads a snapshot for the state machine. Left out: the server has no snapshots. */
   readonly readSnapshot?: (ref: SnapshotRef, size: number, index: LogIndex) => ObservableInput<Uint8Array>
+  /** Reads a state that includes all entries up to the base of this server's log. */
+  readonly readState: (server: Server) => Observable<Snapshot>
 }
 
 export const stateLocation = <C, R>(
@@ -21,9 +24,17 @@ export const stateLocation = <C, R>(
   opened: () => SnapshotStorage,
 ): StateLocation<C, R> => {
   if (isDurable<C, R>(stateMachine)) {
-    const { take, ...parts } = durableParts(storage, stateMachine, scheduler)
-    return { ...parts, policy: { ...snapshots, take, isTrailing: true } }
+    const { take, readState, ...parts } = durableParts(storage, stateMachine, scheduler)
+    return { ...parts, readState: ({ log }) => readState(log.base.index), policy: { ...snapshots, take, isTrailing: true } }
   }
   const readSnapshot = (ref: SnapshotRef, size: number): ObservableInput<Uint8Array> => opened().read(ref, 0, size)
-  return { storage, stateMachine: stateMachine ?? null, policy: { ...snapshots }, ...(snapshots !== undefined && { readSnapshot }) }
+  const readState = ({ log, snapshots: { current } }: Server): Observable<Snapshot> =>
+    defer(() => readSnapshot(current!.ref, current!.size)).pipe(map((data) => ({ index: log.base.index, data })))
+  return {
+    storage,
+    readState,
+    stateMachine: stateMachine ?? null,
+    policy: { ...snapshots },
+    ...(snapshots !== undefined && { readSnapshot }),
+  }
 }

@@ -10,13 +10,14 @@ import type { ProposalsSink } from '../sinks/proposals.js'
 import type { ReadsSink } from '../sinks/reads.js'
 import type { Codec } from '../wire/codec.js'
 import { applyFrom } from './applyFrom.js'
+import { changes, type ChangesSources } from './changes.js'
 import type { Lifecycle } from './lifecycle.js'
 import { metricsOf } from './metrics.js'
 import type { Observed } from './observed.js'
 import type { Raft } from './raftServer.js'
 import type { StopReason } from './stopReason.js'
 
-export interface ViewsOptions<C> {
+export interface ViewsOptions<C> extends Pick<ChangesSources<C>, 'readState' | 'readIndex'> {
   readonly observed: Observed
   /** The states as users get them. */
   readonly states: States
@@ -26,7 +27,7 @@ export interface ViewsOptions<C> {
   readonly metricsMs: number
   readonly clients: Pick<ProposalsSink<never>, 'counts'>
   readonly readers: Pick<ReadsSink, 'counts'>
-  readonly lifecycle: Pick<Lifecycle, 'stopped$' | 'storage'>
+  readonly lifecycle: Pick<Lifecycle, 'stopped$' | 'storage' | 'haltLoop$' | 'isEnding'>
   readonly close: () => void
 }
 
@@ -40,6 +41,7 @@ export const views = <C>(options: ViewsOptions<C>): Views<C> => {
   const { observed, machine, lifecycle } = options
   const { state$, rejected$ } = observed
   const { stopped$ } = lifecycle
+  const decode = (command: Uint8Array): C => options.codec.decode(command)
   const close = (): Observable<StopReason> => {
     options.close()
     return iterable(stopped$)
@@ -55,6 +57,7 @@ export const views = <C>(options: ViewsOptions<C>): Views<C> => {
       state$.pipe(changesOf(({ log, commitIndex }) => stateMachineVersionOf(log.configurationAt(commitIndex)))),
     ),
     apply$: iterable(machine.apply$),
+    changes: (how) => changes({ ...options, state$, givenIndex: machine.givenIndex, decode }, how),
     applyFrom: (index) => iterable(applyFrom(index, { state$, machine, codec: options.codec })),
     restore$: iterable(machine.restore$),
     rejected$: iterable(rejected$),

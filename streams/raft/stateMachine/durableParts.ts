@@ -18,7 +18,9 @@ import { recoveredTerm } from '../storage/recoveredTerm.js'
 import type { OpenStorage, Storage } from '../storage/storage.js'
 import type { AppliedCommand, DurableStateMachine, OpenStateMachine } from './durableStateMachine.js'
 import { keptElsewhere, KeptSnapshots } from './keptSnapshots.js'
+import { type OneAtATime, oneAtATime } from './oneAtATime.js'
 import { type Applied, type ApplyMsg, hadBefore, type Snapshot, type StateMachine, stateMachineFailed } from './stateMachine.js'
+import { wholeState } from './wholeState.js'
 
 /** The parts of a server that a durable state machine stands behind. */
 export interface DurableParts<C, R> {
@@ -29,6 +31,8 @@ export interface DurableParts<C, R> {
   readonly take: (lastApplied: LogIndex) => Observable<Snapshot>
   /** Has the state machine take over a snapshot, unless it has that state already. */
   readonly readSnapshot: (ref: SnapshotRef, size: number, index: LogIndex) => ObservableInput<Uint8Array>
+  /** Reads the present state, which has all commands up to `least`. */
+  readonly readState: (least: LogIndex) => Observable<Snapshot>
 }
 
 const noBytes = new Uint8Array(0)
@@ -37,6 +41,7 @@ const noBytes = new Uint8Array(0)
 export const durableParts = <C, R>(storage: Storage, machine: DurableStateMachine<C, R>, scheduler: SchedulerLike): DurableParts<C, R> => {
   let state: OpenStateMachine<C, R>
   let snapshots: KeptSnapshots
+  const exclusive = oneAtATime()
   const appliedIndex = (): LogIndex => state.applied()?.index ?? logIndex(0)
 
   const open = (): Observable<OpenStorage> =>
@@ -58,16 +63,17 @@ export const durableParts = <C, R>(storage: Storage, machine: DurableStateMachin
     return snapshots.isKeptElsewhere(ref).pipe(
       mergeMap((isElsewhere) => {
         if (isElsewhere) throw stateIsOlder(appliedIndex(), index)
-        return concat(from(state.replace(snapshots.pieces({ ref, size }))).pipe(ignoreElements()), of(noBytes))
+        return concat(exclusive(() => state.replace(snapshots.pieces({ ref, size }))).pipe(ignoreElements()), of(noBytes))
       }),
     )
   }
 
   return {
     storage: { open },
-    stateMachine: (apply$) => applying(apply$, () => state, scheduler),
+    stateMachine: (apply$) => applying(apply$, () => state, exclusive, scheduler),
     take: (lastApplied) => takeOf(state, lastApplied),
     readSnapshot,
+    readState: (least) => wholeState(state, least, exclusive, scheduler),
   }
 }
 
@@ -104,6 +110,7 @@ const withSnapshots = (opened: OpenStorage, snapshots: KeptSnapshots, stateBytes
 const applying = <C, R>(
   apply$: Observable<ApplyMsg<C>>,
   state: () => OpenStateMachine<C, R>,
+  exclusive: OneAtATime,
   scheduler: SchedulerLike,
 ): Observable<Applied<R>> =>
   new Observable((subscriber) => {
@@ -127,7 +134,7 @@ const applying = <C, R>(
       busy = true
       let results: ReadonlyArray<R> = []
       subscriber.add(
-        defer(() => state().apply(commands)).subscribe({
+        exclusive(() => state().apply(commands)).subscribe({
           next: (all) => (results = all),
           error: (error: unknown) => subscriber.error(error),
           complete: () => {

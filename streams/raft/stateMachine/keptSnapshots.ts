@@ -96,15 +96,18 @@ export class KeptSnapshots implements SnapshotStorage {
         })
         offset += data.length
       }
-      for await (const piece of this.state()) {
-        if (!isBytes(piece)) throw noBytes(piece)
-        await store(piece, false)
-      }
+      for await (const piece of this.state()) await store(checkedPiece(piece), false)
       await store(new Uint8Array(0), true)
       this.copied.set(of, { ref, size: offset })
     }
     return defer(copying).pipe(mergeMap(() => EMPTY))
   }
+}
+
+/** A piece of a state. Throws a `StateMachineError` if it is no bytes. */
+export const checkedPiece = (piece: unknown): Uint8Array => {
+  if (isBytes(piece)) return piece
+  throw noBytes(piece)
 }
 
 const noBytes = (piece: unknown): unknown =>

@@ -11,11 +11,12 @@ import { oneOf, whole } from '../simulate/random.js'
 import type { Asked } from '../simulate/observer.js'
 import type { ClientsOptions, SimulatedMachine, SimulatedClients } from '../simulate/software.js'
 import type { BrokenProperty } from '../simulate/violation.js'
+import { ChangesReader } from './changesReader.js'
 import { drawCommand, type Journal } from './journal.js'
 import type { StoreTruth } from './storeTruth.js'
 
 /** The stores that run, or ran last, by the names of their machines. */
-export type Stores = ReadonlyMap<NodeId, Pick<Store<unknown>, 'dispatch' | 'getState' | 'read$'>>
+export type Stores = ReadonlyMap<NodeId, Pick<Store<unknown>, 'dispatch' | 'getState' | 'read$' | 'changes'>>
 
 /**
  * Programs that dispatch commands, each at its own pace and each time at any server. Like a page, they do not wait for
@@ -32,6 +33,7 @@ export class StoreClients implements SimulatedClients {
   private readonly random: () => number
   /** The highest number that an answer or a read has shown. A later read shows at least that. */
   private newest = 0
+  private readonly reader: ChangesReader
   private staleRead: string | null = null
 
   constructor(
@@ -42,6 +44,7 @@ export class StoreClients implements SimulatedClients {
     private readonly truth: StoreTruth,
   ) {
     this.random = random
+    this.reader = new ChangesReader(machines, stores, context.scheduler, seeded((seeds[0] ?? 0) ^ 1))
     this.count = operationsPerSecond === 0 ? 0 : seeds.length
     const everyMs = Math.max(1, Math.round((seeds.length * 1_000) / operationsPerSecond))
     for (const [i, seed] of seeds.slice(0, this.count).entries()) this.callLater(i + 1, 1, seeded(seed), everyMs)
@@ -127,7 +130,10 @@ export class StoreClients implements SimulatedClients {
       const state = textOf(stores.get(id)!.getState())
       if (state !== right) return { name, message: `${id} has ${state}, and the log gives ${right}` }
     }
-    return null
+    return this.reader.scan(
+      truth,
+      current.map(({ id }) => id),
+    )
   }
 }
 
