@@ -79,7 +79,7 @@ export const streams: Operators = {
       return {
         events: sink(hot<Effect>('effects'), hot<Server>('state')).pipe(takeUntil(stopped$)),
         // A progress stream that ends is followed by `|`; the others go on.
-        story: asked$.pipe(mergeMap(() => transfer(n2).pipe(endWith('|')))),
+        progress: asked$.pipe(mergeMap(() => transfer(n2).pipe(endWith('|')))),
       }
     },
   },

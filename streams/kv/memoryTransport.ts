@@ -3,6 +3,7 @@ import { type Key, type KeyRange, withPrefix } from '../../src/kv/key.js'
 import type { Revision } from '../../src/kv/ids.js'
 import type { Change } from '../../src/kv/keyValue.js'
 import { partsIn } from '../../src/kv/shard.js'
+import { withClock } from '../base/time/defaultClock.js'
 import { check, scheduler as isScheduler, whole } from '../base/options/checks.js'
 import { withDefaults } from '../base/options/given.js'
 import { present } from '../base/rx/present.js'
@@ -22,7 +23,7 @@ import { WatchError } from './watchError.js'
  * memoryTransport([kvServer], { scheduler, progressMs: 1_000 })
  */
 export interface MemoryTransportOptions {
-  /** Default `realClock`. */
+  /** Default `defaultClock`. */
   readonly scheduler?: SchedulerLike
   /** The time between two keep-alives of a watch. Default 10,000. */
   readonly progressMs?: number
@@ -39,7 +40,7 @@ export const memoryTransport = (
   servers: ReadonlyArray<KvServer> | ((id: string) => KvServer | undefined),
   options: MemoryTransportOptions = {},
 ): Transport => {
-  const tuned = withDefaults({ scheduler: defaultClock, progressMs: 10_000 }, options)
+  const tuned = withClock(withDefaults({ scheduler: defaultClock, progressMs: 10_000 }, options))
   check<MemoryTransportOptions>(tuned, { scheduler: isScheduler, progressMs: whole() })
   const { scheduler, progressMs } = tuned
   const find = typeof servers === 'function' ? servers : (id: string) => servers.find((server) => server.id === id)

@@ -1,3 +1,4 @@
+import { withClock } from '../base/time/defaultClock.js'
 import type { Host } from '../raft/host/host.js'
 import type { KvServerOptions } from '../kv/server/options.js'
 import { check, type Check, having, orNull, record, scheduler, whole } from '../base/options/checks.js'
@@ -48,5 +49,5 @@ export const tunedShardedServer = (options: ShardedServerOptions) => {
   )
   // A machine that answers is silent between two heartbeats too.
   const { max } = tuned.electionTimeoutMs ?? defaultTuning.electionTimeoutMs
-  return { ...tuned, lostAfterMs: lostAfterMs === null || lostAfterMs === 0 ? null : Math.max(lostAfterMs, max) }
+  return { ...withClock(tuned), lostAfterMs: lostAfterMs === null || lostAfterMs === 0 ? null : Math.max(lostAfterMs, max) }
 }

@@ -4,7 +4,8 @@ import { checkedStep } from '../../src/raft/invariants.js'
 import { withDefaults } from '../base/options/given.js'
 import { InvalidOption } from '../base/options/invalidOption.js'
 import { checkSpelling } from '../base/options/misspelt.js'
-import { defaultClock, type RaftOptions } from '../raft/server/options.js'
+import { defaultClock, withClock } from '../base/time/defaultClock.js'
+import type { RaftOptions } from '../raft/server/options.js'
 import type { SnapshotOptions } from '../raft/sinks/snapshotPolicy.js'
 import type { Migration, StoreResult } from './replica.js'
 import type { AnySlice } from './slice.js'
@@ -83,7 +84,7 @@ export const tunedStore = <Slices extends Readonly<Record<string, AnySlice>>>(op
     scheduler: defaultClock,
     step: checkedStep,
   }
-  const tuned = withDefaults(defaults, options)
+  const tuned = withClock(withDefaults(defaults, options))
   checkSpelling(options, ['slices'])
   const { slices, version, migrations, maxPending, maxHistory, sessionTtlMs, snapshots } = tuned
   check(

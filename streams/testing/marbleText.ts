@@ -56,14 +56,20 @@ const spanRow = ({ subscribedFrame: from, unsubscribedFrame: to }: Span): string
 const wait = (from: number, to: number): string =>
   to < from ? ` (at ${to}ms) ` : to - from > 60 ? ` ${to - from}ms ` : '-'.repeat(to - from)
 
-/** The same text for values of the same shape: keys in order, iterables as lists, no `undefined`. */
-export const print = (value: unknown): string => JSON.stringify(value, plain) ?? String(value)
+/** The same text for values of the same shape: keys in order, iterables as lists, no fields that are `undefined`. */
+export const print = (value: unknown): string => JSON.stringify(value, plain).replace(/"\\u0000([^"]*)\\u0000"/g, '$1')
+
+/** A value that JSON lacks. It loses its quotes, so that it differs from a text. */
+const bare = (text: string): string => `\0${text}\0`
 
 const plain = (_key: string, value: unknown): unknown => {
   switch (typeof value) {
     case 'number':
-      return Number.isFinite(value) ? value : String(value)
+      return Number.isFinite(value) ? value : bare(String(value))
+    case 'undefined':
+      return bare('undefined')
     case 'bigint':
+      return bare(`${value}n`)
     case 'symbol':
     case 'function':
       return String(value)
@@ -72,7 +78,11 @@ const plain = (_key: string, value: unknown): unknown => {
       if (classOf(value) === 'RegExp') return RegExp.prototype.toString.call(value)
       if (value instanceof Error) return { name: value.name, message: value.message }
       if (Symbol.iterator in value) return [...(value as Iterable<unknown>)]
-      return Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)))
+      return Object.fromEntries(
+        Object.entries(value)
+          .filter(([, field]) => field !== undefined)
+          .sort(([a], [b]) => (a < b ? -1 : 1)),
+      )
     default:
       return value
   }

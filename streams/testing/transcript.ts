@@ -1,6 +1,7 @@
 import { checkedStep } from '../../src/raft/invariants.js'
 import type { ClusterByHand } from './cluster.js'
 import { clusterOf, commands } from './transcriptCommands.js'
+import { ascii } from './words.js'
 
 /**
  * Plays a transcript and answers it again: the same text, with the present result of each command.
@@ -9,6 +10,9 @@ import { clusterOf, commands } from './transcriptCommands.js'
  * the answer. A test compares the answer with the text; to accept a new answer, write it to the file. After each
  * command that moves the cluster, the invariants of its servers and the properties of Figure 3 are checked; if one does
  * not hold, it throws `InvariantViolation`. A line that cannot be played throws an `Error` that names it.
+ *
+ * Any keyboard can type it: `->`, `..` and `x` stand for `→`, `…` and `×`. A line of an answer that is right stays as
+ * it was typed.
  *
  * `step` is the rules of the servers, by default `checkedStep`.
  *
@@ -32,9 +36,9 @@ import { clusterOf, commands } from './transcriptCommands.js'
  *     apply n1                            its state machine answers for all it was given
  *     snapshot n1 5                       its state machine gives its state after index 5
  *     store n1                            its disk does what it has to do about snapshots: stores pieces, reads chunks
- *     deliver n1 → n2 #2                  the second oldest message in flight; the oldest, without a number
- *     drop n1 → n2                        it never arrives
- *     duplicate n1 → n2                   it will arrive once more, after all others
+ *     deliver n1 -> n2 #2                 the second oldest message in flight; the oldest, without a number
+ *     drop n1 -> n2                       it never arrives
+ *     duplicate n1 -> n2                  it will arrive once more, after all others
  *     ended n1 n2                         n1 is notified that the process of n2 has ended
  *     unreachable n1 n2                   n1 is notified that what it sent to n2 may be lost
  *     crash n1 #3                         it is gone, with all it wrote after #3; after the acknowledged, without one
@@ -79,7 +83,9 @@ export const transcript = (text: string, step = checkedStep): string => {
         }
       })
       lineNumber += lines.length + 1
-      return [...script, ...(output.length > 0 ? ['----', ...output] : [])].join('\n')
+      const typed = new Map(lines.slice(script.length).map((line) => [ascii(line), line]))
+      const answer = output.map((line) => typed.get(ascii(line)) ?? line)
+      return [...script, ...(answer.length > 0 ? ['----', ...answer] : [])].join('\n')
     })
   return `${blocks.join('\n\n')}\n`
 }
@@ -88,7 +94,10 @@ export const transcript = (text: string, step = checkedStep): string => {
 const player = (step: typeof checkedStep): ((line: string) => ReadonlyArray<string>) => {
   let cluster: ClusterByHand | null = null
   return (line) => {
-    const [name = '', ...words] = line.trim().split(/\s+/)
+    const [name = '', ...words] = line
+      .replace(/^(\s*\w+\s+n\d+) ?(?:->|→)(?= ?n\d)/, '$1 -> ')
+      .trim()
+      .split(/\s+/)
     if (name === 'cluster') {
       cluster = clusterOf(words, step)
       return []

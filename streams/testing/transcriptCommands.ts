@@ -20,7 +20,7 @@ import { changeIn, count, server, settingsIn } from './words.js'
 /** Executes a command with these words, and answers the result. */
 export type Command = (cluster: ClusterByHand, words: ReadonlyArray<string>) => ReadonlyArray<string>
 
-/** `3 named leaderNoop=false electionTimeoutMs=300…600` */
+/** `3 named leaderNoop=false electionTimeoutMs=300..600` */
 export const clusterOf = ([size = '', ...words]: ReadonlyArray<string>, step: typeof checkedStep): ClusterByHand => {
   const namedDisks = words[0] === 'named'
   const settings = settingsIn(words.slice(namedDisks ? 1 : 0), defaultSettings)

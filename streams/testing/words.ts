@@ -8,17 +8,26 @@ export const count = (word: string | undefined): number => {
   return Number(word)
 }
 
-/** Reads settings: `leaderNoop=false electionTimeoutMs=300…600 leases=0.1`. They are among those of `defaults`. */
+/** Reads settings: `leaderNoop=false electionTimeoutMs=300..600 leases=0.1`. They are among those of `defaults`. */
 export const settingsIn = <S extends object>(words: ReadonlyArray<string>, defaults: S): Partial<S> => {
   const given = words.map((setting) => {
     const [name = '', value = ''] = setting.split('=')
     if (!Object.hasOwn(defaults, name)) throw new Error(`there is no setting ${name}: there are ${Object.keys(defaults).join(', ')}`)
-    const [min, max] = value.split('…')
+    const [min, max] = value.split(/\.{2,3}|…/)
     if (max !== undefined) return { [name]: { min: count(min), max: count(max) } }
     if (name === 'leases') return { [name]: { maxClockDrift: Number(value) } }
     return { [name]: value === 'true' || value === 'false' ? value === 'true' : count(value) }
   })
   return Object.assign({}, ...given) as Partial<S>
+}
+
+/** The text as any keyboard can type it: `->`, `..` and `x` stand for the signs that rxraft prints. */
+export const ascii = (text: string): string => text.replaceAll('→', '->').replaceAll('…', '..').replaceAll('×', 'x')
+
+/** Reads the name of a row of messages: `n1 -> n2`. Null if it is another name. */
+export const linkIn = (name: string): { readonly from: string; readonly to: string } | null => {
+  const [, from, to] = /^(n\d+) ?-> ?(n\d+)$/.exec(ascii(name)) ?? []
+  return from === undefined ? null : { from, to: to! }
 }
 
 /** Reads the name of a server. */

@@ -157,7 +157,7 @@ export const clockWith = (startTimer: ClockHost['startTimer']): SchedulerLike =>
   createClock({ now: () => performance.now(), wallNow: () => Date.now(), startTimer, soon })
 
 /**
- * Monotonic, in whole milliseconds; the default of every `scheduler` option.
+ * Monotonic, in whole milliseconds. Outside of `TestScheduler.run` it is the default of every `scheduler` option.
  *
  * @example
  * timer(100, realClock).subscribe(() => console.log('100 ms later'))

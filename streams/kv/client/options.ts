@@ -3,7 +3,7 @@ import { defaultMaxUnanswered } from '../../../src/kv/limits.js'
 import { check, flag, fn, having, list, scheduler, span, text, whole } from '../../base/options/checks.js'
 import { withDefaults } from '../../base/options/given.js'
 import { InvalidOption } from '../../base/options/invalidOption.js'
-import { realClock } from '../../base/time/clock.js'
+import { defaultClock, withClock } from '../../base/time/defaultClock.js'
 import type { Transport } from '../transport.js'
 
 /**
@@ -64,7 +64,7 @@ export interface ClientTuning {
    * heartbeat. Default 30,000.
    */
   readonly watchIdleMs: number
-  /** Default `realClock`. */
+  /** Default `defaultClock`. */
   readonly scheduler: SchedulerLike
   /** Uniform in [0, 1). Default `Math.random`. */
   readonly random: () => number
@@ -81,13 +81,13 @@ const defaults: ClientTuning = {
   maxBatchesInFlight: 4,
   session: true,
   watchIdleMs: 30_000,
-  scheduler: realClock,
+  scheduler: defaultClock,
   random: Math.random,
 }
 
 /** Fills in the defaults and checks the options. Throws `InvalidOption`. */
 export const tunedClient = (options: ClientOptions): ClientOptions & ClientTuning => {
-  const tuning = withDefaults(defaults, options)
+  const tuning = withClock(withDefaults(defaults, options))
   check(tuning, {
     transport: having('send', 'watch'),
     endpoints: list(text),

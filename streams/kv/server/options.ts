@@ -1,6 +1,7 @@
 import type { KvLimits } from '../../../src/kv/limits.js'
 import type { KvResult } from '../../../src/kv/result.js'
 import { checkedStep } from '../../../src/raft/invariants.js'
+import { withClock } from '../../base/time/defaultClock.js'
 import { defaultHashCheckMs } from '../hashCheck/checking.js'
 import { check, type Check, fn, orNull, record, whole } from '../../base/options/checks.js'
 import { withDefaults } from '../../base/options/given.js'
@@ -136,5 +137,5 @@ export const tunedKvServer = (options: KvServerOptions) => {
     options,
   )
   check<Pick<KvServerOptions, keyof typeof checks>>(tuned, checks)
-  return tuned
+  return withClock(tuned)
 }

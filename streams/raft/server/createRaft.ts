@@ -25,8 +25,9 @@ import { Lifecycle, type LoopStorage } from './lifecycle.js'
 import { Observed } from './observed.js'
 import { byteArray } from '../../base/options/checks.js'
 import { InvalidOption } from '../../base/options/invalidOption.js'
+import { clockOf, defaultClock } from '../../base/time/defaultClock.js'
 import { leasing } from './leasing.js'
-import { checkedId, checkNames, checkParts, defaultClock, type RaftOptions, tuned, type Tuning } from './options.js'
+import { checkedId, checkNames, checkParts, type RaftOptions, tuned, type Tuning } from './options.js'
 import type { Raft } from './raftServer.js'
 import { stateLocation } from './stateLocation.js'
 import { views } from './views.js'
@@ -68,7 +69,8 @@ export function createRaft<C = Uint8Array, R = undefined>(
 export function createRaft<C = Uint8Array, R = undefined>(options: RaftOptions<C, R>): Raft<C, R>
 export function createRaft<C, R>(options: RaftOptions<C, R>): Raft<C, R> | NeedsCodec {
   checkNames(options)
-  const { network, snapshots, step = checkedStep, scheduler = defaultClock, random = Math.random } = options
+  const { network, snapshots, step = checkedStep, random = Math.random } = options
+  const scheduler = clockOf(options.scheduler ?? defaultClock)
   const codec = options.codec ?? (bytes as unknown as Codec<C>) // `commandBytes` checks each command.
   const tuning = tuned(options)
   checkParts(options)

@@ -10,7 +10,6 @@ import { check, flag, fn, having, list, optional, record, scheduler as isSchedul
 import { InvalidOption } from '../../base/options/invalidOption.js'
 import { checkSpelling } from '../../base/options/misspelt.js'
 import { isStandardSchema } from '../../base/options/standardSchema.js'
-import { realClock } from '../../base/time/clock.js'
 import { maxEntriesPerMessage as maxEntriesPerFrame } from '../wire/message.js'
 import type { Codec } from '../wire/codec.js'
 import type { Network } from '../network/network.js'
@@ -122,7 +121,10 @@ export interface RaftOptions<C = Uint8Array, R = unknown, Input = C> extends Par
   readonly lost?: ReadonlyArray<string>
   /** Default: commands are `Uint8Array`s, and `propose` throws for anything else. */
   readonly codec?: Codec<C, Input>
-  /** Default: the real clock. With a `VirtualScheduler`, time moves only when you move it. */
+  /**
+   * Default: the real clock, or the time of `TestScheduler.run`. With a `VirtualScheduler`, time moves only when you
+   * move it.
+   */
   readonly scheduler?: SchedulerLike
   /** Uniform in [0, 1). Default `Math.random`. */
   readonly random?: () => number
@@ -183,13 +185,7 @@ const checkLeases = ({ leases, checkQuorum }: Tuning): void => {
     throw new InvalidOption('leases', 'needs checkQuorum: a lease holds because servers that hear their leader elect no other')
 }
 
-/**
- * The default scheduler: `realClock`.
- *
- * @example
- * console.log(defaultClock.now()) // whole milliseconds, which never go back
- */
-export const defaultClock: SchedulerLike = realClock
+export { defaultClock } from '../../base/time/defaultClock.js'
 
 /** Throws `InvalidOption` if the options are no object, or one of them is misspelt. */
 export const checkNames = (options: Pick<RaftOptions, 'snapshots'>): void => {

@@ -4,7 +4,7 @@ import type { Happening } from './happening.js'
 import { Lists } from './lists.js'
 import { play } from './play.js'
 import { type Result, resultOf as clusterResult } from './results.js'
-import { extended, lengthOf, momentsOf, type Moments, type Ruler, rulerIn, rulerText, rowText } from './row.js'
+import { extended, lengthOf, mislabelledAt, momentsOf, type Moments, type Ruler, rulerIn, rulerText, rowText } from './row.js'
 import { isGiven, setupOf } from './setup.js'
 import { type MarbleStreams, runStreams } from './streams.js'
 
@@ -85,7 +85,11 @@ const playScenario = (scenario: Scenario, operators: Operators): Played => {
     const others = rows
       .filter((row) => row !== where)
       .map((row): Row => {
-        if (row.name === 'time') return { ...row, text: rulerText(ruler) }
+        if (row.name === 'time') {
+          const at = mislabelledAt(row.text)
+          if (at !== null) differences.push(mismatch('time', row.text, rulerText(ruler), ` ${at} ms`))
+          return { ...row, text: rulerText(ruler) }
+        }
         const result = resultOf(row)
         if (result === null) return row
         // A row speaks of the time of the ruler, and of its own if that is longer.
@@ -111,15 +115,18 @@ const playScenario = (scenario: Scenario, operators: Operators): Played => {
 }
 
 /** Both rows one below the other, with a mark below the first difference. */
+const mismatch = (name: string, expected: string, happened: string, at: string): string => {
+  const column = Array.from(happened).findIndex((sign, i) => sign !== Array.from(expected)[i])
+  const mark = ' '.repeat(column < 0 ? happened.length : column)
+  return `  ${name}\n    expected  ${expected}\n    actual    ${happened}\n              ${mark}▲${at}`
+}
+
 const differenceOf = ({ name, text }: Row, actual: Result, ruler: Ruler, lists: Lists): string | null => {
-  const mismatch = (expected: string, happened: string, at: string): string => {
-    const column = Array.from(happened).findIndex((sign, i) => sign !== Array.from(expected)[i])
-    const mark = ' '.repeat(column < 0 ? happened.length : column)
-    return `  ${name}\n    expected  ${expected}\n    actual    ${happened}\n              ${mark}▲${at}`
-  }
-  if (typeof actual === 'string') return text === actual ? null : mismatch(text, actual, '')
+  if (typeof actual === 'string') return text === actual ? null : mismatch(name, text, actual, '')
   const expected: Moments = new Map([...momentsOf(text)].map(([at, sign]) => [at, lists.signs(sign)]))
   const times = [...new Set([...expected.keys(), ...actual.keys()])].sort((a, b) => a - b)
   const first = times.find((at) => expected.get(at) !== actual.get(at))
-  return first === undefined ? null : mismatch(rowText(ruler, expected, lists.letter), rowText(ruler, actual, lists.letter), ` ${first} ms`)
+  return first === undefined
+    ? null
+    : mismatch(name, rowText(ruler, expected, lists.letter), rowText(ruler, actual, lists.letter), ` ${first} ms`)
 }

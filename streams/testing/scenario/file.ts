@@ -32,7 +32,7 @@ export interface Scenario {
 }
 
 const indent = '    '
-const heading = /^# (.+?)(?: \(([^()]*(?:§|Figure)[^()]*)\))?\s*$/
+const heading = /^# (.+?)(?: \(([^()]*(?:§|[Ss]ection \d|Figure)[^()]*)\))?\s*$/
 /** Every indented line with text is a row, so none is passed over. */
 const rowForm = /^(?: {4}|\t)\s*(\S+(?: \S+)*)(?:\s+(.*))?$/
 

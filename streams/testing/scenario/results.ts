@@ -3,6 +3,7 @@ import type { Message } from '../../../src/raft/messages.js'
 import { voterSets } from '../../../src/raft/state/configuration.js'
 import { commonPrefix } from '../../../src/raft/state/log.js'
 import type { Server } from '../../../src/raft/state/server.js'
+import { linkIn } from '../words.js'
 import type { Inspection } from '../../raft/loop/run.js'
 import type { Happening } from './happening.js'
 import type { Moments } from './row.js'
@@ -103,9 +104,9 @@ export type Result = Moments | string
 
 /** The row of that name. Throws if there is none. */
 export const resultOf = (name: string, happenings: ReadonlyArray<Happening>): Result => {
-  const [, from, to] = /^(n\d+) → (n\d+)$/.exec(name) ?? []
-  if (from !== undefined)
-    return over(happenings, (h) => (h._tag === 'Sent' && h.id === from && h.message.to === to ? signOf(h.message) : ''))
+  const link = linkIn(name)
+  if (link !== null)
+    return over(happenings, (h) => (h._tag === 'Sent' && h.id === link.from && h.message.to === link.to ? signOf(h.message) : ''))
   const [, id, what = ''] = /^(n\d+) (.+)$/.exec(name) ?? []
   const own = happenings.filter((h) => h.id === id)
   if (what === 'log after') return lastLog(own)

@@ -35,11 +35,27 @@ const partsOf = (text: string): ReadonlyArray<Part & { readonly text: string }> 
   })
 }
 
-/** Reads the row `time`: its length and its words count, and its numbers are written anew. `40ms` alone is a length. */
+/** Reads the row `time`: its length and its words count. `40ms` alone is a length. */
 export const rulerOf = (text: string): Ruler => {
   const only = /^(\d+)ms$/.exec(text.trim())
   const parts = only === null ? partsOf(text) : [{ fromMs: 0, ms: Number(only[1]), isWord: false }]
   return { parts: parts.map(({ fromMs, ms, isWord }) => ({ fromMs, ms, isWord })), lengthMs: parts.reduce((sum, { ms }) => sum + ms, 0) }
+}
+
+/**
+ * The first millisecond at which the row `time` has a wrong number; null if there is none. A number may be its last
+ * digit.
+ */
+export const mislabelledAt = (text: string): number | null => {
+  for (const { fromMs, isWord, text: signs } of partsOf(text)) {
+    for (let i = 0; i < signs.length && !isWord; i++) {
+      const number = String(fromMs + i)
+      // The end of the row may cut a number.
+      if (number.startsWith(signs.slice(i, i + number.length))) i += number.length - 1
+      else if (/\d/.test(signs[i]!) && signs[i] !== number.at(-1)) return fromMs + i
+    }
+  }
+  return null
 }
 
 /** The columns of some rows: those of the row `time`, or of the longest row in which time passes. */

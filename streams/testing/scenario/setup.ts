@@ -1,7 +1,7 @@
 import { byCodeUnit, type NodeId, nodeId } from '../../../src/raft/ids.js'
 import { figure2Settings } from '../../../src/raft/settings.js'
 import { defaultTuning, type Tuning } from '../../raft/server/options.js'
-import { count, settingsIn } from '../words.js'
+import { count, linkIn, settingsIn } from '../words.js'
 import type { Row, Scenario } from './file.js'
 import { momentsOf, type Span, spansOf } from './row.js'
 
@@ -120,7 +120,8 @@ const checkRow = (row: Row, rows: ReadonlyArray<Row>, ids: ReadonlyArray<NodeId>
   const unknown = serversIn(row).find((id) => !ids.includes(id))
   if (unknown !== undefined)
     throw new Error(`${name}: there is no server ${unknown}. A server outside the cluster needs a row such as \`${unknown} runs  ^\``)
-  if (/^(n\d+) → \1$/.test(name)) throw new Error(`${name}: a server sends nothing to itself`)
+  const link = linkIn(name)
+  if (link !== null && link.from === link.to) throw new Error(`${name}: a server sends nothing to itself`)
   if (forms.request.test(name) && text === '') throw new Error(`${name}: write two spaces after the name, then when it is asked for`)
   const countsOnce = forms.server.test(name) || forms.cluster.test(name)
   if (countsOnce && rows.find((other) => other.name === name) !== row) throw new Error(`${name}: this row is there twice`)

@@ -1,7 +1,7 @@
 import type { SchedulerLike } from 'rxjs'
 import { check, flag, fn, probability, scheduler, span, whole } from '../../../base/options/checks.js'
 import { withDefaults } from '../../../base/options/given.js'
-import { realClock } from '../../../base/time/clock.js'
+import { defaultClock, withClock } from '../../../base/time/defaultClock.js'
 import { type Faults, noFaults } from './faults.js'
 
 /**
@@ -11,7 +11,7 @@ import { type Faults, noFaults } from './faults.js'
  * memoryNetwork({ scheduler, random, maxInFlight: 100, tellsEnds: true, loss: 0.1 })
  */
 export interface MemoryNetworkOptions extends Partial<Faults> {
-  /** Default `realClock`. */
+  /** Default `defaultClock`. */
   readonly scheduler?: SchedulerLike
   /** Uniform in [0, 1). Only faults with a probability above 0 draw from it. Default `Math.random`. */
   readonly random?: () => number
@@ -31,7 +31,7 @@ const faultChecks = { delayMs: span(0), loss: probability, duplication: probabil
 
 const defaults = {
   ...noFaults,
-  scheduler: realClock,
+  scheduler: defaultClock,
   random: Math.random,
   maxInFlight: 16_384,
   tellsEnds: false,
@@ -39,7 +39,7 @@ const defaults = {
 
 /** Fills in the defaults and checks the options. Throws `InvalidOption`. */
 export const tunedMemoryNetwork = (options: MemoryNetworkOptions): Required<MemoryNetworkOptions> => {
-  const tuned = withDefaults(defaults, options)
+  const tuned = withClock(withDefaults(defaults, options))
   check<MemoryNetworkOptions>(tuned, { ...faultChecks, scheduler, random: fn, maxInFlight: whole(), tellsEnds: flag })
   return tuned
 }

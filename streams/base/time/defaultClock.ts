@@ -1,0 +1,41 @@
+import { ReplaySubject, type SchedulerLike } from 'rxjs'
+import { endTimeSlice, realClock, wallNowOf } from './clock.js'
+import { TestClock, type TestScheduler } from './testClock.js'
+
+/** The clock of RxJS, which has no export. Within `TestScheduler.run`, its delegate is that scheduler. */
+const provider = (new ReplaySubject(1) as unknown as { readonly _timestampProvider?: { readonly delegate?: SchedulerLike } })
+  ._timestampProvider
+
+const testClocks = new WeakMap<SchedulerLike, TestClock>()
+
+/** The same scheduler. For a `TestScheduler`, its time in a form that lets `flush()` end. */
+export const clockOf = (scheduler: SchedulerLike): SchedulerLike => {
+  if (typeof (scheduler as Partial<TestScheduler> | null)?.createHotObservable !== 'function') return scheduler
+  if (!testClocks.has(scheduler)) testClocks.set(scheduler, new TestClock(scheduler as TestScheduler))
+  return testClocks.get(scheduler)!
+}
+
+/** The options, with `clockOf` their scheduler. */
+export const withClock = <O extends { readonly scheduler: SchedulerLike }>(options: O): O => ({
+  ...options,
+  scheduler: clockOf(options.scheduler),
+})
+
+const present = (): SchedulerLike => (provider?.delegate === undefined ? realClock : clockOf(provider.delegate))
+const realWallNow = wallNowOf(realClock)
+
+const switching: SchedulerLike & { readonly wallNow: () => number; readonly endTimeSlice: () => void } = {
+  now: () => present().now(),
+  wallNow: () => provider?.delegate?.now() ?? realWallNow(),
+  endTimeSlice: () => endTimeSlice(present()),
+  schedule: (work: never, delay?: number, state?: never) => present().schedule(work, delay ?? 0, state),
+}
+
+/**
+ * The default scheduler: `realClock`. Within `TestScheduler.run` it has the virtual time of the test, as the schedulers
+ * of RxJS have.
+ *
+ * @example
+ * console.log(defaultClock.now()) // whole milliseconds, which never go back
+ */
+export const defaultClock: SchedulerLike = switching
