@@ -1,13 +1,23 @@
-import { readFileSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { createServer, type Server } from 'node:http'
 import { buildSync } from 'esbuild'
 
-const scriptOf = (page: string): string =>
-  buildSync({ entryPoints: [page], bundle: true, minify: true, format: 'esm', write: false }).outputFiles[0]!.text
+type Constants = Readonly<Record<string, unknown>>
 
-/** Serves the page in `folder`: its `index.html`, and `page.js` with all that it imports. */
-export const servePage = (folder: string): Server =>
-  createServer((req, res) => {
-    if (req.url === '/page.js') res.setHeader('content-type', 'text/javascript').end(scriptOf(`${folder}/page.js`))
+const scriptOf = (file: string, constants: Constants): string => {
+  const define = Object.fromEntries(Object.entries(constants).map(([name, value]) => [name, JSON.stringify(value)]))
+  return buildSync({ entryPoints: [file], define, bundle: true, minify: true, format: 'esm', write: false }).outputFiles[0]!.text
+}
+
+/**
+ * Serves the page in `folder`: its `index.html`, and `page.js` and `worker.js` with all that they import. Scripts may
+ * use `constants`. Each is built once, at its first request.
+ */
+export const servePage = (folder: string, constants: Constants = {}): Server => {
+  const scripts: Record<string, string> = {}
+  return createServer(({ url }, res) => {
+    if ((url === '/page.js' || url === '/worker.js') && existsSync(folder + url))
+      res.setHeader('content-type', 'text/javascript; charset=utf-8').end((scripts[url] ??= scriptOf(folder + url, constants)))
     else res.setHeader('content-type', 'text/html; charset=utf-8').end(readFileSync(`${folder}/index.html`))
   })
+}

@@ -6,6 +6,7 @@ export const bundles = [
   { entry: 'rxraft', name: 'createRaft', maxBytes: 53_000 },
   { entry: 'rxraft/kv', name: 'createClient', maxBytes: 21_000 },
   { entry: 'rxraft/store', name: 'connectStore', maxBytes: 22_600 },
+  { entry: 'rxraft/store', name: 'connectStore, offlineStorage', maxBytes: 27_900 },
   { entry: 'rxraft/store', name: 'createStore', maxBytes: 74_500 },
 ]
 

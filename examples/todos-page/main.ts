@@ -1,5 +1,4 @@
 import { startServers } from './servers.js'
 
-const ports = [8081, 8082, 8083]
-startServers(ports)
-for (const port of ports) console.log(`http://127.0.0.1:${port}`) // Open two of them, side by side.
+// Open one address as Ann, and another as Ben.
+for (const { origin } of await startServers([8081, 8082, 8083])) console.log(origin)

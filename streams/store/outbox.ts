@@ -25,13 +25,15 @@ import { Session } from '../kv/client/session.js'
 import { stopped } from '../raft/sinks/stopped.js'
 import { utf8 } from '../raft/wire/codec.js'
 import { batchText, whyNoUsers, withUser } from './batch.js'
-import type { Executed, Execute } from './executor.js'
+import type { Executed } from './executor.js'
 import { Dispatched, type DispatchEvent, type DispatchFailure } from './dispatch.js'
 import type { Checked, Reducing } from './reducing.js'
 import type { StoreResult } from './replica.js'
 
 export interface OutboxOptions<R> {
-  readonly execute: Execute<StoreResult | Refused>
+  readonly execute: Send
+  /** Keeps the commands beyond the end of this outbox. */
+  readonly journal?: Journal | undefined
   readonly replica$: BehaviorSubject<R>
   /** True if the replica has the batch that begins with this serial. */
   readonly isReduced: (replica: R, session: SessionId, first: number) => boolean
@@ -46,22 +48,62 @@ export interface Refused {
   readonly _tag: 'Refused'
   readonly at: number
   readonly message: string
+  /** True if the command is in order, and only the batch has grown too long: a server adds users and runs schemas. */
+  readonly isFull?: boolean
 }
 
-interface Pending {
-  readonly command: LoggedCommand
-  /** The command as the log will hold it, and its size. */
+/** Names a batch, and shows a server that its session is the page's own. */
+export interface BatchId {
+  readonly session: SessionId
+  readonly proof: string | null
+  /** The serial of its first command. */
+  readonly first: number
+}
+
+/** What a page needs to know about the batch that it sends. */
+export interface Sending {
+  readonly name: BatchId
+  /** True if a page that is closed by now may have sent it. */
+  readonly wasSent: boolean
+  /** Stores the name of the batch with its commands. The batch may be sent when this emits. */
+  readonly stored$: Observable<unknown>
+}
+
+/** An `Execute` that also learns about the batch. */
+export type Send = (
+  entry: string,
+  track?: (mayBeApplied: boolean) => void,
+  batch?: Sending,
+) => Observable<Executed<(StoreResult & { readonly proof?: string }) | Refused>>
+
+/** A command that has not ended. */
+export interface Pending {
+  /** As the optimistic state reduces it. Null: it is left out. */
+  readonly command: LoggedCommand | null
+  /** The command as it is sent, and its size. */
   readonly text: string
   readonly bytes: number
   readonly since: number
   readonly dispatched: Dispatched
+  /** The batch that it is in. All commands of a batch have the same object. */
+  batch: BatchId | null
 }
 
-/** The oldest pending commands, in flight together. Their serials begin with `first`. */
+/** Keeps pending commands for another outbox, which sends them if this one ends first. */
+export interface Journal {
+  added(item: Pending): void
+  /** Stores the commands again, with their `batch`. Emits when no other outbox could send them in another batch. */
+  store(items: ReadonlyArray<Pending>): Observable<unknown>
+  /** Forgets the command, and ends it. */
+  ended(item: Pending, event: DispatchEvent): void
+}
+
+/** The oldest pending commands, in flight together. */
 interface Batch {
-  readonly session: Session
-  readonly first: number
+  readonly name: BatchId
   readonly items: ReadonlyArray<Pending>
+  /** Null for a batch that another outbox has made. */
+  readonly session: Session | null
   /** False while no log can have it. */
   mayBeApplied: boolean
 }
@@ -81,9 +123,12 @@ export class Outbox<R extends { readonly version: number; readonly logFormat?: n
   /** Emits when a command came, or went without an effect. */
   readonly changed$ = new Subject<void>()
   private readonly withdrawn$ = new Subject<void>()
-  private pending: ReadonlyArray<Pending> = []
+  private pending: Pending[] = []
   private batch: Batch | null = null
   private session: Session | null = null
+  private proof: string | null = null
+  /** The most commands of the next batch. */
+  private maxItems = Infinity
   /** Why nothing is taken any more; null while it is. */
   private over: DispatchFailure | null = null
 
@@ -92,40 +137,60 @@ export class Outbox<R extends { readonly version: number; readonly logFormat?: n
   /** Sends what is dispatched. Emits nothing. */
   readonly run$: Observable<never> = defer(() => merge(of(undefined), this.changed$)).pipe(exhaustMap(() => this.sendAll()))
 
+  /** The number of pending commands. */
+  get size(): number {
+    return this.pending.length
+  }
+
   add(checked: Checked, signal?: Signal, user?: string): Dispatched {
     const { reducing, replica$, maxPending } = this.options
     const { text, command } = user === undefined ? checked : { text: withUser(checked.text, user), command: { ...checked.command, user } }
     const { since } = reducing.reducerOf(command.type)!
     const bytes = utf8.encode(text).length
     const dispatched = new Dispatched(() => this.withdraw(item))
-    const item: Pending = { command, text, bytes, since, dispatched }
+    const item: Pending = { command, text, bytes, since, dispatched, batch: null }
     if (this.over !== null) return dispatched.end(this.over)
-    if (signal?.aborted === true) return dispatched.abortWith(signal)
+    if (signal?.aborted === true) return abortedWith(signal)
     if (this.pending.length >= maxPending) return dispatched.end({ _tag: 'Overloaded', limit: 'maxPending' })
     const unfit = this.whyUnfit(item, replica$.value)
     if (unfit !== null) return dispatched.end(unfit)
-    this.pending = [...this.pending, item]
+    this.pending.push(item)
+    this.options.journal?.added(item)
     this.changed$.next()
     return dispatched.abortWith(signal)
   }
 
-  /** The commands of which the replica has no effect yet, in order. */
-  unsettled(replica: R): ReadonlyArray<LoggedCommand> {
-    const { batch, pending } = this
-    const settled = batch !== null && this.options.isReduced(replica, batch.session.id, batch.first) ? batch.items.length : 0
-    return pending.slice(settled).map(({ command }) => command)
+  /** Takes the commands that another outbox has left. They go before its own only if it does not run yet. */
+  adopt(items: ReadonlyArray<Pending>, isFirst: boolean): void {
+    this.pending = isFirst ? [...items, ...this.pending] : [...this.pending, ...items]
+    this.changed$.next()
+  }
+
+  /** The commands of which the replica has no effect yet, in order, without the first `skipped` of them. */
+  unsettled(replica: R, skipped = 0): ReadonlyArray<Pending> {
+    const name = this.pending[0]?.batch ?? null
+    const settled = name !== null && this.options.isReduced(replica, name.session, name.first) ? this.inBatch(name).length : 0
+    return this.pending.slice(settled + skipped)
   }
 
   /** The server has stopped: nothing more will be known. `message` says why. */
   stop(message?: string): void {
     const over: DispatchFailure = message === undefined ? stopped : { ...stopped, message }
     this.over = over
-    const unsure = this.batch?.items.length ?? 0
     const ended = this.pending
     this.pending = []
     this.batch = null
-    ended.forEach(({ dispatched }, i) => dispatched.end(i < unsure ? { _tag: 'Indeterminate' } : over))
+    for (const { dispatched, batch } of ended) dispatched.end(batch === null ? over : { _tag: 'Indeterminate' })
     this.changed$.complete()
+  }
+
+  /** Ends all commands, and leaves the session: they belong to a user who has gone. */
+  abandon(message: string): void {
+    const unsure = new Set(this.batch?.mayBeApplied === true ? this.batch.items : [])
+    this.batch = null
+    this.session = null
+    this.refuse((item) => (unsure.has(item) ? { _tag: 'Indeterminate' } : { _tag: 'Refused', message }))
+    this.withdrawn$.next()
   }
 
   /**
@@ -135,16 +200,27 @@ export class Outbox<R extends { readonly version: number; readonly logFormat?: n
     const batch = this.batch?.items.includes(item) === true ? this.batch : null
     if (batch?.mayBeApplied === true) return void item.dispatched.end({ _tag: 'Indeterminate' })
     if (batch !== null) this.release(batch)
-    this.pending = this.pending.filter((other) => other !== item)
+    this.refuse((other) => (other === item ? aborted : null))
     if (batch !== null) this.withdrawn$.next()
-    this.changed$.next()
-    item.dispatched.end(aborted)
   }
 
-  /** The serials of the batch are not used again. */
-  private release({ session, first, items }: Batch): void {
+  /** The serials of the batch are not used again, and its commands are in no batch. */
+  private release({ session, name, items }: Batch): void {
     this.batch = null
-    items.forEach((_, i) => session.release(serial(first + i)))
+    items.forEach((item, i) => {
+      item.batch = null
+      session?.release(serial(name.first + i))
+    })
+  }
+
+  private inBatch(name: BatchId): ReadonlyArray<Pending> {
+    const end = this.pending.findIndex(({ batch }) => batch !== name)
+    return this.pending.slice(0, end === -1 ? undefined : end)
+  }
+
+  private end(item: Pending, event: DispatchEvent): void {
+    if (this.options.journal === undefined) item.dispatched.end(event)
+    else this.options.journal.ended(item, event)
   }
 
   private sendAll(): Observable<never> {
@@ -160,9 +236,13 @@ export class Outbox<R extends { readonly version: number; readonly logFormat?: n
       filter(({ version }) => version > 0),
       take(1),
       subscribeOn(scheduler),
-      tap((replica) => this.refuse((item) => this.whyUnfit(item, replica))),
-      concatMap(() => this.openSession()),
-      concatMap((session) => this.sendBatch(session)),
+      tap((replica) => this.refuse((item) => (item.batch === null ? this.whyUnfit(item, replica) : null))),
+      concatMap(() => {
+        const name = this.pending[0]?.batch ?? null
+        if (name !== null) return of({ name, items: this.inBatch(name), session: null, mayBeApplied: true })
+        return this.openSession().pipe(map((session) => this.nextBatch(session)))
+      }),
+      concatMap((batch) => this.sendBatch(batch)),
       ignoreElements(),
     )
   }
@@ -173,7 +253,7 @@ export class Outbox<R extends { readonly version: number; readonly logFormat?: n
     if (bytes + envelopeBytes > this.options.maxCommandBytes()) return { _tag: 'Overloaded', limit: 'maxCommandBytes' }
     if (version === 0) return null
     if (since > version) return { _tag: 'NotInForce', since }
-    const message = command.user === undefined ? null : whyNoUsers(replica)
+    const message = command?.user === undefined ? null : whyNoUsers(replica)
     return message === null ? null : { _tag: 'Refused', message }
   }
 
@@ -187,25 +267,30 @@ export class Outbox<R extends { readonly version: number; readonly logFormat?: n
     const items = new Set(refused.map(({ item }) => item))
     this.pending = this.pending.filter((item) => !items.has(item))
     this.changed$.next()
-    for (const { item, reason } of refused) item.dispatched.end(reason)
+    for (const { item, reason } of refused) this.end(item, reason)
   }
 
   private openSession(): Observable<Session> {
     if (this.session !== null) return of(this.session)
     return this.options.execute('{"_tag":"Register"}').pipe(
-      map(({ result }) => (result._tag === 'Registered' ? (this.session = new Session(result.session)) : null)),
+      map(({ result }) => {
+        if (result._tag !== 'Registered') return null
+        this.proof = result.proof ?? null
+        return (this.session = new Session(result.session))
+      }),
       filter((session) => session !== null),
     )
   }
 
-  private sendBatch(session: Session): Observable<unknown> {
-    const batch = this.nextBatch(session)
-    if (batch.items.length === 0) return EMPTY
+  private sendBatch(batch: Batch): Observable<unknown> {
+    const { name, items, session } = batch
+    if (items.length === 0) return EMPTY
     this.batch = batch
-    const hasUsers = batch.items.some(({ command }) => command.user !== undefined)
-    const entry = batchText({ session: session.id, serial: batch.first, commands: batch.items.map(({ text }) => text), hasUsers })
+    const hasUsers = items.some(({ command }) => command?.user !== undefined)
+    const entry = batchText({ session: name.session, serial: name.first, commands: items.map(({ text }) => text), hasUsers })
+    const stored$ = defer(() => this.options.journal?.store(items) ?? of(null))
     return this.options
-      .execute(entry, (mayBeApplied) => (batch.mayBeApplied = mayBeApplied))
+      .execute(entry, (mayBeApplied) => (batch.mayBeApplied = mayBeApplied), { name, wasSent: session === null, stored$ })
       .pipe(
         tap((executed) => this.settle(batch, executed)),
         takeUntil(this.withdrawn$),
@@ -218,32 +303,41 @@ export class Outbox<R extends { readonly version: number; readonly logFormat?: n
     let bytes = envelopeBytes
     for (const item of this.pending) {
       bytes += item.bytes + 1
+      if (item.batch !== null || items.length === this.maxItems) break
       if (items.length > 0 && bytes > this.options.maxCommandBytes()) break
       const ticket = session.take()
       if (ticket === null) break
       if (items.length === 0) first = ticket.serial
       items.push(item)
     }
-    return { session, first, items, mayBeApplied: true }
+    const name = { session: session.id, proof: this.proof, first }
+    for (const item of items) item.batch = name
+    return { name, items, session, mayBeApplied: true }
   }
 
   /**
    * A lost session cannot say whether a batch was reduced. Only if the batch was proposed once is it sure: the log
    * refused it. Then it goes out again in a new session. If a server refused one command, the others go out again in
-   * the same session.
+   * the same session. A batch that was too long goes out in parts.
    */
   private settle(batch: Batch, { result, isUnsure }: Executed<StoreResult | Refused>): void {
     const { items } = batch
-    this.batch = null
     const isRefused = result._tag === 'Refused' && !isUnsure
-    if (result._tag === 'Reduced' || isRefused) this.release(batch)
-    else this.session = null
+    this.release(batch)
+    if (result._tag !== 'Reduced' && !isRefused && batch.session !== null) this.session = null
+    this.maxItems = isRefused && result.isFull === true ? result.at : Infinity
+    if (this.maxItems !== Infinity) return
     if (isRefused) return this.refuse((item) => (item === items[result.at] ? { _tag: 'Refused', message: result.message } : null))
     if (result._tag === 'UnknownSession' && !isUnsure) return
     this.pending = this.pending.slice(items.length)
-    if (result._tag !== 'Reduced') this.changed$.next()
-    items.forEach(({ dispatched }, i) => dispatched.end(endOf(result, i)))
+    this.changed$.next()
+    items.forEach((item, i) => this.end(item, endOf(result, i)))
   }
+}
+
+const abortedWith = (signal: Signal): Dispatched => {
+  const dispatched: Dispatched = new Dispatched(() => dispatched.end(aborted))
+  return dispatched.abortWith(signal)
 }
 
 const endOf = (result: StoreResult | Refused, i: number): DispatchEvent => {

@@ -27,6 +27,6 @@ export const withParts = <S extends object>(store: S, own: StoreParts): S => Obj
 /** The parts of a store that `createStore` made. Throws `InvalidOption`. */
 export const partsOfStore = (store: unknown): StoreParts => {
   const found = (store as { readonly [parts]?: StoreParts } | null | undefined)?.[parts]
-  if (found === undefined) throw new InvalidOption('store', 'must be made by `createStore`')
+  if (found === undefined) throw new InvalidOption('store', 'must be made by `createStore`, or by `await openStore`')
   return found
 }

@@ -1,26 +1,49 @@
 import { type BehaviorSubject, distinctUntilChanged, map, merge, type Observable, skip, takeUntil } from 'rxjs'
 import { IterableObservable } from '../base/rx/iterable.js'
+import { optimisticOf } from './optimistic.js'
 import type { Outbox } from './outbox.js'
 import type { Reducing, State } from './reducing.js'
 import { shallow } from './shallow.js'
 
+/**
+ * A value that changes, in the form that React takes. `getState` returns the same object until the value changes.
+ *
+ * @example
+ * const { subscribe, getState } = store.optimistic
+ * const unsubscribe = subscribe(() => console.log(getState().counter))
+ */
+export interface ExternalStore<T> {
+  /** Calls `listener` after each change. Returns a function that ends this. */
+  readonly subscribe: (listener: () => void) => () => void
+  /** The present value. For React: `useSyncExternalStore(subscribe, getState, getInitialState)`. */
+  readonly getState: () => T
+  /** The value at the beginning, for rendering at a server. */
+  readonly getInitialState: () => T
+}
+
+/** `value$` emits the present value at once, and then each other one. */
+export const externalStore = <T>(value$: Observable<T>, getState: () => T, initial: T): ExternalStore<T> => ({
+  subscribe: (listener) => {
+    const watching = value$.pipe(skip(1)).subscribe(() => listener())
+    return () => watching.unsubscribe()
+  },
+  getState,
+  getInitialState: () => initial,
+})
+
 /** The state as a server or a page has it. Subscribing only watches. */
-export interface Reading<S> {
+export interface Reading<S> extends ExternalStore<S> {
   /** The state that is committed and reduced here; replays the last. Emits the initial one at first. */
   readonly state$: IterableObservable<S>
   /** A part of the state; replays the last. Emits when `isEqual` says that it differs. Default: `shallow`. */
   select<T>(part: (state: S) => T, isEqual?: (a: T, b: T) => boolean): IterableObservable<T>
-  /** The present state. For React: `useSyncExternalStore(store.subscribe, store.getState, store.getInitialState)`. */
-  readonly getState: () => S
-  /** The state before the first command. */
-  readonly getInitialState: () => S
-  /** Calls `listener` after each change of the state. Returns a function that ends this. */
-  readonly subscribe: (listener: () => void) => () => void
   /**
    * The committed state, with this replica's uncommitted commands applied on top; replays the last. When a command is
    * committed, one emission replaces its predicted effect by the real one. A command whose reducer throws is left out.
    */
   readonly optimistic$: IterableObservable<S>
+  /** The same for React. */
+  readonly optimistic: ExternalStore<S>
 }
 
 export interface ReadingOptions<R> {
@@ -34,6 +57,8 @@ export interface ReadingOptions<R> {
 interface VersionedState {
   readonly version: number
   readonly state: State
+  /** At a page: the user of all its commands. */
+  readonly user?: string | null | undefined
 }
 
 export const readingOf = <R extends VersionedState>({ store$, stopped$, outbox, reducing }: ReadingOptions<R>): Reading<State> => {
@@ -43,23 +68,18 @@ export const readingOf = <R extends VersionedState>({ store$, stopped$, outbox, 
     map(({ state }) => complete(state)),
     distinctUntilChanged(),
   )
-  const optimistic$ = merge(store$, outbox.changed$).pipe(
-    map(() => ({ ...store$.value, commands: outbox.unsettled(store$.value) })),
-    distinctUntilChanged((a, b) => a.state === b.state && shallow(a.commands, b.commands)),
-    map(({ state, version, commands }) =>
-      commands.reduce((on, command) => reducing.reduce(on, command, Math.max(1, version)).state, complete(state)),
-    ),
-    distinctUntilChanged(),
-  )
+  const predict = optimisticOf(reducing)
+  const getOptimistic = (): State => {
+    const replica = store$.value
+    const { state, version, user = null } = replica
+    return predict({ state: complete(state), version, user }, (skipped) => outbox.unsettled(replica, skipped))
+  }
+  const optimistic$ = merge(store$, outbox.changed$).pipe(map(getOptimistic), distinctUntilChanged())
   return {
     state$: untilStopped(state$, stopped$),
     select: (part, isEqual = shallow) => untilStopped(state$.pipe(map(part), distinctUntilChanged(isEqual)), stopped$),
-    getState: () => complete(store$.value.state),
-    getInitialState: () => initial,
-    subscribe: (listener) => {
-      const watching = state$.pipe(skip(1)).subscribe(() => listener())
-      return () => watching.unsubscribe()
-    },
+    ...externalStore(state$, () => complete(store$.value.state), initial),
+    optimistic: externalStore(optimistic$, getOptimistic, initial),
     optimistic$: untilStopped(optimistic$, stopped$),
   }
 }

@@ -28,9 +28,9 @@ describe('docs/options.md', () => {
   })
 })
 
-describe('docs/store.md', () => {
+describe('docs/pages.md', () => {
   it('has every limit of `serveStore` with its default', () => {
     const { port: _, ...tuning } = tunedServeStore({ port: 0 })
-    expect(defaultsIn(read('docs/store.md'))).toEqual(numbersIn(tuning))
+    expect(defaultsIn(read('docs/pages.md'))).toEqual(numbersIn(tuning))
   })
 })

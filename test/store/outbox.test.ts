@@ -178,7 +178,7 @@ describe('before the state has begun', () => {
 
 it('commands are unsettled until the replica has their batch', () => {
   const { outbox, add, run, answer, replica$ } = outboxWith()
-  const unsettled = () => outbox.unsettled(replica$.value).map(({ payload }) => payload)
+  const unsettled = () => outbox.unsettled(replica$.value).map(({ command }) => command?.payload)
   add('a', 'b')
   run()
   answer(registered(7))

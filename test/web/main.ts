@@ -11,10 +11,11 @@ import { looks } from './looks.js'
 import { playground } from './playground.js'
 import type { Check, Site } from './site.js'
 import { speedOf } from './speed.js'
+import { todos } from './todos.js'
 
 /* `npm run web` builds the pages, opens them in Chromium, and does what a reader does. */
 
-const sites: ReadonlyArray<Site> = [playground, dashboard, chat]
+const sites: ReadonlyArray<Site> = [playground, dashboard, chat, todos]
 
 const program = tool('web', 'Opens the pages in Chromium and does what a reader does. Exits with 1 if something is wrong.')
   .argument('[part...]', 'only checks whose names have one of these parts')

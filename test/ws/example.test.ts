@@ -1,61 +1,31 @@
 import { afterAll, expect, it } from '@jest/globals'
-import { once } from 'node:events'
-import type { AddressInfo } from 'node:net'
-import { Subject } from 'rxjs'
 import { WebSocket } from 'ws'
 import { startServers } from '../../examples/todos-page/servers.js'
+import { todos } from '../../examples/todos-page/todos.js'
+import { tokens } from '../../examples/todos-page/users.js'
+import { connectStore } from '../../streams/store.js'
 import { until } from './cluster.js'
 
-/** The elements that the page uses, and the parts that it sets. */
-class FakeElement {
-  checked = false
-  value = ''
-  textContent = ''
-  children: ReadonlyArray<FakeElement | string> = []
-  onchange = (): void => undefined
-  onsubmit = (_: { preventDefault(): void }): void => undefined
+/* `npm run web` drives the page itself. */
 
-  append(...children: ReadonlyArray<FakeElement | string>): void {
-    this.children = children
-  }
+const servers = await startServers([0, 0, 0])
+const pageOf = (user: string, at: number) =>
+  connectStore({ url: `${servers[at]!.origin.replace('http', 'ws')}/store`, slices: { todos }, token: tokens[user]!, webSocket: WebSocket })
+const [ann, ben] = [pageOf('Ann', 0), pageOf('Ben', 1)]
 
-  replaceChildren(...children: ReadonlyArray<FakeElement>): void {
-    this.children = children
-    shown$.next(children.map(textOf))
-  }
-}
-
-const textOf = (item: FakeElement | string): string =>
-  typeof item === 'string' ? item : (item.checked ? '✓ ' : '') + item.children.map(textOf).join('')
-const shown$ = new Subject<ReadonlyArray<string>>()
-const elements = new Map(['ul', 'output', 'form', 'form input'].map((selector) => [selector, new FakeElement()]))
-
-const servers = startServers([0, 0, 0])
-let afterTest = (): void => undefined
 afterAll(() => {
-  afterTest()
-  for (const { stop } of servers) stop()
+  for (const page of [ann, ben]) page.close()
+  for (const { kill } of servers) kill()
 })
 
-it('the page of examples/todos-page adds and ticks a todo, and another server has it', async () => {
-  const { server } = servers[1]!
-  if (!server.listening) await once(server, 'listening')
-  const host = `127.0.0.1:${(server.address() as AddressInfo).port}`
-  const document = { createElement: () => new FakeElement(), querySelector: (selector: string) => elements.get(selector) }
-  Object.assign(globalThis, { document, location: { host }, WebSocket })
-  const page = '../../examples/todos-page/page.js'
-  const { store } = (await import(page)) as { readonly store: { close(): void } }
-  afterTest = () => store.close()
-
-  elements.get('form input')!.value = 'write'
-  const added = until(shown$, ([first]) => first === 'write')
-  elements.get('form')!.onsubmit({ preventDefault: () => undefined })
-  await expect(added).resolves.toEqual(['write'])
-  const ticked = until(shown$, ([first]) => first === '✓ write')
-  const [item] = elements.get('ul')!.children as ReadonlyArray<FakeElement>
-  const [label] = item!.children as ReadonlyArray<FakeElement>
-  ;(label!.children[0] as FakeElement).onchange()
-  await expect(ticked).resolves.toEqual(['✓ write'])
-  const done = await until(servers[2]!.store.state$, (state) => state.todos[0]?.done === true)
-  expect(done).toEqual({ todos: [{ id: expect.any(String), text: 'write', done: true }] })
+it('in examples/todos-page, a user ticks a todo of another only while it is shared, and never removes it', async () => {
+  await ann.dispatch(todos.added(' write ')).result()
+  const { id } = ann.getState().todos[0]!
+  await expect(ben.dispatch(todos.ticked({ id, done: true })).outcome()).resolves.toMatchObject({ _tag: 'Declined' })
+  expect(ben.getState().todos).toEqual([])
+  await ann.dispatch(todos.shared({ id, users: ['Ben'] })).result()
+  await ben.dispatch(todos.ticked({ id, done: true })).result()
+  await expect(ben.dispatch(todos.removed(id)).outcome()).resolves.toMatchObject({ _tag: 'Declined' })
+  const done = await until(ann.state$, (state) => state.todos[0]?.done === true)
+  expect(done).toEqual({ todos: [{ id, text: 'write', done: true, owner: 'Ann', sharedWith: ['Ben'] }] })
 })

@@ -103,6 +103,7 @@ describe('a page', () => {
 
 describe('a server that a page cannot follow', () => {
   const welcome = '{"_tag":"Welcome","heartbeatMs":10,"maxCommandBytes":1000}'
+  const snapshot = '{"_tag":"Snapshot","history":"h","appliedIndex":1,"version":1,"place":null,"reduced":null,"parts":1}'
 
   /** A page at a server that answers a greeting with these texts. */
   const pageAt = async (texts: ReadonlyArray<string>) => {
@@ -144,7 +145,7 @@ describe('a server that a page cannot follow', () => {
     await expect(mute.waiting).resolves.toEqual(silent)
     lifetime.unsubscribe()
 
-    const { page, scheduler, waiting } = await pageAt([welcome])
+    const { page, scheduler, waiting } = await pageAt([welcome, snapshot, '{}'])
     await until(page.connection$, ({ _tag }) => _tag === 'Following')
     scheduler.runUntil(30)
     await expect(waiting).resolves.toEqual(silent)

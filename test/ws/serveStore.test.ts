@@ -1,9 +1,15 @@
 import { afterEach, expect, it } from '@jest/globals'
 import { once } from 'node:events'
+import { mkdtempSync, rmSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { firstValueFrom, lastValueFrom, ReplaySubject, Subscription } from 'rxjs'
+import { WebSocket } from 'ws'
+import { openStore } from '../../streams/api/replica/open.js'
 import { type StoreListening, serveStore } from '../../streams/api/ws/serveStore.js'
+import { connectStore } from '../../streams/store.js'
 import { counter, storeCluster } from '../store/cluster.js'
 import { stranger } from './sockets.js'
 
@@ -40,4 +46,20 @@ it('a server that is given goes on when the store is served no more', async () =
   await page.closed
   const answer = await fetch(`http://127.0.0.1:${port}/`, { headers: { connection: 'close' } })
   expect(await answer.text()).toBe('page')
+})
+
+it('serves the store of `openStore`, with a user whose view begins as -0', async () => {
+  const data = mkdtempSync(join(tmpdir(), 'rxraft-pages-'))
+  lifetime.add(() => rmSync(data, { recursive: true }))
+  await using store = await openStore({ id: 'n1', peers: 'local', data, log: null, slices: { counter } })
+  const served$ = serveStore(store, {
+    port: 0,
+    authenticate: () => 'ann',
+    view: (state) => ({ counter: -state.counter }),
+    mayDispatch: () => true,
+  })
+  const { port } = await new Promise<StoreListening>((resolve) => lifetime.add(served$.subscribe(resolve)))
+  await using page = connectStore({ url: `ws://127.0.0.1:${port}`, slices: { counter }, webSocket: WebSocket })
+  await page.dispatch(counter.added(2)).result()
+  expect([store.getState().counter, page.getState().counter]).toEqual([2, -2])
 })

@@ -8,10 +8,15 @@ const texts = () => {
   const scheduler = new VirtualScheduler()
   const ring = new Ring(16)
   let written = 0
-  const texts = new StateTexts({ replica: () => ({ state: { written: ++written } }) as unknown as Replica, ring, scheduler })
+  const count = {
+    get written() {
+      return ++written
+    },
+  }
+  const texts = new StateTexts({ replica: () => ({ state: { count } }) as unknown as Replica, ring, scheduler })
   const take = () => {
     const seen: StateText[] = []
-    const taking = texts.text$.subscribe((text) => seen.push(text))
+    const taking = texts.textOf(null).subscribe((text) => seen.push(text))
     scheduler.runUntil(scheduler.now() + 100)
     return { seen, leave: () => taking.unsubscribe() }
   }
@@ -35,8 +40,8 @@ it('pages that need the state at the same time share one text; when all have lef
 it('a text from which the ring no longer leads on is written anew, and its end leaves the new one', () => {
   const { ring, take, written } = texts()
   const old = take()
-  ring.add({ index: 1, term: 1 }, 'x'.repeat(10))
-  ring.add({ index: 2, term: 1 }, 'x'.repeat(10))
+  ring.add({ index: 1, term: 1 }, 'x', 10)
+  ring.add({ index: 2, term: 1 }, 'x', 10)
   const next = take()
   expect(next.seen).toMatchObject([{ position: 2, place: { index: 2, term: 1 } }])
   old.leave()

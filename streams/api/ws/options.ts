@@ -1,11 +1,41 @@
 import type { Server as HttpServer } from 'node:http'
 import type { Server as HttpsServer } from 'node:https'
 import type { SchedulerLike } from 'rxjs'
+import type { StoreCommand } from '../../../src/store/entry.js'
 import { check, fn, having, list, optional, scheduler, text, whole } from '../../base/options/checks.js'
 import { withDefaults } from '../../base/options/given.js'
 import { InvalidOption } from '../../base/options/invalidOption.js'
+import { checkSpelling } from '../../base/options/misspelt.js'
+import type { State } from '../../store/reducing.js'
 import { defaultClock } from '../../raft/server/options.js'
 import { warn } from '../../base/warn.js'
+
+/** A user, as `authenticate` names one. Add what your `view` and `mayDispatch` need, such as roles. */
+export interface User {
+  /** Reducers get it as `user`. It has 1 to 256 characters. */
+  readonly id: string
+  /** When the token ends, in milliseconds since 1970. The connection ends then, and the page asks for a new token. */
+  readonly expiresAt?: number | undefined
+}
+
+/**
+ * The result of `authenticate`: a user, the id of one, or true for a page without a user. The others refuse the page.
+ */
+export type Authenticated = User | string | boolean | null | undefined
+
+/** The user that `view` and `mayDispatch` get for this result of `authenticate`. Null: the page has none. */
+export type UserOf<Result> = Result extends true ? null : Result extends string ? User : Result extends User ? Result : never
+
+/** A state in which any key may be left out. */
+export type PartOf<S> = unknown extends S
+  ? any // eslint-disable-line @typescript-eslint/no-explicit-any -- options without a state type fit every store
+  : S extends Uint8Array
+    ? S
+    : S extends ReadonlyArray<infer Item>
+      ? ReadonlyArray<PartOf<Item>>
+      : S extends object
+        ? { readonly [Key in keyof S]?: PartOf<S[Key]> | undefined }
+        : S
 
 /**
  * The options of `serveStore`: a port of its own, or a server of yours.
@@ -17,11 +47,23 @@ import { warn } from '../../base/warn.js'
  * const beside: ServeStoreOptions = { server: createServer().listen(8080), path: '/store' }
  * serveStore(store, options).subscribe()
  */
-export interface ServeStoreOptions extends Partial<ServeStoreTuning> {
+export interface ServeStoreOptions<S = unknown, Type extends string = string, Result extends Authenticated = boolean> extends Partial<
+  ServeStoreTuning<Result>
+> {
   /** Port 0 takes any free port. */
   readonly port?: number
   /** A server for HTTP or HTTPS. It serves the page too, so the page needs no other address and no `corsOrigins`. */
   readonly server?: HttpServer | HttpsServer
+  /**
+   * The part of the state that a user sees. Nothing else leaves the server. It runs again when a part that it has read
+   * changes; find the items of a user with `where`. Needed with users. Default: the whole state.
+   */
+  readonly view?: (state: S, user: UserOf<Result>) => PartOf<S>
+  /**
+   * True if the user may dispatch the command. Else it ends as `Refused`, with the sentence that this returns. The
+   * payload is the one that will be replicated. Needed with users. Default: true.
+   */
+  readonly mayDispatch?: (command: StoreCommand & { readonly type: Type }, user: UserOf<Result>) => boolean | string
 }
 
 /**
@@ -32,20 +74,25 @@ export interface ServeStoreOptions extends Partial<ServeStoreTuning> {
  *   host: '0.0.0.0', path: '/store', authenticate: (token) => token === 'f1a7c1e0b9d24d6e',
  *   hostNames: ['todos.example.org'], corsOrigins: ['https://app.example.org'], maxConnections: 100,
  *   maxMessageBytes: 1 << 16, maxBufferedBytes: 1 << 20, maxRingBytes: 4 << 20, heartbeatMs: 10_000, scheduler,
- *   onTrouble: (warning) => console.error(warning),
+ *   reauthenticateMs: 60_000, onTrouble: (warning) => console.error(warning),
  * }
  * serveStore(store, { port: 7501, ...tuning }).subscribe()
  */
-export interface ServeStoreTuning {
+export interface ServeStoreTuning<Result extends Authenticated = boolean> {
   /** Default 127.0.0.1. */
   readonly host: string
   /** The path of the address at which pages connect. Give one if `server` has other WebSockets too. Default: any. */
   readonly path: string
   /**
-   * Judges the `token` of a page. It is asked once for each connection. If it throws, the page is refused. Default:
-   * every page is let in.
+   * Judges the `token` of a page, and names its user. If it throws or takes ten seconds, the page is refused. Default:
+   * every page is let in, without a user.
    */
-  readonly authenticate: (token: string | null) => boolean | Promise<boolean>
+  readonly authenticate: (token: string | null) => Result | Promise<Result>
+  /**
+   * The time after which `authenticate` is asked again for an open connection. Default 60,000 for the page of a user,
+   * and never for another page.
+   */
+  readonly reauthenticateMs: number
   /** Other host names under which pages reach this server, as those of `kvHttp`. Default none. */
   readonly hostNames: ReadonlyArray<string>
   /** The origins of pages from elsewhere that may connect. Default none: only pages of the same host and port may. */
@@ -63,7 +110,10 @@ export interface ServeStoreTuning {
   readonly maxRingBytes: number
   /** The time between two keep-alives. A page that sends none in that time is cut off. Default 10,000. */
   readonly heartbeatMs: number
-  /** Gets a sentence if a bug ends the connection of a page. The server goes on. Default: a warning on the console. */
+  /**
+   * Gets a sentence if a bug or a function in these options fails a page. The server goes on. Default: a warning on the
+   * console.
+   */
   readonly onTrouble: (warning: string) => void
   readonly scheduler: SchedulerLike
 }
@@ -72,7 +122,8 @@ const defaults = {
   host: '127.0.0.1',
   hostNames: [],
   corsOrigins: [],
-  authenticate: () => true,
+  authenticate: (() => true) as (token: string | null) => unknown,
+  reauthenticateMs: 60_000,
   maxConnections: 1_000,
   maxMessageBytes: 1 << 16,
   maxBufferedBytes: 1 << 20,
@@ -81,19 +132,26 @@ const defaults = {
   onTrouble: warn,
 }
 
+/** The options as the server uses them, whatever the types of the program are. */
+export type AnyServeStoreOptions = ServeStoreOptions<State, string, Authenticated>
+
 export type TunedServeStore = ReturnType<typeof tunedServeStore>
 
 /** The options with defaults. Throws `InvalidOption`. */
-export const tunedServeStore = (options: ServeStoreOptions) => {
+export const tunedServeStore = (options: AnyServeStoreOptions) => {
   const tuned = withDefaults({ ...defaults, scheduler: defaultClock }, options)
+  checkSpelling(options, ['authenticate', 'reauthenticateMs', 'view', 'mayDispatch'])
   if ((tuned.port === undefined) === (tuned.server === undefined))
     throw new InvalidOption('port', 'must be given, or else `server`, and never both')
-  check<ServeStoreOptions>(tuned, {
+  check<AnyServeStoreOptions>(tuned, {
     port: optional(whole(0, 65_535)),
     server: optional(having('on', 'address')),
     host: text,
     path: optional(text),
     authenticate: fn,
+    reauthenticateMs: whole(),
+    view: optional(fn),
+    mayDispatch: optional(fn),
     hostNames: list(text),
     corsOrigins: list(text),
     maxConnections: whole(),
@@ -104,5 +162,5 @@ export const tunedServeStore = (options: ServeStoreOptions) => {
     onTrouble: fn,
     scheduler,
   })
-  return tuned
+  return { ...tuned, checksAllAgain: options.reauthenticateMs !== undefined }
 }

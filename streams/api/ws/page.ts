@@ -1,43 +1,25 @@
-import {
-  catchError,
-  concatMap,
-  defer,
-  EMPTY,
-  filter,
-  from,
-  interval,
-  map,
-  type Observable,
-  of,
-  race,
-  Subscription,
-  take,
-  timeout,
-  timer,
-} from 'rxjs'
+import { concatMap, filter, interval, map, type Observable, of, race, Subscription, take, timeout, timer } from 'rxjs'
 import type { RawData, WebSocket } from 'ws'
 import { isAlarmed } from '../../../src/kv/hashCheck/hashCheck.js'
-import { crc32 } from '../../../src/crc32.js'
-import { Serial, sessionId } from '../../../src/kv/ids.js'
-import { defaultLimits } from '../../../src/kv/limits.js'
-import { type BatchName, closeCodes, messageIn, PageMessage, type ServerMessage } from '../../store/page/messages.js'
-import { batchText } from '../../store/batch.js'
-import type { StoreParts } from '../../store/parts.js'
-import { admitted } from '../../store/reducing.js'
-import { isReduced, type Replica, type StoreResult } from '../../store/replica.js'
-import { textOf } from '../../store/text.js'
-import type { TunedServeStore } from './options.js'
-import type { Ring } from './ring.js'
-import { historyOf, isProof, proofOf } from './signing.js'
-import type { StateText, StateTexts } from './stateTexts.js'
+import { sessionId } from '../../../src/kv/ids.js'
 import type { ReportBug } from '../../base/http/bugs.js'
+import { type BatchName, closeCodes, messageIn, PageMessage, type ServerMessage } from '../../store/page/messages.js'
+import type { StoreParts } from '../../store/parts.js'
+import { type BatchAnswer, isReduced, type Replica, type StoreResult } from '../../store/replica.js'
+import { textOf } from '../../store/text.js'
+import type { Access, Verdict } from './access.js'
+import { type ChangeText, changeText, type Feed, type Feeds, type Follower } from './feed.js'
+import type { TunedServeStore, User } from './options.js'
+import { proposalOf } from './proposals.js'
+import { historyOf, isProof, proofOf } from './signing.js'
+import type { StateText } from './stateTexts.js'
 
 /** What the pages of one server share. */
 export interface PagesContext {
   readonly store: StoreParts
   readonly options: TunedServeStore
-  readonly ring: Ring
-  readonly texts: StateTexts
+  readonly feeds: Feeds<User | null>
+  readonly access: Access
   readonly reportBug: ReportBug
 }
 
@@ -57,6 +39,9 @@ const behindMs = 5_000
 /** How long the log may take to answer. Then the page is sent to another server, which may reach a majority. */
 const answerMs = 10_000
 
+/** A page of an older release names no slices. It applies a snapshot faster than so many patches of a list. */
+const manyPatches = 100
+
 /** The close code of RFC 6455, §7.4.1. */
 const internalError = 1011
 
@@ -64,15 +49,20 @@ const internalError = 1011
 const beforeAll = -1
 
 /**
- * One page. It has a position in the ring instead of a queue: whenever its connection can take more, it takes what
- * comes next. Nothing that a page sends throws.
+ * One page. It has a position in the ring of its feed instead of a queue: whenever its connection can take more, it
+ * takes what comes next. Nothing that a page sends throws.
  */
-export class Page {
+export class Page implements Follower {
+  position = beforeAll
   private readonly lifetime = new Subscription()
   /** Answers and keep-alives. A page has one request at a time, so they are few. */
   private readonly answers: string[] = []
   /** Null until the page is let in. */
-  private position: number | null = null
+  private feed: Feed | null = null
+  /** Undefined until `authenticate` has answered. */
+  private user: User | null | undefined
+  /** The slices that the page has named. Null: all. */
+  private slices: ReadonlySet<string> | null = null
   /** The text of the state: it is being written, and then `sending`. */
   private taking: Subscription | null = null
   private sending: Iterator<string> | null = null
@@ -92,6 +82,7 @@ export class Page {
     socket.on('pong', () => (this.isAlive = true))
     socket.on('error', () => undefined) // `close` follows.
     socket.on('close', () => this.lifetime.unsubscribe())
+    this.lifetime.add(() => this.feed !== null && context.feeds.leave(this, this.feed))
     this.lifetime.add(interval(heartbeatMs, scheduler).subscribe(() => this.beat()))
   }
 
@@ -106,6 +97,10 @@ export class Page {
     }
   }
 
+  abandon(): void {
+    this.end(internalError, 'The server failed at this page, and its log says why.')
+  }
+
   /** If a full connection has taken more, the page reads. Its answer to a ping may be late, behind all that. */
   private readonly sent = (): void => {
     this.isAlive ||= this.isFull
@@ -118,20 +113,21 @@ export class Page {
     if (part !== undefined) this.endSnapshot()
     const answer = this.answers.shift()
     if (answer !== undefined) return answer
-    if (this.position === null || this.taking !== null) return null
-    const { ring } = this.context
-    if (!ring.has(this.position)) return this.takeSnapshot()
-    const changes = ring.from(this.position, messageBytes)
+    const { feed, slices } = this
+    if (feed === null || this.taking !== null) return null
+    if (!feed.ring.has(this.position)) return this.takeSnapshot(feed, !feed.hasPast)
+    const changes = feed.ring.from(this.position, messageBytes)
+    if (slices === null && changes.some(hasManyPatches)) return this.takeSnapshot(feed, true)
     this.position += changes.length
-    return changes.length === 0 ? null : `{"_tag":"Changes","changes":[${changes.join()}]}`
+    return changes.length === 0 ? null : `{"_tag":"Changes","changes":[${changes.map((change) => changeText(change, slices)).join()}]}`
   }
 
-  private takeSnapshot(): null {
+  private takeSnapshot({ texts }: Feed, isPresent: boolean): null {
     const taking = new Subscription()
     this.taking = taking
     this.lifetime.add(taking)
     taking.add(
-      this.subscribe(this.context.texts.text$, (text) => {
+      this.subscribe(texts.textOf(this.slices, isPresent), (text) => {
         this.position = text.position
         this.sending = [textOf(headerOf(text, this.session)), ...text.parts].values()
         this.pump()
@@ -166,7 +162,7 @@ export class Page {
   /** A bug ends this connection, and nothing else. The page connects again. */
   private readonly fail = (error: unknown): void => {
     this.context.reportBug(error)
-    this.end(internalError, 'The server failed at this page, and its log says why.')
+    this.abandon()
   }
 
   private guarded(work: () => void): void {
@@ -186,72 +182,94 @@ export class Page {
     this.isAlive = true
     const message = isBinary ? null : messageIn(PageMessage, (data as Buffer).toString())
     if (message?._tag === 'Hello' && !this.isGreeted) this.greet(message)
-    else if (message?._tag === 'Propose' && this.position !== null && !this.isAsking) this.propose(message)
+    else if (message?._tag === 'Propose' && this.feed !== null && !this.isAsking) this.propose(message)
     else this.end(closeCodes.badMessage, 'The server cannot read what this page sent: load the page again.')
   }
 
-  private greet({ token, session, has }: Hello): void {
+  private greet(hello: Hello): void {
     this.isGreeted = true
-    this.session = session
-    const { authenticate } = this.context.options
-    const admitted$ = defer(() => from(Promise.resolve(authenticate(token)))).pipe(
-      catchError(() => of(false)),
-      concatMap((isAllowed: unknown) => {
-        if (isAllowed === true) return this.positionAfter(has)
-        this.end(closeCodes.tokenRefused, 'The server refused the token.')
-        return EMPTY
-      }),
-    )
-    this.lifetime.add(this.subscribe(admitted$, (position) => this.admit(position)))
+    this.slices = hello.slices === undefined ? null : new Set(hello.slices)
+    this.lifetime.add(this.subscribe(this.context.access.verdicts(hello.token), (verdict) => this.judge(verdict, hello)))
   }
 
-  /** Where the page goes on: after the changes that it has, if the ring knows them and no hash alarm doubts them. */
-  private positionAfter(has: Hello['has']): Observable<number> {
-    const { store, ring, options } = this.context
+  private judge(verdict: Verdict, hello: Hello): void {
+    if (this.isOver) return
+    const isFirst = this.user === undefined
+    if (verdict._tag === 'Refused' && isFirst) return this.end(closeCodes.tokenRefused, 'The server refused the token.')
+    if (verdict._tag === 'Refused' || (!isFirst && verdict.user?.id !== this.user?.id))
+      return this.end(closeCodes.tokenEnded, 'The token has ended.')
+    this.user = verdict.user
+    if (isFirst) this.lifetime.add(this.subscribe(this.caughtUp(hello.has), (has) => this.admit({ ...hello, has })))
+    else if (this.feed !== null) this.renew(this.feed)
+  }
+
+  /**
+   * Waits until the server has what the page has. Emits `has`, or null if it is of another log or a hash alarm doubts
+   * it.
+   */
+  private caughtUp(has: Hello['has']): Observable<Hello['has']> {
+    const { store, options } = this.context
     const { replica$ } = store
     return replica$.pipe(
       filter(({ version, pagesKey }) => version > 0 && pagesKey !== null),
       take(1),
       concatMap(({ pagesKey, hashCheck }) => {
-        if (has === null || has.history !== historyOf(pagesKey!) || isAlarmed(hashCheck)) return of(beforeAll)
-        const { place } = has
-        const caughtUp$ = replica$.pipe(filter(({ appliedIndex }) => appliedIndex >= place.index))
+        if (has === null || has.history !== historyOf(pagesKey!) || isAlarmed(hashCheck)) return of(null)
+        const caughtUp$ = replica$.pipe(filter(({ appliedIndex }) => appliedIndex >= has.place.index))
         return race(caughtUp$, timer(behindMs, options.scheduler)).pipe(
           take(1),
-          map(() => ring.after(place) ?? beforeAll),
+          map(() => has),
         )
       }),
     )
   }
 
-  private admit(position: number): void {
-    const { options, store } = this.context
-    this.position = position
+  private admit({ has, session, proof = null }: Hello): void {
+    if (this.isOver) return
+    const { options, store, feeds } = this.context
+    const feed = feeds.join(this, this.user ?? null)
+    if (feed === null) return this.abandon()
+    this.feed = feed
+    this.position = (feed.hasPast && has !== null ? feed.ring.after(has.place) : null) ?? beforeAll
+    // Without a view, each change names its session anyway.
+    if (session !== null && (feed.hasPast || this.owns(session, proof))) this.session = session
     const maxCommandBytes = Math.min(options.maxMessageBytes - envelopeBytes, store.maxCommandBytes)
-    this.say({ _tag: 'Welcome', heartbeatMs: options.heartbeatMs, maxCommandBytes })
+    const isResumed = this.position !== beforeAll
+    this.say({ _tag: 'Welcome', heartbeatMs: options.heartbeatMs, maxCommandBytes, user: this.user?.id ?? null, isResumed })
+  }
+
+  /**
+   * With other rights the page follows another feed. A snapshot of the former one cannot be broken off, so its
+   * connection ends.
+   */
+  private renew(former: Feed): void {
+    const { feeds } = this.context
+    const feed = feeds.join(this, this.user ?? null)
+    if (feed === null) return this.abandon()
+    if (feed === former) return
+    feeds.leave(this, former)
+    this.feed = feed
+    this.position = beforeAll
+    if (this.taking === null) this.pump()
+    else this.end(closeCodes.tokenEnded, 'The rights of the user have changed.')
+  }
+
+  private owns(session: number, proof: string | null): boolean {
+    return isProof(this.context.store.replica$.value.pagesKey!, session, proof, this.user?.id)
   }
 
   private propose({ entry, proof }: Propose): void {
-    if (entry._tag === 'Register') return this.execute('{"_tag":"Register"}')
-    const { reducing, replica$, maxCommandBytes } = this.context.store
-    const { version, pagesKey } = replica$.value
-    const { session, serial, commands } = entry
-    if (!isProof(pagesKey!, session, proof)) return this.answer({ _tag: 'UnknownSession', session }, false)
+    if (entry._tag === 'Register') return this.execute('{"_tag":"Register"}', 0)
+    const { session, serial } = entry
+    if (!this.owns(session, proof)) return this.answer({ _tag: 'UnknownSession', session }, false)
     this.session = session
-    const texts: string[] = []
-    for (const command of commands) {
-      const logged = admitted(reducing, command, version)
-      if (logged._tag === 'Left') return this.answer({ _tag: 'Refused', at: texts.length, message: logged.left }, false)
-      texts.push(textOf(logged.right))
-    }
-    const hasSchema = commands.some(({ type }) => reducing.reducerOf(type)!.schema !== undefined)
-    const text = batchText({ session, serial, commands: texts, hash: hasSchema ? crc32(Buffer.from(textOf(commands))) : undefined })
-    const isFit = Serial.is(serial) && commands.length <= defaultLimits.maxUnanswered && Buffer.byteLength(text) <= maxCommandBytes
-    if (isFit) this.execute(text)
+    const proposal = proposalOf(entry, this.user ?? null, this.context.store, this.context.access)
+    if (proposal._tag === 'Entry') this.execute(proposal.text, serial)
+    else if (proposal._tag === 'Refused') this.answer(proposal, false)
     else this.end(closeCodes.badMessage, 'The batch is too long.')
   }
 
-  private execute(entry: string): void {
+  private execute(entry: string, serial: number): void {
     this.isAsking = true
     const { store, options } = this.context
     const answered$ = store.execute(entry).pipe(timeout({ first: answerMs, scheduler: options.scheduler }))
@@ -259,25 +277,30 @@ export class Page {
       answered$.subscribe({
         next: ({ result, isUnsure }) => {
           this.isAsking = false
-          this.guarded(() => this.sendResult(result, isUnsure))
+          this.guarded(() => this.sendResult(result, isUnsure, serial))
         },
         error: () => this.end(closeCodes.noMajority, 'This server reaches no majority: ask another one.'),
       }),
     )
   }
 
-  private sendResult(result: StoreResult, isUnsure: boolean): void {
+  private sendResult(result: StoreResult, isUnsure: boolean, serial: number): void {
+    const { store, feeds, options } = this.context
     switch (result._tag) {
       case 'Registered': {
         const { session } = result
         this.session = session
-        return this.answer({ _tag: 'Registered', session, proof: proofOf(this.context.store.replica$.value.pagesKey!, session) }, isUnsure)
-      }
-      case 'Reduced':
         return this.answer(
-          { _tag: 'Reduced', index: result.index, problems: result.problems, ...(result.replies && { replies: result.replies }) },
+          { _tag: 'Registered', session, proof: proofOf(store.replica$.value.pagesKey!, session, this.user?.id) },
           isUnsure,
         )
+      }
+      case 'Reduced': {
+        const { index, replies } = result
+        const problems = options.view === undefined ? result.problems : withheld(result)
+        feeds.confirm(this.feed!, { session: this.session!, serial }, index)
+        return this.answer({ _tag: 'Reduced', index, problems, ...(replies && { replies }) }, isUnsure)
+      }
       case 'UnknownSession':
         return this.answer({ _tag: 'UnknownSession', session: result.session }, isUnsure)
       default:
@@ -290,6 +313,14 @@ export class Page {
     this.say({ _tag: 'Answer', result, isUnsure })
   }
 }
+
+const hasManyPatches = ({ slices }: ChangeText): boolean => slices.some(({ count }) => count > manyPatches)
+
+/** The message of an error may quote any part of the state. */
+const withheld = ({ problems }: BatchAnswer): BatchAnswer['problems'] =>
+  problems.map((problem) =>
+    problem === null ? null : 'The server keeps the message to itself. A reducer gives a page a reason with `decline`.',
+  )
 
 const headerOf = ({ replica, place, parts }: StateText, session: number | null): ServerMessage => ({
   _tag: 'Snapshot',

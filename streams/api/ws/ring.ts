@@ -1,26 +1,28 @@
 import type { LogPosition } from '../../store/page/messages.js'
 
-interface Item {
+interface Item<Change> {
   readonly place: LogPosition
-  readonly text: string
+  readonly change: Change
   readonly bytes: number
 }
 
 /**
- * The last changes of a store, as texts. All pages read from it, so a page that is behind needs no queue of its own. A
+ * The last changes of a feed. All its pages read from it, so a page that is behind needs no queue of its own. A
  * position is the number of changes before it.
  *
  *   changes    0 1 2 3 4 5 6
  *   kept             3 4 5 6     `first` is 3, `end` is 7
  */
-export class Ring {
-  private items: Item[] = []
+export class Ring<Change> {
+  private items: Item<Change>[] = []
   private first = 0
   private bytes = 0
-  /** The index and term of the change before the first that is kept. */
-  private before: LogPosition | null = null
 
-  constructor(private readonly maxBytes: number) {}
+  /** @param before the index and term of the change before the first that is kept */
+  constructor(
+    private readonly maxBytes: number,
+    private before: LogPosition | null = null,
+  ) {}
 
   get end(): number {
     return this.first + this.items.length
@@ -32,9 +34,8 @@ export class Ring {
   }
 
   /** At the bound the oldest changes go, an eighth of the bound at a time. */
-  add(place: LogPosition, text: string): void {
-    const bytes = Buffer.byteLength(text)
-    this.items.push({ place, text, bytes })
+  add(place: LogPosition, change: Change, bytes: number): void {
+    this.items.push({ place, change, bytes })
     this.bytes += bytes
     if (this.bytes <= this.maxBytes) return
     let gone = 0
@@ -46,10 +47,17 @@ export class Ring {
 
   /** The state became another one, and no change leads to it. */
   restart(): void {
-    this.first = this.end + 1
+    this.forget()
+    this.first++
+    this.before = null
+  }
+
+  /** Drops the changes that are kept. */
+  forget(): void {
+    this.before = this.place
+    this.first = this.end
     this.items = []
     this.bytes = 0
-    this.before = null
   }
 
   has(position: number): boolean {
@@ -57,15 +65,15 @@ export class Ring {
   }
 
   /** The changes from a position on, some of them: at least one, if there is one. */
-  from(position: number, maxBytes: number): ReadonlyArray<string> {
-    const texts: string[] = []
+  from(position: number, maxBytes: number): ReadonlyArray<Change> {
+    const changes: Change[] = []
     let bytes = 0
     for (let i = position - this.first; i < this.items.length && bytes < maxBytes; i++) {
       const item = this.items[i]!
-      texts.push(item.text)
+      changes.push(item.change)
       bytes += item.bytes
     }
-    return texts
+    return changes
   }
 
   /** The position after the change with this index and term; null if it is not known. */

@@ -1,21 +1,21 @@
 import { randomBytes } from 'node:crypto'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { concatMap, filter, Observable, type Subscriber, Subscription, take } from 'rxjs'
+import { concatMap, filter, Observable, skip, type Subscriber, Subscription, take } from 'rxjs'
 import type { WebSocket } from 'ws'
+import { bugReporter } from '../../base/http/bugs.js'
 import { type HandshakeRejection, rejectionOf } from '../../base/http/hosts.js'
 import { listenError } from '../../base/http/listenError.js'
 import type { Store } from '../../store/createStore.js'
 import { closeCodes } from '../../store/page/messages.js'
 import { partsOfStore, type StoreParts } from '../../store/parts.js'
-import type { StoreChange } from '../../store/replica.js'
-import { stateTextOf, textOf } from '../../store/text.js'
-import { type ServeStoreOptions, type TunedServeStore, tunedServeStore } from './options.js'
+import { textOf } from '../../store/text.js'
+import { Access, errorReporter } from './access.js'
+import { type AnyServeStoreOptions, type Authenticated, type ServeStoreOptions, type TunedServeStore, tunedServeStore } from './options.js'
 import { Page } from './page.js'
-import { Ring } from './ring.js'
 import { SocketServer } from './socketServer.js'
-import { StateTexts } from './stateTexts.js'
-import { bugReporter } from '../../base/http/bugs.js'
+import { UserViews } from './views/userViews.js'
+import { wholeState } from './wholeState.js'
 
 /**
  * Where pages can connect.
@@ -30,26 +30,30 @@ export interface StoreListening {
 }
 
 /**
- * Serves a store to pages and other processes, which follow it with `connectStore`. Subscribing starts to listen and
- * emits the address; unsubscribing breaks every connection, and so does the end of the store. Fails with a
- * `KvHttpError` if it cannot listen. Throws `InvalidOption`.
+ * Serves a store of `createStore` or `openStore` to pages and other processes, which follow it with `connectStore`.
+ * Subscribing starts to listen and emits the address; unsubscribing breaks every connection, and so does the end of the
+ * store. Fails with a `KvHttpError` if it cannot listen. Throws `InvalidOption`.
  *
  * @example
  * const serving = serveStore(store, { port: 7501, authenticate: (token) => token === 'f1a7c1e0b9d24d6e' })
  * serving.subscribe(({ port }) => console.log(`pages connect to port ${port}`))
  */
-export const serveStore = <S>(store: Store<S>, options: ServeStoreOptions): Observable<StoreListening> => {
-  const tuned = tunedServeStore(options)
+export const serveStore = <S, Type extends string = string, Result extends Authenticated = boolean>(
+  store: Store<S, Type>,
+  options: ServeStoreOptions<NoInfer<S>, NoInfer<Type>, Result>,
+): Observable<StoreListening> => {
+  const tuned = tunedServeStore(options as unknown as AnyServeStoreOptions)
   const parts = partsOfStore(store)
   return new Observable((subscriber) => subscriber.add(listen(parts, tuned, subscriber)))
 }
 
 const listen = (store: StoreParts, options: TunedServeStore, subscriber: Subscriber<StoreListening>): Subscription => {
-  const { host, port, path, maxConnections, maxMessageBytes, maxRingBytes, scheduler } = options
+  const { host, port, path, maxConnections, maxMessageBytes } = options
   const lifetime = new Subscription()
-  const ring = new Ring(maxRingBytes)
-  const texts = new StateTexts({ replica: () => store.replica$.value, ring, scheduler })
-  const reportBug = bugReporter(options.onTrouble)
+  const report = errorReporter(options.onTrouble)
+  const feeds = options.view === undefined ? wholeState(store, options) : new UserViews(store, options, report)
+  const context = { store, options, feeds, access: new Access(options, report), reportBug: bugReporter(options.onTrouble) }
+  lifetime.add(store.replica$.pipe(skip(1)).subscribe((replica) => feeds.update(replica)))
   const pages = new Set<Page>()
   const own = options.server === undefined ? createServer((_, res) => res.writeHead(426).end('This port speaks WebSocket only.\n')) : null
   const server = own ?? options.server!
@@ -64,7 +68,7 @@ const listen = (store: StoreParts, options: TunedServeStore, subscriber: Subscri
     if (rejection !== null) return refuse(socket, closeCodes.pageRefused, rejectionReasons[rejection._tag])
     if (store.isStopped$.value) return refuse(socket, closeCodes.noMajority, outvoted)
     if (pages.size >= maxConnections) return refuse(socket, closeCodes.full, 'The server has maxConnections pages: come back later.')
-    const page = new Page(socket, { store, options, ring, texts, reportBug })
+    const page = new Page(socket, context)
     pages.add(page)
     socket.on('close', () => pages.delete(page))
   })
@@ -73,12 +77,6 @@ const listen = (store: StoreParts, options: TunedServeStore, subscriber: Subscri
     const { port: bound } = server.address() as AddressInfo
     subscriber.next({ host, port: bound })
   }
-  lifetime.add(
-    store.replica$.subscribe(({ changes }) => {
-      remember(ring, changes)
-      for (const page of pages) page.pump()
-    }),
-  )
   lifetime.add(store.isStopped$.pipe(filter(Boolean)).subscribe(() => sockets.clients.forEach(sendAway)))
   lifetime.add(giveKey(store))
   lifetime.add(store.stopped$.subscribe(() => subscriber.complete()))
@@ -130,16 +128,3 @@ const giveKey = ({ replica$, execute }: StoreParts): Subscription =>
       concatMap(() => execute(textOf({ _tag: 'PagesKey', key: randomBytes(32).toString('base64url') }))),
     )
     .subscribe()
-
-/** Puts the changes into the ring: those of one entry as one text. */
-const remember = (ring: Ring, changes: ReadonlyArray<StoreChange>): void => {
-  let end = 0
-  while (end < changes.length) {
-    const begin = end
-    const { index, term, command, session, serial } = changes[begin]!
-    while (changes[end]?.index === index) end++
-    const patches = changes.slice(begin, end).flatMap((change) => change.patches)
-    if (command === null) ring.restart()
-    else ring.add({ index, term: term! }, stateTextOf({ place: { index, term }, batch: { session, serial }, patches }))
-  }
-}

@@ -16,31 +16,49 @@ export interface StateText {
 
 export interface StateTextsOptions {
   readonly replica: () => Replica
-  readonly ring: Ring
+  readonly ring: Ring<unknown>
   readonly scheduler: SchedulerLike
 }
 
-/** Writes the state for pages. Pages that need it at the same time share a text, if the ring leads on from there. */
+interface Writing {
+  readonly position: number
+  readonly text$: Observable<StateText>
+}
+
+/**
+ * Writes the state for pages. Pages that need the same slices at the same time share a text, if the ring leads on from
+ * there.
+ */
 export class StateTexts {
-  private latest: { readonly position: number; readonly text$: Observable<StateText> } | null = null
+  private readonly latest = new Map<string, Writing>()
 
   constructor(private readonly options: StateTextsOptions) {}
 
-  /** Emits the text, some turns later. The text is kept until all its subscribers have left. */
-  readonly text$: Observable<StateText> = defer(() => {
-    if (this.latest === null || !this.options.ring.has(this.latest.position)) this.latest = this.write()
-    return this.latest.text$
-  })
+  /**
+   * Emits the text of these slices (null: of all), some turns later. If `isPresent`, it is not that of an earlier
+   * state. The text is kept until all its subscribers have left.
+   */
+  textOf(names: ReadonlySet<string> | null, isPresent = false): Observable<StateText> {
+    const { ring } = this.options
+    return defer(() => {
+      const replica = this.options.replica()
+      const slices = Object.entries(replica.state).filter(([name]) => names?.has(name) !== false)
+      const key = JSON.stringify(slices.map(([name]) => name))
+      const known = this.latest.get(key)
+      const isUsable = known !== undefined && (isPresent ? known.position === ring.end : ring.has(known.position))
+      return (isUsable ? known : this.write(key, { ...replica, state: Object.fromEntries(slices) })).text$
+    })
+  }
 
-  private write(): { readonly position: number; readonly text$: Observable<StateText> } {
+  private write(key: string, replica: Replica): Writing {
     const { ring, scheduler } = this.options
-    const replica = this.options.replica()
     const { end: position, place } = ring
     const written$ = inTimeSlices(scheduler, () => partsOf(replica.state, 4)).pipe(map((parts) => ({ replica, position, place, parts })))
     const forget = (): void => {
-      if (this.latest === latest) this.latest = null
+      if (this.latest.get(key) === writing) this.latest.delete(key)
     }
-    const latest = { position, text$: concat(written$, NEVER).pipe(finalize(forget), shareReplay({ bufferSize: 1, refCount: true })) }
-    return latest
+    const writing = { position, text$: concat(written$, NEVER).pipe(finalize(forget), shareReplay({ bufferSize: 1, refCount: true })) }
+    this.latest.set(key, writing)
+    return writing
   }
 }

@@ -1,19 +1,22 @@
-import { AsyncSubject, BehaviorSubject, merge, takeUntil } from 'rxjs'
+import { AsyncSubject, BehaviorSubject, concatMap, EMPTY, merge, type Observable, of, takeUntil } from 'rxjs'
 import { signalIn, type WaitOptions } from '../../base/abort.js'
 import { disposing, type Disposing } from '../../base/dispose.js'
 import { record } from '../../base/options/checks.js'
 import type { IterableObservable } from '../../base/rx/iterable.js'
 import type { Dispatched } from '../dispatch.js'
 import { Outbox } from '../outbox.js'
-import { untilStopped, type Reading, readingOf } from '../reading.js'
+import { type ExternalStore, externalStore, untilStopped, type Reading, readingOf } from '../reading.js'
 import { Reducing } from '../reducing.js'
 import type { AnySlice, Command, CommandTypeOf, StateOf } from '../slice.js'
 import { type Followed, hasBatch, notYet } from './followed.js'
 import { type Connection, PageConnection } from './connection.js'
+import type { RestoredCommand, Visit } from './offline/visit.js'
 import { type ConnectOptions, tunedConnect } from './options.js'
+import { Cut } from './socket.js'
+import { type PageStatus, statusOf } from './status.js'
 
 /**
- * The store of a cluster, as a page sees it. It is no member, and keeps nothing on a disk.
+ * The store of a cluster, as a page sees it. It is no member of the cluster.
  *
  * @example
  * const banner = ({ connection$ }: ConnectedStore<{ readonly counter: number }>) =>
@@ -22,12 +25,23 @@ import { type ConnectOptions, tunedConnect } from './options.js'
 export interface ConnectedStore<S, Type extends string = string> extends Reading<S>, Disposing {
   /** How this page stands with the servers; replays the last. */
   readonly connection$: IterableObservable<Connection>
+  /** The same for React. */
+  readonly connection: ExternalStore<Connection>
+  /** Whether the state has arrived, whose it is, and how many commands wait; replays the last. */
+  readonly status$: IterableObservable<PageStatus>
+  /** The same for React. */
+  readonly status: ExternalStore<PageStatus>
+  /** With `offline`: the end of each command that a closed page has left, and that this one has taken; replays. */
+  readonly restored$: IterableObservable<RestoredCommand>
   /**
    * Dispatches a command, once. It waits while no server is reached, and is reduced once, over whatever servers it
    * goes. Commands of one page keep their order. Throws `InvalidCommand` if no server could reduce it.
    */
   dispatch<V = unknown, E = never>(command: Command<Type, V, E>, options?: WaitOptions): Dispatched<V, E>
-  /** Ends the connection. What was sent and has no answer ends as `Indeterminate`. */
+  /**
+   * Ends the connection. What was sent and has no answer ends as `Indeterminate`, and so does what `offline` keeps for
+   * a later page.
+   */
   close(): void
 }
 
@@ -43,33 +57,57 @@ export interface ConnectedStore<S, Type extends string = string> extends Reading
 export const connectStore = <Slices extends Readonly<Record<string, AnySlice>>>(
   options: ConnectOptions<Slices>,
 ): ConnectedStore<StateOf<Slices>, CommandTypeOf<Slices>> => {
-  const { slices, maxPending, ...tuned } = tunedConnect(options)
+  const { slices, maxPending, offline, ...tuned } = tunedConnect(options)
   record('slices', slices)
+  const { scheduler } = tuned
   const reducing = new Reducing(slices)
-  const followed$ = new BehaviorSubject<Followed>(notYet(reducing.initial))
+  const followed$ = new BehaviorSubject<Followed>(notYet(reducing.initial, offline?.user))
   const stopped$ = new AsyncSubject<void>()
-  const connection = new PageConnection({ ...tuned, followed$, reducing })
-  const outbox = new Outbox({
-    execute: connection.execute,
+  const onOtherUser = (user: string | null): void => {
+    if (offline === undefined) return outbox.abandon('The page has another user now.')
+    throw new Cut(`The token is that of the user ${JSON.stringify(user)}, and \`offline\` names ${JSON.stringify(offline.user)}.`, true)
+  }
+  const close = async (): Promise<void> => {
+    stopped$.next()
+    stopped$.complete()
+    const closing = visit?.close()
+    outbox.stop()
+    await closing
+  }
+  const connection = new PageConnection({ ...tuned, followed$, reducing, onOtherUser })
+  const { connection$, execute } = connection
+  const isFollowing = (): boolean => connection$.value._tag === 'Following'
+  const visit: Visit | undefined = offline?.visit({ followed$, reducing, scheduler, maxPending, outbox: () => outbox, isFollowing, close })
+  const maxCommandBytes = (): number => connection.maxCommandBytes
+  const outbox: Outbox<Followed> = new Outbox({
+    execute,
+    journal: visit,
     replica$: followed$,
     isReduced: hasBatch,
     reducing,
-    scheduler: tuned.scheduler,
+    scheduler,
     maxPending,
-    maxCommandBytes: () => connection.maxCommandBytes,
+    maxCommandBytes,
   })
   const reading = readingOf({ store$: followed$, stopped$, outbox, reducing }) as Reading<StateOf<Slices>>
-  merge(connection.run$, outbox.run$).pipe(takeUntil(stopped$)).subscribe()
-  const close = (): void => {
-    stopped$.next()
-    stopped$.complete()
-    outbox.stop()
-  }
+  const status = statusOf({ followed$, outbox, unsaved$: visit?.unsaved$ })
+  const ready$: Observable<unknown> = visit?.run$ ?? of(null)
+  const initialConnection: Connection = { _tag: 'Connecting', url: tuned.urls[0]! }
+  ready$
+    .pipe(
+      concatMap(() => merge(connection.run$, outbox.run$)),
+      takeUntil(stopped$),
+    )
+    .subscribe()
   return {
     ...reading,
-    connection$: untilStopped(connection.connection$, stopped$),
+    connection$: untilStopped(connection$, stopped$),
+    connection: externalStore(connection$, () => connection$.value, initialConnection),
+    status$: untilStopped(status.status$, stopped$),
+    status: status.store,
+    restored$: untilStopped(visit?.restored$ ?? EMPTY, stopped$),
     dispatch: (command, how) => outbox.add(reducing.checkedAtPage(command), signalIn(how)) as Dispatched<never, never>,
-    close,
+    close: () => void close(),
     ...disposing(close),
   }
 }

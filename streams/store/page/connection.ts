@@ -16,12 +16,12 @@ import {
 import { sessionId } from '../../../src/kv/ids.js'
 import { repeatAfter } from '../../base/rx/repeating.js'
 import { Backoff } from '../../raft/network/tcp/backoff.js'
-import type { Executed, Execute } from '../executor.js'
-import type { Refused } from '../outbox.js'
+import type { Executed } from '../executor.js'
+import type { Refused, Send } from '../outbox.js'
 import type { Reducing } from '../reducing.js'
 import type { StoreResult } from '../replica.js'
 import { textOf } from '../text.js'
-import { changed, type Followed, restored } from './followed.js'
+import { changed, type Followed, notYet, received } from './followed.js'
 import type { Answer, PageMessage } from './messages.js'
 import type { ConnectTuning, PageSocket } from './options.js'
 import { Reader, type ServerUpdate, type Welcome } from './reader.js'
@@ -35,12 +35,16 @@ import { Cut, cutBySilence, textsFrom } from './socket.js'
  */
 export type Connection =
   | { readonly _tag: 'Connecting'; readonly url: string }
-  /** The state follows that of this server. */
+  /** The state of this server has arrived, and the page follows it. */
   | { readonly _tag: 'Following'; readonly url: string }
   /** There will be another try. */
   | { readonly _tag: 'Waiting'; readonly reason: string }
 
 export interface PageConnectionOptions extends Omit<ConnectTuning, 'maxPending'> {
+  /**
+   * Is called if a server names another user than the page had, before the state is dropped. It throws to refuse that.
+   */
+  readonly onOtherUser: (user: string | null) => void
   readonly urls: ReadonlyArray<string>
   readonly followed$: BehaviorSubject<Followed>
   readonly reducing: Reducing
@@ -62,7 +66,7 @@ export class PageConnection {
   maxCommandBytes = Number.MAX_SAFE_INTEGER
   private readonly open$ = new BehaviorSubject<Open | null>(null)
   private readonly backoff: Backoff
-  private session: { readonly id: number; readonly proof: string } | null = null
+  private session: { readonly id: number; readonly proof: string | null } | null = null
   private turn: number
 
   constructor(private readonly options: PageConnectionOptions) {
@@ -80,19 +84,20 @@ export class PageConnection {
    * Sends an entry over each connection until one has answered. The answer waits for the state in which it is true: a
    * server may answer before its changes arrive.
    */
-  readonly execute: Execute<StoreResult | Refused> = (entry, track) =>
+  readonly execute: Send = (entry, track, batch) =>
     defer(() => {
-      let isSent = false
-      track?.(false)
+      let isSent = batch?.wasSent === true
+      track?.(isSent)
+      if (batch !== undefined) this.session = { id: batch.name.session, proof: batch.name.proof }
+      const send = ({ socket, answer$ }: Open): Observable<Answer> => {
+        const wasSent = isSent
+        isSent = true
+        track?.(true)
+        socket.send(`{"_tag":"Propose","proof":${JSON.stringify(this.session?.proof ?? null)},"entry":${entry}}`)
+        return answer$.pipe(map((answer) => ({ ...answer, isUnsure: answer.isUnsure || wasSent })))
+      }
       return this.open$.pipe(
-        switchMap((open) => {
-          if (open === null) return EMPTY
-          const wasSent = isSent
-          isSent = true
-          track?.(true)
-          open.socket.send(`{"_tag":"Propose","proof":${JSON.stringify(this.session?.proof ?? null)},"entry":${entry}}`)
-          return open.answer$.pipe(map((answer) => ({ ...answer, isUnsure: answer.isUnsure || wasSent })))
-        }),
+        switchMap((open) => (open === null ? EMPTY : (batch?.stored$ ?? of(null)).pipe(switchMap(() => send(open))))),
         take(1),
         concatMap((answer) => this.whenSeen(answer)),
       )
@@ -102,7 +107,6 @@ export class PageConnection {
     const { followed$ } = this.options
     const { history } = followed$.value
     const isSeen = (now: Followed): boolean => result._tag !== 'Reduced' || now.appliedIndex >= result.index || now.history !== history
-    if (result._tag === 'Registered') this.session = { id: result.session, proof: result.proof }
     return followed$.pipe(
       filter(isSeen),
       take(1),
@@ -117,13 +121,15 @@ export class PageConnection {
     let patienceMs = connectTimeoutMs
     let socket: PageSocket | undefined
     const answer$ = new Subject<Answer>()
-    const welcome = ({ heartbeatMs, maxCommandBytes }: Welcome): void => {
-      patienceMs = heartbeats * heartbeatMs
-      this.maxCommandBytes = maxCommandBytes
-      this.connection$.next({ _tag: 'Following', url })
+    const open = (): void => {
+      if (this.open$.value !== null) return
       this.open$.next({ socket: socket!, answer$ })
+      this.connection$.next({ _tag: 'Following', url })
     }
-    const reader = new Reader((message) => (message._tag === 'Welcome' ? welcome(message) : this.hear(message, answer$)))
+    const reader = new Reader((message) => {
+      if (message._tag === 'Welcome') patienceMs = heartbeats * message.heartbeatMs
+      if (message._tag === 'Welcome' ? this.welcome(message) : this.hear(message, answer$)) open()
+    })
     const greet = (token: string | null) => (opened: PageSocket) => {
       socket = opened
       opened.send(textOf(this.hello(token)))
@@ -135,6 +141,19 @@ export class PageConnection {
       concatMap((text) => this.read(reader, text)),
       catchError((error: unknown) => this.lost(error)),
     )
+  }
+
+  /** True if the page has its state already. A server of an older release does not say whether a snapshot follows. */
+  private welcome({ maxCommandBytes, user = null, isResumed = true }: Welcome): boolean {
+    const { followed$, reducing, onOtherUser } = this.options
+    const known = followed$.value.user
+    if (known !== undefined && known !== user) {
+      onOtherUser(user)
+      this.session = null
+    }
+    this.maxCommandBytes = maxCommandBytes
+    if (known !== user) followed$.next(notYet(reducing.initial, user))
+    return isResumed && followed$.value.phase === 'Received'
   }
 
   private read(reader: Reader, text: string): Observable<never> {
@@ -155,23 +174,21 @@ export class PageConnection {
   }
 
   private hello(token: string | null): PageMessage {
-    const { history, place } = this.options.followed$.value
+    const { followed$, reducing } = this.options
+    const { history, place } = followed$.value
     const has = history === null || place === null ? null : { history, place }
-    return { _tag: 'Hello', format: 1, token, session: this.session?.id ?? null, has }
+    const { id: session = null, proof = null } = this.session ?? {}
+    return { _tag: 'Hello', format: 1, token, session, has, proof, slices: Object.keys(reducing.initial) }
   }
 
-  private hear(message: ServerUpdate, answer$: Subject<Answer>): void {
-    const { followed$, reducing } = this.options
+  /** True if the message has brought the state. */
+  private hear(message: ServerUpdate, answer$: Subject<Answer>): boolean {
+    const { followed$ } = this.options
     this.backoff.reset()
-    switch (message._tag) {
-      case 'Snapshot':
-        return followed$.next(restored(message, message.text))
-      case 'Changes':
-        return followed$.next(changed(followed$.value, message.changes, reducing, this.session?.id ?? null))
-      case 'Answer':
-        return answer$.next(message)
-      case 'Alive':
-    }
+    if (message._tag === 'Snapshot') followed$.next(received(followed$.value, message, message.text))
+    if (message._tag === 'Changes') followed$.next(changed(followed$.value, message.changes, this.session?.id ?? null))
+    if (message._tag === 'Answer') answer$.next(message)
+    return message._tag === 'Snapshot'
   }
 
   private lost(error: unknown): Observable<never> {

@@ -1,11 +1,16 @@
 import { freeze } from 'immer'
 import type { SessionId } from '../../../src/kv/ids.js'
-import type { Reducing, State } from '../reducing.js'
+import type { State } from '../reducing.js'
 import { valueOf } from '../text.js'
 import type { BatchName, Change, LogPosition, ServerMessage } from './messages.js'
+import { patched } from './patched.js'
 
 /** The state as a page knows it. */
 export interface Followed {
+  /** Where the state comes from: see `PageStatus`. */
+  readonly phase: 'Loading' | 'Restored' | 'Received'
+  /** The id of the page's user; null if it has none. Undefined until that is known. */
+  readonly user: string | null | undefined
   /** Names the log: a cluster that was made anew has another one. Null before the first snapshot. */
   readonly history: string | null
   /** The state has every command up to this index. */
@@ -17,7 +22,9 @@ export interface Followed {
   readonly reduced: BatchName | null
 }
 
-export const notYet = (initial: State): Followed => ({
+export const notYet = (initial: State, user?: string | null): Followed => ({
+  phase: 'Loading',
+  user,
   history: null,
   appliedIndex: 0,
   version: 0,
@@ -27,18 +34,19 @@ export const notYet = (initial: State): Followed => ({
 })
 
 /** After a snapshot, which replaces all. */
-export const restored = (
+export const received = (
+  { user }: Followed,
   { history, appliedIndex, version, place, reduced }: Extract<ServerMessage, { readonly _tag: 'Snapshot' }>,
   text: string,
-): Followed => ({ history, appliedIndex, version, place, reduced, state: freeze(valueOf(text), true) as State })
+): Followed => ({ phase: 'Received', user, history, appliedIndex, version, place, reduced, state: freeze(valueOf(text), true) as State })
 
 /** After some changes, which become one new state. */
-export const changed = (before: Followed, changes: ReadonlyArray<Change>, reducing: Reducing, session: number | null): Followed => {
+export const changed = (before: Followed, changes: ReadonlyArray<Change>, session: number | null): Followed => {
   const place = changes.at(-1)?.place ?? before.place
   const own = changes.findLast(({ batch }) => batch.session === session)
   return {
     ...before,
-    state: reducing.patched(
+    state: patched(
       before.state,
       changes.flatMap(({ patches }) => patches),
     ),

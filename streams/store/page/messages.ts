@@ -19,14 +19,18 @@ const BatchName = t.type({ session: t.number, serial: t.number })
 export type BatchName = t.TypeOf<typeof BatchName>
 
 export const PageMessage = t.union([
-  t.type({
-    _tag: t.literal('Hello'),
-    format: t.literal(1),
-    token: t.union([t.string, t.null]),
-    session: t.union([t.number, t.null]),
-    /** The history and the log position that the page already has. */
-    has: t.union([t.type({ history: t.string, place: LogPosition }), t.null]),
-  }),
+  t.intersection([
+    t.type({
+      _tag: t.literal('Hello'),
+      format: t.literal(1),
+      token: t.union([t.string, t.null]),
+      session: t.union([t.number, t.null]),
+      /** The history and the log position that the page already has. */
+      has: t.union([t.type({ history: t.string, place: LogPosition }), t.null]),
+    }),
+    /** The slices that the page wants, and the proof of its session. Older releases send neither, and ignore both. */
+    t.partial({ slices: t.array(t.string), proof: t.union([t.string, t.null]) }),
+  ]),
   /** Proposes an entry. The proof shows that the session is the page's own. */
   t.type({ _tag: t.literal('Propose'), entry: t.union([Register, Reduce]), proof: t.union([t.string, t.null]) }),
 ])
@@ -43,8 +47,12 @@ export type Change = t.TypeOf<typeof Change>
 
 export const ServerMessage = t.union([
   /** The page is let in. A server that is silent for three heartbeats is lost. */
-  t.type({ _tag: t.literal('Welcome'), heartbeatMs: t.number, maxCommandBytes: t.number }),
-  /** The whole state. Its text follows in `parts` messages. */
+  t.intersection([
+    t.type({ _tag: t.literal('Welcome'), heartbeatMs: t.number, maxCommandBytes: t.number }),
+    /** `isResumed`: changes follow, and no snapshot. Older releases send neither. */
+    t.partial({ user: t.union([t.string, t.null]), isResumed: t.boolean }),
+  ]),
+  /** All that the page sees. Its text follows in `parts` messages. */
   t.type({
     _tag: t.literal('Snapshot'),
     history: t.string,
@@ -66,7 +74,7 @@ export const ServerMessage = t.union([
         t.partial({ replies: t.readonlyArray(t.union([Reply, t.null])) }),
       ]),
       t.type({ _tag: t.literal('UnknownSession'), session: t.number }),
-      t.type({ _tag: t.literal('Refused'), at: t.number, message: t.string }),
+      t.intersection([t.type({ _tag: t.literal('Refused'), at: t.number, message: t.string }), t.partial({ isFull: t.boolean })]),
     ]),
   }),
   t.type({ _tag: t.literal('Alive') }),
@@ -85,4 +93,11 @@ export const messageIn = <M>(codec: t.Type<M, unknown>, text: string): M | null 
 }
 
 /** With which code a server closes a connection. */
-export const closeCodes = { badMessage: 4400, tokenRefused: 4401, pageRefused: 4403, full: 4429, noMajority: 4503 } as const
+export const closeCodes = {
+  badMessage: 4400,
+  tokenRefused: 4401,
+  pageRefused: 4403,
+  tokenEnded: 4408,
+  full: 4429,
+  noMajority: 4503,
+} as const

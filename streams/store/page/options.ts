@@ -1,8 +1,9 @@
 import type { SchedulerLike } from 'rxjs'
-import { check, fn, scheduler, span, text, webSocketUrl, whole } from '../../base/options/checks.js'
+import { check, fn, having, optional, scheduler, span, text, webSocketUrl, whole } from '../../base/options/checks.js'
 import { withDefaults } from '../../base/options/given.js'
 import { InvalidOption } from '../../base/options/invalidOption.js'
 import { realClock } from '../../base/time/clock.js'
+import type { OfflineStorage } from './offline/visit.js'
 import type { AnySlice } from '../slice.js'
 
 /** The part of a `WebSocket` that a page needs. That of browsers has it, and so has that of the package `ws`. */
@@ -36,8 +37,10 @@ export interface PageSocket {
 export interface ConnectOptions<Slices extends Readonly<Record<string, AnySlice>>> extends Partial<ConnectTuning> {
   /** The address of `serveStore`, or those of several servers. After a cut the next one is tried. */
   readonly url: string | ReadonlyArray<string>
-  /** The slices of the servers, or some of them. */
+  /** The slices of the servers, or some of them. The page gets no others. */
   readonly slices: Slices
+  /** Keeps the state and the pending commands when the page is closed: see `offlineStorage`. Default: they are lost. */
+  readonly offline?: OfflineStorage | undefined
 }
 
 /**
@@ -81,10 +84,11 @@ export const tunedConnect = <Slices extends Readonly<Record<string, AnySlice>>>(
     scheduler: realClock,
     random: Math.random,
   }
-  const { url, slices, ...tuning } = withDefaults(defaults, options)
+  const { url, slices, offline, ...tuning } = withDefaults(defaults, options)
   const urls = typeof url === 'string' ? [url] : url
   if (!Array.isArray(urls) || urls.length === 0) throw new InvalidOption('url', 'must be an address, or an array with some')
   for (const one of urls) webSocketUrl('url', one)
+  optional(having('visit', 'erase'))('offline', offline)
   if (tuning.webSocket === undefined)
     throw new InvalidOption('webSocket', 'must be given, because this platform has none: in Node 20, `WebSocket` of the package ws')
   check<ConnectTuning>(tuning as ConnectTuning, {
@@ -96,5 +100,5 @@ export const tunedConnect = <Slices extends Readonly<Record<string, AnySlice>>>(
     scheduler,
     random: fn,
   })
-  return { ...(tuning as ConnectTuning), urls: urls as ReadonlyArray<string>, slices }
+  return { ...(tuning as ConnectTuning), urls: urls as ReadonlyArray<string>, slices, offline }
 }

@@ -46,7 +46,8 @@ export const fetchTransport = (options: FetchTransportOptions = {}): Transport =
         return wholeBody(response, maxAnswerBytes).pipe(map((body) => deliveryIn(endpoint, { status, leader, body })))
       }
       const headers = { ...shown, ...readsHistory, 'content-type': 'application/octet-stream' }
-      return fromFetch(`${endpoint}${batchPath(how)}`, { method: 'POST', headers, body: encodeRequests(requests), selector }).pipe(
+      const body = encodeRequests(requests) as Uint8Array<ArrayBuffer> // A browser's `fetch` takes no shared memory.
+      return fromFetch(`${endpoint}${batchPath(how)}`, { method: 'POST', headers, body, selector }).pipe(
         // `fetch` does not report whether anything has arrived.
         catchError((error: unknown) => of<Delivery>({ _tag: 'Lost', message: `${endpoint}: ${String(error)}` })),
       )

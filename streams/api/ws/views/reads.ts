@@ -1,0 +1,120 @@
+import { flawOf } from '../../../../src/store/plain.js'
+import type { State } from '../../../store/reducing.js'
+import { kindOf, type Parts } from '../diff.js'
+
+/**
+ * A thing that a view has read: the keys that lead to a value, which it depends on as a whole. A mark behind the keys
+ * narrows that:
+ *
+ *  - `kind`: only whether the value is an object or an array;
+ *  - `keys`: only the keys of the object;
+ *  - `lookup`, a field and a value: only the items of the collection that have this value in this field.
+ */
+export type Read = ReadonlyArray<unknown>
+
+export const marks = { kind: Symbol('kind'), keys: Symbol('keys'), lookup: Symbol('lookup') } as const
+
+/** A view that lists a larger object depends on all of it. So the reads of a view stay few. */
+const maxKeys = 64
+
+/** A part of the state, behind the proxy that a view gets in its place. */
+export interface Tracked {
+  readonly value: Parts
+  /** Records a read of this part. */
+  readonly record: (...marked: Read) => void
+}
+
+const proxies = new WeakMap<object, Tracked>()
+
+/** Undefined for a value that is no proxy. */
+export const trackedBy = (value: unknown): Tracked | undefined => proxies.get(value as object)
+
+/** Runs a view. The result stays the same until one of `reads` changes. Throws if it is no state. */
+export const runView = (view: (state: State) => unknown, state: State): { readonly seen: State; readonly reads: ReadonlyArray<Read> } => {
+  const reads: Read[] = []
+  const seen = plain(view(proxyOf(state, [], reads)))
+  if (kindOf(seen) !== 'object') throw new TypeError('A view must return an object with slices, as the state is one.')
+  return { seen: seen as State, reads }
+}
+
+/**
+ * The items of an array are not tracked: a view that touches the array depends on all of it, and runs at full speed.
+ */
+const proxyOf = (value: Parts, path: Read, reads: Read[]): Parts => {
+  const record = (...marked: Read): void => void reads.push([...path, ...marked])
+  const isArray = Array.isArray(value)
+  const parts = new Map<string, unknown>()
+  let isWhole = false
+  const readWhole = (): void => {
+    if (!isWhole) record()
+    isWhole = true
+  }
+  const get = (key: string | symbol): unknown => {
+    const part: unknown = Reflect.get(value, key)
+    if (isArray) readWhole()
+    if (isArray && typeof part === 'function' && key !== 'constructor') return part.bind(value)
+    if (typeof key === 'symbol') return part
+    if (parts.has(key) || isWhole) return parts.get(key) ?? part
+    const isLeaf = kindOf(part) === 'leaf' || !Object.hasOwn(value, key)
+    if (isLeaf) record(key)
+    parts.set(key, isLeaf ? part : proxyOf(part as Parts, [...path, key], reads))
+    return parts.get(key)
+  }
+  // The state is frozen, and a proxy of a frozen object may not return other parts. So the target is an empty one.
+  const proxy = new Proxy((isArray ? [] : {}) as Parts, {
+    get: (_, key) => get(key),
+    has: (_, key) => get(key) !== undefined,
+    getOwnPropertyDescriptor: (_, key) => {
+      const [part, isLength] = [get(key), isArray && key === 'length']
+      return Object.hasOwn(value, key) ? { value: part, writable: true, enumerable: !isLength, configurable: !isLength } : undefined
+    },
+    ownKeys: () => {
+      const keys = Reflect.ownKeys(value)
+      if (isArray || keys.length > maxKeys) readWhole()
+      else record(marks.keys)
+      return keys
+    },
+    defineProperty: isFrozen,
+    deleteProperty: isFrozen,
+    preventExtensions: isFrozen,
+  })
+  record(marks.kind)
+  proxies.set(proxy, { value, record })
+  return proxy
+}
+
+const isFrozen = (): never => {
+  throw new TypeError('A view cannot change the state: return a new object.')
+}
+
+/** Frozen parts that have no proxy and no flaw in them. */
+const sound = new WeakSet<object>()
+
+/** The value without proxies, and without keys whose value is undefined. Throws if it cannot be sent to a page. */
+const plain = (value: unknown): unknown => {
+  const tracked = trackedBy(value)
+  tracked?.record()
+  if (tracked !== undefined) return tracked.value
+  if (value === 0) return 0 // Arithmetic gives -0, which JSON lacks.
+  if (sound.has(value as object)) return value
+  const kind = kindOf(value)
+  if (kind === 'leaf' || (kind === 'object' && !isOrdinary(value as Parts))) {
+    const flaw = flawOf(value, 'a part of the view')
+    if (flaw !== null) throw new TypeError(`The view has ${flaw.what}: a page gets only JSON values and Uint8Arrays.`)
+    return value
+  }
+  const given = Object.entries(value as Parts)
+  const copy =
+    kind === 'array'
+      ? Array.from(value as unknown[], plain)
+      : Object.fromEntries(given.flatMap(([key, part]) => (part === undefined ? [] : [[key, plain(part)]])))
+  if (!Object.isFrozen(value) || !given.every(([key, part]) => isSound(part) && (copy as Parts)[key] === part)) return copy
+  sound.add(value as object)
+  return value
+}
+
+const isSound = (part: unknown): boolean => kindOf(part) === 'leaf' || sound.has(part as object)
+
+/** False for an instance of a class. */
+export const isOrdinary = (value: object): boolean =>
+  Object.getPrototypeOf(Object.getPrototypeOf(value) ?? Object.prototype) === null && !Object.hasOwn(value, '__proto__')

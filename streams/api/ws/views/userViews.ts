@@ -1,0 +1,168 @@
+import { isDeepStrictEqual } from 'node:util'
+import type { BatchName, LogPosition } from '../../../store/page/messages.js'
+import type { StoreParts } from '../../../store/parts.js'
+import type { State } from '../../../store/reducing.js'
+import type { Replica } from '../../../store/replica.js'
+import type { ReportError } from '../access.js'
+import { Feed, type Feeds, type Follower, sliceText, type SliceText } from '../feed.js'
+import type { TunedServeStore, User } from '../options.js'
+import { Readers } from './readers.js'
+import { isOrdinary, type Read, runView } from './reads.js'
+
+/** The pages of one user with the same rights. */
+interface Viewer {
+  user: User | null
+  readonly feed: Feed
+  reads: ReadonlyArray<Read>
+}
+
+/** A change that runs so many views in vain causes a warning. */
+const manyViews = 100
+
+/**
+ * The feeds of a server with a `view`: one for each user who has a page here. Guarantees:
+ *
+ *  1. a feed holds only results of the view, and names only the batches of its own user;
+ *  2. a change runs only the views that have read a part which it changed, and wakes only their pages and those of the
+ *     user who dispatched it.
+ */
+export class UserViews implements Feeds<User | null> {
+  private readonly byId = new Map<string | null, Set<Viewer>>()
+  private readonly byFeed = new Map<Feed, Viewer>()
+  private readonly readers = new Readers<Viewer>()
+  private replica: Replica
+  private hasWarned = false
+
+  constructor(
+    store: StoreParts,
+    private readonly options: TunedServeStore,
+    private readonly report: ReportError,
+  ) {
+    this.replica = store.replica$.value
+  }
+
+  /** The view runs anew, also for a page that has joined before: the program may have changed its user in place. */
+  join(page: Follower, user: User | null): Feed | null {
+    const known = [...(this.byId.get(user?.id ?? null) ?? [])].find((viewer) => hasSameRights(viewer.user, user))
+    const viewer = known ?? this.open(user)
+    viewer.user = user
+    const seen = this.run(viewer)
+    if (seen === null) return null
+    const { feed } = viewer
+    if (known === undefined) feed.state = seen
+    else if (feed.advance(seen, placeOf(this.replica), [])) feed.pump()
+    feed.pages.add(page)
+    return feed
+  }
+
+  leave(page: Follower, feed: Feed): void {
+    const viewer = this.byFeed.get(feed)
+    feed.pages.delete(page)
+    if (viewer !== undefined && feed.pages.size === 0) this.close(viewer)
+  }
+
+  confirm(feed: Feed, batch: BatchName, index: number): void {
+    if (this.replica.appliedIndex < index || (feed.ring.place?.index ?? 0) >= index) return
+    feed.advance(feed.state, placeOf(this.replica), [batch])
+    feed.pump()
+  }
+
+  update(replica: Replica): void {
+    const isReplaced = replica.changes.some(({ command }) => command === null)
+    const concerned = isReplaced ? new Set(this.byFeed.values()) : this.readers.concerned(this.replica.state, replica.state)
+    const batches = this.batchesIn(replica)
+    const write = sharing(sliceText)
+    let inVain = 0
+    this.replica = replica
+    for (const viewer of new Set([...concerned, ...batches.keys()])) {
+      const { feed } = viewer
+      const seen = concerned.has(viewer) ? this.run(viewer) : feed.state
+      if (seen === null) continue
+      if (isReplaced) feed.restart(seen)
+      if (isReplaced || feed.advance(seen, placeOf(replica), batches.get(viewer) ?? [], write)) feed.pump()
+      else inVain++
+    }
+    if (inVain >= manyViews && !this.hasWarned) this.warn(inVain)
+  }
+
+  /** The new batches, by the viewers whose user has dispatched them. */
+  private batchesIn({ changes }: Replica): ReadonlyMap<Viewer, ReadonlyArray<BatchName>> {
+    const batches = new Map<Viewer, BatchName[]>()
+    changes.forEach(({ index, command, session, serial }, i) => {
+      if (command === null || changes[i - 1]?.index === index) return
+      const batch = { session: session!, serial: serial! }
+      for (const viewer of this.byId.get(command.user ?? null) ?? [])
+        if (batches.get(viewer)?.push(batch) === undefined) batches.set(viewer, [batch])
+    })
+    return batches
+  }
+
+  /** Null if the view has failed. Then its pages are sent away. */
+  private run(viewer: Viewer): State | null {
+    try {
+      const { seen, reads } = runView((state) => this.options.view!(state, viewer.user), this.replica.state)
+      this.setReads(viewer, reads)
+      return seen
+    } catch (error) {
+      this.close(viewer)
+      for (const page of viewer.feed.pages) page.abandon()
+      this.report('`view` has failed, and the pages of that user are disconnected', error)
+      return null
+    }
+  }
+
+  private setReads(viewer: Viewer, reads: ReadonlyArray<Read>): void {
+    for (const read of viewer.reads) this.readers.delete(read, viewer)
+    for (const read of reads) this.readers.add(read, viewer)
+    viewer.reads = reads
+  }
+
+  /** The ring serves only slow pages here. Each user has one, so it is no larger than the buffer of a page. */
+  private open(user: User | null): Viewer {
+    const { scheduler, maxBufferedBytes } = this.options
+    const maxRingBytes = Math.min(this.options.maxRingBytes, maxBufferedBytes)
+    const feed = new Feed({ state: {}, place: placeOf(this.replica), replica: () => this.replica, maxRingBytes, hasPast: false, scheduler })
+    const viewer = { user, feed, reads: [] }
+    const id = user?.id ?? null
+    this.byId.set(id, (this.byId.get(id) ?? new Set<Viewer>()).add(viewer))
+    this.byFeed.set(feed, viewer)
+    return viewer
+  }
+
+  private close(viewer: Viewer): void {
+    const id = viewer.user?.id ?? null
+    this.setReads(viewer, [])
+    this.byFeed.delete(viewer.feed)
+    this.byId.get(id)?.delete(viewer)
+    if (this.byId.get(id)?.size === 0) this.byId.delete(id)
+  }
+
+  private warn(count: number): void {
+    this.hasWarned = true
+    this.options.onTrouble(
+      `A change ran the views of ${count} users who did not see it. A view that filters a collection runs at each change of it: use \`where\`.`,
+    )
+  }
+}
+
+/** No entry has term 0, so no ring goes on from here: a page that has a view gets it anew at each connection. */
+const placeOf = ({ appliedIndex }: Replica): LogPosition => ({ index: appliedIndex, term: 0 })
+
+/**
+ * Two tokens of one user may give different rights. Their ends do not count. An instance of a class may hide its
+ * rights.
+ */
+const hasSameRights = (a: User | null, b: User | null): boolean =>
+  a === b || (isOrdinary(a!) && isOrdinary(b!) && isDeepStrictEqual({ ...a, expiresAt: 0 }, { ...b, expiresAt: 0 }))
+
+/** A slice that many users see as it is, is compared and written once. */
+const sharing = (write: typeof sliceText): typeof sliceText => {
+  const written = new Map<unknown, { readonly before: unknown; readonly text: SliceText }>()
+  return (name, before, after) => {
+    const known = written.get(after)
+    if (known !== undefined && known.before === before && known.text.name === name) return known.text
+    const text = write(name, before, after)
+    written.set(after, { before, text })
+    return text
+  }
+}

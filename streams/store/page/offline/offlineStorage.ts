@@ -1,0 +1,53 @@
+import { check, fn, orNull, record, text, whole } from '../../../base/options/checks.js'
+import { withDefaults } from '../../../base/options/given.js'
+import { warn } from '../../../base/warn.js'
+import { checkUser } from '../../batch.js'
+import { allCommands, deleteDatabase, once } from './database.js'
+import { TabVisit } from './tabVisit.js'
+import type { OfflineStorage, VisitingPage } from './visit.js'
+
+/** The options of `offlineStorage`. */
+export interface OfflineOptions {
+  /** Names the store among those of this site. */
+  readonly name: string
+  /** The id of the user, as `authenticate` names it. Null if the pages have no users. */
+  readonly user: string | null
+  /**
+   * Raise it when the state gets another shape. A state of another version is not restored; commands are. Default 1.
+   */
+  readonly version?: number
+  /** Gets a sentence if something cannot be stored or restored. The page goes on. Default: a warning on the console. */
+  readonly onTrouble?: (warning: string) => void
+}
+
+/**
+ * For the option `offline` of `connectStore`: keeps the state and the pending commands of one user in IndexedDB. They
+ * survive a closed page, and each command is applied once or reported, also with several tabs. Throws `InvalidOption`.
+ *
+ * @example
+ * const open = (user: string, token: string) =>
+ *   connectStore({ url: 'wss://example.org/store', slices: { counter }, token, offline: offlineStorage({ name: 'shop', user }) })
+ */
+export const offlineStorage = (options: OfflineOptions): OfflineStorage => {
+  record('options', options)
+  const tuned = withDefaults({ version: 1, onTrouble: warn }, options)
+  check<OfflineOptions>(tuned, { name: text, user: orNull(checkUser), version: whole(), onTrouble: fn })
+  const { user, version, onTrouble } = tuned
+  const name = `rxraft page ${JSON.stringify([tuned.name, user])}`
+  const pages = new Set<VisitingPage>()
+  return {
+    user,
+    visit: (page) => {
+      const visit = new TabVisit(page, { name, version, onTrouble })
+      pages.add(page)
+      visit.closed$.subscribe(() => pages.delete(page))
+      return visit
+    },
+    erase: async () => {
+      await Promise.all([...pages].map((page) => page.close()))
+      const commands = await once(name, (records) => records.within(allCommands)).catch(() => null)
+      await deleteDatabase(name)
+      return commands?.length ?? 0
+    },
+  }
+}

@@ -1,0 +1,48 @@
+import { type BehaviorSubject, distinctUntilChanged, EMPTY, map, merge, type Observable } from 'rxjs'
+import type { Outbox } from '../outbox.js'
+import { type ExternalStore, externalStore } from '../reading.js'
+import { shallow } from '../shallow.js'
+import type { Followed } from './followed.js'
+
+/**
+ * What a page has, apart from its connection.
+ *
+ * @example
+ * const note = ({ phase, pending }: PageStatus) => (phase === 'Loading' ? 'Loading…' : `${pending} changes wait`)
+ */
+export interface PageStatus {
+  /**
+   * Where the state comes from. `Loading`: it is only the initial one. `Restored`: an earlier visit has stored it.
+   * `Received`: a server has sent it.
+   */
+  readonly phase: Followed['phase']
+  /** The id of the page's user. Null if it has none, or none is known yet. */
+  readonly user: string | null
+  /** The number of commands that have not ended. */
+  readonly pending: number
+  /** True if closing the page now loses no command: none is pending, or `offline` has stored them all. */
+  readonly isSaved: boolean
+}
+
+export interface StatusOptions {
+  readonly followed$: BehaviorSubject<Followed>
+  readonly outbox: Pick<Outbox<Followed>, 'changed$' | 'size'>
+  /** Undefined if nothing is stored. */
+  readonly unsaved$: BehaviorSubject<number> | undefined
+}
+
+export const statusOf = ({
+  followed$,
+  outbox,
+  unsaved$,
+}: StatusOptions): { readonly status$: Observable<PageStatus>; readonly store: ExternalStore<PageStatus> } => {
+  let last: PageStatus | undefined
+  const present = (): PageStatus => {
+    const { phase, user = null } = followed$.value
+    const status = { phase, user, pending: outbox.size, isSaved: outbox.size === 0 || unsaved$?.value === 0 }
+    return last !== undefined && shallow(last, status) ? last : (last = status)
+  }
+  const saved$: Observable<unknown> = unsaved$ ?? EMPTY
+  const status$ = merge(followed$, outbox.changed$, saved$).pipe(map(present), distinctUntilChanged())
+  return { status$, store: externalStore(status$, present, present()) }
+}
