@@ -42,7 +42,7 @@ describe('inVirtualTime', () => {
       expectObservable(cold('--a').pipe(map(() => ({ n: 1, at: [1n] })))).toBe('--x', { x: { at: [1n], n: 2 } }),
     )
     expect(got).toBe(
-      ['The streams differ:', '  expected  --b', '  actual    --a', '  a = {"at":["1"],"n":1}', '  b = {"at":["1"],"n":2}'].join('\n'),
+      ['The streams differ:', '  expected  --b', '  actual    --a', '  a = {"at":[1n],"n":1}', '  b = {"at":[1n],"n":2}'].join('\n'),
     )
   })
 
