@@ -6,6 +6,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSy
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
+import { Worker } from 'node:worker_threads'
 import { diskStorage } from '../../streams/raft/storage/disk/diskStorage.js'
 import { takeLock } from '../../streams/raft/storage/disk/lock.js'
 import { dataDirectory, done, errorOf, hasty, opened, temporaryDirectory } from './support.js'
@@ -87,6 +88,17 @@ describe('the lock', () => {
     expect(either.isRight(takeLock(lock))).toBe(true)
     expect(holderOf(lock)).toMatchObject({ pid: process.pid })
     expect(readdirSync(join(lock, '..'))).toEqual(['lock'])
+  })
+
+  it('of a worker thread is left alone while that runs, and taken over when it has ended', async () => {
+    const lock = aLock()
+    const worker = new Worker(racerScript(lock), { stdin: true, stdout: true })
+    const lines = createInterface({ input: worker.stdout })[Symbol.asyncIterator]()
+    worker.stdin!.write('go\n')
+    expect([(await lines.next()).value, (await lines.next()).value]).toEqual(['ready', 'held'])
+    expect(takeLock(lock)).toMatchObject({ left: { _tag: 'Locked' } })
+    await worker.terminate()
+    expect(either.isRight(takeLock(lock))).toBe(tells)
   })
 
   it('whose holder died while it removed another one is taken over, too', () => {

@@ -1,7 +1,7 @@
 import { either } from 'fp-ts'
 import * as t from 'io-ts'
 import { randomBytes } from 'node:crypto'
-import { mkdirSync, readFileSync, renameSync, rmdirSync, unlinkSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, readlinkSync, renameSync, rmdirSync, statSync, unlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { kill, pid } from 'node:process'
 import type { StorageError } from '../storage.js'
@@ -17,9 +17,11 @@ import { directoryMode, fileMode } from './handles.js'
  * and the boot, if the system reports them (Linux does). On other systems, a new process with the same id counts as the
  * holder. Containers that share a data directory but not their process ids cannot see each other: never mount one
  * directory twice.
+ *
+ * A worker thread can end without its process. So its lock names the thread too, if the system reports it.
  */
 
-const Holder = t.strict({
+const Process = t.strict({
   pid: t.number,
   /** In ticks since boot; null if the system does not report it. */
   startedAt: t.union([t.string, t.null]),
@@ -27,6 +29,8 @@ const Holder = t.strict({
   /** 16 hexadecimal digits, drawn at random. */
   token: t.string,
 })
+const Thread = t.strict({ id: t.number, startedAt: t.union([t.string, t.null]) })
+const Holder = t.intersection([Process, t.exact(t.partial({ thread: Thread }))])
 type Holder = t.TypeOf<typeof Holder>
 
 const attempt = <A>(call: () => A): either.Either<unknown, A> => either.tryCatch(call, (error) => error)
@@ -35,8 +39,8 @@ const textOf = (path: string): string | null => either.getOrElseW(() => null)(at
 
 const boot = (): string | null => textOf('/proc/sys/kernel/random/boot_id')?.trim() ?? null
 
-/** When a process was started; null if the system does not report it; undefined for a zombie, which holds nothing. */
-const startOf = (process: number): string | null | undefined => {
+/** When a process or thread began; null if the system does not say; undefined for a zombie, which holds nothing. */
+const startOf = (process: number | string): string | null | undefined => {
   const stat = textOf(`/proc/${process}/stat`)
   if (stat === null) return null
   // The name before this field may contain any character.
@@ -46,12 +50,28 @@ const startOf = (process: number): string | null | undefined => {
 
 const differ = (a: string | null, b: string | null): boolean => a !== null && b !== null && a !== b
 
+/** Nothing for the main thread, which lives as long as its process. */
+const ownThread = (): Pick<Holder, 'thread'> => {
+  const path = either.getOrElse(() => '')(attempt(() => readlinkSync('/proc/thread-self')))
+  const id = Number(path.split('/')[2])
+  return path === `${pid}/task/${id}` && id !== pid ? { thread: { id, startedAt: startOf(path) ?? null } } : {}
+}
+
+/** Node finishes the file operations of a worker before its thread ends. */
+const hasEnded = (process: number, { id, startedAt }: t.TypeOf<typeof Thread>): boolean => {
+  const path = `${process}/task/${id}`
+  const found = attempt(() => statSync(`/proc/${path}`))
+  return either.isLeft(found) ? hasCode(found.left, 'ENOENT') : differ(startedAt, startOf(path) ?? null)
+}
+
 const isAlive = (holder: Holder): boolean => {
   if (differ(holder.boot, boot())) return false
   const asked = attempt(() => kill(holder.pid, 0)) // Signal 0 only asks whether the process exists.
   if (either.isLeft(asked) && hasCode(asked.left, 'ESRCH')) return false
   const start = startOf(holder.pid)
-  return start !== undefined && !differ(holder.startedAt, start)
+  if (start === undefined || differ(holder.startedAt, start)) return false
+  // A system that hides the process hides its threads too.
+  return start === null || holder.thread === undefined || !hasEnded(holder.pid, holder.thread)
 }
 
 /** The holder of a lock. Null if its file makes no sense; undefined without a file: then the lock is being removed. */
@@ -108,7 +128,7 @@ export type Unlock = () => void
 export const takeLock = (lock: string): either.Either<StorageError, Unlock> => {
   const token = randomBytes(8).toString('hex')
   const made = `${lock}.${token}`
-  const own: Holder = { pid, startedAt: startOf(pid) ?? null, boot: boot(), token }
+  const own: Holder = { pid, startedAt: startOf(pid) ?? null, boot: boot(), token, ...ownThread() }
   mkdirSync(made, { mode: directoryMode })
   try {
     writeFileSync(join(made, 'holder'), JSON.stringify(own), { mode: fileMode })
