@@ -68,6 +68,47 @@ const reported = (progress: Observable<MembershipStage>): ReadonlyArray<string> 
   return words
 }
 
+describe('a server that is removed', () => {
+  const noticesOf = (server: Raft<string, undefined>): ReadonlyArray<string> => {
+    const reasons: string[] = []
+    server.rejected$.subscribe(({ kind, reason }) => kind === 'removed' && reasons.push(reason))
+    return reasons
+  }
+
+  it.each(['a voter', 'a learner'])('is told once as %s, and can be added again', (role) => {
+    const { start, run, leader, follower } = cluster()
+    const [gone, stays] = [noticesOf(start('n4', joining(4))), noticesOf(follower())]
+    for (const change of [{ add: ['n4'] }, ...(role === 'a learner' ? [{ demote: ['n4'] }] : [])]) {
+      leader().changeMembership(change)
+      run()
+    }
+    expect(gone).toEqual([])
+    for (const times of [1, 2]) {
+      leader().changeMembership({ remove: ['n4'] })
+      run()
+      expect(gone).toEqual(Array(times).fill(expect.stringContaining('n4 was removed from the cluster')))
+      const again = reported(leader().changeMembership({ add: ['n4'] }))
+      run()
+      expect(again.at(-2)).toBe('Committed n1 n2 n3 n4')
+    }
+    expect([gone.length, stays]).toEqual([2, []])
+  })
+
+  it('is told when it returns, if it was down', () => {
+    const { start, stop, run, leader } = cluster()
+    const disk = joining(4)
+    start('n4', disk)
+    leader().changeMembership({ add: ['n4'] })
+    run()
+    stop('n4')
+    leader().changeMembership({ remove: ['n4'] })
+    run()
+    const notices = noticesOf(start('n4', disk))
+    run()
+    expect(notices).toHaveLength(1)
+  })
+})
+
 describe('changeMembership', () => {
   it('waits for another change that comes while the newcomer catches up, such as a new version of the cluster', () => {
     const { start, run, leader } = cluster()

@@ -21,6 +21,12 @@ export interface Beside {
   takes(event: NetworkEvent): boolean
 }
 
+/** Two protocols as one. The first sees each event first. */
+export const bothBeside = (first: Beside | undefined, second: Beside | undefined): Beside | undefined =>
+  first === undefined || second === undefined
+    ? (first ?? second)
+    : { message$: merge(first.message$, second.message$), takes: (event) => first.takes(event) || second.takes(event) }
+
 export interface NetworkSink {
   readonly network: Network
   /** Takes the messages that are not Raft's, and sends its own. Default: there are none. */

@@ -7,13 +7,14 @@ import type { LastRun, Run } from '../../../src/raft/state/runs.js'
 
 /**
  * The network refused something, and it never reaches the core. Or it let in a server whose answers do not count.
- * `reason` says what is wrong. The kind `copy` means: that server runs from a copy of a data directory.
+ * `reason` says what is wrong. The kind `copy` means: that server runs from a copy of a data directory. The kind
+ * `removed` means: this server is no member any more.
  */
 export interface Rejected {
   readonly _tag: 'Rejected'
   /** The sender, if known: a server's name after the handshake, an address before it. */
   readonly from: string | null
-  readonly kind: 'frame' | 'message' | 'handshake' | 'copy' | 'limit'
+  readonly kind: 'frame' | 'message' | 'handshake' | 'copy' | 'limit' | 'removed'
   readonly reason: string
 }
 

@@ -6,6 +6,7 @@ import { settingsOf } from '../../../src/raft/settings.js'
 import { type Recovered, restart, type Server } from '../../../src/raft/state/server.js'
 import { raft } from '../loop/raft.js'
 import type { Inspection } from '../loop/run.js'
+import { bothBeside } from '../loop/sources.js'
 import { throughImmer } from '../loop/throughImmer.js'
 import { applied, type AppliedSink } from '../sinks/applied.js'
 import { electionTimer } from '../sinks/electionTimer.js'
@@ -29,6 +30,7 @@ import { clockOf, defaultClock } from '../../base/time/defaultClock.js'
 import { leasing } from './leasing.js'
 import { checkedId, checkNames, checkParts, type RaftOptions, tuned, type Tuning } from './options.js'
 import type { Raft } from './raftServer.js'
+import { Removal } from './removal.js'
 import { stateLocation } from './stateLocation.js'
 import { views } from './views.js'
 
@@ -107,7 +109,7 @@ export function createRaft<C, R>(options: RaftOptions<C, R>): Raft<C, R> | Needs
       stateMachine,
       network,
       user: observed.user(initial, lifecycle.storage!, leases.constants, asks !== undefined),
-      beside: asks,
+      beside: bothBeside(removalOf(options, observed), asks),
       storage: { ...opened, maxWaitingSends, checkSnapshot: snapshots?.check },
       rejected: observed.onRejected,
     })
@@ -132,6 +134,14 @@ export function createRaft<C, R>(options: RaftOptions<C, R>): Raft<C, R> | Needs
     snapshot: snapshots === undefined ? takesNone : (index, data) => policy.offer(index, data),
     ...views<C>({ ...sources, codec, scheduler, metricsMs: tuning.metricsMs, close }),
   }
+}
+
+/** The groups of a host come and go by its plan, so their servers need no notice. */
+const removalOf = ({ network, group }: Pick<RaftOptions, 'network' | 'group'>, observed: Observed): Removal | undefined => {
+  if (network.carriesAsk !== true || group !== undefined) return undefined
+  const removal = new Removal(observed.onRejected)
+  observed.state$.subscribe((server) => removal.follow(server))
+  return removal
 }
 
 const takesNone = (): never => {

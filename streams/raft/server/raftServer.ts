@@ -130,7 +130,7 @@ export interface Raft<C = Uint8Array, R = unknown, Input = C> extends Disposing 
    * after it.
    */
   readonly restore$: IterableObservable<Snapshot>
-  /** Input that was refused (hot). */
+  /** Input that was refused, and the notice that this server was removed (hot). */
   readonly rejected$: IterableObservable<Rejected>
   /** The server's metrics, every `metricsMs` from subscription on (cold). */
   readonly metrics$: IterableObservable<Metrics>

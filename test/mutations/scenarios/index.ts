@@ -14,6 +14,7 @@ import { lostDisks } from './lostDisks.js'
 import { marbles } from './marbles.js'
 import { olderCopy } from './olderCopy.js'
 import { realDisk } from './realDisk.js'
+import { removals } from './removals.js'
 import type { Scenario } from './scenario.js'
 import { formerLeaders, replicatedStore, service } from './service.js'
 import { shardMoves } from './shardMoves.js'
@@ -43,6 +44,7 @@ export const scenarios: ReadonlyArray<Scenario> = [
   ended,
   lateAnswers,
   successors,
+  removals,
   shortLife,
   disk,
   byHand,

@@ -26,7 +26,7 @@ const nothing = {
 export class Counts {
   /** Emits when a connection opens or closes, and when something is rejected. */
   readonly changed$ = new Subject<void>()
-  readonly rejected: Record<Rejected['kind'], number> = { frame: 0, message: 0, handshake: 0, copy: 0, limit: 0 }
+  readonly rejected = { frame: 0, message: 0, handshake: 0, copy: 0, limit: 0 }
   private connections = 0
   private readonly peers = new Map<NodeId, PeerCounts>()
 
@@ -55,7 +55,7 @@ export class Counts {
   }
 
   reject(kind: Rejected['kind']): void {
-    this.rejected[kind]++
+    if (kind !== 'removed') this.rejected[kind]++
     this.changed$.next()
   }
 

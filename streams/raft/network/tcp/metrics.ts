@@ -10,7 +10,7 @@ import type { Rejected } from '../network.js'
 export interface TcpMetrics {
   /** Connections accepted and open. */
   readonly connections: number
-  readonly rejected: Readonly<Record<Rejected['kind'], number>>
+  readonly rejected: Readonly<Record<Exclude<Rejected['kind'], 'removed'>, number>>
   /** Sorted by name. */
   readonly peers: ReadonlyArray<PeerMetrics>
 }

@@ -1,0 +1,75 @@
+import type { Answer } from '../../../src/raft/askMessages.js'
+import { messageSeq, type NodeId } from '../../../src/raft/ids.js'
+import type { Message } from '../../../src/raft/messages.js'
+import { type Configuration, isNamed, members } from '../../../src/raft/state/configuration.js'
+import type { Server } from '../../../src/raft/state/server.js'
+import { Hot } from '../../base/rx/hotInternals.js'
+import type { Beside } from '../loop/sources.js'
+import type { NetworkEvent, Rejected } from '../network/network.js'
+
+/*
+ * A leader sends nothing to a server that it has removed (§6), so that server's log names it for ever. It is told
+ * beside Raft, by an `Answer` to no question, which older releases drop. Its data is the sender's commitIndex.
+ */
+
+/** No question has this number. */
+const unasked = messageSeq(0)
+
+/** Tells other servers that they are no members, and reports if this one is told so. */
+export class Removal implements Beside {
+  /** The notices to send. */
+  readonly message$ = new Hot<Message>()
+  private server: Server | null = null
+  /** The last configuration that was the latest and committed. */
+  private settled: Configuration | null = null
+  /** This server's configuration when it last reported. */
+  private reported: Configuration | null = null
+
+  constructor(private readonly report: (rejected: Rejected) => void) {}
+
+  /** Takes each state. The leader tells a server once, when its removal is committed. */
+  follow(server: Server): void {
+    const { settled: before } = this
+    const { log, commitIndex, role } = (this.server = server)
+    if (log.configuration === before || log.configurationIndex > commitIndex) return
+    this.settled = log.configuration
+    if (before !== null && role._tag === 'Leader') for (const id of members(before)) this.tell(id)
+  }
+
+  /** True for a notice. A server that missed its own is told by any member when it connects, or asks for a vote. */
+  takes(event: NetworkEvent): boolean {
+    if (event._tag === 'RunHeard') this.tell(event.heard.id)
+    if (event._tag !== 'Received') return false
+    const { message } = event
+    if (message._tag === 'PreVote' || message._tag === 'RequestVote') this.tell(message.from)
+    if (message._tag !== 'Answer' || message.re !== unasked) return false
+    this.hear(message)
+    return true
+  }
+
+  /** Only a committed configuration is certain. A server that joins may know none yet. */
+  private tell(to: NodeId): void {
+    if (this.server === null) return
+    const { id: from, currentTerm: term, log, commitIndex } = this.server
+    const all = members(log.configuration)
+    if (log.configurationIndex > commitIndex || commitIndex === 0 || all.length === 0 || all.includes(to) || to === from) return
+    const data = new Uint8Array(8)
+    new DataView(data.buffer).setFloat64(0, commitIndex)
+    this.message$.next({ _tag: 'Answer', from, to, re: unasked, term, data })
+  }
+
+  /**
+   * The sender may be behind: its word counts only if it has committed as far as the entry that names this server. A
+   * server without entries has not joined yet, whatever its first configuration says.
+   */
+  private hear({ from, to, data }: Answer): void {
+    if (this.server?.id !== to || data.length !== 8) return
+    const { id, incarnation, log } = this.server
+    const isNewer = new DataView(data.buffer, data.byteOffset).getFloat64(0) >= log.configurationIndex
+    const isMember = log.lastIndex > 0 && members(log.configuration).includes(id) && isNamed(log.configuration, id, incarnation)
+    if (!isNewer || !isMember || this.reported === log.configuration) return
+    this.reported = log.configuration
+    const reason = `${from} says that ${id} was removed from the cluster. It gets no entries and answers no commands, unless it is added again.`
+    this.report({ _tag: 'Rejected', from, kind: 'removed', reason })
+  }
+}
