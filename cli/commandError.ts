@@ -43,3 +43,12 @@ export const refusedBy = (error: unknown): Failure<'Refused'> => {
   const { _tag, message, details } = expected(error)
   return refused(_tag, message, details)
 }
+
+/**
+ * For a command that examines a directory. How to make a missing server depends on what runs there, so it does not say.
+ */
+export const refusedAtDirectory = (error: unknown): Failure<'Refused'> => {
+  const found = expected(error)
+  if (found._tag !== 'NotBootstrapped') return refusedBy(found)
+  return refused(found._tag, `${firstSentence(found)} Check the path. If its disk is lost, see docs/operations.md.`)
+}

@@ -6,6 +6,12 @@ import type { Io } from './io.js'
 import { exitCodeOf, type Outcome, unansweredCode, unknownCode, usage } from './outcome.js'
 import { specs } from './specs/all.js'
 
+/** A server words its refusals for any client. This one has flags for what they ask. */
+const withFlags = (message: string): string => {
+  if (message.includes('say who you are')) return `${message} Use --token or --user.`
+  return message.includes('asks for a certificate') ? `${message} Use --cert and --key.` : message
+}
+
 const exits = `
 Exit codes: 0 done, 1 refused, 2 usage, 3 outcome unknown (it may have been done), 4 no such key, 5 no server answers.
 Settings come from rxraft.config.json, then RXRAFT_* (RXRAFT_PORT_BASE is --port-base), then flags.`
@@ -99,7 +105,8 @@ const call = async (spec: CommandSpec, parsed: ReadonlyArray<unknown>, given?: I
   try {
     const outcome = await asUser(spec, command, call)
     const isUnanswered = spec.settings.includes('endpoints') && [unansweredCode, unknownCode].includes(exitCodeOf(outcome))
-    if (outcome._tag === 'Done' || !isUnanswered) return outcome
+    if (outcome._tag === 'Done') return outcome
+    if (!isUnanswered) return { ...outcome, message: withFlags(outcome.message) }
     const { schemeHint } = await import('./client/schemes.js')
     const hint = await schemeHint(settings.right)
     return hint === null ? outcome : { ...outcome, message: `${outcome.message} ${hint}` }

@@ -24,7 +24,7 @@ import { checkingStore } from '../client/progress.js'
 import { isSecure } from '../client/withClient.js'
 import { urlAt } from '../../streams/base/http/connector.js'
 import type { Command } from '../command.js'
-import { type CommandError, firstSentence, refusedBy } from '../commandError.js'
+import { type CommandError, firstSentence, refusedAtDirectory, refusedBy } from '../commandError.js'
 import { addressesOf, inUrl, type Peer } from '../config/peer.js'
 import type { Settings } from '../config/settings.js'
 import { done, type Outcome, refused } from '../outcome.js'
@@ -69,7 +69,7 @@ export const recover: Command = async ({ args: [from = '', directory = ''], sett
       summaryOf(from, directory, recovered, { configuration: former.configuration, machines, moved, kind }),
     )
   } catch (error) {
-    return refusedBy(error)
+    return refusedAtDirectory(error)
   }
 }
 

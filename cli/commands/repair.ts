@@ -18,7 +18,7 @@ import { messageOf } from '../client/backupFile.js'
 import { changeMembers } from '../client/members.js'
 import { checkingStore } from '../client/progress.js'
 import type { Command, CommandCall } from '../command.js'
-import { type CommandError, expected, firstSentence, refusedBy } from '../commandError.js'
+import { type CommandError, expected, firstSentence, refusedAtDirectory, refusedBy } from '../commandError.js'
 import { done, type Outcome, refused } from '../outcome.js'
 import { print } from '../print.js'
 import { setAsideReplica } from '../server/damagedReplica.js'
@@ -49,7 +49,7 @@ export const repair: Command = async (call) => {
     return done({ directory, damaged: true, lost: false }, `${notices.join('\n')}\nStart ${found.right.id} as before.\n`)
   if (either.isRight(found)) return done({ directory, damaged: false }, `${directory} is whole: there is nothing to repair.\n`)
   const damage = found.left
-  if (damage._tag !== 'Corrupt' && damage._tag !== 'Unsupported') return refusedBy(damage)
+  if (damage._tag !== 'Corrupt' && damage._tag !== 'Unsupported') return refusedAtDirectory(damage)
   const identity = await attempt(repairIdentity(directory))
   if (either.isRight(identity)) return done({ directory, damaged: true, lost: false }, identityText(directory, identity.right))
   // A later version of rxraft may have written the directory. That is no damage.

@@ -10,7 +10,7 @@ import { backupDetails, backupText } from '../client/backupText.js'
 import { type Scratch, withScratch } from '../client/scratch.js'
 import { checkingStore } from '../client/progress.js'
 import type { Command } from '../command.js'
-import { refusedBy } from '../commandError.js'
+import { refusedAtDirectory, refusedBy } from '../commandError.js'
 import type { Io } from '../io.js'
 import { done, type Outcome } from '../outcome.js'
 import { count } from '../view/format.js'
@@ -42,7 +42,7 @@ const verifyDirectory = async (path: string, io: Io): Promise<Outcome> => {
     const others = groups.length === 0 ? {} : { groups: groups.map((one) => ({ group: one.group ?? 0, ...holdingsDetails(one) })) }
     return done({ ...holdingsDetails(holdings), ...others, notices }, text)
   } catch (error) {
-    return refusedBy(error)
+    return refusedAtDirectory(error)
   }
 }
 

@@ -123,7 +123,14 @@ const electionsOf = (scene: Scene): ReadonlyArray<Election> => {
   const last = firstSince(0)
   const isLed = last !== undefined && runs.some((run) => run.id === leading && run.from <= last.at && run.until > last.at + missingMs)
   if (last !== undefined && !isLed)
-    elections.push({ group, from: last.at, until: null, text: `${why(last, scene)} No server led after it.`, leader: null, lost: null })
+    elections.push({
+      group,
+      from: last.at,
+      until: null,
+      text: `${why(last, scene)} No recorded server led after it.`,
+      leader: null,
+      lost: null,
+    })
   return elections
 }
 

@@ -55,6 +55,11 @@ const withData = async (): Promise<string> => {
 
 const remove = (data: string, ...names: string[]): void => names.forEach((name) => fs.rmSync(join(data, name), { force: true }))
 
+const cutShort = (data: string, name: string, ...unwritten: string[]): void => {
+  remove(data, ...unwritten)
+  fs.truncateSync(join(data, name), 9)
+}
+
 describe('init --if-empty', () => {
   const init = (data: string, id = 'n1') => say(['init', '--if-empty', '--id', id, ...peers, '--data', data])
 
@@ -68,8 +73,8 @@ describe('init --if-empty', () => {
 
   it.each([
     ['before the identity had its name', (data: string) => fs.renameSync(join(data, 'identity.json'), join(data, 'identity.json.new'))],
-    ['within the vote', (data: string) => (remove(data, 'identity.json'), fs.truncateSync(join(data, 'vote'), 9))],
-    ['within the log', (data: string) => (remove(data, 'identity.json', 'vote'), fs.truncateSync(join(data, '0000000001.log'), 9))],
+    ['within the vote', (data: string) => cutShort(data, 'vote', 'identity.json')],
+    ['within the log', (data: string) => cutShort(data, '0000000001.log', 'identity.json', 'vote')],
   ])('finishes after a crash %s', async (_, crash) => {
     const data = fresh()
     await init(data)
@@ -84,6 +89,13 @@ describe('init --if-empty', () => {
     expect((await init(data)).tag).toBe('Refused')
     expect(fs.readdirSync(data)).toEqual(['0000000001.log'])
   })
+})
+
+it.each(['verify', 'repair', 'recover'])('%s advises no command for an empty directory, which may be that of an app', async (command) => {
+  const data = fresh()
+  fs.mkdirSync(data, { recursive: true })
+  const { text } = await say([command, data, ...(command === 'recover' ? [fresh()] : [])])
+  expect(text).toMatch(/holds no server\. Check the path\.[^`]*$/)
 })
 
 it('recover appends nothing to the log of a state machine that is no key/value store', async () => {

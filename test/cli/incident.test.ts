@@ -49,6 +49,6 @@ it('a server that stands while the others have a leader begins no election', () 
     expect.stringMatching(/^00:00:01.500 n1 stands for election: .* 00:00:01.550 n1 leads in term 2, 50 ms later.$/),
   ])
   expect(texts([...happened, at(2_900, 'n1', 2, { _tag: 'StepsDown' })].sort((a, b) => a.at - b.at))[2]).toMatch(
-    /No server led after it\.$/,
+    /No recorded server led after it\.$/,
   )
 })

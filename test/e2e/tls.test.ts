@@ -67,7 +67,10 @@ describe('TLS for clients', () => {
     for (const command of commands) await done(...command.split(' '), '--peers', one, ...files('ada'))
     const env = { RXRAFT_CA: 'certs/ca.pem', RXRAFT_PEERS: one }
     const refused = await run(['put', 'k', 'w', '--timeout-ms', '1500'], { cwd, env })
-    expect(refused).toMatchObject({ code: 1, stderr: expect.stringContaining('This server asks for a certificate') })
+    expect(refused).toMatchObject({
+      code: 1,
+      stderr: expect.stringMatching(/This server asks for a certificate.* Use --cert and --key\.\n$/),
+    })
     expect(await done('get', 'k', '--peers', one, ...files('ada'))).toBe('v')
   }, 60_000)
 

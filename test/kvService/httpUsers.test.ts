@@ -148,6 +148,8 @@ describe('a page of an allowed origin', () => {
     const answer = await cluster.ask(leader, { path: '/v1/kv', headers: { origin: app, ...bearer('reader') } })
     expect(answer).toMatchObject({ status: 200, headers: { 'access-control-allow-origin': app } })
     expect((await cluster.ask(leader, { path: '/v1/kv', headers: { origin: app } })).status).toBe(401)
+    // An HTTP client has headers, and no flags.
+    expect((await cluster.ask(leader, { path: '/v1/kv' })).text).toMatch(/^(?!.* \(?--).*authorization: Bearer/)
   })
 
   it('is not one of another origin', async () => {

@@ -56,7 +56,7 @@ export const uncertifiedHeader = 'rxraft-uncertified'
 const uncertified = problem(
   403,
   'NoCertificate',
-  'This server asks for a certificate that an authority of its --client-ca has signed: show a valid one (--cert and --key).',
+  'This server asks for a certificate that an authority of its clients has signed: show a valid one.',
   { [uncertifiedHeader]: 'true' },
 )
 

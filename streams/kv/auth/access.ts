@@ -123,6 +123,6 @@ const hashOf = (token: string): string => createHash('sha256').update(token).dig
 
 const noToken: Denial = {
   _tag: 'Unauthenticated',
-  message: 'This server has users: say who you are, with a token (--token) or a name (--user).',
+  message: 'This server has users: say who you are, with a token (header `authorization: Bearer TOKEN`).',
 }
 const unknownToken: Denial = { _tag: 'Unauthenticated', message: 'No user has this token: ask the operator for yours.' }
