@@ -9,7 +9,7 @@ import { findings, type Scenario, spread } from './scenario.js'
 
 const founders = ['n1', 'n2', 'n3']
 
-/** Three servers of which n1 leads, and n4 with these first members. It counts the notices of removal that n4 reports. */
+/** Three servers of which n1 leads, and n4 with these first members. Counts the notices that n4 reports. */
 const begun = (seed: number, firstOfN4: Parameters<typeof memoryStorage>[0]) => {
   const random = seeded(spread(seed))
   const scheduler = new VirtualScheduler()
