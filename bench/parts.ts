@@ -2,6 +2,7 @@ import { type EtcdOptions, etcdSpeed } from './etcd.js'
 import { failover } from './failover.js'
 import { type IdleGroups, idleGroups, usPerWrite } from './groups.js'
 import { immer } from './immer.js'
+import { jobFailover } from './jobs.js'
 import { linearizability } from './linearizability.js'
 import { machines } from './machines.js'
 import { collectGarbage } from './measure.js'
@@ -155,6 +156,11 @@ export const parts = {
       table(title, { median: medianMs, 'slowest in 10': p90Ms, 'slowest in 100': p99Ms, worst: worstMs }, 'ms')
       return figures
     }),
+  jobs: async ({ kills }) => {
+    const figures = await jobFailover(kills)
+    table(`jobs: the holder among three processes killed ${kills} times; until the next one works`, figures, 'ms')
+    return figures
+  },
   size: (options) =>
     withEach(options, async (servers, store) => {
       const rows: SizeRow[] = []

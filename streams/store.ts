@@ -28,6 +28,8 @@ export {
   type DevToolsOptions,
 } from './store/devTools.js'
 export { fromSlice, type FromSliceOptions, type ReduxSlice } from './store/fromSlice.js'
+export type { ScheduleEvent, ScheduleOptions, Tick } from './store/jobs/schedule.js'
+export type { Holder } from './store/jobs/singleton.js'
 export type { StoreOptions } from './store/options.js'
 export { type ConnectedStore, connectStore } from './store/page/connectStore.js'
 export type { Connection } from './store/page/connection.js'

@@ -13,7 +13,7 @@ import { freePortBase } from '../dist/esm/test/e2e/processes.js'
 import { frameworks } from './frameworks.js'
 import { chromium, inChromium } from './inChromium.js'
 import { brokenLinks, lostSources } from './packedFiles.js'
-import { deskAt, programs, tests } from './readmePrograms.js'
+import { deskAt, durable, programs, tests } from './readmePrograms.js'
 import { tooLarge } from './sizes.js'
 import { typeMatrix } from './typeMatrix.js'
 
@@ -118,7 +118,7 @@ const installing = {
     const versioned = (name) => `${name}@${packageAt('node_modules', name).version}`
     for (const folder of ['', 'dependencies']) cpSync(join(root, 'test/package', folder), consumer, { recursive: true })
     // Those of the lock file: a later immer has other bundles.
-    const beside = [...Object.keys(packageAt().dependencies), 'rxjs', '@bufbuild/protobuf', 'ws', 'classic-level'].map(versioned)
+    const beside = [...Object.keys(packageAt().dependencies), 'rxjs', '@bufbuild/protobuf', 'ws', 'classic-level', 'zod'].map(versioned)
     await run('npm', 'install', '--prefer-offline', '--no-audit', '--no-fund', tarball, ...beside)
   },
 }
@@ -158,6 +158,11 @@ const using = {
         if (!isSame) throw new Error(`The README says:\n${prints}With ${runtime} it is:\n${printed}`)
       }
     }
+  },
+  'three processes of the README’s durable program count on through a kill, a wiped disk and a stop of all': async () => {
+    if (durable.trimEnd().split('\n').length > 15) throw new Error('It has more than fifteen lines.')
+    write('likes.mjs', durable)
+    await run('node', 'durable.mjs', String((await freeBase()) + 1))
   },
   'a store on disk works in each Node': async () => {
     for (const node of runtimes.filter((runtime) => basename(runtime) === 'node')) {

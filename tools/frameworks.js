@@ -19,6 +19,10 @@ export const frameworks = (root, consumer, run, freeBase) => {
     'jest runs them, with ES modules': () => jest('jest.test.mjs', '--experimental-vm-modules'),
     'jest requires it': () => jest('jest.test.cjs'),
     'Vite builds a page with it': () => node(theirs('vite/bin/vite.js'), 'build', '--logLevel', 'error'),
+    'three processes of examples/cron.mjs run each tick once, also when one is killed': async () => {
+      cpSync(join(root, 'examples/cron.mjs'), join(consumer, 'cron.mjs'))
+      await node('ticks.mjs', String((await freeBase()) + 1))
+    },
     'three processes of examples/nest agree, and remember it': async () => {
       cpSync(join(root, 'examples/nest'), join(consumer, 'nest'), { recursive: true })
       writeFileSync(join(consumer, 'nest/package.json'), '{ "type": "module" }')

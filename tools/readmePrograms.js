@@ -4,7 +4,13 @@ import { readFileSync } from 'node:fs'
 const read = (path) => readFileSync(new URL(`../${path}`, import.meta.url), 'utf8')
 const readme = read('README.md')
 
-export const programs = [...readme.matchAll(/```js\n(.*?)```\n\n```text\n(.*?)```/gs)].map(([, program, prints]) => ({ program, prints }))
+export const programs = [...readme.matchAll(/```js\n((?:(?!```).)*)```\n\n```text\n(.*?)```/gs)].map(([, program, prints]) => ({
+  program,
+  prints,
+}))
+
+/** The program that runs as three processes with disks. */
+export const durable = [...readme.matchAll(/```js\n(.*?)```/gs)].map(([, program]) => program).find((text) => text.includes('openStore('))
 
 export const tests = [...read('docs/testing.md').matchAll(/```js\n(.*?)```/gs)].map(([, program]) => program)
 

@@ -78,10 +78,17 @@ export function* piecesOf(groups: ReadonlyArray<Pick<SavedGroup, 'bytes'>>): Gen
   }
 }
 
-/** Opens a file or a pipe with a backup, and checks it. */
-export const readBackup = async (name: string, scratch: Scratch, needed: Needed): Promise<either.Either<Outcome, Backup>> => {
+/** Opens a file or a pipe with a backup. */
+export const openBackup = (name: string, scratch: Scratch): Promise<either.Either<Outcome, LargeBytes>> =>
+  reading(name, async () => either.right(await scratch.open(name)))
+
+/** Checks the backup of a key/value store. */
+export const checkBackup = (name: string, file: LargeBytes, scratch: Scratch, needed: Needed): Promise<either.Either<Outcome, Backup>> =>
+  reading(name, () => backupFrom(sourceIn(name, file), scratch, needed))
+
+const reading = async <A>(name: string, read: () => Promise<either.Either<Outcome, A>>): Promise<either.Either<Outcome, A>> => {
   try {
-    return await backupFrom(sourceIn(name, await scratch.open(name)), scratch, needed)
+    return await read()
   } catch (error) {
     return either.left(refused('Unreadable', unreadable(name, error)))
   }

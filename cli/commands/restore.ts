@@ -11,10 +11,11 @@ import type { Store } from '../../src/kv/store.js'
 import { logIndex } from '../../src/raft/ids.js'
 import { groupIn, mapGroup, type ShardMap } from '../../src/shards/map.js'
 import { mapWith, shardIn } from '../../src/shards/restored.js'
+import { isReplicaBackup } from '../../streams/api/replica/backup/format.js'
 import { firstMap } from '../../streams/shards/firstMap.js'
 import { type BootstrapWith, bootstrapWith, type FirstSnapshot } from '../../streams/raft/storage/disk/bootstrapWith.js'
 import { stateDirectory } from '../../streams/raft/storage/disk/layout.js'
-import { damaged, readBackup, type SavedGroup, withoutSpace } from '../client/backupFile.js'
+import { checkBackup, damaged, openBackup, type SavedGroup, withoutSpace } from '../client/backupFile.js'
 import { backupDetails, backupText } from '../client/backupText.js'
 import { type Scratch, withScratch } from '../client/scratch.js'
 import type { Command, CommandCall } from '../command.js'
@@ -23,6 +24,7 @@ import type { Peer } from '../config/peer.js'
 import { done, type Outcome } from '../outcome.js'
 import { clusterNameOf, configurationOf } from '../server/directories.js'
 import { membershipOf } from '../server/member.js'
+import { restoreReplicaBackup } from '../server/replicaBackup.js'
 import { size } from '../view/format.js'
 import { listed } from '../view/holdings.js'
 
@@ -30,9 +32,12 @@ import { listed } from '../view/holdings.js'
 export const restore: Command = (call) => withScratch(call.io, (scratch) => restoreWith(call, scratch))
 
 const restoreWith = async ({ args: [name = ''], settings }: CommandCall, scratch: Scratch): Promise<Outcome> => {
+  const file = await openBackup(name, scratch)
+  if (either.isRight(file) && isReplicaBackup(file.right)) return restoreReplicaBackup(name, file.right, settings)
   const membership = membershipOf(settings)
   if (either.isLeft(membership)) return membership.left
-  const backup = await readBackup(name, scratch, 'values')
+  if (either.isLeft(file)) return file.left
+  const backup = await checkBackup(name, file.right, scratch, 'values')
   if (either.isLeft(backup)) return backup.left
   const { groups } = backup.right
   const digests = groups.map(({ store }) => digestOf(endHistory(store), scratch))

@@ -5,7 +5,9 @@ import { checkStates, type StateBesideLog } from '../../streams/kv/disk/checkBes
 import { readBelonging } from '../../streams/raft/storage/disk/belongingFile.js'
 import { diskStorage } from '../../streams/raft/storage/disk/diskStorage.js'
 import { readHoldings, readOtherGroups } from '../../streams/raft/storage/disk/holdings.js'
-import { readBackup } from '../client/backupFile.js'
+import { checkBackup, openBackup } from '../client/backupFile.js'
+import { isReplicaBackup } from '../../streams/api/replica/backup/format.js'
+import { verifyReplicaBackup } from '../server/replicaBackup.js'
 import { backupDetails, backupText } from '../client/backupText.js'
 import { type Scratch, withScratch } from '../client/scratch.js'
 import { checkingStore } from '../client/progress.js'
@@ -56,7 +58,10 @@ const stateText = ({ group, found }: StateBesideLog): ReadonlyArray<string> => {
 }
 
 const verifyBackup = async (path: string, scratch: Scratch): Promise<Outcome> => {
-  const backup = await readBackup(path, scratch, 'outline')
+  const file = await openBackup(path, scratch)
+  if (either.isLeft(file)) return file.left
+  if (isReplicaBackup(file.right)) return verifyReplicaBackup(path, file.right)
+  const backup = await checkBackup(path, file.right, scratch, 'outline')
   if (either.isLeft(backup)) return backup.left
   return done(
     backupDetails(backup.right),

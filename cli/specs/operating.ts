@@ -116,6 +116,7 @@ export const operating: ReadonlyArray<CommandSpec> = [
       'The name of the new cluster is --cluster and eight digits, which are derived from the file and the peers.',
       'It has all keys and values, but no client sessions and no older revisions. Its revisions are higher.',
       'A sharded store has the same groups as before, on any number of machines.',
+      'The backup of `openStore` or `openRaft` is restored at one replica, without --peers. The others start empty, and join.',
     ],
     examples: ['rxraft restore monday.rxraft --id n1 --peers n1=10.0.0.1:7501/7401,n2=… --data /var/lib/rxraft'],
     settings: ['id', 'peers', 'data', 'cluster'],

@@ -1,29 +1,27 @@
-import { Injectable, type OnApplicationShutdown, type OnModuleInit } from '@nestjs/common'
-import { lastValueFrom } from 'rxjs'
-import { levelStorage } from 'rxraft/level'
-import { tcpNetwork } from 'rxraft/node'
-import { createStore } from 'rxraft/store'
+import { Inject, Injectable, Logger, type OnApplicationShutdown, type OnModuleInit } from '@nestjs/common'
+import { lastValueFrom, type Observable } from 'rxjs'
+import { openStore } from 'rxraft/node'
 import { type Drink, poll } from './poll.js'
 
-const { ID = 'n1', DATA = './data/poll', RAFT_PORT = '7501' } = process.env
-const ids = ['n1', 'n2', 'n3']
-const peers = Object.fromEntries(ids.map((id, i) => [id, { host: '127.0.0.1', port: Number(RAFT_PORT) + i }]))
+const { ID, PEERS, SECRET, DATA = `./data/poll/${ID}` } = process.env
+const open = () => openStore({ id: ID, peers: PEERS, secret: SECRET, data: DATA, slices: { poll } })
 
-/** Each process has one. Together they are the cluster, and any of them takes votes. */
+export type PollStore = Awaited<ReturnType<typeof open>>
+
+/** Each process has one store. Together they are the cluster, and any of them takes votes. */
+export const pollStore = { provide: 'PollStore', useFactory: open }
+
 @Injectable()
 export class PollService implements OnModuleInit, OnApplicationShutdown {
-  private readonly store = createStore({
-    id: ID,
-    network: tcpNetwork({ id: ID, clusterId: 'poll', listen: peers[ID]!, peers }),
-    storage: levelStorage(`${DATA}/${ID}`, ids),
-    slices: { poll },
-  })
+  readonly votes$: Observable<Readonly<Record<Drink, number>>>
 
-  readonly votes$ = this.store.select((state) => state.poll)
+  constructor(@Inject(pollStore.provide) private readonly store: PollStore) {
+    this.votes$ = store.select((state) => state.poll)
+  }
 
-  /** Does not wait for a leader: the other processes may start later. */
+  /** One of the processes announces the votes. If it ends, another one goes on. */
   onModuleInit(): void {
-    this.store.start()
+    this.store.singleton('announce', () => this.votes$).subscribe(({ tea, coffee }) => Logger.log(`tea ${tea}, coffee ${coffee}`, 'Poll'))
   }
 
   /** Resolves when a majority has the vote on its disks. */
@@ -32,6 +30,6 @@ export class PollService implements OnModuleInit, OnApplicationShutdown {
   }
 
   async onApplicationShutdown(): Promise<void> {
-    await lastValueFrom(this.store.close(), { defaultValue: null })
+    await lastValueFrom(this.store.close())
   }
 }

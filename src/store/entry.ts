@@ -1,5 +1,6 @@
 import * as t from 'io-ts'
 import type { HashCommand } from '../kv/hashCheck/hashCheck.js'
+import { JobEntry } from './jobs.js'
 
 /** A command of a store, as a value: `slice` makes functions that make them. */
 export interface StoreCommand<P = unknown> {
@@ -15,8 +16,8 @@ export interface LoggedCommand extends StoreCommand {
 }
 
 /**
- * The newest format of a store's log. Format 2 brought users and answers. It comes in force with the entry that begins
- * the state or raises its version: only then is it known that all servers have new code.
+ * The newest format of a store's log. Format 2 brought users, answers and jobs. It comes in force with the entry that
+ * begins the state or raises its version: only then is it known that all servers have new code.
  */
 export const newestLogFormat = 2
 
@@ -78,5 +79,6 @@ export const StoreEntry = t.union([
   t.intersection([t.type({ _tag: t.literal('Raise') }), versioned]),
   /** The key with which servers sign the sessions of pages. The first one counts. */
   t.type({ _tag: t.literal('PagesKey'), key: t.string }),
+  JobEntry,
 ])
 export type StoreEntry = t.TypeOf<typeof StoreEntry>

@@ -16,6 +16,7 @@ import { executor } from './executor.js'
 import { checkUser } from './batch.js'
 import { type StateChange, stateChanges } from './changes.js'
 import { Dispatched, type DispatchOptions } from './dispatch.js'
+import { jobsOf, type StoreJobs } from './jobs/jobs.js'
 import { type LinearizableReads, linearizableReads } from './linearizableReads.js'
 import { type StoreOptions, tunedStore } from './options.js'
 import { Outbox } from './outbox.js'
@@ -38,7 +39,7 @@ import { type Views, viewsOf } from './views.js'
  *   store.start()
  * }
  */
-export interface Store<S, Type extends string = string> extends Views<S>, LinearizableReads<S>, Disposing {
+export interface Store<S, Type extends string = string> extends Views<S>, LinearizableReads<S>, StoreJobs, Disposing {
   readonly id: string
   /** The Raft server that holds the log. */
   readonly raft: Raft<Uint8Array, StoreResult>
@@ -51,7 +52,7 @@ export interface Store<S, Type extends string = string> extends Views<S>, Linear
   readonly hashAlarm$: IterableObservable<HashAlarm | null>
   /** Opens the storage and joins the cluster. */
   start(): void
-  /** Finishes the write in flight, then closes the storage. */
+  /** Stops its jobs, hands over if it leads, finishes the write in flight, and closes the storage. */
   close(): Observable<StopReason>
   /** Ends at once, like a killed process. */
   kill(): void
@@ -121,6 +122,11 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
   const checks: StateChecks = stateChecks({ ...tuned, raft, store$, isRestoring, takeSnapshot })
   const { served$, isStopped$ } = checks
   const execute = executor((bytes) => raft.propose(bytes), scheduler)
+  const { jobs, resign } = jobsOf({ ...tuned, raft, execute, store$, isStopped$ })
+  const close = (): Observable<StopReason> => {
+    resign()
+    return raft.close()
+  }
   const outbox = new Outbox({
     execute,
     replica$: store$,
@@ -145,7 +151,7 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
       const work = upkeep({ raft, replica: () => store$.value, reducing, version, scheduler, sessionTtlMs })
       keeping ??= merge(outbox.run$, work, checks.run$).pipe(takeUntil(raft.stopped$)).subscribe()
     },
-    close: () => raft.close(),
+    close,
     kill: () => raft.kill(),
     dispatch: <V, E>(command: Command, how?: DispatchOptions) => {
       const signal = signalIn(how, 'user')
@@ -157,7 +163,8 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
     changes: (how) => stateChanges({ raft, rules, isStopped$, scheduler }, how) as IterableObservable<StateChange<StateOf<Slices>>>,
     ...views,
     ...linearizableReads({ raft, state: () => (isStopped$.value ? null : views.getState()), scheduler, maxReads }),
-    ...disposing(() => raft.close()),
+    ...jobs,
+    ...disposing(close),
   }
   return withParts(store, { replica$: served$, reducing, execute, maxCommandBytes, scheduler, stopped$: raft.stopped$, isStopped$ })
 }

@@ -17,6 +17,7 @@ import {
   sealClients,
 } from '../../src/kv/sessions.js'
 import { type LoggedCommand, type LoggedReduce, type Reply, StoreEntry } from '../../src/store/entry.js'
+import { applyJob, type JobResult, type Jobs, noJobs } from '../../src/store/jobs.js'
 import { textOf, valueOf } from './text.js'
 import type { ApplyMsg, StateMachineError } from '../raft/stateMachine/stateMachine.js'
 import { positionText, statePosition } from '../raft/server/position.js'
@@ -62,7 +63,7 @@ export interface BatchAnswer {
 
 /** The answers of the state machine. */
 export type StoreResult =
-  BatchAnswer | ClientRefusal | { readonly _tag: 'Registered'; readonly session: SessionId } | { readonly _tag: 'Done' }
+  BatchAnswer | ClientRefusal | JobResult | { readonly _tag: 'Registered'; readonly session: SessionId } | { readonly _tag: 'Done' }
 
 /** The replicated state after the command at `appliedIndex`. It is the same on every server. */
 export interface Replica {
@@ -75,6 +76,7 @@ export interface Replica {
   readonly clients: Clients<BatchAnswer>
   /** Signs the sessions of pages; null before the first server has served pages. */
   readonly pagesKey: string | null
+  readonly jobs: Jobs
   /** The last hash check. Null before the first, and after the snapshot of an older release. */
   readonly hashCheck: HashCheck | null
   /** The state at that check. Null if this server does not have it: a snapshot holds only the present state. */
@@ -96,6 +98,7 @@ export const emptyReplica = ({ initial: state }: Pick<Reducing, 'initial'>): Rep
   state,
   clients: emptyClients(),
   pagesKey: null,
+  jobs: noJobs,
   hashCheck: null,
   checkedState: null,
   changes: [],
@@ -128,6 +131,7 @@ interface Draft extends Omit<Replica, 'changes'> {
   logFormat: number
   state: State
   pagesKey: string | null
+  jobs: Jobs
   hashCheck: HashCheck | null
   checkedState: State | null
   changes: StoreChange[]
@@ -172,6 +176,13 @@ const apply = (rules: Rules, draft: Draft, msg: ApplyMsg): StoreResult => {
     case 'PagesKey':
       draft.pagesKey ??= entry.key
       return { _tag: 'Done' }
+    case 'Hold':
+    case 'ClaimTick':
+    case 'EndTick': {
+      const [jobs, result] = applyJob(draft.jobs, entry, msg.term)
+      draft.jobs = jobs
+      return result
+    }
   }
 }
 

@@ -6,6 +6,7 @@ import { serial, sessionId } from '../../src/kv/ids.js'
 import { sealClients } from '../../src/kv/sessions.js'
 import { logIndex } from '../../src/raft/ids.js'
 import { Hash, replicaName, Reply, Voters } from '../../src/store/entry.js'
+import { Jobs, noJobs } from '../../src/store/jobs.js'
 import { partsOf, valueOf } from './text.js'
 import { inTimeSlices } from '../raft/stateMachine/inTimeSlices.js'
 import type { Snapshot } from '../raft/stateMachine/stateMachine.js'
@@ -32,6 +33,8 @@ const StoreSnapshot = t.type({
   sessions: t.array(Session),
   /** Undefined in a snapshot of an older release. */
   pagesKey: t.union([t.string, t.null, t.undefined]),
+  /** Undefined before the first job. */
+  jobs: t.union([Jobs, t.undefined]),
   hashCheck: t.union([HashCheck, t.null, t.undefined]),
   /** True if the state has not changed since that check. */
   isChecked: t.union([t.boolean, t.undefined]),
@@ -43,7 +46,7 @@ export const snapshotOf = (replica: Replica, scheduler: SchedulerLike): Observab
   inTimeSlices(scheduler, () => writing(replica)).pipe(map((text) => ({ index: logIndex(replica.appliedIndex), data: utf8.encode(text) })))
 
 function* writing(replica: Replica): Generator<void, string> {
-  const { appliedIndex, version, logFormat, state, clients, pagesKey, hashCheck, checkedState } = replica
+  const { appliedIndex, version, logFormat, state, clients, pagesKey, jobs, hashCheck, checkedState } = replica
   const sessions = [...clients.sessions.inOrderOfUse().entries].map(
     ([id, { usedAt, value: firstUnanswered }]): t.TypeOf<typeof Session> => {
       const answers: t.TypeOf<typeof Answer>[] = []
@@ -63,6 +66,7 @@ function* writing(replica: Replica): Generator<void, string> {
     ...(logFormat > 1 && { logFormat }),
     sessions,
     pagesKey,
+    ...(jobs !== noJobs && { jobs }),
     ...check,
     state,
   } satisfies Partial<t.TypeOf<typeof StoreSnapshot>>
@@ -75,7 +79,7 @@ export const replicaOf = ({ index, data }: Snapshot, rules: Rules): Observable<R
     const decoded = StoreSnapshot.decode(parsed(utf8.decode(data)))
     if (either.isLeft(decoded) || decoded.right.appliedIndex > index)
       throw new CannotApply(`The snapshot of index ${index} holds no store: take it from another server.`)
-    const { appliedIndex, version, logFormat = 1, sessions, pagesKey = null, hashCheck = null, isChecked } = decoded.right
+    const { appliedIndex, version, logFormat = 1, sessions, pagesKey = null, jobs = noJobs, hashCheck = null, isChecked } = decoded.right
     checkVersion(rules, version)
     const state = freeze(decoded.right.state, true)
     const clients = emptyClients()
@@ -98,6 +102,7 @@ export const replicaOf = ({ index, data }: Snapshot, rules: Rules): Observable<R
       state,
       clients,
       pagesKey,
+      jobs,
       hashCheck,
       checkedState,
       changes: [replaced(appliedIndex, null, state)],

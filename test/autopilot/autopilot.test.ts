@@ -8,7 +8,7 @@ describe('replicas that look after themselves', () => {
     expect(() => rules[name]!(new World(1))).not.toThrow()
   })
 
-  it('found one cluster, lose no write and heal, under faults', () => {
+  it('found one cluster, lose no write, claim no tick twice and heal, under faults', () => {
     const reports = Array.from({ length: 15 }, (_, i) => simulateReplicas(201 + i))
     expect(reports.flatMap(({ violations }) => violations)).toEqual([])
     const happened = reports.flatMap(({ counts }) => Object.keys(counts))

@@ -2,13 +2,23 @@ import { membersOf, voterSets } from '../../src/raft/state/configuration.js'
 import { present } from '../../streams/base/rx/present.js'
 import { findings, spread, type Violation } from '../mutations/scenarios/scenario.js'
 import { type Machine, World, writes } from './world.js'
+import { Jobs } from './jobs.js'
 
 /*
  * Clusters from nothing, under faults. Faults come at random times, and right after the steps of founding, joining and
  * healing. At most a minority of the founders' and of the voters' disks is lost at a time.
  */
 
-export const checks = ['one cluster', 'one leader', 'no write lost', 'no stop', 'heals'] as const
+export const checks = [
+  'one cluster',
+  'one leader',
+  'no write lost',
+  'no stop',
+  'heals',
+  'tick once',
+  'every tick',
+  'rising tokens',
+] as const
 
 export interface Report {
   readonly violations: ReadonlyArray<Violation>
@@ -42,6 +52,7 @@ export const simulateReplicas = (seed: number): Report => {
     configurations.add(log.configuration)
   }
 
+  const jobs = new Jobs(world, say)
   let tokens = 0
   const write = (machine: Machine): void => {
     const token = `w${++tokens}`
@@ -92,9 +103,11 @@ export const simulateReplicas = (seed: number): Report => {
     const all = stateOf(members()[0]!).split(' ')
     const lost = [...acknowledged.keys()].filter((token) => all.filter((one) => one === token).length !== 1)
     if (lost.length > 0) say('no write lost', `${lost.join()} are not in the state once`)
+    jobs.judge()
   }
   if (new Set(acknowledged.values()).size > 1)
     say('one cluster', `${[...new Set(acknowledged.values())].join(' and ')} acknowledged writes`)
+  counts['ticks'] = jobs.begun.size
   counts['acknowledged'] = acknowledged.size
   for (const machine of world.machines) world.crash(machine)
   return { violations: violations(), counts, world }

@@ -73,6 +73,7 @@ export class World {
   /** The newest configuration that any server has committed. */
   committed: { readonly index: number; readonly configuration: Configuration } | null = null
   onEvent: (event: ReplicaEvent, machine: Machine) => void = () => undefined
+  onStart: (store: NonNullable<Machine['store']>) => void = () => undefined
   onState: (server: Server, machine: Machine) => void = () => undefined
   private readonly endpoints = new Map<string, Endpoint>()
   private ips = 0
@@ -170,6 +171,7 @@ export class World {
       if (index > (this.committed?.index ?? 0)) this.committed = { index, configuration: log.configurationAt(index) }
       this.onState(server, machine)
     })
+    this.onStart(store)
     store.start()
     return machine
   }

@@ -1,10 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
 import { either } from 'fp-ts'
-import { mkdtemp, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { filter, firstValueFrom, lastValueFrom, map, Subscription, toArray } from 'rxjs'
-import { readBackup } from '../../cli/client/backupFile.js'
+import { checkBackup } from '../../cli/client/backupFile.js'
 import { revision } from '../../src/kv/ids.js'
 import { hashingKeys } from '../../src/kv/keysHash.js'
 import { commandVersion } from '../../src/kv/versions.js'
@@ -25,6 +22,7 @@ import { GrpcClient } from './differential/client.js'
 import { bytes, noPut } from './differential/draw.js'
 import { answer, type EtcdCluster, etcdCluster, responses } from './etcdCluster.js'
 import { listen } from './listen.js'
+import * as largeBytes from '../../streams/raft/storage/disk/largeBytes.js'
 
 let cluster: EtcdCluster
 beforeAll(async () => {
@@ -52,7 +50,7 @@ const hashOf = (store: Store, at: number): number => {
   }
 }
 
-const unwrapped = (file: Buffer): Buffer => Buffer.concat([...inPieces(backupIn(inMemory(file)))])
+const unwrapped = (file: Buffer): Buffer => Buffer.concat([...inPieces(backupIn(largeBytes.inMemory(file)))])
 
 describe('Maintenance, for clients of etcd,', () => {
   it('has one hash of the keys at a revision: on all servers, after a compaction, and after a snapshot', async () => {
@@ -83,13 +81,10 @@ describe('Maintenance, for clients of etcd,', () => {
     )
     expect(file.length % 512).toBe(32)
     expect(unwrapped(file)).toEqual(Buffer.from(encodeSnapshot(cluster.servers.get('n2')!.store())))
-    const directory = await mkdtemp(join(tmpdir(), 'rxraft-etcd-'))
-    await writeFile(join(directory, 'snapshot.db'), file)
     // `rxraft restore` reads it.
-    expect(await withScratch(process, (scratch) => readBackup(join(directory, 'snapshot.db'), scratch, 'values'))).toMatchObject({
+    expect(await withScratch(process, (scratch) => checkBackup('snapshot.db', inMemory(file), scratch, 'values'))).toMatchObject({
       right: { groups: [{ store: { revision: 5 } }] },
     })
-    await rm(directory, { recursive: true })
   })
 
   it.each([0, 1, 503, 504, 505, 512])('a backup of %i bytes comes back from its file', (length) => {

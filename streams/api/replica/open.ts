@@ -5,6 +5,7 @@ import type { StoreOptions } from '../../store/options.js'
 import type { AnySlice, CommandTypeOf, StateOf } from '../../store/slice.js'
 import { othersIn, type ReplicaOptions } from './options.js'
 import { openReplica, type Replica } from './replica.js'
+import { raftContents, storeContents } from './backup/contents.js'
 
 /** The options that a replica sets by itself. */
 type Own = 'id' | 'network' | 'storage' | 'scheduler' | 'lost' | 'group'
@@ -23,11 +24,10 @@ type Own = 'id' | 'network' | 'storage' | 'scheduler' | 'lost' | 'group'
 export const openStore = <Slices extends Readonly<Record<string, AnySlice>>>(
   options: ReplicaOptions & Omit<StoreOptions<Slices>, Own>,
 ): Promise<Store<StateOf<Slices>, CommandTypeOf<Slices>> & Replica> =>
-  openReplica(
-    options,
-    (parts) => createStore({ ...othersIn(options), ...parts }),
-    ({ raft }) => raft,
-  )
+  openReplica(options, (parts) => {
+    const server = createStore({ ...othersIn(options), ...parts })
+    return { server, raft: server.raft, contents: (how) => storeContents(server, how) }
+  })
 
 /**
  * The same for a Raft server with a state machine of your own. Followers forward proposals, unless `forwardProposals`
@@ -42,8 +42,7 @@ export const openStore = <Slices extends Readonly<Record<string, AnySlice>>>(
 export const openRaft = <C = Uint8Array, R = undefined>(
   options: ReplicaOptions & Omit<RaftOptions<C, R>, Own>,
 ): Promise<Raft<C, R> & Replica> =>
-  openReplica(
-    options,
-    (parts) => createRaft<C, R>({ forwardProposals: true, ...othersIn(options), ...parts }),
-    (raft) => raft,
-  )
+  openReplica(options, (parts) => {
+    const server = createRaft<C, R>({ forwardProposals: true, ...othersIn(options), ...parts })
+    return { server, raft: server, contents: raftContents(server, options.scheduler) }
+  })

@@ -80,16 +80,22 @@ export const tunedReplica = (options: ReplicaOptions) => {
   checkSpelling(options, names)
   for (const own of ['network', 'storage'])
     if (own in options) throw new InvalidOption(own, 'is made from `peers` and `data`: leave it out, or use createStore or createRaft')
-  const { id, data, cluster = 'rxraft', mayFound = true, heal, log, recorderBytes = 64 << 20 } = options
-  if (id === undefined || id === '') throw new InvalidOption('id', 'is not set: give each replica a name of its own, such as its host name')
-  if (!isNodeId(id)) throw new InvalidOption('id', `must match [a-z0-9][a-z0-9._-]{0,63}, not ${JSON.stringify(id)}`)
-  if (typeof data !== 'string' || data.trim() === '')
-    throw new InvalidOption('data', 'is not set: name the directory for the data of this replica')
+  const { cluster = 'rxraft', mayFound = true, heal, log, recorderBytes = 64 << 20 } = options
+  const { id, data } = directoryIn(options)
   check(
     { cluster, mayFound, log, recorderBytes },
     { cluster: name, mayFound: flag, log: optional(orNull(fn)), recorderBytes: whole(recorderBytes === 0 ? 0 : 1 << 20) },
   )
   return { ...options, id, data, cluster, mayFound, recorderBytes, ...healingIn(heal), ...placeIn(id, options) }
+}
+
+/** The name of a replica, and its directory. Throws `InvalidOption`. */
+export const directoryIn = ({ id, data }: Pick<ReplicaOptions, 'id' | 'data'>): { readonly id: NodeId; readonly data: string } => {
+  if (id === undefined || id === '') throw new InvalidOption('id', 'is not set: give each replica a name of its own, such as its host name')
+  if (!isNodeId(id)) throw new InvalidOption('id', `must match [a-z0-9][a-z0-9._-]{0,63}, not ${JSON.stringify(id)}`)
+  if (typeof data !== 'string' || data.trim() === '')
+    throw new InvalidOption('data', 'is not set: name the directory for the data of this replica')
+  return { id, data }
 }
 
 export type TunedReplica = ReturnType<typeof tunedReplica>

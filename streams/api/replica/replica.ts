@@ -1,13 +1,10 @@
+import type { Readable } from 'node:stream'
 import { join } from 'node:path'
 import { concatMap, firstValueFrom, map, merge, take } from 'rxjs'
 import type { NodeId } from '../../../src/raft/ids.js'
-import { members, voterSets } from '../../../src/raft/state/configuration.js'
-import type { Role } from '../../../src/raft/state/role.js'
-import { leaderOf } from '../../../src/raft/state/server.js'
-import { signalIn, whenAborted } from '../../base/abort.js'
+import { signalIn, type WaitOptions, whenAborted } from '../../base/abort.js'
 import { filterMap } from '../../base/rx/hotInternals.js'
 import { IterableObservable } from '../../base/rx/iterable.js'
-import { present } from '../../base/rx/present.js'
 import { warn } from '../../base/warn.js'
 import type { Autopilot } from '../../raft/autopilot/autopilot.js'
 import type { ReplicaEvent } from '../../raft/autopilot/events.js'
@@ -18,29 +15,21 @@ import { flightRecorder } from '../../recorder/flightRecorder.js'
 import { forReplica } from './advice.js'
 import { machineOf } from './machine.js'
 import { type ReplicaOptions, type TunedReplica, tunedReplica } from './options.js'
-
-/** The condition of a replica, for probes and people. */
-export interface ReplicaHealth {
-  /** False once it has stopped. A replica without a leader is live: a restart would not help it. */
-  readonly isLive: boolean
-  /** True while it is a member, hears a leader, and has caught up. */
-  readonly isReady: boolean
-  /** Why it is not ready; null if it is. */
-  readonly reason: string | null
-  readonly role: Role['_tag'] | null
-  readonly leader: NodeId | null
-  readonly voters: ReadonlyArray<NodeId>
-  readonly learners: ReadonlyArray<NodeId>
-  /** The number of voters that may still fail. At a follower it is up to two seconds old. */
-  readonly failureTolerance: number
-}
+import { backupStream, type Contents } from './backup/format.js'
+import { healthOf, type ReplicaHealth } from './health.js'
+import { type Probes, probesOf } from './probes.js'
 
 /** The members that `openStore` and `openRaft` add to their server. */
-export interface Replica {
+export interface Replica extends Probes {
   /** The things that it does and notices by itself, each with its reason. Replays the last 64. */
   readonly event$: IterableObservable<ReplicaEvent>
   /** Its condition at this moment. */
   health(): ReplicaHealth
+  /**
+   * A backup as a stream of bytes, for `restoreReplica`. It has all that any replica had acknowledged when it began. It
+   * waits for a leader, and the cluster serves meanwhile. If the stream fails, there is no backup.
+   */
+  backup(options?: WaitOptions): Readable
 }
 
 /**
@@ -70,17 +59,22 @@ interface Parts {
 
 type AnyRaft = Omit<Raft<never>, 'apply$' | 'applyFrom' | 'changes'>
 
+/** A server that is not started yet. */
+interface Made<S> {
+  readonly server: S
+  readonly raft: AnyRaft
+  readonly contents: (options: WaitOptions) => Promise<Contents>
+}
+
 /** Makes a server with an autopilot, and starts it. Resolves when its disk is read and its port is open. */
 export const openReplica = async <S extends { start(): void }>(
   options: ReplicaOptions,
-  make: (parts: Parts) => S,
-  raftOf: (server: S) => AnyRaft,
+  make: (parts: Parts) => Made<S>,
 ): Promise<S & Replica> => {
   const tuned = tunedReplica(options)
   const signal = signalIn({ signal: tuned.signal })
   const { autopilot, listening$ } = machineOf(tuned)
-  const server = make({ id: tuned.id, network: autopilot.network, storage: autopilot.storage })
-  const raft = raftOf(server)
+  const { server, raft, contents } = make({ id: tuned.id, network: autopilot.network, storage: autopilot.storage })
   autopilot.steer(raft)
   report(tuned, autopilot, raft)
   const opened = firstValueFrom(
@@ -105,7 +99,9 @@ export const openReplica = async <S extends { start(): void }>(
       autopilot.events.report({ _tag: 'Stopped', level: 'error', message: `${tuned.id} has stopped. ${reason.message}` })
     autopilot.events.event$.complete()
   })
-  return Object.assign(server, { event$: new IterableObservable(autopilot.events.event$), health: () => healthOf(autopilot, raft) })
+  const health = (): ReplicaHealth => healthOf(autopilot, raft)
+  const backup = (how?: WaitOptions): Readable => backupStream(tuned.cluster, contents, signalIn(how))
+  return Object.assign(server, { event$: new IterableObservable(autopilot.events.event$), health, backup, ...probesOf(health, raft) })
 }
 
 /** Sends all that an operator should know to the events, and these to the log. */
@@ -119,28 +115,4 @@ const report = ({ id, data, recorderBytes: maxBytes, log }: TunedReplica, autopi
     flightRecorder(raft, { directory: join(data, 'steps'), maxBytes }).subscribe((message) =>
       events.report({ _tag: 'Notice', level: 'warn', message }),
     )
-}
-
-const healthOf = (autopilot: Autopilot, raft: AnyRaft): ReplicaHealth => {
-  const stopped = present(raft.stopped$)
-  const server = present(raft.state$)
-  if (stopped !== null || server === null) {
-    const reason = stopped !== null && 'message' in stopped ? stopped.message : `${raft.id} has stopped.`
-    return { isLive: false, isReady: false, reason, role: null, leader: null, voters: [], learners: [], failureTolerance: 0 }
-  }
-  const reason = autopilot.whyNotReady()
-  const all = members(server.log.configuration)
-  const voters = all.filter((id) => voterSets(server.log.configuration).flat().includes(id))
-  const learners = all.filter((id) => !voters.includes(id))
-  const failureTolerance = autopilot.failureTolerance()
-  return {
-    isLive: true,
-    isReady: reason === null,
-    reason,
-    role: server.role._tag,
-    leader: leaderOf(server),
-    voters,
-    learners,
-    failureTolerance,
-  }
 }

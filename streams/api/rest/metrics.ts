@@ -1,7 +1,16 @@
 import type { Store } from '../../../src/kv/store.js'
-import { byLabel, counter, gauge, histogram, type MetricFamily, ofGroup, raftFamilies } from '../../raft/server/metricFamilies.js'
+import {
+  byLabel,
+  counter,
+  gauge,
+  histogram,
+  type MetricFamily,
+  ofGroup,
+  raftFamilies,
+  toleranceFamily,
+} from '../../raft/server/metricFamilies.js'
 import type { Metrics } from '../../raft/server/metrics.js'
-import { processStartedAtMs } from '../../base/time/clock.js'
+import { processText, prometheusText } from '../../raft/server/prometheusText.js'
 import type { KvServer } from '../../kv/server/kvServer.js'
 import type { HttpContext } from './httpContext.js'
 import { hashAlarmsOf } from './outvoted.js'
@@ -12,42 +21,7 @@ export const metricsText = (all: ReadonlyArray<Metrics>, stores: ReadonlyArray<K
     ...all.flatMap(raftFamilies),
     ...stores.flatMap((one) => ofGroup(one.group, [...storeFamilies(one.store()), ...checkFamilies(one)])),
   ]
-  return (
-    [...joined(families), alarmFamily(context), ...toleranceFamilies(context), ...httpFamilies(context)]
-      .map((family) => textOf('rxraft_', family))
-      .join('') + processText()
-  )
-}
-
-/** Prometheus takes each name once, with the samples of all groups. */
-const joined = (families: ReadonlyArray<MetricFamily>): Iterable<MetricFamily> => {
-  const byName = new Map<string, MetricFamily>()
-  for (const family of families) {
-    const samples = byName.get(family.name)?.samples ?? []
-    byName.set(family.name, { ...family, samples: [...samples, ...family.samples] })
-  }
-  return byName.values()
-}
-
-/** The metrics of this process alone. */
-export const processText = (): string =>
-  processFamilies()
-    .map((family) => textOf('', family))
-    .join('')
-
-const textOf = (prefix: string, { type, name, help, samples }: MetricFamily): string =>
-  [
-    `# HELP ${prefix}${name} ${help}`,
-    `# TYPE ${prefix}${name} ${type}`,
-    ...samples.map(({ suffix = '', labels, value }) => `${prefix}${name}${suffix}${labelled(labels)} ${value}`),
-    '',
-  ].join('\n')
-
-const escaped = (value: string): string => value.replaceAll('\\', '\\\\').replaceAll('"', '\\"').replaceAll('\n', '\\n')
-
-const labelled = (labels: Readonly<Record<string, string>>): string => {
-  const pairs = Object.entries(labels).map(([name, value]) => `${name}="${escaped(value)}"`)
-  return pairs.length === 0 ? '' : `{${pairs.join(',')}}`
+  return prometheusText([...families, alarmFamily(context), ...toleranceFamilies(context), ...httpFamilies(context)]) + processText()
 }
 
 const storeFamilies = ({ revision, compactRevision, keys, liveBytes, history, clients, alarms }: Store): ReadonlyArray<MetricFamily> => {
@@ -78,7 +52,7 @@ const alarmFamily = (context: HttpContext): MetricFamily =>
 
 const toleranceFamilies = ({ options }: HttpContext): ReadonlyArray<MetricFamily> => {
   const voters = options.failureTolerance()
-  return voters === null ? [] : [gauge('failure_tolerance', 'Voters that may still fail.', voters)]
+  return voters === null ? [] : [toleranceFamily(voters)]
 }
 
 const httpFamilies = ({ counted, gateway, buffered, answerBudget, eventBudget }: HttpContext): ReadonlyArray<MetricFamily> => {
@@ -104,17 +78,5 @@ const httpFamilies = ({ counted, gateway, buffered, answerBudget, eventBudget }:
       'Client connections that were refused, by the limit that was reached.',
       byLabel('bound', counted.connectionsRefused),
     ),
-  ]
-}
-
-/** This process, under the names that all Prometheus clients use. */
-const processFamilies = (): ReadonlyArray<MetricFamily> => {
-  const { user, system } = process.cpuUsage()
-  const { rss, heapUsed } = process.memoryUsage()
-  return [
-    counter('process_cpu_seconds_total', 'CPU time of this process.', (user + system) / 1e6),
-    gauge('process_start_time_seconds', 'Start time of this process, in seconds since 1970.', processStartedAtMs() / 1_000),
-    gauge('process_resident_memory_bytes', 'Resident memory of this process.', rss),
-    gauge('nodejs_heap_size_used_bytes', 'Used JavaScript heap.', heapUsed),
   ]
 }

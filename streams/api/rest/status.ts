@@ -11,6 +11,7 @@ import type { HttpContext } from './httpContext.js'
 import { metricsText } from './metrics.js'
 import { hashAlarmsOf } from './outvoted.js'
 import type { Asked } from './route.js'
+import { prometheusType } from '../../raft/server/prometheusText.js'
 
 const soon = { 'retry-after': '1' }
 
@@ -53,7 +54,7 @@ export const metricsOf = ({ context }: Asked): Observable<HttpAnswer> => {
   const { options, machine } = context
   const stores = machine === null ? [options.server] : [...present(machine.servers$)!.values()]
   const rafts = [...stores.map(({ raft }) => raft), ...(machine === null ? [] : [machine.raft])]
-  const headers = { 'content-type': 'text/plain; version=0.0.4; charset=utf-8' }
+  const headers = { 'content-type': prometheusType }
   return metricsIn(rafts, context).pipe(
     map((all) => (all.length === 0 ? notRunning() : { status: 200, headers, body: metricsText(all, stores, context) })),
   )

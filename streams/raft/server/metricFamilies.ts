@@ -69,6 +69,8 @@ export const ofGroup = (group: number, families: ReadonlyArray<MetricFamily>): R
   return families.map((family) => ({ ...family, samples: family.samples.map(labelled) }))
 }
 
+export const toleranceFamily = (voters: number): MetricFamily => gauge('failure_tolerance', 'Voters that may still fail.', voters)
+
 const familiesOf = (metrics: Metrics): ReadonlyArray<MetricFamily> => {
   const { proposals, reads, followers, commit, apply, write } = metrics
   return [

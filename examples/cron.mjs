@@ -1,0 +1,14 @@
+import cron from 'node-cron'
+import { openStore } from 'rxraft/node'
+
+const { ID, PEERS, SECRET } = process.env
+const store = await openStore({ id: ID, peers: PEERS, secret: SECRET, data: `./data/cron/${ID}`, slices: {} })
+
+// The key of node-cron is the name of a task, a colon, and the planned time.
+cron.setRunCoordinator({
+  shouldRun: (key, ttlMs) => {
+    const [, name, time] = /^(.*):(\d{4}-.*)$/.exec(key)
+    return store.claimTick(name, new Date(time), { signal: AbortSignal.timeout(ttlMs) })
+  },
+})
+cron.schedule('* * * * * *', ({ date }) => console.log(`${ID} runs ${date.toISOString()}`), { name: 'report', distributed: true })

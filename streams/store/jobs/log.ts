@@ -1,0 +1,40 @@
+import { concatMap, filter, map, type Observable, take, tap } from 'rxjs'
+import { type JobEntry, type JobResult, maxSchedules } from '../../../src/store/jobs.js'
+import { InvalidOption } from '../../base/options/invalidOption.js'
+import { warn } from '../../base/warn.js'
+import type { Execute } from '../executor.js'
+import type { Replica } from '../replica.js'
+import { textOf } from '../text.js'
+
+/** Proposes an entry of a job until the log has answered. */
+export type ProposeJob = (entry: JobEntry) => Observable<JobResult>
+
+/** Older releases stop at such an entry. So it waits for the format of the log that has it. */
+export const jobLog = (execute: Execute, replica$: Observable<Replica>, ownVersion: number): ProposeJob => {
+  let hasWarned = false
+  const explain = ({ version, logFormat }: Replica): void => {
+    if (hasWarned || logFormat >= 2 || version < ownVersion) return
+    hasWarned = true
+    warn(`A job waits, because an older release of rxraft began this store: give every server \`version: ${version + 1}\`.`)
+  }
+  return (entry) =>
+    replica$.pipe(
+      tap(explain),
+      filter(({ logFormat }) => logFormat >= 2),
+      take(1),
+      concatMap(() => execute(textOf(entry))),
+      map(({ result }) => {
+        const done = result as JobResult
+        if (done.verdict === 'Full') throw new InvalidOption('name', `is one too many: a store has at most ${maxSchedules} schedules`)
+        return done
+      }),
+    )
+}
+
+const maxNameLength = 128
+
+/** Throws `InvalidOption`. */
+export const checkJobName = (name: unknown): void => {
+  if (typeof name !== 'string' || name === '' || name.length > maxNameLength)
+    throw new InvalidOption('name', `must be a text of 1 to ${maxNameLength} characters`)
+}

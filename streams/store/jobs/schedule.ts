@@ -1,0 +1,191 @@
+import {
+  catchError,
+  concat,
+  concatMap,
+  defer,
+  EMPTY,
+  endWith,
+  ignoreElements,
+  map,
+  type Observable,
+  of,
+  repeat,
+  type SchedulerLike,
+  timer,
+} from 'rxjs'
+import type { Claimed } from '../../../src/store/jobs.js'
+import { check, fn, oneOf, optional, record, whole } from '../../base/options/checks.js'
+import { withDefaults } from '../../base/options/given.js'
+import { InvalidOption } from '../../base/options/invalidOption.js'
+import { checkSpelling } from '../../base/options/misspelt.js'
+import { wallNowOf } from '../../base/time/clock.js'
+import { warn } from '../../base/warn.js'
+import type { ProposeJob } from './log.js'
+import type { Holder, Holding, Work } from './singleton.js'
+
+/** When a job runs, and how often each tick. Give `everyMs` or `next`. Times are milliseconds since 1970. */
+export interface ScheduleOptions {
+  /** A tick at each multiple of this time. */
+  readonly everyMs?: number
+  /** The first planned time after this one, for example from a library for cron expressions. Null: there is none. */
+  readonly next?: (afterMs: number) => number | null
+  /**
+   * For ticks that have passed without a holder, or during a long run. `last`: the newest one runs. `all`: each runs,
+   * in order. `skip`: the newest one runs only if it is at most five seconds late. Default `last`.
+   */
+  readonly missed?: 'last' | 'all' | 'skip'
+  /**
+   * With `atLeastOnce`, the end of a run is recorded too, and the next holder repeats a run that has none. Default
+   * `atMostOnce`.
+   */
+  readonly runs?: 'atMostOnce' | 'atLeastOnce'
+}
+
+/** One run of a schedule. */
+export interface Tick extends Holder {
+  /** Its planned time. It names the run, so it is a good idempotency key. */
+  readonly at: number
+  /** True if an earlier holder began this run. */
+  readonly isRepeat: boolean
+}
+
+/** `Failed` and `Ahead` are shown on the console too. */
+export type ScheduleEvent =
+  | { readonly _tag: 'Done'; readonly at: number }
+  /** The run has ended, and is not repeated. */
+  | { readonly _tag: 'Failed'; readonly at: number; readonly error: unknown }
+  /** So many ticks up to `at` do not run. */
+  | { readonly _tag: 'Missed'; readonly at: number; readonly count: number }
+  /** A replica with a wrong clock has claimed a tick in the future. Nothing runs until then. */
+  | { readonly _tag: 'Ahead'; readonly at: number }
+
+const defaults = { missed: 'last', runs: 'atMostOnce' } as const
+
+/** Throws `InvalidOption`. */
+export const tunedSchedule = (options: ScheduleOptions) => {
+  record('options', options)
+  checkSpelling(options, ['everyMs', 'next', 'missed', 'runs'])
+  const tuned: ScheduleOptions & Required<Pick<ScheduleOptions, 'missed' | 'runs'>> = withDefaults<
+    Required<Pick<ScheduleOptions, 'missed' | 'runs'>>,
+    ScheduleOptions
+  >(defaults, options)
+  check(tuned, {
+    everyMs: optional(whole()),
+    next: optional(fn),
+    missed: oneOf('last', 'all', 'skip'),
+    runs: oneOf('atMostOnce', 'atLeastOnce'),
+  })
+  const { everyMs = 0, next } = tuned
+  if ((everyMs === 0) === (next === undefined)) throw new InvalidOption('everyMs', 'or `next` must be given, and not both')
+  return { ...tuned, next: next ?? ((afterMs: number) => (Math.floor(afterMs / everyMs) + 1) * everyMs) }
+}
+
+const graceMs = 5_000
+/** The wall clock may jump, so a long wait is cut into such parts. */
+const maxWaitMs = 10_000
+/** The missed ticks that are passed in one turn. */
+const maxSteps = 10_000
+
+/** A claim that is further in the future comes from a wrong clock. */
+const maxSkewMs = 5_000
+
+/** True, with a warning, if the last claim keeps the schedule from running. */
+export const isAhead = (last: Claimed | null, nowMs: number): last is Claimed => {
+  if (last === null || last.at <= nowMs + maxSkewMs) return false
+  const seconds = Math.round((last.at - nowMs) / 1_000)
+  warn(
+    `The schedule ${JSON.stringify(last.name)} does not run for ${seconds} s, because a tick then is claimed already. Check the clocks. Under a new name it runs at once.`,
+  )
+  return true
+}
+
+/** One holder's run of a schedule. A tick runs only after the log has granted its claim, and one after the other. */
+export class Ticking {
+  /** The ticks up to this time are claimed or missed. */
+  private cursor = 0
+  private readonly now: () => number
+
+  constructor(
+    private readonly name: string,
+    private readonly options: ReturnType<typeof tunedSchedule>,
+    private readonly work: (tick: Tick) => Work<unknown>,
+    private readonly holding: Holding,
+    private readonly propose: ProposeJob,
+    private readonly scheduler: SchedulerLike,
+  ) {
+    this.now = wallNowOf(scheduler)
+  }
+
+  readonly event$: Observable<ScheduleEvent> = concat(
+    defer(() => this.begin()),
+    defer(() => this.next()).pipe(repeat({ delay: () => timer(0, this.scheduler) })),
+  )
+
+  /** A new schedule records its beginning, so that the next holder knows which ticks it has missed. */
+  private begin(): Observable<ScheduleEvent> {
+    const { last } = this.holding
+    this.cursor = last?.at ?? Math.floor(this.now())
+    if (last === null) return this.claim(this.cursor, true).pipe(ignoreElements())
+    return concat(last.hasEnded ? EMPTY : this.run(last.at, true), this.ahead(last))
+  }
+
+  private next(): Observable<ScheduleEvent> {
+    const { missed, runs } = this.options
+    const now = this.now()
+    let at = this.after(this.cursor)
+    if (at > now) return timer(Math.min(Math.ceil(at - now), maxWaitMs), this.scheduler).pipe(ignoreElements())
+    let count = 0
+    for (let later = this.after(at); missed !== 'all' && later <= now && count < maxSteps; later = this.after(at)) {
+      this.cursor = at
+      at = later
+      count++
+    }
+    const isMissed = count === maxSteps || (missed === 'skip' && now - at > graceMs)
+    const missed$ =
+      isMissed || count > 0
+        ? of<ScheduleEvent>({ _tag: 'Missed', at: isMissed ? at : this.cursor, count: count + Number(isMissed) })
+        : EMPTY
+    this.cursor = at
+    if (isMissed) return missed$
+    const claimed$ = this.claim(at, runs === 'atMostOnce')
+    return concat(
+      missed$,
+      claimed$.pipe(concatMap(({ verdict, last }) => (verdict === 'Granted' ? this.run(at, false) : this.ahead(last)))),
+    )
+  }
+
+  private ahead(last: Claimed | null): Observable<ScheduleEvent> {
+    this.cursor = Math.max(this.cursor, last?.at ?? 0)
+    return isAhead(last, this.now()) ? of({ _tag: 'Ahead', at: last.at }) : EMPTY
+  }
+
+  private after(ms: number): number {
+    const next: unknown = this.options.next(ms)
+    if (next === null) return Infinity
+    if (typeof next === 'number' && Number.isFinite(next) && next > ms) return next
+    throw new InvalidOption('next', `must return a later time in milliseconds, or null, and gave ${String(next as string)} for ${ms}`)
+  }
+
+  private claim(at: number, hasEnded: boolean): ReturnType<ProposeJob> {
+    const { term, token } = this.holding
+    return this.propose({ _tag: 'ClaimTick', term, tick: { name: this.name, at, by: String(token), hasEnded } })
+  }
+
+  private run(at: number, isRepeat: boolean): Observable<ScheduleEvent> {
+    const {
+      name,
+      holding: { token, signal },
+    } = this
+    const recorded$: Observable<unknown> =
+      isRepeat || this.options.runs === 'atLeastOnce' ? this.propose({ _tag: 'EndTick', name, at }) : of(null)
+    return defer(() => this.work({ at, isRepeat, token, signal }) ?? EMPTY).pipe(
+      ignoreElements(),
+      endWith<never, [ScheduleEvent]>({ _tag: 'Done', at }),
+      catchError((error: unknown) => {
+        warn(`A run of the schedule ${JSON.stringify(name)} failed: ${error instanceof Error ? error.message : String(error)}`)
+        return of<ScheduleEvent>({ _tag: 'Failed', at, error })
+      }),
+      concatMap((event) => recorded$.pipe(map(() => event))),
+    )
+  }
+}

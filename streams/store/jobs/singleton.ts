@@ -1,0 +1,104 @@
+import {
+  BehaviorSubject,
+  concat,
+  concatMap,
+  defer,
+  distinctUntilChanged,
+  EMPTY,
+  filter,
+  finalize,
+  NEVER,
+  type Observable,
+  type ObservableInput,
+  switchMap,
+  takeUntil,
+} from 'rxjs'
+import type { Server } from '../../../src/raft/state/server.js'
+import type { Claimed } from '../../../src/store/jobs.js'
+import { InvalidOption } from '../../base/options/invalidOption.js'
+import type { Raft } from '../../raft/server/raftServer.js'
+import type { ProposeJob } from './log.js'
+
+/** The `AbortSignal` of the program that uses these types, from the DOM or from Node. */
+type HostSignal = typeof globalThis extends { readonly AbortSignal: { readonly prototype: infer S } } ? S : never
+
+/** The right to run a job. */
+export interface Holder {
+  /**
+   * It is higher than that of every earlier holder. A resource that has seen a higher one should refuse this holder.
+   */
+  readonly token: number
+  /** It is aborted when this replica no longer holds the job. */
+  readonly signal: HostSignal
+}
+
+/** A job returns a stream, a promise, or nothing. */
+// eslint-disable-next-line @typescript-eslint/no-invalid-void-type -- work may end with its signal alone
+export type Work<T> = ObservableInput<T> | void
+
+export interface Holding extends Holder {
+  readonly term: number
+  /** The last claimed tick of the schedule with this name. */
+  readonly last: Claimed | null
+}
+
+/** The term in which this server leads and does not hand over; else null. */
+const termOf = ({ role, currentTerm }: Server): number | null => (role._tag === 'Leader' && role.transfer === null ? currentTerm : null)
+
+/** Runs jobs while this server leads. It is made before any other subscriber of the server, so the jobs stop first. */
+export class Singletons {
+  private readonly term$ = new BehaviorSubject<number | null>(null)
+  private readonly running = new Set<string>()
+  private hasResigned = false
+
+  constructor(
+    private readonly raft: Pick<Raft<never>, 'state$' | 'stopped$'>,
+    private readonly propose: ProposeJob,
+    private readonly wallNow: () => number,
+    isStopped$: BehaviorSubject<boolean>,
+  ) {
+    const { term$ } = this
+    raft.state$.subscribe({
+      next: (server) => {
+        const term = this.hasResigned || isStopped$.value ? null : termOf(server)
+        if (term !== term$.value) term$.next(term)
+      },
+      complete: () => this.resign(),
+    })
+  }
+
+  /** Stops all jobs for good. */
+  resign(): void {
+    this.hasResigned = true
+    this.term$.next(null)
+  }
+
+  /**
+   *   leads     --1------x---2----
+   *   token     ---a----------b---     from the log
+   *   work      ---^-----!----^---
+   */
+  run<T>(name: string, work: (holding: Holding) => Work<T>): Observable<T> {
+    return defer(() => {
+      if (this.running.has(name))
+        throw new InvalidOption('name', `${JSON.stringify(name)} runs at this store already: subscribe once, or share()`)
+      this.running.add(name)
+      return this.term$.pipe(
+        distinctUntilChanged(),
+        switchMap((term) => (term === null ? EMPTY : this.hold(name, term, work))),
+        takeUntil(this.raft.stopped$),
+        finalize(() => this.running.delete(name)),
+      )
+    })
+  }
+
+  private hold<T>(name: string, term: number, work: (holding: Holding) => Work<T>): Observable<T> {
+    const controller = new AbortController()
+    return this.propose({ _tag: 'Hold', term, name, wallMs: Math.floor(this.wallNow()) }).pipe(
+      filter(({ verdict }) => verdict === 'Granted'),
+      // Work that has completed holds on, so that its signal ends what it has started.
+      concatMap(({ token, last }) => concat(work({ token, signal: controller.signal, term, last }) ?? EMPTY, NEVER)),
+      finalize(() => controller.abort()),
+    )
+  }
+}

@@ -1,0 +1,41 @@
+import { equal } from 'node:assert/strict'
+import { rmSync } from 'node:fs'
+import { ids, lines, start, stop, until } from './replicas.mjs'
+
+/* Three processes of the README's likes.mjs. */
+
+const portOf = (id) => Number(process.argv[2]) + 100 + ids.indexOf(id)
+const run = (id) => start('likes.mjs', id, { PORT: String(portOf(id)), SECRET: 'a secret that has 32 characters.' })
+const ask = async (id, path, method = 'GET') => (await fetch(`http://127.0.0.1:${portOf(id)}${path}`, { method })).text()
+const whole = () =>
+  until('one replica may fail', async () =>
+    (await Promise.all(ids.map((id) => ask(id, '/metrics')))).every((text) => /^rxraft_failure_tolerance 1$/m.test(text)),
+  )
+const reporter = async (sum) =>
+  (await until(`a report of ${sum}`, () => lines.find((line) => line.endsWith(` reports ${sum}`)))).split(' ')[0]
+
+ids.forEach(run)
+await whole()
+equal(await ask('n1', '/', 'POST'), '1\n')
+
+const holder = await reporter(1)
+await stop(holder)
+equal(
+  await ask(
+    ids.find((id) => id !== holder),
+    '/',
+    'POST',
+  ),
+  '2\n',
+)
+await reporter(2)
+
+rmSync(`data/${holder}`, { recursive: true })
+run(holder)
+await whole()
+
+for (const id of ids) await stop(id)
+ids.forEach(run)
+equal(await until('an answer', () => ask(holder, '/')), '2\n')
+for (const id of ids) await stop(id)
+rmSync('data', { recursive: true })
