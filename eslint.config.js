@@ -51,5 +51,8 @@ export default defineConfig(
     files: ['streams/former/**/*.ts', 'streams/raft/server/formerOptions.ts', 'test/releases/**/*.ts'],
     rules: { '@typescript-eslint/no-deprecated': 'off' },
   },
-  { files: ['**/*.js', '**/*.mjs'], languageOptions: { globals: { process: 'readonly', console: 'readonly', URL: 'readonly' } } },
+  {
+    files: ['**/*.js', '**/*.mjs'],
+    languageOptions: { globals: { process: 'readonly', console: 'readonly', URL: 'readonly', AbortSignal: 'readonly' } },
+  },
 )

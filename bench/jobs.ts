@@ -20,7 +20,10 @@ export const jobFailover = async (kills: number): Promise<Readonly<Record<string
   const ready = new Set<ChildProcess>()
   const start = (n: number): ChildProcess => {
     const child = fork(new URL('jobHolder.js', import.meta.url), [`n${n}`, peers, join(folder, `n${n}`)])
-    return child.on('message', (message) => (message === 'holds' ? holder$.next(n) : message === 'ready' && ready.add(child)))
+    return child.on('message', (message) => {
+      if (message === 'holds') holder$.next(n)
+      if (message === 'ready') ready.add(child)
+    })
   }
   const children = [0, 1, 2].map(start)
   const allReady = async (): Promise<void> => {

@@ -4,7 +4,7 @@ import { disposing, type Disposing } from '../base/dispose.js'
 import { optional } from '../base/options/checks.js'
 import type { HashAlarm } from '../kv/hashCheck/alarm.js'
 import { withholdingSnapshots } from '../kv/hashCheck/outvoted.js'
-import { timeSlicedMachine } from '../raft/stateMachine/timeSlicedMachine.js'
+import { type TimeSlicedMachine, timeSlicedMachine } from '../raft/stateMachine/timeSlicedMachine.js'
 import { shrinking } from '../kv/server/shrinking.js'
 import type { IterableObservable } from '../base/rx/iterable.js'
 import type { ChangesOptions } from '../raft/server/changes.js'
@@ -22,7 +22,7 @@ import { type StoreOptions, tunedStore } from './options.js'
 import { Outbox } from './outbox.js'
 import { withParts } from './parts.js'
 import { Reducing } from './reducing.js'
-import { applyEntries, emptyReplica, isReduced, type Replica, type StoreResult } from './replica.js'
+import { applyEntries, emptyReplica, isReduced, type Replica, type Rules, type StoreResult } from './replica.js'
 import type { AnySlice, Command, CommandTypeOf, StateOf } from './slice.js'
 import { replicaOf, snapshotOf } from './snapshots.js'
 import { type StateChecks, stateChecks } from './stateChecks.js'
@@ -92,6 +92,16 @@ const warnOfStart = ({ id, stopped$ }: Pick<Raft, 'id' | 'stopped$'>, scheduler:
     .pipe(takeUntil(stopped$))
     .subscribe(() => warn(`A command waits at ${id}, and that store was never started: call \`start()\`.`))
 
+const machineOf = (rules: Rules, scheduler: SchedulerLike): TimeSlicedMachine<Replica, StoreResult> =>
+  timeSlicedMachine({
+    initial: emptyReplica(rules.reducing),
+    applying: (replica, msgs) => ({ next: () => ({ done: true, value: applyEntries(rules, replica, msgs) }) }),
+    write: (replica) => snapshotOf(replica, scheduler),
+    read: (snapshot) => replicaOf(snapshot, rules),
+    scheduler,
+    maxAppliesPerSlice: 256,
+  })
+
 /** The same over a Raft server that `makeRaft` makes, such as one whose state machine is slow. */
 export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
   makeRaft: typeof createRaft<Uint8Array, StoreResult>,
@@ -102,14 +112,7 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
   const { maxCommandBytes = defaultTuning.maxCommandBytes, maxReads = defaultTuning.maxReads } = tuned
   const reducing = new Reducing(slices)
   const rules = { reducing, version, migrations }
-  const { stateMachine, store$, take, check, isRestoring } = timeSlicedMachine<Replica, StoreResult>({
-    initial: emptyReplica(reducing),
-    applying: (replica, msgs) => ({ next: () => ({ done: true, value: applyEntries(rules, replica, msgs) }) }),
-    write: (replica) => snapshotOf(replica, scheduler),
-    read: (snapshot) => replicaOf(snapshot, rules),
-    scheduler,
-    maxAppliesPerSlice: 256,
-  })
+  const { stateMachine, store$, take, check, isRestoring } = machineOf(rules, scheduler)
   const raft = makeRaft({
     ...tuned,
     network: withholdingSnapshots(tuned.network, () => checks.withholds()),

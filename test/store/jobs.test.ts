@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, it, jest } from '@jest/globals'
 import { readFileSync } from 'node:fs'
-import { finalize, NEVER, Observable, of, throwError, timer } from 'rxjs'
+import { finalize, NEVER, type Observable, of, throwError, timer } from 'rxjs'
 import { applyJob, maxSchedules, noJobs } from '../../src/store/jobs.js'
 import type { Holder, ScheduleEvent, ScheduleOptions, Tick } from '../../streams/store.js'
 import { last, record } from '../kvService/cluster.js'

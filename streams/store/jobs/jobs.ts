@@ -28,7 +28,7 @@ export interface StoreJobs {
    * For a scheduler that runs on every replica: resolves with true at the one replica whose claim of the planned time
    * is the first in the log, unless a later time is claimed. It waits for a leader. Rejects with a `DispatchError`.
    */
-  claimTick(name: string, at: number | Date, options?: WaitOptions): Promise<boolean>
+  claimTick(name: string, at: number | { getTime(): number }, options?: WaitOptions): Promise<boolean>
 }
 
 interface Parts {

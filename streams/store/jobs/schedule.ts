@@ -22,6 +22,7 @@ import { wallNowOf } from '../../base/time/clock.js'
 import { warn } from '../../base/warn.js'
 import type { ProposeJob } from './log.js'
 import type { Holder, Holding, Work } from './singleton.js'
+import { kindOf } from '../../base/options/kind.js'
 
 /** When a job runs, and how often each tick. Give `everyMs` or `next`. Times are milliseconds since 1970. */
 export interface ScheduleOptions {
@@ -163,7 +164,10 @@ export class Ticking {
     const next: unknown = this.options.next(ms)
     if (next === null) return Infinity
     if (typeof next === 'number' && Number.isFinite(next) && next > ms) return next
-    throw new InvalidOption('next', `must return a later time in milliseconds, or null, and gave ${String(next as string)} for ${ms}`)
+    throw new InvalidOption(
+      'next',
+      `must return a later time in milliseconds, or null, and gave ${typeof next === 'number' ? next : kindOf(next)} for ${ms}`,
+    )
   }
 
   private claim(at: number, hasEnded: boolean): ReturnType<ProposeJob> {
