@@ -1,5 +1,5 @@
 # An image of the rxraft command. Build it in the root of the project:
-#   docker build --file examples/service/Dockerfile --tag rxraft .
+#   docker build --file examples/service/Dockerfile --tag rxraft:local .
 FROM node:24-slim AS package
 WORKDIR /build
 COPY . .
@@ -7,10 +7,12 @@ RUN npm ci && mkdir /package && npm pack --pack-destination /package
 
 FROM node:24-slim
 COPY --from=package /package /package
-RUN npm install --global /package/*.tgz rxjs@7 && rm -r /package && install --directory --owner node /var/lib/rxraft
+# --etcd-port needs @bufbuild/protobuf.
+RUN npm install --global /package/*.tgz rxjs@7 @bufbuild/protobuf@2 && rm -r /package \
+  && install --directory --owner node /var/lib/rxraft
 USER node
 WORKDIR /var/lib/rxraft
 VOLUME /var/lib/rxraft
-EXPOSE 7401 7501
+EXPOSE 2379 7401 7501
 ENTRYPOINT ["rxraft"]
 CMD ["serve"]

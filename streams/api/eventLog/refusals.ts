@@ -41,7 +41,7 @@ export const refusals =
       subscriber.add(
         refusal$.subscribe({
           next: ({ from, kind, reason }) => {
-            const text = `refused ${from ?? 'a stranger'}: ${reason}`
+            const text = kind === 'removed' ? reason : `refused ${from ?? 'a stranger'}: ${reason}`
             if (reported.size === 0) subscriber.add(scheduler.schedule(reportMore, everyMs))
             if (reported.size === maxLines || reported.has(text)) more.set(kind, (more.get(kind) ?? 0) + 1)
             else {

@@ -1,0 +1,31 @@
+// A counter that survives a machine, and a job that runs on one replica. Every replica runs this file.
+//   ID=n1 PEERS=local DATA=./data node app.mjs
+import { createServer } from 'node:http'
+import process from 'node:process'
+import { interval } from 'rxjs'
+import { openStore } from 'rxraft/node'
+import { slice } from 'rxraft/store'
+import { z } from 'zod'
+
+const counter = slice({ name: 'counter', initial: 0, reducers: (reducer) => ({ added: reducer(z.number(), (sum, n) => sum + n) }) })
+
+const { ID, PEERS, SECRET, DATA, MAY_FOUND } = process.env
+const store = await openStore({ id: ID, peers: PEERS, secret: SECRET, data: DATA, mayFound: MAY_FOUND !== 'false', slices: { counter } })
+
+store.singleton('report', () => interval(1_000)).subscribe(() => console.log(`${ID} reports: ${store.getState().counter}`))
+
+const answer = async ({ method }) => {
+  if (method === 'POST') await store.dispatch(counter.added(1)).result()
+  return store.read((state) => state.counter)
+}
+
+const server = createServer((req, res) => {
+  if (store.handle(req, res)) return // /livez, /readyz and /metrics
+  answer(req).then(
+    (count) => res.end(`${count}\n`),
+    (error) => res.writeHead(503).end(`${error.message}\n`),
+  )
+}).listen(3000)
+
+// The requests in flight get their answers. Then a leader hands over.
+process.once('SIGTERM', () => server.close(() => store.close()))

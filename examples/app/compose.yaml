@@ -1,0 +1,35 @@
+# Three replicas of app.mjs on one machine (docs/service.md):
+#   echo SECRET=$(openssl rand -hex 32) > .env && docker compose up
+name: app
+
+x-replica: &replica
+  build: { context: ../.., dockerfile: examples/app/Dockerfile }
+  restart: unless-stopped
+  read_only: true
+  healthcheck:
+    test: [CMD, node, -e, "fetch('http://127.0.0.1:3000/readyz').then(({ ok }) => process.exit(ok ? 0 : 1))"]
+    interval: 10s
+
+x-environment: &environment
+  PEERS: n1,n2,n3
+  DATA: /data/replica
+  SECRET: ${SECRET:?make one with openssl rand -hex 32}
+
+services:
+  n1:
+    <<: *replica
+    environment: { <<: *environment, ID: n1 }
+    ports: ['127.0.0.1:3001:3000']
+    volumes: ['n1:/data']
+  n2:
+    <<: *replica
+    environment: { <<: *environment, ID: n2 }
+    ports: ['127.0.0.1:3002:3000']
+    volumes: ['n2:/data']
+  n3:
+    <<: *replica
+    environment: { <<: *environment, ID: n3 }
+    ports: ['127.0.0.1:3003:3000']
+    volumes: ['n3:/data']
+
+volumes: { n1: {}, n2: {}, n3: {} }

@@ -1,0 +1,104 @@
+# Three replicas of app.mjs (docs/service.md). First:
+#   kubectl create secret generic app --from-literal secret=$(openssl rand -hex 32)
+apiVersion: v1
+kind: Service
+metadata:
+  name: app-peers
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true # replicas must find each other to become ready
+  selector: { app: app }
+  ports:
+    - { name: peers, port: 7501 }
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: app
+spec:
+  selector: { app: app }
+  ports:
+    - { name: http, port: 80, targetPort: http }
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: app
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: { app: app }
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: app
+spec:
+  replicas: 3 # scale to 5 and back without another change
+  serviceName: app-peers
+  podManagementPolicy: Parallel # a founding needs all three, so no pod may wait until another is ready
+  minReadySeconds: 5 # a replica with a new volume is ready some seconds before it votes
+  selector:
+    matchLabels: { app: app }
+  template:
+    metadata:
+      labels: { app: app }
+    spec:
+      enableServiceLinks: false
+      automountServiceAccountToken: false
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 1000
+        runAsGroup: 1000
+        fsGroup: 1000
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: { type: RuntimeDefault }
+      affinity:
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector:
+                matchLabels: { app: app }
+      containers:
+        - name: app
+          image: app:local # name your registry here
+          env:
+            - name: ID
+              valueFrom:
+                fieldRef: { fieldPath: metadata.name }
+            - { name: PEERS, value: 'app-0.app-peers,app-1.app-peers,app-2.app-peers' }
+            - { name: DATA, value: /data/replica }
+            - { name: MAY_FOUND, value: 'true' } # set it to 'false' after the first deployment
+            - name: SECRET
+              valueFrom:
+                secretKeyRef: { name: app, key: secret }
+          ports:
+            - { name: http, containerPort: 3000 }
+            - { name: peers, containerPort: 7501 }
+          startupProbe: # ten minutes to read the disk
+            httpGet: { path: /livez, port: http }
+            periodSeconds: 2
+            failureThreshold: 300
+          livenessProbe:
+            httpGet: { path: /livez, port: http }
+            timeoutSeconds: 5
+          readinessProbe:
+            httpGet: { path: /readyz, port: http }
+            periodSeconds: 2
+            timeoutSeconds: 2
+          resources:
+            requests: { cpu: 100m, memory: 512Mi }
+            limits: { memory: 512Mi }
+          volumeMounts:
+            - { name: data, mountPath: /data }
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources:
+          requests: { storage: 10Gi }
