@@ -101,6 +101,7 @@ describe('504: the outcome is unknown', () => {
   it('of a write that the leader cannot commit; a read was only not answered', async () => {
     const cluster = await started({ answerTimeoutMs: 250 })
     const leader = await cluster.leader()
+    await cluster.ask(leader, put) // It opens the session of this server.
     cluster.network.isolate(leader)
     const answers = await Promise.all([
       cluster.ask(leader, put),
@@ -129,11 +130,11 @@ describe('504: the outcome is unknown', () => {
     expect([page!.status, refused!.status, errorOf(refused!).message]).toEqual([200, 400, 'consistency is linearizable, lease or stale.'])
   })
 
-  it('but not of a write that may be repeated, at a leader that is silent: it goes to the next one', async () => {
+  it('but not of a write at a leader that is silent: it goes to the next one', async () => {
     const cluster = await started({ answerTimeoutMs: 60_000 }, { seemsTo: 'HaveSlowDisks' })
     const { leader, follower } = await followerOf(cluster)
     cluster.network.isolate(leader)
-    const answered = await cluster.ask(follower, { ...put, headers: { 'idempotency-key': 'k' } })
+    const answered = await cluster.ask(follower, put)
     expect([answered.status, JSON.parse(answered.text)]).toEqual([200, { revision: 2 }])
   })
 })
@@ -340,6 +341,7 @@ describe('listening', () => {
     // Without `from` it would need the others to begin.
     const watching = cluster.ask(leader, { path: '/v1/watch?from=1' })
     await untilMetric(cluster, leader, 'rxraft_http_watches 1')
+    await cluster.ask(leader, put) // It opens the session of this server.
     cluster.network.isolate(leader)
     const inFlight = cluster.ask(leader, put)
     await untilMetric(cluster, leader, 'rxraft_http_requests 1')

@@ -471,3 +471,12 @@ it('ten thousand in flight work like one', () => {
   expect(late).toEqual(['Appended 10002', 'Committed 10002', 'Applied 10002', '|'])
   expect(clients.counts()).toEqual({ pending: 0, applied: 10_001, refused: 0, indeterminate: 0 })
 })
+
+it('a server that forwards does not forward what it proposed as a leader, if it is deposed in that turn', () => {
+  const { propose, tell, turn } = atLeader({ forwards: { maxCommands: 10, maxBytes: 100 }, settings: { forwardProposals: true } })
+  const events: unknown[] = []
+  propose().subscribe((event) => events.push(event))
+  tell(fromLater())
+  turn()
+  expect(events).toEqual([{ _tag: 'NotLeader', leader: 'n2' }])
+})

@@ -197,11 +197,12 @@ const methodsOf = (context: EtcdContext, { random, tokenTtlMs, scheduler }: Tune
     'v3electionpb.Election': electionService(context, random),
     'grpc.health.v1.Health': healthService(context),
   }
+  const withLeader = requiringLeader(context)
   return new Map(
     Object.entries(services).flatMap(([service, methods]) =>
       Object.entries(methods).map(([name, method]): [string, Method] => {
         const path = `/${service}/${name}`
-        return [path, unlessOutvoted(context.server, path, requiringLeader(context, method))]
+        return [path, unlessOutvoted(context.server, path, withLeader(method))]
       }),
     ),
   )

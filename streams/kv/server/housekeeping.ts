@@ -6,6 +6,7 @@ import type { KvResult } from '../../../src/kv/result.js'
 import type { Proposal, ProposalEvent } from '../../raft/sinks/proposal.js'
 import { expiry } from './expiry.js'
 import { type LeaderWork, whileLeading } from './leaderWork.js'
+import { present } from '../../base/rx/present.js'
 
 /**
  * How much history to keep: old revisions can be read and watched as long as one of the two numbers keeps them.
@@ -60,7 +61,7 @@ export const housekeeping = ({ propose, sessionTtlMs, compaction: policy, ...wor
   /** Propose an `Expire` that reached its limit again: there may be more to end. */
   const execute = (command: KvCommand): Observable<never> =>
     propose(encodeRequest({ caller: anonymous, command })).pipe(
-      filter((event) => reachedLimit(command, event)),
+      filter((event) => reachedLimit(command, event) && present(work.role$) === 'Leader'),
       mergeMap(() => execute(command)),
     )
   return merge(

@@ -164,6 +164,14 @@ class Clients<R> {
     if (before === null) return
     if (now.commitIndex !== before.commitIndex) this.appended.notifyCommitted(now)
     if (hasLostLeader(before, now)) this.appended.abandonUncommitted()
+    if (before.role._tag === 'Leader' && now.role._tag !== 'Leader' && this.options.forwards !== undefined) this.refuseGathered(now)
+  }
+
+  /** A leader's own decisions, such as the end of a lease, must not reach the next leader. So none is forwarded. */
+  private refuseGathered(now: Server): void {
+    this.turn?.unsubscribe()
+    this.turn = undefined
+    for (const proposal of this.gathered.splice(0)) this.end(proposal, { _tag: 'NotLeader', leader: leaderOf(now) })
   }
 
   private onResult(result: Result<R>): void {

@@ -102,6 +102,28 @@ describe('gateways before a cluster, without any protocol between them', () => {
     expect([later.values, cluster.gatewayOf(slow).counts().forwarded]).toEqual([read.values, forwarded])
   })
 
+  it('give no error to the clients of the other servers, and do no write twice, through a hundred kills of the leader', () => {
+    const cluster = gatewayCluster(1)
+    const outcomes: ReturnType<typeof cluster.execute>[] = []
+    cluster.run(2_000)
+    for (let kill = 0; kill < 100; kill++) {
+      const { id } = cluster.leader()
+      for (let i = 0; i < 6; i++) {
+        outcomes.push(cluster.execute(ids.filter((other) => other !== id)[i % 2]!, append(String(outcomes.length), anonymous)))
+        cluster.run(Math.floor(cluster.random() * 4))
+      }
+      cluster.crash(id)
+      cluster.run(1_500)
+      cluster.restart(id)
+      cluster.run(500)
+    }
+    expect(outcomes.filter(({ values: [one] }) => one?._tag !== 'Replied' || one.result._tag !== 'Written')).toEqual([])
+    const done = text(cluster.leader().store().keys.get(key('log'))!.value)
+      .trim()
+      .split(' ')
+    expect(done.map(Number).sort((a, b) => a - b)).toEqual(outcomes.map((_, i) => i))
+  })
+
   it.each([1, 2, 3, 4, 5])('do each write once, through changes of leader (seed %d)', (seed) => {
     const cluster = gatewayCluster(seed)
     const outcomes: { readonly name: string; readonly at: string; readonly outcome: ReturnType<typeof cluster.execute> }[] = []
@@ -115,7 +137,7 @@ describe('gateways before a cluster, without any protocol between them', () => {
         outcomes.push({
           name,
           at: `${round} ${at}`,
-          outcome: cluster.execute(at, append(name, { _tag: 'Once', idempotencyKey: key(name) })),
+          outcome: cluster.execute(at, append(name, i % 2 === 0 ? anonymous : { _tag: 'Once', idempotencyKey: key(name) })),
         })
         if (i === 10) cluster.network.isolate(cluster.leader().id)
         if (i === 20) cluster.network.heal()

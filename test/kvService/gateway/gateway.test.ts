@@ -2,7 +2,7 @@ import { describe, expect, it } from '@jest/globals'
 import { either } from 'fp-ts'
 import { BehaviorSubject } from 'rxjs'
 import { anonymous } from '../../../src/kv/command.js'
-import { revision } from '../../../src/kv/ids.js'
+import { revision, sessionId } from '../../../src/kv/ids.js'
 import { key, withPrefix } from '../../../src/kv/key.js'
 import { nodeId, term } from '../../../src/raft/ids.js'
 import type { KvReply } from '../../../streams/kv/reply.js'
@@ -11,7 +11,6 @@ import { get, requests, scripted, written } from './scripted.js'
 
 const { 'a read': read, 'a write': write, 'a write in a session': sessionWrite } = requests
 const names = Object.keys(requests) as ReadonlyArray<keyof typeof requests>
-const repeatable = names.filter((name) => name !== 'a write')
 
 describe('a request goes to the leader', () => {
   it('and the store replies, if this server leads', () => {
@@ -52,7 +51,7 @@ describe('a request goes to the leader', () => {
     expect([asked(), gateway.counts().forwarded]).toEqual([[], 0])
   })
 
-  it.each(repeatable)('if a new leader follows a silent one, and the request is %s', (name) => {
+  it.each(names)('if a new leader follows a silent one, and the request is %s', (name) => {
     const { leader$, execute, reply, asked, isGivenUp } = scripted()
     leader$.next('n2')
     const outcome = execute(requests[name])
@@ -92,8 +91,9 @@ describe('a request goes to the leader', () => {
     expect([asked(), outcome.values]).toEqual([[], [{ _tag: 'NoLeader', waitedMs: 1_000 }]])
   })
 
-  it('but a write that could be done twice waits for the old one', () => {
-    const { leader$, execute, reply, asked } = scripted()
+  it('but a write that got no id waits for the old one', () => {
+    const { leader$, execute, reply, asked, registering } = scripted()
+    registering.refusal = { _tag: 'AuthRefused', reason: 'UserEmpty' }
     leader$.next('n2')
     const outcome = execute(write)
     leader$.next('n1')
@@ -152,8 +152,9 @@ describe('"not done" and "unknown"', () => {
     expect(outcome.values).toEqual([{ _tag: 'Overloaded', limit: 'maxProposals' }])
   })
 
-  it('a write that another server may have done is unknown', () => {
-    const { leader$, execute, reply, asked, run } = scripted()
+  it('a write without an id that another server may have done is unknown', () => {
+    const { leader$, execute, reply, asked, run, registering } = scripted()
+    registering.refusal = { _tag: 'AuthRefused', reason: 'UserEmpty' }
     leader$.next('n2')
     const outcome = execute(write)
     reply({ _tag: 'Indeterminate' })
@@ -161,7 +162,7 @@ describe('"not done" and "unknown"', () => {
     expect([outcome.values, asked()]).toEqual([[{ _tag: 'Indeterminate' }], ['n2']])
   })
 
-  it.each(repeatable)('but %s is tried again', (name) => {
+  it.each(names)('but %s is tried again', (name) => {
     const cluster = scripted()
     cluster.leader$.next('n2')
     const outcome = cluster.execute(requests[name])
@@ -208,6 +209,74 @@ describe('"not done" and "unknown"', () => {
     leader$.next(null)
     run(1_000)
     expect(outcome.values).toEqual([{ _tag: 'Indeterminate' }])
+  })
+})
+
+describe('a write without a session gets an id', () => {
+  const led = () => {
+    const cluster = scripted()
+    cluster.leader$.next('n2')
+    const ids = () =>
+      cluster.callers.map((one) => (one._tag === 'Session' ? `${one.session}.${one.serial} from ${one.firstUnanswered}` : 'none'))
+    return { ...cluster, ids }
+  }
+  const unknownSession: KvReply = { _tag: 'UnknownSession', session: sessionId(100) }
+
+  it('which it keeps for each attempt, and which the store may forget when it has ended', () => {
+    const { execute, reply, run, ids } = led()
+    execute(write)
+    reply({ _tag: 'Indeterminate' })
+    run(100)
+    const second = execute(write)
+    reply(written)
+    execute(write).stop()
+    run(3_000)
+    execute(write)
+    expect(second.values).toEqual([{ _tag: 'Replied', result: written }])
+    expect(ids()).toEqual(['100.0 from 0', '100.0 from 0', '100.1 from 0', '100.2 from 0', '100.3 from 3'])
+  })
+
+  it('and then waits for a leader until its deadline', () => {
+    const { leader$, execute, reply, run } = led()
+    const outcome = execute(write)
+    leader$.next(null)
+    reply({ _tag: 'Indeterminate' })
+    run(2_900)
+    expect(outcome.values).toEqual([])
+    run(100)
+    expect(outcome.values).toEqual([{ _tag: 'Indeterminate' }])
+  })
+
+  it('and another one if its session is lost, three times at most', () => {
+    const { execute, reply, ids } = led()
+    const outcome = execute(write)
+    for (const one of [unknownSession, { _tag: 'DifferentCommand' } as const, unknownSession, written]) reply(one)
+    expect([ids(), outcome.values]).toEqual([
+      ['100.0 from 0', '101.0 from 0', '102.0 from 0', 'none'],
+      [{ _tag: 'Replied', result: written }],
+    ])
+  })
+
+  it.each([unknownSession, { _tag: 'AuthRefused', reason: 'PermissionDenied' } as const])(
+    'but is unknown after a lost answer and $_tag',
+    (last) => {
+      const { execute, reply, run, ids } = led()
+      const outcome = execute(write)
+      reply({ _tag: 'Indeterminate' })
+      run(100)
+      reply(last)
+      expect([ids().length, outcome.values]).toEqual([2, [{ _tag: 'Indeterminate' }]])
+    },
+  )
+
+  it('of a further session while the first has `maxUnanswered`, or has expired', () => {
+    const { execute, ids, store } = led()
+    Object.assign(store, { limits: { ...store.limits, maxUnanswered: 1 } })
+    execute(write)
+    execute(write).stop()
+    Object.assign(store, { appliedIndex: 101 })
+    execute(write)
+    expect(ids()).toEqual(['100.0 from 0', '101.0 from 0', '102.0 from 0'])
   })
 })
 

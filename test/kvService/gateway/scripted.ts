@@ -1,4 +1,4 @@
-import { BehaviorSubject, NEVER, Observable, Subject } from 'rxjs'
+import { BehaviorSubject, NEVER, Observable, of, Subject } from 'rxjs'
 import { anonymous, type Caller, type KvCommand, type KvRequest } from '../../../src/kv/command.js'
 import { revision, serial, sessionId } from '../../../src/kv/ids.js'
 import { key } from '../../../src/kv/key.js'
@@ -70,11 +70,23 @@ export const scripted = (options: Partial<GatewayOptions> = {}) => {
       return () => (begun.isGivenUp = true)
     })
 
+  /** The callers of all attempts. A session is opened at once, unless the test gives another reply. */
+  const callers: Caller[] = []
+  const registering = { count: 0, refusal: null as KvReply | null }
+  const submit = (at: string, { caller, command }: KvRequest): Observable<KvReply> => {
+    if (command._tag === 'Register')
+      return of(
+        registering.refusal ?? { _tag: 'Registered', revision: revision(1), session: sessionId(100 + registering.count++), history: null },
+      )
+    callers.push(caller)
+    return attempt(at)
+  }
+
   const made = gateway({
     server: {
       id: 'n1',
       raft: { ...noMembership, leader$ },
-      submit: () => attempt<KvReply>('n1'),
+      submit: (request) => submit('n1', request),
       submitAll: () => batch$,
       store: () => store,
       watch: ({ paused$ = NEVER }) =>
@@ -85,7 +97,7 @@ export const scripted = (options: Partial<GatewayOptions> = {}) => {
     },
     peers: {
       isLate: () => false,
-      execute: (leader) => (leader === 'n4' ? null : attempt<KvReply>(leader)),
+      execute: (leader, request) => (leader === 'n4' ? null : submit(leader, request)),
       transfer: (leader, to) => (leader === 'n4' ? null : attempt<TransferEnd>(`${leader} to ${to}`)),
       changeMembers: () => null,
       metrics: () => null,
@@ -106,6 +118,9 @@ export const scripted = (options: Partial<GatewayOptions> = {}) => {
     batch$,
     changes$,
     paused,
+    callers,
+    registering,
+    store,
     execute: (request: KvRequest, timeoutMs = 3_000) => record(made.execute({ request, token: null, timeoutMs })),
     /** Every attempt so far, by where. */
     asked: (): ReadonlyArray<string> => attempts.map(({ at }) => at),
