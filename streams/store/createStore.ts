@@ -5,6 +5,7 @@ import { optional } from '../base/options/checks.js'
 import type { HashAlarm } from '../kv/hashCheck/alarm.js'
 import { withholdingSnapshots } from '../kv/hashCheck/outvoted.js'
 import { type TimeSlicedMachine, timeSlicedMachine } from '../raft/stateMachine/timeSlicedMachine.js'
+import { byTime } from '../raft/stateMachine/timeSlices.js'
 import { shrinking } from '../kv/server/shrinking.js'
 import type { IterableObservable } from '../base/rx/iterable.js'
 import type { ChangesOptions } from '../raft/server/changes.js'
@@ -22,7 +23,7 @@ import { type StoreOptions, tunedStore } from './options.js'
 import { Outbox } from './outbox.js'
 import { withParts } from './parts.js'
 import { Reducing } from './reducing.js'
-import { applyEntries, emptyReplica, isReduced, type Replica, type Rules, type StoreResult } from './replica.js'
+import { applyingEntries, emptyReplica, isReduced, type Replica, type Rules, type StoreResult } from './replica.js'
 import type { AnySlice, Command, CommandTypeOf, StateOf } from './slice.js'
 import { replicaOf, snapshotOf } from './snapshots.js'
 import { type StateChecks, stateChecks } from './stateChecks.js'
@@ -95,7 +96,7 @@ const warnOfStart = ({ id, stopped$ }: Pick<Raft, 'id' | 'stopped$'>, scheduler:
 const machineOf = (rules: Rules, scheduler: SchedulerLike): TimeSlicedMachine<Replica, StoreResult> =>
   timeSlicedMachine({
     initial: emptyReplica(rules.reducing),
-    applying: (replica, msgs) => ({ next: () => ({ done: true, value: applyEntries(rules, replica, msgs) }) }),
+    applying: (replica, msgs) => byTime(scheduler, applyingEntries(rules, replica, msgs)),
     write: (replica) => snapshotOf(replica, scheduler),
     read: (snapshot) => replicaOf(snapshot, rules),
     scheduler,

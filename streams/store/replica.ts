@@ -16,6 +16,7 @@ import {
   remember,
   sealClients,
 } from '../../src/kv/sessions.js'
+import { atOnce, type TimeSliced } from '../../src/kv/timeSlices.js'
 import { type LoggedCommand, type LoggedReduce, type Reply, StoreEntry } from '../../src/store/entry.js'
 import { applyJob, type JobResult, type Jobs, noJobs } from '../../src/store/jobs.js'
 import { textOf, valueOf } from './text.js'
@@ -23,6 +24,7 @@ import type { ApplyMsg, StateMachineError } from '../raft/stateMachine/stateMach
 import { positionText, statePosition } from '../raft/server/position.js'
 import { utf8 } from '../raft/wire/codec.js'
 import { frozen, type Reduced, type Reducing, type State } from './reducing.js'
+import type { AppliedAll } from '../raft/stateMachine/timeSlicedMachine.js'
 
 /**
  * The change that a command made to the state.
@@ -143,26 +145,32 @@ type Entry = Pick<ApplyMsg, 'index' | 'term'>
  * The replica after these entries, and their results. Throws a `StateMachineError` for an entry that this code cannot
  * execute: skipping it would make this server differ from the others.
  */
-export const applyEntries = (
+export const applyEntries = (rules: Rules, replica: Replica, msgs: ReadonlyArray<ApplyMsg>): AppliedAll<Replica, StoreResult> =>
+  atOnce(applyingEntries(rules, replica, msgs))
+
+/** The same in time slices, which may end after each command: a batch of heavy reducers must let heartbeats pass. */
+export function* applyingEntries(
   rules: Rules,
   replica: Replica,
   msgs: ReadonlyArray<ApplyMsg>,
-): { readonly store: Replica; readonly results: ReadonlyArray<StoreResult> } => {
+): TimeSliced<AppliedAll<Replica, StoreResult>> {
   const draft: Draft = { ...replica, clients: forkClients(replica.clients), changes: [] }
-  const results = msgs.map((msg) => apply(rules, draft, msg))
+  const results: StoreResult[] = []
+  for (const msg of msgs) {
+    const entry = entryIn(msg.index, msg.command)
+    results.push(isReduce(entry) ? yield* reducingOnce(rules, draft, msg, entry, crc32(msg.command)) : apply(rules, draft, msg, entry))
+  }
   sealClients(draft.clients)
   return { store: { ...draft, appliedIndex: msgs.at(-1)?.index ?? replica.appliedIndex }, results }
 }
 
-const apply = (rules: Rules, draft: Draft, msg: ApplyMsg): StoreResult => {
-  const { index, command: bytes } = msg
-  const entry = entryIn(index, bytes)
+const isReduce = (entry: StoreEntry): entry is LoggedReduce => entry._tag === 'Reduce' || entry._tag === 'ReduceWithUsers'
+
+const apply = (rules: Rules, draft: Draft, msg: ApplyMsg, entry: Exclude<StoreEntry, LoggedReduce>): StoreResult => {
+  const { index } = msg
   switch (entry._tag) {
     case 'Register':
       return { _tag: 'Registered', session: register(draft.clients, defaultLimits, index) }
-    case 'Reduce':
-    case 'ReduceWithUsers':
-      return reduceOnce(rules, draft, msg, entry, crc32(bytes))
     case 'Expire':
       expire(draft.clients, entry)
       if (entry.hashCheck !== undefined) check(draft, index, entry.hashCheck)
@@ -197,19 +205,20 @@ const entryIn = (index: number, bytes: Uint8Array): StoreEntry => {
   throw new CannotApply(`The entry ${index} is unknown here: it was written by a later release of rxraft. Install that one.`)
 }
 
-const reduceOnce = (
+function* reducingOnce(
   rules: Rules,
   draft: Draft,
   { index, term }: Entry,
   { session, serial: first, commands, ...entry }: LoggedReduce,
   checksum: number,
-): StoreResult => {
+): TimeSliced<StoreResult> {
   const hash = entry.hash ?? checksum
   const { clients } = draft
   const caller = { _tag: 'Session', session: sessionId(session), serial: serial(first), firstUnanswered: serial(first) } as const
   const known = admit(clients, defaultLimits, index, caller, hash)
   if (known !== null) return known
-  const ends = commands.map((command, i) => {
+  const ends: { readonly problem: string | null; readonly reply: Reply | null }[] = []
+  for (const [i, command] of commands.entries()) {
     if (rules.reducing.reducerOf(command.type) === undefined) {
       throw new CannotApply(
         `The code of this server has no reducer for ${command.type} (entry ${index}), and other servers have one. Install the same code here. A new reducer needs \`since\` and a new version of the store.`,
@@ -219,8 +228,9 @@ const reduceOnce = (
     const { patches, problem, reply = null } = reduced
     const position = positionText({ index, part: i === commands.length - 1 ? Infinity : i, term, checksum })
     change(rules, draft, { index, position, term, command, session, serial: first + i, patches, problem }, reduced)
-    return { problem, reply }
-  })
+    ends.push({ problem, reply })
+    yield
+  }
   const answer: BatchAnswer = { _tag: 'Reduced', index, problems: ends.map(({ problem }) => problem), ...repliesIn(ends, draft) }
   remember(clients, defaultLimits, index, caller, { hash, result: answer })
   return answer

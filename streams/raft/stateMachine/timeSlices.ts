@@ -4,6 +4,19 @@ import { wallNowOf } from '../../base/time/clock.js'
 const shortest = 32
 const tooSlowMs = 8
 
+/** Joins the steps of some work to time slices of a few milliseconds. In virtual time it is all one. */
+export const byTime = <T>(scheduler: SchedulerLike, work: Iterator<unknown, T>): Iterator<unknown, T> => {
+  const now = wallNowOf(scheduler)
+  return {
+    next: () => {
+      for (const begunAt = now(); ;) {
+        const step = work.next()
+        if (step.done === true || now() - begunAt > tooSlowMs) return step
+      }
+    },
+  }
+}
+
 /**
  * Cuts waiting commands into time slices that take a few milliseconds each. Each message of this process waits for a
  * time slice of each group that applies its log. And a command takes many times as long while its code is not compiled
