@@ -421,6 +421,16 @@ describe('§7 "The leader must occasionally send snapshots to followers that lag
     }
   })
 
+  it('heartbeats that have queued behind a chunk on a slow link count as one round trip', () => {
+    const beaten = [1, 2, 3, 4].reduce((all) => [...all, heartbeat(all.at(-1)!)], [sending])
+    let server = beaten.at(-1)!
+    for (const earlier of beaten.slice(1)) {
+      const refused = on(server, refuse(earlier))
+      expect(refused.effects).toEqual([])
+      server = refused.server
+    }
+  })
+
   it('a silent follower gets only heartbeats', () => {
     let server = sending
     for (let i = 0; i < 20; i++) {

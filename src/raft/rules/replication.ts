@@ -137,7 +137,7 @@ export const receiveAppendEntriesReply = (leader: LeaderDraft, reply: AppendEntr
   const commits = next.matchIndex > progress.matchIndex && next.matchIndex > leader.commitIndex ? advanceCommit(leader) : []
   // A leader that is no longer a member has stepped down (§6).
   if (!leads(leader)) return commits
-  if (next.flow === 'Snapshot') return [...commits, ...answeredOtherwise(leader, reply.from)]
+  if (next.flow === 'Snapshot') return [...commits, ...answeredOtherwise(leader, reply.from, reply.re)]
   // A heartbeat found that the follower's log has caught up by itself. Or it brought the news that an answer to the
   // last chunk would have brought.
   if (progress.flow === 'Snapshot') leader.role = leader.role.withoutSending(reply.from)

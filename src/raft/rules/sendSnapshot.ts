@@ -1,6 +1,6 @@
 import type { Decision, Decisions, Sent } from '../decision.js'
 import type { RaftEvent } from '../event.js'
-import { after, maxIndex, type NodeId } from '../ids.js'
+import { after, maxIndex, type MessageSeq, type NodeId } from '../ids.js'
 import type { InstallSnapshotReply } from '../messages.js'
 import type { Progress } from '../state/progress.js'
 import type { LeaderDraft } from '../state/server.js'
@@ -97,18 +97,21 @@ const snapshotSent = (leader: LeaderDraft, { to, base }: Sending): Decisions => 
 }
 
 /**
- * After so many answers to later requests, the leader treats a chunk as lost. With fewer, the follower may just have a
- * slow disk.
+ * After so many round trips of later requests, the leader treats a chunk as lost. With fewer, the follower may just
+ * have a slow disk. On a slow link, requests queue behind a chunk and are answered together: that is one round trip.
  */
 const maxOtherAnswers = 3
 
 /** The follower has answered another message than the chunk, so it can be reached. */
-export const answeredOtherwise = (leader: LeaderDraft, from: NodeId): Decisions => {
+export const answeredOtherwise = (leader: LeaderDraft, from: NodeId, re: MessageSeq): Decisions => {
   const sending = leader.role.sending(from)
   if (sending === undefined || sending.chunk === 'Reading') return []
   const { chunk } = sending
+  if (chunk !== 'Lost' && re <= (chunk.countsAfter ?? chunk.seq)) return []
   if (chunk === 'Lost' || chunk.otherAnswers + 1 === maxOtherAnswers) return [readChunk(leader, sending)]
-  leader.role = leader.role.withSending(sending.with({ chunk: { ...chunk, otherAnswers: chunk.otherAnswers + 1 } }))
+  leader.role = leader.role.withSending(
+    sending.with({ chunk: { ...chunk, otherAnswers: chunk.otherAnswers + 1, countsAfter: leader.counters.messages } }),
+  )
   return []
 }
 

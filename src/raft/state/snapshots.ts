@@ -122,6 +122,8 @@ export interface SentChunk {
   readonly seq: MessageSeq
   /** When it was sent, in milliseconds of this server's clock. */
   readonly sentAt: number
-  /** The number of answers to other requests since then. */
+  /** The number of round trips of other requests since then. */
   readonly otherAnswers: number
+  /** The last request before the next of these round trips. Left out: the chunk itself. */
+  readonly countsAfter?: MessageSeq
 }
