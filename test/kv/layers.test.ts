@@ -28,6 +28,10 @@ import { beginLayer, withBase } from '../../src/kv/layers.js'
 import { aKeyCommand, aLimitCommand, aRange, aSetAlarm } from './arbitraries.js'
 import { memoryBase } from './memoryBase.js'
 import { right } from './right.js'
+import { leaseId } from '../../src/kv/ids.js'
+import type { PackedHistory } from '../../src/kv/packed/packedHistory.js'
+import { packing } from '../../src/kv/packed/packing.js'
+import { atOnce } from '../../src/kv/timeSlices.js'
 
 const aCaller: fc.Arbitrary<Caller> = fc.oneof(
   { weight: 3, arbitrary: fc.constant(anonymous) },
@@ -127,4 +131,71 @@ it('reads pages of a base in order, with the changes between them', () => {
   const [low, high] = [key('k1'), key('k2')]
   expect(layered.keys.forRange(low, high, true)).toBe(whole.keys.forRange(low, high, true))
   expect(right(range(layered, between(low, high), { count: true }))).toEqual(right(range(whole, between(low, high), { count: true })))
+})
+
+describe('a store whose older history is packed', () => {
+  const withCheckpoint = (store: Store): Store =>
+    store.revision > (store.checkpoints.at(-1)?.revision ?? store.history.base?.revision ?? 0)
+      ? { ...store, checkpoints: [...store.checkpoints, { revision: store.revision, keys: store.keys.copy() }] }
+      : store
+
+  it('answers, changes and remembers like one that has it as objects', () => {
+    const aPackingStep = fc.record({ request: aRequest, kept: fc.constantFrom(null, null, 0, 1) })
+    fc.assert(
+      fc.property(fc.array(aPackingStep, { maxLength: 60, size: 'max' }), fc.array(aRange, { maxLength: 4 }), (steps, ranges) => {
+        const queries = ranges.map((range, i) => ({ range, limit: i === 0 ? null : i }))
+        let whole = emptyStore({ maxHistoryRevisions: 16, maxHistoryBytes: 6_000 })
+        let packed = emptyStore(whole.limits)
+        steps.forEach(({ request, kept }, i) => {
+          const [ours, theirs] = [packed, whole].map((store) => apply(store, i + 1, encodeRequest(request)))
+          expect([ours!.result, ours!.events]).toEqual([theirs!.result, theirs!.events])
+          whole = theirs!.store
+          packed = kept === null ? ours!.store : atOnce(packing(withCheckpoint(ours!.store), kept))
+          if (kept === 0) expect(view(packed, queries)).toEqual(view(whole, queries))
+        })
+      }),
+      { numRuns: 40 },
+    )
+  })
+
+  it('does so with many changes in a revision, long values and leases, and lets go of what is compacted', () => {
+    const lease = leaseId('0000000000000007')
+    const put = (i: number, bytes = 3): KvCommand => ({
+      _tag: 'Put',
+      key: key(`k${i}`),
+      value: new Uint8Array(bytes).fill(i),
+      prevKv: false,
+      lease,
+    })
+    const commands: ReadonlyArray<KvCommand> = [
+      { _tag: 'GrantLease', id: lease, ttlMs: 60_000 },
+      put(1, 2_000),
+      ...Array.from({ length: 3_000 }, (_, i) => put(i)),
+      { _tag: 'Delete', range: between(key('k1'), key('k8')), prevKv: false },
+      put(2, 2_000),
+    ]
+    const entries = commands.map((command, i) => ({ index: i + 1, command: encodeRequest({ caller: anonymous, command }) }))
+    const whole = applyAll(emptyStore(), entries).store
+    const pack = (store: Store, from: number, to?: number) =>
+      atOnce(packing(withCheckpoint(applyAll(store, entries.slice(from, to)).store), 0))
+    const packed = pack(pack(emptyStore(), 0, 1_000), 1_000)
+    const seen = (store: Store) => ({
+      states: [2, 1_500, 3_002, 3_003].map((at) => right(range(store, everything, { revision: revision(at), count: true }))),
+      changes: [...right(eventsSince(store, revision(1)))],
+      digest: digest(store),
+    })
+    expect(whole.revision).toBe(3_004)
+    expect(seen(packed)).toEqual(seen(whole))
+
+    const compacted = (to: number) => {
+      const command = encodeRequest({ caller: anonymous, command: { _tag: 'Compact', revision: revision(to) } })
+      const { segments, lastChanges } = atOnce(packing(apply(packed, 9_999, command).store)).history.base as PackedHistory
+      return [segments.map(({ longValues }) => longValues.size), lastChanges.size]
+    }
+    expect([2, 5, 1_001].map(compacted)).toEqual([
+      [[2, 1], 3_000],
+      [[0, 1], 3_000],
+      [[1], 2_779],
+    ])
+  })
 })

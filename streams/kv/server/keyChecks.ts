@@ -8,6 +8,7 @@ import { versionOf } from '../../../src/kv/versions.js'
 import type { Advice } from '../hashCheck/alarm.js'
 import { type HashChecks, hashChecks, type HashChecksOptions } from '../hashCheck/hashChecks.js'
 import { present } from '../../base/rx/present.js'
+import { PackedHistory } from '../../../src/kv/packed/packedHistory.js'
 
 export interface KeyChecksOptions extends Pick<
   HashChecksOptions<Store>,
@@ -26,7 +27,7 @@ export const keyChecks = ({ group = 0, ...options }: KeyChecksOptions): HashChec
     if (unreadable(store, revision) !== null) return null
     for (const steps = hashingKeys(store, revision); ; yield) {
       // A reader holds up the compaction of a database, and writes wait for the pages that it holds.
-      if (store.history.base !== null && store$.value.alarms.length > 0) return null
+      if (isOnDisk(store) && store$.value.alarms.length > 0) return null
       const step = steps.next()
       if (step.done === true) return step.value
     }
@@ -48,3 +49,5 @@ const adviceFor = (keys: string): Advice => ({
   undecided: (servers) =>
     `The ${keys} at ${servers} differ, and no majority agrees, so they are still served. Start every voter. If all run, choose the server to trust, and replace the others (docs/hash-checks.md).`,
 })
+
+const isOnDisk = ({ history: { base } }: Store): boolean => base !== null && !(base instanceof PackedHistory)

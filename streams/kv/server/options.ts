@@ -10,7 +10,7 @@ import type { SnapshotOptions } from '../../raft/sinks/snapshotPolicy.js'
 import type { CompactionPolicy } from './housekeeping.js'
 import { kvLimits } from './limits.js'
 import type { KvState } from './state.js'
-import { kvStateMachine } from './stateMachine.js'
+import { stateInMemory } from './stateMachine.js'
 
 /**
  * The options of `createRaft`, which has the store as its state machine, and those of the store's service.
@@ -127,7 +127,7 @@ export const tunedKvServer = (options: KvServerOptions) => {
   const tuned = withDefaults(
     {
       ...kvServerDefaults,
-      state: kvStateMachine,
+      state: stateInMemory,
       limits: {},
       snapshots: {},
       scheduler: defaultClock,

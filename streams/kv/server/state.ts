@@ -11,7 +11,7 @@ import type { Snapshot, StateMachine } from '../../raft/stateMachine/stateMachin
  * The location of the store: in memory, or on the disk with `diskState` of `rxraft/node`.
  *
  * @example
- * const inMemory: KvState = kvStateMachine // the default
+ * const inMemory: KvState = kvStateMachine
  * createKvServer({ id: 'n1', network, storage, state: inMemory })
  */
 export type KvState = (options: KvStateOptions) => KvStateParts

@@ -1,6 +1,7 @@
 import type { BehaviorSubject, Observable, SchedulerLike } from 'rxjs'
 import { applying } from '../../../src/kv/apply.js'
 import type { KvLimits } from '../../../src/kv/limits.js'
+import { packing } from '../../../src/kv/packed/packing.js'
 import type { KvResult } from '../../../src/kv/result.js'
 import { emptyStore, type Store } from '../../../src/kv/store.js'
 import type { Snapshot, StateMachine } from '../../raft/stateMachine/stateMachine.js'
@@ -9,7 +10,8 @@ import { withDefaults } from '../../base/options/given.js'
 import { defaultClock } from '../../raft/server/options.js'
 import { kvLimits } from './limits.js'
 import { timeSlicedMachine } from '../../raft/stateMachine/timeSlicedMachine.js'
-import { snapshotOf, storeOf } from './storeSnapshots.js'
+import type { KvState } from './state.js'
+import { snapshotOf, storeOf, streamedSnapshotOf } from './storeSnapshots.js'
 
 /**
  * The options of `kvStateMachine`.
@@ -70,7 +72,15 @@ export interface KvStateMachine {
  * const { stateMachine } = kvStateMachine({ scheduler })
  * createRaft({ id: 'n1', network, storage, stateMachine })
  */
-export const kvStateMachine = (options: KvStateMachineOptions = {}): KvStateMachine => {
+export const kvStateMachine = (options: KvStateMachineOptions = {}): KvStateMachine => machineWith(snapshotOf, options)
+
+/** The default `state` of a server. No program sees its snapshots, so large ones are streamed. */
+export const stateInMemory: KvState = (options) => {
+  const machine = machineWith(streamedSnapshotOf, options)
+  return { ...machine, snapshot: () => streamedSnapshotOf(machine.store$.value, options.scheduler) }
+}
+
+const machineWith = (write: typeof snapshotOf, options: KvStateMachineOptions): KvStateMachine => {
   const tuned = withDefaults({ limits: {}, scheduler: defaultClock, maxAppliesPerSlice: 512 }, options)
   check<KvStateMachineOptions>(tuned, { limits: kvLimits, scheduler: isScheduler, maxAppliesPerSlice: whole() })
   const { limits, scheduler, maxAppliesPerSlice } = tuned
@@ -78,9 +88,9 @@ export const kvStateMachine = (options: KvStateMachineOptions = {}): KvStateMach
     initial: emptyStore(limits),
     *applying(store, msgs) {
       const { store: next, applied } = yield* applying(store, msgs)
-      return { store: next, results: applied.map(({ result }) => result) }
+      return { store: yield* packing(next), results: applied.map(({ result }) => result) }
     },
-    write: (store) => snapshotOf(store, scheduler),
+    write: (store) => write(store, scheduler),
     read: (snapshot) => storeOf(snapshot, limits, scheduler),
     scheduler,
     maxAppliesPerSlice,

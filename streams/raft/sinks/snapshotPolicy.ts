@@ -1,5 +1,5 @@
 import { defer, EMPTY, Observable, type ObservableInput, type SchedulerLike, type Subscriber, type Subscription, take } from 'rxjs'
-import { after, type LogIndex, logIndex, maxIndex, minIndex, type SnapshotRef } from '../../../src/raft/ids.js'
+import { after, type LogIndex, logIndex, maxIndex, minIndex, type SnapshotRef, type NodeId } from '../../../src/raft/ids.js'
 import type { RaftEvent } from '../../../src/raft/event.js'
 import { isSilent } from '../../../src/raft/rules/checkQuorum.js'
 import type { Server } from '../../../src/raft/state/server.js'
@@ -8,6 +8,8 @@ import { byteArray, isWhole, whole } from '../../base/options/checks.js'
 import { isBytes, kindOf } from '../../base/options/kind.js'
 import { type Sink, sinkOf } from '../loop/sink.js'
 import { present } from '../../base/rx/present.js'
+import { type Configuration, members } from '../../../src/raft/state/configuration.js'
+import { streamBehind } from '../storage/streamedSnapshot.js'
 
 /**
  * When the log is compacted (§7), and how the snapshot for it is made.
@@ -40,6 +42,7 @@ export interface SnapshotOptions {
   /**
    * Take a snapshot after so many applied entries. Default 100,000. Without this and `everyBytes`, a snapshot also
    * waits until the log is half as long as the last one: so its cost for each write does not grow with the state.
+   * And some members take theirs up to a third sooner than others.
    */
   readonly everyEntries?: number
   /**
@@ -127,6 +130,16 @@ const copiedBytes = 16 << 20
 /** Trailing snapshots are cheap, and a start reads the whole log. So by default they come four times as often. */
 const trailingPart = 1 / 4
 
+/**
+ * By default each member has its own part of the bounds, from this one on. So they do not all work at the same time.
+ */
+const earliestPart = 2 / 3
+
+const partOf = (id: NodeId, configuration: Configuration): number => {
+  const all = members(configuration)
+  return 1 - ((1 - earliestPart) * Math.max(0, all.indexOf(id))) / Math.max(1, all.length - 1)
+}
+
 class Policy {
   /** Begins with the present state. */
   private state$: Observable<Server> = EMPTY
@@ -169,7 +182,8 @@ class Policy {
     if (index <= server.log.base.index) return { _tag: 'NotNewer' }
     if (server.snapshots.restoring !== null) return { _tag: 'NotGiven' }
     if (server.snapshots.taking !== null) return { _tag: 'Busy' }
-    out.next({ _tag: 'SnapshotTaken', index: logIndex(index), data: data.length > copiedBytes ? data : new Uint8Array(data) })
+    const isCopied = data.length <= copiedBytes && streamBehind(data) === undefined
+    out.next({ _tag: 'SnapshotTaken', index: logIndex(index), data: isCopied ? new Uint8Array(data) : data })
     return { _tag: 'Taking' }
   }
 
@@ -202,10 +216,9 @@ class Policy {
       snapshots.taking === null &&
       snapshots.restoring === null &&
       (this.isBulkySpare(server) ||
-        (this.isLong(log, lastApplied) &&
-          (this.options.isTrailing === true
-            ? this.isLong(log, this.trailing(server), this.isSet ? 1 : trailingPart)
-            : this.isWorthIt(server))))
+        (this.options.isTrailing === true
+          ? this.isLong(log, lastApplied) && this.isLong(log, this.trailing(server), this.isSet ? 1 : trailingPart)
+          : this.isWorthIt(server)))
     )
   }
 
@@ -219,8 +232,13 @@ class Policy {
   }
 
   /** By default the log must have grown in proportion to the last snapshot (thesis §5.1.2). */
-  private isWorthIt({ log, snapshots }: Server): boolean {
-    return this.isSet || log.bytes >= Math.min(this.options.maxEveryBytes, (snapshots.current?.size ?? 0) / 2)
+  private isWorthIt({ id, log, lastApplied, snapshots }: Server): boolean {
+    if (this.isSet) return this.isLong(log, lastApplied)
+    if (!this.isLong(log, lastApplied, earliestPart)) return false
+    const part = partOf(id, log.configuration)
+    return (
+      this.isLong(log, lastApplied, part) && log.bytes >= part * Math.min(this.options.maxEveryBytes, (snapshots.current?.size ?? 0) / 2)
+    )
   }
 
   private get isSet(): boolean {

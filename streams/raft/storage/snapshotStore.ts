@@ -2,6 +2,7 @@ import {
   catchError,
   concat,
   defer,
+  EMPTY,
   from,
   ignoreElements,
   map,
@@ -10,12 +11,15 @@ import {
   type ObservableInput,
   of,
   type OperatorFunction,
+  throwError,
 } from 'rxjs'
 import { absurd } from '../../../src/absurd.js'
 import type { DiscardSnapshots, ReadChunk, StoreSnapshot } from '../../../src/raft/effect.js'
 import type { RaftEvent } from '../../../src/raft/event.js'
 import type { Snapshot } from '../stateMachine/stateMachine.js'
-import type { SnapshotStorage } from './storage.js'
+import type { SnapshotStorage, StorageError } from './storage.js'
+import type { SnapshotRef } from '../../../src/raft/ids.js'
+import { type StreamedSnapshot, takeStream } from './streamedSnapshot.js'
 
 /**
  * The effects that concern the snapshots of a storage.
@@ -54,8 +58,16 @@ export const snapshotStore =
   (storage: SnapshotStorage, check: SnapshotCheck | null = null): OperatorFunction<SnapshotEffect, RaftEvent> =>
   (effect$) =>
     new Observable<RaftEvent>((subscriber) => {
-      const queue: SnapshotEffect[] = []
+      const queue: (SnapshotEffect | Streaming)[] = []
+      /** The snapshots that are being streamed. One that the core discards is given up. */
+      const streaming = new Set<SnapshotRef>()
       let busy = false
+
+      // The next piece waits at the end of the queue, so that followers get their chunks meanwhile.
+      const call = (next: SnapshotEffect | Streaming): Observable<RaftEvent> => {
+        if (next._tag !== 'Streaming') return ask(storage, next, check)
+        return streaming.has(next.effect.ref) ? storePiece(storage, next, (rest) => queue.push(rest)) : EMPTY
+      }
 
       // A loop, not a recursion, as in `groupCommit`: a storage may answer at once.
       const work = (): void => {
@@ -68,7 +80,7 @@ export const snapshotStore =
             if (returned) work()
           }
           subscriber.add(
-            defer(() => ask(storage, effect, check)).subscribe({
+            defer(() => call(effect)).subscribe({
               next: (event) => subscriber.next(event),
               error: (error: unknown) => subscriber.error(error),
               complete: done,
@@ -81,13 +93,45 @@ export const snapshotStore =
       subscriber.add(
         effect$.subscribe({
           next: (effect) => {
-            queue.push(effect)
+            const stream = effect._tag === 'StoreSnapshot' ? takeStream(effect.data) : undefined
+            if (effect._tag === 'DiscardSnapshots') for (const ref of effect.refs) streaming.delete(ref)
+            if (stream === undefined || effect._tag !== 'StoreSnapshot') queue.push(effect)
+            else {
+              streaming.add(effect.ref)
+              queue.push({ _tag: 'Streaming', effect, stream, offset: 0 })
+            }
             if (!busy) work()
           },
           error: (error: unknown) => subscriber.error(error),
         }),
       )
     })
+
+/** The rest of a `StreamedSnapshot`, from `offset` on. */
+interface Streaming {
+  readonly _tag: 'Streaming'
+  readonly effect: StoreSnapshot
+  readonly stream: StreamedSnapshot
+  readonly offset: number
+}
+
+/** On a full disk the snapshot begins again, in one piece: only for that does a storage wait until it has space. */
+const storePiece = (storage: SnapshotStorage, rest: Streaming, goOn: (rest: Streaming) => void): Observable<RaftEvent> => {
+  const { effect, stream, offset } = rest
+  const whole$ = concat(
+    defer(() => storage.discard([effect.ref])).pipe(ignoreElements()),
+    stream.whole$.pipe(mergeMap((data) => ask(storage, { ...effect, data }, null))),
+  )
+  return stream.next$.pipe(
+    mergeMap(({ data, last }) => ask(storage, { ...effect, offset, data, last }, null)),
+    mergeMap((event) => {
+      if (event._tag !== 'ChunkStored') return of(event)
+      goOn({ ...rest, offset: event.offset })
+      return EMPTY
+    }),
+    catchError((error: unknown) => ((error as Partial<StorageError> | null)?._tag === 'StorageFull' ? whole$ : throwError(() => error))),
+  )
+}
 
 /** The events that answer `effect` when it is done. */
 const ask = (storage: SnapshotStorage, effect: SnapshotEffect, check: SnapshotCheck | null): Observable<RaftEvent> => {

@@ -67,7 +67,11 @@ export const chunkStored = (server: ModelServer, line: TraceLine, { ref, offset 
 export const snapshotStored = (server: ModelServer, line: TraceLine, { ref, size }: TraceEventOf<'SnapshotStored'>): Done => {
   const stored = server.storing.get(ref)
   if (stored === undefined) return done()
-  must(stored.bytes === size, `the disk holds ${size} bytes of a snapshot of ${stored.bytes}`)
+  // A large state goes to the disk past the core, which then has none of its bytes.
+  must(
+    stored.bytes === size || (stored.from === null && stored.bytes === 0),
+    `the disk holds ${size} bytes of a snapshot of ${stored.bytes}`,
+  )
   server.storing = new Map([...server.storing].filter(([other]) => other !== ref))
   const { index, from } = stored
   if (from !== null) {
