@@ -48,7 +48,7 @@ export type DispatchFailure<E = unknown> =
   | Aborted
   /** No command ends so: it waits for `start()`. Programs may still name this case. */
   | { readonly _tag: 'NotStarted' }
-  /** `message` says why, unless the server was stopped on purpose. */
+  /** `message` says why, unless a server was stopped on purpose. */
   | (Stopped & { readonly message?: string })
 
 /**
@@ -90,7 +90,7 @@ const sentence = (reason: DispatchFailure): string => {
     case 'NotStarted':
       return 'This store was never started, and nothing was proposed: call `start()`.'
     case 'Stopped':
-      return reason.message === undefined ? stoppedSentence : `This server has stopped, and nothing was proposed. ${reason.message}`
+      return reason.message === undefined ? stoppedSentence : `This store has stopped, and nothing was proposed. ${reason.message}`
   }
 }
 

@@ -1,4 +1,5 @@
 import { type BehaviorSubject, distinctUntilChanged, map, merge, type Observable, skip, takeUntil } from 'rxjs'
+import { fn } from '../base/options/checks.js'
 import { IterableObservable } from '../base/rx/iterable.js'
 import { optimisticOf } from './optimistic.js'
 import type { Outbox } from './outbox.js'
@@ -77,7 +78,10 @@ export const readingOf = <R extends VersionedState>({ store$, stopped$, outbox, 
   const optimistic$ = merge(store$, outbox.changed$).pipe(map(getOptimistic), distinctUntilChanged())
   return {
     state$: untilStopped(state$, stopped$),
-    select: (part, isEqual = shallow) => untilStopped(state$.pipe(map(part), distinctUntilChanged(isEqual)), stopped$),
+    select: (part, isEqual = shallow) => {
+      fn('select', part)
+      return untilStopped(state$.pipe(map(part), distinctUntilChanged(isEqual)), stopped$)
+    },
     ...externalStore(state$, () => complete(store$.value.state), initial),
     optimistic: externalStore(optimistic$, getOptimistic, initial),
     optimistic$: untilStopped(optimistic$, stopped$),

@@ -66,7 +66,7 @@ export interface ReducerFor<D> {
     schema: StandardSchema<Input, Output>,
     recipe: Recipe<D, Output, R>,
     options?: ReducerOptions<NoInfer<Input>, Args>,
-  ): Reducer<D, Output, NoInfer<Args>, R>
+  ): Reducer<D, Output, NoInfer<Args>, R> & { readonly schema: StandardSchema }
   /** For a command without a payload. */
   <R extends Returned<D> = void>(recipe: Recipe<D, void, R>, options?: Pick<ReducerOptions<void>, 'since'>): Reducer<D, void, [], R>
 }
@@ -97,7 +97,7 @@ export function reducer<Input, Output, D = any, R extends Returned<NoInfer<D>> =
   schema: StandardSchema<Input, Output>,
   recipe: Recipe<D, Output, R>,
   options?: ReducerOptions<NoInfer<Input>, Args>,
-): Reducer<D, Output, NoInfer<Args>, R>
+): Reducer<D, Output, NoInfer<Args>, R> & { readonly schema: StandardSchema }
 export function reducer(payload: unknown, recipe?: unknown, options?: unknown): unknown {
   if (typeof payload === 'function' && !isStandardSchema(payload) && typeof recipe !== 'function') return reducerOf(t.void, payload, recipe)
   return reducerOf(payload, recipe, options)

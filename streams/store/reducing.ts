@@ -4,6 +4,7 @@ import type { LoggedCommand, Reply, StoreCommand } from '../../src/store/entry.j
 import { type Flaw, flawOf, isBytes } from '../../src/store/plain.js'
 import { asRestored, exactPatches, trust } from './alike.js'
 import { textOf, valueOf } from './text.js'
+import { unawaited } from './unawaited.js'
 import { InvalidOption } from '../base/options/invalidOption.js'
 import { explain } from '../base/options/explain.js'
 import { validated } from '../base/options/standardSchema.js'
@@ -115,7 +116,7 @@ export class Reducing {
       if (decoded._tag === 'Left') return failed(explain(decoded.left))
       const before = state[name]
       const reduced = (draft: unknown): unknown => {
-        const returned: unknown = recipe(draft, decoded.right, { version, user: user ?? null })
+        const returned: unknown = unawaited(recipe(draft, decoded.right, { version, user: user ?? null }))
         if (!isReply(returned)) return returned
         replied = { reply: replyOf(returned) }
         if (isDecline(returned)) throw new Error('The reducer declined the command.') // Immer then discards the draft.
@@ -128,7 +129,7 @@ export class Reducing {
       const patches = exactPatches(before, next, made, this.sound).map((patch) => ({ ...patch, path: [name, ...patch.path] }))
       return { state: Object.freeze({ ...state, [name]: asRestored(next, this.sound) }), patches, problem: null, ...replied }
     } catch (error) {
-      return { ...failed(error instanceof Error ? error.message : String(error)), ...(replied.reply?.isDeclined === true && replied) }
+      return { ...failed(problemOf(error)), ...(replied.reply?.isDeclined === true && replied) }
     }
   }
 
@@ -159,6 +160,11 @@ export const admitted = (reducing: Reducing, { type, payload }: StoreCommand, ve
   } catch (error) {
     return error instanceof InvalidCommand ? either.left(error.message.slice(0, maxProblem)) : refused(String(error))
   }
+}
+
+const problemOf = (thrown: unknown): string => {
+  if (isReply(thrown)) return 'Return `answer(…)` or `decline(…)`: do not throw it.'
+  return thrown instanceof Error ? thrown.message : String(thrown)
 }
 
 const commandOf = (type: string, payload: unknown): StoreCommand => (payload === undefined ? { type } : { type, payload })

@@ -4,6 +4,7 @@ import type { StoreCommand } from '../../src/store/entry.js'
 import { flawOf } from '../../src/store/plain.js'
 import { record, text } from '../base/options/checks.js'
 import { InvalidOption } from '../base/options/invalidOption.js'
+import { warn } from '../base/warn.js'
 import { type AnyReducer, checkedReducer, reducer, type ReducerFor } from './reducer.js'
 import type { AnswerOf, ReasonOf } from './reply.js'
 
@@ -46,11 +47,19 @@ export interface Command<Type extends string = string, V = unknown, E = unknown,
  */
 export type Slice<S, R, Name extends string = string> = {
   readonly [Key in keyof R]: R[Key] extends Makes<infer A, infer Args, infer Result>
-    ? (
+    ? ((
         ...args: Args
       ) => string extends Name
         ? Command<string, AnswerOf<Result>, ReasonOf<Result>, A>
-        : Command<`${Name}/${Key & string}`, AnswerOf<Result>, ReasonOf<Result>>
+        : Command<`${Name}/${Key & string}`, AnswerOf<Result>, ReasonOf<Result>>) & {
+        /**
+         * True for a command of this reducer, as in Redux Toolkit. In `changes` and `mayDispatch`, its payload is the
+         * output of its schema. With a codec it is the encoded form, whose type is unknown.
+         */
+        readonly match: (
+          command: StoreCommand,
+        ) => command is StoreCommand & { readonly payload: R[Key] extends { readonly schema: object } ? A : unknown }
+      }
     : never
 } & { readonly [definition]: SliceDefinition<S> }
 
@@ -94,6 +103,9 @@ export function slice(options: SliceOptions<unknown, unknown>): AnySlice {
   const made = typeof given === 'function' ? (given as (make: typeof reducer) => unknown)(reducer) : given
   record('reducers', made)
   const reducers = Object.entries(made as object).map(([key, one]) => [key, checkedReducer(`reducers.${key}.`, one)] as const)
+  for (const [key, { recipe }] of reducers)
+    if (isAsync(recipe)) warn(`The reducer ${name}/${key} is async, so its commands end as \`Threw\`: wait before \`dispatch\`.`)
+  if (initial === undefined) throw new InvalidOption('initial', 'must be given: it is the state before the first command')
   const flaw = flawOf(initial, 'initial')
   if (flaw !== null) throw new InvalidOption('initial', `${flaw.path} is ${flaw.what}: a state has JSON values and Uint8Arrays`)
   const commands = reducers.map(([key, { prepare }]) => [key, commandsOf(`${name}/${key}`, prepare)] as const)
@@ -101,12 +113,15 @@ export function slice(options: SliceOptions<unknown, unknown>): AnySlice {
 }
 
 /** A command without a payload has no field for it: JSON knows no `undefined`. */
-const commandsOf =
-  (type: string, prepare: AnyReducer['prepare']) =>
-  (...args: ReadonlyArray<unknown>): StoreCommand => {
+const commandsOf = (type: string, prepare: AnyReducer['prepare']) => {
+  const make = (...args: ReadonlyArray<unknown>): StoreCommand => {
     const payload: unknown = prepare === null ? args[0] : prepare(...args)
     return payload === undefined ? { type } : { type, payload }
   }
+  return Object.assign(make, { match: (command: StoreCommand) => command.type === type })
+}
+
+const isAsync = (recipe: unknown): boolean => Object.prototype.toString.call(recipe) === '[object AsyncFunction]'
 
 // eslint-disable-next-line @typescript-eslint/no-explicit-any -- slices of any state, side by side
 export type AnySlice = { readonly [definition]: SliceDefinition<any> }

@@ -1,8 +1,11 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, it } from '@jest/globals'
+import { WebSocket } from 'ws'
 import { defaultTuning } from '../../streams/raft/server/options.js'
 import { defaultSnapshots } from '../../streams/raft/sinks/snapshotPolicy.js'
 import { tunedServeStore } from '../../streams/api/ws/options.js'
+import { tunedStore } from '../../streams/store/options.js'
+import { tunedConnect } from '../../streams/store/page/options.js'
 import { defaultsIn, numbersIn } from './defaults.js'
 
 const read = (path: string): string => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8')
@@ -29,8 +32,16 @@ describe('docs/options.md', () => {
 })
 
 describe('docs/pages.md', () => {
-  it('has every limit of `serveStore` with its default', () => {
+  it('has every limit of `serveStore` and `connectStore` with its default', () => {
     const { port: _, ...tuning } = tunedServeStore({ port: 0 })
-    expect(defaultsIn(read('docs/pages.md'))).toEqual(numbersIn(tuning))
+    const { maxPending, connectTimeoutMs } = tunedConnect({ url: 'ws://127.0.0.1', slices: {}, webSocket: WebSocket })
+    expect(defaultsIn(read('docs/pages.md'))).toEqual({ ...numbersIn(tuning), maxPending, connectTimeoutMs })
+  })
+})
+
+describe('docs/store.md', () => {
+  it('has the limits of a store with their defaults', () => {
+    const { maxPending, maxHistory, sessionTtlMs, hashCheckMs } = tunedStore({ slices: {} } as never)
+    expect(defaultsIn(read('docs/store.md'))).toMatchObject({ maxPending, maxHistory, sessionTtlMs, hashCheckMs })
   })
 })

@@ -79,9 +79,18 @@ describe('a wrong argument is refused where it is given', () => {
     [() => store.dispatch(counter.added(1), { signal: new AbortController() as never }), 'signal'],
     [() => store.dispatch(counter.added(1), { user: { id: 'ann' } as never }), 'must be the id of a user'],
     [() => store.read$('counter' as never), 'select'],
+    [() => store.select('counter' as never), 'select: must be a function'],
   ])('%# %s', (call, sentence) => {
     expect(call).toThrow(sentence)
   })
+})
+
+it('`match` recognizes the commands of a reducer, and the compiler knows the output of its schema', () => {
+  const logged = [names.dated(new Date(0)), names.cleared()].map((command) => new Reducing({ names }).checked(command).command)
+  expect(logged.map((command) => (names.dated.match(command) ? command.payload.slice(0, 4) : null))).toEqual(['1970', null])
+  const [command] = logged
+  // @ts-expect-error the log has the encoded form of a codec's payload, whose type is unknown
+  expect(counter.added.match(command!) && command.payload > 0).toBe(false)
 })
 
 it('the compiler knows drafts, commands, answers and reasons', async () => {

@@ -51,6 +51,7 @@ describe('an option that cannot work is refused before anything starts', () => {
     [{ slices: null }, 'slices: must be an object, not null'],
     [{ slices: { sum: counter } }, 'slices.sum: has the name counter: give it the same name here'],
     [{ webSocket: 7 }, 'webSocket: must be a function, not 7'],
+    [{ offline: true }, 'offline: must be made by `offlineStorage({ name, user })`'],
     [{ token: 7 }, 'token: must be a text, not 7'],
     [{ maxPending: 0 }, 'maxPending: must be a whole number above 0, not 0'],
     [{ connectTimeoutMs: 0 }, 'connectTimeoutMs: must be a whole number above 0, not 0'],

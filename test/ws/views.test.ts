@@ -113,7 +113,9 @@ describe('1,000 pages of different users, with 20,000 items in all', () => {
       view: (state, user) => (cost.views++, view(state as never, user!.id) as never),
       onTrouble: (warning) => cost.warnings.push(warning),
     })
-    const feeds = new UserViews({ replica$: new BehaviorSubject(replica) } as never, options, (what) => cost.warnings.push(what))
+    const feeds = new UserViews({ replica$: new BehaviorSubject(replica), reducing: { initial } } as never, options, (what) =>
+      cost.warnings.push(what),
+    )
     for (const id of ['u0', ...users.slice(0, count)]) {
       const pump = (): void => {
         cost.woken.push(id)

@@ -4,6 +4,7 @@ import type { StoreCommand } from '../../../src/store/entry.js'
 import { repeatAfter } from '../../base/rx/repeating.js'
 import { wallNowOf } from '../../base/time/clock.js'
 import { checkUser } from '../../store/batch.js'
+import { unawaited } from '../../store/unawaited.js'
 import type { TunedServeStore, User } from './options.js'
 
 /** Reports that a function of the program has failed. */
@@ -54,13 +55,10 @@ export class Access {
   whyNot(command: StoreCommand, user: User | null): string | null {
     const { mayDispatch } = this.options
     try {
-      const verdict: unknown = mayDispatch === undefined ? true : mayDispatch(command, user)
+      const verdict: unknown = mayDispatch === undefined ? true : unawaited(mayDispatch(command, user))
       if (verdict === true) return null
       if (typeof verdict === 'string' && verdict !== '') return verdict.slice(0, 1_000)
-      if (typeof verdict === 'object' && verdict !== null) {
-        Promise.resolve(verdict).catch(() => undefined)
-        throw new TypeError('It must return true, false or a sentence, and no promise.')
-      }
+      if (typeof verdict === 'object' && verdict !== null) throw new TypeError('It must return true, false or a sentence, and no promise.')
       return `${command.type}: this user may not dispatch it`
     } catch (error) {
       this.report('`mayDispatch` has failed, and the command is refused', error)
@@ -70,9 +68,13 @@ export class Access {
 
   private verdict(token: string | null): Observable<Verdict> {
     const { authenticate, scheduler } = this.options
+    const failed = (error: unknown): Observable<false> => {
+      this.report('`authenticate` has failed, and the page is refused', withoutToken(error, token))
+      return of(false)
+    }
     return defer(() => Promise.resolve(authenticate(token))).pipe(
-      timeout({ first: authenticateMs, scheduler }),
-      catchError(() => of(false)),
+      timeout({ first: authenticateMs, scheduler, with: () => failed('It gave no answer within ten seconds.') }),
+      catchError(failed),
       map((result) => this.verdictOn(result)),
     )
   }
@@ -105,6 +107,12 @@ export class Access {
   private now(): number {
     return wallNowOf(this.options.scheduler)()
   }
+}
+
+/** An error may quote the token, which must stay out of logs. A short one is no secret, and may be part of any word. */
+const withoutToken = (error: unknown, token: string | null): string => {
+  const text = typeof error === 'string' ? error : inspect(error, { maxStringLength: null })
+  return token === null || token.length < 8 ? text : text.replaceAll(token, '(the token)')
 }
 
 /** A smaller time is one in seconds. */

@@ -84,8 +84,8 @@ export interface ServeStoreTuning<Result extends Authenticated = boolean> {
   /** The path of the address at which pages connect. Give one if `server` has other WebSockets too. Default: any. */
   readonly path: string
   /**
-   * Judges the `token` of a page, and names its user. If it throws or takes ten seconds, the page is refused. Default:
-   * every page is let in, without a user.
+   * Judges the `token` of a page, and names its user. If it throws or takes ten seconds, the page is refused, and
+   * `onTrouble` says why. Default: every page is let in, without a user.
    */
   readonly authenticate: (token: string | null) => Result | Promise<Result>
   /**

@@ -1,9 +1,10 @@
 import { AsyncSubject, BehaviorSubject, concatMap, EMPTY, merge, type Observable, of, takeUntil } from 'rxjs'
-import { signalIn, type WaitOptions } from '../../base/abort.js'
+import { type Signal, signalIn, type WaitOptions } from '../../base/abort.js'
 import { disposing, type Disposing } from '../../base/dispose.js'
 import { record } from '../../base/options/checks.js'
+import { InvalidOption } from '../../base/options/invalidOption.js'
 import type { IterableObservable } from '../../base/rx/iterable.js'
-import type { Dispatched } from '../dispatch.js'
+import type { Dispatched, DispatchOptions } from '../dispatch.js'
 import { Outbox } from '../outbox.js'
 import { type ExternalStore, externalStore, untilStopped, type Reading, readingOf } from '../reading.js'
 import { Reducing } from '../reducing.js'
@@ -71,7 +72,7 @@ export const connectStore = <Slices extends Readonly<Record<string, AnySlice>>>(
     stopped$.next()
     stopped$.complete()
     const closing = visit?.close()
-    outbox.stop()
+    outbox.stop('The page was closed.')
     await closing
   }
   const connection = new PageConnection({ ...tuned, followed$, reducing, onOtherUser })
@@ -106,8 +107,13 @@ export const connectStore = <Slices extends Readonly<Record<string, AnySlice>>>(
     status$: untilStopped(status.status$, stopped$),
     status: status.store,
     restored$: untilStopped(visit?.restored$ ?? EMPTY, stopped$),
-    dispatch: (command, how) => outbox.add(reducing.checkedAtPage(command), signalIn(how)) as Dispatched<never, never>,
+    dispatch: (command, how) => outbox.add(reducing.checkedAtPage(command), signalAtPage(how)) as Dispatched<never, never>,
     close: () => void close(),
     ...disposing(close),
   }
+}
+
+const signalAtPage = (options: DispatchOptions | undefined): Signal | undefined => {
+  if (options?.user !== undefined) throw new InvalidOption('user', 'is no option at a page: its server takes the user from the token')
+  return signalIn(options)
 }

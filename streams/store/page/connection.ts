@@ -1,18 +1,4 @@
-import {
-  BehaviorSubject,
-  catchError,
-  concatMap,
-  defer,
-  EMPTY,
-  filter,
-  from,
-  map,
-  type Observable,
-  of,
-  Subject,
-  switchMap,
-  take,
-} from 'rxjs'
+import { BehaviorSubject, catchError, concatMap, defer, EMPTY, filter, map, type Observable, of, Subject, switchMap, take } from 'rxjs'
 import { sessionId } from '../../../src/kv/ids.js'
 import { repeatAfter } from '../../base/rx/repeating.js'
 import { Backoff } from '../../raft/network/tcp/backoff.js'
@@ -170,7 +156,12 @@ export class PageConnection {
 
   private token(): Observable<string | null> {
     const { token } = this.options
-    return typeof token === 'function' ? defer(() => from(Promise.resolve(token()))) : of(token)
+    if (typeof token !== 'function') return of(token)
+    return defer(async () => {
+      const found = (await token()) ?? null
+      if (found !== null && typeof found !== 'string') throw new Cut('The function `token` must return a text, or null.')
+      return found
+    })
   }
 
   private hello(token: string | null): PageMessage {

@@ -1,8 +1,8 @@
 import type { SchedulerLike } from 'rxjs'
-import { check, fn, having, optional, scheduler, span, text, webSocketUrl, whole } from '../../base/options/checks.js'
+import { check, fn, scheduler, span, text, webSocketUrl, whole } from '../../base/options/checks.js'
 import { withDefaults } from '../../base/options/given.js'
 import { InvalidOption } from '../../base/options/invalidOption.js'
-import { realClock } from '../../base/time/clock.js'
+import { defaultClock, withClock } from '../../base/time/defaultClock.js'
 import type { OfflineStorage } from './offline/visit.js'
 import type { AnySlice } from '../slice.js'
 
@@ -57,8 +57,8 @@ export interface ConnectOptions<Slices extends Readonly<Record<string, AnySlice>
 export interface ConnectTuning {
   /** The class `WebSocket`. Default: that of the platform. Node 20 has none: give it that of the package `ws`. */
   readonly webSocket: new (url: string) => PageSocket
-  /** Shows the server who this is. A function is called for each connection. Default null. */
-  readonly token: string | null | (() => string | Promise<string>)
+  /** Shows the server who this is. A function is called for each connection, and may find none. Default null. */
+  readonly token: string | null | (() => string | null | undefined | Promise<string | null | undefined>)
   /** The most commands that were dispatched here and have not ended. The next one is `Overloaded`. Default 1,000. */
   readonly maxPending: number
   /** How long a server may take to let the page in. Then the next one is tried. Default 10,000. */
@@ -81,14 +81,15 @@ export const tunedConnect = <Slices extends Readonly<Record<string, AnySlice>>>(
     maxPending: 1_000,
     connectTimeoutMs: 10_000,
     reconnectMs: { min: 200, max: 10_000 },
-    scheduler: realClock,
+    scheduler: defaultClock,
     random: Math.random,
   }
-  const { url, slices, offline, ...tuning } = withDefaults(defaults, options)
+  const { url, slices, offline, ...tuning } = withClock(withDefaults(defaults, options))
   const urls = typeof url === 'string' ? [url] : url
   if (!Array.isArray(urls) || urls.length === 0) throw new InvalidOption('url', 'must be an address, or an array with some')
   for (const one of urls) webSocketUrl('url', one)
-  optional(having('visit', 'erase'))('offline', offline)
+  if (offline !== undefined && typeof (offline as Partial<OfflineStorage> | null)?.visit !== 'function')
+    throw new InvalidOption('offline', 'must be made by `offlineStorage({ name, user })`')
   if (tuning.webSocket === undefined)
     throw new InvalidOption('webSocket', 'must be given, because this platform has none: in Node 20, `WebSocket` of the package ws')
   check<ConnectTuning>(tuning as ConnectTuning, {

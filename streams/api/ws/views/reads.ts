@@ -1,5 +1,6 @@
 import { flawOf } from '../../../../src/store/plain.js'
 import type { State } from '../../../store/reducing.js'
+import { unawaited } from '../../../store/unawaited.js'
 import { kindOf, type Parts } from '../diff.js'
 
 /**
@@ -32,9 +33,10 @@ export const trackedBy = (value: unknown): Tracked | undefined => proxies.get(va
 /** Runs a view. The result stays the same until one of `reads` changes. Throws if it is no state. */
 export const runView = (view: (state: State) => unknown, state: State): { readonly seen: State; readonly reads: ReadonlyArray<Read> } => {
   const reads: Read[] = []
-  const seen = plain(view(proxyOf(state, [], reads)))
-  if (kindOf(seen) !== 'object') throw new TypeError('A view must return an object with slices, as the state is one.')
-  return { seen: seen as State, reads }
+  const result = unawaited(view(proxyOf(state, [], reads)))
+  if (kindOf(result) !== 'object')
+    throw new TypeError(`A view must return an object with slices, not ${Array.isArray(result) ? 'an array' : typeof result}.`)
+  return { seen: plain(result) as State, reads }
 }
 
 /**

@@ -32,9 +32,10 @@ export class UserViews implements Feeds<User | null> {
   private readonly readers = new Readers<Viewer>()
   private replica: Replica
   private hasWarned = false
+  private hasWarnedOfSlice = false
 
   constructor(
-    store: StoreParts,
+    private readonly store: StoreParts,
     private readonly options: TunedServeStore,
     private readonly report: ReportError,
   ) {
@@ -102,6 +103,7 @@ export class UserViews implements Feeds<User | null> {
     try {
       const { seen, reads } = runView((state) => this.options.view!(state, viewer.user), this.replica.state)
       this.setReads(viewer, reads)
+      if (!this.hasWarnedOfSlice) this.checkSlices(seen)
       return seen
     } catch (error) {
       this.close(viewer)
@@ -109,6 +111,15 @@ export class UserViews implements Feeds<User | null> {
       this.report('`view` has failed, and the pages of that user are disconnected', error)
       return null
     }
+  }
+
+  /** A page ignores a slice that it does not know. So a misspelt one would only leave it empty. */
+  private checkSlices(seen: State): void {
+    const { initial } = this.store.reducing
+    const unknown = Object.keys(seen).find((name) => !Object.hasOwn(initial, name) && !Object.hasOwn(this.replica.state, name))
+    if (unknown === undefined) return
+    this.hasWarnedOfSlice = true
+    this.report(`\`view\` returns ${unknown}, and the store has no such slice. It has`, Object.keys(initial).join(', '))
   }
 
   private setReads(viewer: Viewer, reads: ReadonlyArray<Read>): void {

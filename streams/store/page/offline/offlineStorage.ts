@@ -1,5 +1,6 @@
 import { check, fn, orNull, record, text, whole } from '../../../base/options/checks.js'
 import { withDefaults } from '../../../base/options/given.js'
+import { InvalidOption } from '../../../base/options/invalidOption.js'
 import { warn } from '../../../base/warn.js'
 import { checkUser } from '../../batch.js'
 import { allCommands, deleteDatabase, once } from './database.js'
@@ -31,6 +32,7 @@ export interface OfflineOptions {
 export const offlineStorage = (options: OfflineOptions): OfflineStorage => {
   record('options', options)
   const tuned = withDefaults({ version: 1, onTrouble: warn }, options)
+  if (!('user' in (tuned as object))) throw new InvalidOption('user', 'must be given: the id of the user, or null if the pages have none')
   check<OfflineOptions>(tuned, { name: text, user: orNull(checkUser), version: whole(), onTrouble: fn })
   const { user, version, onTrouble } = tuned
   const name = `rxraft page ${JSON.stringify([tuned.name, user])}`

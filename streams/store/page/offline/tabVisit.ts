@@ -140,6 +140,7 @@ export class TabVisit implements Visit {
   private async open(): Promise<void> {
     const { followed$ } = this.page
     try {
+      if (!('indexedDB' in globalThis)) throw new Error('This platform has no IndexedDB: use `offline` only in a browser.')
       const lock = await this.hold(locked(this.lockOf(this.tab)))
       if (lock !== 'held') throw new Error('This page has no Web Locks: serve it over https, or from localhost.')
       this.records = await this.hold(connected(this.options.name))

@@ -29,6 +29,7 @@ export interface OfflineStorage {
 
 /** How a command ended that a closed page had left. */
 export interface RestoredCommand {
+  /** As it was dispatched: a schema has not changed its payload yet. */
   readonly command: StoreCommand
   readonly event: DispatchEvent
 }
