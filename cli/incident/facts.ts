@@ -11,7 +11,8 @@ export type Fact =
   | { readonly _tag: 'Stands'; readonly leader: string | null; readonly silentMs: number | null; readonly isTransfer: boolean }
   /** It stood, and follows a leader again. */
   | { readonly _tag: 'Follows' }
-  | { readonly _tag: 'Paused'; readonly forMs: number }
+  /** Its process stood still. `cause` is left out if it was not measured. */
+  | { readonly _tag: 'Paused'; readonly forMs: number; readonly cause?: string }
   | { readonly _tag: 'SlowDisk'; readonly forMs: number }
   | { readonly _tag: 'SlowAnswer'; readonly peer: string; readonly forMs: number }
   | { readonly _tag: 'WritesWaited'; readonly count: number; readonly forMs: number }
@@ -19,7 +20,7 @@ export type Fact =
 export type EmitFact = (fact: Fact, at: number) => void
 
 /** Longer than any healthy disk or network of a cluster takes. */
-const slowMs = 250
+export const slowMs = 250
 /** Clients notice it. */
 const waitedMs = 500
 

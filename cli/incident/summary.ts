@@ -5,6 +5,7 @@ import { Clocks, runOf } from './clocks.js'
 import { type Fact, factsIn } from './facts.js'
 import { followsOn } from './pauses.js'
 import type { Part } from './rings.js'
+import { factOf, withoutEffectsOfStalls } from './stalls.js'
 import type { Happened, Run } from './timeline.js'
 
 /** A server that runs makes a step at least at each heartbeat and each election timeout. */
@@ -42,6 +43,7 @@ export const summarize = (parts: ReadonlyArray<Part>): IncidentSummary => {
     const run = runOf(part)
     const { id, group } = part
     clocks.begin(part)
+    for (const stall of part.stalls) facts.push({ run, id, group, at: stall.at, fact: factOf(stall) })
     const why = repeat(part.file, (step) => {
       clocks.see(part, step)
       let span = spans.findLast((one) => one.run === run && one.group === group)
@@ -59,7 +61,7 @@ export const summarize = (parts: ReadonlyArray<Part>): IncidentSummary => {
   const offsets = clocks.offsets()
   const common = (run: string, at: number): number => at + (offsets.get(run) ?? 0)
   return {
-    happened: facts.map(({ run, at, ...fact }) => ({ ...fact, at: common(run, at) })).sort((a, b) => a.at - b.at),
+    happened: withoutEffectsOfStalls(facts.map(({ run, at, ...fact }) => ({ ...fact, at: common(run, at) })).sort((a, b) => a.at - b.at)),
     runs: spans.map(({ run, id, group, first, last, gaps }) => ({
       run,
       id,

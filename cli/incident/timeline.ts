@@ -53,8 +53,10 @@ const causeOf = (leader: string, at: number, silentMs: number, happened: Readonl
   if (run === undefined) return `${leader} was not running.`
   if (run.ended < at) return `${leader} made its last step at ${time(run.ended)}: it was killed, or its machine stopped.`
   const during = happened.filter((one) => one.id === leader && one.at >= heardAt - 50 && one.at <= at + 10_000)
-  const pause = during.find(({ fact }) => fact._tag === 'Paused')?.fact
-  if (pause?._tag === 'Paused') return `${leader} stood still for ${ms(pause.forMs)}: its process was suspended or had no processor.`
+  const pauses = during.flatMap(({ at: until, fact }) => (fact._tag === 'Paused' && until - fact.forMs < at ? [fact] : []))
+  const pause = pauses.find(({ cause }) => cause !== undefined) ?? pauses[0]
+  if (pause !== undefined)
+    return `${leader} stood still for ${ms(pause.forMs)}: ${pause.cause ?? 'its process was suspended or had no processor'}.`
   const gap = run.gaps.find(({ from, until }) => from < at && until > heardAt)
   if (gap !== undefined)
     return `${leader} made no step for ${ms(gap.until - gap.from)}: its process was busy, suspended or had no processor.`
@@ -79,7 +81,12 @@ export const electionsIn = (happened: ReadonlyArray<Happened>, runs: ReadonlyArr
     .flatMap((group) => {
       const isHere = (one: { readonly group: number }): boolean => one.group === group
       const inGroup = groups.length === 1 ? '' : ` in group ${group}${group === mapGroup ? ' (the map)' : ''}`
-      return electionsOf({ group, happened: happened.filter(isHere), runs: runs.filter(isHere), inGroup })
+      return electionsOf({
+        group,
+        happened: happened.filter((one) => isHere(one) || one.fact._tag === 'Paused'),
+        runs: runs.filter(isHere),
+        inGroup,
+      })
     })
     .sort((a, b) => a.from - b.from)
 }
@@ -180,14 +187,24 @@ const lossOf = ({ id, cause }: NonNullable<Election['lost']>, elections: Readonl
 
 /** The slow times of one kind at one machine, each a sentence for all of it within ten seconds. */
 export const slownessIn = (happened: ReadonlyArray<Happened>): ReadonlyArray<{ readonly at: number; readonly text: string }> => {
-  const spells: { readonly key: string; readonly from: number; until: number; times: number; longest: number; count: number }[] = []
+  const spells: {
+    readonly key: string
+    readonly from: number
+    until: number
+    times: number
+    longest: number
+    count: number
+    cause: string
+  }[] = []
   for (const { id, at, fact } of happened) {
     if (!('forMs' in fact)) continue
     const key = `${fact._tag} ${id} ${fact._tag === 'SlowAnswer' ? fact.peer : ''}`
     const spell = spells.findLast((one) => one.key === key && at - one.until < 10_000)
     const count = fact._tag === 'WritesWaited' ? fact.count : 0
-    if (spell === undefined) spells.push({ key, from: at, until: at, times: 1, longest: fact.forMs, count })
+    const cause = fact._tag === 'Paused' && fact.cause !== undefined ? `: ${fact.cause}` : ''
+    if (spell === undefined) spells.push({ key, from: at, until: at, times: 1, longest: fact.forMs, count, cause })
     else {
+      if (cause !== '' && (spell.cause === '' || fact.forMs > spell.longest)) spell.cause = cause
       // All groups of a process pause together.
       if (fact._tag !== 'Paused' || at - fact.forMs >= spell.until) spell.times++
       spell.until = at
@@ -195,11 +212,11 @@ export const slownessIn = (happened: ReadonlyArray<Happened>): ReadonlyArray<{ r
       spell.count += count
     }
   }
-  return spells.map(({ key, from, until, times, longest, count }) => {
+  return spells.map(({ key, from, until, times, longest, count, cause }) => {
     const [tag, id, peer] = key.split(' ')
     const span = until - from < 1_000 ? time(from) : `${time(from)} to ${time(until).slice(0, 8)}`
     const texts: Readonly<Record<string, string>> = {
-      Paused: `${id} stood still${times > 1 ? ` ${times} times` : ''}, for ${ms(longest)} at most.`,
+      Paused: `${id} stood still${times > 1 ? ` ${times} times` : ''}, for ${ms(longest)} at most${cause}.`,
       SlowDisk: `The disk of ${id} was slow: ${times} ${times === 1 ? 'write' : 'writes'}, of which the longest took ${ms(longest)}.`,
       SlowAnswer: `${peer} answered ${id} late, ${times > 1 ? `${times} times, ` : ''}after ${ms(longest)}${times > 1 ? ' at most' : ''}.`,
       WritesWaited: `${count.toLocaleString('en')} ${count === 1 ? 'write' : 'writes'} at ${id} waited for a majority, ${ms(longest)} at most.`,

@@ -8,12 +8,13 @@ import { withDefaults } from '../base/options/given.js'
 import { defaultClock } from '../raft/server/options.js'
 import type { Raft } from '../raft/server/raftServer.js'
 import type { ShardedServer } from '../shards/shardedServer.js'
-import { wallNowOf } from '../base/time/clock.js'
+import { realClock, wallNowOf } from '../base/time/clock.js'
 import { checkpointOf } from './checkpoint.js'
 import { digestOf } from './digest.js'
 import type { PartHead } from './recorded.js'
 import { blockHeaderBytes, type OpenFile, Ring } from './ring.js'
 import { StepWriter } from './stepWriter.js'
+import { type Stall, stall$ } from './eventLoop.js'
 
 /**
  * The options of `flightRecorder`.
@@ -39,6 +40,7 @@ const defaults = { build: '', maxBytes: 64 << 20, scheduler: defaultClock }
 const gatherMs = 50
 const gatherBytes = 256 << 10
 const maxWaitingBytes = 4 << 20
+const maxStalls = 64
 /** The pause after a failure. */
 const pauseMs = 60_000
 
@@ -62,6 +64,9 @@ export const flightRecorder = (
   check(tuned, { directory: text, build: text, maxBytes: whole(1 << 20), scheduler: aScheduler })
   return new Observable((subscriber) => {
     const recording = new Recording(tuned, (warning) => subscriber.next(warning))
+    // In virtual time, stalls of this process mean nothing.
+    if (options.scheduler === undefined || options.scheduler === realClock)
+      subscriber.add(stall$.subscribe((stall) => recording.note(stall)))
     const groups$ = 'servers$' in server ? groupsOf(server) : of({ group: rootGroup, raft: server })
     return groups$.pipe(mergeMap(({ group, raft }) => recorded(raft, new Recorder(recording, group)))).subscribe(subscriber)
   })
@@ -100,6 +105,8 @@ class Recording {
   private readonly wallNow: () => number
   private readonly run: number
   private resumesAt = Number.NEGATIVE_INFINITY
+  /** The stalls that are in no file yet. */
+  stalls: ReadonlyArray<Stall> = []
 
   constructor(
     readonly options: Required<FlightRecorderOptions>,
@@ -110,11 +117,16 @@ class Recording {
     this.run = this.wallNow()
   }
 
+  note(stall: Stall): void {
+    this.stalls = [...this.stalls, stall].slice(-maxStalls)
+  }
+
   /** Begins a file with the state before a step. Null if there is none for now. */
   begin({ at, before }: Inspection, group: number): OpenFile | null {
     if (at < this.resumesAt) return null
     const { build } = this.options
-    const head: PartHead = { id: before.id, group, build, run: this.run, at, wallMs: this.wallNow() }
+    const head: PartHead = { id: before.id, group, build, run: this.run, at, wallMs: this.wallNow(), stalls: this.stalls }
+    this.stalls = []
     try {
       return this.ring.begin(blockOf(Buffer.from(`${JSON.stringify(head)}\n${checkpointOf(before)}`)), this.pause)
     } catch (error) {
@@ -145,6 +157,7 @@ class Recorder {
   ) {}
 
   see(step: Inspection): void {
+    if (this.recording.stalls.length > 0 && this.file?.isOpen === true) this.end()
     if (this.file?.isOpen !== true) {
       this.file = this.recording.begin(step, this.group)
       if (this.file === null) return

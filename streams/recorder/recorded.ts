@@ -6,6 +6,7 @@ import { stateIn } from './checkpoint.js'
 import { digestOf } from './digest.js'
 import { blockHeaderBytes } from './ring.js'
 import { StepReader } from './stepReader.js'
+import type { Stall } from './eventLoop.js'
 
 /** The first line of a file of a ring. */
 export interface PartHead {
@@ -19,6 +20,8 @@ export interface PartHead {
   /** The server's clock when the file began, and the wall clock at that moment. */
   readonly at: number
   readonly wallMs: number
+  /** The stalls of the process since the file before. A stall begins a new file. */
+  readonly stalls?: ReadonlyArray<Stall>
 }
 
 /** The whole blocks of a file. A torn or damaged one ends it. */

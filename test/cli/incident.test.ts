@@ -1,6 +1,7 @@
 import { expect, it } from '@jest/globals'
 import type { Fact } from '../../cli/incident/facts.js'
 import { electionsIn, type Happened, type Run, sentencesOf, slownessIn } from '../../cli/incident/timeline.js'
+import { factOf, withoutEffectsOfStalls } from '../../cli/incident/stalls.js'
 
 const runs = (group: number): ReadonlyArray<Run> =>
   ['n1', 'n2', 'n3'].map((id) => {
@@ -51,4 +52,24 @@ it('a server that stands while the others have a leader begins no election', () 
   expect(texts([...happened, at(2_900, 'n1', 2, { _tag: 'StepsDown' })].sort((a, b) => a.at - b.at))[2]).toMatch(
     /No recorded server led after it\.$/,
   )
+})
+
+it.each([
+  [{ gcMs: 700, cpuMs: 1_500 }, 'the garbage collector paused it'],
+  [{ gcMs: 20, cpuMs: 790 }, 'code in its process blocked the event loop'],
+  [{ gcMs: 0, cpuMs: 3 }, 'its process was suspended, had no processor, or waited in a synchronous call'],
+])('a leader that stood still with %j is blamed for that, and its disk is not', (used, cause) => {
+  const happened = withoutEffectsOfStalls([
+    at(1_500, 'n1', 2, { ...stands, leader: 'n3' }),
+    at(1_550, 'n1', 2, { _tag: 'Leads', term: 2 }),
+    at(1_800, 'n3', 0, factOf({ at: 1_800, forMs: 800, ...used })),
+    at(1_801, 'n3', 2, { _tag: 'SlowDisk', forMs: 850 }),
+    at(1_802, 'n3', 2, { _tag: 'SlowAnswer', peer: 'n1', forMs: 850 }),
+    at(1_803, 'n1', 2, { _tag: 'SlowDisk', forMs: 850 }),
+  ])
+  expect(electionsIn(happened, runs(2))[0]!.text).toContain(`n3 stood still for 800 ms: ${cause}.`)
+  expect(slownessIn(happened).map(({ text }) => text)).toEqual([
+    `00:00:01.800 n3 stood still, for 800 ms at most: ${cause}.`,
+    expect.stringContaining('The disk of n1 was slow'),
+  ])
 })

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { logIndex } from '../../src/raft/ids.js'
 import { checkedStep } from '../../src/raft/invariants.js'
-import { createRaft } from '../../streams/index.js'
+import { createRaft, leaderAmong } from '../../streams/index.js'
 import type { Server } from '../../src/raft/state/server.js'
 import type { Inspection } from '../../streams/raft/loop/run.js'
 import { memoryNetwork } from '../../streams/raft/network/memory/memoryNetwork.js'
@@ -15,6 +15,8 @@ import { StepReader } from '../../streams/recorder/stepReader.js'
 import { StepWriter } from '../../streams/recorder/stepWriter.js'
 import { memoryStorage } from '../../streams/raft/storage/memory/memoryStorage.js'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
+import { filter, firstValueFrom, interval } from 'rxjs'
+import { eventLoopTimes, stall$ } from '../../streams/recorder/eventLoop.js'
 
 let directory: string
 beforeEach(() => {
@@ -124,3 +126,20 @@ describe('a flight recorder', () => {
     expect(partIn(readFileSync(firstFile()), other).why).toMatch(/n1 came to another state by \d+ ms of its clock: it ran rxraft 1\.2\.3\./)
   })
 })
+
+it('records a blocked event loop, and goes on with the steps', async () => {
+  const server = createRaft({ id: 'n1', network: memoryNetwork().join('n1'), storage: memoryStorage(['n1']) })
+  const recording = flightRecorder(server, { directory }).subscribe()
+  const stalled = firstValueFrom(stall$.pipe(filter(({ forMs }) => forMs >= 250)))
+  server.start()
+  await firstValueFrom(leaderAmong([server]))
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 350)
+  const stall = await stalled
+  await server.propose(Uint8Array.of(1)).result()
+  server.kill()
+  recording.unsubscribe()
+  const files = () => readdirSync(directory).map((name) => readFileSync(join(directory, name)))
+  await firstValueFrom(interval(20).pipe(filter(() => files().some((file) => headIn(file)?.stalls?.some(({ at }) => at === stall.at)))))
+  expect(files().filter((file) => repeat(file, () => undefined) !== null)).toEqual([])
+  expect(eventLoopTimes.delay.durations.sumMs).toBeGreaterThanOrEqual(250)
+}, 30_000)

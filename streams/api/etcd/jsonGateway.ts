@@ -1,5 +1,5 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { processText } from '../../raft/server/prometheusText.js'
+import { processText } from '../../recorder/processMetrics.js'
 import { liveHeaders } from '../../base/http/live.js'
 import { splitUrl } from '../../base/http/path.js'
 import { withoutCertificate } from './certificateUser.js'

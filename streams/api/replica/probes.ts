@@ -1,6 +1,8 @@
-import { firstValueFrom } from 'rxjs'
+import { firstValueFrom, takeUntil } from 'rxjs'
 import { gauge, raftFamilies, toleranceFamily } from '../../raft/server/metricFamilies.js'
-import { processText, prometheusText, prometheusType } from '../../raft/server/prometheusText.js'
+import { prometheusText, prometheusType } from '../../raft/server/prometheusText.js'
+import { stall$ } from '../../recorder/eventLoop.js'
+import { processText } from '../../recorder/processMetrics.js'
 import type { Raft } from '../../raft/server/raftServer.js'
 import type { ReplicaHealth } from './health.js'
 
@@ -26,7 +28,8 @@ export interface Probes {
   readonly handle: (request: Request, response: Response, next?: () => void) => boolean
 }
 
-export const probesOf = (health: () => ReplicaHealth, raft: Pick<Raft, 'metrics$'>): Probes => {
+export const probesOf = (health: () => ReplicaHealth, raft: Pick<Raft, 'metrics$' | 'stopped$'>): Probes => {
+  stall$.pipe(takeUntil(raft.stopped$)).subscribe()
   const metrics = async (): Promise<string> => {
     const ofRaft = await firstValueFrom(raft.metrics$, { defaultValue: null })
     const { isReady, voters, failureTolerance } = health()

@@ -2,7 +2,7 @@ import { createServer, type Server, type ServerOptions, STATUS_CODES } from 'nod
 import { createServer as createSecureServer } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import type { Duplex } from 'node:stream'
-import { AsyncSubject, BehaviorSubject, Observable, type Subscriber, Subscription, type TeardownLogic } from 'rxjs'
+import { AsyncSubject, BehaviorSubject, Observable, type Subscriber, type TeardownLogic } from 'rxjs'
 import { disposing, type Disposing } from '../../base/dispose.js'
 import { Access } from '../../kv/auth/access.js'
 import { storeUsers } from '../../kv/auth/storeUsers.js'
@@ -33,6 +33,7 @@ import type { ShardedServer } from '../../shards/shardedServer.js'
 import { type GroupHandler, groupsHandler } from './groups.js'
 import { bugReporter } from '../../base/http/bugs.js'
 import { scoped } from '../../base/http/requestScope.js'
+import { stall$ } from '../../recorder/eventLoop.js'
 
 /**
  * An HTTP server that listens.
@@ -85,9 +86,9 @@ const listen = (ends: Ends<Server>, options: TunedHttp, subscriber: Subscriber<K
   const { groups } = options
   const main = groupHandler(contextOf(ends, options), groups)
   const { context } = main
-  const renewing = new Subscription()
+  const running = stall$.subscribe() // for /metrics
   if (options.users !== null) {
-    renewing.add(context.access.follow(options.users, (why) => subscriber.error(unusable('The users', why))))
+    running.add(context.access.follow(options.users, (why) => subscriber.error(unusable('The users', why))))
   }
   const handlerOfGroup = (one: KvServer): GroupHandler => {
     const own = { ...options, server: one }
@@ -111,7 +112,7 @@ const listen = (ends: Ends<Server>, options: TunedHttp, subscriber: Subscriber<K
     subscriber.next({ host, port, url: urlAt({ host, port, isSecure: options.tls !== null }), close, ...disposing(close) })
   })
   return () => {
-    renewing.unsubscribe()
+    running.unsubscribe()
     main.stop()
     connector.destroy()
     server.close()

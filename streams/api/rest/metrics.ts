@@ -10,7 +10,8 @@ import {
   toleranceFamily,
 } from '../../raft/server/metricFamilies.js'
 import type { Metrics } from '../../raft/server/metrics.js'
-import { processText, prometheusText } from '../../raft/server/prometheusText.js'
+import { prometheusText } from '../../raft/server/prometheusText.js'
+import { processText } from '../../recorder/processMetrics.js'
 import type { KvServer } from '../../kv/server/kvServer.js'
 import type { HttpContext } from './httpContext.js'
 import { hashAlarmsOf } from './outvoted.js'

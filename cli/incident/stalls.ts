@@ -1,0 +1,26 @@
+import type { Stall } from '../../streams/recorder/eventLoop.js'
+import { type Fact, slowMs } from './facts.js'
+import type { Happened } from './timeline.js'
+
+/** A stall, with what took most of its time. */
+export const factOf = ({ forMs, gcMs, cpuMs }: Stall): Fact => {
+  if (gcMs >= forMs / 2) return { _tag: 'Paused', forMs, cause: 'the garbage collector paused it' }
+  if (cpuMs >= forMs / 2) return { _tag: 'Paused', forMs, cause: 'code in its process blocked the event loop' }
+  return { _tag: 'Paused', forMs, cause: 'its process was suspended, had no processor, or waited in a synchronous call' }
+}
+
+/** A process that stands still sees the end of a write and the answer of a peer late. Neither was slow then. */
+export const withoutEffectsOfStalls = (happened: ReadonlyArray<Happened>): ReadonlyArray<Happened> => {
+  const stalls = happened.flatMap(({ id, at, fact }) => (fact._tag === 'Paused' ? [{ id, from: at - fact.forMs, until: at }] : []))
+  return happened.filter(({ id, at, fact }) => {
+    if (fact._tag !== 'SlowDisk' && fact._tag !== 'SlowAnswer') return true
+    const from = at - fact.forMs
+    let [stalledMs, reached] = [0, from]
+    for (const stall of stalls) {
+      if (stall.id !== id || stall.until <= reached || stall.from >= at) continue
+      stalledMs += Math.min(at, stall.until) - Math.max(reached, stall.from)
+      reached = Math.min(at, stall.until)
+    }
+    return fact.forMs - stalledMs > slowMs
+  })
+}

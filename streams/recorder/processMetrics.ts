@@ -1,0 +1,23 @@
+import { processStartedAtMs } from '../base/time/clock.js'
+import { counter, gauge, histogram, type MetricFamily } from '../raft/server/metricFamilies.js'
+import { prometheusText } from '../raft/server/prometheusText.js'
+import { eventLoopTimes } from './eventLoop.js'
+
+/** The metrics of this process in Prometheus' text format. */
+export const processText = (): string => prometheusText(processFamilies(), '')
+
+/** This process, under the names that all Prometheus clients use. */
+const processFamilies = (): ReadonlyArray<MetricFamily> => {
+  const { user, system } = process.cpuUsage()
+  const { rss, heapUsed } = process.memoryUsage()
+  return [
+    counter('process_cpu_seconds_total', 'CPU time of this process.', (user + system) / 1e6),
+    gauge('process_start_time_seconds', 'Start time of this process, in seconds since 1970.', processStartedAtMs() / 1_000),
+    gauge('process_resident_memory_bytes', 'Resident memory of this process.', rss),
+    gauge('nodejs_heap_size_used_bytes', 'Used JavaScript heap.', heapUsed),
+    histogram('nodejs_eventloop_delay_seconds', 'How late a timer of 50 ms was. No heartbeat leaves meanwhile.', [
+      { labels: {}, durations: eventLoopTimes.delay.durations },
+    ]),
+    histogram('nodejs_gc_duration_seconds', 'Pauses for garbage collection.', [{ labels: {}, durations: eventLoopTimes.gc.durations }]),
+  ]
+}
