@@ -25,6 +25,7 @@ import { positionText, statePosition } from '../raft/server/position.js'
 import { utf8 } from '../raft/wire/codec.js'
 import { frozen, type Reduced, type Reducing, type State } from './reducing.js'
 import type { AppliedAll } from '../raft/stateMachine/timeSlicedMachine.js'
+import { unawaited } from './unawaited.js'
 
 /**
  * The change that a command made to the state.
@@ -253,7 +254,7 @@ const migrated = (rules: Rules, { version, state }: Draft, raised: { version: nu
   checkVersion(rules, raised.version)
   const migrate = (from: State, to: number): State => {
     try {
-      const next: unknown = rules.migrations[to]?.(from) ?? from
+      const next: unknown = unawaited(rules.migrations[to]?.(from)) ?? from
       // The parts of a promise or of an array are no slices: all of the state would be lost.
       if (Object.prototype.toString.call(next) !== '[object Object]') throw new TypeError('A migration must return the next state.')
       return next as State

@@ -17,7 +17,7 @@ import {
   type Store,
 } from '../../src/kv/index.js'
 import { commandUnder } from '../../src/kv/namespace.js'
-import { countingIn } from '../../src/kv/tree.js'
+import { countingIn, pagesOf } from '../../src/kv/tree.js'
 import { aKeyCommand } from '../kv/arbitraries.js'
 import { right } from '../kv/right.js'
 import { Disk, limits } from './disk.js'
@@ -119,5 +119,30 @@ it('counts many keys in slices', async () => {
   let slice = work.next()
   for (; slice.done !== true; slice = work.next()) slices++
   expect([slice.value, slices]).toEqual([5_000, 2])
+  disk.close()
+})
+
+it('reads long keys that begin alike in order and in slices, and sorts them once', async () => {
+  const disk = new Disk()
+  await disk.open()
+  const names = ['a', 'b'].flatMap((letter) => [
+    letter,
+    letter.repeat(900),
+    ...Array.from({ length: 300 }, (_, i) => `${letter.repeat(1_000)}${i}`),
+  ])
+  for (let i = 0; i < names.length; i += 100) {
+    const success = names
+      .slice(i, i + 100)
+      .map((name) => ({ _tag: 'Put', key: key(name), value: new Uint8Array(0), prevKv: false }) as const)
+    await disk.apply(i + 1, encodeRequest({ caller: anonymous, command: { _tag: 'Txn', compares: [], success, failure: [] } }))
+  }
+  await disk.sync()
+  const keys = disk.store.history.base!.keysAt(disk.store.revision)
+  const pages = [...pagesOf(keys, everything)]
+  expect(pages.flat().map((kv) => kv.key)).toEqual(names.sort())
+  expect(pages.length).toBeLessThan(25)
+  expect(pages.filter(({ length }) => length === 0).length).toBeGreaterThan(4)
+  const [start, end] = [key(names[10]!), key(names[400]!)]
+  expect(keys.forRange(start, end, false)).toBe(390)
   disk.close()
 })

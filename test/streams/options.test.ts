@@ -52,7 +52,7 @@ describe('an invalid option is refused, with its name and the rule', () => {
   ])('electionTimeoutMs: $value', ({ value, not }) => {
     expect(invalid({ electionTimeoutMs: value })).toMatchObject({
       option: 'electionTimeoutMs',
-      message: `electionTimeoutMs: must be whole numbers with min ≤ max, not ${not}`,
+      message: `electionTimeoutMs: must be { min, max }: whole numbers with min ≤ max, not ${not}`,
     })
   })
 

@@ -56,10 +56,17 @@ export const boundOf = (key: Key, isEnd: boolean): Buffer => {
   if (key === afterEveryKey) return afterEveryRow
   const name = nameOf(key)
   if (!isLongKey(key)) return name
-  const group = Buffer.from(name.subarray(0, -hashBytes))
-  if (isEnd) group[group.length - 1] = 2
-  return group
+  const group = name.subarray(0, -hashBytes)
+  return isEnd ? endOfGroup(group) : group
 }
+
+/** Where the rows of the long keys with this common prefix end. */
+export const endOfGroup = (group: Buffer): Buffer => Buffer.concat([group.subarray(0, -1), Buffer.of(2)])
+
+/** The lowest key that such a group can have. */
+export const lowestOfGroup = (group: Buffer): Key => `${unescaped(group, group.length - 2)}\0` as Key
+
+const unescaped = (name: Buffer, end: number): string => name.toString('latin1', 0, end).replaceAll('\0\xff', '\0')
 
 /** The row of a version. */
 export const rowOf = (key: Key, position: Buffer, isThere: boolean): Buffer => {
@@ -87,7 +94,7 @@ export const endOf = (name: Uint8Array): Buffer => {
 export const nameIn = (row: Buffer): Buffer => row.subarray(0, -tailBytes)
 
 /** The key of a row that is not long. */
-export const keyIn = (row: Buffer): Key => row.toString('latin1', 0, row.length - tailBytes - 2).replaceAll('\0\xff', '\0') as Key
+export const keyIn = (row: Buffer): Key => unescaped(row, row.length - tailBytes - 2) as Key
 
 /** True if two rows are versions of the same key. */
 export const haveSameName = (a: Buffer, b: Buffer): boolean => {

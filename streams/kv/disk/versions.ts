@@ -2,15 +2,15 @@ import type { Base, Writes } from '../../../src/kv/base.js'
 import { nextRevision, type Revision, revision } from '../../../src/kv/ids.js'
 import { contains, type Key } from '../../../src/kv/key.js'
 import { type Change, deleteAt, type KeyValue } from '../../../src/kv/keyValue.js'
-import { byString } from '../../../src/kv/order.js'
 import type { TimeSliced, Pages } from '../../../src/kv/timeSlices.js'
-import { type Break, pairsPerTimeSlice, type Rest, TimeSlicedMap, type Visit } from '../../../src/kv/tree.js'
+import { type Break, pairsPerTimeSlice, scanning, type Rest, TimeSlicedMap, type Visit } from '../../../src/kv/tree.js'
 import { changesFrom, versionsFrom } from './checkedRows.js'
 import { Damage } from './damage.js'
 import type { Database } from './database.js'
 import {
   boundOf,
   endOf,
+  endOfGroup,
   groupIn,
   haveSameName,
   isLong,
@@ -27,6 +27,7 @@ import {
   rowsFrom,
 } from './rowKeys.js'
 import { type ChangeRecord, readRecord, readSums, type Sums } from './record.js'
+import { LongKeyGroups } from './longKeys.js'
 
 /** So many rows of versions that do not count are passed one by one. Beyond that, a search is faster. */
 const rowsPassed = 8
@@ -91,41 +92,56 @@ export class Versions {
     return row !== null && isThere(row) ? this.versionIn(row) : undefined
   }
 
-  walk(low: Key, high: Key, at: Revision, visit: Visit<Key, KeyValue>, rest: Rest<Key>): number {
+  walk(low: Key, high: Key, at: Revision, groups: LongKeyGroups, visit: Visit<Key, KeyValue>, rest: Rest<Key>): number {
     let visited = 0
     let [passed, values, bytes] = [0, 0, 0]
     let ended: Break | undefined
-    /** The long keys that begin alike, until all of them were found. */
-    let group: { readonly name: Buffer; readonly kvs: KeyValue[] } | null = null
-    const see = (kv: KeyValue): boolean => {
+    const see = (row: Buffer): boolean => {
+      const kv = this.versionIn(row)
       visited++
       values++
       bytes += kv.value.length
       return (ended = visit(kv.key, kv)) === undefined
     }
-    const seeGroup = (): boolean => {
-      const kvs = (group?.kvs ?? []).filter(({ key }) => key >= low && key < high).sort((a, b) => byString(a.key, b.key))
-      group = null
-      return kvs.every(see)
+    /** False if the walk ends before the key that `next` gives. */
+    const pass = (next: () => Key): boolean => {
+      if (++passed <= pairsPerTimeSlice && values < valuesPerTimeSlice && bytes <= bytesPerTimeSlice) return true
+      passed = values = bytes = 0
+      return (ended = rest(next())) === undefined
     }
-    for (const { row, isThere } of this.keysIn(boundOf(low, false), boundOf(high, true), at)) {
-      if (group !== null && !(isLong(row) && groupIn(row).equals((group as { name: Buffer }).name)) && !seeGroup()) break
-      if ((++passed > pairsPerTimeSlice || values >= valuesPerTimeSlice || bytes > bytesPerTimeSlice) && !isLong(row)) {
-        passed = values = bytes = 0
-        if ((ended = rest(keyIn(row))) !== undefined) break
+    const seeGroup = (name: Buffer): boolean => {
+      const group = groups.of(name)
+      const first = group.lowest > low ? group.lowest : low
+      for (const { row, isThere } of group.unread === null ? [] : this.keysIn(group.unread, group.end, at)) {
+        if (!pass(() => first)) return false
+        group.unread = endOf(nameIn(row))
+        if (!isThere) continue
+        const { key, value } = this.versionIn(row)
+        group.rows.set(key, Buffer.from(row))
+        values++
+        bytes += value.length
       }
-      if (!isThere) continue
-      if (!isLong(row)) {
-        if (!see(this.versionIn(row))) break
-      } else (group ??= { name: Buffer.from(groupIn(row)), kvs: [] as KeyValue[] }).kvs.push(this.versionIn(row))
+      groups.finish(group)
+      this.reads(at)
+      for (const [key, row] of group.rows.entries(first)) {
+        if (key >= high) break
+        if (!pass(() => key) || !see(row)) return false
+      }
+      return true
     }
-    if (ended === undefined) seeGroup()
+    for (let from: Buffer | null = boundOf(low, false); from !== null;) {
+      let name: Buffer | null = null
+      for (const { row, isThere } of this.keysIn(from, boundOf(high, true), at)) {
+        if (isLong(row)) name = Buffer.from(groupIn(row))
+        if (name !== null || !pass(() => keyIn(row)) || (isThere && !see(row))) break
+      }
+      from = name !== null && seeGroup(name) ? endOfGroup(name) : null
+    }
     return ended?.break ?? visited
   }
 
-  /** The number of keys in a range. It reads no values, unless long keys may stand at its ends. */
+  /** The number of keys in a range. It reads no values, so its ends must not be long keys. */
   *counting(low: Key, high: Key, at: Revision): TimeSliced<number> {
-    if (isLongKey(low) || isLongKey(high)) return this.walk(low, high, at, goOn, goOn)
     let [count, passed] = [0, 0]
     for (let from: Buffer | null = boundOf(low, false); from !== null;) {
       let next: Buffer | null = null
@@ -229,7 +245,6 @@ export class Versions {
 
 type Picker<T> = (record: ChangeRecord, position: Buffer) => T | null
 const whole: Picker<ChangeRecord> = (record) => record
-const goOn = (): undefined => undefined
 
 /** The position before another one, whether there is a change or not. */
 export const before = (position: Buffer): Buffer => {
@@ -242,6 +257,8 @@ export const before = (position: Buffer): Buffer => {
 
 /** The keys of a revision. */
 class KeysAt extends TimeSlicedMap<Key, KeyValue> {
+  private readonly groups = new LongKeyGroups()
+
   constructor(
     private readonly versions: Versions,
     private readonly at: Revision,
@@ -259,10 +276,15 @@ class KeysAt extends TimeSlicedMap<Key, KeyValue> {
   }
 
   walk(low: Key, high: Key, visit: Visit<Key, KeyValue>, rest: Rest<Key>): number {
-    return this.versions.reportingFailure(() => this.versions.walk(low, high, this.at, visit, rest))
+    return this.versions.reportingFailure(() => this.versions.walk(low, high, this.at, this.groups, visit, rest))
   }
 
   *counting(low: Key, high: Key): TimeSliced<number> {
+    if (isLongKey(low) || isLongKey(high)) {
+      let count = 0
+      yield* scanning<Key, KeyValue>(this, { start: low, end: high }, () => ++count > 0)
+      return count
+    }
     const steps = this.versions.counting(low, high, this.at)
     for (;;) {
       const step = this.versions.reportingFailure(() => steps.next())

@@ -161,7 +161,8 @@ export const tuned = (options: Partial<Tuning>): Tuning => {
   checkLeases(tuning)
   const { min, max } = electionTimeoutMs ?? {}
   const areWhole = Number.isSafeInteger(min) && Number.isSafeInteger(max)
-  if (!areWhole || min > max) throw new InvalidOption('electionTimeoutMs', `must be whole numbers with min ≤ max, not ${min} and ${max}`)
+  if (!areWhole || min > max)
+    throw new InvalidOption('electionTimeoutMs', `must be { min, max }: whole numbers with min ≤ max, not ${min} and ${max}`)
   if (heartbeatMs >= min)
     throw new InvalidOption('heartbeatMs', `must be below electionTimeoutMs.min (${min}), or every heartbeat comes too late (§5.6)`)
   for (const limit of ['maxUncommittedBytes', 'maxLogBytes'] as const) {
