@@ -49,6 +49,22 @@ const run = promisify(execFile)
 
 const endpointsAt = (ports: ReadonlyArray<number>): string => ports.map((port) => `127.0.0.1:${port}`).join()
 
+/** Builds the client in Go, and gives its path. */
+export const builtClient = async (directory: string): Promise<string> => {
+  const client = join(directory, 'client')
+  await run('go', ['build', '-o', client, '.'], { cwd: source })
+  return client
+}
+
+export const measureAt = async (
+  client: string,
+  ports: ReadonlyArray<number>,
+  { operation, clients, seconds }: ClientTask,
+): Promise<Measured> => {
+  const args = ['-endpoints', endpointsAt(ports), '-operation', operation, '-clients', `${clients}`, '-seconds', `${seconds}`]
+  return JSON.parse((await run(client, args)).stdout) as Measured
+}
+
 /**
  * Compares the speed of etcd with that of this store's port for its clients. Both have three processes, with their data
  * on the same disk. A client in Go, with etcd's own library, asks them in turns, and so does our own client. Each
@@ -59,15 +75,10 @@ export const etcdSpeed = (options: EtcdOptions): Promise<EtcdSpeed> => withEtcd(
 const beside = (theirs: ReadonlyArray<number>, { etcd, seconds }: EtcdOptions): Promise<EtcdSpeed> =>
   inDirectory(async (directory) => {
     const version = (await run(etcd, ['--version'])).stdout.split('\n')[0]!
-    const client = join(directory, 'client')
-    await run('go', ['build', '-o', client, '.'], { cwd: source })
+    const client = await builtClient(directory)
     const [answering, ...ours] = await freePorts(4)
     const children = [new Running(spawn(client, ['-answer', endpointsAt([answering!])], { stdio: 'ignore' }))]
-    const endpoints = { etcd: endpointsAt(theirs), rxraft: endpointsAt(ours), answering: endpointsAt([answering!]) }
-    const measure = async (place: Exclude<Place, 'own'>, { operation, clients, seconds }: ClientTask): Promise<Measured> => {
-      const args = ['-endpoints', endpoints[place], '-operation', operation, '-clients', `${clients}`, '-seconds', `${seconds}`]
-      return JSON.parse((await run(client, args)).stdout) as Measured
-    }
+    const ports = { etcd: theirs, rxraft: ours, answering: [answering!] }
     try {
       return await served(
         (n) => ['--etcd-port', `${ours[n]!}`],
@@ -75,7 +86,8 @@ const beside = (theirs: ReadonlyArray<number>, { etcd, seconds }: EtcdOptions): 
           await whole()
           const own = forkOwn(urls.values())
           children.push(own)
-          const ask = (place: Place, task: ClientTask): Promise<Measured> => (place === 'own' ? askOwn(own, task) : measure(place, task))
+          const ask = (place: Place, task: ClientTask): Promise<Measured> =>
+            place === 'own' ? askOwn(own, task) : measureAt(client, ports[place], task)
           for (const place of places) {
             await answers(() => ask(place, { operation: 'put', clients: 1, seconds: 0.1 }))
             for (const task of warmUp) await ask(place, task)

@@ -15,6 +15,7 @@ import { usPerPut } from './shards.js'
 import { simulation } from './simulate.js'
 import { emptied, grown, type SizeRow } from './size.js'
 import { appendNs, stepNs } from './step.js'
+import { killsUnderLoad, steadyLoad } from './steady.js'
 import { type Servers, type StoreName, titleOf, withServers } from './stores.js'
 import { tls } from './tls.js'
 
@@ -23,6 +24,7 @@ type Part = (options: PartOptions) => unknown
 
 export interface PartOptions extends EtcdOptions {
   readonly kills: number
+  readonly minutes: number
   readonly keys: number
   readonly stores: ReadonlyArray<StoreName>
 }
@@ -155,6 +157,19 @@ export const parts = {
       const title = `failover: ${titleOf(store)}, the leader of three processes killed ${kills} times; until the next write`
       table(title, { median: medianMs, 'slowest in 10': p90Ms, 'slowest in 100': p99Ms, worst: worstMs }, 'ms')
       return figures
+    }),
+  steady: (options) =>
+    withEach(options, async (servers, store) => {
+      const load = await steadyLoad(servers, options.minutes)
+      say(`\nsteady: ${titleOf(store)}, three processes, 256 puts in flight for ${options.minutes} minutes`)
+      say(`  ${inEnglish(load.perSecond)}/s, slowest in 100: ${load.p99Ms} ms; ${load.elections} elections, ${load.failed} failed`)
+      return load
+    }),
+  kills: (options) =>
+    withEach(options, async (servers, store) => {
+      const counts = await killsUnderLoad(servers, options.kills)
+      table(`kills: ${titleOf(store)}, the leader killed ${options.kills} times; the clients of the other two servers`, counts, '')
+      return counts
     }),
   jobs: async ({ kills }) => {
     const figures = await jobFailover(kills)
