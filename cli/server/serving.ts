@@ -20,7 +20,6 @@ import {
   tap,
 } from 'rxjs'
 import { existsSync } from 'node:fs'
-import { join } from 'node:path'
 import { machineOf } from '../../streams/api/replica/machine.js'
 import { tunedReplica } from '../../streams/api/replica/options.js'
 import { urlAt } from '../../streams/base/http/connector.js'
@@ -52,6 +51,7 @@ import { userFile } from './users.js'
 import { withoutShards } from './withoutShards.js'
 import type { ServerTuning } from './tuning.js'
 import type { ViewEvent } from '../view/reduce.js'
+import { type Recording, recordingIn } from './recording.js'
 
 export interface Setup extends Partial<TlsFiles> {
   readonly self: Peer
@@ -165,7 +165,7 @@ const run = (setup: Setup, assemble: Assembly): Observable<Serving> =>
     }
     const state = stateIn(directory, setup.state, notify)
     if (state !== undefined) keepHeapSmall()
-    const tuning = { ...setup.tuning, ...(state && { state }) }
+    const tuning = { ...setup.tuning, otherBytes: recordingOf(setup).countedBytes, ...(state && { state }) }
     const { machine$, network$ } = assemble(setup, {
       id,
       tuning,
@@ -187,6 +187,8 @@ const run = (setup: Setup, assemble: Assembly): Observable<Serving> =>
     )
   })
 
+const recordingOf = ({ directory, recorderBytes, tuning }: Setup): Recording => recordingIn(directory, recorderBytes, tuning.quotaBytes)
+
 /** What the parts of a server report to its operator. */
 interface Notices {
   readonly progress$: Observable<ViewEvent>
@@ -201,7 +203,6 @@ const serve = (
   { warning$, onTrouble, progress$ }: Notices,
 ): Observable<Serving> => {
   const { self, peers, listen = self.host, hostNames = [], corsOrigins = [], dashboard = true, users, etcd, clientTls = null } = setup
-  const { directory, recorderBytes } = setup
   const { server, groups, autopilot, events$ } = machine
   const { state$, stopped$ } = machine.raft
   const forClients = {
@@ -212,13 +213,8 @@ const serve = (
     tls: clientTls === null ? null : credentialFiles(clientTls, { onTrouble }),
     peers: Object.fromEntries(peers.map(({ id, host, httpPort: port }) => [id, urlAt({ host, port, isSecure: clientTls !== null })])),
   }
-  const steps = recorderBytes === 0 ? null : join(directory, 'steps')
-  if (steps !== null)
-    flightRecorder(groups ?? server.raft, {
-      directory: steps,
-      build: version(),
-      ...(recorderBytes !== undefined && { maxBytes: recorderBytes }),
-    }).subscribe(onTrouble)
+  const { directory: steps, maxBytes } = recordingOf(setup)
+  if (steps !== null) flightRecorder(groups ?? server.raft, { directory: steps, build: version(), maxBytes }).subscribe(onTrouble)
   const http$ = kvHttp({
     ...forClients,
     server,

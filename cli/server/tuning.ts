@@ -9,7 +9,7 @@ import { compactionOf } from './compaction.js'
 
 /** The options of a server that can be set. */
 export type ServerTuning = Partial<Tuning> &
-  Pick<KvServerOptions, 'snapshots' | 'quotaBytes' | 'hashCheckMs' | 'compaction' | 'firstLimits' | 'lost' | 'state'> &
+  Pick<KvServerOptions, 'snapshots' | 'quotaBytes' | 'otherBytes' | 'hashCheckMs' | 'compaction' | 'firstLimits' | 'lost' | 'state'> &
   Pick<ShardedServerOptions, 'lostAfterMs'>
 
 /** The options of a server from the settings, and the interval at which its view is updated. */

@@ -22,6 +22,7 @@ import { mapSlice, mapStore } from './mapSlice.js'
 import { type ShardedServerOptions, tunedShardedServer } from './options.js'
 import { rearranging, stepsOf } from './rearranging.js'
 import { Replicas } from './replicas.js'
+import { SharedQuota } from './sharedQuota.js'
 import { stepwise } from './stepwise.js'
 
 /**
@@ -86,7 +87,7 @@ export interface ShardedServer extends Disposing {
  * await lastValueFrom(all[0]!.divide('/events/')) // these keys have a group of their own now
  */
 export const createShardedServer = (options: ShardedServerOptions): ShardedServer => {
-  const { host, machines, copies, lostAfterMs, ...tuned } = tunedShardedServer(options)
+  const { host, machines, copies, lostAfterMs, otherBytes, ...tuned } = tunedShardedServer(options)
   const { maxCommandBytes, scheduler } = tuned
   const store = createStore({ ...tuned, ...host.group(mapGroup, foundersOfMap(machines)), ...mapStore })
   const map$ = store.select(({ shards }) => shards, Object.is)
@@ -98,9 +99,12 @@ export const createShardedServer = (options: ShardedServerOptions): ShardedServe
     return member
   }
   const running = new Subscription()
+  const quota = new SharedQuota(otherBytes)
 
-  const serverOf = (group: number, parts: Group): KvServer => (group === rootGroup ? rootServer : shardServer)({ ...tuned, ...parts }, map$)
+  const serverOf = (group: number, parts: Group): KvServer =>
+    (group === rootGroup ? rootServer : shardServer)({ ...tuned, ...parts, otherBytes: () => quota.beside(group) }, map$)
   const onServer = (group: number, server: KvServer): void => {
+    if (typeof tuned.quotaBytes === 'number') running.add(quota.counting(group, server.raft).subscribe())
     running.add(
       leading({ group, server, map$, memberOf, report, maxCommandBytes, scheduler }).pipe(takeUntil(server.raft.stopped$)).subscribe(),
     )

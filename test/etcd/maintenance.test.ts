@@ -36,6 +36,8 @@ afterAll(() => cluster.close())
 const ids = ['n1', 'n2', 'n3']
 const put = (key: string, value: string) =>
   answer(cluster.clients.get('n1')!, '/etcdserverpb.KV/Put', [putRequest, putResponse], { ...noPut, key: bytes(key), value: bytes(value) })
+const statusAt = (client: GrpcClient) =>
+  answer(client, '/etcdserverpb.Maintenance/Status', [maintenance.empty, maintenance.statusResponse], {})
 const hashAt = (id: string, at: number) =>
   answer(cluster.clients.get(id)!, '/etcdserverpb.Maintenance/HashKV', [maintenance.hashKvRequest, maintenance.hashKvResponse], {
     revision: at,
@@ -97,9 +99,9 @@ describe('Maintenance, for clients of etcd,', () => {
 
   it('reports the state of each server', async () => {
     const { liveBytes } = cluster.servers.get('n1')!.store()
-    expect(
-      await answer(cluster.clients.get('n1')!, '/etcdserverpb.Maintenance/Status', [maintenance.empty, maintenance.statusResponse], {}),
-    ).toMatchObject({ isLearner: false, errors: [], dbSizeInUse: liveBytes, dbSizeQuota: 2 ** 30 })
+    const status = await statusAt(cluster.clients.get('n1')!)
+    const dbSizeInUse = Math.min(liveBytes, (status as { readonly dbSize: number }).dbSize)
+    expect(status).toMatchObject({ isLearner: false, errors: [], dbSizeInUse, dbSizeQuota: 2 ** 30 })
   })
 
   it('moves the leader to a member that votes, and reports if that fails', async () => {
@@ -137,6 +139,7 @@ it('the way out of a full quota is that of etcd: compact, defrag, disarm', async
     })
   const full = 'etcdserver: mvcc: database space exceeded'
   while ((await write()) !== full);
+  expect(await statusAt(client)).toMatchObject({ dbSizeQuota: 200_000, dbSizeInUse: server.store().liveBytes })
   expect(await disarm()).toBe(full)
   // The alarm ends by itself. So only a call that comes before there is free space is sure to find it.
   const early = disarm()

@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, it } from '@jest/globals'
@@ -55,6 +55,16 @@ describe('a quota of 200,000 bytes', () => {
     expect(leaders.size).toBe(2)
   })
 
+  it('counts other files too', () => {
+    let otherBytes = 200_000
+    const cluster = virtualCluster(1, {}, undefined, (id) => (id === 'n3' ? { quotaBytes: 200_000, otherBytes: () => otherBytes } : {}))
+    cluster.run(4_000)
+    expect(submit(cluster, put('a'))).toEqual({ _tag: 'DiskAlarm', servers: ['n3'] })
+    otherBytes = 0
+    cluster.run(2_000)
+    expect(submit(cluster, put('a'))).toMatchObject({ _tag: 'Written' })
+  })
+
   it('of a server that is lost does not stop the others', () => {
     const seed = seeds.find((one) => started(one).leader().id !== 'n3')!
     const cluster = started(seed)
@@ -72,11 +82,12 @@ it('a store on the disk makes space as fast: the log and the old versions go', a
   const directory = mkdtempSync(join(tmpdir(), 'rxraft-alarm-'))
   const options = { quotaBytes: 200_000, state: diskState(directory) }
   const cluster = virtualCluster(1, {}, undefined, (id) => (id === 'n3' ? options : {}))
+  const moment = () => new Promise<void>((resolve) => void realClock.schedule(() => resolve(), 2))
   /** Virtual time waits for the database. */
   const run = async (forMs: number): Promise<void> => {
     for (let at = 0; at < forMs; at += 100) {
       cluster.run(100)
-      await new Promise<void>((resolve) => void realClock.schedule(() => resolve(), 2))
+      await moment()
     }
   }
   await run(2_000)
@@ -84,8 +95,14 @@ it('a store on the disk makes space as fast: the log and the old versions go', a
   await run(30_000)
   expect(submit(cluster, put('a'))).toEqual({ _tag: 'DiskAlarm', servers: ['n3'] })
   expect(submit(cluster, { _tag: 'Delete', range: everything, prevKv: false })).toMatchObject({ _tag: 'Deleted' })
-  await run(30_000)
+  // The copy of the file takes real time, and none of the 30 seconds.
+  const isCopying = (): boolean => readdirSync(directory).filter((name) => /^unfinished$|\.state$/.test(name)).length > 1
+  for (let at = 0; at < 30_000; at += 100) {
+    await run(100)
+    while (isCopying()) await moment()
+  }
   expect(submit(cluster, put('a'))).toMatchObject({ _tag: 'Written' })
+  expect(readdirSync(directory)).not.toContain('0000000001.state')
   for (const server of cluster.servers()) server.kill()
   rmSync(directory, { recursive: true })
 })

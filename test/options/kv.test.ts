@@ -142,6 +142,7 @@ const tables = [
       lost: ['n2'],
       compaction: { keepRevisions: 0, everyMs: 1 },
       quotaBytes: 1,
+      otherBytes: () => 0,
       hashCheckMs: 1,
       firstLimits: {},
     },

@@ -6,6 +6,7 @@ import { answerOfOther } from './outcome.js'
 import { reply } from '../../base/http/send.js'
 import type { Route } from './route.js'
 import { subscribeFor } from '../../base/http/requestScope.js'
+import { readingSlowly } from '../../kv/server/shrinking.js'
 
 /**
  * Sends the store as it is at one revision, with every write that was acknowledged before. Writes go on meanwhile: the
@@ -17,6 +18,7 @@ export const onBackup: Route['answer'] = ({ context, res }) => {
   if (counted.backups > 0) return reply(context, res, another)
   counted.backups++
   const work = new Subscription(() => counted.backups--)
+  work.add(readingSlowly(options.server))
   res.on('close', () => work.unsubscribe())
   work.add(closing$.pipe(filter((isClosing) => isClosing)).subscribe(() => res.destroy()))
   // The list of members is a linearizable read. When it is there, this server has applied what was acknowledged before.

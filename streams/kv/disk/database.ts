@@ -1,172 +1,108 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { loadEngine } from './engine.js'
+import { Subject } from 'rxjs'
+import { type EngineFile, type FileSize, openEngineFile, type Rows, type RowWrite, type TableName } from './engineFile.js'
 import type { UntilSpace } from './fullDisk.js'
 
-/** A sorted table of the engine. Reads are answered at once. */
-export interface Table {
+/** A table of a database. Its writes belong into a batch of `write`. */
+export interface Table extends Rows {
   readonly put: (key: Uint8Array, value: Uint8Array) => void
   readonly remove: (key: Uint8Array) => void
-  getBinary(key: Uint8Array): Uint8Array | undefined
-  /** The same. The bytes are valid until the next read. */
-  getBinaryFast(key: Uint8Array): Uint8Array | undefined
-  doesExist(key: Uint8Array): boolean
-  getKeys(range: Range): Iterable<Buffer>
-  getRange(range: Range): Iterable<{ readonly key: Buffer; readonly value: Buffer }>
-  getStats(): Stats
 }
 
-interface Range {
-  readonly start?: Uint8Array
-  readonly end?: Uint8Array
-  readonly limit?: number
-  readonly reverse?: true
-}
-
-interface Stats {
-  readonly pageSize: number
-  readonly treeBranchPageCount: number
-  readonly treeLeafPageCount: number
-  readonly overflowPages: number
-}
-
-/** A table as the engine has it: its writes are promises. */
-type Rows = Omit<Table, 'put' | 'remove'> & {
-  readonly put: (key: Uint8Array, value: Uint8Array) => unknown
-  readonly remove: (key: Uint8Array) => unknown
-}
-
-/** The part of the package `lmdb` that we use. Its own types do not compile in every program. */
-interface Engine {
-  readonly open: (options: object) => Root
-}
-
-interface Root {
-  openDB(options: object): Rows
-  batch(writes: () => void): Promise<unknown>
-  resetReadTxn(): void
-  close(): Promise<void>
-}
-
-/** The file of a state. A thread of its own writes. */
-export interface Database {
+/** The tables of a state. They may move to another file between two turns, so no read may last longer than its turn. */
+export class Database {
   /** All changes, by revision. */
-  readonly changes: Table
+  readonly changes = this.table('changes')
   /** Where the versions of each key are among the changes. */
-  readonly versions: Table
+  readonly versions = this.table('versions')
   /** Everything else: a row for the state, and one for each session, idempotency key, lease and key with a lease. */
-  readonly others: Table
+  readonly others = this.table('others')
+  /** Emits the writes of each transaction when it has ended, even if it has failed. */
+  readonly written$ = new Subject<ReadonlyArray<RowWrite>>()
+  /** The number of rows that it was told to remove. */
+  removals = 0
+  /** The writes of the batch that is being gathered. */
+  private gathered: RowWrite[] = []
+  private readonly commits = new Set<Promise<void>>()
+  private moving: Promise<unknown> | null = null
+
+  constructor(
+    private file: EngineFile,
+    private readonly untilSpace: UntilSpace,
+  ) {}
+
   /**
    * Executes these batches of writes as a whole. Other work gets a turn between two batches. Resolves when they
    * would survive a power loss. On a full disk it waits for space.
    */
-  readonly write: (batches: Iterable<() => void>) => Promise<void>
+  async write(batches: Iterable<() => void>): Promise<void> {
+    const writes: RowWrite[] = []
+    let isFirst = true
+    for (const batch of batches) {
+      if (!isFirst) await nextTurn()
+      isFirst = false
+      this.gathered = writes
+      batch()
+      this.gathered = []
+    }
+    return this.untilSpace(() => this.commit(writes))
+  }
+
   /** True while the thread writes to the file. */
-  isWriting(): boolean
-  /** The bytes that are in use in the file. */
-  usedBytes(): number
-  close(): Promise<void>
+  isWriting(): boolean {
+    return this.commits.size > 0
+  }
+
+  size(): FileSize {
+    return this.file.size()
+  }
+
+  /**
+   * Goes on in the file that `next` gives, which must have the same rows. Nothing is written while `next` runs, and
+   * reads go on. If it gives null, the database stays in its file. If it fails, all later writes fail too: it is
+   * unknown then which of the files counts.
+   */
+  async moveTo(next: () => Promise<EngineFile | null>): Promise<void> {
+    const former = this.file
+    const move = async (): Promise<void> => {
+      await Promise.allSettled(this.commits)
+      this.file = (await next()) ?? former
+      this.moving = null
+    }
+    await (this.moving = move())
+    if (this.file !== former) await former.close()
+  }
+
+  close(): Promise<void> {
+    return this.file.close()
+  }
+
+  private async commit(writes: ReadonlyArray<RowWrite>): Promise<void> {
+    while (this.moving !== null) await this.moving
+    const commit = this.file.commit(writes).finally(() => {
+      this.commits.delete(commit)
+      this.written$.next(writes)
+    })
+    this.commits.add(commit)
+    return commit
+  }
+
+  private table(table: TableName): Table {
+    return {
+      put: (key, value) => void this.gathered.push({ table, key, value }),
+      remove: (key) => {
+        this.removals++
+        this.gathered.push({ table, key, value: null })
+      },
+      getBinary: (key) => this.file.tables[table].getBinary(key),
+      getBinaryFast: (key) => this.file.tables[table].getBinaryFast(key),
+      doesExist: (key) => this.file.tables[table].doesExist(key),
+      getKeys: (range) => this.file.tables[table].getKeys(range),
+      getRange: (range) => this.file.tables[table].getRange(range),
+    }
+  }
 }
 
 /** With `noSync` no write waits for the disk, and a power loss may damage the file. */
-export const openDatabase = async (file: string, untilSpace: UntilSpace, { noSync = false } = {}): Promise<Database> => {
-  const { open } = (await loadEngine()) as Engine
-  /** The writes of the batch that is being gathered. Each returns a promise of the engine. */
-  let gathered: (() => unknown)[] = []
-  const tableIn = (root: Root, name: string): Table => {
-    const rows = root.openDB({ ...binary, name })
-    const { put, remove } = rows
-    return Object.assign(rows, {
-      put: (key: Uint8Array, value: Uint8Array): void => void gathered.push(() => put.call(rows, key, value)),
-      remove: (key: Uint8Array): void => void gathered.push(() => remove.call(rows, key)),
-    })
-  }
-  const { root, tables } = await untilSpace(async () => {
-    const root = open({ ...binary, ...environment, noSync, path: file })
-    try {
-      return { root, tables: { changes: tableIn(root, 'changes'), versions: tableIn(root, 'versions'), others: tableIn(root, 'others') } }
-    } catch (error) {
-      await root.close()
-      throw error
-    }
-  })
-  let lost: { readonly reason: unknown } | null = null
-  let commits = 0
-  const commitUnlessLost = async (batch: typeof gathered): Promise<void> => {
-    if (lost !== null) throw lost.reason
-    try {
-      commits++
-      await commit(root, batch)
-    } catch (reason) {
-      if (!isUsable(root, tables.others)) lost = { reason }
-      throw reason
-    } finally {
-      commits--
-    }
-  }
-  return {
-    ...tables,
-    write: async (slices) => {
-      const batch: typeof gathered = []
-      let isFirst = true
-      for (const slice of slices) {
-        if (!isFirst) await nextTurn()
-        isFirst = false
-        gathered = batch
-        slice()
-        gathered = []
-      }
-      return untilSpace(() => commitUnlessLost(batch))
-    },
-    isWriting: () => commits > 0,
-    usedBytes: () => Object.values(tables).reduce((bytes, one) => bytes + usedBy(one.getStats()), 0),
-    close: () => root.close(),
-  }
-}
-
-const binary = { encoding: 'binary', keyEncoding: 'binary', cache: false }
-// With `overlappingSync` a failed sync is not reported. The engine's own batch for each turn would have a promise of
-// which we hear nothing. Neighbouring keys have their values anywhere, so reading ahead only makes a read wait longer.
-const environment = {
-  noSubdir: true,
-  noReadAhead: true,
-  permissionsMode: 0o600,
-  maxDbs: 3,
-  overlappingSync: false,
-  eventTurnBatching: false,
-}
-
-const commit = async (root: Root, writes: ReadonlyArray<() => unknown>): Promise<void> => {
-  const promises: unknown[] = []
-  promises.push(
-    root.batch(() => {
-      for (const write of writes) promises.push(write())
-    }),
-  )
-  try {
-    await Promise.all(promises)
-  } catch (error) {
-    throw await reasonOf(error)
-  }
-  root.resetReadTxn()
-}
-
-/** False after a failed write of the file's header. The engine then fails each read, and never answers a write. */
-const isUsable = (root: Root, table: Table): boolean => {
-  try {
-    root.resetReadTxn()
-    table.getBinaryFast(Buffer.of(0))
-    return true
-  } catch {
-    return false
-  }
-}
-
-/** The engine tells why a write has failed in a promise of its own, which always fails. */
-const reasonOf = (error: unknown): Promise<unknown> =>
-  Promise.resolve((error as { readonly commitError?: unknown }).commitError).then(
-    () => error,
-    (reason: unknown) => reason,
-  )
-
-const usedBy = ({ pageSize, treeBranchPageCount, treeLeafPageCount, overflowPages }: Stats): number =>
-  pageSize * (treeBranchPageCount + treeLeafPageCount + overflowPages)
+export const openDatabase = async (path: string, untilSpace: UntilSpace, { noSync = false } = {}): Promise<Database> =>
+  new Database(await untilSpace(() => openEngineFile(path, { noSync })), untilSpace)

@@ -21,7 +21,7 @@ import { progressTo } from './progress.js'
  * diskState('./data/n1/state', options)
  */
 export interface DiskStateOptions {
-  /** Called when the server waits for space on the disk, and with the progress of long work. Default: it is ignored. */
+  /** Called when the disk lacks space, and with the progress of long work. Default: it is ignored. */
   readonly notify?: (notice: DiskNotice) => void
 }
 
@@ -41,7 +41,7 @@ export const diskState =
   (options) => {
     const store$ = new BehaviorSubject(emptyStore(options.limits))
     let location = directory
-    let state: OpenState
+    let state: OpenState | undefined
     const open = (path?: string): Observable<OpenStateMachine<Uint8Array, KvResult>> =>
       new Observable((subscriber) => {
         location = directory ?? (path && stateDirectory(path))
@@ -50,14 +50,23 @@ export const diskState =
           OpenState.open(there, options, store$, {
             untilSpace: untilSpaceIn(there, { ...options, notify, closing$ }),
             progress: progressTo(notify, options.scheduler),
+            warn: (message) => notify({ _tag: 'NotRemoved', message }),
             stop,
           }),
         )
           .pipe(tap((opened) => (state = opened)))
           .subscribe(subscriber)
       })
-    const snapshot = (lastApplied: LogIndex): Observable<Snapshot> => takeOf(state, lastApplied)
-    return { stateMachine: { open }, store$, snapshot, isRestoring: () => false, closed: () => Promise.resolve(used.get(location ?? '')) }
+    const snapshot = (lastApplied: LogIndex): Observable<Snapshot> => takeOf(state!, lastApplied)
+    return {
+      stateMachine: { open },
+      store$,
+      snapshot,
+      isRestoring: () => false,
+      usedBytes: () => state?.usedBytes() ?? 0,
+      defragment: async (hasSlowReader) => (await state?.defragment(hasSlowReader)) ?? null,
+      closed: () => Promise.resolve(used.get(location ?? '')),
+    }
   }
 
 /** The directories that this process has open, and those that it closes. They can be opened when that is done. */

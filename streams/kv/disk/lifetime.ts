@@ -5,6 +5,8 @@ export interface Lifetime {
   readonly untilSpace: UntilSpace
   /** Begins long work. Returns a callback for its progress, which notifies the operator now and then. */
   readonly progress: (work: string) => (reached: string) => void
+  /** Notifies the operator of something that failed, and stops nothing. */
+  readonly warn: (message: string) => void
   /** Stops the server. */
   readonly stop: (reason: unknown) => void
 }

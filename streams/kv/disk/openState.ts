@@ -1,5 +1,5 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { type BehaviorSubject, concat, defer, ignoreElements, type Observable, type Subscription } from 'rxjs'
+import { type BehaviorSubject, concat, defer, firstValueFrom, ignoreElements, type Observable, type Subscription, timer } from 'rxjs'
 import { applying } from '../../../src/kv/apply.js'
 import { type Edit, isChange } from '../../../src/kv/edit.js'
 import { beginLayer, withBase } from '../../../src/kv/layers.js'
@@ -16,6 +16,7 @@ import { inTimeSlices } from '../../raft/stateMachine/inTimeSlices.js'
 import type { KvStateOptions } from '../server/state.js'
 import { batchFrom } from './commandBatch.js'
 import { damageInRead, isDamage, unreadable } from './damage.js'
+import { Defragmenter } from './defragmenter.js'
 import { Idle } from './idle.js'
 import type { Lifetime } from './lifetime.js'
 import { periodMs, Readers } from './readers.js'
@@ -32,6 +33,8 @@ const writeFromBytes = 8 << 20
 const maxUnwrittenBytes = 64 << 20
 /** A former database is closed after this time. Until then, what was read from it can be read on. */
 const closeAfterMs = 60_000
+/** An operator who asks for space waits so long for readers of old versions to show themselves. */
+const hurriedSilenceMs = 1_000
 
 /**
  * A store in a directory that is open. Commands change it in memory. What has changed is written in the background, a
@@ -57,6 +60,9 @@ export class OpenState implements OpenStateMachine<Uint8Array, KvResult> {
   private lastWritten: Store
   private compacting: Subscription | undefined
   private scrub: Subscription | undefined
+  private readonly defragmenter: Defragmenter
+  /** Someone asked for space that readers still hold. */
+  private owesSpace = false
 
   private constructor(
     private readonly directory: string,
@@ -69,6 +75,8 @@ export class OpenState implements OpenStateMachine<Uint8Array, KvResult> {
   ) {
     this.lastWritten = store$.value
     this.writtenIndex = this.lastWritten.appliedIndex
+    const now = (): number => options.scheduler.now()
+    this.defragmenter = new Defragmenter({ directory, lifetime, now, file: () => this.written.file, onMoved: () => this.leaveFile() })
     void this.compact()
   }
 
@@ -152,7 +160,10 @@ export class OpenState implements OpenStateMachine<Uint8Array, KvResult> {
       await this.writeAll()
       await receive(pieces, this.directory, this.lifetime.untilSpace)
       this.mustBeOpen()
-      await (this.building = this.takeOver())
+      await (this.building = this.defragmenter
+        .pause()
+        .then(() => this.takeOver())
+        .finally(() => this.isClosed || this.defragmenter.resume()))
     })
   }
 
@@ -189,13 +200,52 @@ export class OpenState implements OpenStateMachine<Uint8Array, KvResult> {
   }
 
   sizeBytes(): number {
-    return this.written.file.database.usedBytes()
+    return this.written.file.database.size().fileBytes
+  }
+
+  /** The part of `sizeBytes` that has rows. */
+  usedBytes(): number {
+    return this.written.file.database.size().usedBytes
+  }
+
+  /**
+   * Gives the space of what was deleted and compacted back to the disk. What readers still need follows when they have
+   * ended. Unless `hasSlowReader`, a reader has ended if it is silent for a second. Gives null, or a sentence that says
+   * why it cannot.
+   */
+  async defragment(hasSlowReader: boolean): Promise<string | null> {
+    const removeAll = async (): Promise<boolean> => {
+      await this.written.compacting
+      return this.isClosed || this.removeOld()
+    }
+    await this.writeAll()
+    try {
+      if (!(await removeAll()) && !hasSlowReader) {
+        const endSilent = this.readers.markSilence()
+        await firstValueFrom(timer(hurriedSilenceMs, this.options.scheduler))
+        endSilent()
+      }
+      this.owesSpace = !(await removeAll())
+      if (this.owesSpace) this.compactLater()
+      return await this.defragmenter.run()
+    } catch (error) {
+      throw this.fail(error)
+    }
+  }
+
+  /** The copy has checked the rows, so the scrub ends with its file. */
+  private async leaveFile(): Promise<void> {
+    const { number, database } = this.written.file
+    this.scrub?.unsubscribe()
+    this.written.file = { number: number + 1, database }
+    await removeState(this.directory, number).catch(() => undefined)
   }
 
   async close(): Promise<void> {
     this.isClosed = true
     this.scrub?.unsubscribe()
     this.timer?.unsubscribe()
+    await this.defragmenter.pause()
     await this.building?.catch(() => undefined)
     this.closing?.unsubscribe()
     this.compacting?.unsubscribe()
@@ -267,15 +317,31 @@ export class OpenState implements OpenStateMachine<Uint8Array, KvResult> {
     }
   }
 
-  /** Removes old versions. What readers still need is removed later, even if nothing more is written. */
+  /** Removes old versions, and gives their space back. What is left follows later, even if nothing more is written. */
   private async compact(): Promise<void> {
     try {
-      if ((this.copies === 0 && (await this.written.compact(this.lastWritten))) || this.isClosed) return
-      this.compacting?.unsubscribe()
-      this.compacting = this.options.scheduler.schedule(() => void this.compact(), periodMs)
+      if (!this.isClosed) this.defragmenter.countRows()
+      const when = this.lastWritten.alarms.length > 0 ? 'alarmed' : 'usually'
+      const isDone = await this.removeOld()
+      if (this.isClosed) return
+      const isDue = (this.owesSpace && isDone) || this.defragmenter.isDue(when)
+      if (isDue || !isDone) this.compactLater()
+      if (!isDue || this.written.compacting !== null || this.defragmenter.isBusy()) return
+      this.owesSpace &&= !isDone
+      await this.defragmenter.run()
     } catch (error) {
       this.fail(error)
     }
+  }
+
+  /** Gives false if readers still need some old versions. */
+  private async removeOld(): Promise<boolean> {
+    return this.copies === 0 && (await this.written.compact(this.lastWritten))
+  }
+
+  private compactLater(): void {
+    this.compacting?.unsubscribe()
+    if (!this.isClosed) this.compacting = this.options.scheduler.schedule(() => void this.compact(), periodMs)
   }
 
   private fail(cause: unknown): unknown {

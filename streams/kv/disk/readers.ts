@@ -36,6 +36,15 @@ export class Readers {
     if (at < present.lowest) present.lowest = at
   }
 
+  /** Begins a period. The function that it gives ends all readers that have not read since. */
+  markSilence(): () => void {
+    const former = this.periods
+    this.periods = [...former, { since: this.now(), compacted: former.at(-1)!.compacted, lowest: Infinity }].slice(-maxPeriods)
+    return () => {
+      for (const period of former) period.lowest = Infinity
+    }
+  }
+
   /** The revision up to which a compaction to `to` may go now. */
   spared(to: Revision, when: keyof typeof silentMs): Revision {
     const now = this.now()

@@ -1,7 +1,8 @@
 import { existsSync, readdirSync } from 'node:fs'
-import { mkdir, open, readdir, rename, rm } from 'node:fs/promises'
+import { mkdir, readdir, rename, rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { either } from 'fp-ts'
+import { syncDirectory, syncFile } from '../../raft/storage/disk/sync.js'
 import type { StorageError } from '../../raft/storage/storage.js'
 import { checkFile, isUnfinished, type OnChecked, type StateHoldings } from './checkFile.js'
 import { unreadable } from './damage.js'
@@ -13,11 +14,11 @@ import { readState, type StateRow } from './stateRow.js'
 /*
  * The directory of a state:
  *
- *   0000000001.state             the database; a snapshot of a leader becomes one with the next number
+ *   0000000001.state             the database; a snapshot of a leader or a copy becomes one with the next number
  *   0000000001.state-lock        belongs to the engine
  *   0000000001.state-unchecked   the next start checks all of the database first (scrub.ts)
  *   received                     the snapshot of a leader, while it is being read
- *   unfinished                   the database that is made of it, until it is complete and on the disk
+ *   unfinished                   the next database, until it is complete and on the disk
  *   probe                        tests whether the disk has space, for a moment
  *
  * The highest one that was completed counts.
@@ -32,7 +33,7 @@ export interface StateFile {
 }
 
 export const receivedFile = (directory: string): string => join(directory, 'received')
-const unfinishedFile = (directory: string): string => join(directory, 'unfinished')
+export const unfinishedFile = (directory: string): string => join(directory, 'unfinished')
 export const fileOf = (directory: string, number: number): string => join(directory, `${String(number).padStart(10, '0')}.state`)
 
 /** The databases among the names in a directory, the newest first. */
@@ -114,7 +115,7 @@ export const buildState = async (
   try {
     const database = await openDatabase(unfinished, untilSpace, { noSync: true })
     await fill(database).finally(() => database.close())
-    await sync(unfinished, 'r+')
+    await syncFile(unfinished)
     await rename(unfinished, file)
   } finally {
     await removeDatabase(unfinished)
@@ -125,20 +126,6 @@ export const buildState = async (
 
 export const removeState = (directory: string, number: number): Promise<void> => removeDatabase(fileOf(directory, number))
 
-const removeDatabase = async (file: string): Promise<void> => {
+export const removeDatabase = async (file: string): Promise<void> => {
   for (const name of [file, `${file}-lock`, markerOf(file)]) await rm(name, { force: true })
-}
-
-/** The name of a new file survives a power loss only after this. Windows has no such call. */
-const syncDirectory = async (directory: string): Promise<void> => {
-  if (process.platform !== 'win32') await sync(directory, 'r')
-}
-
-const sync = async (path: string, flags: string): Promise<void> => {
-  const handle = await open(path, flags)
-  try {
-    await handle.sync()
-  } finally {
-    await handle.close()
-  }
 }

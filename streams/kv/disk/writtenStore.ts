@@ -33,13 +33,14 @@ export interface Opened {
 export class WrittenStore {
   private readonly versions: Versions
   private readonly history: HistoryWriter
-  private isCompacting = false
+  /** Resolves when the compaction that runs has ended. */
+  compacting: Promise<void> | null = null
   private isClosed = false
   /** Older revisions cannot be read any more. */
   private spared: Revision
 
   private constructor(
-    readonly file: Omit<StateFile, 'state'>,
+    public file: Omit<StateFile, 'state'>,
     private readonly readers: Readers,
     private tables: MemoryTables,
     /** The rows that older revisions need were removed. */
@@ -107,16 +108,16 @@ export class WrittenStore {
    */
   async compact({ compactRevision: to, alarms }: Store): Promise<boolean> {
     const end = this.readers.spared(to, alarms.length > 0 ? 'alarmed' : 'usually')
-    if (this.isCompacting || end <= this.compacted) return this.compacted >= to
-    this.isCompacting = true
+    if (this.compacting !== null || end <= this.compacted) return this.compacted >= to
     this.spared = end
     const goesOn = (reached: Revision): boolean => {
       this.compacted = reached
       return !this.isClosed
     }
-    await compact(this.file.database, this.versions, { from: this.compacted, to: end, goesOn })
-    if (!this.isClosed) this.compacted = end
-    this.isCompacting = false
+    await (this.compacting = compact(this.file.database, this.versions, { from: this.compacted, to: end, goesOn }).then(() => {
+      if (!this.isClosed) this.compacted = end
+      this.compacting = null
+    }))
     return this.compacted >= to
   }
 

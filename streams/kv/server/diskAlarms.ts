@@ -27,7 +27,7 @@ export type DiskMetrics = Pick<Metrics, 'id' | 'role' | 'followers' | 'storageBy
  * The bytes that a data directory needs until its next snapshot is there. That one is written beside the present one,
  * and is at most as large as the present one and the log after it.
  */
-const neededBytes = ({ storageBytes, snapshotBytes, logBytes }: DiskMetrics): number => storageBytes + snapshotBytes + logBytes
+export const neededBytes = ({ storageBytes, snapshotBytes, logBytes }: DiskMetrics): number => storageBytes + snapshotBytes + logBytes
 
 /**
  * The alarms that a server must set or end: its own, and as leader also those of servers that are lost or were removed.
@@ -53,19 +53,22 @@ export interface DiskAlarmsOptions {
   readonly shrink: () => Observable<unknown>
   readonly scheduler: SchedulerLike
   readonly quotaBytes: number | null
+  /** The bytes of other files that count for the quota. */
+  readonly otherBytes: () => number
 }
 
 /**
  * Sets the alarm of this server when its data directory needs more than its quota, and ends it when there is space
  * again. Deletes free space only when a snapshot has replaced the log, so it takes snapshots while its alarm stands.
- * Emits nothing.
+ * A store on disk defragments itself meanwhile. Emits nothing.
  *
  *   metrics$  --1--2--3--4--5---    1, 5: there is space; 2 to 4: there is none
  *   propose   -----S--------E---    S: the alarm stands, E: it ends
  *   shrink    --------s---------
  */
-export const diskAlarms = ({ raft, store, shrink, scheduler, quotaBytes }: DiskAlarmsOptions): Observable<never> => {
-  const quota = quotaBytes ?? Infinity
+export const diskAlarms = ({ raft, store, shrink, scheduler, quotaBytes, otherBytes }: DiskAlarmsOptions): Observable<never> => {
+  const withOthers = (metrics: Metrics): DiskMetrics =>
+    quotaBytes === null ? metrics : { ...metrics, storageBytes: metrics.storageBytes + otherBytes() }
   // An incomplete snapshot would count twice.
   const disk$ = raft.metrics$.pipe(
     filter(() => {
@@ -74,7 +77,7 @@ export const diskAlarms = ({ raft, store, shrink, scheduler, quotaBytes }: DiskA
     }),
   )
   const setting$ = disk$.pipe(
-    map((metrics) => dueAlarms(metrics, store().alarms, quota)),
+    map((metrics) => dueAlarms(withOthers(metrics), store().alarms, quotaBytes ?? Infinity)),
     exhaustMap((due) => from(due).pipe(concatMap((command) => raft.propose(encodeRequest({ caller: anonymous, command }))))),
   )
   const shrinking$ = disk$.pipe(

@@ -6,6 +6,7 @@ import {
   forkJoin,
   map,
   merge,
+  mergeMap,
   type Observable,
   of,
   type Subscription,
@@ -39,7 +40,7 @@ import { peerAnswers } from './peerAnswers.js'
 import { type KvServerOptions, tunedKvServer } from './options.js'
 import { reads } from './reads.js'
 import { type KvFailure, type KvReply, noHistoryYet, sizeOfReply, overBudget } from '../reply.js'
-import { shrinking } from './shrinking.js'
+import { defragmenting, shrinking } from './shrinking.js'
 import { snapshotOf } from './storeSnapshots.js'
 import type { KvStateParts } from './state.js'
 import type { Changes, WatchOptions } from './watch.js'
@@ -88,10 +89,15 @@ export interface KvServer extends Disposing {
    */
   isOutvoted(): boolean
   /**
-   * Frees the disk space of what was deleted and compacted. Emits once when that is done, or when the server has
-   * stopped.
+   * Frees the disk space of what was deleted and compacted, while reads and writes go on. Emits once: null when that is
+   * done, or a sentence that says why not, such as a disk without room for a copy of the store.
    */
   shrink(): Observable<unknown>
+  /**
+   * The bytes that its keys and their history use, and the most that it may have: its quota, or else the limit of the
+   * store.
+   */
+  space?(): { readonly usedBytes: number; readonly quotaBytes: number }
   /**
    * Executes a request, at once and only once. Emits the reply, and replays it. Reads are linearizable by default,
    * and any server answers them. All other requests need the leader: a follower refuses them, or forwards them if
@@ -142,7 +148,7 @@ export const kvServerOver = (
   const tuned = tunedKvServer(options)
   const { state, limits, scheduler, snapshots, maxBatchReplyBytes } = tuned
   const parts: KvStateParts = state({ limits, scheduler })
-  const { stateMachine, store$, isRestoring, closed = () => of(null), snapshot = () => snapshotOf(store(), scheduler), ...taking } = parts
+  const { stateMachine, store$, isRestoring, closed = () => of(null), snapshot = () => snapshotOf(store(), scheduler), take, check } = parts
   // A follower forwards its own disk alarm and hash, and the writes of etcd's clients (`SubmitOptions`).
   const raft = makeRaft({
     ...tuned,
@@ -152,7 +158,7 @@ export const kvServerOver = (
     answer: (question) => answerPeers(question),
     stateMachineVersion: commandVersion,
     stateMachine,
-    snapshots: { ...snapshots, ...taking },
+    snapshots: { ...snapshots, ...(take && { take }), ...(check && { check }) },
   })
   const store = (): Store => store$.value
   const shrink = (): Observable<unknown> => shrinking(raft, snapshot)
@@ -190,12 +196,18 @@ export const kvServerOver = (
     hashAlarm: checks.alarm,
     hashAlarm$: checks.alarm$,
     isOutvoted: () => checks.isStopped$.value,
-    shrink,
+    shrink: () => shrink().pipe(mergeMap(() => defragmenting(raft, parts))),
+    space: () => spaceOf(store(), parts, tuned.quotaBytes),
     submit: (request, how) => requests.submit(request, how),
     submitAll: together(requests.submitBytes, maxBatchReplyBytes),
     watch: (watchOptions) => new IterableObservable(watches.begin(watchOptions)),
   }
 }
+
+const spaceOf = ({ liveBytes, limits }: Store, { usedBytes }: KvStateParts, quotaBytes: number | null) => ({
+  usedBytes: usedBytes?.() ?? liveBytes,
+  quotaBytes: quotaBytes ?? limits.maxLiveBytes,
+})
 
 /** The parts of a server that answer clients. */
 const serving = (

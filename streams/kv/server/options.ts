@@ -76,6 +76,8 @@ export interface KvServerOptions extends Omit<
    * no quota.
    */
   readonly quotaBytes?: number | null
+  /** Gives the bytes of other files that count for the quota, such as those of a flight recorder. Default: none. */
+  readonly otherBytes?: () => number
   /**
    * The interval at which the replicas compare hashes of their keys, if these have changed (docs/hash-checks.md). Null:
    * they do not. Default 60,000.
@@ -118,6 +120,7 @@ const checks = {
   snapshots: record,
   compaction: orNull(compactionPolicy),
   quotaBytes: orNull(whole()),
+  otherBytes: fn,
   hashCheckMs: orNull(whole()),
   firstLimits: orNull(kvLimits),
 }
@@ -128,6 +131,7 @@ export const tunedKvServer = (options: KvServerOptions) => {
     {
       ...kvServerDefaults,
       state: stateInMemory,
+      otherBytes: (): number => 0,
       limits: {},
       snapshots: {},
       scheduler: defaultClock,

@@ -33,6 +33,13 @@ export interface KvStateParts extends Pick<SnapshotOptions, 'take' | 'check'> {
    * has all bytes of the store.
    */
   readonly snapshot?: (lastApplied: LogIndex) => ObservableInput<Snapshot>
+  /** The bytes of its files that are in use. Left out: it has no files. */
+  readonly usedBytes?: () => number
+  /**
+   * Gives the other bytes of its files back. With `hasSlowReader`, old versions must stay for a reader that pauses.
+   * Emits once: null, or a sentence that says why it cannot.
+   */
+  readonly defragment?: (hasSlowReader: boolean) => ObservableInput<string | null>
   /** Emits once when the files of the store are closed, after the server has stopped. Left out: it has none. */
   readonly closed?: () => ObservableInput<unknown>
 }

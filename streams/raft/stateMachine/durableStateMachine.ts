@@ -43,7 +43,7 @@ export interface OpenStateMachine<C = Uint8Array, R = unknown> {
    * after that, the new state would survive a power loss.
    */
   replace(pieces: AsyncIterable<Uint8Array>): ObservableInput<unknown>
-  /** The bytes of its files that are in use, for the metrics of the server. Left out: none are counted. */
+  /** The bytes of its files, for the metrics and the quota of the server. Left out: none are counted. */
   sizeBytes?(): number
 }
 

@@ -9,6 +9,7 @@ import { commands } from './script.js'
 export interface OpenedState {
   readonly state: OpenStateMachine<Uint8Array, KvResult>
   readonly store: () => Store
+  readonly defragment: (hasSlowReader?: boolean) => Promise<unknown>
   /** Applies the command of the script at this index. */
   readonly apply: (index: number) => Promise<unknown>
 }
@@ -17,11 +18,11 @@ export const finished = (work: ObservableInput<unknown>): Promise<unknown> => la
 
 /** Hours pass between two looks at it, so no reader holds up a compaction. */
 let now = 0
-const scheduler: SchedulerLike = { now: () => (now += 3_600_000), schedule: realClock.schedule.bind(realClock) }
+const hurried: SchedulerLike = { now: () => (now += 3_600_000), schedule: realClock.schedule.bind(realClock) }
 
 /** Opens the state in a directory, uses it, and closes it. Rejects if it stops meanwhile. */
-export const withState = async (directory: string, use: (opened: OpenedState) => Promise<void>): Promise<void> => {
-  const { stateMachine, store$, closed } = diskState(directory)({ limits: {}, scheduler })
+export const withState = async (directory: string, use: (opened: OpenedState) => Promise<void>, scheduler = hurried): Promise<void> => {
+  const { stateMachine, store$, closed, defragment } = diskState(directory)({ limits: {}, scheduler })
   let close = (): void => undefined
   try {
     await new Promise((resolve, reject) => {
@@ -29,7 +30,12 @@ export const withState = async (directory: string, use: (opened: OpenedState) =>
         next: (state) => {
           const apply = (index: number): Promise<unknown> =>
             finished(state.apply([{ index: logIndex(index), term: term(1), command: commands[index - 1]! }]))
-          use({ state, store: () => store$.value, apply }).then(resolve, reject)
+          use({
+            state,
+            store: () => store$.value,
+            apply,
+            defragment: (hasSlowReader = false) => finished(defragment!(hasSlowReader)),
+          }).then(resolve, reject)
         },
         error: reject,
       })

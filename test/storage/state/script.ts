@@ -24,6 +24,8 @@ export const commands = script.map((command) => encodeRequest({ caller: anonymou
 
 /** The store is made durable after these commands. */
 export const syncedAfter: ReadonlySet<number> = new Set([10, 32, 44, 50, 90, 100])
+/** It is defragmented from the first of these commands to the second. */
+export const defragmented = { from: 84, upTo: 90 }
 /** It never gets the commands in between, but a snapshot of the last one. */
 export const skipped = { after: 50, upTo: 80 }
 

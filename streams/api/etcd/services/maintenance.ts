@@ -1,8 +1,8 @@
-import { first, map, mergeMap, type Observable, of, take, throwError, timeout, withLatestFrom } from 'rxjs'
+import { catchError, first, map, mergeMap, type Observable, of, take, throwError, timeout, withLatestFrom } from 'rxjs'
 import type { Store } from '../../../../src/kv/store.js'
 import { members } from '../../../../src/raft/state/configuration.js'
-import { type EtcdContext, headerAt, idOf, isLearner } from '../context.js'
-import { type Method, unary } from '../grpc.js'
+import { type EtcdContext, execute, headerAt, idOf, isLearner } from '../context.js'
+import { type Call, type Method, unary } from '../grpc.js'
 import { headerResponse } from '../messages/kv.js'
 import { alarmRequest, alarmResponse, empty, moveLeaderRequest, statusResponse } from '../messages/maintenance.js'
 import { failure, other } from '../status.js'
@@ -40,6 +40,23 @@ const disarmed = ({ server, scheduler }: EtcdContext, memberId: bigint): Observa
   )
 }
 
+/** As in etcd: the files, the part of them that a defragmentation leaves, and the size at which the alarm begins. */
+const sizesOf = ({ server }: EtcdContext, dbSize: number) => {
+  const { usedBytes, quotaBytes } = server.space?.() ?? { usedBytes: dbSize, quotaBytes: 0 }
+  return { dbSize, dbSizeInUse: Math.min(usedBytes, dbSize), dbSizeQuota: quotaBytes }
+}
+
+/**
+ * During an alarm the leader compacts everything, every few seconds. This does not wait for that, because the alarm may
+ * end with the snapshot, and deleted values would then stay.
+ */
+const compactedIfAlarmed = (context: EtcdContext, call: Call): Observable<unknown> => {
+  const { alarms, revision, compactRevision } = context.server.store()
+  if (alarms.length === 0 || revision === compactRevision) return of(null)
+  // The leader may have been faster.
+  return execute(context, call, { _tag: 'Compact', revision }).pipe(catchError(() => of(null)))
+}
+
 /** The service Maintenance. */
 export const maintenanceService = (context: EtcdContext): Readonly<Record<string, Method>> => {
   const { server } = context
@@ -62,7 +79,7 @@ export const maintenanceService = (context: EtcdContext): Readonly<Record<string
         map(({ storageBytes, leader, commitIndex, lastApplied, term }) => ({
           header: headerAt(context),
           version: apiVersion,
-          dbSize: storageBytes,
+          ...sizesOf(context, storageBytes),
           leader: leader === null ? 0n : idOf(leader),
           raftIndex: commitIndex,
           raftTerm: term,
@@ -72,17 +89,19 @@ export const maintenanceService = (context: EtcdContext): Readonly<Record<string
             ...server.store().alarms.map((id) => `memberID:${idOf(id)} alarm:NOSPACE`),
             ...differing(context).map((id) => `memberID:${idOf(id)} alarm:CORRUPT`),
           ],
-          dbSizeInUse: server.store().liveBytes,
           isLearner: isLearner(context),
           storageVersion: apiVersion,
-          dbSizeQuota: server.store().limits.maxLiveBytes,
         })),
       ),
     ),
     Defragment: unary(empty, headerResponse, (_, call) =>
       allowedHere(context, call, 'root').pipe(
+        mergeMap(() => compactedIfAlarmed(context, call)),
         mergeMap(() => server.shrink()),
-        map(() => ({ header: headerAt(context) })),
+        map((refusal) => {
+          if (typeof refusal === 'string') throw other('ResourceExhausted', refusal)
+          return { header: headerAt(context) }
+        }),
       ),
     ),
     MoveLeader: unary(moveLeaderRequest, headerResponse, ({ targetId }, call) =>

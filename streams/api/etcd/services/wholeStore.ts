@@ -13,6 +13,7 @@ import { failure } from '../status.js'
 import { allowedHere } from '../users.js'
 import { apiVersion } from '../version.js'
 import { whileTaken } from '../whileTaken.js'
+import { readingSlowly } from '../../../kv/server/shrinking.js'
 
 /** The methods of Maintenance that read all of this server's store. */
 export const wholeStore = (context: EtcdContext): Readonly<Record<string, Method>> => {
@@ -51,7 +52,10 @@ export const wholeStore = (context: EtcdContext): Readonly<Record<string, Method
           // A snapshot keeps an old store in memory, so only one client at a time gets one.
           if (snapshots > 0) throw failure('TooManyRequests')
           snapshots++
-          return whileTaken(snapshotFile(snapshotPieces(store)), call, scheduler).pipe(finalize(() => snapshots--))
+          return whileTaken(snapshotFile(snapshotPieces(store)), call, scheduler).pipe(
+            finalize(() => snapshots--),
+            finalize(readingSlowly(server)),
+          )
         }),
         map((blob) => ({ header: headerAt(context), remainingBytes: 0, blob, version: apiVersion })),
       ),
