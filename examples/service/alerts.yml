@@ -2,11 +2,39 @@
 groups:
   - name: rxraft
     rules:
-      - alert: NoLeader
-        expr: max by (job) (rxraft_has_leader) == 0
+      # A job counts as a cluster if its name begins with "rxraft", or if it had our metrics within the last day.
+      - alert: ClusterDown
+        expr: group by (job) (up{job=~"rxraft.*"} or last_over_time(rxraft_has_leader[1d])) unless on (job) rxraft_has_leader
         for: 30s
         annotations:
-          summary: No server of {{ $labels.job }} knows a leader. It serves no writes until a majority can talk.
+          summary: No server of {{ $labels.job }} answers Prometheus. All are down, or they refuse its credentials.
+      - alert: ServerDown
+        expr: up == 0 and on (job) rxraft_has_leader
+        for: 1m
+        annotations:
+          summary: '{{ $labels.instance }} does not answer Prometheus. It is down, or it refuses its credentials.'
+      - alert: NoLeader
+        expr: max by (job, group) (rxraft_has_leader) == 0
+        for: 30s
+        annotations:
+          summary: Group {{ or $labels.group "0" }} of {{ $labels.job }} has no leader. It serves no writes until a majority can talk.
+      - alert: ShardDown
+        expr: |
+          (group by (job, group) (last_over_time(rxraft_has_leader[1d])) unless on (job, group) rxraft_has_leader)
+          and on (job) rxraft_has_leader
+        for: 30s
+        annotations:
+          summary: No machine of {{ $labels.job }} that answers has a replica of group {{ or $labels.group "0" }}.
+      - alert: NoFailureTolerance
+        expr: min by (job) (rxraft_failure_tolerance) < 1 unless max by (job) (rxraft_voters) < 3
+        for: 5m
+        annotations:
+          summary: '{{ $labels.job }} stops if one more voter fails.'
+      - alert: ReplicaNotReady
+        expr: rxraft_ready == 0
+        for: 5m
+        annotations:
+          summary: '{{ $labels.instance }} is no member, hears no leader, or has not caught up. Its /readyz says which.'
       - alert: ServerUnreachable
         expr: rxraft_follower_silent_seconds > 30
         for: 1m
@@ -37,11 +65,11 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} saw {{ $value }} changes of the leader in an hour.'
       - alert: PeerMessagesRejected
-        expr: rate(rxraft_rejected_total[10m]) > 1
+        expr: rate(rxraft_rejected_total[5m]) > 0.2
         for: 10m
         annotations:
           summary: '{{ $labels.instance }} rejects messages. Its log names their sender and the reason.'
       - alert: ClientConnectionsRefused
-        expr: increase(rxraft_http_connections_refused_total[10m]) > 0
+        expr: increase(rxraft_http_connections_refused_total[10m]) > 0 or increase(rxraft_etcd_connections_refused_total[10m]) > 0
         annotations:
           summary: '{{ $labels.instance }} refused {{ $value }} connections of clients in ten minutes: {{ $labels.bound }}.'

@@ -1,14 +1,17 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
 import { readdirSync, readFileSync } from 'node:fs'
+import { probesOf } from '../../streams/api/replica/probes.js'
 import { httpCluster, type HttpCluster } from './httpCluster.js'
 
 let cluster: HttpCluster
-/** The metrics that a leader reports, by name, with the help text of each. */
+/** The metrics that a leader and a replica of an application report, by name, with the help text of each. */
 let reported: ReadonlyMap<string, string>
 beforeAll(async () => {
   cluster = await httpCluster({}, { keepsLeader: true })
   const { text } = await cluster.ask(await cluster.leader(), { path: '/metrics' })
-  reported = new Map([...text.matchAll(/^# HELP (\S+) (.+)$/gm)].map(([, name, help]) => [name!, help!]))
+  const health = () => ({ isReady: true, voters: [], failureTolerance: 0 }) as never
+  const ofReplica = await probesOf(health, cluster.servers.get('n1')!.raft).metrics()
+  reported = new Map([...(text + ofReplica).matchAll(/^# HELP (\S+) (.+)$/gm)].map(([, name, help]) => [name!, help!]))
 })
 afterAll(() => cluster.close())
 
@@ -30,6 +33,12 @@ describe('the metrics of /metrics', () => {
     const alerts = [...readFileSync('examples/service/alerts.yml', 'utf8').matchAll(/- alert: (\w+)/g)].map(([, name]) => name!)
     expect(alerts.length).toBeGreaterThan(5)
     expect(alerts.filter((name) => !page.includes(`\n| ${name} | `))).toEqual([])
+  })
+
+  it('have made every alert fire in a recorded outage', () => {
+    const recorded = readdirSync('test/alerts/recorded').map((name) => readFileSync(`test/alerts/recorded/${name}`, 'utf8'))
+    const alerts = [...readFileSync('examples/service/alerts.yml', 'utf8').matchAll(/- alert: (\w+)/g)].map(([, name]) => name!)
+    expect(alerts.filter((name) => !recorded.some((test) => test.includes(`alertname="${name}"`)))).toEqual([])
   })
 
   it('are the only ones that pages name', () => {

@@ -17,6 +17,7 @@ import { asCertified, withoutCertificate } from './certificateUser.js'
 import { clientUrlsOf } from './clientUrls.js'
 import { type EtcdContext, idsOf } from './context.js'
 import { connectionsOf, etcdListener, headersTimeoutMs } from './connections.js'
+import { counted } from './counted.js'
 import { answerCall, type Method, type Methods } from './grpc.js'
 import { errorCodes } from './http2/frame.js'
 import { answerHttp } from './jsonGateway.js'
@@ -25,6 +26,7 @@ import { type KvEtcdOptions, tunedEtcd, type TunedEtcd } from './options.js'
 import { requiringLeader } from './requireLeader.js'
 import { budgetsOf } from './budget.js'
 import { unlessOutvoted } from './outvoted.js'
+import { portMetricsOf } from './portMetrics.js'
 import { mayWait } from './routes.js'
 import { authService } from './services/auth.js'
 import { clusterService } from './services/cluster.js'
@@ -79,8 +81,6 @@ export const kvEtcd = (etcdOptions: KvEtcdOptions): Observable<EtcdListening> =>
   })
 }
 
-const noneRefused = { maxConnections: 0, maxConnectionsPerAddress: 0, openFiles: 0, maxPipelined: 0 }
-
 const limits = { keepAliveMs: 60_000, headersTimeoutMs }
 
 /** Serves until the returned function is called. */
@@ -105,13 +105,15 @@ const listen = (
   const bounds = { ...options, budgets: budgetsOf(options.maxBufferedBytes, options.scheduler), reportBug: bugReporter(options.onTrouble) }
   const maxCalls = options.maxRequests + options.maxWatches
   let calls = 0
-  boundConnections(server, { options, counted: { connections: 0, connectionsRefused: { ...noneRefused } } })
+  const metrics = portMetricsOf(options.server)
+  boundConnections(server, { options, counted: metrics })
   const { http, ...connections } = connectionsOf(server, {
     scheduler: options.scheduler,
     maxStreams: options.maxCallsPerConnection,
     onStream: (stream, client) => {
-      if (++calls > maxCalls) stream.reset(errorCodes.refusedStream)
-      else answerCall(methodsFor(client), bounds, stream)
+      if (++calls <= maxCalls) return answerCall(methodsFor(client), bounds, stream)
+      metrics.callsRefused++
+      stream.reset(errorCodes.refusedStream)
     },
     onStreamEnd: () => calls--,
   })
@@ -179,6 +181,10 @@ const contextOf = (
     peers: peersOf({ ...options, former: peersOverHttp({ server, connector, addresses }) }),
   })
   lifetime.add(() => through.stop())
+  const { watches } = portMetricsOf(server)
+  const countWatches = (): number => through.counts().watches
+  watches.add(countWatches)
+  lifetime.add(() => watches.delete(countWatches))
   const users = storeUsers(options)
   lifetime.add(users.known$.subscribe())
   const changeMembers = memberChanges({ ...options, gateway: through, users })
@@ -202,7 +208,8 @@ const methodsOf = (context: EtcdContext, { random, tokenTtlMs, scheduler }: Tune
     Object.entries(services).flatMap(([service, methods]) =>
       Object.entries(methods).map(([name, method]): [string, Method] => {
         const path = `/${service}/${name}`
-        return [path, unlessOutvoted(context.server, path, withLeader(method))]
+        const guarded = unlessOutvoted(context.server, path, withLeader(method))
+        return [path, counted(portMetricsOf(context.server), scheduler, path, guarded)]
       }),
     ),
   )

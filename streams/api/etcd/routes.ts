@@ -84,4 +84,5 @@ const blocking: ReadonlySet<string> = new Set(['Lock', 'Campaign'])
 /** True if the method may go on for any time: it is a stream, or waits for a lock or an election. */
 export const mayWait = (method: string): boolean => isStream(method) || blocking.has(nameOf(method))
 
-const nameOf = (method: string): string => method.slice(method.lastIndexOf('/') + 1)
+/** The last part of the path of a method. */
+export const nameOf = (method: string): string => method.slice(method.lastIndexOf('/') + 1)

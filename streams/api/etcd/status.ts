@@ -27,6 +27,8 @@ const code = {
   Unauthenticated: 16,
 } as const
 
+export const nameOfCode = (number: number): string => Object.entries(code).find(([, one]) => one === number)?.[0] ?? 'Unknown'
+
 const sentences = {
   EmptyKey: ['InvalidArgument', 'etcdserver: key is not provided'],
   KeyNotFound: ['InvalidArgument', 'etcdserver: key not found'],

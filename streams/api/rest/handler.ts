@@ -1,6 +1,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { map, mergeMap, type Observable, of } from 'rxjs'
-import { problem } from '../../base/http/answer.js'
+import { type HttpAnswer, problem } from '../../base/http/answer.js'
 import { allowOrigin, preflightAnswer } from '../../base/http/cors.js'
 import { refusedBySender } from '../../base/http/hosts.js'
 import { reply } from '../../base/http/send.js'
@@ -13,6 +13,7 @@ import { noLeader } from './refused.js'
 import { refusedByRights, tokenIn } from './rights.js'
 import type { Asked } from './route.js'
 import { routeOf } from './routes.js'
+import { refusedScraper, scraperOf } from './scraper.js'
 import { subscribeFor } from '../../base/http/requestScope.js'
 
 /** Answers any request. Without `dashboard`, its paths are unknown. */
@@ -26,7 +27,12 @@ export const handler =
     const found = preflightAnswer(req) ?? routeOf(req.method ?? 'GET', req.url ?? '/')
     if ('status' in found) return reply(context, res, found)
     const asked = { context, dashboard, req, res, ...found }
-    subscribeFor(res, canCheckUser(asked), (can) => (can ? answer(asked) : reply(context, res, noLeader(options.leaderWaitMs))))
+    const scraper = scraperOf(asked)
+    if (scraper !== null) subscribeFor(res, refusedScraper(asked, scraper), (refused) => answer(asked, refused))
+    else
+      subscribeFor(res, canCheckUser(asked), (can) =>
+        can ? answer(asked, refusedByRights(context, req, asked.route)) : reply(context, res, noLeader(options.leaderWaitMs)),
+      )
   }
 
 /** Emits false if this server is too far behind to say who asks. A 401 would then make a client drop a valid token. */
@@ -42,9 +48,9 @@ const canCheckUser = (asked: Asked): Observable<boolean> => {
 const needsUsers = ({ route: { isLastCheck }, query }: Asked): boolean =>
   isLastCheck === 'stale' ? query.includes('consistency=') : isLastCheck === true
 
-const answer = (asked: Asked): void => {
+const answer = (asked: Asked, refusedUser: HttpAnswer | null): void => {
   const { context, req, res, route } = asked
-  const refusal = refusedByRights(context, req, route) ?? refusedIfOutvoted(asked)
+  const refusal = refusedUser ?? refusedIfOutvoted(asked)
   if (refusal !== null) return reply(context, res, refusal)
   if (route.isStream !== true) timeAnswer(context, req, res)
   route.answer(asked)

@@ -13,6 +13,7 @@ import type { Metrics } from '../../raft/server/metrics.js'
 import { prometheusText } from '../../raft/server/prometheusText.js'
 import { processText } from '../../recorder/processMetrics.js'
 import type { KvServer } from '../../kv/server/kvServer.js'
+import { portMetricsOf } from '../etcd/portMetrics.js'
 import type { HttpContext } from './httpContext.js'
 import { hashAlarmsOf } from './outvoted.js'
 
@@ -20,7 +21,9 @@ import { hashAlarmsOf } from './outvoted.js'
 export const metricsText = (all: ReadonlyArray<Metrics>, stores: ReadonlyArray<KvServer>, context: HttpContext): string => {
   const families = [
     ...all.flatMap(raftFamilies),
-    ...stores.flatMap((one) => ofGroup(one.group, [...storeFamilies(one.store()), ...checkFamilies(one)])),
+    ...stores.flatMap((one) =>
+      ofGroup(one.group, [...storeFamilies(one.store()), ...checkFamilies(one), ...spaceFamilies(one), ...portMetricsOf(one).families()]),
+    ),
   ]
   return prometheusText([...families, alarmFamily(context), ...toleranceFamilies(context), ...httpFamilies(context)]) + processText()
 }
@@ -35,6 +38,15 @@ const storeFamilies = ({ revision, compactRevision, keys, liveBytes, history, cl
     gauge('kv_sessions', 'Open client sessions.', clients.sessions.size),
     gauge('kv_idempotency_keys', 'Idempotency keys that the store remembers.', clients.idempotencyKeys.size),
     gauge('kv_disk_alarms', 'Servers that have reached their disk quota. Above 0, the cluster accepts only deletes.', alarms.length),
+  ]
+}
+
+const spaceFamilies = (server: KvServer): ReadonlyArray<MetricFamily> => {
+  const space = server.space?.()
+  if (space === undefined) return []
+  return [
+    gauge('kv_used_bytes', 'Bytes that the store uses: in its file, or else in memory.', space.usedBytes),
+    gauge('kv_quota_bytes', 'The disk quota of this server, or else the limit of the store.', space.quotaBytes),
   ]
 }
 

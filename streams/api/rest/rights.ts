@@ -74,7 +74,7 @@ export const operatorIn = (context: HttpContext, req: IncomingMessage): Operator
 export const tokenIn = ({ headers: { authorization = '' } }: IncomingMessage): string | null =>
   /^Bearer +(\S+)$/i.exec(authorization)?.[1] ?? null
 
-const answerTo = (denial: Denial | null): HttpAnswer | null => {
+export const answerTo = (denial: Denial | null): HttpAnswer | null => {
   if (denial === null) return null
   return denial._tag === 'Forbidden'
     ? problem(403, 'Forbidden', denial.message)

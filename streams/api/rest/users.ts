@@ -103,7 +103,7 @@ export const onLogIn: Route['answer'] = ({ context, req, res }) => {
   readBody(req, res, { maxBytes: options.maxBodyBytes, maxBufferedBytes: options.maxBufferedBytes, buffered }, run, refuse)
 }
 
-const withoutToken = (reason: NoToken): HttpAnswer => {
+export const withoutToken = (reason: NoToken): HttpAnswer => {
   if (reason === 'TooManyRequests') return busy
   return reason === 'AuthNotEnabled'
     ? problem(409, 'AuthNotEnabled', 'Users are not enabled in the store, so there are no tokens: ask without one.')

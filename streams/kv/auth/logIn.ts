@@ -17,7 +17,11 @@ export type NoToken = 'AuthNotEnabled' | 'AuthFailed' | 'NoPasswordUser' | 'TooM
 const without = (reason: NoToken): Observable<either.Either<NoToken, string>> => of(either.left(reason))
 
 /** Checks a password. Emits a token once, which is valid until `expiresAt`, or why there is none. */
-export const logIn = (store: () => Store, { name, password }: Login, expiresAt: () => number): Observable<either.Either<NoToken, string>> =>
+export const logIn = (
+  store: () => Pick<Store, 'auth'>,
+  { name, password }: Login,
+  expiresAt: () => number,
+): Observable<either.Either<NoToken, string>> =>
   defer(() => {
     const { isEnabled, users } = store().auth
     if (!isEnabled) return without('AuthNotEnabled')
