@@ -19,7 +19,7 @@ export const namesHere: Readonly<Record<string, string>> = {
   'lease keep-alive': '`rxraft lease renew ID --keep`',
   'alarm list': '`rxraft status`',
   'alarm disarm': 'not needed: an alarm ends when there is room again',
-  defrag: 'not needed: logs shrink by themselves',
+  defrag: 'not needed: files shrink by themselves',
   'make-mirror': 'still `etcdctl make-mirror`, which works with rxraft',
   version: '`rxraft --version`',
 }

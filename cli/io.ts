@@ -13,9 +13,15 @@ export interface Io {
 
 const signals: ReadonlyArray<NodeJS.Signals> = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT']
 
+/**
+ * A shell that reads a file of variables with CRLF leaves the CR in each value. `RXRAFT_DATA` would name another path.
+ */
+export const withoutReturns = (env: Io['env']): Io['env'] =>
+  Object.fromEntries(Object.entries(env).map(([name, value]) => [name, name.startsWith('RXRAFT_') ? value?.replace(/\r$/, '') : value]))
+
 /** Signals keep their usual effect until `interrupt$` has a subscriber. */
 export const processIo = (): Io => ({
-  env: process.env,
+  env: withoutReturns(process.env),
   stdin: process.stdin,
   stdout: process.stdout,
   stderr: process.stderr,

@@ -3,6 +3,7 @@ import { exitCodeOf, jsonOf, type Outcome } from './outcome.js'
 import { run } from './program.js'
 import { Readers } from './readers.js'
 import { version } from './version.js'
+import { printableLines } from './view/printable.js'
 
 const { stdout, stderr } = process
 const argv = process.argv.slice(2)
@@ -13,9 +14,9 @@ const readers = new Readers({ stdout, stderr })
 
 const report = (outcome: Outcome): void => {
   process.exitCode = exitCodeOf(outcome)
-  if (outcome._tag !== 'Done') stderr.write(`${outcome.message.replace(/^/gm, 'rxraft: ')}\n`)
-  else if (!json) stdout.write(outcome.text)
-  if (json) stdout.write(`${JSON.stringify(jsonOf(outcome))}\n`)
+  if (outcome._tag !== 'Done') stderr.write(`${printableLines(outcome.message).replace(/^/gm, 'rxraft: ')}\n`)
+  else if (!json) stdout.write(typeof outcome.text === 'string' ? printableLines(outcome.text) : outcome.text)
+  if (json) stdout.write(`${printableLines(JSON.stringify(jsonOf(outcome)))}\n`)
 }
 
 const outcome = notUtf8(argv, process.env) ?? (await run(argv, version(), ({ endsWithout }) => readers.need(endsWithout)))

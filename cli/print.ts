@@ -1,10 +1,11 @@
 import type { Writable } from 'node:stream'
+import { printableLines } from './view/printable.js'
 
 /**
  * Writes, and waits for a slow reader, so that printed text does not fill the memory. Without a reader it does not
- * wait.
+ * wait. A text cannot steer a terminal; bytes stay as they are.
  */
 export const print = (stream: Writable, text: string | Uint8Array): Promise<void> =>
   new Promise((resolve) => {
-    if (stream.write(text, () => resolve())) resolve()
+    if (stream.write(typeof text === 'string' ? printableLines(text) : text, () => resolve())) resolve()
   })

@@ -1,4 +1,4 @@
-import { spawn, spawnSync } from 'node:child_process'
+import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import { constants } from 'node:os'
 import { first, Observable, tap, timer } from 'rxjs'
 
@@ -28,7 +28,9 @@ export const program = (
   { env, json, inTerminal, signal$ }: ProgramOptions,
 ): Observable<number> =>
   new Observable((subscriber) => {
-    const child = spawn(file, args, { env, stdio: ['inherit', json ? 2 : 'inherit', 'inherit'], detached: !inTerminal })
+    // Windows has no groups of processes, and `detached` would open a window there.
+    const isWindows = process.platform === 'win32'
+    const child = spawn(file, args, { env, stdio: ['inherit', json ? 2 : 'inherit', 'inherit'], detached: !inTerminal && !isWindows })
     let signalled: ReadonlyArray<number> = []
     child.once('error', (error) => subscriber.error(error))
     child.once('exit', (code, signal) => {
@@ -42,11 +44,19 @@ export const program = (
     subscriber.add(
       signal$.subscribe((signal) => {
         const { pid, exitCode, signalCode } = child
-        if (pid !== undefined && exitCode === null && signalCode === null) signalled = inTerminal ? withChildren(pid) : [-pid]
+        const isRunning = pid !== undefined && exitCode === null && signalCode === null
+        if (isRunning && isWindows) endOnWindows(child, env)
+        else if (isRunning) signalled = inTerminal ? withChildren(pid) : [-pid]
         for (const id of signalled) send(id, signal)
       }),
     )
   })
+
+/** Windows has no signal that asks a program to end. So it is ended at once, with everything that it has started. */
+const endOnWindows = (child: ChildProcess, env: ProgramOptions['env']): void => {
+  const { status } = spawnSync('taskkill', ['/pid', String(child.pid), '/t', '/f'], { env, stdio: 'ignore', windowsHide: true })
+  if (status !== 0) child.kill('SIGKILL')
+}
 
 /** Emits when none of them runs. What takes too long is killed. */
 const allGone = (ids: ReadonlyArray<number>): Observable<number> =>

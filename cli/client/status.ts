@@ -6,6 +6,7 @@ import * as t from 'io-ts'
 import { Problem } from '../../streams/kv/json/problem.js'
 import { count } from '../view/format.js'
 import { decoded } from './memberLines.js'
+import { printable } from '../view/printable.js'
 
 const Standing = t.readonly(
   t.intersection([
@@ -96,7 +97,9 @@ export const statusTable = (asked: ReadonlyArray<Asked>): string => {
 
   const names = asked.map(({ endpoint }) => endpoint.replace(/^https?:\/\//, ''))
   const width = Math.max('ENDPOINT'.length, ...names.map((name) => name.length))
-  const lines = asked.map(({ answer }) => (either.isLeft(answer) ? answer.left.message : row(({ cell }) => cell(answer.right.standing))))
+  const lines = asked.map(({ answer }) =>
+    either.isLeft(answer) ? printable(answer.left.message) : row(({ cell }) => cell(answer.right.standing)),
+  )
   return [['ENDPOINT', row(({ title }) => title)] as const, ...lines.map((line, i) => [names[i] ?? '', line] as const)]
     .map(([name, line]) => `${name.padEnd(width)}  ${line}`.trimEnd() + '\n')
     .concat(copiesIn(standings), strangersIn(standings), alarmsIn(standings), hashAlarmsIn(standings))

@@ -5,6 +5,7 @@ import type { CommandCall } from '../command.js'
 import { done, type Json, type Outcome } from '../outcome.js'
 import { asking, failed } from './asking.js'
 import { decoded } from './memberLines.js'
+import { printable } from '../view/printable.js'
 
 /* The users and roles in the store, as servers report them (docs/http.md). */
 
@@ -31,11 +32,11 @@ export const changeAuth = ({ settings }: CommandCall, change: object, message: s
   const question = { method: 'POST', path: '/v1/auth', headers, body: Buffer.from(JSON.stringify(change)), shownBy }
   return asking(settings, question, settings.timeoutMs ?? askMs, async (body) => {
     const changed = decoded(AuthChanged, await text(body))
-    return changed === null ? failed(shownBy, null) : done(changed, `${message}\n`)
+    return changed === null ? failed(shownBy, null) : done(changed, `${printable(message)}\n`)
   })
 }
 
 export const permissionText = ({ may, key, prefix, start = '', end }: t.TypeOf<typeof Permission>): string => {
-  if (key !== undefined) return `${may}\t${key}`
-  return prefix === undefined ? `${may}\t${start} to ${end ?? 'the end'}` : `${may}\t${prefix}*`
+  if (key !== undefined) return `${may}\t${printable(key)}`
+  return prefix === undefined ? `${may}\t${printable(start)} to ${printable(end ?? 'the end')}` : `${may}\t${printable(prefix)}*`
 }

@@ -4,6 +4,7 @@ import type { KvItem } from '../../streams/kv.js'
 import type { CommandCall } from '../command.js'
 import { type Details, type Outcome, usage } from '../outcome.js'
 import { count, counted } from '../view/format.js'
+import { printable } from '../view/printable.js'
 
 /** More than any store takes by default. The store then names its own limit. */
 const maxValueBytes = 16 << 20
@@ -57,7 +58,7 @@ export const leaseIn = (text: string, name: string): either.Either<Outcome, Leas
     : either.left(usage('Usage', `${name} is ${JSON.stringify(text)}, not 16 hexadecimal digits, as \`rxraft lease grant\` prints them`))
 
 /** A key and its value, as a line of a listing. */
-export const keyLine = ({ key, value }: KvItem): string => `${key}\t${inLine(value)}\n`
+export const keyLine = ({ key, value }: KvItem): string => `${printable(key)}\t${inLine(value)}\n`
 
 /** What was deleted, as a line. */
 export const deletedLine = ({ deleted, revision }: { readonly deleted: number; readonly revision: number }): string =>
@@ -84,10 +85,8 @@ export const itemDetails = ({ key, value, createRevision, modRevision, version }
   version,
 })
 
-// eslint-disable-next-line no-control-regex
-const breaking = /[\u0000-\u001f\u007f\\]/g
-const escapes: Readonly<Record<string, string>> = { '\n': '\\n', '\r': '\\r', '\t': '\\t', '\\': '\\\\' }
-const escaped = (c: string): string => escapes[c] ?? `\\x${c.charCodeAt(0).toString(16).padStart(2, '0')}`
-
 /** A value for one line of a listing. Line ends are escaped, and a value that is not text appears as its length. */
-export const inLine = (value: Uint8Array): string => textOf(value)?.replace(breaking, escaped) ?? `(${counted(value.length, 'byte')})`
+export const inLine = (value: Uint8Array): string => {
+  const text = textOf(value)
+  return text === null ? `(${counted(value.length, 'byte')})` : printable(text.replaceAll('\\', '\\\\').replaceAll('\x7f', '\\x7f'))
+}

@@ -17,6 +17,7 @@ import { type Client, ClientError, type Held } from '../../streams/kv.js'
 import type { CommandCall } from '../command.js'
 import { done, interrupted, type Outcome, refused } from '../outcome.js'
 import { print } from '../print.js'
+import { printable } from '../view/printable.js'
 
 export interface Claim {
   readonly client: Client
@@ -72,7 +73,7 @@ export const whileHeld = async ({ client, what, held$, interrupt$ }: Claim, work
 export const holding =
   ({ io, json }: CommandCall): Work =>
   ({ key, token }, lost$) => {
-    const line = json ? JSON.stringify({ type: 'Held', key, token }) : `${key}\ttoken ${token}`
+    const line = json ? JSON.stringify({ type: 'Held', key, token }) : `${printable(key)}\ttoken ${token}`
     return merge(from(print(io.stdout, `${line}\n`)).pipe(ignoreElements()), io.interrupt$.pipe(map(() => done({ key, token }))), lost$)
   }
 

@@ -13,6 +13,7 @@ import type { Settings } from '../config/settings.js'
 import { behindLinks } from '../links.js'
 import { done, type Outcome, refused, usage } from '../outcome.js'
 import { print } from '../print.js'
+import { syncDirectory } from '../../streams/raft/storage/disk/sync.js'
 
 /** The time limit for all of a large group. */
 const backupMs = 3_600_000
@@ -87,16 +88,11 @@ const save = async (call: CommandCall, name: string): Promise<Outcome> => {
       await handle.sync()
       await handle.close()
       await rename(part, file)
-      await sync(dirname(file))
+      await syncDirectory(dirname(file))
       return saved(name, backup)
     }
     return await withBackup(call, name, write, dirname(file)).finally(() => handle.close().then(() => rm(part, { force: true })))
   } catch (error) {
     return refused('NotWritten', `There is no new backup (${messageOf(error)}). An older ${name} has not changed. Try again.`)
   }
-}
-
-const sync = async (directory: string): Promise<void> => {
-  const handle = await open(directory, 'r')
-  await handle.sync().finally(() => handle.close())
 }

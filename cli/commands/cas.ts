@@ -3,6 +3,7 @@ import { itemDetails, valueOf, wholeOption } from '../client/values.js'
 import { withClient } from '../client/withClient.js'
 import type { Command } from '../command.js'
 import { done, refused, usage } from '../outcome.js'
+import { printable } from '../view/printable.js'
 
 /** `rxraft cas KEY VALUE --revision R`. */
 export const cas: Command = async (call) => {
@@ -26,7 +27,7 @@ export const cas: Command = async (call) => {
     if (answer._tag === 'Written') return done({ key, revision: answer.revision }, `revision ${answer.revision}\n`)
     const { item } = answer
     const there = item === null ? 'there is no such key' : `it is at revision ${item.modRevision}`
-    return refused('Conflict', `${key} was not set: ${there}, not at ${expected}. Read it, and try again with what is there.`, {
+    return refused('Conflict', `${printable(key)} was not set: ${there}, not at ${expected}. Read it, and try again with what is there.`, {
       key,
       item: item === null ? null : itemDetails(item),
     })

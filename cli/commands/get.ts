@@ -8,6 +8,7 @@ import { type Details, done, type Outcome, refused } from '../outcome.js'
 import { print } from '../print.js'
 import type { Client } from '../../streams/kv.js'
 import { itemOf } from '../../streams/kv/client/items.js'
+import { printable } from '../view/printable.js'
 
 /** `rxraft get KEY` and `rxraft get --prefix KEY`. */
 export const get: Command = async (call) => {
@@ -33,7 +34,7 @@ const how = ({ revision, consistency }: Listing) => ({ ...(revision !== null && 
 const getOne = async (client: Client, listing: Listing, { args: [key = ''], io }: CommandCall): Promise<Outcome> => {
   const item = await client.get(key, how(listing))
   if (item === null) return refused('NotFound', `There is no key ${JSON.stringify(key)}.`, { key })
-  return done(itemDetails(item), io.stdout.isTTY ? Buffer.concat([item.value, Buffer.from('\n')]) : item.value)
+  return done(itemDetails(item), io.stdout.isTTY ? `${Buffer.from(item.value).toString().replaceAll('\r\n', '\n')}\n` : item.value)
 }
 
 const countAll = async (client: Client, listing: Listing): Promise<Outcome> => {
@@ -48,7 +49,7 @@ const list = async (client: Client, listing: Listing, { json, io }: CommandCall)
     last = page
     const found = page.kvs.map(itemOf)
     if (json) items.push(...found.map(itemDetails))
-    else await print(io.stdout, found.map(listing.select?.keysOnly === true ? ({ key }) => `${key}\n` : keyLine).join(''))
+    else await print(io.stdout, found.map(listing.select?.keysOnly === true ? ({ key }) => `${printable(key)}\n` : keyLine).join(''))
   }
   if (last.more && !json) await print(io.stderr, 'rxraft: there are more keys: give a longer prefix or a higher --limit\n')
   return done({ revision: last.revision, items, more: last.more })

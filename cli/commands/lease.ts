@@ -10,6 +10,7 @@ import { withClient } from '../client/withClient.js'
 import type { Command, CommandCall } from '../command.js'
 import { done, interrupted, type Outcome, usage } from '../outcome.js'
 import { count } from '../view/format.js'
+import { printable } from '../view/printable.js'
 
 type Action = (client: Client, id: LeaseId, call: CommandCall) => Promise<Outcome>
 
@@ -60,7 +61,7 @@ const show: Action = async (client, id) => {
   const names = keys.map(textOfKey)
   return done(
     { lease: id, ttlMs, leftMs, keys: names },
-    `${count(leftMs)} of ${count(ttlMs)} ms left\n${names.map((key) => `${key}\n`).join('')}`,
+    `${count(leftMs)} of ${count(ttlMs)} ms left\n${names.map((key) => `${printable(key)}\n`).join('')}`,
   )
 }
 

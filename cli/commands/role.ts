@@ -3,6 +3,7 @@ import { Roles } from '../../streams/kv/json/userAnswers.js'
 import { changeAuth, permissionText, readAuth } from '../client/users.js'
 import type { Command, CommandCall } from '../command.js'
 import { type Outcome, usage } from '../outcome.js'
+import { printable } from '../view/printable.js'
 
 type Action = (call: CommandCall, role: string, rest: ReadonlyArray<string>) => Promise<Outcome>
 
@@ -51,7 +52,7 @@ export const role: Command = async (call) => {
   if (call.options['prefix'] === true && !Object.hasOwn(permissions, name))
     return usage('Usage', '--prefix goes with grant-permission and revoke-permission')
   if (name === 'list' && of === undefined)
-    return readAuth(call, '/v1/roles', Roles, ({ roles }) => roles.map((one) => `${one.name}\n`).join(''))
+    return readAuth(call, '/v1/roles', Roles, ({ roles }) => roles.map((one) => `${printable(one.name)}\n`).join(''))
   const action = Object.hasOwn(actions, name) ? actions[name] : undefined
   if (action === undefined && name !== 'list')
     return usage('Usage', `there is no role ${name}: say one of list, ${Object.keys(actions).join(', ')}`)

@@ -70,20 +70,17 @@ const look = ({ settings }: CommandCall): Promise<Outcome> => {
   })
 }
 
-/** A prefix may have any character, and a terminal would obey some. */
-const printable = (text: string): string => text.replace(/\p{Cc}/gu, (c) => `\\x${c.charCodeAt(0).toString(16).padStart(2, '0')}`)
-
 const table = ({ machines, groups }: Shards): string => {
   const names = Object.keys(machines)
   const titles = names.map((name) => {
     const { isDrained, isLost } = machines[name]!
-    return `${printable(name)}${isLost === true ? ' (lost)' : isDrained ? ' (drained)' : ''}`
+    return `${name}${isLost === true ? ' (lost)' : isDrained ? ' (drained)' : ''}`
   })
   return columns([
     ['GROUP', 'KEYS', ...titles],
     ...groups.map((group) => [
       String(group.group),
-      `${group.prefix === '' ? 'all others' : printable(group.prefix)}${group.keys === 'Held' ? '' : ' (waits)'}`,
+      `${group.prefix === '' ? 'all others' : group.prefix}${group.keys === 'Held' ? '' : ' (waits)'}`,
       ...names.map((name) => standingOf(group, name) ?? ''),
     ]),
   ])

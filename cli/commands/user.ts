@@ -4,6 +4,7 @@ import { Users } from '../../streams/kv/json/userAnswers.js'
 import { changeAuth, readAuth } from '../client/users.js'
 import type { Command, CommandCall } from '../command.js'
 import { type Outcome, usage } from '../outcome.js'
+import { printable } from '../view/printable.js'
 
 interface Action {
   /** The names that it takes after its own. */
@@ -20,13 +21,13 @@ const withPassword = async (call: CommandCall, name: string, type: string, messa
 const actions: Readonly<Record<string, Action>> = {
   list: {
     takes: [],
-    run: (call) => readAuth(call, '/v1/users', Users, ({ users }) => users.map(({ name }) => `${name}\n`).join('')),
+    run: (call) => readAuth(call, '/v1/users', Users, ({ users }) => users.map(({ name }) => `${printable(name)}\n`).join('')),
   },
   get: {
     takes: ['user'],
     run: (call, name) =>
       readAuth(call, `/v1/users?name=${encodeURIComponent(name)}`, Users, ({ users }) =>
-        users.flatMap(({ roles }) => roles.map((role) => `${role}\n`)).join(''),
+        users.flatMap(({ roles }) => roles.map((role) => `${printable(role)}\n`)).join(''),
       ),
   },
   add: {

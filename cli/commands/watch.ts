@@ -8,6 +8,7 @@ import type { Command } from '../command.js'
 import { type Details, done, type Json } from '../outcome.js'
 import { print } from '../print.js'
 import { refusedBy } from '../commandError.js'
+import { printable } from '../view/printable.js'
 
 /** A watch without any server would wait for ever, without a word. */
 const defaultTimeoutMs = 10_000
@@ -60,4 +61,6 @@ const detailsOf = (revision: number, event: Event): Json => {
 }
 
 const lineOf = (revision: number, event: Event): string =>
-  event._tag === 'Put' ? `${revision}\tPUT\t${event.item.key}\t${inLine(event.item.value)}\n` : `${revision}\tDELETE\t${event.key}\n`
+  event._tag === 'Put'
+    ? `${revision}\tPUT\t${printable(event.item.key)}\t${inLine(event.item.value)}\n`
+    : `${revision}\tDELETE\t${printable(event.key)}\n`

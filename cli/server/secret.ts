@@ -16,7 +16,7 @@ export const secretIn = async (
   const text = secretFile === undefined ? either.right(env['RXRAFT_SECRET'] || undefined) : await readText(secretFile)
   if (either.isLeft(text)) return either.left(usage('Configuration', text.left))
   const secrets = text.right
-    ?.split('\n')
+    ?.split(/[\r\n]/)
     .map((line) => line.trim())
     .filter((line) => line !== '')
   if (secrets !== undefined) checkSecret(secretFile === undefined ? 'RXRAFT_SECRET' : '--secret-file', secrets)

@@ -1,6 +1,11 @@
-/** Cells as lines, each column as wide as its longest cell. */
-export const columns = (rows: ReadonlyArray<ReadonlyArray<string>>): string => {
-  const widths = rows[0]!.map((_, column) => Math.max(...rows.map((cells) => cells[column]!.length)))
-  const lineOf = (cells: ReadonlyArray<string>): string => cells.map((cell, column) => cell.padEnd(widths[column]!)).join('  ')
-  return rows.map((cells) => `${lineOf(cells).trimEnd()}\n`).join('')
+import { printable } from './printable.js'
+import { cellsOf } from './width.js'
+
+/** Texts as lines, each column as wide as its widest text. */
+export const columns = (texts: ReadonlyArray<ReadonlyArray<string>>): string => {
+  const rows = texts.map((row) => row.map(printable))
+  const widths = rows[0]!.map((_, column) => Math.max(...rows.map((row) => cellsOf(row[column]!))))
+  const lineOf = (row: ReadonlyArray<string>): string =>
+    row.map((text, column) => text + ' '.repeat(widths[column]! - cellsOf(text))).join('  ')
+  return rows.map((row) => `${lineOf(row).trimEnd()}\n`).join('')
 }

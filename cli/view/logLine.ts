@@ -1,5 +1,6 @@
 import { harmless } from './paint.js'
 import type { Happened } from '../../streams/kv/dashboard/event.js'
+import { printable } from './printable.js'
 
 /** Text for people and grep, or JSON for programs. */
 export type LogFormat = 'text' | 'json'
@@ -12,6 +13,6 @@ export const logLine = (format: LogFormat, { at, server, mood, text }: Omit<Happ
   const time = new Date(at).toISOString()
   const level = levelOf({ mood })
   return format === 'json'
-    ? `${JSON.stringify({ time, level, server, message: text })}\n`
+    ? `${printable(JSON.stringify({ time, level, server, message: text }))}\n`
     : `${time}  ${level}  ${server}  ${harmless(text)}\n`
 }

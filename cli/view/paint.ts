@@ -1,3 +1,5 @@
+import { cellsOf, cutTo } from './width.js'
+
 /*
  * A line is a list of pieces, each with one paint. So its width is known without parsing escape sequences, and a line
  * without colours has the same text.
@@ -17,12 +19,11 @@ const codes: Readonly<Record<Paint, string>> = { plain: '', bold: '1', dim: '2',
 export const piece = (text: string, paint: Paint = 'plain'): Piece => ({ text, paint })
 
 // Makes a server's text safe: it cannot steer the terminal.
-// eslint-disable-next-line no-control-regex
-const control = /[\u0000-\u001f\u007f-\u009f]/g
+const control = /[\p{Cc}\u202a-\u202e\u2066-\u2069]/gu
 
 export const harmless = (text: string): string => text.replace(control, '·')
 
-export const widthOf = (line: Line): number => line.reduce((width, { text }) => width + text.length, 0)
+export const widthOf = (line: Line): number => line.reduce((width, { text }) => width + cellsOf(text), 0)
 
 /** At most `columns` wide. A line that is cut ends in `…`. */
 export const fit = (line: Line, columns: number): Line => {
@@ -30,9 +31,9 @@ export const fit = (line: Line, columns: number): Line => {
   const fitted: Piece[] = []
   let left = columns
   for (const { text, paint } of line) {
-    const whole = text.length < left
-    fitted.push({ text: whole ? text : `${text.slice(0, Math.max(0, left - 1))}…`, paint })
-    left -= text.length
+    const whole = cellsOf(text) < left
+    fitted.push({ text: whole ? text : `${cutTo(text, Math.max(0, left - 1))}…`, paint })
+    left -= cellsOf(text)
     if (!whole) break
   }
   return fitted

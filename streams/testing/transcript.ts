@@ -1,4 +1,5 @@
 import { checkedStep } from '../../src/raft/invariants.js'
+import { plainText } from '../base/text/plain.js'
 import type { ClusterByHand } from './cluster.js'
 import { clusterOf, commands } from './transcriptCommands.js'
 import { ascii } from './words.js'
@@ -67,7 +68,7 @@ import { ascii } from './words.js'
 export const transcript = (text: string, step = checkedStep): string => {
   const play = player(step)
   let lineNumber = 0
-  const blocks = text
+  const blocks = plainText(text)
     .replace(/\n+$/, '')
     .split('\n\n')
     .map((block) => {
@@ -87,7 +88,9 @@ export const transcript = (text: string, step = checkedStep): string => {
       const answer = output.map((line) => typed.get(ascii(line)) ?? line)
       return [...script, ...(answer.length > 0 ? ['----', ...answer] : [])].join('\n')
     })
-  return `${blocks.join('\n\n')}\n`
+  // The answer is compared with the text, so it is saved in the same way.
+  const [mark, lineEnd] = [text.startsWith('\uFEFF') ? '\uFEFF' : '', /\r\n?|\n/.exec(text)?.[0] ?? '\n']
+  return `${mark}${blocks.join('\n\n')}\n`.replaceAll('\n', lineEnd)
 }
 
 /** Plays the lines one after another, on the cluster that the first line makes. */

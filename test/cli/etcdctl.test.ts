@@ -36,7 +36,7 @@ describe('a command of etcdctl', () => {
     ],
     ['get a --rev=5', /is `rxraft get KEY --revision REVISION`\.$/],
     ['lease timetolive 694d77aa9e38260f', /^there is no lease timetolive: .*\nIn rxraft, .* is `rxraft lease show ID`\.$/],
-    ['defrag --cluster', /In rxraft, `etcdctl defrag` is not needed: logs shrink by themselves\.$/],
+    ['defrag --cluster', /In rxraft, `etcdctl defrag` is not needed: files shrink by themselves\.$/],
   ])('%s is answered with our name for it', async (line, sentence) => {
     expect(await said(...line.split(' '))).toMatch(sentence)
   })

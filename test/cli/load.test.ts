@@ -33,10 +33,10 @@ describe('the lines of a file', () => {
   })
 
   it('do not depend on the borders of the chunks', async () => {
-    const text = fc.array(fc.constantFrom('a', 'ü', '🌱', '\n', '\r\n', ' ')).map((parts) => parts.join(''))
+    const text = fc.array(fc.constantFrom('a', 'ü', '🌱', '\n', '\r\n', '\r', ' ')).map((parts) => parts.join(''))
     await fc.assert(
       fc.asyncProperty(text, fc.array(fc.integer({ min: 1, max: 5 }), { minLength: 1 }), async (text, sizes) => {
-        const slow = text.split('\n').map((line) => line.replace(/\r$/, ''))
+        const slow = text.split(/\r\n?|\n/)
         const expected = slow.map((text, i) => ({ number: i + 1, text })).filter(({ text }) => text !== '')
         expect((await read(text, sizes)).map(({ number, text }) => ({ number, text }))).toEqual(expected)
       }),

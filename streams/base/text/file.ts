@@ -9,17 +9,11 @@ const marked = (bytes: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' => {
   return bytes[0] === 0xfe && bytes[1] === 0xff ? 'utf-16be' : 'utf-8'
 }
 
-const newline = 10
-
 /** The first line that is not UTF-8, from 1. */
-const badLine = (bytes: Uint8Array): number => {
-  let [start, line] = [0, 1]
-  for (let end = bytes.indexOf(newline); end >= 0 && isUtf8(bytes.subarray(start, end)); end = bytes.indexOf(newline, start)) {
-    start = end + 1
-    line++
-  }
-  return line
-}
+const badLine = (bytes: Uint8Array): number =>
+  plainText(Buffer.from(bytes).toString('latin1'))
+    .split('\n')
+    .findIndex((line) => !isUtf8(Buffer.from(line, 'latin1'))) + 1
 
 /**
  * The text that a person wrote, in UTF-8, or in UTF-16 with a byte order mark. Left: why it is no text, as a sentence

@@ -1,5 +1,6 @@
 import { playFile } from './check.js'
 import type { MarbleStreams } from './streams.js'
+import { plainText } from '../../base/text/plain.js'
 
 /**
  * Plays rows of marbles in a test, at once and in virtual time. If a row differs from what happened, it throws an
@@ -21,7 +22,9 @@ import type { MarbleStreams } from './streams.js'
  * `, { values: { a: 1, b: 2, c: 4 }, run: ({ hot }) => ({ doubled: hot<number>('numbers').pipe(map((n) => n * 2)) }) })
  */
 export const marbles = (text: string, streams?: MarbleStreams): void => {
-  const rows = text.split('\n').map((row) => `    ${row.trim()}`.trimEnd())
+  const rows = plainText(text)
+    .split('\n')
+    .map((row) => `    ${row.trim()}`.trimEnd())
   const scenario = ['# These rows', ...(streams === undefined ? [] : ['    operator  yours']), ...rows].join('\n')
   const [played] = playFile(scenario, streams === undefined ? {} : { yours: streams }).played
   const difference = played!.difference
