@@ -11,8 +11,8 @@ export interface Cut {
 /** What the lines of a source mean. */
 export interface LineFormat {
   readonly maxBytes: number
-  /** Throws `UnfitLine` if the line is wrong. */
-  readonly entryIn: (line: Line) => KvEntry
+  /** Null if the line has none. Throws `UnfitLine` if the line is wrong. */
+  readonly entryIn: (line: Line) => KvEntry | null
 }
 
 /** Reads a source of entries. It never fails: `cut` says what ended it early, and the lines before that are put. */
@@ -34,6 +34,7 @@ export class Reading {
     try {
       for await (const line of linesOf(this.stream as AsyncIterable<Uint8Array>, maxBytes)) {
         const entry = entryIn(line)
+        if (entry === null) continue
         this.lines++
         this.bytes = line.endByte
         yield entry

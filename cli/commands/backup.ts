@@ -93,6 +93,9 @@ const save = async (call: CommandCall, name: string): Promise<Outcome> => {
     }
     return await withBackup(call, name, write, dirname(file)).finally(() => handle.close().then(() => rm(part, { force: true })))
   } catch (error) {
-    return refused('NotWritten', `There is no new backup (${messageOf(error)}). An older ${name} has not changed. Try again.`)
+    return refused(
+      'NotWritten',
+      `There is no new backup (${messageOf(error)}). An older ${name} has not changed. Check that its directory exists, and has room.`,
+    )
   }
 }

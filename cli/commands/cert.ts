@@ -28,7 +28,10 @@ export const cert: Command = async (call) => {
     for (const holder of holders) made.push(await certifyInto(directory, authority, holder, days.right))
     return summaryOf(directory, authority.isNew, made)
   } catch (error) {
-    return refused('NotMade', `The certificates cannot be made in ${directory} (${(error as Error).message}).`)
+    return refused(
+      'NotMade',
+      `The certificates cannot be made in ${directory} (${(error as Error).message}). Name a directory that this user may write to.`,
+    )
   }
 }
 

@@ -6,4 +6,5 @@ import { loadLines } from './load.js'
 const maxBytes = 100 << 20
 
 /** `rxraft import FILE`: puts the lines of `rxraft export`. */
-export const importKeys: Command = (call) => loadLines(call, { maxBytes, entryIn })
+export const importKeys: Command = (call) =>
+  loadLines(call, { maxBytes, entryIn: (line) => (line.text.trim() === '' ? null : entryIn(line)) })

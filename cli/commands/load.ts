@@ -38,8 +38,9 @@ export const loadLines = async (call: CommandCall, format: LineFormat): Promise<
 
 const open = async (file: string, format: LineFormat): Promise<either.Either<Outcome, Reading>> => {
   try {
-    const { size } = await stat(file)
-    return either.right(new Reading(createReadStream(file), size, format))
+    const found = await stat(file)
+    if (found.isDirectory()) return either.left(refused('Unreadable', `${file} is a directory: name a file.`))
+    return either.right(new Reading(createReadStream(file), found.size, format))
   } catch (error) {
     return either.left(refused('Unreadable', unreadable(file, error)))
   }

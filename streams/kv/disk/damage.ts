@@ -10,7 +10,10 @@ export class Damage extends Error {}
 export const unreadable = (directory: string, error: unknown): StorageError => {
   if (isStorageError(error)) return error
   if (isDamage(error)) return damaged(dataDirectoryOf(dirname(directory)), `The store in ${directory} is damaged: ${messageOf(error)}`)
-  return storageError('Unreadable', `The store in ${directory} cannot be opened (${messageOf(error)}). Check the disk, and who owns it.`)
+  return storageError(
+    'Unreadable',
+    `The store in ${directory} cannot be opened (${messageOf(error)}). Check the disk, that this is a directory, and who owns it.`,
+  )
 }
 
 /** The engine finds some damage by itself. */
