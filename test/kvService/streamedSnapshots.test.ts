@@ -12,7 +12,7 @@ import { ids, record, virtualCluster } from './cluster.js'
 
 it('a large store goes to the disk in pieces, and a restart and a follower read all of it', () => {
   const lengths: number[] = []
-  const disks = new Map(ids.map((id) => [id, memoryStorage(ids)]))
+  const disks = new Map(ids.map((id: string) => [id, memoryStorage(ids)]))
   const storageOf = (id: string): Storage => ({
     open: () =>
       from(disks.get(id)!.open()).pipe(
