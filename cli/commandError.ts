@@ -45,10 +45,12 @@ export const refusedBy = (error: unknown): Failure<'Refused'> => {
 }
 
 /**
- * For a command that examines a directory. How to make a missing server depends on what runs there, so it does not say.
+ * For a command that examines a directory. It starts no server, so it advises no other directory. How to make a missing
+ * server depends on what runs there, so it does not say.
  */
 export const refusedAtDirectory = (error: unknown): Failure<'Refused'> => {
   const found = expected(error)
+  if (found._tag === 'Locked') return refused(found._tag, `${firstSentence(found)} Stop that server first. Nothing was done.`)
   if (found._tag !== 'NotBootstrapped') return refusedBy(found)
   return refused(found._tag, `${firstSentence(found)} Check the path. If its disk is lost, see docs/operations.md.`)
 }

@@ -28,6 +28,7 @@ import { type CommandError, firstSentence, refusedAtDirectory, refusedBy } from 
 import { addressesOf, inUrl, type Peer } from '../config/peer.js'
 import type { Settings } from '../config/settings.js'
 import { done, type Outcome, refused } from '../outcome.js'
+import { clusterOf } from '../server/clusterOf.js'
 import { count } from '../view/format.js'
 import { holdingsDetails, holdingsText, listed, votersIn } from '../view/holdings.js'
 
@@ -39,7 +40,9 @@ export const recover: Command = async ({ args: [from = '', directory = ''], sett
   const { peers = [] } = settings
   const storage = diskStorage(from)
   try {
-    const root = await lastValueFrom(readHoldings(storage))
+    const held = await lastValueFrom(readHoldings(storage))
+    // A damaged cluster.json is one of the reasons to recover.
+    const root = { ...held, clusterId: await clusterOf(from, held).catch(() => held.clusterId) }
     const { sharded } = await lastValueFrom(usableGroups(storage))
     if (sharded === null && root.lastIndex === 0 && membersOf(root.configuration).length === 0)
       return refused(
@@ -64,9 +67,10 @@ export const recover: Command = async ({ args: [from = '', directory = ''], sett
     const machines = sharded === null ? null : Object.keys(sharded.shards.machines).filter((machine) => machine !== former.id)
     const { id, clusterId, incarnation, groups } = recovered
     const details = { id, cluster: clusterId, incarnation, directory, from, groups, mayLackWritesOf: machines ?? others(former) }
+    const named = { ...recovered, former: { ...recovered.former, clusterId: root.clusterId } }
     return done(
       { ...details, former: holdingsDetails(root) },
-      summaryOf(from, directory, recovered, { configuration: former.configuration, machines, moved, kind }),
+      summaryOf(from, directory, named, { configuration: former.configuration, machines, moved, kind }),
     )
   } catch (error) {
     return refusedAtDirectory(error)
@@ -86,15 +90,18 @@ const anew = (): Uint8Array => {
 }
 
 /**
- * The members of the old cluster that answer clients, or servers if they have no port for clients. Two clusters must
- * not serve the same clients.
+ * The members of the old cluster that answer servers or clients. Two clusters must not serve the same clients. A
+ * refusal is an answer too, because this command may lack a user or a certificate.
  */
 const answering = ({ configuration }: Holdings, settings: Settings): Promise<ReadonlyArray<string>> =>
   connecting(settings, async (connector) => {
+    const isServing = async (address: Address): Promise<boolean> => {
+      const { answer } = await ask(connector, urlAt({ ...address, isSecure: isSecure(settings) }), answerMs)
+      return either.isRight(answer) || answer.left.tag !== 'Unavailable'
+    }
     const asked = membersOf(configuration).map(async ({ id, clientAddress, peerAddress }) => {
-      if (clientAddress === undefined) return peerAddress !== undefined && (await isListening(peerAddress)) ? [id] : []
-      const url = urlAt({ ...clientAddress, isSecure: isSecure(settings) })
-      return either.isRight((await ask(connector, url, answerMs)).answer) ? [id] : []
+      const answers = await Promise.all([peerAddress && isListening(peerAddress), clientAddress && isServing(clientAddress)])
+      return answers.includes(true) ? [id] : []
     })
     return (await Promise.all(asked)).flat()
   })

@@ -2,11 +2,11 @@ import { either } from 'fp-ts'
 import { stat } from 'node:fs/promises'
 import { lastValueFrom } from 'rxjs'
 import { checkStates, type StateBesideLog } from '../../streams/kv/disk/checkBeside.js'
-import { readBelonging } from '../../streams/raft/storage/disk/belongingFile.js'
 import { diskStorage } from '../../streams/raft/storage/disk/diskStorage.js'
 import { readHoldings, readOtherGroups } from '../../streams/raft/storage/disk/holdings.js'
 import { checkBackup, openBackup } from '../client/backupFile.js'
 import { isReplicaBackup } from '../../streams/api/replica/backup/format.js'
+import { clusterOf } from '../server/clusterOf.js'
 import { verifyReplicaBackup } from '../server/replicaBackup.js'
 import { backupDetails, backupText } from '../client/backupText.js'
 import { type Scratch, withScratch } from '../client/scratch.js'
@@ -32,9 +32,7 @@ const verifyDirectory = async (path: string, io: Io): Promise<Outcome> => {
     const notices: string[] = []
     const storage = diskStorage(path, { notify: ({ message }) => notices.push(message) })
     const found = await lastValueFrom(readHoldings(storage))
-    // With an autopilot, the founding says which cluster this is. Its name alone does not.
-    const founding = (await lastValueFrom(readBelonging(path)))?.founding
-    const holdings = { ...found, clusterId: founding?.clusterId ?? found.clusterId }
+    const holdings = { ...found, clusterId: await clusterOf(path, found) }
     const groups = await lastValueFrom(readOtherGroups(storage))
     const states = await lastValueFrom(checkStates(storage, checkingStore(io)))
     const damaged = states.map(({ found }) => found).find(either.isLeft)

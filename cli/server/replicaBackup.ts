@@ -19,7 +19,7 @@ export const restoreReplicaBackup = (name: string, file: LargeBytes, { id, data 
     if (id === undefined) return unnamed
     const directory = directoryOf(id, data)
     const summary = await restoreFrom(file, { id, data: directory })
-    const next = `${directory} is ${id} of a new cluster. Start it, and the other replicas with empty directories: they join.`
+    const next = `${directory} is ${id} of a new cluster. Start it, and the other replicas with empty directories: they join.\nRestore no other replica: each would be a cluster of its own.`
     return done({ id, directory, ...summary }, `${described(name, summary)}\n${next}\n`)
   })
 

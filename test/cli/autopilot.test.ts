@@ -1,8 +1,12 @@
 import { afterAll, describe, expect, it } from '@jest/globals'
+import { once } from 'node:events'
 import * as fs from 'node:fs'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { PassThrough } from 'node:stream'
+import { buffer } from 'node:stream/consumers'
 import { filter, firstValueFrom, lastValueFrom, NEVER } from 'rxjs'
 import type { Io } from '../../cli/io.js'
 import { run } from '../../cli/program.js'
@@ -10,6 +14,7 @@ import { openRaft } from '../../streams/api/replica/open.js'
 import { utf8 } from '../../streams/index.js'
 import { diskStorage } from '../../streams/raft/storage/disk/diskStorage.js'
 import { readHoldings } from '../../streams/raft/storage/disk/holdings.js'
+import { freePorts } from '../e2e/processes.js'
 
 const scratch = fs.mkdtempSync(join(tmpdir(), 'rxraft-cli-autopilot-'))
 afterAll(() => fs.rmSync(scratch, { recursive: true }))
@@ -126,4 +131,67 @@ it('repair does not set the whole log of the only voter aside for a damaged clus
   fs.writeFileSync(join(data, 'cluster.json'), '')
   expect((await say(['repair', data])).text).toContain('rxraft recover')
   expect((await say(['recover', data, fresh()])).tag).toBe('Done')
+})
+
+it.each(['verify', 'repair', 'recover'])('%s says to stop the server that has the directory open', async (command) => {
+  const data = fresh()
+  const server = await openRaft({ id: 'n1', peers: 'local', data, log: null, recorderBytes: 0 })
+  const { text } = await say([command, data, ...(command === 'recover' ? [fresh()] : [])])
+  await lastValueFrom(server.close())
+  expect(text).toMatch(/id \d+\)?\. Stop that server first\. Nothing was done\."/)
+})
+
+it('recover names the old cluster by its founding, as verify does', async () => {
+  const data = await withData()
+  const [named] = /is n1 of rxraft-[\da-f]{32},/.exec((await say(['verify', data])).text)!
+  expect((await say(['recover', data, fresh()])).text).toContain(named)
+})
+
+it.each([
+  ['refuses its status, as with users', (open: number, closed: number) => `${closed}/${open}`],
+  ['has only its port for servers within reach', (open: number, closed: number) => `${open}/${closed}`],
+])('recover notices a member that runs and %s', async (_, portsOf) => {
+  const problem = { error: { tag: 'Unauthenticated', message: 'This server has users.' } }
+  const member = createServer((_request, response) => response.writeHead(401).end(JSON.stringify(problem))).listen(0, '127.0.0.1')
+  await once(member, 'listening')
+  const [own, ownHttp, closed] = await freePorts(3)
+  const list = `n1=127.0.0.1:${own!}/${ownHttp!},n2=127.0.0.1:${portsOf((member.address() as AddressInfo).port, closed!)}`
+  const [data, recovered] = [fresh(), fresh()]
+  await say(['init', '--id', 'n1', '--peers', list, '--data', data])
+  const { text } = await say(['recover', data, recovered])
+  member.close()
+  expect([text, fs.existsSync(recovered)]).toEqual([expect.stringContaining('n2 still answers'), false])
+})
+
+describe('the backup of a replica', () => {
+  const open = (data: string) => openRaft({ id: 'n1', peers: 'local', data, codec: utf8, log: null, recorderBytes: 0 })
+  const saved = async (): Promise<string> => {
+    const [server, file] = [await open(await withData()), fresh()]
+    fs.writeFileSync(file, await buffer(server.backup()))
+    await lastValueFrom(server.close())
+    return file
+  }
+
+  it('is verified, and restored once into a directory that has its commands', async () => {
+    const [file, data] = [await saved(), fresh()]
+    expect(await say(['verify', file])).toEqual({
+      tag: 'Done',
+      text: expect.stringMatching(/of a replica of rxraft, up to entry \d+\. Its/),
+    })
+    expect((await say(['restore', file, '--data', data])).text).toContain('Say --id NAME')
+    const restore = () => say(['restore', file, '--id', 'n1', '--data', data])
+    expect(await restore()).toEqual({ tag: 'Done', text: expect.stringContaining('Restore no other replica') })
+    expect(await restore()).toEqual({ tag: 'Refused', text: expect.stringContaining('is not empty') })
+    const server = await open(data)
+    expect(await firstValueFrom(server.changes())).toMatchObject({ command: 'kept' })
+    await lastValueFrom(server.close())
+  })
+
+  it('is refused if it is cut short, and makes no directory', async () => {
+    const [file, data] = [await saved(), fresh()]
+    fs.truncateSync(file, fs.statSync(file).size - 1)
+    const refusal = { tag: 'Refused', text: expect.stringContaining('damaged or not complete') }
+    expect([await say(['verify', file]), await say(['restore', file, '--id', 'n1', '--data', data])]).toEqual([refusal, refusal])
+    expect(fs.existsSync(data)).toBe(false)
+  })
 })
