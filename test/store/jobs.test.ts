@@ -123,6 +123,12 @@ describe('a schedule', () => {
     expect(warned).toEqual([[expect.stringContaining('"job" failed: broken')]])
   })
 
+  it('counts a run that returns a plain value as done', () => {
+    const { cluster, events } = scheduled({ everyMs: 1_000 }, () => 42 as never)
+    cluster.run(1_500)
+    expect(events).toEqual([{ _tag: 'Done', at: 1_000 }])
+  })
+
   it('says that a claim in the future silences it', () => {
     const warned = warnings()
     const { cluster, events, times } = scheduled({ everyMs: 1_000 })
@@ -167,6 +173,12 @@ describe('claimTick', () => {
     await expect(waiting).rejects.toMatchObject({ mayBeApplied: true, cause: 'enough' })
     await expect(store.claimTick('job', new Date('soon'))).rejects.toThrow('at:')
     await expect(store.claimTick('', 1)).rejects.toThrow('name:')
+  })
+
+  it('says that nothing was claimed at a store that has stopped', async () => {
+    const store = storeCluster({ counter }).start('n1')
+    store.kill()
+    await expect(store.claimTick('job', 1)).rejects.toMatchObject({ reason: { _tag: 'Stopped' }, mayBeApplied: false })
   })
 
   it('is shown with examples/cron.mjs', () => {

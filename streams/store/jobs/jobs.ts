@@ -1,6 +1,7 @@
 import { type BehaviorSubject, firstValueFrom, map, merge, type Observable, type SchedulerLike } from 'rxjs'
 import { signalIn, type WaitOptions, whenAborted } from '../../base/abort.js'
 import { fn, whole } from '../../base/options/checks.js'
+import { present } from '../../base/rx/present.js'
 import { wallNowOf } from '../../base/time/clock.js'
 import { randomId } from '../../kv/randomId.js'
 import type { Raft } from '../../raft/server/raftServer.js'
@@ -69,6 +70,7 @@ export const jobsOf = (parts: Parts): { readonly jobs: StoreJobs; readonly resig
       const at = typeof time === 'object' ? Number(time) : time
       whole(0)('at', at)
       const signal = signalIn(options)
+      if (present(raft.stopped$) !== null) throw new DispatchError({ _tag: 'Stopped' })
       if (claims >= maxPending) throw new DispatchError({ _tag: 'Overloaded', limit: 'maxPending' })
       claims++
       const claimed$ = propose({ _tag: 'ClaimTick', term: null, tick: { name, at, by: randomId(random), hasEnded: true } })

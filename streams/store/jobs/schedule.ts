@@ -5,6 +5,7 @@ import {
   defer,
   EMPTY,
   endWith,
+  from,
   ignoreElements,
   map,
   type Observable,
@@ -182,7 +183,7 @@ export class Ticking {
     } = this
     const recorded$: Observable<unknown> =
       isRepeat || this.options.runs === 'atLeastOnce' ? this.propose({ _tag: 'EndTick', name, at }) : of(null)
-    return defer(() => this.work({ at, isRepeat, token, signal }) ?? EMPTY).pipe(
+    return defer(() => untilEnd(this.work({ at, isRepeat, token, signal }))).pipe(
       ignoreElements(),
       endWith<never, [ScheduleEvent]>({ _tag: 'Done', at }),
       catchError((error: unknown) => {
@@ -191,5 +192,14 @@ export class Ticking {
       }),
       concatMap((event) => recorded$.pipe(map(() => event))),
     )
+  }
+}
+
+/** Work that returns a plain value, such as the result of its last call, has ended. */
+const untilEnd = (work: Work<unknown>): Observable<unknown> => {
+  try {
+    return from(work ?? EMPTY)
+  } catch {
+    return EMPTY
   }
 }
