@@ -4,6 +4,7 @@ import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { filter, firstValueFrom, interval, lastValueFrom, NEVER } from 'rxjs'
+import { certify, newAuthority } from '../../cli/certificates/certificate.js'
 import { nodeId, votersOnly } from '../../streams/core.js'
 import { utf8 } from '../../streams/index.js'
 import { bootstrap, openRaft, openStore, type Replica, type ReplicaOptions } from '../../streams/node.js'
@@ -74,8 +75,31 @@ describe('openStore over TCP and real disks', () => {
     const n2 = await open('n2', { peers, secret: 'y'.repeat(32) })
     await open('n3', { peers })
     await eventOf(n1, /n2 at 127.0.0.1:\d+: it has another secret.* n3 at 127.0.0.1:\d+: it has another secret/)
-    expect((await eventOf(n2, /it has another secret, or none/))._tag).toBe('Rejected')
+    const { _tag, message } = await eventOf(n2, /it has another secret, or none/)
+    expect([_tag, message]).toEqual(['Rejected', expect.stringMatching(/^Refused 127\.0\.0\.1: it has .*$/)])
   }, 30_000)
+
+  it('with certificates admits a replica that `peers` does not name', async () => {
+    const valid = { from: new Date(0), until: new Date(Date.UTC(2100, 0)) }
+    const authority = await newAuthority('test', valid)
+    const tlsOf = async (name: string) => ({ ca: authority.cert, ...(await certify(authority, { name, proves: [name] }, valid)) })
+    const [first, further] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`)
+    const n1 = await open('n1', { peers: `n1=${first!}`, tls: await tlsOf('n1') })
+    await n1.dispatch(counter.added(1)).result()
+    const n2 = await open('n2', { peers: `n1=${first!}`, address: further, tls: await tlsOf('n2') })
+    await eventOf(n2, /joins|its answer is not understood/).then(({ _tag }) => expect(_tag).toBe('Joining'))
+    expect(await n2.read()).toEqual({ counter: 1 })
+  }, 30_000)
+
+  it('says why the voters do not answer, when it has data and no leader', async () => {
+    const peers = peersAt(await freePorts(3))
+    const all = await Promise.all(['n1', 'n2', 'n3'].map((id) => open(id, { peers, secret })))
+    await until(() => all.every((one) => one.health().isReady))
+    await lastValueFrom(all[2]!.close())
+    const n3 = await open('n3', { peers, secret: 'y'.repeat(32) })
+    const { message } = await eventOf(n3, /^n3 hears no leader.* n1 at .*: it has/)
+    expect(message).toMatch(/ n1 at 127.0.0.1:\d+: it has another secret/)
+  }, 60_000)
 
   it('has changes that go on after a kept position at the next start', async () => {
     const first = await open('n1', {})
@@ -154,7 +178,9 @@ describe('openStore refuses, and makes no directory', () => {
     [{ peers: '10.0.0.1,10.0.0.2,10.0.0.3' }, '10.0.0.1 needs a name'],
     [{ peers: 'n1=http://a:1,n2=b,n3=c' }, 'is no address'],
     [{ peers: 'n1.shop n2.shop n3.shop' }, 'secret: is not set'],
-    [{ peers: three, listen: '0.0.0.0' }, 'secret: is not set'],
+    [{ peers: three, listen: '0.0.0.0' }, 'secret: is not set, and 0.0.0.0 is no loopback address'],
+    [{ peers: 'locl' }, 'secret: is not set, and locl is no loopback address'],
+    [{ peers: three, tls: { ca: Buffer.from('bytes') } }, "read its file with 'utf8'"],
     [{ peers: three, secret: 'short' }, 'at least 32 characters'],
     [{ peers: three, secret, tls: NEVER }, 'give one of the two'],
     [{ peers: three, secret: '' }, 'at least 32 characters'],

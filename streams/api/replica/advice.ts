@@ -25,6 +25,10 @@ export const forReplica = (rejected: Rejected, heals: boolean, readmit = inCode)
   return { ...rejected, reason }
 }
 
+/** A rejection as a line of the log. It leaves out the caller's port, so that repeated calls are one condition. */
+export const rejectionText = ({ from, kind, reason }: Rejected): string =>
+  from === null || kind === 'removed' ? reason : `Refused ${from.replace(/^::ffff:(?=\d+\.)|:\d+$/g, '')}: ${reason}`
+
 /** Replaces `rejected$` of a server that has this autopilot. */
 export const rewordRejections = (raft: Pick<Raft, 'rejected$'>, autopilot: Pick<Autopilot, 'heals'>, readmit = inCode): void => {
   const reworded$ = raft.rejected$.pipe(filterMap((rejected) => forReplica(rejected, autopilot.heals, readmit)))

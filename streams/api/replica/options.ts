@@ -128,10 +128,11 @@ const placeIn = (id: NodeId, options: ReplicaOptions): Place => {
     )
   const all = hosts.some((host) => host.includes(':')) ? '::' : '0.0.0.0'
   const listen = given ?? { host: isNear ? (address?.host ?? local.host) : all, port: address?.port ?? port }
-  if (options.secret === undefined && options.tls === undefined && !(isNear && isLoopback(listen.host)))
+  const far = [...hosts, listen.host].find((host) => !isLoopback(host))
+  if (options.secret === undefined && options.tls === undefined && far !== undefined)
     throw new InvalidOption(
       'secret',
-      'is not set, and a replica that joins gets all data: give all replicas the same one (`openssl rand -hex 32`), or `tls`',
+      `is not set, and ${far} is no loopback address. A replica that joins gets all data: give all replicas the same secret (\`openssl rand -hex 32\`), or \`tls\``,
     )
   const isSpecific = given !== undefined && given.host !== '0.0.0.0' && given.host !== '::'
   return { peers, own: address ?? { host: isSpecific ? given.host : null, port: listen.port }, listen }

@@ -3,7 +3,6 @@ import { join } from 'node:path'
 import { concatMap, firstValueFrom, map, merge, take } from 'rxjs'
 import type { NodeId } from '../../../src/raft/ids.js'
 import { signalIn, type WaitOptions, whenAborted } from '../../base/abort.js'
-import { filterMap } from '../../base/rx/hotInternals.js'
 import { IterableObservable } from '../../base/rx/iterable.js'
 import { warn } from '../../base/warn.js'
 import type { Autopilot } from '../../raft/autopilot/autopilot.js'
@@ -12,7 +11,7 @@ import type { Network } from '../../raft/network/network.js'
 import type { Raft, StopReason } from '../../raft/server/createRaft.js'
 import type { Storage } from '../../raft/storage/storage.js'
 import { flightRecorder } from '../../recorder/flightRecorder.js'
-import { forReplica } from './advice.js'
+import { rejectionText, rewordRejections } from './advice.js'
 import { machineOf } from './machine.js'
 import { type ReplicaOptions, type TunedReplica, tunedReplica } from './options.js'
 import { backupStream, type Contents } from './backup/format.js'
@@ -108,9 +107,8 @@ export const openReplica = async <S extends { start(): void }>(
 const report = ({ id, data, recorderBytes: maxBytes, log }: TunedReplica, autopilot: Autopilot, raft: AnyRaft): void => {
   const { events } = autopilot
   if (log !== null) events.event$.subscribe(log ?? (({ level, message }) => warn(`${id} ${level}: ${message}`)))
-  const rejected$ = new IterableObservable(raft.rejected$.pipe(filterMap((rejected) => forReplica(rejected, autopilot.heals))))
-  Object.assign(raft, { rejected$ })
-  rejected$.subscribe(({ reason }) => events.holds({ _tag: 'Rejected', level: 'warn', message: reason }, 0))
+  rewordRejections(raft, autopilot)
+  raft.rejected$.subscribe((rejected) => events.holds({ _tag: 'Rejected', level: 'warn', message: rejectionText(rejected) }, 0))
   if (maxBytes > 0)
     flightRecorder(raft, { directory: join(data, 'steps'), maxBytes }).subscribe((message) =>
       events.report({ _tag: 'Notice', level: 'warn', message }),

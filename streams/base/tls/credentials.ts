@@ -60,7 +60,8 @@ export const checkCredentials = (option: string, credentials: unknown, needed: R
   const given = credentials as Partial<Credentials>
   for (const name of ['ca', 'cert', 'key'] as const) {
     const isNeeded = needed.includes(name) || given[name] !== undefined
-    if (isNeeded && typeof given[name] !== 'string') throw new InvalidOption(`${option}.${name}`, 'must be a text in PEM')
+    if (isNeeded && typeof given[name] !== 'string')
+      throw new InvalidOption(`${option}.${name}`, "must be a text in PEM: read its file with 'utf8'")
   }
   const problem = credentialsProblem(given)
   if (problem !== null) throw new InvalidOption(option, `must be a certificate with its key, and authorities, in PEM (${problem})`)

@@ -30,7 +30,7 @@ import type { Message } from '../../../src/raft/messages.js'
 import { hearsLeader } from '../../../src/raft/rules/checkQuorum.js'
 import { type Address, isSameAddress } from '../../../src/raft/state/address.js'
 import { logFrom } from '../../../src/raft/state/chunkedLog.js'
-import { incarnationOf, members, membersOf, votersOnly } from '../../../src/raft/state/configuration.js'
+import { incarnationOf, members, membersOf, voterSets, votersOnly } from '../../../src/raft/state/configuration.js'
 import { leaderOf, leads, type Server } from '../../../src/raft/state/server.js'
 import { carryingAsk, type Network, type NetworkError } from '../network/network.js'
 import type { OpenStorage, Storage } from '../storage/storage.js'
@@ -304,11 +304,14 @@ export class Autopilot {
     const decision = decideFounding(this.status(), this.statuses.within(recentMs), this.options.mayFound)
     if (decision._tag !== 'Wait') return null
     const { id, peers } = this.options
-    const failures = [...peers].flatMap(([name, address]) => {
-      const failure = name === id ? null : this.probing.failureAt(address)
-      return failure === null ? [] : [` ${name} at ${addressText(address)}: ${failure}.`]
-    })
-    return `${id} is empty, and waits: ${decision.why}.${failures.join('')}`
+    return `${id} is empty, and waits: ${decision.why}.${[...peers].map(([name, address]) => this.failureOf(name, address)).join('')}`
+  }
+
+  /** A sentence on why the last probe of another replica had no answer; empty if it had one. */
+  private failureOf(id: NodeId, address: Address | undefined): string {
+    if (id === this.options.id || address === undefined) return ''
+    const failure = this.probing.failureAt(address)
+    return failure === null ? '' : ` ${id} at ${addressText(address)}: ${failure}.`
   }
 
   private foundOrJoin(): void {
@@ -339,8 +342,11 @@ export class Autopilot {
     if (why === null) return
     const recent = this.fellows(recentMs)
     const isHeard = (id: NodeId): boolean => recent.some((other) => other.incarnation === incarnationOf(server.log.configuration, id))
-    const missing = members(server.log.configuration).filter((id) => id !== options.id && !isHeard(id))
-    const message = missing.length === 0 ? why : `${why} No member with data answers as ${namesText(missing)}.`
+    const voters = voterSets(server.log.configuration).flat()
+    const missing = membersOf(server.log.configuration).filter(({ id }) => id !== options.id && voters.includes(id) && !isHeard(id))
+    const failures = missing.map(({ id, peerAddress }) => this.failureOf(id, this.peers$.value[id] ?? peerAddress)).join('')
+    const message =
+      missing.length === 0 ? why : `${why} No member with data answers as ${namesText(missing.map(({ id }) => id))}.${failures}`
     this.events.holds({ _tag: 'Waiting', level: 'warn', message }, patienceMs)
   }
 

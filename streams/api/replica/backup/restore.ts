@@ -23,7 +23,7 @@ export type RestoreOptions = Pick<ReplicaOptions, 'id' | 'data'>
 /**
  * Makes the directory of one replica from a backup: a path, bytes or a stream. It is the only founder of a new cluster,
  * which never mixes with the old one. Open it as always, and the other replicas with empty directories: they join. Call
- * it once, and never at each start. Rejects with `BackupError` or `InvalidOption`.
+ * it once, for one replica, and never at each start. Rejects with `BackupError` or `InvalidOption`.
  *
  * @example
  * await restoreReplica('monday.backup', { id: 'n1', data: '/data' })

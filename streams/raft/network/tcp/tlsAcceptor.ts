@@ -14,7 +14,9 @@ export class TlsAcceptor {
   constructor(options: TlsOptions, failure: string) {
     this.server = createServer({ ...options, minVersion })
     this.server.on('secureConnection', (socket) => this.waiting.get(endsOf(socket))?.next(socket))
-    this.server.on('tlsClientError', (error, socket) => this.waiting.get(endsOf(socket))?.error(new Error(`${failure} (${error.message})`)))
+    this.server.on('tlsClientError', (error, socket) =>
+      this.waiting.get(endsOf(socket))?.error(new Error(`${failure} (${error.message.trim()})`)),
+    )
   }
 
   accept(accepted: Socket): Observable<Socket> {

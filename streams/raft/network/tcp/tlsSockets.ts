@@ -1,3 +1,4 @@
+import type { X509Certificate } from 'node:crypto'
 import type { Socket } from 'node:net'
 import { connect, createSecureContext, type SecureContext, TLSSocket } from 'node:tls'
 import { catchError, defer, EMPTY, mergeMap, type Observable, of, throwError } from 'rxjs'
@@ -70,12 +71,20 @@ class TlsSockets implements Sockets {
 
   rejection(socket: Socket, peer: NodeId | null): HandshakeRejection | null {
     if (!(socket instanceof TLSSocket)) return refused('it does not speak TLS')
-    const certificate = socket.getPeerX509Certificate()
+    const certificate = certificateOf(socket)
     if (certificate === undefined) return refused('it shows no certificate')
     if (!socket.authorized) return refused(`its certificate is not accepted (${String(socket.authorizationError)})`)
     if (peer === null || certificate.checkHost(peer, { subject: 'never', wildcards: false }) !== undefined) return null
     return refused(`its certificate does not name ${peer}, but ${certificate.subjectAltName ?? 'no server'}`)
   }
+}
+
+const certificates = new WeakMap<TLSSocket, X509Certificate | undefined>()
+
+/** Node gives the certificate of a server only once for each connection. */
+const certificateOf = (socket: TLSSocket): X509Certificate | undefined => {
+  if (!certificates.has(socket)) certificates.set(socket, socket.getPeerX509Certificate())
+  return certificates.get(socket)
 }
 
 const refused = (why: string): HandshakeRejection => ({
