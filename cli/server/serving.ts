@@ -1,4 +1,5 @@
 import {
+  catchError,
   combineLatest,
   concat,
   defer,
@@ -215,7 +216,7 @@ const serve = (
   }
   const { directory: steps, maxBytes } = recordingOf(setup)
   if (steps !== null) flightRecorder(groups ?? server.raft, { directory: steps, build: version(), maxBytes }).subscribe(onTrouble)
-  const http$ = kvHttp({
+  const httpOptions = {
     ...forClients,
     server,
     steps,
@@ -224,7 +225,13 @@ const serve = (
     corsOrigins,
     dashboard,
     failureTolerance: () => autopilot?.failureTolerance() ?? null,
-  })
+  }
+  // An autopilot may not have made its directory yet.
+  const http$ = readIdentity(setup.directory).pipe(
+    map(({ clusterId }) => clusterId),
+    catchError(() => of(setup.cluster)),
+    mergeMap((cluster) => kvHttp({ ...httpOptions, cluster })),
+  )
   const etcd$ = etcd === undefined ? of(null) : servingEtcd(etcd, machine, forClients, onTrouble)
 
   const takingPart$ = defer(() => {

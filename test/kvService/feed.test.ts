@@ -38,6 +38,12 @@ describe('a feed', () => {
     )
   })
 
+  it('takes away a property that the next state lacks', () => {
+    const feed = new Feed<{ replicas: Record<string, string> }>({ replicas: { n1: 'Member', n2: 'Member' } }, 'a', 9)
+    feed.change((draft) => settle(draft, { replicas: { n2: 'Member' } }))
+    expect(feed.since('a-0')).toMatchObject({ patches: [{ op: 'remove', path: ['replicas', 'n1'] }] })
+  })
+
   it('gives patches for at most so many changes, and beyond them the whole state', () => {
     const feed = new Feed(first, 'a', 2)
     const [{ id }] = [feed.since(null)!]

@@ -67,7 +67,7 @@ const tables = [
   rowsOf<KvHttpOptions>({
     name: 'kvHttp',
     build: tunedHttp,
-    works: { ...httpDefaults, scheduler, server, steps: './steps' },
+    works: { ...httpDefaults, scheduler, server, steps: './steps', cluster: 'shop' },
     required: ['server', 'port'],
     nullable: ['tls', 'users', 'steps', 'groups'],
     wrong: {

@@ -4,10 +4,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import type { Page } from 'playwright-core'
-import { exhaustMap, filter, firstValueFrom, timer } from 'rxjs'
+import { exhaustMap, filter, firstValueFrom, timeout, timer } from 'rxjs'
 import { Servers } from '../cluster/servers.js'
-import { freePortBase, start } from '../e2e/processes.js'
-import { staysInPlace } from './looks.js'
+import { freePortBase } from '../e2e/processes.js'
+import { fitsTheWidth, phone, staysInPlace } from './looks.js'
 import type { Check, Site } from './site.js'
 
 /** Servers on a busy machine must not stand for election. */
@@ -20,10 +20,14 @@ const isServing = (url: string): Promise<boolean> =>
   )
 
 /** Real processes that know a leader. */
-const serving = async (ids: ReadonlyArray<string>, files: Readonly<Record<string, string>> = {}, ...options: ReadonlyArray<string>) => {
+export const serving = async (
+  ids: ReadonlyArray<string>,
+  files: Readonly<Record<string, string>> = {},
+  ...options: ReadonlyArray<string>
+) => {
   const directory = await mkdtemp(join(tmpdir(), 'rxraft-web-'))
   for (const [name, text] of Object.entries(files)) await writeFile(join(directory, name), text)
-  const servers = new Servers(directory, await freePortBase(), () => [...patient, ...options])
+  const servers = new Servers(directory, await freePortBase(ids.length), () => [...patient, ...options])
   await servers.found(ids)
   const all$ = timer(0, 50).pipe(exhaustMap(() => Promise.all(ids.map((id) => isServing(servers.urlOf(id))))))
   await firstValueFrom(all$.pipe(filter((all) => all.every(Boolean))))
@@ -31,13 +35,19 @@ const serving = async (ids: ReadonlyArray<string>, files: Readonly<Record<string
     await Promise.all(servers.ids.map((id) => servers.end(id)))
     await rm(directory, { recursive: true, force: true })
   }
-  return { servers, close }
+  return { servers, directory, close }
 }
 
 const ids = ['n1', 'n2', 'n3']
 let servers: Servers
 
-const leads = (page: Page) => page.getByRole('heading', { level: 1, name: / leads in term / })
+/** The name of the server that leads. */
+export const leaderOn = (page: Page) => page.getByRole('row', { name: /^n\d leader/ }).getByRole('rowheader')
+
+export const verdictOn = (page: Page, hasText: RegExp): Promise<void> => page.getByRole('status').filter({ hasText }).waitFor()
+
+/** The names of the machines in a row of the shards. */
+const replicasOf = (page: Page, prefix: string) => page.getByRole('row').filter({ hasText: prefix }).locator('.replicas b')
 
 /** Presses Tab until the element with this label or text has the focus. */
 const tabTo = async (page: Page, name: string): Promise<void> => {
@@ -54,7 +64,7 @@ const enter = async (page: Page, label: string, text: string): Promise<void> => 
   await page.keyboard.press('Enter')
 }
 
-/** What a reader does on the dashboard, and what must come of it. The last one kills a server. */
+/** What a reader does on the dashboard, and what must come of it. The last one kills the servers. */
 const checks: Readonly<Record<string, Check['check']>> = {
   'the keyboard is enough to find keys, and to see them as hex': async (page, url) => {
     const put = (name: string, id: string) => fetch(`${url}/v1/kv/${name}%2F${id}`, { method: 'PUT', body: `${name} of ${id}` })
@@ -80,9 +90,9 @@ const checks: Readonly<Record<string, Check['check']>> = {
     await enter(page, 'Token', 'not-the-token-at-all')
     await page.getByRole('alert').filter({ hasText: 'No user has this token' }).waitFor()
     await enter(page, 'Token', token)
-    await leads(page).waitFor()
+    await verdictOn(page, /^Healthy/)
     await page.reload()
-    await leads(page).waitFor()
+    await verdictOn(page, /^Healthy/)
     assert.deepEqual(
       asked.filter((url) => url.includes('token') || !/^(data:|http:\/\/127\.0\.0\.1:)/.test(url)),
       [],
@@ -90,34 +100,71 @@ const checks: Readonly<Record<string, Check['check']>> = {
     await one.close()
   },
 
-  'it shows a sharded store as machines and groups': async (page) => {
-    const cwd = await mkdtemp(join(tmpdir(), 'rxraft-web-'))
-    const base = await freePortBase(4)
-    const machines = start(['start', '--port-base', String(base), '--servers', '4', '--shards', '/users/', '--log', 'text'], { cwd })
-    await machines.says(/group 2: serves its keys/)
-    await page.goto(`http://127.0.0.1:${base + 1}`)
-    const group = page.getByRole('row', { name: /^\/users\// })
-    await group.getByRole('cell', { name: 'leads' }).waitFor()
-    assert.equal(await group.getByRole('cell', { name: 'follows' }).count(), 2)
-    await page.getByRole('link', { name: '/users/' }).click()
-    await page.waitForURL('**/groups/2/')
-    await leads(page).waitFor()
-    assert.equal(await page.getByRole('row', { name: /^n\d (leader|follower)/ }).count(), 3)
-    await machines.kill('SIGTERM')
-    await rm(cwd, { recursive: true, force: true })
+  'each machine of a sharded store judges all groups, and a phone shows every machine': async (page) => {
+    const [token, prefix, all] = ['token-of-the-reader', '/<b>größe/', ['n1', 'n2', 'n3', 'n4', 'n5']]
+    const users = JSON.stringify({ reader: { token, may: ['read'] } })
+    const { servers, close } = await serving(all, { 'users.json': users }, '--users', 'users.json', '--shards', `${prefix},/events/`)
+    try {
+      await page.addInitScript(`sessionStorage.setItem('rxraft-token', '${token}')`)
+      await page.setViewportSize(phone)
+      await page.goto(servers.urlOf('n1'))
+      // All replicas are in their places.
+      const settled = "document.querySelectorAll('.replicas li').length === 9 && document.querySelectorAll('.leads, .follows').length === 9"
+      await firstValueFrom(
+        timer(0, 200).pipe(
+          exhaustMap(() => page.evaluate(settled)),
+          filter(Boolean),
+          timeout(120_000),
+        ),
+      )
+      for (const id of all) {
+        await page.goto(servers.urlOf(id))
+        await verdictOn(page, /^Healthy.*1 machine may fail/)
+        await page.locator('.leads').nth(2).waitFor()
+        assert.equal(await page.locator('.machines a').count(), 4)
+        await page
+          .getByText(/^group [23]: /)
+          .first()
+          .waitFor()
+      }
+      await fitsTheWidth(page.locator('.machines tbody tr'), 5)
+      await fitsTheWidth(page.locator('.replicas li'), 9)
+
+      await page.getByRole('link', { name: prefix }).click()
+      await page.getByRole('heading', { name: /^shop \/ group \d$/ }).waitFor()
+      await page
+        .getByRole('row', { name: /^n\d (leader|follower)/ })
+        .nth(2)
+        .waitFor()
+
+      // Two machines of that shard end, of which at most one has group 0. A machine without the shard must see it.
+      const [ofShard, ofRoot] = [await replicasOf(page, prefix).allInnerTexts(), await replicasOf(page, 'all other keys').allInnerTexts()]
+      const ended = ofShard.sort((a, b) => Number(ofRoot.includes(a)) - Number(ofRoot.includes(b))).slice(0, 2)
+      await page.goto(servers.urlOf(all.find((id) => !ofShard.includes(id))!))
+      await Promise.all(ended.map((id) => servers.end(id)))
+      await verdictOn(page, /^UnavailableKeys under “\/<b>größe\/”.*Group \d has no majority: 1 of 3 voters answers/)
+    } finally {
+      await close()
+    }
   },
 
-  'it follows three real servers, and sees another lead when the first is killed': async (page, url) => {
+  'it names the cluster, and judges it while one server after the other is killed': async (page, url) => {
     await page.goto(url)
-    const leader = (await leads(page).innerText()).split(' ')[0]!
-    const other = ids.find((id) => id !== leader)!
+    await page.getByRole('heading', { level: 1, name: 'shop' }).waitFor()
+    const leader = await leaderOn(page).innerText()
+    const [other, third] = ids.filter((id) => id !== leader) as [string, string]
     await page.goto(servers.urlOf(other))
-    await page.getByText('All 3 servers answer.').waitFor()
+    await verdictOn(page, /^Healthy.*1 server may fail/)
+    assert.match((await page.getByRole('img', { name: /^Commit time/ }).textContent())!, /0 %.*1 ms10 ms100 ms1 s10 s$/)
     await servers.end(leader)
-    await page.getByText(`${leader} does not answer ${other}.`).waitFor()
-    await leads(page).filter({ hasNotText: leader }).waitFor()
+    await verdictOn(page, new RegExp(`^Degraded.*No more server may fail.${leader} does not answer ${other}`))
+    await leaderOn(page).filter({ hasNotText: leader }).waitFor()
     await page.getByRole('row', { name: new RegExp(`^${leader} down`) }).waitFor()
     await staysInPlace(page)
+    await servers.end(third)
+    await verdictOn(page, /^UnavailableAll keys are unavailable.*no majority/)
+    await servers.end(other)
+    await verdictOn(page, /^Unknown/)
     assert.deepEqual(servers.failures, [])
   },
 }

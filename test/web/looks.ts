@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
-import type { Page } from 'playwright-core'
+import type { Locator, Page } from 'playwright-core'
 import type { Check } from './site.js'
 
 /** The most that a page may load, compressed. */
@@ -39,6 +39,21 @@ const shiftIn = (page: Page): Promise<number> =>
 export const staysInPlace = async (page: Page): Promise<void> => {
   const shift = await shiftIn(page)
   assert.ok(shift <= maxShift, `its parts move by ${shift}`)
+}
+
+export const laptop = { width: 1_366, height: 768 }
+export const phone = { width: 390, height: 844 }
+
+/** Fails unless there are `count` such parts, and each can be seen without scrolling sideways. */
+export const fitsTheWidth = async (parts: Locator, count: number): Promise<void> => {
+  assert.equal(await parts.count(), count)
+  for (const part of await parts.all()) {
+    const box = await part.boundingBox()
+    assert.ok(
+      box !== null && box.x >= 0 && box.x + box.width <= parts.page().viewportSize()!.width,
+      `${await part.textContent()} is hidden`,
+    )
+  }
 }
 
 const screens = [360, 1_440].flatMap((width) => (['light', 'dark'] as const).map((colorScheme) => ({ width, colorScheme })))

@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import type { Dashboard, StatusMetrics, Member } from '../../streams/kv/dashboard/state.js'
 import { Histogram } from '../../streams/raft/server/durations.js'
-import { alarmsIn, barsOf, behind, leaderIn, maxMoments, type Moment, ratesOf, remembered, within } from '../../web/dashboard/metrics.js'
+import { barsOf, behind, groupsIn, leaderIn, type Moment, remembered, scaleTop, together, within } from '../../web/dashboard/metrics.js'
 import { addressOf, hexOf, cursorAfter, textOf } from '../../web/dashboard/keys.js'
 
 const member = (id: string, figures: Partial<StatusMetrics> | null): Member => ({
@@ -10,18 +10,28 @@ const member = (id: string, figures: Partial<StatusMetrics> | null): Member => (
   votes: true,
   figures: figures as StatusMetrics | null,
 })
-const seen = (at: number, ...members: ReadonlyArray<Member>): Dashboard => ({ server: 'n1', at, members, notes: [], shards: null })
+const seen = (at: number, ...members: ReadonlyArray<Member>): Dashboard => ({
+  cluster: null,
+  server: 'n1',
+  at,
+  members,
+  notes: [],
+  shards: null,
+  groups: [],
+  machines: [],
+})
+const momentsOf = (states: ReadonlyArray<Dashboard>) =>
+  states.reduce<ReadonlyArray<Moment>>((moments, state) => remembered(moments, state.at, groupsIn(state)), [])
 
 describe('what the dashboard makes of the metrics', () => {
-  const old = member('n1', { role: 'Leader', term: 3, followers: [{ id: 'n2', behind: 9 }], alarms: ['n3'] })
-  const now = member('n2', { role: 'Leader', term: 4, followers: [{ id: 'n1', behind: 5 }], alarms: ['n3', 'n1'] })
+  const old = member('n1', { role: 'Leader', term: 3, followers: [{ id: 'n2', behind: 9 }] })
+  const now = member('n2', { role: 'Leader', term: 4, followers: [{ id: 'n1', behind: 5 }] })
 
   it('the leader is that of the highest term, and it knows who lacks how much', () => {
     const both = seen(0, old, now, member('n3', null))
     expect(leaderIn(both)?.id).toBe('n2')
     expect(['n1', 'n2', 'n3'].map((id) => behind(both, id))).toEqual([5, 0, null])
     expect(leaderIn(seen(0, member('n3', null)))).toBeNull()
-    expect(alarmsIn(both)).toEqual(['n1', 'n3'])
   })
 
   it('a histogram has a bar for each length, and says within which time a part was done', () => {
@@ -35,6 +45,11 @@ describe('what the dashboard makes of the metrics', () => {
       { upToMs: null, count: 1 },
     ])
     expect([0.2, 0.5, 0.9, 1].map((part) => within(times.durations, part))).toEqual([1, 10, 10, null])
+    expect(barsOf(together([times.durations, times.durations])!).flatMap(({ count }) => count || [])).toEqual([4, 2, 12, 2])
+  })
+
+  it('a scale ends at a round number that holds the value', () => {
+    expect([0, 2, 2.1, 10, 11, 67, 100, 401].map(scaleTop)).toEqual([2, 2, 4, 10, 20, 100, 100, 1_000])
   })
 
   it('the page remembers a minute of commits, and a silent leader takes none back', () => {
@@ -45,9 +60,9 @@ describe('what the dashboard makes of the metrics', () => {
       seen(4_000, member('n1', null)),
       seen(5_000, member('n1', { commitIndex: 35 })),
     ]
-    expect(ratesOf(states.reduce<ReadonlyArray<Moment>>(remembered, []))).toEqual([20, 0, 5])
-    const long = Array.from({ length: 200 }, (_, at) => seen(at, member('n1', { commitIndex: at })))
-    expect(long.reduce<ReadonlyArray<Moment>>(remembered, [])).toHaveLength(maxMoments)
+    expect(momentsOf(states).map(({ rate }) => rate)).toEqual([0, 20, 0, 5])
+    const long = Array.from({ length: 200 }, (_, at) => seen(at * 1_000, member('n1', { commitIndex: at })))
+    expect(momentsOf(long)).toHaveLength(60)
   })
 })
 

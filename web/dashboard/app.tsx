@@ -1,15 +1,16 @@
 import { useEffect, useState } from 'preact/hooks'
 import type { Dashboard } from '../../streams/kv/dashboard/state.js'
+import { Charts } from './charts.js'
 import { Events } from './events.js'
-import { type Moment, remembered } from './metrics.js'
+import { groupsIn, type Moment, remembered } from './metrics.js'
 import { follow, type Heard } from './follow.js'
 import { Headline } from './headline.js'
 import { Keys } from './keysPanel.js'
+import { groupOfPage } from './links.js'
+import { Machines } from './machines.js'
 import { Servers } from './servers.js'
-import { ShardGrid } from './shardGrid.js'
-import { CommitTimes, DiskTimes } from './times.js'
+import { Shards } from './shards.js'
 import { TokenForm } from './tokenForm.js'
-import { Writes } from './writes.js'
 
 /** The token lives as long as the tab, and goes only into a header. */
 const tokenName = 'rxraft-token'
@@ -30,7 +31,8 @@ export const App = () => {
       setHeard(news)
       if (news._tag !== 'Live') return
       setDashboard(news.dashboard)
-      setMoments((before) => remembered(before, news.dashboard))
+      const shown = groupsIn(news.dashboard).filter(({ group }) => group === (groupOfPage ?? group))
+      setMoments((before) => remembered(before, news.dashboard.at, shown))
     })
     return () => leaving.abort()
   }, [authorization])
@@ -46,15 +48,17 @@ export const App = () => {
   return (
     <>
       <Headline dashboard={dashboard} lost={lost} />
-      <div class="panels">
-        <Servers dashboard={dashboard} />
-        {dashboard.shards !== null && <ShardGrid shards={dashboard.shards} />}
-        <Writes dashboard={dashboard} moments={moments}>
-          <CommitTimes dashboard={dashboard} />
-        </Writes>
-        <DiskTimes dashboard={dashboard} />
+      <div class={lost === null ? 'panels' : 'panels stale'}>
+        {dashboard.shards !== null && (
+          <>
+            <Shards dashboard={dashboard} shards={dashboard.shards} />
+            <Machines dashboard={dashboard} shards={dashboard.shards} />
+          </>
+        )}
+        {(dashboard.shards === null || groupOfPage !== null) && <Servers dashboard={dashboard} />}
+        <Charts dashboard={dashboard} moments={moments} />
         <Events notes={dashboard.notes} server={dashboard.server} />
-        <Keys authorization={authorization} />
+        <Keys authorization={authorization} hasShards={dashboard.shards !== null} />
       </div>
     </>
   )

@@ -1,7 +1,9 @@
 import { useEffect } from 'preact/hooks'
+import { count, size } from '../../streams/api/eventLog/format.js'
 import type { Dashboard } from '../../streams/kv/dashboard/state.js'
-import { Lamp } from '../look/lamp.js'
-import { alarmsIn, leaderIn } from './metrics.js'
+import { groupOfPage, pageOfStore } from './links.js'
+import { groupsIn, highest, leaderIn, sum } from './metrics.js'
+import { healthOf, verdictOf } from './verdict.js'
 
 interface HeadlineProps {
   readonly dashboard: Dashboard
@@ -9,31 +11,63 @@ interface HeadlineProps {
   readonly lost: string | null
 }
 
-const stateOf = ({ dashboard, lost }: HeadlineProps): readonly ['good' | 'bad', string] => {
-  if (lost !== null) return ['bad', `${lost} This is its last state.`]
-  const { members, server } = dashboard
-  const silent = members.filter(({ figures }) => figures === null).map(({ id }) => id)
-  const [differing] = members.flatMap(({ figures }) => figures?.hashAlarms ?? [])
-  if (differing !== undefined) return ['bad', differing.message]
-  const full = alarmsIn(dashboard)
-  if (full.length > 0) return ['bad', `The disk is nearly full at ${full.join(', ')}: only deletes are taken until there is room.`]
-  return silent.length > 0
-    ? ['bad', `${silent.join(', ')} ${silent.length === 1 ? 'does' : 'do'} not answer ${server}.`]
-    : ['good', members.length === 1 ? `${server} answers.` : `All ${members.length} servers answer.`]
-}
-
-/** Who leads, and whether an operator should look. */
-export const Headline = (props: HeadlineProps) => {
-  const leader = leaderIn(props.dashboard)
-  const [shows, sentence] = stateOf(props)
-  const title = leader === null ? 'No server leads' : `${leader.id} leads in term ${leader.figures!.term}`
-  useEffect(() => void (document.title = `${title} · rxraft`), [title])
+/** The name of the cluster, the verdict on all of it, and its totals. */
+export const Headline = ({ dashboard, lost }: HeadlineProps) => {
+  const { cluster, server, at } = dashboard
+  const time = new Date(at).toLocaleTimeString('en-GB')
+  const { health, summary, findings } =
+    lost === null ? verdictOf(dashboard) : { health: 'Unknown', summary: lost, findings: [`This is what ${server} saw at ${time}.`] }
+  const name = cluster ?? 'rxraft'
+  useEffect(() => void (document.title = `${health} · ${name}`), [health, name])
   return (
-    <header class="headline">
-      <h1 aria-live="polite">{title}</h1>
-      <p>
-        <Lamp shows={shows}>{sentence}</Lamp>
-      </p>
+    <header>
+      <div class="bar">
+        <h1>
+          {groupOfPage === null ? (
+            name
+          ) : (
+            <>
+              <a href={pageOfStore}>{name}</a> / group {groupOfPage}
+            </>
+          )}
+        </h1>
+        <p class="faint">
+          seen from {server} at {time}
+        </p>
+      </div>
+      <div class={`summary ${health}`}>
+        <div class="verdict" role="status">
+          <strong>{health}</strong>
+          <p>{summary}</p>
+          <p class="findings">{findings.length === 0 ? 'Nothing needs attention.' : findings.join(' ')}</p>
+        </div>
+        <dl class="totals">
+          {totalsOf(dashboard).map(([name, value]) => (
+            <div key={name}>
+              <dt>{name}</dt>
+              <dd>{value}</dd>
+            </div>
+          ))}
+        </dl>
+      </div>
     </header>
   )
+}
+
+const totalsOf = (dashboard: Dashboard): ReadonlyArray<readonly [name: string, value: string]> => {
+  const { shards, machines, members } = dashboard
+  const groups = groupsIn(dashboard)
+  const some = <A,>(all: ReadonlyArray<A>, is: (one: A) => boolean): string => `${all.filter(is).length} of ${all.length}`
+  const isKnown = groups.every((one) => one.members.length === 0 || one.members.some(({ figures }) => figures !== null))
+  const stored = [
+    ['Keys', isKnown ? count(sum(groups.map((one) => highest(one, 'keys')))) : '–'],
+    ['On disk', size(sum(groups.flatMap((one) => one.members.map(({ figures }) => figures?.storageBytes ?? 0))))],
+  ] as const
+  return shards === null
+    ? [['Servers up', some(members, ({ figures }) => figures !== null)], ['Leader', leaderIn(dashboard)?.id ?? 'none'], ...stored]
+    : [
+        ['Machines up', some(machines, ({ answers }) => answers)],
+        ['Groups up', some(groups, (one) => healthOf(one, dashboard).health !== 'Unavailable')],
+        ...stored,
+      ]
 }

@@ -62,7 +62,7 @@ const Table = ({ page: { revision, kvs }, isHex }: { readonly page: Page; readon
 )
 
 /** The keys of the store, page by page. They are read when the user asks, not live. */
-export const Keys = ({ authorization }: { readonly authorization: HeadersInit }) => {
+export const Keys = ({ authorization, hasShards }: { readonly authorization: HeadersInit; readonly hasShards: boolean }) => {
   const [prefix, setPrefix] = useState('')
   /** The cursors of the pages up to the one that is shown. */
   const [cursors, setCursors] = useState<ReadonlyArray<Cursor>>([{ prefix: '' }])
@@ -83,7 +83,7 @@ export const Keys = ({ authorization }: { readonly authorization: HeadersInit })
   const read = page === null || typeof page === 'string' ? null : page
   const next = read && cursorAfter(cursor, read)
   return (
-    <Panel title="Keys" wide>
+    <Panel title="Keys" kind="major" note={hasShards && <span class="faint">of one shard at a time</span>}>
       <form class="asked" onSubmit={submit}>
         <label for="prefix">Begin with</label>
         <input id="prefix" class="code" value={prefix} onInput={({ currentTarget }) => setPrefix(currentTarget.value)} />

@@ -2,8 +2,8 @@ import type { Dashboard, Member } from '../../streams/kv/dashboard/state.js'
 import { count, size } from '../../streams/api/eventLog/format.js'
 import { Panel } from '../look/panel.js'
 import { Role } from '../look/role.js'
-import { behind } from './metrics.js'
-import { pageAt } from './links.js'
+import { behind, boundText, within } from './metrics.js'
+import { groupOfPage, pageAt } from './links.js'
 
 const columns: ReadonlyArray<{
   readonly title: string
@@ -16,6 +16,12 @@ const columns: ReadonlyArray<{
   { title: 'Applied', isMore: true, cell: ({ figures }) => counted(figures?.lastApplied) },
   { title: 'Term', isMore: true, cell: ({ figures }) => counted(figures?.term) },
   { title: 'Snapshot', isMore: true, cell: ({ figures }) => counted(figures?.snapshotIndex || null) },
+  {
+    title: 'Sync, p99',
+    isMore: true,
+    cell: ({ figures }) => (figures === null || figures.write.count === 0 ? null : boundText(within(figures.write, 0.99))),
+  },
+  { title: 'Watches', isMore: true, cell: ({ figures }) => counted(figures?.watches) },
   { title: 'Disk', isMore: true, cell: ({ figures }) => (figures === null ? null : size(figures.storageBytes)) },
 ]
 
@@ -23,7 +29,7 @@ const counted = (n: number | null | undefined): string | null => (n === null || 
 
 /** The members. Each name leads to the dashboard of that server. */
 export const Servers = ({ dashboard }: { readonly dashboard: Dashboard }) => (
-  <Panel title="Servers" wide>
+  <Panel title={groupOfPage === null ? 'Servers' : `Servers of group ${groupOfPage}`} wide>
     <table class="servers">
       <thead>
         <tr>
@@ -44,7 +50,7 @@ export const Servers = ({ dashboard }: { readonly dashboard: Dashboard }) => (
             </th>
             <td>
               <Role of={member.figures?.role ?? 'Down'} />
-              {!member.votes && <span class="faint"> no vote</span>}
+              {!member.votes && <span class="faint aside">no vote</span>}
             </td>
             {columns.map(({ isMore, cell }) => (
               <td class={isMore ? 'number more' : 'number'}>{cell(member, dashboard) ?? '–'}</td>

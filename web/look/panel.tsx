@@ -5,15 +5,22 @@ interface PanelProps {
   readonly title: string
   /** Over all columns. */
   readonly wide?: boolean
+  /** One more class, by which a page places it. */
+  readonly kind?: string
+  /** Stands beside the heading. */
+  readonly note?: ComponentChildren
   readonly children: ComponentChildren
 }
 
 /** A part of a page with a heading, which also names it for screen readers. */
-export const Panel = ({ title, wide = false, children }: PanelProps) => {
+export const Panel = ({ title, wide = false, kind = '', note, children }: PanelProps) => {
   const id = useId()
   return (
-    <section class={wide ? 'panel wide' : 'panel'} aria-labelledby={id}>
-      <h2 id={id}>{title}</h2>
+    <section class={`panel ${wide ? 'wide' : kind}`} aria-labelledby={id}>
+      <div class="heading">
+        <h2 id={id}>{title}</h2>
+        {note}
+      </div>
       {children}
     </section>
   )

@@ -1,17 +1,35 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { exhaustMap, filter, merge, share, type Subscription, takeUntil, tap, timer } from 'rxjs'
-import { type Configuration, noMembers } from '../../../src/raft/state/configuration.js'
+import {
+  exhaustMap,
+  filter,
+  map,
+  merge,
+  mergeMap,
+  type Observable,
+  pairwise,
+  share,
+  startWith,
+  type Subscription,
+  takeUntil,
+  tap,
+  timer,
+} from 'rxjs'
+import { rootGroup } from '../../../src/kv/part.js'
+import { noMembers } from '../../../src/raft/state/configuration.js'
+import { present } from '../../base/rx/present.js'
 import { wallNowOf } from '../../base/time/clock.js'
 import { Feed, type News, settle } from '../../kv/dashboard/feed.js'
-import type { Dashboard } from '../../kv/dashboard/state.js'
+import type { Dashboard, Member, StatusMetrics, Vitals } from '../../kv/dashboard/state.js'
 import { shardsOf } from '../../kv/json/shards.js'
 import { randomId } from '../../kv/randomId.js'
 import { alarmEvents } from '../eventLog/alarms.js'
-import { note } from '../../kv/dashboard/event.js'
+import { type Happened, note } from '../../kv/dashboard/event.js'
 import { happenings } from '../eventLog/serverEvents.js'
 import { type HttpAnswer, problem } from '../../base/http/answer.js'
 import { noSuchPath, notRunning } from './refused.js'
 import { eventHeaders } from '../../base/http/live.js'
+import type { KvServer } from '../../kv/server/kvServer.js'
+import { survey } from './dashboardGroups.js'
 import type { HttpContext } from './httpContext.js'
 import { metricsOfMembers } from './memberMetrics.js'
 import { pageAnswer, type PageFile } from './pages.js'
@@ -37,26 +55,21 @@ export interface LiveDashboard {
 }
 
 export const liveDashboard = (context: HttpContext): LiveDashboard => {
-  const { server, groups, scheduler } = context.options
+  const { server, cluster = null, scheduler } = context.options
   const now = wallNowOf(scheduler)
-  const first: Dashboard = { server: server.id, at: now(), members: [], notes: [], shards: null }
+  const first: Dashboard = { cluster, server: server.id, at: now(), members: [], notes: [], ...withoutShards }
   const feed = new Feed(first, randomId(Math.random), maxSteps)
   /** The members are asked with the token of the last one. */
   const followers = new Set<IncomingMessage>()
-  let configuration: Configuration = noMembers
-
-  const happened$ = merge(happenings(server.raft, now, scheduler), alarmEvents(server, now))
-  const collecting = happened$.subscribe((happened) => feed.change(({ notes }) => note(notes, happened, maxNotes)))
-  collecting.add(server.raft.configuration$.subscribe((latest) => (configuration = latest)))
-  collecting.add(groups?.map$.subscribe((shards) => feed.change((draft) => settle(draft, { shards: shardsOf(shards) }))))
+  const collecting = eventsOf(context, now).subscribe((happened) => feed.change(({ notes }) => note(notes, happened, maxNotes)))
 
   const looked$ = timer(0, lookMs, scheduler).pipe(
-    exhaustMap(() => metricsOfMembers(context, configuration, tokenIn([...followers].at(-1)!))),
-    tap((members) => feed.change((draft) => settle(draft, { at: now(), members }))),
+    exhaustMap(() => look(context, tokenIn([...followers].at(-1)!))),
+    tap((seen) => feed.change((draft) => settle(draft, { ...draft, ...seen, at: now() }))),
     share(),
   )
 
-  const follow = ({ req, res, route }: Asked): void => {
+  const follow = ({ context, req, res, route }: Asked): void => {
     if (followers.size >= maxFollowers) return reply(context, res, tooMany)
     followers.add(req)
     const send = senderFor(context, req, res, feed)
@@ -73,6 +86,56 @@ export const liveDashboard = (context: HttpContext): LiveDashboard => {
     subscribeFor(res, looked$.pipe(takeUntil(context.closing$.pipe(filter((isClosing) => isClosing)))), { next, complete })
   }
   return { collecting, follow }
+}
+
+const withoutShards = { shards: null, groups: [], machines: [] } as const
+
+/** Asks all members, and in a sharded store those of all groups. Emits once. */
+const look = (context: HttpContext, token: string | null): Observable<Pick<Dashboard, 'members' | keyof typeof withoutShards>> => {
+  const { server, groups } = context.options
+  const shards = groups && present(groups.map$)
+  if (groups === null || shards === null || shards.groups.length === 0) {
+    const configuration = present(server.raft.configuration$) ?? noMembers
+    return metricsOfMembers(context, configuration, token).pipe(map((members) => ({ members, ...withoutShards })))
+  }
+  return survey(context, groups, shards, token).pipe(
+    map(({ machines, members }) => ({
+      members: members.get(server.group) ?? [],
+      shards: shardsOf(shards),
+      groups: Array.from(members, ([group, all]) => ({ group, members: all.map(withVitals) })),
+      machines,
+    })),
+  )
+}
+
+const withVitals = ({ figures, ...member }: Member): Member<Vitals> => ({ ...member, figures: figures && vitalsOf(figures) })
+
+const vitalsOf = ({ role, term, leader, commitIndex, storageBytes, keys, alarms, hashAlarms = [] }: StatusMetrics): Vitals => ({
+  role,
+  term,
+  leader,
+  commitIndex,
+  storageBytes,
+  keys,
+  alarms,
+  hashAlarms,
+})
+
+/** The events of this server. The dashboard of a machine has those of all its replicas. */
+const eventsOf = ({ options: { server, groups, scheduler } }: HttpContext, now: () => number): Observable<Happened> => {
+  const at = (one: KvServer): Observable<Happened> => merge(happenings(one.raft, now, scheduler), alarmEvents(one, now))
+  if (groups === null || server.group !== rootGroup) return at(server)
+  return groups.servers$.pipe(
+    startWith(new Map<number, KvServer>()),
+    pairwise(),
+    mergeMap(([before, after]) => [...after.values()].filter((one) => before.get(one.group) !== one)),
+    mergeMap((one) =>
+      at(one).pipe(
+        map((happened) => ({ ...happened, text: `group ${one.group}: ${happened.text}` })),
+        takeUntil(one.raft.stopped$),
+      ),
+    ),
+  )
 }
 
 export const onFollow: Route['answer'] = (asked) => {

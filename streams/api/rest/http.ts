@@ -2,13 +2,14 @@ import { createServer, type Server, type ServerOptions, STATUS_CODES } from 'nod
 import { createServer as createSecureServer } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import type { Duplex } from 'node:stream'
-import { AsyncSubject, BehaviorSubject, Observable, type Subscriber, type TeardownLogic } from 'rxjs'
+import { AsyncSubject, BehaviorSubject, combineLatest, Observable, startWith, type Subscriber, type TeardownLogic } from 'rxjs'
 import { disposing, type Disposing } from '../../base/dispose.js'
 import { Access } from '../../kv/auth/access.js'
 import { storeUsers } from '../../kv/auth/storeUsers.js'
 import { gateway } from '../../kv/gateway/gateway.js'
 import { problem } from '../../base/http/answer.js'
 import { rootGroup } from '../../../src/kv/part.js'
+import { noMembers } from '../../../src/raft/state/configuration.js'
 import { ClientAddresses } from '../../base/http/clientAddresses.js'
 import { boundConnections } from '../../base/http/connections.js'
 import { liveDashboard } from './dashboard.js'
@@ -127,7 +128,9 @@ const listen = (ends: Ends<Server>, options: TunedHttp, subscriber: Subscriber<K
 const groupHandler = (context: HttpContext, groups: ShardedServer | null = null): GroupHandler => {
   const { options, users, addresses } = context
   const usersOfMachine = groups === null ? users : storeUsers({ ...options, server: machineUsers(groups) })
-  const following = options.server.raft.configuration$.subscribe((configuration) => addresses.follow(configuration))
+  // Only the map's group has the addresses of all machines, and it goes on when group 0 leaves this machine.
+  const configurations = [options.server, groups].flatMap((one) => one?.raft.configuration$.pipe(startWith(noMembers)) ?? [])
+  const following = combineLatest(configurations).subscribe((all) => addresses.follow(...all))
   following.add(users.known$.subscribe())
   following.add(usersOfMachine.known$.subscribe())
   const dashboard = options.dashboard ? liveDashboard(context) : null
@@ -151,6 +154,7 @@ const contextOf = ({ connector, isCertified }: Ends<Server>, options: TunedHttp)
     options,
     machine: null,
     addresses,
+    connector,
     access: new Access(),
     users: storeUsers(options),
     isCertified,

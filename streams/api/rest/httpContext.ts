@@ -5,6 +5,7 @@ import type { Access } from '../../kv/auth/access.js'
 import type { StoreUsers } from '../../kv/auth/storeUsers.js'
 import type { Buffered } from '../../base/http/body.js'
 import type { ClientAddresses } from '../../base/http/clientAddresses.js'
+import type { Connector } from '../../base/http/connector.js'
 import type { Gateway } from '../../kv/gateway/gateway.js'
 import type { TunedHttp } from './options.js'
 import type { Listener, ListenerCounts } from '../../base/http/listenerLimits.js'
@@ -19,6 +20,8 @@ export interface HttpContext extends Listener {
   readonly machine: ShardedServer | null
   /** Where each server answers clients. */
   readonly addresses: ClientAddresses
+  /** Sends requests there. */
+  readonly connector: Connector
   /** Knows the users, and what each may do. */
   readonly access: Access
   /** The users in the store. While they are enabled, they count instead of those in `access`. */

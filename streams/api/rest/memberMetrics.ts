@@ -1,10 +1,18 @@
-import { catchError, defaultIfEmpty, forkJoin, map, type Observable, of, timeout } from 'rxjs'
+import { catchError, defaultIfEmpty, forkJoin, map, type Observable, of, type SchedulerLike, timeout } from 'rxjs'
 import { type Configuration, isVoter, membersOf } from '../../../src/raft/state/configuration.js'
-import type { StatusMetrics, Member } from '../../kv/dashboard/state.js'
+import type { Member } from '../../kv/dashboard/state.js'
 import type { HttpContext } from './httpContext.js'
 
 /** A member that does not answer within this time counts as silent. */
 const answerWithinMs = 800
+
+/** The answer, or null if it fails or does not come in time. */
+export const orSilent = <A>(answer$: Observable<A>, scheduler: SchedulerLike): Observable<A | null> =>
+  answer$.pipe(
+    timeout({ first: answerWithinMs, scheduler, with: () => of(null) }),
+    catchError(() => of(null)),
+    defaultIfEmpty(null),
+  )
 
 /** The members and their metrics, by name. Emits once, within a second. Never fails. `token` is that of a user. */
 export const metricsOfMembers = (
@@ -12,12 +20,8 @@ export const metricsOfMembers = (
   configuration: Configuration,
   token: string | null,
 ): Observable<ReadonlyArray<Member>> => {
-  const metricsAt = (id: string): Observable<StatusMetrics | null> => gateway.metrics(id, token) ?? of(null)
   const memberAt = ({ id, votes }: Pick<Member, 'id' | 'votes'>): Observable<Member> =>
-    metricsAt(id).pipe(
-      timeout({ first: answerWithinMs, scheduler: options.scheduler, with: () => of(null) }),
-      catchError(() => of(null)),
-      defaultIfEmpty(null),
+    orSilent(gateway.metrics(id, token) ?? of(null), options.scheduler).pipe(
       map((figures) => ({ id, url: addresses.urlOf(id), votes, figures })),
     )
   return forkJoin(membersIn(configuration, options.server.id).map(memberAt)).pipe(defaultIfEmpty([]))

@@ -1,7 +1,7 @@
 import type { SchedulerLike } from 'rxjs'
 import { checkCredentials, type Renewable } from '../../base/tls/credentials.js'
 import type { HttpCredentials } from '../../base/http/credentials.js'
-import { check, flag, fn, having, list, orNull, record, scheduler, text, whole } from '../../base/options/checks.js'
+import { check, flag, fn, having, list, optional, orNull, record, scheduler, text, whole } from '../../base/options/checks.js'
 import { withDefaults } from '../../base/options/given.js'
 import { InvalidOption } from '../../base/options/invalidOption.js'
 import { defaultClock } from '../../raft/server/options.js'
@@ -14,13 +14,15 @@ import { warn } from '../../base/warn.js'
  * The options of `kvHttp`.
  *
  * @example
- * const options: KvHttpOptions = { server: kvServer, port: 7401, hostNames: ['kv.example.org'] }
+ * const options: KvHttpOptions = { server: kvServer, port: 7401, cluster: 'shop', hostNames: ['kv.example.org'] }
  * kvHttp(options).subscribe()
  */
 export interface KvHttpOptions extends Partial<KvHttpTuning> {
   readonly server: KvServer
   /** Port 0 takes any free port. */
   readonly port: number
+  /** The name of the cluster, which the dashboard shows. Default: none. */
+  readonly cluster?: string | undefined
 }
 
 /**
@@ -202,6 +204,7 @@ export const tunedHttp = (options: KvHttpOptions): TunedHttp => {
   check(tuning, {
     server: having('submit', 'submitAll', 'watch', 'store'),
     port: whole(0, 65_535),
+    cluster: optional(text),
     groups: orNull(having('server')),
     host: text,
     tls: orNull((name, value) => checkCredentials(name, value, ['cert', 'key'])),

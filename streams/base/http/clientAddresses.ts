@@ -14,10 +14,10 @@ export class ClientAddresses {
     private readonly isSecure = false,
   ) {}
 
-  /** The latest configuration in this server's log (§6). */
-  follow(configuration: Configuration): void {
+  /** The latest configuration in each log of this server (§6). A later one counts more. */
+  follow(...configurations: ReadonlyArray<Configuration>): void {
     this.configured = new Map(
-      membersOf(configuration).flatMap(({ id, clientAddress }) => {
+      configurations.flatMap(membersOf).flatMap(({ id, clientAddress }) => {
         const url = clientAddress && urlAt({ ...clientAddress, isSecure: this.isSecure })
         // A log may hold a host that fits in no URL.
         return url !== undefined && URL.canParse(url) ? [[id, url]] : []

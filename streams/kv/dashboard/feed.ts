@@ -49,10 +49,12 @@ export class Feed<State extends object> {
 export const settle = (draft: object, next: object): void => {
   const to = draft as Record<string, unknown>
   if (Array.isArray(draft) && Array.isArray(next) && draft.length > next.length) draft.length = next.length
+  for (const name of Object.keys(to)) if (!Object.hasOwn(next, name)) Reflect.deleteProperty(to, name)
   for (const [name, value] of Object.entries(next) as ReadonlyArray<[string, unknown]>) {
     const old = to[name]
+    if (old === value) continue
     if (isTree(old) && isTree(value) && Array.isArray(old) === Array.isArray(value)) settle(old, value)
-    else if (old !== value) to[name] = value
+    else to[name] = value
   }
 }
 

@@ -1,0 +1,63 @@
+import { count } from '../../streams/api/eventLog/format.js'
+import type { Dashboard } from '../../streams/kv/dashboard/state.js'
+import type { Durations } from '../../streams/raft/server/durations.js'
+import { Panel } from '../look/panel.js'
+import { BarChart } from './barChart.js'
+import { groupOfPage } from './links.js'
+import { barsOf, boundText, leaderIn, type Moment, rememberedMs, together, within } from './metrics.js'
+
+/** The commits of the last minute, and how long commits and writes take. */
+export const Charts = ({ dashboard, moments }: { readonly dashboard: Dashboard; readonly moments: ReadonlyArray<Moment> }) => {
+  const ofGroup = dashboard.shards === null ? '' : `, group ${groupOfPage ?? 0}`
+  return (
+    <>
+      <Commits moments={moments} />
+      <Histogram title={`Commit time${ofGroup}`} durations={leaderIn(dashboard)?.figures?.commit ?? null} />
+      <Histogram title={`Disk sync${ofGroup}`} durations={together(dashboard.members.flatMap(({ figures }) => figures?.write ?? []))} />
+    </>
+  )
+}
+
+const Commits = ({ moments }: { readonly moments: ReadonlyArray<Moment> }) => {
+  const { at: now = 0, rate = 0 } = moments.at(-1) ?? {}
+  const partOf = (at: number): number => Math.max(0, 1 - (now - at) / rememberedMs)
+  return (
+    <Panel title="Commits" note={<span class="faint">{count(rate)} a second</span>}>
+      <BarChart
+        label="Commits per second in the last minute"
+        unit="/s"
+        bars={moments.map(({ at, ms, rate }) => ({ from: partOf(at - ms), to: partOf(at), value: rate, title: `${count(rate)} a second` }))}
+        ticks={[60, 45, 30, 15, 0].map((ago) => ({ at: partOf(now - ago * 1_000), text: ago === 0 ? 'now' : `−${ago} s` }))}
+      />
+    </Panel>
+  )
+}
+
+/** How long something took since the servers started. `durations` is null if no server tells them now. */
+const Histogram = ({ title, durations }: { readonly title: string; readonly durations: Durations | null }) => {
+  const bars = durations === null ? [] : barsOf(durations)
+  const all = Math.max(1, durations?.count ?? 0)
+  return (
+    <Panel title={title} note={<span class="faint">{summaryOf(durations)}</span>}>
+      <BarChart
+        label={`${title}: the share of each duration`}
+        unit=" %"
+        bars={bars.map((bar, i) => ({
+          from: i / bars.length,
+          to: (i + 1) / bars.length,
+          value: (100 * bar.count) / all,
+          title: `${bar.upToMs === null ? '' : 'up to '}${boundText(bar.upToMs)}: ${count(bar.count)}`,
+        }))}
+        ticks={bars.flatMap(({ upToMs }, i) =>
+          upToMs !== null && Number.isInteger(Math.log10(upToMs)) ? [{ at: (i + 1) / bars.length, text: boundText(upToMs) }] : [],
+        )}
+      />
+    </Panel>
+  )
+}
+
+const summaryOf = (durations: Durations | null): string => {
+  if (durations === null) return 'not known now'
+  if (durations.count === 0) return 'none yet'
+  return `p50 ${boundText(within(durations, 0.5))} · p99 ${boundText(within(durations, 0.99))}`
+}
