@@ -15,11 +15,11 @@ const [flag, folder] = process.argv.slice(2)
 const isWhole = flag !== '--pages'
 const to = isWhole ? join(root, 'site') : folder
 
-/** Its links lead to the pages as Markdown. Here these are built. */
+/** It links to the documentation only where this link says that its pages are built. */
 const copyPlayground = () => {
   cpSync(playground, join(to, 'playground'), { recursive: true })
   const index = join(to, 'playground/index.html')
-  writeFileSync(index, readFileSync(index, 'utf8').replace('../../../docs/playground.md', '../docs/playground.html'))
+  writeFileSync(index, readFileSync(index, 'utf8').replace('</head>', '<link rel="help" href="../docs/playground.html" /></head>'))
 }
 
 rmSync(to, { recursive: true, force: true })

@@ -8,6 +8,7 @@ import { tool } from '../../bench/tool.js'
 import { chat } from './chat.js'
 import { dashboard } from './dashboard.js'
 import { looks } from './looks.js'
+import { pictures } from './pictures.js'
 import { playground } from './playground.js'
 import type { Check, Site } from './site.js'
 import { speedOf } from './speed.js'
@@ -20,11 +21,18 @@ const sites: ReadonlyArray<Site> = [playground, dashboard, chat, todos]
 const program = tool('web', 'Opens the pages in Chromium and does what a reader does. Exits with 1 if something is wrong.')
   .argument('[part...]', 'only checks whose names have one of these parts')
   .option('--shots <FOLDER>', 'put a picture of each page on each screen there')
+  .option('--pictures', 'only make the pictures of the dashboard and the playground in docs/ anew')
   .option('--speed', 'only tell how fast the playground is')
   .option('--json', 'the result as one line of JSON, last, on stdout')
   .parse()
-const { json, speed = false, shots = null } = program.opts<{ json?: true; speed?: true; shots?: string }>()
-const isChosen = ({ name }: Check): boolean => !speed && (program.args.length === 0 || program.args.some((part) => name.includes(part)))
+const {
+  json,
+  speed = false,
+  pictures: draws = false,
+  shots = null,
+} = program.opts<{ json?: true; speed?: true; pictures?: true; shots?: string }>()
+const isChosen = ({ name }: Check): boolean =>
+  !speed && !draws && (program.args.length === 0 || program.args.some((part) => name.includes(part)))
 
 /** Runs a check on a page of its own. An error in a page is a failure too. Null if nothing is wrong. */
 const wrongIn = async (browser: Browser, url: string, { options, check }: Check): Promise<string | null> => {
@@ -59,6 +67,7 @@ for (const { name, open, checks } of sites) {
   if (speed && name === 'playground') console.log(await speedOf(browser, url))
   await close()
 }
+if (draws) await pictures(browser, pathToFileURL(join(folder, 'playground', 'index.html')).href)
 await browser.close()
 rmSync(folder, { recursive: true })
 console.error(`${count} checks, ${failed} failed`)

@@ -8,6 +8,8 @@ import { scriptOf } from '../../streams/testing/playground/text.js'
 import { scenariosIn } from '../../streams/testing/scenario/file.js'
 import { toNdjson } from '../../streams/testing/trace/line.js'
 import { lineOf, lineWithLengths, resumedLine } from '../../streams/testing/trace/lineOf.js'
+import { presets } from '../../web/playground/presets.js'
+import { fitsTheWidth, laptop, phone } from './looks.js'
 import type { Check, Site } from './site.js'
 
 /** The same run in Node. */
@@ -20,7 +22,8 @@ const played = (link: string): Groups => {
 }
 const hashInNode = (link: string): string => played(link).hash
 
-const hashIn = (page: Page): Promise<string> => page.locator('.hash').innerText()
+const hashIn = async (page: Page): Promise<string> => (await page.locator('.hash').textContent())!
+const share = (page: Page): Promise<void> => page.getByRole('button', { name: 'Share' }).click()
 const linkIn = (page: Page): string => new URL(page.url()).hash
 const leader = (page: Page) => page.locator('.server.Leader')
 const goTo = (page: Page, timeMs: number): Promise<void> => page.getByRole('slider').fill(String(timeMs))
@@ -33,6 +36,69 @@ const checks: Readonly<Record<string, Check['check']>> = {
     assert.equal(await hashIn(page), hashInNode(busy))
   },
 
+  'the controls, the ring, the logs and the marbles fit one screen of a laptop': async (page, url) => {
+    await page.setViewportSize(laptop)
+    const fits = async (): Promise<void> => {
+      const picture = page.getByRole('img', { name: /^From \d+ to/ })
+      await picture.waitFor()
+      assert.deepEqual(
+        await page.evaluate('({ width: document.documentElement.scrollWidth, height: document.documentElement.scrollHeight })'),
+        laptop,
+      )
+      for (const [part, least] of [
+        [page.getByRole('slider'), 10],
+        [page.locator('.ring').last(), 300 / Math.ceil(Math.sqrt(await page.locator('.ring').count()))],
+        [page.getByRole('table'), 90],
+        [picture, 250],
+      ] as const) {
+        const { y, height } = (await part.boundingBox())!
+        assert.ok(y >= 0 && y + height <= laptop.height && height >= least, `${String(part)} is at ${y}, and ${height} high`)
+      }
+    }
+    for (const link of [busy, '#servers=9&until=900', '#servers=9&groups=9&until=400']) {
+      await page.goto(url + link)
+      await page.reload()
+      await fits()
+    }
+    // That with the longest explanation.
+    await page.getByLabel('Watch').selectOption(presets.toSorted((a, b) => b.says.length - a.says.length)[0]!.title)
+    await fits()
+  },
+
+  'a phone shows every server with its log': async (page, url) => {
+    await page.setViewportSize(phone)
+    await page.goto(`${url}#servers=9&until=900`)
+    await page.getByRole('table').waitFor()
+    await fitsTheWidth(page.locator('.server'), 9)
+    await fitsTheWidth(page.locator('.log'), 9)
+    await fitsTheWidth(page.getByRole('columnheader', { name: /Index$/ }), 2)
+  },
+
+  'entries show their index, and the leader its nextIndex and matchIndex of each follower': async (page, url) => {
+    const link = '#seed=1&until=800&500.cut.n5&600.propose.n1.x'
+    await page.goto(url + link)
+    const run = played(link).runs[0]!
+    const { role, log } = run.stateOf(run.leader!.id)!
+    assert.ok(role._tag === 'Leader' && role.followers.some(({ matchIndex }) => matchIndex < log.lastIndex))
+    for (const { id, nextIndex, matchIndex } of role.followers) {
+      const row = page.getByRole('row', { name: new RegExp(`^${id} `) })
+      await row.waitFor()
+      assert.deepEqual((await row.getByRole('cell').allInnerTexts()).slice(4, 6), [`${nextIndex}`, `${matchIndex}`])
+      const indexes = Array.from({ length: run.stateOf(id)!.log.lastIndex }, (_, i) => `${i + 1}`)
+      assert.deepEqual(await row.locator('.entry small').allInnerTexts(), indexes)
+    }
+  },
+
+  'the hash and the command line are behind Share': async (page, url) => {
+    await page.goto(url + busy)
+    const parts = [page.locator('.hash'), page.getByLabel('The same run in Node')] as const
+    const areVisible = () => Promise.all(parts.map((part) => part.isVisible()))
+    assert.deepEqual(await areVisible(), [false, false])
+    await share(page)
+    assert.deepEqual(await areVisible(), [true, true])
+    assert.equal(hashInNode(/^rxraft sim --link '(.*)'$/.exec(await parts[1].inputValue())![1]!), await hashIn(page))
+  },
+
   'a leader that is crashed by a click has a successor': async (page, url) => {
     await page.goto(`${url}#seed=1&until=400`)
     const first = await leader(page).locator('b').innerText()
@@ -40,7 +106,7 @@ const checks: Readonly<Record<string, Check['check']>> = {
     await page.locator('.server.Down', { hasText: first }).waitFor()
     assert.equal(await leader(page).count(), 0)
     await page.getByLabel('Speed').selectOption('1')
-    await page.getByRole('button', { name: 'Run' }).click()
+    await page.getByRole('button', { name: 'Run', exact: true }).click()
     await leader(page).waitFor()
     await page.getByRole('button', { name: 'Pause' }).click()
     assert.notEqual(await leader(page).locator('b').innerText(), first)
@@ -55,10 +121,13 @@ const checks: Readonly<Record<string, Check['check']>> = {
     assert.match(linkIn(page), /&402\.heal\.n2\.n4$/)
   },
 
-  'a run is chosen, and a page that explains it': async (page, url) => {
+  'a run is chosen, and links to its page only where the documentation is built': async (page, url) => {
     await page.goto(url)
+    await page.getByLabel('Watch').selectOption({ index: 2 })
+    assert.equal(await page.locator('a:not([download]), link[rel=help]').count(), 0)
+    await page.evaluate(`document.head.insertAdjacentHTML('beforeend', '<link rel="help" href="../docs/playground.html">')`)
     await page.getByLabel('Watch').selectOption('The leader crashes')
-    assert.match((await page.getByRole('link', { name: 'More about it' }).getAttribute('href'))!, /\/docs\/elections\.md$/)
+    assert.match((await page.getByRole('link', { name: 'More about it' }).getAttribute('href'))!, /\/docs\/elections\.html$/)
     await page.getByLabel('Speed').selectOption('1')
     await page.locator('.server.Down', { hasText: 'n1' }).waitFor()
   },
@@ -121,11 +190,12 @@ const checks: Readonly<Record<string, Check['check']>> = {
   'a run is saved as a file, and opened again': async (page, url) => {
     await page.goto(url + busy)
     const hash = await hashIn(page)
+    await share(page)
     const [download] = await Promise.all([page.waitForEvent('download'), page.getByText('Save as a file').click()])
     const file = await download.path()
     await page.goto(`${url}#seed=9`)
     await page.getByLabel('Open a file').setInputFiles(file)
-    await page.getByText(hash).waitFor()
+    await page.getByText(hash).waitFor({ state: 'attached' })
     await page.getByLabel('Open a file').setInputFiles({ name: 'run.txt', mimeType: 'text/plain', buffer: Buffer.from('1200 explode n1') })
     assert.match(await page.getByRole('alert').innerText(), /needs one of these after its time: crash, restart/)
   },
@@ -133,12 +203,14 @@ const checks: Readonly<Record<string, Check['check']>> = {
   'a run is saved as a scenario, which does the same': async (page, url) => {
     await page.goto(url + busy)
     const save = page.getByRole('button', { name: 'Save as a scenario' })
+    await share(page)
     const [download] = await Promise.all([page.waitForEvent('download'), save.click()])
     assert.equal(download.suggestedFilename(), 'run.marbles')
     await page.getByLabel('Open a file').setInputFiles(await download.path())
     await page.getByText('All rows are as they were written.').waitFor()
     await page.goto(`${url}#seed=1&until=600&500.crash.n1&500.restart.n1`)
     await page.reload()
+    await share(page)
     await save.click()
     assert.match(await page.getByRole('alert').innerText(), /room for one sign in a millisecond/)
   },
@@ -202,7 +274,7 @@ const checks: Readonly<Record<string, Check['check']>> = {
   'nothing moves by itself where a reader wants no motion': async (page, url) => {
     await page.emulateMedia({ reducedMotion: 'reduce' })
     await page.goto(url)
-    await page.getByRole('button', { name: 'Run' }).waitFor()
+    await page.getByRole('button', { name: 'Run', exact: true }).waitFor()
   },
 }
 

@@ -41,7 +41,7 @@ export const speedOf = async (browser: Browser, url: string): Promise<string> =>
   const page = await browser.newPage()
   await page.goto(`${url}#seed=1&servers=5&until=1000`)
   await page.getByLabel('Speed').selectOption('1')
-  await page.getByRole('button', { name: 'Run' }).click()
+  await page.getByRole('button', { name: 'Run', exact: true }).click()
   const frames = await framesIn(page)
   await page.close()
   return `first picture after ${median(firstMs).toFixed(0)} ms; ${frames.toFixed(0)} frames a second with five servers in real time, ${most.toFixed(0)} in an empty page`

@@ -1,9 +1,11 @@
 import { useLayoutEffect, useRef } from 'preact/hooks'
 
-/** On a phone a picture scrolls, because its text must stay readable. It passes below the names of the servers. */
+/** On a phone a picture scrolls, because its text must stay readable. */
+export const minWidth = 704
+
+/** The picture passes below the names of the servers. */
 const fitting = `<style>
-svg { display: block; width: 100%; min-width: 44rem; height: auto }
-.name { paint-order: stroke; stroke: var(--paper); stroke-width: 8px; stroke-linejoin: round }
+svg { display: block; width: 100%; min-width: ${minWidth}px; height: auto }
 </style>`
 
 interface DrawnProps {
@@ -20,7 +22,8 @@ export const Drawn = ({ svg, label, upTo = 0 }: DrawnProps) => {
     const { scrollLeft, shadowRoot } = frame.current!
     const picture = shadowRoot!.querySelector('svg')!
     const shift = (scrollLeft * picture.viewBox.baseVal.width) / picture.clientWidth
-    for (const name of picture.querySelectorAll('.name')) name.setAttribute('transform', `translate(${shift})`)
+    for (const name of picture.querySelectorAll('.name, .gutter')) name.setAttribute('transform', `translate(${shift})`)
+    picture.querySelector('.gutter')!.setAttribute('display', shift > 0 ? 'inline' : 'none')
   }
   useLayoutEffect(() => {
     const scrolls = frame.current!
@@ -28,6 +31,11 @@ export const Drawn = ({ svg, label, upTo = 0 }: DrawnProps) => {
     root.innerHTML = fitting + svg
     const picture = root.querySelector('svg')!
     // What comes last is drawn above the rest.
+    const right = Math.max(
+      ...Array.from(picture.querySelectorAll<SVGTextElement>('.name'), (name) => name.getBBox().x + name.getBBox().width),
+      0,
+    )
+    picture.insertAdjacentHTML('beforeend', `<rect class="paper gutter" width="${right + 2}" height="100%" display="none"/>`)
     picture.append(...picture.querySelectorAll('.name'))
     scrolls.scrollLeft = scrolls.scrollWidth * upTo - scrolls.clientWidth
     keepNames()

@@ -4,13 +4,19 @@ import { kinds } from '../../streams/testing/picture/style.js'
 /** What the signs in a log mean. */
 export const LogLegend = () => (
   <ul class="legend" aria-label="Signs in the logs">
-    <Sign of="x">a command</Sign>
-    <Sign of="·">a term begins</Sign>
-    <Sign of="±">other members</Sign>
+    <Sign of="x">command</Sign>
+    <Sign of="·">new term</Sign>
+    <Sign of="±">members</Sign>
     <Sign of="" isOpen>
       not committed
     </Sign>
-    <li>each term has a colour</li>
+    <li>a colour for each term</li>
+    <li>
+      <span class="mark next" /> nextIndex
+    </li>
+    <li>
+      <span class="mark match" /> matchIndex
+    </li>
   </ul>
 )
 
@@ -44,7 +50,7 @@ export const RingLegend = () => (
       <svg viewBox="0 0 10 10" aria-hidden="true">
         <circle class="timer" cx="5" cy="5" r="4" pathLength={1} stroke-dasharray="0.7 1" />
       </svg>
-      time until it stands for election
+      election timer
     </li>
   </ul>
 )

@@ -2,16 +2,15 @@ import { either } from 'fp-ts'
 import { type ComponentChildren, render } from 'preact'
 import { useCallback, useEffect, useReducer, useRef, useState } from 'preact/hooks'
 import { defaultScript, type Script } from '../../streams/testing/playground/script.js'
-import { Panel } from '../look/panel.js'
+import { Cluster } from './cluster.js'
 import { Controls, type Speed } from './controls.js'
+import { Help } from './help.js'
 import { Lamps } from './lamps.js'
-import { LogLegend, RingLegend } from './legend.js'
 import { Page } from './page.js'
 import { Picture } from './picture.js'
-import { Ring } from './ring.js'
 import { Servers } from './servers.js'
 import { Scenarios, scenariosOf } from './scenarios.js'
-import { Session, type Tool, tools } from './session.js'
+import { Session } from './session.js'
 import { Setup } from './setup.js'
 import { Share } from './share.js'
 import { scriptFor, type Preset } from './presets.js'
@@ -46,7 +45,7 @@ const Playground = () => {
   const [error, setError] = useState(first.error)
   const [isRunning, setRunning] = useState(!isCalm && location.hash === '')
   const [speed, setSpeed] = useState<Speed>(0.025)
-  const [tool, setTool] = useState<Tool>('crash')
+  const [preset, setPreset] = useState<Preset | null>(null)
   /** Scenarios or a trace that were opened. They replace the cluster. */
   const [other, setOther] = useState<ComponentChildren>(null)
   const [, redraw] = useReducer((n: number) => n + 1, 0)
@@ -82,6 +81,7 @@ const Playground = () => {
     const read = Session.of(text)
     if (either.isLeft(read)) return setError(read.left)
     show(null)
+    setPreset(null)
     setSession(read.right)
   }
   const open = (text: string): void => {
@@ -115,20 +115,25 @@ const Playground = () => {
   }
   const start = (script: Script): void => {
     setError(null)
+    setPreset(null)
     setSession(new Session(script))
   }
-  const watch = (preset: Preset): void => {
-    start(scriptFor(preset))
-    setRunning(!isCalm)
+  const watch = (chosen: Preset | null): void => {
+    if (chosen !== null) {
+      start(scriptFor(chosen))
+      setRunning(!isCalm)
+    }
+    setPreset(chosen)
   }
   const showGroup = (group: number): void => {
     session.shown = group
     redraw(0)
   }
-  const { nextServer, run } = session
+  const { run } = session
 
   return (
     <main
+      class={other === null ? 'screen' : ''}
       onDragOver={(event) => event.preventDefault()}
       onDrop={(event) => {
         event.preventDefault()
@@ -137,11 +142,25 @@ const Playground = () => {
     >
       <header>
         <h1>Raft playground</h1>
-        <p class="faint">A cluster of the real library in this page. Crash its leader, and see another one.</p>
-        <p>
-          <Page name="playground">How to use this page</Page> · <Page name="raft-in-marbles">Raft in pictures</Page> ·{' '}
-          <Page name="figure-2">Raft&apos;s rules</Page>
-        </p>
+        {other === null && <PresetChoice preset={preset} onChoose={watch} />}
+        <div class="menus">
+          {other === null ? (
+            <>
+              <Lamps session={session} />
+              <Setup session={session} onStart={start} />
+              <label class="button">
+                Open a file
+                <input class="unseen" type="file" onChange={(event) => openFile(event.currentTarget.files?.[0])} />
+              </label>
+              <Share session={session} onError={setError} />
+            </>
+          ) : (
+            <button type="button" onClick={() => setOther(null)}>
+              Back to the cluster
+            </button>
+          )}
+          <Help />
+        </div>
       </header>
       {error !== null && (
         <p class="error" role="alert">
@@ -150,7 +169,6 @@ const Playground = () => {
       )}
       {other === null ? (
         <>
-          <PresetChoice onWatch={watch} />
           <Controls
             {...{ session, isRunning, speed }}
             onRun={setRunning}
@@ -165,71 +183,19 @@ const Playground = () => {
           <p class="unseen" role="status">
             {run.leader === null ? 'No server leads.' : `${run.leader.id} leads in term ${run.stateOf(run.leader.id)!.currentTerm}.`}
           </p>
-          <div class="panels">
-            <Panel title="Cluster" wide={session.runs.length > 1}>
-              <fieldset class="tools">
-                <legend>A click on a server</legend>
-                {(Object.keys(tools) as ReadonlyArray<Tool>).map((name) => (
-                  <label key={name}>
-                    <input type="radio" name="tool" checked={tool === name} onChange={() => setTool(name)} />
-                    <span>{tools[name]}</span>
-                  </label>
-                ))}
-              </fieldset>
-              <div class="groups">
-                {session.runs.map((run, group) => (
-                  <div key={group}>
-                    {session.runs.length > 1 && (
-                      <button type="button" aria-pressed={session.shown === group} onClick={() => showGroup(group)}>
-                        Group {group + 1}
-                      </button>
-                    )}
-                    <Ring
-                      {...{ session, run, tool, isCalm }}
-                      onUse={(id) => change(() => session.use(tool, id, run))}
-                      onCut={(a, b) => change(() => session.cutLink(a, b, run))}
-                    />
-                  </div>
-                ))}
-              </div>
-              <p class="faint">A click on a line cuts that link, or heals it.</p>
-              <RingLegend />
-              {session.runs.length === 1 && (
-                <button
-                  type="button"
-                  disabled={nextServer === null}
-                  onClick={() => nextServer !== null && change(() => session.use('add', nextServer))}
-                >
-                  Add a server
-                </button>
-              )}
-            </Panel>
-            <Panel title="Servers">
-              <Servers session={session} />
-              <LogLegend />
-              <h2>What was done</h2>
-              <Share session={session} onGoTo={goTo} onOpen={openFile} onError={setError} />
-            </Panel>
-            <Panel title="The last part of the run" wide>
-              <Picture session={session} everyMs={isRunning ? Math.max(1, Math.round(speed * 250)) : 1} />
-            </Panel>
-            <Panel title="What must always hold" wide>
-              <Lamps session={session} />
-            </Panel>
-            <Panel title="A new run" wide>
-              <Setup session={session} onStart={start} />
-            </Panel>
+          {preset !== null && (
+            <p>
+              {preset.says} <Page name={preset.page}>More about it</Page>
+            </p>
+          )}
+          <div class="stage">
+            <Cluster {...{ session, isCalm }} onChange={change} onShow={showGroup} onGoTo={goTo} />
+            <Servers session={session} />
+            <Picture session={session} everyMs={isRunning ? Math.max(1, Math.round(speed * 250)) : 1} />
           </div>
         </>
       ) : (
-        <>
-          <p>
-            <button type="button" onClick={() => setOther(null)}>
-              Back to the cluster
-            </button>
-          </p>
-          {other}
-        </>
+        other
       )}
     </main>
   )

@@ -6,8 +6,11 @@ interface PageProps {
   readonly children: ComponentChildren
 }
 
-/** A link to a page of the documentation. `index.html` names that about the playground. The others are beside it. */
+/**
+ * A link to a page of the documentation. `npm run site` names that about the playground in `index.html`, and the others
+ * are beside it. Elsewhere there are no such pages, and so there is no link.
+ */
 export const Page = ({ name, children }: PageProps) => {
-  const { href } = document.querySelector<HTMLLinkElement>('link[rel=help]')!
-  return <a href={href.replace(/playground(?=\.\w+$)/, name)}>{children}</a>
+  const help = document.querySelector<HTMLLinkElement>('link[rel=help]')
+  return help && <a href={new URL(`${name}.html`, help.href).href}>{children}</a>
 }

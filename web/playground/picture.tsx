@@ -1,7 +1,9 @@
-import { useMemo } from 'preact/hooks'
+import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { draw } from '../../streams/testing/picture/draw.js'
+import type { Frame } from '../../streams/testing/picture/layout.js'
 import { happenedSince } from '../../streams/testing/playground/window.js'
-import { Drawn } from './drawn.js'
+import { Panel } from '../look/panel.js'
+import { Drawn, minWidth } from './drawn.js'
 import type { Session } from './session.js'
 
 /** So much time is in the picture. */
@@ -17,11 +19,27 @@ interface PictureProps {
 export const Picture = ({ session, everyMs }: PictureProps) => {
   const { run } = session
   const untilMs = Math.floor(run.nowMs / everyMs) * everyMs + 1
-  const svg = useMemo(() => pictureOf(session, untilMs), [run, untilMs])
-  return <Drawn svg={svg} label="The last part of the run as a picture" upTo={Math.min(untilMs, shownMs) / shownMs} />
+  const place = useRef<HTMLDivElement>(null)
+  const [frame, setFrame] = useState<Frame | null>(null)
+  useLayoutEffect(() => {
+    const element = place.current!
+    const measure = (): void => setFrame({ width: Math.max(minWidth, element.clientWidth), height: element.clientHeight })
+    const observer = new ResizeObserver(measure)
+    measure()
+    observer.observe(element)
+    return () => observer.disconnect()
+  }, [])
+  const svg = useMemo(() => frame && pictureOf(session, untilMs, frame), [run, untilMs, frame])
+  return (
+    <Panel title="Marbles" kind="marbles" note={<span class="faint">the last {shownMs} ms</span>}>
+      <div class="place" ref={place} style={{ '--lanes': run.machines.length }}>
+        {svg !== null && <Drawn svg={svg} label="The last part of the run as a picture" upTo={Math.min(untilMs, shownMs) / shownMs} />}
+      </div>
+    </Panel>
+  )
 }
 
-const pictureOf = ({ run }: Session, untilMs: number): string => {
+const pictureOf = ({ run }: Session, untilMs: number, frame: Frame): string => {
   const fromMs = Math.max(0, untilMs - shownMs)
   const happenings = happenedSince(run.happenings, fromMs).filter(({ at }) => at < untilMs - fromMs)
   return draw({
@@ -32,5 +50,6 @@ const pictureOf = ({ run }: Session, untilMs: number): string => {
     ruler: { parts: [{ fromMs: 0, ms: shownMs, isWord: false }], lengthMs: untilMs - fromMs },
     beginsAtMs: fromMs,
     cuts: [],
+    frame,
   })
 }

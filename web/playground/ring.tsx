@@ -155,7 +155,7 @@ const ServerButton = ({ at, session, run, machine, tool, onUse }: ServerButtonPr
       onClick={() => onUse(id)}
     >
       <b>{id}</b>
-      <span>term {term}</span>
+      <span class="term">term {term}</span>
       {marks.length > 0 && <small>{marks.join(', ')}</small>}
       <span class="unseen">
         {role}: {describeDeed(deed, detail)}

@@ -1,4 +1,5 @@
 import { maxGroups, maxSeed, maxServers, type Script } from '../../streams/testing/playground/script.js'
+import { Menu } from './menu.js'
 import type { Session } from './session.js'
 
 interface SetupProps {
@@ -24,18 +25,21 @@ export const Setup = ({ session: { script }, onStart }: SetupProps) => {
     </label>
   )
   return (
-    <div class="row">
-      {whole('seed', 'Seed', 0, maxSeed)}
-      {whole('servers', 'Servers', 1, maxServers)}
-      {whole('groups', 'Groups', 1, maxGroups)}
-      {whole('delayMs', 'Message takes ms', 1, 1_000)}
-      <label>
-        Rules{' '}
-        <select value={script.rules} onChange={({ currentTarget }) => start({ rules: currentTarget.value as Script['rules'] })}>
-          <option value="library">with pre-vote</option>
-          <option value="paper">Figure 2 alone</option>
-        </select>
-      </label>
-    </div>
+    <Menu label="New run">
+      <p>Each change begins a new run.</p>
+      <div class="setup">
+        {whole('seed', 'Seed', 0, maxSeed)}
+        {whole('servers', 'Servers', 1, maxServers)}
+        {whole('groups', 'Groups', 1, maxGroups)}
+        {whole('delayMs', 'Delay of a message, ms', 1, 1_000)}
+        <label>
+          Rules{' '}
+          <select value={script.rules} onChange={({ currentTarget }) => start({ rules: currentTarget.value as Script['rules'] })}>
+            <option value="library">with pre-vote</option>
+            <option value="paper">Figure 2 alone</option>
+          </select>
+        </label>
+      </div>
+    </Menu>
   )
 }

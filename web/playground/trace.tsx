@@ -45,7 +45,7 @@ export const Trace = ({ trace: { lines, verdict } }: { readonly trace: OpenedTra
   const moments = useMemo(() => momentsOf(lines), [lines])
   const step = (by: 1 | -1): void => choose(stepFrom(lines, fromMs, by))
   return (
-    <Panel title="A recorded run" wide>
+    <Panel title="A recorded run" wide note={verdict !== null && <span>{verdict}</span>}>
       <label class="time">
         <span>From {fromMs.toLocaleString('en')} ms</span>
         <input
@@ -56,21 +56,22 @@ export const Trace = ({ trace: { lines, verdict } }: { readonly trace: OpenedTra
           onInput={({ currentTarget }) => choose(Number(currentTarget.value))}
         />
       </label>
-      {verdict !== null && <p>{verdict}</p>}
-      <div class="moments">
-        <button type="button" onClick={() => step(-1)}>
-          Step back
-        </button>
-        <button type="button" onClick={() => step(1)}>
-          Step on
-        </button>
-        {moments.map(({ at, text }) => (
-          <button type="button" key={`${at} ${text}`} onClick={() => choose(Math.max(0, at - beforeMs))}>
-            {at.toLocaleString('en')} ms: {text}
+      <div class="recorded">
+        <div class="moments">
+          <button type="button" onClick={() => step(-1)}>
+            Step back
           </button>
-        ))}
+          <button type="button" onClick={() => step(1)}>
+            Step on
+          </button>
+          {moments.map(({ at, text }) => (
+            <button type="button" key={`${at} ${text}`} onClick={() => choose(Math.max(0, at - beforeMs))}>
+              {at.toLocaleString('en')} ms: {text}
+            </button>
+          ))}
+        </div>
+        <Drawn svg={svg} label="The recorded run as a picture" />
       </div>
-      <Drawn svg={svg} label="The recorded run as a picture" />
     </Panel>
   )
 }

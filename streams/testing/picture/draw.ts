@@ -3,7 +3,7 @@ import type { Ruler } from '../scenario/row.js'
 import type { Cut } from '../scenario/setup.js'
 import { drawArrows } from './arrows.js'
 import { drawLogs, logMargins, type Logs } from './logs.js'
-import { type Layout, layoutFor, width } from './layout.js'
+import { footer, type Frame, type Layout, layoutFor, width as usualWidth } from './layout.js'
 import { type Band, type Mark, type Scene, sceneOf, type Shown, type Wait } from './scene.js'
 import { kinds, style } from './style.js'
 import { escaped, rounded, text } from './svg.js'
@@ -21,23 +21,25 @@ export interface Drawing {
   readonly cuts: ReadonlyArray<Cut>
   /** Logs to draw beside the lanes; left out: none. */
   readonly logs?: ReadonlyArray<Logs>
+  /** The picture fills it, and leaves its title to the page. Left out: it has its own size. */
+  readonly frame?: Frame
 }
 
 /** Half the height of a band. */
 const half = 10
 
 /** Draws a run as SVG: a lane for each server, with its roles, terms, timers, writes and commands, and the messages. */
-export const draw = ({ title, description, ids, happenings, ruler, beginsAtMs = 0, cuts, logs = [] }: Drawing): string => {
-  const layout = layoutFor(ids, ruler, logMargins(logs))
+export const draw = ({ title, description, ids, happenings, ruler, beginsAtMs = 0, cuts, logs = [], frame }: Drawing): string => {
+  const layout = layoutFor(ids, ruler, logMargins(logs), frame)
   const scene = sceneOf(ids, happenings, ruler.lengthMs)
-  const height = layout.bottom + 62
+  const { width, height } = frame ?? { width: usualWidth, height: layout.bottom + footer }
   return [
     `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width} ${height}" width="${width}" height="${height}" role="img" aria-labelledby="title description">`,
     `<title id="title">${escaped(title)}</title>`,
     `<desc id="description">${escaped(description)}</desc>`,
     `<style>\n${style}\n</style>`,
     `<rect class="paper" width="${width}" height="${height}" rx="8"/>`,
-    text(16, 28, 'start', title, 'title'),
+    ...(frame === undefined ? [text(16, 28, 'start', title, 'title')] : []),
     ...grid(layout, ruler, beginsAtMs),
     ...drawArrows(
       scene.arrows.filter(({ fromMs }) => !layout.isHidden(fromMs)),

@@ -2,8 +2,17 @@ import type { NodeId } from '../../../src/raft/ids.js'
 import type { Ruler } from '../scenario/row.js'
 import { rounded } from './svg.js'
 
-/** The width of every picture, in pixels: that of a README. */
+/** The width of a picture without a frame, in pixels: that of a README. */
 export const width = 840
+
+/** The space below the lanes, for the times and the key. */
+export const footer = 62
+
+/** The size that a page has for a picture, in pixels. */
+export interface Frame {
+  readonly width: number
+  readonly height: number
+}
 
 /** A longer time takes as much space as so many milliseconds. */
 const wordMs = 3
@@ -28,11 +37,13 @@ export const layoutFor = (
   ids: ReadonlyArray<NodeId>,
   { parts }: Ruler,
   margins: { readonly left: number; readonly right: number },
+  frame?: Frame,
 ): Layout => {
-  const laneHeight = ids.length <= 3 ? 84 : ids.length <= 5 ? 70 : 52
-  const top = 58
+  const top = frame === undefined ? 58 : 24
+  const usual = ids.length <= 3 ? 84 : ids.length <= 5 ? 70 : 52
+  const laneHeight = frame === undefined ? usual : Math.floor((frame.height - top - footer) / ids.length)
   const left = margins.left
-  const right = width - margins.right
+  const right = (frame?.width ?? width) - margins.right
   const columns = parts.reduce((sum, { ms, isWord }) => sum + (isWord ? wordMs : ms), 0)
   const perColumn = (right - left) / columns
   const x = (at: number): number => {
