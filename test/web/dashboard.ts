@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import type { Page } from 'playwright-core'
-import { exhaustMap, filter, firstValueFrom, timeout, timer } from 'rxjs'
+import { exhaustMap, filter, firstValueFrom, timer } from 'rxjs'
 import { Servers } from '../cluster/servers.js'
 import { freePortBase } from '../e2e/processes.js'
 import { fitsTheWidth, phone, staysInPlace } from './looks.js'
@@ -45,6 +45,18 @@ let servers: Servers
 export const leaderOn = (page: Page) => page.getByRole('row', { name: /^n\d leader/ }).getByRole('rowheader')
 
 export const verdictOn = (page: Page, hasText: RegExp): Promise<void> => page.getByRole('status').filter({ hasText }).waitFor()
+
+/** Waits until three groups have their keys, and three replicas each. */
+export const shardsSettled = (page: Page): Promise<void> =>
+  page
+    .locator('.shards tbody tr')
+    .filter({
+      hasText: 'healthy',
+      has: page.locator('li:nth-child(3)'),
+      hasNot: page.locator('li:nth-child(4), .wanted, .receives, .leaves'),
+    })
+    .nth(2)
+    .waitFor({ timeout: 120_000 })
 
 /** The names of the machines in a row of the shards. */
 const replicasOf = (page: Page, prefix: string) => page.getByRole('row').filter({ hasText: prefix }).locator('.replicas b')
@@ -108,15 +120,7 @@ const checks: Readonly<Record<string, Check['check']>> = {
       await page.addInitScript(`sessionStorage.setItem('rxraft-token', '${token}')`)
       await page.setViewportSize(phone)
       await page.goto(servers.urlOf('n1'))
-      // All replicas are in their places.
-      const settled = "document.querySelectorAll('.replicas li').length === 9 && document.querySelectorAll('.leads, .follows').length === 9"
-      await firstValueFrom(
-        timer(0, 200).pipe(
-          exhaustMap(() => page.evaluate(settled)),
-          filter(Boolean),
-          timeout(120_000),
-        ),
-      )
+      await shardsSettled(page)
       for (const id of all) {
         await page.goto(servers.urlOf(id))
         await verdictOn(page, /^Healthy.*1 machine may fail/)

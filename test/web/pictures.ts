@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import type { Browser, Page } from 'playwright-core'
 import { exhaustMap, forkJoin, lastValueFrom, takeUntil, timer } from 'rxjs'
 import { run } from '../e2e/processes.js'
-import { leaderOn, serving, verdictOn } from './dashboard.js'
+import { leaderOn, serving, shardsSettled, verdictOn } from './dashboard.js'
 import { laptop } from './looks.js'
 
 /* `npm run web -- --pictures` makes the pictures of the pages in docs/, from real servers. */
@@ -61,8 +61,9 @@ const ofShards = async (page: Page): Promise<void> => {
   const { servers, close } = await serving(['n1', 'n2', 'n3', 'n4', 'n5'], {}, '--shards', '/users/,/events/')
   try {
     await page.goto(servers.urlOf('n1'))
-    await page.locator('.replicas li').nth(8).waitFor({ timeout: 120_000 })
+    await shardsSettled(page)
     await writing(servers.urlOf('n1'), ['/users/', '/events/', 'config/'])
+    await page.getByRole('button', { name: 'Read' }).click()
     await servers.end('n5')
     await verdictOn(page, /^Degraded/)
     await shoot(page, 'shards')

@@ -39,7 +39,7 @@ const checks: Readonly<Record<string, Check['check']>> = {
   'the controls, the ring, the logs and the marbles fit one screen of a laptop': async (page, url) => {
     await page.setViewportSize(laptop)
     const fits = async (): Promise<void> => {
-      const picture = page.getByRole('img', { name: /^From \d+ to/ })
+      const picture = page.getByRole('region', { name: 'The last part of the run as a picture' })
       await picture.waitFor()
       assert.deepEqual(
         await page.evaluate('({ width: document.documentElement.scrollWidth, height: document.documentElement.scrollHeight })'),

@@ -21,6 +21,7 @@ const columns: ReadonlyArray<{
     isMore: true,
     cell: ({ figures }) => (figures === null || figures.write.count === 0 ? null : boundText(within(figures.write, 0.99))),
   },
+  { title: 'Sessions', isMore: true, cell: ({ figures }) => counted(figures?.sessions) },
   { title: 'Watches', isMore: true, cell: ({ figures }) => counted(figures?.watches) },
   { title: 'Disk', isMore: true, cell: ({ figures }) => (figures === null ? null : size(figures.storageBytes)) },
 ]

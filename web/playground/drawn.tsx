@@ -35,7 +35,7 @@ export const Drawn = ({ svg, label, upTo = 0 }: DrawnProps) => {
       ...Array.from(picture.querySelectorAll<SVGTextElement>('.name'), (name) => name.getBBox().x + name.getBBox().width),
       0,
     )
-    picture.insertAdjacentHTML('beforeend', `<rect class="paper gutter" width="${right + 2}" height="100%" display="none"/>`)
+    picture.insertAdjacentHTML('beforeend', `<rect class="paper gutter" width="${right + 8}" height="100%" display="none"/>`)
     picture.append(...picture.querySelectorAll('.name'))
     scrolls.scrollLeft = scrolls.scrollWidth * upTo - scrolls.clientWidth
     keepNames()

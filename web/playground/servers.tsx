@@ -95,7 +95,7 @@ const LogOf = ({ server: { log, commitIndex }, progress, first }: LogProps) => {
         )
       })}
       {markAt('match', progress?.matchIndex)}
-      {markAt('next', progress?.nextIndex)}
+      {markAt((progress?.nextIndex ?? 0) > log.lastIndex ? 'next free' : 'next', progress?.nextIndex)}
     </ol>
   )
 }
