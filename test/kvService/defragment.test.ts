@@ -1,17 +1,20 @@
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs'
+import { copyFileSync, fstatSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { type FileHandle, open } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
-import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
+import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
 import { either } from 'fp-ts'
 import { anonymous, apply, digest, emptyStore, encodeRequest, key, type KvCommand, snapshotPieces, withPrefix } from '../../src/kv/index.js'
 import { logIndex, term } from '../../src/raft/ids.js'
 import { realClock } from '../../streams/base/time/clock.js'
 import { openDatabase } from '../../streams/kv/disk/database.js'
+import { defragment } from '../../streams/kv/disk/defragment.js'
 import { isWorthCopying } from '../../streams/kv/disk/defragmenter.js'
 import { openEngineFile } from '../../streams/kv/disk/engineFile.js'
 import { LiveCopy } from '../../streams/kv/disk/liveCopy.js'
-import { checkState } from '../../streams/kv/disk/stateFiles.js'
+import { checkState, fileOf } from '../../streams/kv/disk/stateFiles.js'
+import type { UntilSpace } from '../../streams/kv/disk/fullDisk.js'
 import { finished, type OpenedState, withState } from '../storage/state/opened.js'
 
 let directory: string
@@ -44,6 +47,8 @@ const fragment = async (opened: OpenedState): Promise<void> => {
 }
 
 const isAsExpected = ({ store }: OpenedState): Promise<void> => expect(Promise.resolve(digest(store()))).resolves.toBe(digest(expected))
+
+const atOnce: UntilSpace = (work) => work()
 
 const files = (): ReadonlyArray<string> => readdirSync(directory).filter((name) => !name.endsWith('-lock'))
 const fileBytes = (): number => files().reduce((sum, name) => sum + statSync(join(directory, name)).size, 0)
@@ -103,15 +108,78 @@ describe('a store on disk that is defragmented', () => {
       const defragmenting = opened.defragment()
       expected = apply(emptyStore(), 9_000, encodeRequest({ caller: anonymous, command: put('only', 1) })).store
       await finished(opened.state.replace(Readable.from(snapshotPieces(expected))))
-      await defragmenting
+      expect(await defragmenting).toBeNull()
       expect([files().length, digest(opened.store())]).toEqual([1, digest(expected)])
     })
     await withState(directory, isAsExpected)
   })
+
+  it('does not say that it is done when it was closed', async () => {
+    let outcome: Promise<unknown> | undefined
+    await withState(directory, async (opened) => {
+      await write(opened, put('a', 1))
+      outcome = opened.defragment().catch((error: unknown) => error)
+    })
+    expect(await outcome).toMatchObject({ cause: { message: 'it was closed' } })
+    await withState(directory, isAsExpected)
+  })
+
+  it('does not copy a value with a wrong bit, because the copy ends the scrub', async () => {
+    await withState(directory, (opened) => write(opened, put('a', 300)))
+    const bytes = readFileSync(fileOf(directory, 1))
+    bytes[bytes.indexOf('a'.repeat(300)) + 100]! ^= 1
+    writeFileSync(fileOf(directory, 1), bytes)
+    const file = { number: 1, database: await openDatabase(fileOf(directory, 1), atOnce) }
+    await expect(defragment({ directory, file, untilSpace: atOnce, onProgress: () => undefined })).rejects.toThrow('a checksum')
+    await file.database.close()
+    expect(files()).toEqual(['0000000001.state'])
+  })
+
+  it('comes to an end while more is written than it copies', async () => {
+    const database = await openDatabase(fileOf(directory, 1), atOnce, { noSync: true })
+    const [most, rowsEach] = [20, 3_000]
+    let [writes, writesWhileCopying, isDone] = [0, 0, false]
+    const append = (): Promise<void> => {
+      const rows = Array.from({ length: rowsEach }, (_, n) => Buffer.of(writes, n >> 8, n))
+      writes++
+      return database.write([() => rows.forEach((row) => database.others.put(row, row))])
+    }
+    const appending = async (): Promise<void> => {
+      while (!isDone && writes < most) await append()
+    }
+    await append()
+    let writer: Promise<void> | undefined
+    const onProgress = (): void => {
+      writer ??= appending()
+      writesWhileCopying = writes
+    }
+    expect(await defragment({ directory, file: { number: 1, database }, untilSpace: atOnce, onProgress })).toBeNull()
+    isDone = true
+    await writer
+    expect(database.size().rows).toBe(writes * rowsEach)
+    await database.close()
+    expect(writesWhileCopying).toBeLessThan(most)
+  })
+
+  it('makes the name of its copy durable after a kill, and then removes all that former files have left', async () => {
+    await withState(directory, (opened) => write(opened, put('a', 1)))
+    for (const number of [2, 3]) copyFileSync(fileOf(directory, 1), fileOf(directory, number))
+    rmSync(fileOf(directory, 1))
+    const synced: ReadonlyArray<string>[] = []
+    const handle = await open(fileOf(directory, 2))
+    await handle.close()
+    const sync = jest.spyOn(Object.getPrototypeOf(handle) as FileHandle, 'sync').mockImplementation(function (this: FileHandle) {
+      if (fstatSync(this.fd).ino === statSync(directory).ino) synced.push(files())
+      return Promise.resolve()
+    })
+    await withState(directory, isAsExpected).finally(() => sync.mockRestore())
+    expect(synced[0]).toEqual(['0000000002.state', '0000000003.state'])
+    expect(readdirSync(directory)).toEqual(['0000000003.state', '0000000003.state-lock'])
+  })
 })
 
 it('a copy has the rows that change behind it, before it and after its end', async () => {
-  const source = await openDatabase(join(directory, 'source'), (work) => work(), { noSync: true })
+  const source = await openDatabase(join(directory, 'source'), atOnce, { noSync: true })
   const target = await openEngineFile(join(directory, 'target'), { noSync: true })
   const row = (n: number): Buffer => Buffer.from(String(n).padStart(5, '0'))
   const change = (n: number): Promise<void> =>
@@ -134,7 +202,7 @@ it('a copy has the rows that change behind it, before it and after its end', asy
 })
 
 it('a write waits while a database moves, and fails if the move has', async () => {
-  const database = await openDatabase(join(directory, 'first'), (work) => work())
+  const database = await openDatabase(join(directory, 'first'), atOnce)
   const next = await openEngineFile(join(directory, 'next'))
   const writing = (): Promise<void> => database.write([() => database.others.put(Buffer.of(1), Buffer.of(2))])
   await Promise.all([database.moveTo(() => Promise.resolve(next)), writing()])

@@ -24,7 +24,8 @@ export class Database {
   /** The writes of the batch that is being gathered. */
   private gathered: RowWrite[] = []
   private readonly commits = new Set<Promise<void>>()
-  private moving: Promise<unknown> | null = null
+  /** Writes wait for this. */
+  private held: Promise<unknown> | null = null
 
   constructor(
     private file: EngineFile,
@@ -57,6 +58,13 @@ export class Database {
     return this.file.size()
   }
 
+  /** No write begins while `work` runs. Reads go on. */
+  async holdWrites(work: () => Promise<void>): Promise<void> {
+    const working = work().finally(() => (this.held = null))
+    this.held = working.catch(() => undefined)
+    return working
+  }
+
   /**
    * Goes on in the file that `next` gives, which must have the same rows. Nothing is written while `next` runs, and
    * reads go on. If it gives null, the database stays in its file. If it fails, all later writes fail too: it is
@@ -67,9 +75,9 @@ export class Database {
     const move = async (): Promise<void> => {
       await Promise.allSettled(this.commits)
       this.file = (await next()) ?? former
-      this.moving = null
+      this.held = null
     }
-    await (this.moving = move())
+    await (this.held = move())
     if (this.file !== former) await former.close()
   }
 
@@ -78,7 +86,7 @@ export class Database {
   }
 
   private async commit(writes: ReadonlyArray<RowWrite>): Promise<void> {
-    while (this.moving !== null) await this.moving
+    while (this.held !== null) await this.held
     const commit = this.file.commit(writes).finally(() => {
       this.commits.delete(commit)
       this.written$.next(writes)

@@ -23,7 +23,7 @@ const spareBytes = 1 << 20
  * be removed. If no copy can be made, it says why, and nothing has changed. It fails if the state must stop.
  *
  *   copy    cccccccs-cs-R     c: a chunk; s: a sync; R: it gets its name, and counts
- *   writes  -w--w--w-----w    they wait only for the last chunk
+ *   writes  -w--w--w-----w    they wait for the last chunk, and while they outrun the copy
  *
  * A crash before R leaves a file that the next start removes. At R both files have the same rows.
  */
@@ -50,12 +50,20 @@ export const defragment = async (work: Defragmenting): Promise<string | null> =>
     target = undefined
     await open?.close()
   }
+  const step = async (): Promise<boolean> => {
+    const goesOn = await copy!.step()
+    if (goesOn) work.onProgress(Math.min(1, target!.size().rows / file.database.size().rows))
+    return goesOn
+  }
+  const gainOnWrites = async (): Promise<void> => {
+    for (let goesOn = true; goesOn && copy!.isBehind();) goesOn = await step()
+  }
   const begin = async (): Promise<true> => {
     await mustFit(directory, file.database.size().usedBytes)
     await removeDatabase(unfinished)
     target = await openEngineFile(unfinished, { noSync: true })
     copy = new LiveCopy(file.database, target)
-    while (await copy.step()) work.onProgress(Math.min(1, target.size().rows / file.database.size().rows))
+    while (await step()) if (copy.isBehind()) await file.database.holdWrites(gainOnWrites)
     await syncFile(unfinished)
     await copy.step()
     return true

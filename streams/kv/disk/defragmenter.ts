@@ -65,7 +65,7 @@ export class Defragmenter {
     return this.running !== null || this.isPaused || this.options.now() < this.restsUntil
   }
 
-  /** Makes a copy that begins after this call. Gives null, or a sentence that says why there is none. */
+  /** Makes a copy that begins after this call. Gives null, also after `pause`, or a sentence that says why not. */
   async run(): Promise<string | null> {
     await this.running
     // A snapshot replaces the file, and has no free pages.
@@ -103,8 +103,9 @@ export class Defragmenter {
       await onMoved()
       return null
     }
+    if (this.isPaused) return null
     const message = `The store in ${directory} cannot give space back (${refusal}). Nothing is lost. Delete more keys, or free space on that disk.`
-    if (!this.hasWarned && !this.isPaused) lifetime.warn(message)
+    if (!this.hasWarned) lifetime.warn(message)
     this.hasWarned = true
     return message
   }

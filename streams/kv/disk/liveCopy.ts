@@ -5,10 +5,13 @@ import { Damage } from './damage.js'
 import type { Database } from './database.js'
 import { type EngineFile, type RowWrite, type TableName, tableNames } from './engineFile.js'
 import type { Row } from './pages.js'
+import { readRow } from './row.js'
 
 type RowName = Pick<RowWrite, 'table' | 'key'>
 
 const lowestKey = Buffer.of(0)
+/** For each chunk that is copied, half a chunk may be written. Writes may be ahead of that by some chunks. */
+const pace = { perChunk: 1 / 2, ahead: 4 }
 
 /**
  * Copies a database into an empty file, while it is being read and written. The rows go in the order of their keys, so
@@ -20,6 +23,8 @@ export class LiveCopy {
   /** The last row that was copied. Null after the last table. */
   private reached: { readonly table: TableName; readonly key?: Buffer } | null = { table: tableNames[0] }
   private changed: RowName[] = []
+  /** By how many chunks the writes are ahead of their pace. */
+  private lag = 0
   private readonly following: Subscription
 
   constructor(
@@ -27,11 +32,19 @@ export class LiveCopy {
     private readonly target: EngineFile,
   ) {
     this.following = source.written$.subscribe((writes) => {
-      for (const { table, key } of writes) this.changed.push({ table, key })
+      for (const { table, key, value } of writes) {
+        this.changed.push({ table, key })
+        this.lag += 1 / perChunk.rows + (value?.length ?? 0) / perChunk.bytes
+      }
     })
   }
 
-  /** Copies what has changed, and the next rows. Gives false after the last ones. */
+  /** True if writes must wait. Else the end of the tables could move away faster than the copy comes near. */
+  isBehind(): boolean {
+    return this.lag > pace.ahead
+  }
+
+  /** Copies what has changed, and the next rows. Gives false after the last ones. Throws `Damage`. */
   async step(): Promise<boolean> {
     await this.catchUp()
     if (this.reached === null) return false
@@ -41,11 +54,13 @@ export class LiveCopy {
     this.reached = tableAfter(table)
     for (const { key, value } of this.rowsFrom(table, after ?? lowestKey)) {
       if (after?.equals(key) === true) continue
+      if (table === 'changes') readRow(value) // The search has not looked at the checksum of its value.
       if (writes.push({ table, key, value }) < perChunk.rows && (bytes += value.length) < perChunk.bytes) continue
       this.reached = { table, key }
       break
     }
     await this.target.commit(writes)
+    this.lag = Math.max(0, this.lag - pace.perChunk)
     return true
   }
 

@@ -211,7 +211,7 @@ export class OpenState implements OpenStateMachine<Uint8Array, KvResult> {
   /**
    * Gives the space of what was deleted and compacted back to the disk. What readers still need follows when they have
    * ended. Unless `hasSlowReader`, a reader has ended if it is silent for a second. Gives null, or a sentence that says
-   * why it cannot.
+   * why it cannot. Fails if the state is closed meanwhile.
    */
   async defragment(hasSlowReader: boolean): Promise<string | null> {
     const removeAll = async (): Promise<boolean> => {
@@ -227,7 +227,9 @@ export class OpenState implements OpenStateMachine<Uint8Array, KvResult> {
       }
       this.owesSpace = !(await removeAll())
       if (this.owesSpace) this.compactLater()
-      return await this.defragmenter.run()
+      const refusal = await this.defragmenter.run()
+      this.mustBeOpen()
+      return refusal
     } catch (error) {
       throw this.fail(error)
     }

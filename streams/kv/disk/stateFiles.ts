@@ -67,14 +67,17 @@ export const openState = async (
   for (const unfinished of [receivedFile(directory), probeFile(directory)]) await rm(unfinished, { force: true })
   await removeDatabase(unfinishedFile(directory))
   await syncDirectory(dirname(directory))
-  const numbers = statesAmong(await readdir(directory))
-  for (const number of numbers) {
+  // A process may have been killed between a rename and its sync. A power loss must not undo what counts from now on.
+  await syncDirectory(directory)
+  const names = await readdir(directory)
+  const leftovers = new Set(statesAmong(names.map((name) => name.replace(/-\w+$/, ''))))
+  for (const number of statesAmong(names)) {
     const file = fileOf(directory, number)
     const isBegun = !isUnfinished(file)
     const isChecked = isBegun && (await checkAtStart(file, onChecked))
     const found = isBegun ? await openFile(file, untilSpace) : null
     if (found !== null) {
-      for (const other of numbers) if (other < number) await removeState(directory, other)
+      for (const other of leftovers) if (other < number) await removeState(directory, other)
       return { number, ...found, isChecked }
     }
     await removeState(directory, number)
