@@ -112,6 +112,33 @@ const checks: Readonly<Record<string, Check['check']>> = {
     await one.close()
   },
 
+  'a user of the store logs in with name and password': async (page) => {
+    const one = await serving(['n1'])
+    try {
+      const url = one.servers.urlOf('n1')
+      for (const change of [
+        { type: 'addUser', name: 'root', password: 'pass wört' },
+        { type: 'grantRole', user: 'root', role: 'root' },
+        { type: 'enable' },
+      ]) {
+        const response = await fetch(`${url}/v1/auth`, { method: 'POST', body: JSON.stringify(change) })
+        assert.ok(response.ok, await response.text())
+      }
+      await page.goto(url)
+      await page.getByLabel('Token').fill('пароль')
+      await page.keyboard.press('Enter')
+      await page.getByRole('alert').filter({ hasText: 'No token has such characters' }).waitFor()
+      await page.getByLabel('Name').fill('root')
+      await enter(page, 'Password', 'wrong')
+      await page.getByRole('alert').filter({ hasText: 'no user with this name and password' }).waitFor()
+      await page.getByLabel('Password').fill('pass wört')
+      await page.keyboard.press('Enter')
+      await verdictOn(page, /^Healthy/)
+    } finally {
+      await one.close()
+    }
+  },
+
   'each machine of a sharded store judges all groups, and a phone shows every machine': async (page) => {
     const [token, prefix, all] = ['token-of-the-reader', '/<b>größe/', ['n1', 'n2', 'n3', 'n4', 'n5']]
     const users = JSON.stringify({ reader: { token, may: ['read'] } })

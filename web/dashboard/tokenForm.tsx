@@ -1,4 +1,5 @@
 import { useState } from 'preact/hooks'
+import { logIn } from './logIn.js'
 
 interface TokenFormProps {
   /** What the server says. */
@@ -8,28 +9,69 @@ interface TokenFormProps {
   readonly onToken: (token: string) => void
 }
 
-/** Asks for the token of a user. */
+/** `fetch` throws if a header has other characters. */
+const fitsHeader = (token: string): boolean => /^[ -\xff]+$/.test(token)
+
+/** Asks for the token of a user, or for the name and the password that give one. */
 export const TokenForm = ({ message, isFirst, onToken }: TokenFormProps) => {
   const [token, setToken] = useState('')
-  const submit = (event: SubmitEvent): void => {
-    event.preventDefault()
-    if (token !== '') onToken(token)
+  const [name, setName] = useState('')
+  const [password, setPassword] = useState('')
+  /** Why the last attempt gave no token. */
+  const [failure, setFailure] = useState<string | null>(null)
+  const accept = (given: string): void => {
+    setFailure(null)
+    onToken(given)
   }
+  const submitToken = (event: SubmitEvent): void => {
+    event.preventDefault()
+    if (fitsHeader(token)) accept(token)
+    else setFailure('No token has such characters: copy it again.')
+  }
+  const submitPassword = (event: SubmitEvent): void => {
+    event.preventDefault()
+    void logIn(name, password).then((answer) => (typeof answer === 'string' ? setFailure(answer) : accept(answer.token)))
+  }
+  const alert = failure ?? (isFirst ? null : message)
   return (
-    <form class="token" onSubmit={submit}>
+    <div class="token">
       <h1>Who are you?</h1>
-      <p role={isFirst ? undefined : 'alert'}>{isFirst ? 'This cluster has users. The right to read is enough.' : message}</p>
-      <label for="token">Token</label>
-      <input
-        id="token"
-        type="password"
-        autocomplete="off"
-        required
-        value={token}
-        onInput={({ currentTarget }) => setToken(currentTarget.value.trim())}
-      />
-      <button type="submit">Show the cluster</button>
+      <p role={alert === null ? undefined : 'alert'}>{alert ?? 'This cluster has users. The right to read is enough.'}</p>
+      <form onSubmit={submitToken}>
+        <label for="token">Token</label>
+        <input
+          id="token"
+          type="password"
+          autocomplete="off"
+          required
+          value={token}
+          onInput={({ currentTarget }) => setToken(currentTarget.value.trim())}
+        />
+        <button type="submit">Show the cluster</button>
+      </form>
+      <p>Or log in as a user of the store:</p>
+      <form onSubmit={submitPassword}>
+        <label for="name">Name</label>
+        <input
+          id="name"
+          autocomplete="username"
+          autocapitalize="off"
+          required
+          value={name}
+          onInput={({ currentTarget }) => setName(currentTarget.value)}
+        />
+        <label for="password">Password</label>
+        <input
+          id="password"
+          type="password"
+          autocomplete="current-password"
+          required
+          value={password}
+          onInput={({ currentTarget }) => setPassword(currentTarget.value)}
+        />
+        <button type="submit">Log in</button>
+      </form>
       <p class="faint">The token stays in this tab, until you close it.</p>
-    </form>
+    </div>
   )
 }
