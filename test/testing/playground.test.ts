@@ -72,7 +72,13 @@ describe('a script of the playground as text', () => {
     expect(read('1500 restart n1\n 1200 crash n1').actions.map(({ atMs }) => atMs)).toEqual([1_200, 1_500])
   })
 
+  it.each(['\r', '\r\n'])('may end its lines in %j', (end) => {
+    expect(read(['seed=7', 'until=900', '500 crash n1', ''].join(end))).toEqual(read('seed=7&until=900&500.crash.n1'))
+  })
+
   it.each([
+    ['seed=7=8', 'seed: must be a whole number from 0 to 4294967295, not "7=8"'],
+    ['timeout=150..300', 'timeout=150..300: must be a range of milliseconds, as in timeout=150-300'],
     ['sed=7', 'sed=7: is no setting and no action: write one of seed, servers, groups, until'],
     ['servers=12', 'servers: must be a whole number from 1 to 9, not 12'],
     ['seed=', 'seed: must be a whole number from 0 to 4294967295, not ""'],

@@ -65,6 +65,22 @@ const checks: Readonly<Record<string, Check['check']>> = {
     await fits()
   },
 
+  'a link with a typo stays in the address, where it can be corrected': async (page, url) => {
+    await page.goto(`${url}#seed=7&until=900&500.crsh.n1`)
+    await page.getByRole('alert').filter({ hasText: '500.crsh.n1' }).waitFor()
+    await page.getByRole('region', { name: 'The last part of the run as a picture' }).waitFor()
+    assert.equal(linkIn(page), '#seed=7&until=900&500.crsh.n1')
+    await page.goto(page.url().replace('crsh', 'crash'))
+    await page.locator('.server.Down').waitFor()
+  },
+
+  'a scenario opens with CR at the ends of its lines': async (page, url) => {
+    await page.goto(url)
+    const buffer = Buffer.from(readFileSync('marbles/crashes.marbles', 'utf8').replaceAll('\n', '\r'))
+    await page.getByLabel('Open a file').setInputFiles({ name: 'old.marbles', mimeType: 'text/plain', buffer })
+    await page.getByText('All rows are as they were written.').first().waitFor()
+  },
+
   'a phone shows every server with its log': async (page, url) => {
     await page.setViewportSize(phone)
     await page.goto(`${url}#servers=9&until=900`)

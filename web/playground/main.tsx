@@ -1,6 +1,7 @@
 import { either } from 'fp-ts'
 import { type ComponentChildren, render } from 'preact'
 import { useCallback, useEffect, useReducer, useRef, useState } from 'preact/hooks'
+import { plainText } from '../../streams/base/text/plain.js'
 import { defaultScript, type Script } from '../../streams/testing/playground/script.js'
 import { Cluster } from './cluster.js'
 import { Controls, type Speed } from './controls.js'
@@ -65,8 +66,11 @@ const Playground = () => {
     if (session.isOver) setRunning(false)
     redraw(0)
   })
+  /** A link with a mistake stays in the address until the reader does something, so that it can be corrected. */
+  const isMistyped = useRef(first.error !== null)
   useEffect(() => {
-    keep()
+    if (!isMistyped.current) keep()
+    isMistyped.current = false
     if (!isRunning) return
     const often = setInterval(keep, keepEveryMs)
     return () => clearInterval(often)
@@ -94,7 +98,7 @@ const Playground = () => {
   const openFile = (file: File | undefined): void => {
     if (file === undefined) return
     if (file.size > maxFileBytes) return setError(`${file.name} is too large for this page: a trace can be cut with head or tail.`)
-    void file.text().then(open)
+    void file.text().then(plainText).then(open)
   }
   useEffect(() => {
     const follow = (): void => openRun(location.hash)

@@ -2,6 +2,7 @@ import { either } from 'fp-ts'
 import { nodeId } from '../../../src/raft/ids.js'
 import { check, oneOf, span, whole } from '../../base/options/checks.js'
 import { InvalidOption } from '../../base/options/invalidOption.js'
+import { plainText } from '../../base/text/plain.js'
 import {
   type Action,
   type Deed,
@@ -83,8 +84,7 @@ export const scriptOf = (text: string): either.Either<InvalidOption, Script> =>
 
 const read = (text: string): Script => {
   if (text.length > maxCharacters) throw new InvalidOption('link', `must have at most ${maxCharacters} characters, not ${text.length}`)
-  const parts = text
-    .slice(text.indexOf('#') + 1)
+  const parts = plainText(text.slice(text.indexOf('#') + 1))
     .split(/[&\n]/)
     .map((part) => part.trim())
     .filter((part) => part !== '')
@@ -114,7 +114,8 @@ const checked = (script: Script): Script => {
 }
 
 const readSetting = (part: string): readonly [keyof Settings, string | number | Range] => {
-  const [written = '', value = ''] = part.split('=')
+  const [written = '', ...rest] = part.split('=')
+  const value = rest.join('=')
   const found = Object.entries(settings).find(([, text]) => text === written)
   if (found === undefined) {
     const known = Object.values(settings).join(', ')
@@ -123,7 +124,10 @@ const readSetting = (part: string): readonly [keyof Settings, string | number | 
   const [name] = found as [keyof Settings, string]
   if (name === 'rules') return [name, value]
   const numbers = /^(\d{1,16})(?:-(\d{1,16}))?$/.exec(value)
-  if (name === 'electionTimeoutMs') return [name, { min: Number(numbers?.[1]), max: Number(numbers?.[2] ?? numbers?.[1]) }]
+  if (name === 'electionTimeoutMs') {
+    if (numbers === null) throw new InvalidOption(shortened(part), 'must be a range of milliseconds, as in timeout=150-300')
+    return [name, { min: Number(numbers[1]), max: Number(numbers[2] ?? numbers[1]) }]
+  }
   return [name, numbers === null || numbers[2] !== undefined ? shortened(value) : Number(value)]
 }
 
