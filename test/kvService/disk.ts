@@ -31,14 +31,16 @@ export class Disk {
   private life = new Subscription()
   private state!: OpenStateMachine<Uint8Array, KvResult>
   private read!: () => Store
+  usedBytes!: () => number
 
   async open(): Promise<void> {
-    const { stateMachine, store$ } = diskState(this.directory, { notify: ({ message }) => this.told.push(message) })({
+    const { stateMachine, store$, usedBytes } = diskState(this.directory, { notify: ({ message }) => this.told.push(message) })({
       limits,
       scheduler: hasty(),
     })
     const { open, abandon } = await opened(stateMachine as DurableStateMachine<Uint8Array, KvResult>)
     this.state = open
+    this.usedBytes = usedBytes!
     this.read = () => store$.value
     this.life = new Subscription(abandon)
   }
@@ -52,7 +54,6 @@ export class Disk {
     return results[0]!
   }
 
-  sizeBytes = (): number => this.state.sizeBytes!()
   sync = (): Promise<unknown> => done(this.state.sync())
   replace = (bytes: Uint8Array): Promise<unknown> => done(this.state.replace(inPieces(bytes)))
   copy = () => this.state.read() as AsyncIterable<Uint8Array>

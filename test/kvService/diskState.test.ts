@@ -71,7 +71,7 @@ it('removes old versions after a compaction, and not those that a reader needs',
   const put = (): Promise<KvResult> => give({ _tag: 'Put', key: key('a'), value: new Uint8Array(10_000).fill(index), prevKv: false })
   for (let i = 0; i < 15; i++) await put()
   await disk.sync()
-  const before = disk.sizeBytes()
+  const before = disk.usedBytes()
   const old = disk.store
   const seen = view(old)
   await give({ _tag: 'Compact', revision: old.revision })
@@ -81,7 +81,7 @@ it('removes old versions after a compaction, and not those that a reader needs',
     await put()
     await disk.sync()
   }
-  expect(disk.sizeBytes()).toBeLessThan(before / 2)
+  expect(disk.usedBytes()).toBeLessThan(before / 2)
   expect(() => view(old)).toThrow('was compacted while it was being read')
   disk.close()
 })
@@ -93,12 +93,12 @@ it('removes old versions later if a reader needs them now, and nothing more is w
   const give = (command: KvCommand): Promise<KvResult> => disk.apply(++index, encodeRequest({ caller: anonymous, command }))
   for (let i = 0; i < 15; i++) await give({ _tag: 'Put', key: key('a'), value: new Uint8Array(10_000).fill(i), prevKv: false })
   await disk.sync()
-  const before = disk.sizeBytes()
+  const before = disk.usedBytes()
   view(disk.store)
   await give({ _tag: 'Compact', revision: disk.store.revision })
   await disk.sync()
-  expect(disk.sizeBytes()).toBeGreaterThan(before / 2)
-  while (disk.sizeBytes() > before / 2) await new Promise(setImmediate)
+  expect(disk.usedBytes()).toBeGreaterThan(before / 2)
+  while (disk.usedBytes() > before / 2) await new Promise(setImmediate)
   disk.close()
 })
 

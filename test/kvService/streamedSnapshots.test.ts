@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import { from, map, of, Subject, take, throwError } from 'rxjs'
+import { from, map, NEVER, of, Subject, take, throwError } from 'rxjs'
 import { anonymous } from '../../src/kv/command.js'
 import { key } from '../../src/kv/key.js'
 import { digest } from '../../src/kv/snapshot.js'
@@ -8,6 +8,7 @@ import { type SnapshotEffect, snapshotStore } from '../../streams/raft/storage/s
 import { memoryStorage } from '../../streams/raft/storage/memory/memoryStorage.js'
 import type { Storage } from '../../streams/raft/storage/storage.js'
 import { placeholderOf } from '../../streams/raft/storage/streamedSnapshot.js'
+import { placeholderBytes } from '../../streams/testing/trace/figure2/snapshots.js'
 import { ids, record, virtualCluster } from './cluster.js'
 
 it('a large store goes to the disk in pieces, and a restart and a follower read all of it', () => {
@@ -74,6 +75,10 @@ describe('a streamed snapshot', () => {
     }
     return { give: (effect: object) => effect$.next(effect as SnapshotEffect), finish }
   }
+
+  it('has a placeholder that the checker of traces knows', () => {
+    expect(placeholderOf({ next$: NEVER, whole$: NEVER })).toHaveLength(placeholderBytes)
+  })
 
   it('lets a follower get its chunk between two pieces', () => {
     const { give, finish } = storing()

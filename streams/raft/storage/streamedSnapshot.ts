@@ -10,9 +10,11 @@ export interface StreamedSnapshot {
 
 const streams = new WeakMap<Uint8Array, StreamedSnapshot>()
 
-/** Empty bytes that stand for this snapshot. The core passes them on without a look. */
+const placeholderText = 'rxraft: the bytes of this snapshot are made while they are being stored'
+
+/** Bytes that stand for this snapshot. The core passes them on without a look. */
 export const placeholderOf = (snapshot: StreamedSnapshot): Uint8Array => {
-  const placeholder = new Uint8Array(0)
+  const placeholder = new TextEncoder().encode(placeholderText)
   streams.set(placeholder, snapshot)
   return placeholder
 }

@@ -63,13 +63,15 @@ export const chunkStored = (server: ModelServer, line: TraceLine, { ref, offset 
   return done([], null, askFor(server, known.from, said.re, offset))
 }
 
+/** A large state goes to the disk past the core, which has only a placeholder of this length. */
+export const placeholderBytes = 71
+
 /** All of a snapshot is on the disk. Only now may the log drop its entries. */
 export const snapshotStored = (server: ModelServer, line: TraceLine, { ref, size }: TraceEventOf<'SnapshotStored'>): Done => {
   const stored = server.storing.get(ref)
   if (stored === undefined) return done()
-  // A large state goes to the disk past the core, which then has none of its bytes.
   must(
-    stored.bytes === size || (stored.from === null && stored.bytes === 0),
+    stored.bytes === size || (stored.from === null && stored.bytes === placeholderBytes),
     `the disk holds ${size} bytes of a snapshot of ${stored.bytes}`,
   )
   server.storing = new Map([...server.storing].filter(([other]) => other !== ref))
