@@ -42,6 +42,6 @@ it('a server whose clients take all files that it may open refuses more of them,
   }
   for (let i = 0; i < 50; i++) expect(await ask(`${url}/v1/kv/k${i}`, 'PUT')).toMatch(/^200/)
   const metrics = await ask(`${url}/metrics`)
-  expect(Number(/refused_total\{[^}]*bound="openFiles"[^}]*\} (\d+)/.exec(metrics)?.[1])).toBeGreaterThan(0)
+  expect(Number(/http_connections_refused_total\{[^}]*bound="openFiles"[^}]*\} (\d+)/.exec(metrics)?.[1])).toBeGreaterThan(0)
   expect(await running.kill('SIGTERM')).toMatchObject({ code: 0 })
 })
