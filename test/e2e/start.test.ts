@@ -82,7 +82,9 @@ describe('rxraft start', () => {
 
     const taken = await run(['start', ...ports(), '--data', 'elsewhere'], { cwd })
     expect(taken).toMatchObject({ code: 1, stdout: '' })
-    expect(taken.stderr).toMatch(new RegExp(`^rxraft: Port ${base.slice(0, -1)}\\d of 127\\.0\\.0\\.1 is .*, or .*\\.\\n$`))
+    // The ports for HTTP, for peers and for etcd are opened side by side, so any may be the first that fails.
+    const port = /^rxraft: Port (\d+) of 127\.0\.0\.1 is .*, or .*\.\n$/.exec(taken.stderr)?.[1]
+    expect([1, 2, 3, 101, 102, 103, 201, 202, 203]).toContain(Number(port) - Number(base))
     await servers.kill('SIGTERM')
 
     await writeFile(join(cwd, 'file'), '')
