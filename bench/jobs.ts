@@ -28,9 +28,10 @@ export const jobFailover = async (kills: number): Promise<Readonly<Record<string
   const children = [0, 1, 2].map(start)
   const allReady = async (): Promise<void> => {
     ready.clear()
-    for (const end = performance.now() + withinMs; ready.size < 3 || holder$.value < 0; await pause(100)) {
+    for (const end = performance.now() + withinMs; ready.size < 3 || holder$.value < 0;) {
       if (performance.now() > end) throw new Error(`the replicas are not ready within ${withinMs} ms`)
       for (const child of children) child.send('ready?')
+      await pause(100)
     }
   }
   const times: number[] = []

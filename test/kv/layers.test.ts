@@ -151,7 +151,8 @@ describe('a store whose older history is packed', () => {
           expect([ours!.result, ours!.events]).toEqual([theirs!.result, theirs!.events])
           whole = theirs!.store
           packed = kept === null ? ours!.store : atOnce(packing(withCheckpoint(ours!.store), kept))
-          if (kept === 0) expect(view(packed, queries)).toEqual(view(whole, queries))
+          if (kept !== 0) return
+          expect(view(packed, queries)).toEqual(view(whole, queries))
         })
       }),
       { numRuns: 40 },

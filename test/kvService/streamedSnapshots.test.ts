@@ -61,7 +61,7 @@ describe('a streamed snapshot', () => {
         snapshotStore({
           store: ({ offset, data: { length } }) => (
             calls.push(`${offset}+${length}`),
-            offset === isFullAt ? throwError(() => ({ _tag: 'StorageFull' })) : []
+            offset === isFullAt ? throwError(() => Object.assign(new Error('no space'), { _tag: 'StorageFull' })) : []
           ),
           read: () => (calls.push('read'), [new Uint8Array(1)]),
           discard: () => (calls.push('discard'), []),
