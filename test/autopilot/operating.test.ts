@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
 import { once } from 'node:events'
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { createReadStream, existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
@@ -95,6 +95,7 @@ describe('a backup', () => {
       await expect(restoreReplica(damaged, { id: 'n1', data })).rejects.toThrow('is damaged or not complete')
     await expect(restoreReplica(new Uint8Array(0), { id: 'n1', data })).rejects.toThrow('is no backup')
     await expect(restoreReplica(`${file}x`, { id: 'n1', data })).rejects.toThrow('cannot be read')
+    await expect(restoreReplica(createReadStream(file, 'utf8'), { id: 'n1', data })).rejects.toThrow('without an encoding')
     expect(existsSync(data)).toBe(false)
     await expect(restoreReplica(file, { id: 'n1', data: join(root, 'old') })).rejects.toThrow('is not empty')
 

@@ -1,8 +1,10 @@
 import { afterEach, describe, expect, it, jest } from '@jest/globals'
 import { readFileSync } from 'node:fs'
-import { finalize, NEVER, type Observable, of, throwError, timer } from 'rxjs'
+import { BehaviorSubject, finalize, NEVER, type Observable, of, throwError, timer } from 'rxjs'
 import { applyJob, maxSchedules, noJobs } from '../../src/store/jobs.js'
 import type { Holder, ScheduleEvent, ScheduleOptions, Tick } from '../../streams/store.js'
+import { jobLog } from '../../streams/store/jobs/log.js'
+import type { Replica } from '../../streams/store/replica.js'
 import { last, record } from '../kvService/cluster.js'
 import { counter, ids, storeCluster } from './cluster.js'
 
@@ -172,6 +174,8 @@ describe('claimTick', () => {
     controller.abort('enough')
     await expect(waiting).rejects.toMatchObject({ mayBeApplied: true, cause: 'enough' })
     await expect(store.claimTick('job', new Date('soon'))).rejects.toThrow('at:')
+    for (const at of [null, [], '5'])
+      await expect(store.claimTick('job', at as never, { signal: AbortSignal.abort() })).rejects.toThrow('at: must be a Date')
     await expect(store.claimTick('', 1)).rejects.toThrow('name:')
   })
 
@@ -200,6 +204,16 @@ describe('the log', () => {
   it('raises a token above the last, and to the wall clock', () => {
     const tokens = [0, 50].map((wallMs) => applyJob({ ...noJobs, token: 7 }, { _tag: 'Hold', term: 1, name: 'job', wallMs }, 1)[1].token)
     expect(tokens).toEqual([8, 50])
+  })
+
+  it('of an older release gets no entry of a job, which waits for the next version and says so', () => {
+    const warned = warnings()
+    const entries: string[] = []
+    const replica$ = new BehaviorSubject({ version: 1, logFormat: 1 } as Replica)
+    jobLog((entry) => (entries.push(entry), NEVER), replica$, 1)(claim('job')).subscribe()
+    expect([entries, warned]).toEqual([[], [[expect.stringContaining('give every server `version: 2`')]]])
+    replica$.next({ version: 2, logFormat: 2 } as Replica)
+    expect(entries).toEqual([expect.stringContaining('ClaimTick')])
   })
 
   it('has a limit of schedules', () => {

@@ -1,6 +1,8 @@
 import { type BehaviorSubject, firstValueFrom, map, merge, type Observable, type SchedulerLike } from 'rxjs'
 import { signalIn, type WaitOptions, whenAborted } from '../../base/abort.js'
 import { fn, whole } from '../../base/options/checks.js'
+import { InvalidOption } from '../../base/options/invalidOption.js'
+import { kindOf } from '../../base/options/kind.js'
 import { present } from '../../base/rx/present.js'
 import { wallNowOf } from '../../base/time/clock.js'
 import { randomId } from '../../kv/randomId.js'
@@ -67,7 +69,7 @@ export const jobsOf = (parts: Parts): { readonly jobs: StoreJobs; readonly resig
     },
     claimTick: async (name, time, options) => {
       checkJobName(name)
-      const at = typeof time === 'object' ? Number(time) : time
+      const at = typeof time === 'number' ? time : millisecondsOf(time)
       whole(0)('at', at)
       const signal = signalIn(options)
       if (present(raft.stopped$) !== null) throw new DispatchError({ _tag: 'Stopped' })
@@ -81,4 +83,10 @@ export const jobsOf = (parts: Parts): { readonly jobs: StoreJobs; readonly resig
     },
   }
   return { jobs, resign: () => singletons.resign() }
+}
+
+/** Throws `InvalidOption` for anything but a `Date`. */
+const millisecondsOf = (date: { getTime(): number }): number => {
+  if (typeof (date as Partial<typeof date> | null | undefined)?.getTime === 'function') return date.getTime()
+  throw new InvalidOption('at', `must be a Date or milliseconds since 1970, not ${kindOf(date)}`)
 }

@@ -4,6 +4,7 @@ import { concat, lastValueFrom, type Observable, of } from 'rxjs'
 import { snapshotRef } from '../../../../src/raft/ids.js'
 import { votersOnly } from '../../../../src/raft/state/configuration.js'
 import { logFrom } from '../../../../src/raft/state/chunkedLog.js'
+import { isBytes } from '../../../../src/store/plain.js'
 import { InvalidOption } from '../../../base/options/invalidOption.js'
 import { record } from '../../../base/options/checks.js'
 import { writeBelonging } from '../../../raft/storage/disk/belongingFile.js'
@@ -66,7 +67,8 @@ const bytesOf = async (backup: unknown): Promise<Uint8Array> => {
   const pieces: Uint8Array[] = []
   let size = 0
   try {
-    for await (const piece of stream as AsyncIterable<Uint8Array>) {
+    for await (const piece of stream as AsyncIterable<unknown>) {
+      if (!isBytes(piece)) throw new TypeError('its stream gives no bytes. Open it without an encoding.')
       if ((size += piece.length) > maxBackupBytes) throw tooLarge()
       pieces.push(piece)
     }
