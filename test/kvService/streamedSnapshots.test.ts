@@ -1,6 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import { from, map, NEVER, of, Subject, take, throwError } from 'rxjs'
 import { anonymous } from '../../src/kv/command.js'
+import { revision } from '../../src/kv/ids.js'
 import { key } from '../../src/kv/key.js'
 import { digest } from '../../src/kv/snapshot.js'
 import type { StoreSnapshot } from '../../src/raft/effect.js'
@@ -41,6 +42,22 @@ it('a large store goes to the disk in pieces, and a restart and a follower read 
   expect(restored.map(({ values }) => values[0]!.data.length > 17 << 20)).toEqual([true, true])
   expect(Math.max(...lengths)).toBeLessThan(3 << 20)
   expect(new Set(cluster.servers().map((server) => digest(server.store()))).size).toBe(1)
+})
+
+it('a server packs the older history of its store, and reads from it', () => {
+  const cluster = virtualCluster(1)
+  cluster.run(2_000)
+  const leader = cluster.leader()
+  for (let round = 0; round < 400; round++) {
+    const value = Uint8Array.of(round >> 8, round & 255)
+    const success = Array.from({ length: 128 }, (_, i) => ({ _tag: 'Put', key: key(`k${i}`), value, prevKv: false }) as const)
+    leader.submit({ caller: anonymous, command: { _tag: 'Txn', compares: [], success, failure: [] } })
+  }
+  cluster.run(500)
+  const read = record(leader.submit({ caller: anonymous, command: { _tag: 'Get', key: key('k7'), revision: revision(11) } }))
+  cluster.run(100)
+  expect(leader.store().history.base?.revision).toBeGreaterThan(11)
+  expect(read.values).toMatchObject([{ kv: { value: Uint8Array.of(0, 9), version: 10 } }])
 })
 
 describe('a streamed snapshot', () => {
