@@ -1,3 +1,4 @@
+import { obeyed } from './printable.js'
 import { cellsOf, cutTo } from './width.js'
 
 /*
@@ -18,10 +19,8 @@ const codes: Readonly<Record<Paint, string>> = { plain: '', bold: '1', dim: '2',
 
 export const piece = (text: string, paint: Paint = 'plain'): Piece => ({ text, paint })
 
-// Makes a server's text safe: it cannot steer the terminal.
-const control = /[\p{Cc}\u202a-\u202e\u2066-\u2069]/gu
-
-export const harmless = (text: string): string => text.replace(control, '·')
+/** Makes a server's text safe: it cannot steer the terminal. */
+export const harmless = (text: string): string => text.replace(obeyed, '·')
 
 export const widthOf = (line: Line): number => line.reduce((width, { text }) => width + cellsOf(text), 0)
 

@@ -4,7 +4,7 @@
  * line of JSON keeps its meaning.
  */
 
-const obeyed = /[\p{Cc}\u202a-\u202e\u2066-\u2069]/gu
+export const obeyed = /[\p{Cc}\u202a-\u202e\u2066-\u2069]/gu
 const named: Readonly<Record<string, string>> = { '\n': '\\n', '\r': '\\r', '\t': '\\t' }
 
 const escaped = (character: string): string => {

@@ -38,40 +38,32 @@ export const TokenForm = ({ message, isFirst, onToken }: TokenFormProps) => {
       <h1>Who are you?</h1>
       <p role={alert === null ? undefined : 'alert'}>{alert ?? 'This cluster has users. The right to read is enough.'}</p>
       <form onSubmit={submitToken}>
-        <label for="token">Token</label>
-        <input
-          id="token"
-          type="password"
-          autocomplete="off"
-          required
-          value={token}
-          onInput={({ currentTarget }) => setToken(currentTarget.value.trim())}
-        />
+        <Field id="token" label="Token" type="password" autocomplete="off" value={token} onText={(text) => setToken(text.trim())} />
         <button type="submit">Show the cluster</button>
       </form>
       <p>Or log in as a user of the store:</p>
       <form onSubmit={submitPassword}>
-        <label for="name">Name</label>
-        <input
-          id="name"
-          autocomplete="username"
-          autocapitalize="off"
-          required
-          value={name}
-          onInput={({ currentTarget }) => setName(currentTarget.value)}
-        />
-        <label for="password">Password</label>
-        <input
-          id="password"
-          type="password"
-          autocomplete="current-password"
-          required
-          value={password}
-          onInput={({ currentTarget }) => setPassword(currentTarget.value)}
-        />
+        <Field id="name" label="Name" autocomplete="username" value={name} onText={setName} />
+        <Field id="password" label="Password" type="password" autocomplete="current-password" value={password} onText={setPassword} />
         <button type="submit">Log in</button>
       </form>
       <p class="faint">The token stays in this tab, until you close it.</p>
     </div>
   )
 }
+
+interface FieldProps {
+  readonly id: string
+  readonly label: string
+  readonly type?: 'password'
+  readonly autocomplete: string
+  readonly value: string
+  readonly onText: (text: string) => void
+}
+
+const Field = ({ label, onText, ...input }: FieldProps) => (
+  <>
+    <label for={input.id}>{label}</label>
+    <input {...input} autocapitalize="off" required onInput={({ currentTarget }) => onText(currentTarget.value)} />
+  </>
+)

@@ -62,7 +62,7 @@ const surveyOfMachine = (
       return figures$ === null ? [] : [[one, figures$] as const]
     }),
   )
-  // One request finds out whether the machine answers at all, so that a silent one costs one timeout.
+  // The machine's status is asked first. So a silent machine costs one timeout, and not one for each group.
   const status$ = id === here.id ? of(null) : orSilent(statusAt(asking, ''), scheduler)
   const overHttp$ = status$.pipe(
     mergeMap((answer) => {

@@ -5,7 +5,7 @@ import { gapsBetween } from './gaps.js'
 
 export type Parts = Readonly<Record<string, unknown>>
 
-export const kindOf = (value: unknown): 'array' | 'object' | 'leaf' =>
+export const shapeOf = (value: unknown): 'array' | 'object' | 'leaf' =>
   Array.isArray(value) ? 'array' : typeof value === 'object' && value !== null && !isBytes(value) ? 'object' : 'leaf'
 
 /** So many patches never replace their array or object. More do, if they outnumber its parts. */
@@ -21,8 +21,8 @@ export const diff = (before: unknown, after: unknown, path: Patch['path']): Read
   if (after === undefined) return [{ op: 'remove', path }]
   if (before === undefined) return [{ op: 'add', path, value: after }]
   const replaced: ReadonlyArray<Patch> = [{ op: 'replace', path, value: after }]
-  const kind = kindOf(after)
-  if (kind !== kindOf(before)) return replaced
+  const kind = shapeOf(after)
+  if (kind !== shapeOf(before)) return replaced
   // Immer refuses a path that leads through the key `constructor`.
   if (kind === 'leaf' || path.at(-1) === 'constructor') return stateTextOf(before) === stateTextOf(after) ? [] : replaced
   const patches =

@@ -73,7 +73,7 @@ export class Feed {
     const slices = [...names].map((name) => write(name, this.state[name], state[name])).filter(({ count }) => count > 0)
     this.state = state
     if (slices.length === 0 && batches.length === 0) return false
-    // One item of the ring, so that a page learns of its batch in the message that has the effect.
+    // All batches share one item of the ring. So a page gets its batch and the effect in the same message.
     const heads = (batches.length > 0 ? batches : [noBatch]).map((batch) => `${JSON.stringify({ place, batch }).slice(0, -1)},"patches":[`)
     const head = heads.join(']},')
     const bytes = slices.reduce((sum, { text }) => sum + Buffer.byteLength(text), head.length)

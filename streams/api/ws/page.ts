@@ -49,8 +49,8 @@ const internalError = 1011
 const beforeAll = -1
 
 /**
- * One page. It has a position in the ring of its feed instead of a queue: whenever its connection can take more, it
- * takes what comes next. Nothing that a page sends throws.
+ * The server's side of a page. It has a position in the ring of its feed, and no queue. It sends the next changes
+ * whenever its connection has room. Nothing that a page sends throws.
  */
 export class Page implements Follower {
   position = beforeAll

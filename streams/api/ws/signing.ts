@@ -3,8 +3,7 @@ import { createHmac, timingSafeEqual } from 'node:crypto'
 const sign = (key: string, text: string): string => createHmac('sha256', key).update(text).digest('base64url')
 
 /**
- * What only the page knows to which this session was given. It is void for another user. Every server of the cluster
- * has the key.
+ * The proof that a page owns a session. It is void for another user. Every server of the cluster has the key.
  */
 export const proofOf = (key: string, session: number, user: string | null = null): string =>
   sign(key, user === null ? `session ${session}` : `session ${session} of ${JSON.stringify(user)}`)

@@ -21,14 +21,14 @@ export const withClock = <O extends { readonly scheduler: SchedulerLike }>(optio
   scheduler: clockOf(options.scheduler),
 })
 
-const present = (): SchedulerLike => (provider?.delegate === undefined ? realClock : clockOf(provider.delegate))
+const clockInForce = (): SchedulerLike => (provider?.delegate === undefined ? realClock : clockOf(provider.delegate))
 const realWallNow = wallNowOf(realClock)
 
 const switching: SchedulerLike & { readonly wallNow: () => number; readonly endTimeSlice: () => void } = {
-  now: () => present().now(),
+  now: () => clockInForce().now(),
   wallNow: () => provider?.delegate?.now() ?? realWallNow(),
-  endTimeSlice: () => endTimeSlice(present()),
-  schedule: (work: never, delay?: number, state?: never) => present().schedule(work, delay ?? 0, state),
+  endTimeSlice: () => endTimeSlice(clockInForce()),
+  schedule: (work: never, delay?: number, state?: never) => clockInForce().schedule(work, delay ?? 0, state),
 }
 
 /**

@@ -165,7 +165,8 @@ export class Requests {
     const { id, isInDoubt } = one
     if (id === null || !hidesEarlierResult(result)) return this.end(one, { _tag: 'Replied', result })
     if (isSessionLost(result)) this.sessions.drop(id.session)
-    if (isInDoubt || !isSessionLost(result)) return this.end(one, isInDoubt ? indeterminate : { _tag: 'Replied', result })
+    if (isInDoubt) return this.end(one, indeterminate)
+    if (!isSessionLost(result)) return this.end(one, { _tag: 'Replied', result })
     one.id = null
     this.attempt(one)
   }

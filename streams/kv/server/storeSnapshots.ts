@@ -19,7 +19,7 @@ export const snapshotOf = (store: Store, scheduler: SchedulerLike): Observable<S
   inTimeSlices(scheduler, () => joining(snapshotPieces(store))).pipe(map((data) => ({ index: logIndex(store.appliedIndex), data })))
 
 /**
- * A larger store is streamed, in pieces of `pieceBytes`. One large allocation would make V8 stop for a full collection.
+ * A larger store is streamed, in pieces of `pieceBytes`. So it is never in the memory twice.
  */
 const streamedFromBytes = 16 << 20
 const pieceBytes = 2 << 20

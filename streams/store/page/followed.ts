@@ -7,7 +7,7 @@ import { patched } from './patched.js'
 
 /** The state as a page knows it. */
 export interface Followed {
-  /** Where the state comes from: see `PageStatus`. */
+  /** The source of the state: see `PageStatus`. */
   readonly phase: 'Loading' | 'Restored' | 'Received'
   /** The id of the page's user; null if it has none. Undefined until that is known. */
   readonly user: string | null | undefined

@@ -5,14 +5,14 @@ import { shallow } from '../shallow.js'
 import type { Followed } from './followed.js'
 
 /**
- * What a page has, apart from its connection.
+ * The phase, the user and the pending commands of a page.
  *
  * @example
  * const note = ({ phase, pending }: PageStatus) => (phase === 'Loading' ? 'Loading…' : `${pending} changes wait`)
  */
 export interface PageStatus {
   /**
-   * Where the state comes from. `Loading`: it is only the initial one. `Restored`: an earlier visit has stored it.
+   * The source of the state. `Loading`: it is only the initial one. `Restored`: an earlier visit has stored it.
    * `Received`: a server has sent it.
    */
   readonly phase: Followed['phase']

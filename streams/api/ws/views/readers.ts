@@ -1,5 +1,5 @@
 import { shallow } from '../../../store/shallow.js'
-import { kindOf, type Parts } from '../diff.js'
+import { shapeOf, type Parts } from '../diff.js'
 import { gapsBetween } from '../gaps.js'
 import { marks, type Read } from './reads.js'
 import { valuesAt } from './where.js'
@@ -27,7 +27,7 @@ export class Readers<Reader> {
    */
   concerned(before: unknown, after: unknown, found = new Set<Reader>()): Set<Reader> {
     if (before === after) return found
-    if (kindOf(before) !== kindOf(after) || kindOf(after) === 'leaf') return this.all(found)
+    if (shapeOf(before) !== shapeOf(after) || shapeOf(after) === 'leaf') return this.all(found)
     const [former, next] = [before as Parts, after as Parts]
     for (const reader of this.readers) found.add(reader)
     for (const [key, part] of this.below) {

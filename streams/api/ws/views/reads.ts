@@ -1,7 +1,7 @@
 import { flawOf } from '../../../../src/store/plain.js'
 import type { State } from '../../../store/reducing.js'
 import { unawaited } from '../../../store/unawaited.js'
-import { kindOf, type Parts } from '../diff.js'
+import { shapeOf, type Parts } from '../diff.js'
 
 /**
  * A thing that a view has read: the keys that lead to a value, which it depends on as a whole. A mark behind the keys
@@ -34,7 +34,7 @@ export const trackedBy = (value: unknown): Tracked | undefined => proxies.get(va
 export const runView = (view: (state: State) => unknown, state: State): { readonly seen: State; readonly reads: ReadonlyArray<Read> } => {
   const reads: Read[] = []
   const result = unawaited(view(proxyOf(state, [], reads)))
-  if (kindOf(result) !== 'object')
+  if (shapeOf(result) !== 'object')
     throw new TypeError(`A view must return an object with slices, not ${Array.isArray(result) ? 'an array' : typeof result}.`)
   return { seen: plain(result) as State, reads }
 }
@@ -57,7 +57,7 @@ const proxyOf = (value: Parts, path: Read, reads: Read[]): Parts => {
     if (isArray && typeof part === 'function' && key !== 'constructor') return part.bind(value)
     if (typeof key === 'symbol') return part
     if (parts.has(key) || isWhole) return parts.get(key) ?? part
-    const isLeaf = kindOf(part) === 'leaf' || !Object.hasOwn(value, key)
+    const isLeaf = shapeOf(part) === 'leaf' || !Object.hasOwn(value, key)
     if (isLeaf) record(key)
     parts.set(key, isLeaf ? part : proxyOf(part as Parts, [...path, key], reads))
     return parts.get(key)
@@ -99,7 +99,7 @@ const plain = (value: unknown): unknown => {
   if (tracked !== undefined) return tracked.value
   if (value === 0) return 0 // Arithmetic gives -0, which JSON lacks.
   if (sound.has(value as object)) return value
-  const kind = kindOf(value)
+  const kind = shapeOf(value)
   if (kind === 'leaf' || (kind === 'object' && !isOrdinary(value as Parts))) {
     const flaw = flawOf(value, 'a part of the view')
     if (flaw !== null) throw new TypeError(`The view has ${flaw.what}: a page gets only JSON values and Uint8Arrays.`)
@@ -115,7 +115,7 @@ const plain = (value: unknown): unknown => {
   return value
 }
 
-const isSound = (part: unknown): boolean => kindOf(part) === 'leaf' || sound.has(part as object)
+const isSound = (part: unknown): boolean => shapeOf(part) === 'leaf' || sound.has(part as object)
 
 /** False for an instance of a class. */
 export const isOrdinary = (value: object): boolean =>

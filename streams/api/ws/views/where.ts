@@ -1,4 +1,4 @@
-import { kindOf, type Parts } from '../diff.js'
+import { shapeOf, type Parts } from '../diff.js'
 import { marks, trackedBy } from './reads.js'
 
 /** A value by which items are found, such as the id of a user or of a team. */
@@ -29,7 +29,7 @@ export function where(collection: object, field: OneOrSome<string>, value: OneOr
   const tracked = trackedBy(collection)
   const items = tracked?.value ?? (collection as Parts)
   const [fields, values] = [[field].flat(), [value].flat()]
-  if (kindOf(items) === 'leaf' || !fields.every((name) => typeof name === 'string') || !values.every(isLookupValue))
+  if (shapeOf(items) === 'leaf' || !fields.every((name) => typeof name === 'string') || !values.every(isLookupValue))
     throw new TypeError('`where` takes a list or a map, the name of a field, and a text, a number, a boolean or null.')
   const index = indexOf(items)
   const found = new Set<number>()
