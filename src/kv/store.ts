@@ -110,7 +110,7 @@ export const emptyStore = (limits: Partial<KvLimits> = {}): Store => {
 
 /**
  * A draft that begins with the contents of `store` and does not change it. Each field by name, without a spread: see
- * "What keeps it fast" in docs/performance.md.
+ * docs/inside/speed.md.
  */
 export const fork = (store: Store): Draft => ({
   limits: store.limits,

@@ -6,10 +6,15 @@ import { say, tell } from '../../bench/report.js'
 import { count, tool } from '../../bench/tool.js'
 import { seeded } from '../../streams/testing/random.js'
 import { reachedFrom, type Source, sourcesIn } from '../tidy/source.js'
+import { harmless } from './harmless.js'
 import { instrument, type Mutant } from './instrumented.js'
 import { missedBy, tried } from './judge.js'
 
-/* `npm run mutation-score`: how many small changes of the source the tests notice (docs/mutation-score.md). */
+/*
+ * `npm run mutation-score`: how many small changes of the source the tests notice. For each mutant, the unit tests that
+ * cover its source best run first. It survives if they notice nothing in 30 seconds of processor time. An endless loop
+ * counts as noticed. The targets are 90 % in src, and 85 % elsewhere.
+ */
 
 const rooms = readdirSync('streams', { withFileTypes: true }).flatMap((entry) => (entry.isDirectory() ? [`streams/${entry.name}`] : []))
 const all = ['src', ...rooms]
@@ -20,8 +25,13 @@ const program = tool('mutation-score', 'Tells how many small changes of the sour
   .option('--seed <N>', 'decides which', count, 1)
   .option('--tests <PATHS...>', 'only the unit tests in these folders or files', ['marbles', 'test'])
   .option('--workers <N>', 'mutants at the same time', count, availableParallelism())
+  .option('--harmless', 'only list the survivors that are known to make no difference')
   .option('--json', 'the result as one line of JSON, last, on stdout', false)
   .parse()
+if (program.opts<{ harmless?: true }>().harmless) {
+  for (const { files, change, why } of harmless()) console.log(`${files.join(', ')}: ${change} (${why})`)
+  process.exit(0)
+}
 interface Options {
   readonly mutants: number
   readonly seed: number

@@ -1,6 +1,8 @@
 import { expect, it } from '@jest/globals'
 import { execFile } from 'node:child_process'
+import { existsSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
+import { harmless } from './harmless.js'
 
 interface Report {
   readonly paths: Readonly<Record<string, { readonly mutants: number; readonly score: number; readonly survivors: ReadonlyArray<string> }>>
@@ -32,4 +34,10 @@ it('the score counts the mutants that tests notice, and lists the others', async
 
 it('a path without source is an error', async () => {
   expect(await run('src/paxos')).toMatchObject({ code: 2, stderr: 'error: src/paxos is no source of src or streams\n' })
+})
+
+it('each survivor that makes no difference names files that exist', () => {
+  const files = harmless().flatMap(({ files }) => files)
+  expect(files.length).toBeGreaterThan(30)
+  expect(files.filter((file) => !existsSync(file))).toEqual([])
 })

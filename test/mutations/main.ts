@@ -6,21 +6,29 @@ import { isGood, runAll } from './runAll.js'
 /*
  * `npm run mutations` puts each known mistake back, one by one, and reports which check saw it after how many
  * histories. Then it runs as many of the same histories with no mistake put back: a find there is a false alarm.
+ *
+ * No scenario sees a vote that is only in the log, a newer vote in its file that is ignored, or a torn end that is not
+ * cut off: those bytes are stored twice, or matter only after two failures at once. The tests in test/storage see them.
  */
 
 const program = tool('mutations', 'Puts known mistakes back, one by one, and reports which check saw each. Exits with 1 if one was missed.')
   .argument('[part...]', 'only mistakes whose names have one of these parts')
   .option('--seconds <S>', 'time limit of each scenario', amount, 40)
   .option('--seeds <N>', 'the most histories of each scenario', count, 20_000)
+  .option('--list', 'only list the mistakes, with their origins and the scenarios in which they show')
   .option('--json', 'the report as one line of JSON, last, on stdout; everything else on stderr')
   .parse()
-const { seconds, seeds, json } = program.opts<{ seconds: number; seeds: number; json?: true }>()
+const { seconds, seeds, list, json } = program.opts<{ seconds: number; seeds: number; list?: true; json?: true }>()
 const positionals = program.args
 const root = process.cwd()
 const chosen = [...mutationsIn(join(root, 'test/mutations'))].filter(
   ([name]) => positionals.length === 0 || positionals.some((part) => name.includes(part)),
 )
-const limits = { root, seconds, seeds, timeoutMs: 150_000 }
-const report = await runAll(new Map(chosen), limits, (line) => console.error(line))
-if (json === true) console.log(JSON.stringify(report))
-process.exitCode = isGood(report) ? 0 : 1
+if (list === true) {
+  for (const [file, { name, source, scenarios }] of chosen) console.log(`${file}: ${name} (${source}). Shows in: ${scenarios.join(', ')}`)
+} else {
+  const limits = { root, seconds, seeds, timeoutMs: 150_000 }
+  const report = await runAll(new Map(chosen), limits, (line) => console.error(line))
+  if (json === true) console.log(JSON.stringify(report))
+  process.exitCode = isGood(report) ? 0 : 1
+}

@@ -4,7 +4,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
 const Mutation = t.type({
-  /** Its number in the list of known mistakes of other projects (docs/reliability.md); null for our own mistakes. */
+  /** Its number in the list of known mistakes of other projects; null for our own mistakes. */
   number: t.union([t.number, t.null]),
   name: t.string,
   /** The project or the place where the mistake was made. */

@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import { parser } from 'typescript-eslint'
 import { Linter } from 'eslint'
-import { execFile } from 'node:child_process'
+import { execFile, execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -62,10 +62,12 @@ describe('a patch', () => {
   })
 })
 
-describe('docs/reliability.md', () => {
-  it('has a row for each of them', () => {
-    const rows = [...read('docs/reliability.md').matchAll(/^\| (?:[\d–]+) \| `([\w-]+)` \|/gm)].map(([, name]) => name)
-    expect(rows).toEqual([...mutations.keys()])
+describe('npm run mutations -- --list', () => {
+  it('has a line for each of them, with its origin', () => {
+    const listed = execFileSync(process.execPath, ['tools/unbuilt.js', 'test/mutations/main.ts', '--list'], { cwd: root, encoding: 'utf8' })
+    const lines = listed.trimEnd().split('\n')
+    expect(lines.map((line) => line.split(':')[0])).toEqual([...mutations.keys()])
+    expect(lines).toContainEqual(expect.stringMatching(/^07-double-vote: a second vote in one term \(camunda#1068\)/))
   })
 })
 

@@ -69,7 +69,7 @@ export class Progress {
    */
   acknowledged(request: Inflight, matched: LogIndex, last: MessageSeq): Progress {
     const next = this.flow === 'Replicate' ? this.nextIndex : after(request.lastIndex)
-    // Each field by name, without a spread: see "What keeps it fast" in docs/performance.md.
+    // Each field by name, without a spread: see docs/inside/speed.md.
     const { matchIndex, matchedAt, silentHeartbeats } = matching(this, matched, last)
     return this.with({
       flow: 'Replicate',

@@ -111,7 +111,7 @@ export class Operations {
   }
 
   private sweep(): void {
-    // A set that lives long keeps operations from being collected (docs/performance.md, "What keeps it fast").
+    // A set that lives long keeps operations from being collected (docs/inside/speed.md).
     this.open = new Set(this.open)
     const now = this.options.scheduler.now()
     for (const operation of this.open) {

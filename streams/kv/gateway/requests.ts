@@ -94,7 +94,7 @@ export class Requests {
 
   private sweep(): void {
     const now = this.options.scheduler.now()
-    // A set that lives long keeps requests from being collected (docs/performance.md, "What keeps it fast").
+    // A set that lives long keeps requests from being collected (docs/inside/speed.md).
     this.pending = new Set(this.pending)
     for (const one of this.pending) {
       const outcome = this.hasStopped && one.isWaiting ? one.withoutLeaderAt(now) : one.outcomeAt(now)

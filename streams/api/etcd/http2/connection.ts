@@ -181,7 +181,7 @@ export class Connection {
     const isFull = this.isClosing || this.streams.size >= this.options.maxStreams
     if (isFull || headers === null) return this.reset(id, isFull ? errorCodes.refusedStream : errorCodes.protocol)
     const one = new Stream(id, headers, isLast, this.out, (it) => this.onClosed(it))
-    // A map that lives long keeps streams from being collected (docs/performance.md, "What keeps it fast").
+    // A map that lives long keeps streams from being collected (docs/inside/speed.md).
     if (id % (2 * streamsPerMap) === 1) this.streams = new Map(this.streams)
     this.streams.set(id, one)
     this.options.onStream(one)
