@@ -13,6 +13,9 @@ export interface Lease {
   readonly leftMs: number | null
 }
 
+/** The time to live of a shard's copy of a lease. No clock reaches it: the copy ends with the lease in group 0. */
+export const copyTtlMs = 2 ** 50 + 1
+
 /**
  * The leases and their keys. Guarantees:
  *

@@ -1,4 +1,5 @@
 import { either } from 'fp-ts'
+import type { KvCommand } from './command.js'
 import { type LeaseId, noLease } from './ids.js'
 import type { Key } from './key.js'
 import type { GrantLease, NoteLeases, RevokeLease } from './leaseCommands.js'
@@ -37,6 +38,12 @@ export const noteLeases = ({ revision, leases: table }: Draft, { left }: NoteLea
     noted++
   }
   return { _tag: 'LeasesNoted', revision, noted }
+}
+
+/** The leases that a command gives to keys. */
+export const leasesIn = (command: KvCommand): ReadonlyArray<LeaseId> => {
+  if (command._tag === 'Txn') return [...command.success, ...command.failure].flatMap(leasesIn)
+  return command._tag === 'Put' && command.lease !== undefined ? [command.lease] : []
 }
 
 /** A lease, as the store knows it. */

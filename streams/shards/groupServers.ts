@@ -4,6 +4,7 @@ import type { Key } from '../../src/kv/key.js'
 import { areUsersTaken } from '../../src/shards/duties.js'
 import { groupIn, type ShardMap } from '../../src/shards/map.js'
 import { type KvServer, type KvServerOptions, kvServerOver } from '../kv/server/kvServer.js'
+import type { OtherGroups } from '../kv/server/shardLeases.js'
 import { createRaft } from '../raft/server/createRaft.js'
 import { boundingUsers } from './users.js'
 
@@ -12,20 +13,20 @@ import { boundingUsers } from './users.js'
 type GroupOptions = KvServerOptions & { readonly group: number; readonly maxCommandBytes: number }
 
 /** The server of group 0. It answers a change of users when that counts in all groups. */
-export const rootServer = (options: GroupOptions, map$: Observable<ShardMap>): KvServer => {
+export const rootServer = (options: GroupOptions, map$: Observable<ShardMap>, others: OtherGroups): KvServer => {
   // If this machine stops before, the change times out as `Indeterminate`.
   const usersTaken = (edition: number): Observable<unknown> => concat(map$, NEVER).pipe(first((shards) => areUsersTaken(shards, edition)))
   const server: KvServer = kvServerOver(
     (given) => boundingUsers(createRaft(given), () => server.store(), options.maxCommandBytes),
     options,
-    { usersTaken },
+    { usersTaken, others },
   )
   return server
 }
 
 /** The server of any other group. */
-export const shardServer = (options: GroupOptions, map$: Observable<ShardMap>): KvServer => {
-  const server: KvServer = kvServerOver(createRaft, options, { prefix$: defer(() => keysOf(options.group, map$, server)) })
+export const shardServer = (options: GroupOptions, map$: Observable<ShardMap>, others: OtherGroups): KvServer => {
+  const server: KvServer = kvServerOver(createRaft, options, { prefix$: defer(() => keysOf(options.group, map$, server)), others })
   return server
 }
 

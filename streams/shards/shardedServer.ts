@@ -1,4 +1,4 @@
-import { concat, defer, ignoreElements, merge, type Observable, Subscription, takeUntil } from 'rxjs'
+import { concat, defer, EMPTY, ignoreElements, merge, type Observable, Subscription, takeUntil } from 'rxjs'
 import { rootGroup } from '../../src/kv/part.js'
 import type { NodeId } from '../../src/raft/ids.js'
 import { memberOf as memberIn, type NewVoter, type Simple, votersOnly } from '../../src/raft/state/configuration.js'
@@ -20,6 +20,7 @@ import { dividing, draining, joining, leaving, movingReplica } from './mapAction
 import { mapLeading } from './mapLeading.js'
 import { mapSlice, mapStore } from './mapSlice.js'
 import { type ShardedServerOptions, tunedShardedServer } from './options.js'
+import { aboutLeases, answerAboutLeases, otherGroups } from './otherGroups.js'
 import { rearranging, stepsOf } from './rearranging.js'
 import { Replicas } from './replicas.js'
 import { SharedQuota } from './sharedQuota.js'
@@ -89,7 +90,11 @@ export interface ShardedServer extends Disposing {
 export const createShardedServer = (options: ShardedServerOptions): ShardedServer => {
   const { host, machines, copies, lostAfterMs, otherBytes, ...tuned } = tunedShardedServer(options)
   const { maxCommandBytes, scheduler } = tuned
-  const store = createStore({ ...tuned, ...host.group(mapGroup, foundersOfMap(machines)), ...mapStore })
+  const server = (group: number): KvServer | undefined => replicas.servers$.value.get(group)
+  /** Machines ask each other over the connections of the map. The first byte says about what. */
+  const answer = (question: Uint8Array): Observable<Uint8Array> =>
+    question[0] === aboutLeases ? answerAboutLeases(question, server) : EMPTY
+  const store = createStore({ ...tuned, answer, ...host.group(mapGroup, foundersOfMap(machines)), ...mapStore })
   const map$ = store.select(({ shards }) => shards, Object.is)
   const shards = (): ShardMap => store.getState().shards
   const report = (news: Report): Observable<unknown> => store.dispatch(mapSlice.reported(news))
@@ -101,15 +106,17 @@ export const createShardedServer = (options: ShardedServerOptions): ShardedServe
   const running = new Subscription()
   const quota = new SharedQuota(otherBytes)
 
+  const others = otherGroups({ raft: store.raft, shards, server, scheduler })
+
   const serverOf = (group: number, parts: Group): KvServer =>
-    (group === rootGroup ? rootServer : shardServer)({ ...tuned, ...parts, otherBytes: () => quota.beside(group) }, map$)
+    (group === rootGroup ? rootServer : shardServer)({ ...tuned, ...parts, otherBytes: () => quota.beside(group) }, map$, others)
   const onServer = (group: number, server: KvServer): void => {
     if (typeof tuned.quotaBytes === 'number') running.add(quota.counting(group, server.raft).subscribe())
     running.add(
       leading({ group, server, map$, memberOf, report, maxCommandBytes, scheduler }).pipe(takeUntil(server.raft.stopped$)).subscribe(),
     )
   }
-  const replicas = new Replicas({ host, serverOf, onServer, founding: () => votersOnly([memberOf(host.id) as NewVoter]) })
+  const replicas: Replicas = new Replicas({ host, serverOf, onServer, founding: () => votersOnly([memberOf(host.id) as NewVoter]) })
 
   /** Replicas are made and deleted as the map says. */
   const next = (): Observable<unknown> | null => {
@@ -151,7 +158,7 @@ export const createShardedServer = (options: ShardedServerOptions): ShardedServe
     mapAlarm$: store.hashAlarm$,
     steps$: new IterableObservable(stepsOf(map$)),
     servers$: new IterableObservable(replicas.servers$),
-    server: (group) => replicas.servers$.value.get(group),
+    server,
     divide: (prefix, how) => act(dividing(prefix), how),
     join: (machine, how) => act(joining(machine), how),
     drain: (machine, how) => act(draining(machine), how),

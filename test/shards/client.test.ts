@@ -1,41 +1,9 @@
 import { describe, expect, it } from '@jest/globals'
 import type { Observable } from 'rxjs'
-import type { Client } from '../../streams/kv/client/client.js'
-import { createClient } from '../../streams/kv/client/createClient.js'
-import { shardedTransport } from '../../streams/shards/shardedTransport.js'
 import { record } from '../kvService/cluster.js'
-import { machinesOf } from './cluster.js'
+import { clientsOf, keysOf } from './clients.js'
 
-const three = ['n1', 'n2', 'n3']
-
-/** A client of a store with a shard for each prefix. `wait` lets time pass until a promise has ended. */
-const clientOf = (...prefixes: ReadonlyArray<string>) => {
-  const machines = machinesOf(three)
-  const { scheduler, random, servers, run } = machines
-  machines.startAll()
-  run(3_000)
-  const divide = (prefix: string): void => {
-    machines.server('n1').divide(prefix)
-    run(4_000)
-  }
-  prefixes.forEach(divide)
-  const newClient = (): Client =>
-    createClient({ transport: shardedTransport((id) => servers.get(id), { scheduler }), endpoints: three, scheduler, random })
-  const wait = async <T>(promise: Promise<T>): Promise<T> => {
-    let ended = false
-    const over = (): void => void (ended = true)
-    promise.then(over, over)
-    for (let turn = 0; turn < 200 && !ended; turn++) {
-      run(50)
-      await Promise.resolve()
-    }
-    return promise
-  }
-  return { ...machines, client: newClient(), newClient, wait, divide }
-}
-
-const keysOf = (page: { readonly items: ReadonlyArray<{ readonly key: string }> }): ReadonlyArray<string> =>
-  page.items.map(({ key }) => key)
+const clientOf = (...prefixes: ReadonlyArray<string>) => clientsOf(['n1', 'n2', 'n3'], prefixes)
 
 describe('a client of a sharded store', () => {
   it('finds the shard of a key, and then asks it at once', async () => {

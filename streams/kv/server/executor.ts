@@ -14,6 +14,7 @@ import type { Proposal, ProposalEvent } from '../../raft/sinks/proposal.js'
 import type { ReadOptions } from '../../raft/sinks/reads.js'
 import type { KvFailure, KvReply } from '../reply.js'
 import type { Read } from './reads.js'
+import type { WithLeases } from './shardLeases.js'
 
 export interface ExecutorOptions {
   readonly propose: (command: Uint8Array) => Proposal<KvResult>
@@ -26,6 +27,8 @@ export interface ExecutorOptions {
   readonly scheduler: SchedulerLike
   /** Emits when this edition of the users and roles counts in all groups. Left out: there is one group. */
   readonly usersTaken?: (edition: number) => Observable<unknown>
+  /** Does what the leases of a request need in other groups. Left out: there is one group. */
+  readonly withLeases?: WithLeases
   /** Why this server takes no writes of clients; null if it does. `forwards`: it may pass them on to its leader. */
   readonly refusal: (forwards: boolean) => KvFailure | null
   /** True while the results of this store may be wrong. Left out: never. */
@@ -59,16 +62,7 @@ const forServersAlone: Partial<Readonly<Record<KvCommand['_tag'], string>>> = {
  * Executes requests, each at once and only once: reads by reading, everything else through the log. Replays the
  * reply.
  */
-export const executor = ({
-  propose,
-  read,
-  onClock,
-  store,
-  scheduler,
-  refusal,
-  usersTaken = () => of(null),
-  ...options
-}: ExecutorOptions) => {
+export const executor = ({ propose, read, store, scheduler, refusal, usersTaken = () => of(null), ...options }: ExecutorOptions) => {
   const version$ = new BehaviorSubject(1)
   options.version$.subscribe(version$)
   const write = (request: KvRequest, bytes: Uint8Array, forwards = false): Observable<KvReply> => {
@@ -78,7 +72,7 @@ export const executor = ({
     if (versionOfRequest(request) > version$.value) return whenAgreed(request, bytes, forwards)
     const failure = refusal(forwards && !isOnClock(command))
     if (failure !== null) return of(failure)
-    if (isOnClock(command)) return isOther(store(), history) ? of({ _tag: 'OtherHistory' }) : onClock(command, user)
+    if (isOnClock(command)) return isOther(store(), history) ? of({ _tag: 'OtherHistory' }) : options.onClock(command, user)
     const reply$ = new AsyncSubject<KvReply>()
     const { alarms } = store()
     const isDeclined = alarms.length > 0 && (command._tag === 'Put' || command._tag === 'Append')
@@ -98,6 +92,11 @@ export const executor = ({
     })
     return reply$
   }
+
+  const writeOfClient = (request: KvRequest, bytes: Uint8Array, forwards = false): Observable<KvReply> =>
+    options.withLeases === undefined || refusal(forwards) !== null
+      ? write(request, bytes, forwards)
+      : options.withLeases(request, (one) => write(one, one === request ? bytes : encodeRequest(one), forwards))
 
   /** A right that was taken away must count everywhere when the client has its answer. */
   const whenTaken = (reply: KvReply): Observable<KvReply> =>
@@ -122,14 +121,14 @@ export const executor = ({
   return {
     submit: (request: KvRequest, how: SubmitOptions = {}): Observable<KvReply> => {
       const { command } = request
-      return isQuery(command) ? read({ ...request, command }, how) : write(request, encodeRequest(request), how.forwards)
+      return isQuery(command) ? read({ ...request, command }, how) : writeOfClient(request, encodeRequest(request), how.forwards)
     },
     /** Decode the request here. So invalid bytes never enter the log, and reads do not use it. */
     submitBytes: (bytes: Uint8Array, how: Parameters<Read>[1]): Observable<KvReply> => {
       const decoded = decodeRequest(bytes)
       if (either.isLeft(decoded)) return of({ _tag: 'Malformed', reason: `${decoded.left.reason} (at byte ${decoded.left.at})` })
       const { command } = decoded.right
-      return isQuery(command) ? read({ ...decoded.right, command }, how) : write(decoded.right, bytes)
+      return isQuery(command) ? read({ ...decoded.right, command }, how) : writeOfClient(decoded.right, bytes)
     },
   }
 }

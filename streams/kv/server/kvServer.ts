@@ -40,6 +40,7 @@ import { peerAnswers } from './peerAnswers.js'
 import { type KvServerOptions, tunedKvServer } from './options.js'
 import { reads } from './reads.js'
 import { type KvFailure, type KvReply, noHistoryYet, sizeOfReply, overBudget } from '../reply.js'
+import { endingCopies, type OtherGroups, withLeasesOfRoot, withLeasesOfShard } from './shardLeases.js'
 import { defragmenting, shrinking } from './shrinking.js'
 import { snapshotOf } from './storeSnapshots.js'
 import type { KvStateParts } from './state.js'
@@ -137,13 +138,15 @@ export interface Sharding {
   readonly prefix$?: Observable<Key | undefined>
   /** Emits when this edition of the users and roles counts in all groups. */
   readonly usersTaken?: (edition: number) => Observable<unknown>
+  /** The groups with which it shares the leases. */
+  readonly others?: OtherGroups
 }
 
 /** The same over a Raft server that `makeRaft` makes, such as one whose state machine is slow. */
 export const kvServerOver = (
   makeRaft: typeof createRaft<Uint8Array, KvResult>,
   options: KvServerOptions,
-  { prefix$, usersTaken }: Sharding = {},
+  { prefix$, usersTaken, others }: Sharding = {},
 ): KvServer => {
   const tuned = tunedKvServer(options)
   const { state, limits, scheduler, snapshots, maxBatchReplyBytes } = tuned
@@ -163,7 +166,7 @@ export const kvServerOver = (
   const store = (): Store => store$.value
   const shrink = (): Observable<unknown> => shrinking(raft, snapshot)
   const checks: HashChecks = keyChecks({ ...tuned, raft, store$, isRestoring, takeSnapshot: shrink })
-  const { requests, watches, clock, readIndex } = serving(tuned, raft, parts, checks, usersTaken)
+  const { requests, watches, clock, readIndex } = serving(tuned, raft, parts, checks, usersTaken, others)
   const hasMap = (prefix$ ?? usersTaken) !== undefined
   const answerPeers = peerAnswers({ raft, store, requests, hasMap, watches: watches.open, hashAlarm: checks.alarm })
   const close = (): Observable<StopReason> => raft.close().pipe(delayWhen(() => closed()))
@@ -184,6 +187,7 @@ export const kvServerOver = (
         diskAlarms({ ...tuned, raft, store, shrink }),
         checks.run$,
         clock.run$,
+        endingCopies({ ...work, store$, submit: requests.submit, others }),
       )
         .pipe(takeUntil(raft.stopped$))
         .subscribe()
@@ -216,6 +220,7 @@ const serving = (
   { store$, isRestoring }: KvStateParts,
   { isStopped$ }: HashChecks,
   usersTaken: Sharding['usersTaken'],
+  others: Sharding['others'],
 ) => {
   const { scheduler, electionTimeoutMs = defaultTuning.electionTimeoutMs } = tuned
   const store = (): Store => store$.value
@@ -243,6 +248,7 @@ const serving = (
     refusal,
     isOutvoted,
     ...(usersTaken && { usersTaken }),
+    ...(others && { withLeases: (tuned.group === rootGroup ? withLeasesOfRoot : withLeasesOfShard)(others, store) }),
     version$: raft.stateMachineVersion$,
     scheduler,
     read: reads({ ...tuned, readIndex, store }),

@@ -1,4 +1,6 @@
 import { distinctUntilChanged, EMPTY, map, type Observable, type SchedulerLike, switchMap } from 'rxjs'
+import { root } from '../../../src/kv/auth/state.js'
+import { anonymous, type KvCommand, type KvRequest } from '../../../src/kv/command.js'
 import type { Store } from '../../../src/kv/store.js'
 import type { Role } from '../../../src/raft/state/role.js'
 
@@ -8,6 +10,13 @@ export interface LeaderWork {
   readonly store: () => Store
   readonly scheduler: SchedulerLike
 }
+
+/** A request of the server itself, with all rights. */
+export const asRoot = ({ auth: { isEnabled, revision } }: Pick<Store, 'auth'>, command: KvCommand): KvRequest => ({
+  ...(isEnabled && { user: { name: root, authRevision: revision } }),
+  caller: anonymous,
+  command,
+})
 
 /** Subscribes to `work$` whenever this server begins to lead, and unsubscribes when it does not lead any more. */
 export const whileLeading = <T>(role$: Observable<Role['_tag']>, work$: Observable<T>): Observable<T> =>

@@ -1,13 +1,13 @@
 import { defer, EMPTY, interval, map, mergeMap, Observable, of } from 'rxjs'
-import { root } from '../../../src/kv/auth/state.js'
-import { anonymous, type KvCommand } from '../../../src/kv/command.js'
+import type { KvCommand } from '../../../src/kv/command.js'
 import type { LeaseId } from '../../../src/kv/ids.js'
 import type { NoteLeases } from '../../../src/kv/leaseCommands.js'
+import { copyTtlMs } from '../../../src/kv/leaseTable.js'
 import { encodeRequest } from '../../../src/kv/requestCodec.js'
 import type { KvResult } from '../../../src/kv/result.js'
 import type { Store } from '../../../src/kv/store.js'
 import type { Proposal } from '../../raft/sinks/proposal.js'
-import { type LeaderWork, whileLeading } from './leaderWork.js'
+import { asRoot, type LeaderWork, whileLeading } from './leaderWork.js'
 import { LeaseTimes } from './leaseTimes.js'
 
 export interface LeaseClockOptions extends LeaderWork {
@@ -47,13 +47,8 @@ export interface LeaseClock {
  *   propose  ---------R----    R: RevokeLease a, one time to live after it was renewed
  */
 export const leaseClock = ({ role$, store, store$, scheduler, propose, graceMs }: LeaseClockOptions): LeaseClock => {
-  const execute = (command: KvCommand): Observable<KvResult> => {
-    const { isEnabled, revision: authRevision } = store().auth
-    const user = isEnabled ? { user: { name: root, authRevision } } : {}
-    return propose(encodeRequest({ ...user, caller: anonymous, command })).pipe(
-      mergeMap((event) => (event._tag === 'Applied' ? of(event.result) : EMPTY)),
-    )
-  }
+  const execute = (command: KvCommand): Observable<KvResult> =>
+    propose(encodeRequest(asRoot(store(), command))).pipe(mergeMap((event) => (event._tag === 'Applied' ? of(event.result) : EMPTY)))
   const end = (id: LeaseId): void => void execute({ _tag: 'RevokeLease', id }).subscribe()
   /** Null while this server does not lead. */
   let times: LeaseTimes | null = null
@@ -83,7 +78,7 @@ export const leaseClock = ({ role$, store, store$, scheduler, propose, graceMs }
   const notes = (): ReadonlyArray<NoteLeases> => {
     const left: NoteLeases['left'][number][] = []
     for (const [id, { value }] of store().leases.leases.inOrderOfUse().entries)
-      if (value.ttlMs > noteEveryMs && leftMs(id) !== null) left.push({ id, leftMs: leftMs(id) })
+      if (value.ttlMs > noteEveryMs && value.ttlMs !== copyTtlMs && leftMs(id) !== null) left.push({ id, leftMs: leftMs(id) })
     return Array.from({ length: Math.ceil(left.length / maxNoted) }, (_, i) => ({
       _tag: 'NoteLeases',
       left: left.slice(i * maxNoted, (i + 1) * maxNoted),

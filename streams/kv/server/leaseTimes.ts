@@ -1,6 +1,6 @@
 import type { SchedulerAction, SchedulerLike, Subscription } from 'rxjs'
 import type { LeaseId } from '../../../src/kv/ids.js'
-import type { Lease } from '../../../src/kv/leaseTable.js'
+import { copyTtlMs, type Lease } from '../../../src/kv/leaseTable.js'
 import type { Store } from '../../../src/kv/store.js'
 
 export interface LeaseTimesOptions {
@@ -66,7 +66,7 @@ export class LeaseTimes {
 
   /** Gives it all of its time again, and never less than it has. */
   renew(id: LeaseId, lease: Lease): void {
-    this.endsAt.set(id, Math.max(this.endOf(id, lease), this.now + lease.ttlMs))
+    if (lease.ttlMs !== copyTtlMs) this.endsAt.set(id, Math.max(this.endOf(id, lease), this.now + lease.ttlMs))
   }
 
   stop(): void {
@@ -92,7 +92,8 @@ export class LeaseTimes {
     if (lease === undefined) {
       this.endsAt.delete(id)
       this.ending.delete(id)
-    } else this.lookAt(id, this.ending.has(id) ? this.now + retryMs : this.endOf(id, lease))
+    } else if (lease.ttlMs === copyTtlMs) this.endsAt.delete(id)
+    else this.lookAt(id, this.ending.has(id) ? this.now + retryMs : this.endOf(id, lease))
   }
 
   private lookAt(id: LeaseId, dueAt: number): void {

@@ -1,0 +1,68 @@
+import { describe, expect, it } from '@jest/globals'
+import { lastValueFrom } from 'rxjs'
+import type { KvCommand } from '../../src/kv/command.js'
+import { leaseId } from '../../src/kv/ids.js'
+import { clientsOf, keysOf } from './clients.js'
+
+const id = leaseId('00000000000000a1')
+const keys = ['/a', '/b/1', '/c/1']
+
+/** A lease with a key in each group. Each request comes from a new client, as from another process. */
+const leased = async (ttlMs: number) => {
+  const store = clientsOf(['n1', 'n2', 'n3', 'n4', 'n5'], ['/b/', '/c/'])
+  const { wait, newClient } = store
+  const execute = (command: KvCommand) => wait(lastValueFrom(newClient().execute(command)))
+  await execute({ _tag: 'GrantLease', id, ttlMs })
+  await wait(Promise.all(keys.map((key) => newClient().put(key, '1', { lease: id }))))
+  return { ...store, execute, left: async (prefix = '/') => keysOf(await wait(store.client.range(prefix))) }
+}
+
+describe('a lease of a sharded store', () => {
+  it('keeps its keys in all groups while any process renews it, and ends them together', async () => {
+    const { execute, run, left } = await leased(3_000)
+    for (let i = 0; i < 8; i++) {
+      expect(await execute({ _tag: 'RenewLease', id })).toMatchObject({ _tag: 'Done' })
+      run(1_000)
+    }
+    run(1_500)
+    expect(await left()).toEqual(keys)
+    run(1_000)
+    expect(await left()).toEqual([])
+  })
+
+  it('is shown and revoked with its keys in all groups', async () => {
+    const { execute, left, wait, client } = await leased(60_000)
+    expect(await execute({ _tag: 'ShowLease', id, keys: true })).toMatchObject({ answer: { ttlMs: 60_000, keys } })
+    expect(await execute({ _tag: 'RevokeLease', id })).toMatchObject({ answer: { deleted: 3 } })
+    expect(await left()).toEqual([])
+    await expect(wait(client.put('/b/1', '1', { lease: id }))).rejects.toMatchObject({ reason: { refusal: { _tag: 'LeaseNotFound' } } })
+  })
+
+  it('is copied once for many writes at the same time', async () => {
+    const { execute, wait, client } = await leased(60_000)
+    const other = leaseId('00000000000000a2')
+    await execute({ _tag: 'GrantLease', id: other, ttlMs: 60_000 })
+    await wait(Promise.all(Array.from({ length: 10 }, (_, i) => client.put(`/b/x${i}`, '1', { lease: other }))))
+    expect(await execute({ _tag: 'RevokeLease', id: other })).toMatchObject({ answer: { deleted: 10 } })
+  })
+
+  it('keeps its keys while group 0 has no majority, and ends afterwards', async () => {
+    const { stopGroup, run, left } = await leased(3_000)
+    await left()
+    const restart = stopGroup(0)
+    run(10_000)
+    expect(await left('/b/')).toEqual(['/b/1'])
+    restart()
+    run(8_000)
+    expect(await left()).toEqual([])
+  })
+
+  it('ends in a shard that missed its revocation, and is not shown without that shard', async () => {
+    const { stopGroup, execute, left } = await leased(600_000)
+    const restart = stopGroup(2)
+    expect(await execute({ _tag: 'ShowLease', id, keys: true })).toMatchObject({ _tag: 'Unavailable' })
+    expect(await execute({ _tag: 'RevokeLease', id })).toMatchObject({ answer: { deleted: 2 } })
+    restart()
+    expect(await left()).toEqual([])
+  })
+})
