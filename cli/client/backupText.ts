@@ -1,10 +1,20 @@
+import { leftBehind } from '../../src/kv/division/state.js'
+import type { Store } from '../../src/kv/store.js'
+import { atOnce } from '../../src/kv/timeSlices.js'
+import { countingIn } from '../../src/kv/tree.js'
 import { textOfKey } from '../../streams/kv/text.js'
 import type { Details } from '../outcome.js'
 import { columns } from '../view/columns.js'
 import { count, counted, size } from '../view/format.js'
 import type { Backup } from './backupFile.js'
 
-const keysIn = ({ groups }: Backup): number => groups.reduce((sum, { store }) => sum + store.keys.size, 0)
+/** Keys that a division has left behind count in their new group. */
+const keysOf = (store: Store): number => {
+  const behind = leftBehind(store)
+  return store.keys.size - (behind === null ? 0 : atOnce(countingIn(store.keys, behind)))
+}
+
+const keysIn = ({ groups }: Backup): number => groups.reduce((sum, { store }) => sum + keysOf(store), 0)
 
 /** A file has them in the order in which they lead to each other. */
 const byNumber = ({ groups }: Backup): Backup['groups'] => [...groups].sort((a, b) => a.group - b.group)
@@ -16,7 +26,7 @@ export const backupText = (file: string, backup: Backup): string => {
   const rows = byNumber(backup).map((one) => [
     String(one.group),
     textOfKey(one.prefix) || 'all others',
-    count(one.store.keys.size),
+    count(keysOf(one.store)),
     count(one.store.revision),
   ])
   return `${file} is a backup of ${keys} in ${groups.length} groups, in ${size(bytes)}.\n${columns([['GROUP', 'PREFIX', 'KEYS', 'REVISION'], ...rows])}`.trimEnd()
@@ -27,7 +37,7 @@ export const backupDetails = (backup: Backup): Details => {
   const groups = byNumber(backup).map(({ group, prefix, store }) => ({
     group,
     prefix: textOfKey(prefix),
-    keys: store.keys.size,
+    keys: keysOf(store),
     revision: store.revision,
   }))
   const { revision } = groups[0]!

@@ -1,4 +1,5 @@
 import type { ShardStep } from '../../src/shards/steps.js'
+import { count } from './format.js'
 
 /** A step as a line for people. */
 export const stepText = (step: ShardStep): string => {
@@ -11,6 +12,10 @@ export const stepText = (step: ShardStep): string => {
       return `group ${step.group}: ${step.machine} is a member`
     case 'Left':
       return `group ${step.group}: ${step.machine} has left, and deletes its replica`
+    case 'Copying':
+      return `group ${step.group}: has copied ${count(step.keys)} of ${count(step.of)} keys`
+    case 'Deleted':
+      return `group ${step.group}: the former group has deleted its copy`
     case 'Given':
       return `group ${step.group}: the former group has given up its keys`
     case 'Held':

@@ -6,6 +6,9 @@ import { setAlarm } from './alarms.js'
 import { type Caller, type CompareAndSet, type Delete, isRead, type KvCommand, type KvRequest, type Range, type Txn } from './command.js'
 import { compact } from './compaction.js'
 import { crc32 } from '../crc32.js'
+import { type DivisionCommand, isOfDivision } from './division/commands.js'
+import { dividing } from './division/dividing.js'
+import { visibleIn } from './division/state.js'
 import { changesOf, type Edit, isChange } from './edit.js'
 import { checkAfter } from './hashCheck/commands.js'
 import { beginHistory, isOther } from './histories.js'
@@ -77,7 +80,7 @@ export const apply = (store: Store, index: number, command: Uint8Array): KvAppli
 export const applyAll = (store: Store, entries: ReadonlyArray<CommandEntry>): Applied => {
   const { store: next, applied } = atOnce(applying(store, entries))
   const eventsOf = (edits: ReadonlyArray<Edit>): ReadonlyArray<Change> => (edits.every(isChange) ? edits : [...valuesIn(changesOf(edits))])
-  return { store: next, applied: applied.map(({ index, result, edits }) => ({ index, result, events: eventsOf(edits) })) }
+  return { store: next, applied: applied.map(({ index, result, edits }) => ({ index, result, events: visibleIn(next, eventsOf(edits)) })) }
 }
 
 export interface Applied<One = KvApplied> {
@@ -102,6 +105,10 @@ export function* applying(store: Store, entries: ReadonlyArray<CommandEntry>): T
     if ('result' in admitted) applied.push({ index: entry.index, result: admitted.result, edits: [] })
     else {
       const { caller, hash, command } = admitted
+      if (isOfDivision(command)) {
+        applied.push({ index: entry.index, ...(yield* dividing(draft, command)) })
+        continue
+      }
       const result =
         elsewhere(draft.shard, admitted) ?? (isLong(command) ? yield* changingMany(draft, command) : resultOf(draft, entry.index, command))
       if (!isAnswer(result) && draft.pending.length > 0) yield* rollingBack(draft)
@@ -157,7 +164,7 @@ const changingMany = (draft: Draft, command: Long): TimeSliced<KvResult> => {
   return command._tag === 'CompareAndSet' ? comparingAndSetting(draft, command) : performing(draft, command)
 }
 
-const resultOf = (draft: Draft, index: number, command: Exclude<KvCommand, Long>): KvResult => {
+const resultOf = (draft: Draft, index: number, command: Exclude<KvCommand, Long | DivisionCommand>): KvResult => {
   const { revision, clients, limits } = draft
   switch (command._tag) {
     case 'Compact':

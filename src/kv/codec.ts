@@ -28,6 +28,29 @@ export const naturalOrNull = <N extends number>(): Codec<N | null> => ({
   },
 })
 
+/** The most entries of a table that one command can use. */
+export const usesPerIndex = 1 << 16
+
+/**
+ * The last use of an entry of a table: a log index. The entries that one command copies lie between its index and the
+ * one before. No index is 0, so a 0 says that a fraction follows.
+ */
+export const usedAtCodec: Codec<number> = {
+  write: (writer, usedAt) => {
+    const isIndex = usedAt > 0 && Number.isInteger(usedAt)
+    if (!isIndex) writer.number(0)
+    writer.number(Math.floor(usedAt))
+    if (!isIndex) writer.number((usedAt % 1) * usesPerIndex)
+  },
+  read: (reader) => {
+    const index = reader.number()
+    if (index > 0) return index
+    const [whole, fraction] = [reader.number(), reader.number()]
+    if (fraction >= usesPerIndex || (fraction === 0 && whole > 0)) reader.fail('a last use has a shorter encoding')
+    return whole + fraction / usesPerIndex
+  },
+}
+
 /** For an optional field that can only be `true`. */
 export const yes: Codec<true> = { write: () => undefined, read: () => true }
 export const flag: Codec<boolean> = { write: (writer, yes) => writer.flag(yes), read: (reader) => reader.flag() }

@@ -2,6 +2,7 @@ import type { HashCommand } from './hashCheck/hashCheck.js'
 import type { Decline, SetAlarm } from './alarmCommands.js'
 import type { ChangeAuth, RequestUser } from './auth/commands.js'
 import type { Compare } from './compare.js'
+import type { DivisionCommand } from './division/commands.js'
 import type { HistoryId, LeaseId, Revision, Serial, SessionId } from './ids.js'
 import type { Key, KeyRange } from './key.js'
 import type { BeginLimits, SetLimits } from './limitCommands.js'
@@ -193,6 +194,7 @@ export type KvCommand =
   | Expire
   | BeginHistory
   | GiveUp
+  | DivisionCommand
   | SetAlarm
   | Decline
   | HashCommand

@@ -20,6 +20,7 @@ import {
 } from './codec.js'
 import type { Caller, KvCommand, TxnOp } from './command.js'
 import type { Compare, Relation } from './compare.js'
+import { divisionVariants } from './division/commands.js'
 import { keyRangeCodec } from './keyCodec.js'
 import { limitsCodec } from './limitsCodec.js'
 import type { Selection, SortBy } from './selection.js'
@@ -79,6 +80,7 @@ export const commandCodec = tagged<KvCommand>('command', {
   Expire: [10, { unusedSince: natural(), limit: natural() }],
   BeginHistory: [11, { id: historyIdCodec, anew: flag }, 22, { prefix: keyCodec }],
   GiveUp: [23, { prefix: keyCodec, group: natural() }],
+  ...divisionVariants,
   SetAlarm: [12, { server: ascii, stands: flag }],
   Decline: [13, { hash: natural(), servers: array(ascii) }],
   GrantLease: [15, { id: leaseIdCodec, ttlMs: natural() }],

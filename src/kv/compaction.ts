@@ -13,6 +13,13 @@ export const compact = (draft: Draft, command: Compact): KvResult => {
   if (command.revision <= compactRevision) return { _tag: 'Compacted', compactRevision }
   if (command.revision > revision) return { _tag: 'FutureRevision', revision }
   compactTo(draft, command.revision)
-  if (alarms.length > 0 && command.revision === revision && writesAt(draft.history, revision).count > 0) addRevision(draft)
+  // The revisions of a group that receives a copy are those of the old group.
+  if (
+    alarms.length > 0 &&
+    draft.divisions.incoming === null &&
+    command.revision === revision &&
+    writesAt(draft.history, revision).count > 0
+  )
+    addRevision(draft)
   return { _tag: 'CompactDone', revision }
 }

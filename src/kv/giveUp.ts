@@ -16,7 +16,9 @@ export function* givingUp(draft: Draft, { prefix, group }: GiveUp): TimeSliced<K
   const range = withPrefix(prefix)
   const holder = partOf(shard, range)
   if (holder !== null) return { _tag: 'WrongShard', ...holder }
-  if ((yield* hasKeysWith(draft, prefix)) || !isWhole(shard, range)) return { _tag: 'PartInUse', prefix }
+  const { outgoing, calledOff } = draft.divisions
+  const isDivision = outgoing?._tag === 'Copying' || calledOff.some((attempt) => attempt.group === group)
+  if (isDivision || (yield* hasKeysWith(draft, prefix)) || !isWhole(shard, range)) return { _tag: 'PartInUse', prefix }
   draft.shard = { ...shard, given: [...shard.given, part] }
   return given
 }

@@ -2,6 +2,7 @@ import type { Auth } from './auth/state.js'
 import { authCodec } from './auth/codec.js'
 import type { Base } from './base.js'
 import { flag, natural, struct } from './codec.js'
+import type { Divisions } from './division/state.js'
 import type { KeysCheck } from './hashCheck/commands.js'
 import { emptyHistory } from './history.js'
 import { type HistoryId, nextRevision, type Revision } from './ids.js'
@@ -22,6 +23,8 @@ export interface StoreHead extends Pick<Store, 'appliedIndex' | 'revision' | 'co
   readonly shard: Shard
   /** `headCodec` leaves it out: only a later format of the state has it. */
   readonly hashCheck?: KeysCheck | null
+  /** The same. */
+  readonly divisions?: Divisions
 }
 
 export const headOf = ({ history, leases, ...store }: Store): StoreHead => ({

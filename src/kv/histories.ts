@@ -1,10 +1,13 @@
 import type { BeginHistory } from './command.js'
+import { leftBehind, noDivisions } from './division/state.js'
 import { emptyHistory } from './history.js'
-import { type HistoryId, nextRevision, type Revision, revision } from './ids.js'
+import { type HistoryId, type Revision, revision } from './ids.js'
+import { Layer } from './layer.js'
 import { allKeys, type Shard } from './part.js'
 import { sizeOfResult } from './result.js'
 import { noClients } from './sessions.js'
-import { addRevision, type Draft, fork, seal, type Store } from './store.js'
+import { addRevision, callOff, type Draft, fork, seal, type Store, sweeping } from './store.js'
+import { atOnce } from './timeSlices.js'
 import { emptyTree } from './tree.js'
 
 /**
@@ -22,6 +25,8 @@ export const beginHistory = (
   draft: Draft,
   { id, anew, prefix }: BeginHistory,
 ): { readonly history: HistoryId; readonly revision: Revision } => {
+  // Only the last piece of its copy lets a new group begin.
+  if (draft.divisions.incoming !== null) return { history: id, revision: draft.revision }
   // The same command may stand in the log twice.
   if (anew && draft.historyId !== id) leaveHistory(draft)
   if (prefix !== undefined && draft.historyId === null) draft.shard = { prefix, given: [] }
@@ -43,19 +48,38 @@ export const beginHistory = (
  */
 export const endHistory = (store: Store, shard: Shard = allKeys): Store => {
   const draft = fork(store)
+  dropLeftBehind(draft)
   draft.shard = shard
   draft.appliedIndex += leap
   leaveHistory(draft)
+  // The new cluster uses the numbers of groups anew.
+  if (draft.divisions !== noDivisions) draft.divisions = { ...noDivisions }
   return seal(draft)
 }
 
+/** The backup of the new group has these keys. */
+const dropLeftBehind = (draft: Draft): void => {
+  const range = leftBehind(draft)
+  if (range === null) return
+  atOnce(sweeping(draft, new Layer(draft.keys.copy()), range))
+  draft.pending = []
+  draft.divisions = { ...draft.divisions, outgoing: null }
+}
+
 const leaveHistory = (draft: Draft): void => {
+  const { outgoing } = draft.divisions
+  if (outgoing?._tag === 'Copying') callOff(draft, outgoing.group, 'Recovered')
   draft.historyId = null
   draft.alarms = []
   draft.hashCheck = null
   draft.clients = noClients(sizeOfResult, emptyTree)
-  draft.revision = revision(draft.revision + leap - 1)
-  draft.compactRevision = nextRevision(draft.revision)
+  leapTo(draft, revision(draft.revision + leap))
+}
+
+/** Goes on with a later revision that has no changes. All before it count as compacted. */
+export const leapTo = (draft: Draft, next: Revision): void => {
+  draft.revision = revision(next - 1)
+  draft.compactRevision = next
   draft.history = { ...emptyHistory(draft.compactRevision), base: draft.history.base }
   draft.checkpoints = []
   draft.changesSinceCheckpoint = 0

@@ -59,6 +59,9 @@ export const keysOfLease = ({ keys }: LeaseTable, id: LeaseId): ReadonlyArray<Ke
   return found
 }
 
+export const hasKeys = ({ keys }: LeaseTable, id: LeaseId): boolean =>
+  keys.forRange(id, id + afterEveryKey, false, () => ({ break: 1 })) > 0
+
 /** False if a key names a lease that is not there: no log leads to such a table. */
 export const everyKeyHasLease = ({ leases, keys }: LeaseTable): boolean => {
   for (const [leaseKey] of keys.copy().entries()) if (leases.get(leaseKey.slice(0, 16) as LeaseId) === undefined) return false

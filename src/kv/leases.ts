@@ -1,7 +1,8 @@
 import { either } from 'fp-ts'
 import type { KvCommand } from './command.js'
+import { leftBehind } from './division/state.js'
 import { type LeaseId, noLease } from './ids.js'
-import type { Key } from './key.js'
+import { contains, type Key } from './key.js'
 import type { GrantLease, NoteLeases, RevokeLease } from './leaseCommands.js'
 import { keysOfLease } from './leaseTable.js'
 import { headRevision } from './query.js'
@@ -22,11 +23,18 @@ export const grantLease = ({ revision, appliedIndex, leases: table, limits }: Dr
 
 export function* revokingLease(draft: Draft, { id }: RevokeLease): TimeSliced<KvResult> {
   const { leases: table, keys } = draft
-  if (table.leases.get(id) === undefined) return { _tag: 'LeaseNotFound', id }
-  const attached = keysOfLease(table, id)
-  yield* changing(draft, attached, (key) => deleteOf(draft, keys.get(key)!))
+  // The leases of a copy end in the old group.
+  if (table.leases.get(id) === undefined || draft.divisions.incoming !== null) return { _tag: 'LeaseNotFound', id }
+  const attached = ownKeys(draft, id)
+  yield* changing(draft, keysOfLease(table, id), (key) => deleteOf(draft, keys.get(key)!))
   table.leases.drop(id)
   return { _tag: 'LeaseRevoked', revision: headRevision(draft), deleted: attached.length }
+}
+
+/** The keys of a lease, without those that a division has left behind. */
+const ownKeys = (store: Store, id: LeaseId): ReadonlyArray<Key> => {
+  const [keys, behind] = [keysOfLease(store.leases, id), leftBehind(store)]
+  return behind === null ? keys : keys.filter((key) => !contains(behind, key))
 }
 
 export const noteLeases = ({ revision, leases: table }: Draft, { left }: NoteLeases): KvResult => {
@@ -60,9 +68,9 @@ export interface LeaseState {
  * @example
  * leaseOf(emptyStore(), leaseId('694d77aa9e38260f')) // either.left({ _tag: 'LeaseNotFound', id: '694d77aa9e38260f' })
  */
-export const leaseOf = ({ leases: table }: Store, id: LeaseId): either.Either<LeaseNotFound, LeaseState> => {
-  const lease = table.leases.get(id)
+export const leaseOf = (store: Store, id: LeaseId): either.Either<LeaseNotFound, LeaseState> => {
+  const lease = store.leases.leases.get(id)
   return lease === undefined
     ? either.left({ _tag: 'LeaseNotFound', id })
-    : either.right({ id, ttlMs: lease.value.ttlMs, keys: keysOfLease(table, id) })
+    : either.right({ id, ttlMs: lease.value.ttlMs, keys: ownKeys(store, id) })
 }

@@ -3,8 +3,9 @@ import { type Key, key } from './key.js'
 /**
  * The keys that a store holds: all that begin with `prefix`, without the parts that it gave to other groups.
  *
- * A part changes hands in the logs alone. First an entry in the log of the old group gives it up, which needs that it
- * has no key. Then the new group begins its history with it. So two groups never answer for one key.
+ * A part changes hands in the logs alone. First an entry in the log of the old group gives it up: `GiveUp` if it has no
+ * key, or else the switch of a division. Then the new group begins its history with it. So two groups never answer for
+ * one key.
  */
 export interface Shard {
   readonly prefix: Key

@@ -1,13 +1,15 @@
 import { either } from 'fp-ts'
 import type { Get, Range } from './command.js'
+import { type Divisions, leftBehind, noDivisions, visibleIn } from './division/state.js'
 import { changesAt } from './history.js'
 import { nextRevision, type Revision } from './ids.js'
 import { everything, type Key, type KeyRange, single } from './key.js'
 import type { Change, KeyValue } from './keyValue.js'
+import { Layer } from './layer.js'
 import { stateAt, unreadable, type Versions } from './past.js'
 import type { Compacted, FutureRevision, KvAnswer } from './result.js'
 import { selecting } from './selection.js'
-import { atOnce, type TimeSliced, valuesIn } from './timeSlices.js'
+import { atOnce, type TimeSliced } from './timeSlices.js'
 import { countingIn, type SortedMap } from './tree.js'
 
 type Unreadable = Compacted | FutureRevision
@@ -21,6 +23,15 @@ const stateFor = (versions: Versions, revision: Revision | null, range: KeyRange
   revision === null || (revision === versions.revision && versions.pending.length === 0)
     ? versions.keys
     : stateAt(versions, revision, range)
+
+/** A store knows its divisions. Other versions have none. */
+const dividedOf = ({ divisions = noDivisions }: Versions & { readonly divisions?: Divisions }) => ({ divisions })
+
+/** The same keys, without those that a division has left behind. Its size is not known. */
+const ownIn = (versions: Versions, keys: SortedMap<Key, KeyValue>): SortedMap<Key, KeyValue> => {
+  const behind = leftBehind(dividedOf(versions))
+  return behind === null ? keys : new Layer(keys).without(behind, 0)
+}
 
 export const readKey = (versions: Versions, { key, revision }: Get): Got | Unreadable => {
   const refusal = revision === null ? null : unreadable(versions, revision)
@@ -36,7 +47,7 @@ export function* readingRange(versions: Versions, query: Range, maxBytes = Infin
   const { range, revision } = query
   const refusal = revision === null ? null : unreadable(versions, revision)
   if (refusal !== null) return refusal
-  const keys = stateFor(versions, revision, range)
+  const keys = ownIn(versions, stateFor(versions, revision, range))
   const { kvs, more } = yield* selecting(keys, query, maxBytes)
   const isWhole = !more && query.select === undefined
   const count = !query.count ? null : isWhole ? kvs.length : yield* countingIn(keys, range)
@@ -95,6 +106,8 @@ export const eventsSince = (store: Versions, from: Revision, keys: KeyRange = ev
     ? either.left({ _tag: 'Compacted', compactRevision: store.compactRevision })
     : either.right({ [Symbol.iterator]: () => changesFrom(store, from, keys) })
 
-function* changesFrom({ history, revision }: Versions, from: Revision, keys: KeyRange): IterableIterator<Change> {
-  for (let r = from; r <= revision; r = nextRevision(r)) yield* valuesIn(changesAt(history, r, keys))
+function* changesFrom(versions: Versions, from: Revision, keys: KeyRange): IterableIterator<Change> {
+  const divided = dividedOf(versions)
+  for (let r = from; r <= versions.revision; r = nextRevision(r))
+    for (const page of changesAt(versions.history, r, keys)) yield* visibleIn(divided, page)
 }

@@ -92,7 +92,7 @@ export type KvRefusal =
   | ({ readonly _tag: 'WrongShard' } & Part)
   /** Some keys are here and some are not. `keys` are two of different groups. */
   | { readonly _tag: 'CrossShard'; readonly keys: ReadonlyArray<Key> }
-  /** Only a part without keys can be given to another group. */
+  /** `GiveUp` has found keys, or a command does not fit the stage of a division. */
   | { readonly _tag: 'PartInUse'; readonly prefix: Key }
   /** The users and roles in the store forbid it, or cannot be changed so. */
   | { readonly _tag: 'AuthRefused'; readonly reason: AuthRefusal }
@@ -214,7 +214,7 @@ export const refusalMessage = (refusal: KvRefusal): string => {
     case 'CrossShard':
       return `The keys ${refusal.keys.map(named).join(' and ')} lie in different shards: ask for those of each shard by themselves.`
     case 'PartInUse':
-      return `There are keys that begin with ${named(refusal.prefix)}, and only a part without keys can get a group of its own: export and delete them, name the boundary, and load them again.`
+      return `The keys that begin with ${named(refusal.prefix)} cannot change their group in this way now: use \`rxraft shards divide\`.`
     case 'AuthRefused':
       return authSentences[refusal.reason]
     default:

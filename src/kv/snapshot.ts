@@ -4,6 +4,7 @@ import { isUsed, noAuth } from './auth/state.js'
 import { type BadBytes, Reader, Writer } from './bytes.js'
 import { array, ascii, type Codec, historyIdCodec, keyCodec, natural, nullable, struct } from './codec.js'
 import { crc32 } from '../crc32.js'
+import { divisionsCodec, noDivisions } from './division/state.js'
 import { type KeysCheck, keysCheckCodec } from './hashCheck/commands.js'
 import type { HistoryId } from './ids.js'
 import { type KvLimits, limitsFrom } from './limits.js'
@@ -16,7 +17,8 @@ import { seal, type Store } from './store.js'
 
 /*
  *   'R' 'X' 'K' 'V'
- *   8 and the last hash check; only since the first one
+ *   9, the last hash check or nothing, and the divisions; only since the first division
+ *   else 8 and the last hash check; only since the first one
  *   the version of all that follows: 7 since the log has set limits, else 6 if other groups hold some of the keys,
  *                    else 5 since the first user or role was made,
  *                    else 4 since the first lease was granted, else 3 if there are alarms, else 2
@@ -38,7 +40,8 @@ import { seal, type Store } from './store.js'
  */
 
 const magic = 0x564b5852
-const version = 8
+const version = 9
+const versionWithoutDivisions = 8
 const versionWithoutCheck = 7
 const versionWithoutLimits = 6
 const versionWithoutShard = 5
@@ -48,6 +51,7 @@ const versionWithoutAlarms = 2
 const versionWithoutHistory = 1
 const checksumBytes = 4
 export const historyIdOrNull: Codec<HistoryId | null> = nullable(historyIdCodec)
+export const checkOrNull = nullable(keysCheckCodec)
 export const alarmsCodec = array(ascii)
 export const shardCodec = struct<Shard>({ prefix: keyCodec, given: array(struct<Part>({ prefix: keyCodec, group: natural() })) })
 export const allLimits = limitsCodec<KvLimits>()
@@ -173,8 +177,10 @@ export const readVersion = (reader: Reader): either.Either<SnapshotError, number
     : either.right(itsVersion)
 }
 
-const readCheck = (reader: Reader, itsVersion: number): KeysCheck | null =>
-  itsVersion > versionWithoutCheck ? keysCheckCodec.read(reader) : null
+const readCheck = (reader: Reader, itsVersion: number): KeysCheck | null => {
+  if (itsVersion > versionWithoutDivisions) return checkOrNull.read(reader)
+  return itsVersion > versionWithoutCheck ? keysCheckCodec.read(reader) : null
+}
 
 /** The hash check in the first bytes of a snapshot; null if they have none. */
 export const hashCheckIn = (beginning: Uint8Array): KeysCheck | null => {
@@ -191,16 +197,17 @@ export function* readStore(
   limits: Partial<KvLimits>,
 ): Generator<SnapshotPart, either.Either<SnapshotError, Store>> {
   const hashCheck = readCheck(reader, firstVersion)
-  const itsVersion = hashCheck === null ? firstVersion : reader.byte()
+  const divisions = firstVersion > versionWithoutDivisions ? divisionsCodec.read(reader) : noDivisions
+  const itsVersion = firstVersion > versionWithoutCheck ? reader.byte() : firstVersion
   if (itsVersion < versionWithoutHistory || itsVersion > versionWithoutCheck) reader.fail(`no store has the format ${itsVersion}`)
   const historyId = itsVersion > versionWithoutHistory ? historyIdOrNull.read(reader) : null
   const alarms = itsVersion > versionWithoutAlarms ? alarmsCodec.read(reader) : []
-  const body = yield* readBody(reader, limitsFrom(limits), itsVersion > versionWithoutLeases)
+  const body = yield* readBody(reader, limitsFrom(limits), itsVersion > versionWithoutLeases, divisions)
   const auth = itsVersion > versionWithoutAuth ? authCodec.read(reader) : noAuth
   const shard = itsVersion > versionWithoutShard ? shardCodec.read(reader) : allKeys
   const areLimitsSet = itsVersion > versionWithoutLimits
   const limitsInForce = areLimitsSet ? allLimits.read(reader) : body.limits
-  const draft = { ...body, limits: limitsInForce, areLimitsSet, historyId, alarms, hashCheck, auth, shard }
+  const draft = { ...body, limits: limitsInForce, areLimitsSet, historyId, alarms, hashCheck, auth, shard, divisions }
   return either.mapLeft(({ reason, at }: BadBytes): SnapshotError => ({ _tag: 'DamagedSnapshot', reason: `${reason} (at byte ${at})` }))(
     reader.done(seal(draft)),
   )
@@ -210,9 +217,13 @@ export function* readStore(
 export function* checkedBody(store: Store): Generator<Uint8Array, number> {
   const header = new Writer()
   header.word(magic)
-  const { historyId, alarms, hashCheck } = store
-  if (hashCheck !== null) {
+  const { historyId, alarms, hashCheck, divisions } = store
+  if (divisions !== noDivisions) {
     header.byte(version)
+    checkOrNull.write(header, hashCheck)
+    divisionsCodec.write(header, divisions)
+  } else if (hashCheck !== null) {
+    header.byte(versionWithoutDivisions)
     keysCheckCodec.write(header, hashCheck)
   }
   const itsVersion = versionFor(store)

@@ -1,5 +1,6 @@
 import type { Reader } from './bytes.js'
-import { leaseIdCodec } from './codec.js'
+import { leaseIdCodec, usedAtCodec } from './codec.js'
+import type { Divisions } from './division/state.js'
 import { type Revision, revision, serial, sessionId } from './ids.js'
 import { keyValueCodec } from './keyCodec.js'
 import { type KeyValue, sizeOf } from './keyValue.js'
@@ -25,7 +26,7 @@ export interface SnapshotPart {
 }
 
 /** Reads what `snapshotBody` wrote, as a draft. The reader keeps any fault. */
-export function* readBody(reader: Reader, limits: KvLimits, hasLeases: boolean): Generator<SnapshotPart, Draft> {
+export function* readBody(reader: Reader, limits: KvLimits, hasLeases: boolean, { incoming }: Divisions): Generator<SnapshotPart, Draft> {
   const appliedIndex = reader.number()
   const last = revision(reader.number())
   const first = revision(reader.number())
@@ -38,10 +39,12 @@ export function* readBody(reader: Reader, limits: KvLimits, hasLeases: boolean):
     records = bytes = 0
     return true
   }
+  // The keys of a copy have the revisions of the old group.
+  const after = revision(Math.max(first, incoming?.position?.revision ?? 0))
   const draft = emptyDraft(limits, appliedIndex, first)
   for (let rest = reader.number(), former = ''; rest > 0 && reader.sound; rest--) {
     const kv = keyValueCodec.read(reader)
-    if (kv.key <= former || !isVersionBefore(first, kv)) reader.fail('a key does not fit to those before it')
+    if (kv.key <= former || !isVersionBefore(after, kv)) reader.fail('a key does not fit to those before it')
     draft.keys.set(kv.key, kv, undefined)
     moveKey(draft.leases, null, kv)
     draft.liveBytes += sizeOf(kv)
@@ -75,7 +78,7 @@ function* readLeases(reader: Reader, { appliedIndex, leases: table }: Draft): Ge
   table.isUsed = true
   for (let rest = reader.number(), former = 0; rest > 0 && reader.sound; rest--) {
     const id = leaseIdCodec.read(reader)
-    const grantedAt = reader.number()
+    const grantedAt = usedAtCodec.read(reader)
     if (grantedAt <= former || grantedAt > appliedIndex) reader.fail('a lease does not fit to those before it')
     if (table.leases.get(id) !== undefined) reader.fail('a lease is there twice')
     former = grantedAt
@@ -116,7 +119,7 @@ function* readClients(reader: Reader, { appliedIndex, clients }: Draft): Generat
   }
   for (let rest = reader.number(), former = 0; rest > 0 && reader.sound; rest--) {
     const name = reader.key()
-    const usedAt = reader.number()
+    const usedAt = usedAtCodec.read(reader)
     checkUse(usedAt, former)
     if (idempotencyKeys.get(name) !== undefined) reader.fail('an idempotency key is there twice')
     former = usedAt

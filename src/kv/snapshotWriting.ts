@@ -1,6 +1,6 @@
 import { isUsed } from './auth/state.js'
 import { Writer } from './bytes.js'
-import { leaseIdCodec, naturalOrNull } from './codec.js'
+import { leaseIdCodec, naturalOrNull, usedAtCodec } from './codec.js'
 import { writesAt } from './history.js'
 import { nextRevision, revision, serial } from './ids.js'
 import { everything } from './key.js'
@@ -91,7 +91,7 @@ function* writeLeases(writer: PieceWriter, leases: ReturnType<LeaseTable['leases
   for (const [id, { usedAt: grantedAt, value }] of leases.entries) {
     const { ttlMs, leftMs } = value
     leaseIdCodec.write(writer, id)
-    writer.number(grantedAt)
+    usedAtCodec.write(writer, grantedAt)
     writer.number(ttlMs)
     leftCodec.write(writer, leftMs)
     if (writer.isFull()) yield writer.take()
@@ -128,7 +128,7 @@ function* writeClients(writer: PieceWriter, clients: ReturnType<typeof clientsIn
   writer.number(idempotencyKeys.size)
   for (const [name, { usedAt, value }] of idempotencyKeys.entries) {
     writer.key(name)
-    writer.number(usedAt)
+    usedAtCodec.write(writer, usedAt)
     writeAnswer(value)
     if (writer.isFull()) yield writer.take()
   }

@@ -1,5 +1,6 @@
 import { type Auth, noAuth } from './auth/state.js'
-import type { Edit, Sweep } from './edit.js'
+import { calledOff, type CallOffReason, type Divisions, noDivisions } from './division/state.js'
+import { type Edit, pastSizeOfAll, type Sweep } from './edit.js'
 import type { KeysCheck } from './hashCheck/commands.js'
 import { append, dropBelow, emptyHistory, firstThatFits, type History } from './history.js'
 import { type HistoryId, nextRevision, type Revision, revision } from './ids.js'
@@ -45,6 +46,7 @@ export interface Store extends Versions {
   /** The users and roles, as etcd has them. */
   readonly auth: Auth
   readonly shard: Shard
+  readonly divisions: Divisions
 }
 
 /** A store that its only owner is changing. */
@@ -67,6 +69,7 @@ export interface Draft extends Versions {
   readonly leases: LeaseTable
   auth: Auth
   shard: Shard
+  divisions: Divisions
 }
 
 /**
@@ -92,6 +95,7 @@ export const emptyDraft = (limits: KvLimits, appliedIndex: number, first: Revisi
   leases: noLeases(),
   auth: noAuth,
   shard: allKeys,
+  divisions: noDivisions,
 })
 
 /**
@@ -131,6 +135,7 @@ export const fork = (store: Store): Draft => ({
   leases: forkLeases(store.leases),
   auth: store.auth,
   shard: store.shard,
+  divisions: store.divisions,
 })
 
 /** The draft as a value. From now on nothing in it changes. */
@@ -224,12 +229,43 @@ const noChanges: ReadonlyArray<Change> = []
 export const commit = (draft: Draft): ReadonlyArray<Edit> => {
   if (draft.pending.length === 0) return noChanges
   const changes = addRevision(draft)
+  if (draft.divisions.outgoing !== null) hold(draft, changes)
   trim(draft)
   return changes
 }
 
-/** Forgets everything older than `to`. That revision can still be read and watched. */
-export const compactTo = (draft: Draft, to: Revision): void => {
+/** The changes of one revision travel as one piece. So a revision with more than this ends a division. */
+const maxHeldRevisionBytes = 256 << 20
+
+/** Counts a revision against the hold of a division. Beyond its bound the division is called off. */
+const hold = (draft: Draft, edits: ReadonlyArray<Edit>): void => {
+  const { outgoing } = draft.divisions
+  if (outgoing?._tag !== 'Copying') return
+  const bytes = pastSizeOfAll(edits)
+  if (bytes > Math.min(outgoing.holdBytes, maxHeldRevisionBytes)) callOff(draft, outgoing.group, 'HoldExceeded')
+  else draft.divisions = { ...draft.divisions, outgoing: { ...outgoing, holdBytes: outgoing.holdBytes - bytes } }
+}
+
+/** Ends an attempt to divide that was not switched. */
+export const callOff = (draft: Draft, group: number, reason: CallOffReason): void =>
+  endHold(draft, calledOff(draft.divisions, group, reason))
+
+/** Goes on with these divisions, and makes the compaction that has waited for the former ones. */
+export const endHold = (draft: Draft, next: Divisions): void => {
+  const { outgoing } = draft.divisions
+  draft.divisions = next
+  if (outgoing?._tag === 'Copying' && outgoing.compactsTo > draft.compactRevision) compactTo(draft, outgoing.compactsTo)
+}
+
+/**
+ * Forgets everything older than `to`. That revision can still be read and watched. What a division holds is forgotten
+ * later.
+ */
+export const compactTo = (draft: Draft, wanted: Revision): void => {
+  const { outgoing } = draft.divisions
+  const isHeld = outgoing?._tag === 'Copying' && wanted > outgoing.revision
+  if (isHeld && wanted > outgoing.compactsTo) draft.divisions = { ...draft.divisions, outgoing: { ...outgoing, compactsTo: wanted } }
+  const to = isHeld ? outgoing.revision : wanted
   draft.compactRevision = to
   draft.history = dropBelow(draft.history, to)
   draft.checkpoints = draft.checkpoints.filter((checkpoint) => checkpoint.revision >= to)
@@ -261,6 +297,8 @@ const trim = (draft: Draft): void => {
   const { history, revision: last, limits } = draft
   const { maxHistoryRevisions, maxHistoryBytes } = limits
   if (history.next - history.first <= maxHistoryRevisions && history.bytes <= maxHistoryBytes) return
+  const { outgoing } = draft.divisions
+  if (outgoing?._tag === 'Copying' && history.first === outgoing.revision) return
   const keep = (bound: number): number => bound - Math.floor(bound / 8)
   const to = Math.max(history.next - keep(maxHistoryRevisions), firstThatFits(history, keep(maxHistoryBytes)))
   compactTo(draft, revision(Math.min(to, last)))

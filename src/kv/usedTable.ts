@@ -4,7 +4,7 @@ import type { EmptyTree, SortedTree } from './tree.js'
 
 /** An entry of a table that knows when each was last used. */
 export interface Used<V> {
-  /** The log index of its last use; no two entries of a table have the same. */
+  /** The log index of its last use; no two entries of a table have the same (see `usedAtCodec`). */
   readonly usedAt: number
   /** Its part of the table's total bytes. */
   readonly bytes: number
@@ -59,8 +59,13 @@ export class UsedTable<K, V> {
   /** The names of the entries that were used after `index`, in that order. */
   usedAfter(index: number): ReadonlyArray<K> {
     const names: K[] = []
-    this.byUse.forRange(index + 1, Infinity, false, (_, name) => void names.push(name))
+    this.byUse.forRange(index, Infinity, false, (usedAt, name) => void (usedAt > index && names.push(name)))
     return names
+  }
+
+  /** These entries, one by one. */
+  *entriesAfter(index: number): Generator<readonly [name: K, used: Used<V>], void> {
+    for (const [usedAt, name] of this.byUse.copy().entries(index)) if (usedAt > index) yield [name, this.byName.get(name)!]
   }
 
   /** All entries, the longest unused first. You may visit them slowly. */

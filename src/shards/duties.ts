@@ -76,12 +76,12 @@ export const givenBy = (map: ShardMap, group: number): ReadonlyArray<GiveUp> =>
 
 /**
  * True if these users and roles count in every group. A group that gets its keys later begins with the newest ones, and
- * until then it answers no client.
+ * until then it answers no client. One that receives a copy may begin before the map knows it.
  */
 export const areUsersTaken = ({ users, groups }: ShardMap, edition: number): boolean =>
   users !== undefined &&
   users.edition >= edition &&
-  groups.every((one) => one.group === rootGroup || one.keys === 'Wanted' || (one.users ?? 0) >= edition)
+  groups.every((one) => one.group === rootGroup || (one.keys === 'Wanted' && one.copy === undefined) || (one.users ?? 0) >= edition)
 
 /** True if all replicas are members, and no other is. */
 export const isComplete = ({ wanted, replicas }: ShardGroup): boolean =>

@@ -1,3 +1,4 @@
+import type { CallOffReason } from '../kv/division/state.js'
 import type { Key } from '../kv/key.js'
 import type { Address } from '../raft/state/address.js'
 
@@ -21,6 +22,8 @@ export interface ShardMap {
   readonly groups: ReadonlyArray<ShardGroup>
   /** The users and roles for all groups. Left out: group 0 has not published them yet, and no shard may begin. */
   readonly users?: MapUsers
+  /** The last divisions that were called off. Their groups have left the map. */
+  readonly calledOff?: ReadonlyArray<{ readonly group: number; readonly reason: CallOffReason }>
 }
 
 /**
@@ -75,6 +78,11 @@ export interface ShardGroup {
   readonly toldAt: { readonly term: number; readonly index: number }
   /** The edition of the users and roles that count in this group, as last reported. */
   readonly users?: number
+  /**
+   * From before its division starts until the parent has deleted its copy: `keys` `of` so many were copied. It may
+   * serve while its keys are still `Wanted` here. `isUnwanted`: an operator has asked for the call-off.
+   */
+  readonly copy?: { readonly keys: number; readonly of: number; readonly isUnwanted?: true }
 }
 
 /** `Wanted`: the parent still has them. `Given`: the parent refuses them. `Held`: the group serves them. */

@@ -1,4 +1,5 @@
 import type { rootGroup } from '../kv/part.js'
+import { type CopyReport, copyReported } from './copy.js'
 import { groupIn, type MapUsers, type ReplicaStage, type ShardGroup, type ShardMap, withGroup } from './map.js'
 
 /**
@@ -22,6 +23,7 @@ export type Report =
   | { readonly _tag: 'Given'; readonly group: number }
   /** The group has begun its history, and serves its keys. */
   | { readonly _tag: 'Held'; readonly group: number }
+  | CopyReport
   /** Group 0 has these users and roles. */
   | ({ readonly _tag: 'Users'; readonly group: typeof rootGroup } & MapUsers)
   /** This edition of them counts in the group. */
@@ -33,13 +35,14 @@ export const reported = (map: ShardMap, report: Report): ShardMap => {
     const { edition, request } = report
     return edition > (map.users?.edition ?? 0) ? { ...map, users: { edition, request } } : map
   }
+  if (report._tag === 'Copying' || report._tag === 'Deleted' || report._tag === 'CalledOff') return copyReported(map, report)
   const group = groupIn(map, report.group)
   const next = group === undefined ? null : groupAfter(group, report)
   return next === null ? map : withGroup(map, next)
 }
 
 /** Null if it is no news. */
-const groupAfter = (group: ShardGroup, report: Exclude<Report, { _tag: 'Users' }>): ShardGroup | null => {
+const groupAfter = (group: ShardGroup, report: Exclude<Report, { _tag: 'Users' } | CopyReport>): ShardGroup | null => {
   switch (report._tag) {
     case 'Ready': {
       const { machine, epoch } = report

@@ -1,18 +1,12 @@
-import { concat, distinctUntilChanged, EMPTY, filter, map, merge, mergeMap, type Observable, type SchedulerLike, skip, timer } from 'rxjs'
+import { concat, distinctUntilChanged, map, merge, type Observable, type SchedulerLike, skip, timer } from 'rxjs'
 import { isOutvoted } from '../../src/kv/hashCheck/hashCheck.js'
 import { editionOf } from '../../src/kv/auth/state.js'
-import { anonymous } from '../../src/kv/command.js'
-import { hasKeysWith } from '../../src/kv/giveUp.js'
 import { rootGroup } from '../../src/kv/part.js'
-import { encodeRequest } from '../../src/kv/requestCodec.js'
-import type { GiveUp } from '../../src/kv/shardCommands.js'
-import { versionOf } from '../../src/kv/versions.js'
 import type { Simple } from '../../src/raft/state/configuration.js'
 import type { Server } from '../../src/raft/state/server.js'
-import { givenBy, heirs, type Members, membersChange, successor } from '../../src/shards/duties.js'
+import { heirs, type Members, membersChange, successor } from '../../src/shards/duties.js'
 import { groupIn, type NewMachine, type ShardMap } from '../../src/shards/map.js'
 import { type Report, reported } from '../../src/shards/reports.js'
-import { inTimeSlices } from '../raft/stateMachine/inTimeSlices.js'
 import type { KvServer } from '../kv/server/kvServer.js'
 import { whileLeading } from '../kv/server/leaderWork.js'
 import { present } from '../base/rx/present.js'
@@ -33,12 +27,12 @@ export interface LeadingOptions {
   readonly scheduler: SchedulerLike
 }
 
-/** After a step that may not succeed for long, such as giving up keys while there are some. */
+/** After a step that may not succeed for long, such as a transfer to a machine that is down. */
 const retryMs = 1_000
 
 /**
- * The leader of a group follows the map: it reports the members, takes the users, changes the members, hands over, and
- * gives keys to new groups. One step ends before the next begins. Emits nothing.
+ * The leader of a group follows the map: it reports the members, takes the users, changes the members, and hands over.
+ * One step ends before the next begins. Emits nothing.
  */
 export const leading = ({ group, server, map$, memberOf, report, maxCommandBytes, scheduler }: LeadingOptions): Observable<never> => {
   const { raft } = server
@@ -54,14 +48,6 @@ export const leading = ({ group, server, map$, memberOf, report, maxCommandBytes
     return [settled, ...held, ...taken, ...(users === null ? [] : [users])].filter((one) => reported(shards, one) !== shards)
   }
 
-  const give = (command: GiveUp): Observable<unknown> =>
-    inTimeSlices(scheduler, () => hasKeysWith(server.store(), command.prefix)).pipe(
-      filter((hasKeys) => !hasKeys && present(raft.stateMachineVersion$)! >= versionOf(command)),
-      mergeMap(() => raft.propose(encodeRequest({ caller: anonymous, command }))),
-      filter((event) => event._tag === 'Applied' && event.result._tag === 'GivenUp'),
-      mergeMap(() => report({ _tag: 'Given', group: command.group })),
-    )
-
   const next = (): Observable<unknown> | null => {
     const [shards, state] = [present(map$), present(raft.state$)]
     const configuration = state && settledIn(state)
@@ -76,9 +62,7 @@ export const leading = ({ group, server, map$, memberOf, report, maxCommandBytes
     const preferred = successor(shards, group, raft.id)
     // An outvoted replica would hand back at once.
     const to = preferred !== null && isOutvoted(server.store().hashCheck, { id: preferred, incarnation: null }) ? null : preferred
-    const given = givenBy(shards, group)
-    if (to === null && given.length === 0) return null
-    return slowly(concat(merge(...given.map(give)), to === null ? EMPTY : handOver(to)))
+    return to === null ? null : slowly(handOver(to))
   }
 
   const changed$ = merge(

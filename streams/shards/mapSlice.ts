@@ -33,6 +33,9 @@ const aReport: t.Type<Report> = t.union([
   }),
   t.type({ _tag: t.literal('Given'), group: t.number }),
   t.type({ _tag: t.literal('Held'), group: t.number }),
+  t.type({ _tag: t.literal('Copying'), group: t.number, keys: t.number, of: t.number }),
+  t.type({ _tag: t.literal('Deleted'), group: t.number }),
+  t.type({ _tag: t.literal('CalledOff'), group: t.number, reason: t.keyof({ Asked: 0, HoldExceeded: 0, DiskAlarm: 0, Recovered: 0 }) }),
   t.type({ _tag: t.literal('Users'), group: t.literal(rootGroup), edition: t.number, request: t.string }),
   t.type({ _tag: t.literal('UsersTaken'), group: t.number, edition: t.number }),
 ])

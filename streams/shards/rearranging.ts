@@ -1,6 +1,7 @@
 import { concat, concatMap, EMPTY, filter, first, map, mergeMap, type Observable, pairwise, ReplaySubject, type SchedulerLike } from 'rxjs'
 import { startWith, switchMap, takeUntil, takeWhile, throwError, timer } from 'rxjs'
 import * as either from '../../src/either.js'
+import { calledOffProblem } from '../../src/shards/copy.js'
 import { isComplete } from '../../src/shards/duties.js'
 import { groupIn, type ShardMap } from '../../src/shards/map.js'
 import { type ShardStep, stepsBetween } from '../../src/shards/steps.js'
@@ -45,7 +46,9 @@ export const rearranging =
       const isInFlight = (shards: ShardMap): boolean =>
         changed.some((number) => {
           const group = groupIn(shards, number)
-          return group !== undefined && (!isComplete(group) || group.keys !== 'Held')
+          const message = groupIn(before, number) === undefined ? calledOffProblem(shards, number) : null
+          if (message !== null) throw new DispatchError({ _tag: 'Refused', message })
+          return group !== undefined && (!isComplete(group) || group.keys !== 'Held' || group.copy !== undefined)
         })
       return stepsOf(map$.pipe(takeWhile(isInFlight, true), startWith(before), takeUntil(forsaken$)))
     }

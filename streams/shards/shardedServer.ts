@@ -1,4 +1,4 @@
-import { concat, defer, EMPTY, ignoreElements, merge, type Observable, Subscription, takeUntil } from 'rxjs'
+import { concat, defer, ignoreElements, merge, type Observable, Subscription, takeUntil } from 'rxjs'
 import { rootGroup } from '../../src/kv/part.js'
 import type { NodeId } from '../../src/raft/ids.js'
 import { memberOf as memberIn, type NewVoter, type Simple, votersOnly } from '../../src/raft/state/configuration.js'
@@ -14,6 +14,8 @@ import { IterableObservable } from '../base/rx/iterable.js'
 import { present } from '../base/rx/present.js'
 import type { Founders } from '../raft/storage/hostStorage.js'
 import { createStore, type Store } from '../store/createStore.js'
+import { takingCopies } from './copyRequests.js'
+import { dividing as givingKeys } from './dividing.js'
 import { rootServer, shardServer } from './groupServers.js'
 import { later, leading } from './leading.js'
 import { dividing, draining, joining, leaving, movingReplica } from './mapActions.js'
@@ -58,7 +60,9 @@ export interface ShardedServer extends Disposing {
   readonly servers$: IterableObservable<ReadonlyMap<number, KvServer>>
   /** The server of a group, if this machine has one. */
   server(group: number): KvServer | undefined
-  /** Gives the keys with a prefix a group of their own. It waits until no such key is there. Text counts as UTF-8. */
+  /**
+   * Moves the keys with a prefix to a group of their own, while clients work (docs/dividing.md). Text counts as UTF-8.
+   */
   divide(prefix: string | Uint8Array, options?: WaitOptions): IterableObservable<ShardStep>
   /** A machine joins, or takes replicas again after `drain`. */
   join(machine: string | NewMachine, options?: WaitOptions): IterableObservable<ShardStep>
@@ -93,7 +97,7 @@ export const createShardedServer = (options: ShardedServerOptions): ShardedServe
   const server = (group: number): KvServer | undefined => replicas.servers$.value.get(group)
   /** Machines ask each other over the connections of the map. The first byte says about what. */
   const answer = (question: Uint8Array): Observable<Uint8Array> =>
-    question[0] === aboutLeases ? answerAboutLeases(question, server) : EMPTY
+    question[0] === aboutLeases ? answerAboutLeases(question, server) : takingCopies(server)(question)
   const store = createStore({ ...tuned, answer, ...host.group(mapGroup, foundersOfMap(machines)), ...mapStore })
   const map$ = store.select(({ shards }) => shards, Object.is)
   const shards = (): ShardMap => store.getState().shards
@@ -112,9 +116,9 @@ export const createShardedServer = (options: ShardedServerOptions): ShardedServe
     (group === rootGroup ? rootServer : shardServer)({ ...tuned, ...parts, otherBytes: () => quota.beside(group) }, map$, others)
   const onServer = (group: number, server: KvServer): void => {
     if (typeof tuned.quotaBytes === 'number') running.add(quota.counting(group, server.raft).subscribe())
-    running.add(
-      leading({ group, server, map$, memberOf, report, maxCommandBytes, scheduler }).pipe(takeUntil(server.raft.stopped$)).subscribe(),
-    )
+    const work = { group, server, map$, memberOf, report, maxCommandBytes, scheduler }
+    const giving$ = givingKeys({ ...work, mapRaft: store.raft })
+    running.add(merge(leading(work), giving$).pipe(takeUntil(server.raft.stopped$)).subscribe())
   }
   const replicas: Replicas = new Replicas({ host, serverOf, onServer, founding: () => votersOnly([memberOf(host.id) as NewVoter]) })
 

@@ -189,6 +189,23 @@ const someLimits: fc.Arbitrary<Partial<KvLimits>> = fc.record(
 )
 export const aLimitCommand: fc.Arbitrary<KvCommand> = fc.record({ _tag: fc.constantFrom('BeginLimits', 'SetLimits'), limits: someLimits })
 
+const partFields = { prefix: anyKey, group: fc.nat(3) }
+const aPosition = fc.record({ nextKey: fc.constant(null), keys: natural, revision: aRevision, usedAt: fc.constantFrom(0, 3, 2.5) })
+const aDivisionCommand: fc.Arbitrary<KvCommand> = fc.oneof(
+  fc.record({ _tag: fc.constant('StartDivision' as const), ...partFields, pieceBytes: fc.constantFrom(0, 1_024), holdBytes: natural }),
+  fc.record({ _tag: fc.constant('CallOffDivision' as const), ...partFields, reason: fc.constant('Asked' as const) }),
+  fc.record({ _tag: fc.constant('SwitchDivision' as const), ...partFields, position: aPosition }),
+  fc.record({ _tag: fc.constant('DeleteCopy' as const), ...partFields }),
+  fc.record({
+    _tag: fc.constant('TakeCopy' as const),
+    ...partFields,
+    hash: natural,
+    offset: fc.nat(1),
+    bytes: fc.uint8Array(),
+    isLast: fc.boolean(),
+  }),
+)
+
 export const aCommand: fc.Arbitrary<KvCommand> = fc.oneof(
   { weight: 8, arbitrary: aKeyCommand },
   { weight: 1, arbitrary: fc.constant({ _tag: 'Register' }) },
@@ -201,6 +218,7 @@ export const aCommand: fc.Arbitrary<KvCommand> = fc.oneof(
     ),
   },
   { weight: 1, arbitrary: fc.record({ _tag: fc.constant('GiveUp'), prefix: anyKey, group: natural }) },
+  { weight: 1, arbitrary: aDivisionCommand },
   { weight: 1, arbitrary: aSetAlarm },
   { weight: 1, arbitrary: aHashCommand },
   { weight: 2, arbitrary: aChangeAuth },

@@ -131,5 +131,5 @@ it('refusals say what to do', () => {
     'Group 3 holds the keys that begin with "/users/"',
   )
   expect(refusalMessage({ _tag: 'CrossShard', keys: [key('a'), key('b')] })).toMatch('"a" and "b"')
-  expect(refusalMessage({ _tag: 'PartInUse', prefix: key('/users/') })).toMatch('export')
+  expect(refusalMessage({ _tag: 'PartInUse', prefix: key('/users/') })).toMatch('shards divide')
 })

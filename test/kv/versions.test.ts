@@ -30,6 +30,7 @@ it.each<{ what: string; command: KvCommand; version: number }>([
   { what: 'an alarm', command: { _tag: 'SetAlarm', server: 'n1', stands: true }, version: 2 },
   { what: 'a hash check', command: { _tag: 'CheckHashes', voters: [], members: [] }, version: 7 },
   { what: 'a hash', command: { _tag: 'ReportHash', index: 1, server: 'n1', hash: null }, version: 7 },
+  { what: 'a division', command: { _tag: 'DeleteCopy', prefix: key('a'), group: 2 }, version: 8 },
   { what: 'a boundary', command: { _tag: 'GiveUp', prefix: key('a'), group: 2 }, version: 6 },
   { what: 'the users of group 0', command: { _tag: 'TakeUsers', auth: noAuth }, version: 6 },
   { what: 'a history', command: { _tag: 'BeginHistory', id: historyId('9f86d081884c7d65'), anew: false }, version: 1 },

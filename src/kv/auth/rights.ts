@@ -1,5 +1,6 @@
 import type { KvCommand, TxnOp } from '../command.js'
 import type { Compare } from '../compare.js'
+import { isOfDivision } from '../division/commands.js'
 import type { LeaseId } from '../ids.js'
 import { contains, type Key, key, type KeyRange, single } from '../key.js'
 import { keysOfLease } from '../leaseTable.js'
@@ -31,7 +32,7 @@ const ofRoot: ReadonlySet<KvCommand['_tag']> = new Set(['ChangeAuth', 'Compact',
  * rights of all its operations, whether they are done or not.
  */
 export const refusalFor = (store: Guarded, user: RequestUser | undefined, command: KvCommand): AuthRefusal | null => {
-  if (!store.auth.isEnabled || ofServers.has(command._tag)) return null
+  if (!store.auth.isEnabled || ofServers.has(command._tag) || isOfDivision(command)) return null
   if (ofRoot.has(command._tag)) return refusalForRoot(store.auth, user)
   return refusalOfUser(store.auth, user) ?? (needsMet(store, user!.name, command) ? null : 'PermissionDenied')
 }

@@ -4,7 +4,7 @@ import { type Change, type KeyValue, pastSizeOf, type Write } from '../../../src
 import type { Pages } from '../../../src/kv/timeSlices.js'
 import { changesFrom } from './checkedRows.js'
 import type { Database } from './database.js'
-import { positionIn, positionOf, revisionIn, rowOf } from './rowKeys.js'
+import { copied, positionIn, positionOf, revisionIn, rowOf, unordered } from './rowKeys.js'
 import { encodeRecord, readRecord, type Sums } from './record.js'
 import { checksumOf } from './row.js'
 import { before, type Versions } from './versions.js'
@@ -16,8 +16,6 @@ const changesPerWrite = 8_192
 const bytesPerWrite = 16 << 20
 /** Each of them takes a search. */
 const changesPerRemoval = 256
-/** Changes of the same revision are numbered from here on if their order does not count. */
-const unordered = 2 ** 31
 
 /** Adds changes to the history, in order. Nothing of them counts before the state says that it has their revisions. */
 export class HistoryWriter {
@@ -37,17 +35,19 @@ export class HistoryWriter {
       const { keys, pastBytes } = this.sums
       this.n = revision === this.revision ? this.n + 1 : 0
       this.revision = revision
-      const bytes = this.put(positionOf(revision, this.n), change)
+      const bytes = this.put(positionOf(revision, kv === null || kv.modRevision === revision ? this.n : copied + this.n), change)
       this.sums = { keys: keys + (kv === null ? 0 : 1) - (prevKv === null ? 0 : 1), pastBytes: pastBytes + pastSizeOf(change) }
       return bytes
     })
   }
 
-  /** Writes the versions with which a history begins. They may have any order. */
-  versions(kvs: ReadonlyArray<KeyValue>): Promise<void> {
+  /** Writes the versions with which a history begins after revision `upTo`. They may have any order. */
+  versions(kvs: ReadonlyArray<KeyValue>, upTo: Revision): Promise<void> {
     return this.write([kvs], (kv) => {
       const { keys, pastBytes } = this.sums
-      const bytes = this.put(positionOf(kv.modRevision, unordered + (keys % unordered)), { key: kv.key, kv })
+      const isOwn = kv.modRevision <= upTo
+      const position = isOwn ? positionOf(kv.modRevision, unordered + (keys % unordered)) : positionOf(upTo, copied + (keys % copied))
+      const bytes = this.put(position, { key: kv.key, kv })
       this.sums = { keys: keys + 1, pastBytes }
       return bytes
     })

@@ -35,6 +35,13 @@ export const revisionIn = (position: Buffer): Revision => position.readUIntBE(0,
 
 export const numberIn = (position: Buffer): number => position.readUInt32BE(6)
 
+/** Changes of the same revision are numbered from here on if their order does not count. */
+export const unordered = 2 ** 31
+/** The keys that a division copies are numbered from here on. They keep the revisions of their former group. */
+export const copied = 2 ** 30
+
+export const isCopied = (position: Buffer): boolean => numberIn(position) >= copied && numberIn(position) < unordered
+
 export const isLongKey = (key: Key): boolean => key.length > longBytes
 
 /** The beginning of all rows of a key in `versions`. No name is the beginning of another one. */

@@ -1,8 +1,10 @@
 import { Writer } from '../../../src/kv/bytes.js'
 import { natural, struct } from '../../../src/kv/codec.js'
+import { divisionsCodec, noDivisions } from '../../../src/kv/division/state.js'
 import type { Revision } from '../../../src/kv/ids.js'
 import { keysCheckCodec } from '../../../src/kv/hashCheck/commands.js'
 import { headCodec, type StoreHead } from '../../../src/kv/head.js'
+import { checkOrNull } from '../../../src/kv/snapshot.js'
 import type { Term } from '../../../src/raft/ids.js'
 import { storageError } from '../../raft/storage/disk/errors.js'
 import type { Database } from './database.js'
@@ -19,8 +21,11 @@ export interface StateRow {
   readonly compacted: Revision
 }
 
-/** Format 2 has the last hash check at its end. A state without one has format 1, which older releases read. */
-const format = 2
+/**
+ * Format 2 has the last hash check at its end, and format 3 also the divisions. A state without them has format 1,
+ * which older releases read.
+ */
+const format = 3
 const row = Buffer.of(0)
 const codec = struct<StateRow>({
   head: headCodec,
@@ -31,10 +36,13 @@ const codec = struct<StateRow>({
 
 export const writeState = ({ others }: Database, state: StateRow): void => {
   const writer = new Writer()
-  const { hashCheck = null } = state.head
-  writer.byte(hashCheck === null ? 1 : format)
+  const { hashCheck = null, divisions = noDivisions } = state.head
+  writer.byte(divisions !== noDivisions ? format : hashCheck === null ? 1 : 2)
   codec.write(writer, state)
-  if (hashCheck !== null) keysCheckCodec.write(writer, hashCheck)
+  if (divisions !== noDivisions) {
+    checkOrNull.write(writer, hashCheck)
+    divisionsCodec.write(writer, divisions)
+  } else if (hashCheck !== null) keysCheckCodec.write(writer, hashCheck)
   others.put(row, takeRow(writer))
 }
 
@@ -51,7 +59,12 @@ export const decodeState = (bytes: Uint8Array, file: string): StateRow => {
   const found = reader.byte()
   if (found < 1 || found > format) throw unknownFormat(file, found)
   const state = codec.read(reader)
-  return found === 1 ? state : { ...state, head: { ...state.head, hashCheck: keysCheckCodec.read(reader) } }
+  if (found === 1) return state
+  const more =
+    found === 2
+      ? { hashCheck: keysCheckCodec.read(reader) }
+      : { hashCheck: checkOrNull.read(reader), divisions: divisionsCodec.read(reader) }
+  return { ...state, head: { ...state.head, ...more } }
 }
 
 const unknownFormat = (file: string, found: number): unknown =>

@@ -1,6 +1,6 @@
 import { BTreeEx } from 'sorted-btree/extended/index.js'
 import { Writer } from '../../../src/kv/bytes.js'
-import { ascii, type Codec, keyCodec, leaseIdCodec, natural, struct } from '../../../src/kv/codec.js'
+import { ascii, type Codec, keyCodec, leaseIdCodec, natural, struct, usedAtCodec } from '../../../src/kv/codec.js'
 import type { Serial, SessionId } from '../../../src/kv/ids.js'
 import { keyOfBytes } from '../../../src/kv/key.js'
 import type { Lease } from '../../../src/kv/leaseTable.js'
@@ -29,7 +29,7 @@ interface MemoryTable<K, V> {
 
 const table = <K, V>(of: MemoryTable<K, V>): MemoryTable<unknown, unknown> => of as MemoryTable<unknown, unknown>
 
-const used = <V>(value: Codec<V>): Codec<Used<V>> => struct<Used<V>>({ usedAt: natural(), bytes: natural(), value } as never)
+const used = <V>(value: Codec<V>): Codec<Used<V>> => struct<Used<V>>({ usedAt: usedAtCodec, bytes: natural(), value } as never)
 const word: Codec<number> = { write: (writer, n) => writer.word(n), read: (reader) => reader.word() }
 const answerCodec = struct<RememberedAnswer>({ hash: word, result: resultCodec })
 

@@ -13,6 +13,7 @@ import {
   endOfGroup,
   groupIn,
   haveSameName,
+  isCopied,
   isLong,
   isLongKey,
   isThere,
@@ -163,7 +164,7 @@ export class Versions {
     const bytes = this.database.changes.getBinaryFast(position)
     if (bytes === undefined) throw new Damage(`the change at revision ${revisionIn(position)} is missing`)
     const { kv } = readRecord(bytes)
-    if (kv === null || kv.modRevision !== revisionIn(position) || !nameOf(kv.key).equals(nameIn(row)))
+    if (kv === null || (kv.modRevision !== revisionIn(position) && !isCopied(position)) || !nameOf(kv.key).equals(nameIn(row)))
       throw new Damage(`the change at revision ${revisionIn(position)} is that of another version`)
     return kv
   }

@@ -78,7 +78,7 @@ export class WrittenStore {
   /** Writes versions with which the history begins after revision `upTo`. */
   async writeVersions(kvs: ReadonlyArray<KeyValue>, upTo: Revision): Promise<Base> {
     this.compacted = this.spared = nextRevision(upTo)
-    await this.history.versions(kvs)
+    await this.history.versions(kvs, upTo)
     return this.base(upTo)
   }
 

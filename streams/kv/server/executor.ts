@@ -5,6 +5,7 @@ import { userNow } from '../../../src/kv/auth/rights.js'
 import { editionOf } from '../../../src/kv/auth/state.js'
 import { isOnClock, isQuery, type KvCommand, type KvRequest, type OnClock } from '../../../src/kv/command.js'
 import type { RequestUser } from '../../../src/kv/auth/commands.js'
+import { isOfDivision } from '../../../src/kv/division/commands.js'
 import { isOther } from '../../../src/kv/histories.js'
 import { decodeRequest, encodeRequest, inNameOf } from '../../../src/kv/requestCodec.js'
 import type { KvResult } from '../../../src/kv/result.js'
@@ -67,7 +68,7 @@ export const executor = ({ propose, read, store, scheduler, refusal, usersTaken 
   options.version$.subscribe(version$)
   const write = (request: KvRequest, bytes: Uint8Array, forwards = false): Observable<KvReply> => {
     const { history, user, command } = request
-    const reason = forServersAlone[command._tag]
+    const reason = isOfDivision(command) ? 'only the leader itself may divide a group' : forServersAlone[command._tag]
     if (reason !== undefined) return of({ _tag: 'Malformed', reason })
     if (versionOfRequest(request) > version$.value) return whenAgreed(request, bytes, forwards)
     const failure = refusal(forwards && !isOnClock(command))

@@ -1,4 +1,4 @@
-import { defer, EMPTY, interval, map, mergeMap, Observable, of } from 'rxjs'
+import { defer, distinctUntilChanged, EMPTY, interval, map, mergeMap, Observable, of, switchMap } from 'rxjs'
 import type { KvCommand } from '../../../src/kv/command.js'
 import type { LeaseId } from '../../../src/kv/ids.js'
 import type { NoteLeases } from '../../../src/kv/leaseCommands.js'
@@ -86,8 +86,15 @@ export const leaseClock = ({ role$, store, store$, scheduler, propose, graceMs }
   }
   const noting$ = interval(noteEveryMs, scheduler).pipe(mergeMap(notes), mergeMap(execute))
 
+  // The leases of a copy run in the old group. Their time starts anew when this group begins.
+  const begun$ = store$.pipe(
+    map(({ divisions }) => divisions.incoming === null),
+    distinctUntilChanged(),
+    switchMap((hasBegun) => (hasBegun ? running$ : EMPTY)),
+  )
+
   return {
-    run$: whileLeading(role$, running$),
+    run$: whileLeading(role$, begun$),
     leftMs,
     renew: (id) =>
       defer(() => {

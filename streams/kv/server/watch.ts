@@ -1,4 +1,5 @@
 import { EMPTY, interval, map, Observable, of, type SchedulerLike, type Subscriber, type Subscription, take } from 'rxjs'
+import { visibleIn } from '../../../src/kv/division/state.js'
 import { nextRevision, type Revision, revision } from '../../../src/kv/ids.js'
 import type { KeyRange } from '../../../src/kv/key.js'
 import { type Change, sizeOfChange } from '../../../src/kv/keyValue.js'
@@ -167,13 +168,14 @@ class Watch {
     }
   }
 
-  private readOn({ revision: last, history }: Store): void {
+  private readOn(store: Store): void {
+    const { revision: last, history } = store
     let found: ReturnType<RevisionReader['read']> = none
     for (let read = 0; this.next! <= last && read < revisionsPerTurn && !this.isPaused && !this.subscriber.closed; read++) {
       found = this.reader.read(history, this.next!)
       if (typeof found === 'string') break
       this.next = nextRevision(this.next!)
-      this.joined.add(found)
+      this.joined.add(visibleIn(store, found))
     }
     this.joined.emit()
     if (found === 'TooLarge') this.fail({ _tag: 'Compacted', compactRevision: nextRevision(this.next!) })

@@ -1,4 +1,5 @@
 import { defer, filter, finalize, map, type Observable, type SchedulerLike, take, takeUntil } from 'rxjs'
+import { watchedFrom } from '../../../src/kv/division/state.js'
 import { nextRevision, type Revision } from '../../../src/kv/ids.js'
 import type { Store } from '../../../src/kv/store.js'
 import { present } from '../../base/rx/present.js'
@@ -32,7 +33,7 @@ export const watchServer = (server: WatchedServer, options: WatchOptions): Obser
   const { fromRevision } = options
   // Revisions belong to a history, and a server that starts does not know its history yet.
   const known$ = store$.pipe(filter(({ historyId }) => historyId !== null))
-  const first$ = fromRevision === undefined ? nextAtPresent(server) : known$.pipe(map(() => fromRevision))
+  const first$ = fromRevision === undefined ? nextAtPresent(server) : known$.pipe(map((store) => watchedFrom(store, fromRevision)))
   return watchFrom(first$.pipe(takeUntil(stopped$)), store$, scheduler, options)
 }
 
