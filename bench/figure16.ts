@@ -8,8 +8,8 @@ import { count, tool } from './tool.js'
 /*
  * `npm run figure16`: "the time to detect and replace a crashed
  * leader", Figure 16 of the extended paper, from the real streams in virtual time. Prints the table beside the paper's
- * figures, and draws three charts into docs/. One of them has pre-vote, which the paper does not have. With another
- * delay it only prints.
+ * figures, and draws three charts into docs/inside/. One of them has pre-vote, which the paper does not have. With
+ * another delay it only prints.
  */
 
 const delayOf = (text: string): { readonly min: number; readonly max: number } => {
@@ -26,7 +26,7 @@ interface Asked {
 }
 const { json, delay, ...given } = tool(
   'figure16',
-  'Times how long a cluster is without a leader, and draws Figure 16 of the extended paper into docs/.',
+  'Times how long a cluster is without a leader, and draws Figure 16 of the extended paper into docs/inside/.',
 )
   .option('--trials <N>', 'elections for each line', count, 1_000)
   .option('--seed <N>', 'decides all chance', count, 1)
@@ -52,7 +52,7 @@ const curve = (line: Line): Curve => {
   const { withoutLeaderMs, endMs } = measured.get(line)!
   return { label: labelOf(line), values: withoutLeaderMs, endAt: endMs }
 }
-const draw = (name: string, svg: string): void => writeFileSync(`docs/${name}`, svg)
+const draw = (name: string, svg: string): void => writeFileSync(`docs/inside/${name}`, svg)
 
 if (delay === undefined) {
   const xLabel = 'time without leader (ms)'

@@ -2,7 +2,9 @@ import { checkBounds, defaultBounds } from '../streams/testing/search/bounds.js'
 import { type SearchBounds, searching, type SearchProgress } from '../streams/testing/search.js'
 import { amount, tool } from './tool.js'
 
-/* `npm run search -- --servers 3 --terms 1 --entries 2`: looks at every state within the bounds (docs/search.md). */
+/*
+ * `npm run search -- --servers 3 --terms 1 --entries 2`: looks at every state within the bounds (docs/simulation.md).
+ */
 
 interface Asked extends SearchBounds {
   readonly seconds: number
@@ -13,7 +15,7 @@ interface Asked extends SearchBounds {
   readonly json: boolean
 }
 const program = tool('search', 'Looks at every state within the bounds. Exits with 1 if a property does not hold.')
-for (const [name, bound] of Object.entries(defaultBounds)) program.option(`--${name} <N>`, 'see docs/search.md', Number, bound)
+for (const [name, bound] of Object.entries(defaultBounds)) program.option(`--${name} <N>`, 'see docs/simulation.md', Number, bound)
 const {
   seconds: maxSeconds,
   noop: leaderNoop,

@@ -1,5 +1,5 @@
 /**
- * The commands of etcdctl that have another name here, or none, with what to say instead. docs/from-etcd.md has the
+ * The commands of etcdctl that have another name here, or none, with what to say instead. docs/etcd.md has the
  * same table. A flag is in a row if it is the difference.
  */
 export const namesHere: Readonly<Record<string, string>> = {

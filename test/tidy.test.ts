@@ -184,7 +184,7 @@ describe('lines of prose have at most 120 characters', () => {
   const tooLong = longProse(120)
 
   it('in the pages at the root and in docs', () => {
-    expect(pages().map(({ path }) => path)).toEqual(expect.arrayContaining(['CHANGELOG.md', 'README.md', 'docs/decisions/README.md']))
+    expect(pages().map(({ path }) => path)).toEqual(expect.arrayContaining(['CHANGELOG.md', 'README.md', 'docs/inside/design.md']))
     expect(pages().flatMap(tooLong)).toEqual([])
   })
 

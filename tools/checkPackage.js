@@ -149,7 +149,7 @@ const inOneLine = (printed) =>
 const using = {
   'ES modules import it': async () => expectNames(await run('node', 'consumer.mjs')),
   'CommonJS requires it': async () => expectNames(await run('node', 'consumer.cjs')),
-  'the programs of the README print what it says': async () => {
+  'the programs of the README and the tutorial print what they say': async () => {
     for (const { program, prints } of programs) {
       write('readme.mjs', program)
       for (const runtime of runtimes) {

@@ -1,13 +1,15 @@
-/** The programs of the README, with what it says that they print, and the tests on docs/testing.md. */
+/** The programs of the README and the tutorial, with what they print, and the tests on docs/testing.md. */
 import { readFileSync } from 'node:fs'
 
 const read = (path) => readFileSync(new URL(`../${path}`, import.meta.url), 'utf8')
 const readme = read('README.md')
 
-export const programs = [...readme.matchAll(/```js\n((?:(?!```).)*)```\n\n```text\n(.*?)```/gs)].map(([, program, prints]) => ({
-  program,
-  prints,
-}))
+export const programs = [...(readme + read('docs/tutorial.md')).matchAll(/```js\n((?:(?!```).)*)```\n\n```text\n(.*?)```/gs)].map(
+  ([, program, prints]) => ({
+    program,
+    prints,
+  }),
+)
 
 /** The program that runs as three processes with disks. */
 export const durable = [...readme.matchAll(/```js\n(.*?)```/gs)].map(([, program]) => program).find((text) => text.includes('openStore('))

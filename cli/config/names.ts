@@ -30,7 +30,7 @@ export const described = {
   ca: { value: 'FILE', help: 'for HTTPS: the authority that signed the certificates of the servers (default: --peer-ca)' },
   users: { value: 'FILE', help: 'the users of the service, their tokens and rights (docs/security.md)' },
   corsOrigins: { value: 'LIST', help: 'origins whose pages may read and write: https://app.example.org,…' },
-  dashboard: { value: null, isOn: true, help: 'turn off the dashboard at / (docs/dashboard.md)' },
+  dashboard: { value: null, isOn: true, help: 'turn off the dashboard at / (docs/monitoring.md)' },
   token: { value: 'TEXT', help: 'the token of the user. Better use RXRAFT_TOKEN, because other users can see the flags of a process' },
   user: { value: 'NAME', help: 'log in as this user of the store. The terminal asks for the password' },
   passwordFile: { value: 'FILE', help: 'file with the password of --user in its first line' },

@@ -12,7 +12,7 @@ export interface SetAside {
 
 /**
  * Moves the replica of a group out of its data directory, and notes that it was removed. It has forgotten votes, so the
- * group gets a replica with another name there (docs/decisions/0012).
+ * group gets a replica with another name there (docs/inside/design.md).
  */
 export const setAsideReplica = async (directory: string, group: number, incarnation: Incarnation): Promise<SetAside> => {
   const replica = replicasAmong(await readdir(groupsDirectory(directory))).get(group)?.replica ?? 1

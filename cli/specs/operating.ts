@@ -19,7 +19,7 @@ export const operating: ReadonlyArray<CommandSpec> = [
     notes: [
       'It reads the steps that the servers recorded: from all servers, or from data directories of servers that no longer run.',
       'It prints each leader, the cause of each election, and what was slow. Times are in UTC.',
-      'It saves the steps around the last election to a file, which the playground can open (docs/incidents.md).',
+      'It saves the steps around the last election to a file, which the playground can open (docs/monitoring.md).',
     ],
     examples: ['rxraft incident', 'rxraft incident --group 2', 'rxraft incident /var/lib/rxraft/n1 ./n2 ./n3 --at 03:12:04 --check'],
     settings: ofGroup,

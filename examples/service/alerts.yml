@@ -1,4 +1,4 @@
-# Alerts for Prometheus, one group for each cluster's `job`. docs/metrics.md says what to do about each.
+# Alerts for Prometheus, one group for each cluster's `job`. docs/monitoring.md says what to do about each.
 groups:
   - name: rxraft
     rules:

@@ -3,7 +3,7 @@ import type { Compare } from './compare.js'
 import { divisionVersion, isOfDivision } from './division/commands.js'
 
 /**
- * The version of the commands (docs/versions.md). Raise it with each new command, and say in `versionOf` which version
+ * The version of the commands (docs/upgrade.md). Raise it with each new command, and say in `versionOf` which version
  * brought it: 2 brought disk alarms, 3 leases, 4 users and roles, 5 the selections of ranges, 6 shards, the limits
  * that the log sets and transactions nested deeper than eight, 7 hash checks, and 8 divisions.
  */

@@ -10,7 +10,7 @@ const immer = new Immer({ autoFreeze: false })
 /**
  * `checkedStep`, with the next state made by immer: frozen, so that no reader of a state can change it. Unchanged
  * parts are identical. The rules run on a plain copy, and immer's draft gets only the fields that they changed. Rules
- * that read a draft cost several times as much (docs/decisions/0002).
+ * that read a draft cost several times as much (docs/inside/design.md).
  *
  * @example
  * const replay = (server: Server, events: ReadonlyArray<RaftEvent>, at: number): Server =>

@@ -18,7 +18,7 @@ import { utf8 } from '../raft/wire/codec.js'
 
 /*
  * A sharded store has one set of users and roles: that of group 0. Its leader publishes them in the map, and the leader
- * of each other group puts them into its log (docs/decisions/0051). So each group checks its requests by itself.
+ * of each other group puts them into its log (docs/inside/design.md). So each group checks its requests by itself.
  */
 
 /** The space that a command of the map needs beside the users. */

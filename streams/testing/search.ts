@@ -11,7 +11,7 @@ export type { SearchBounds } from './search/bounds.js'
 export type { SearchProgress } from './search/explore.js'
 
 /**
- * The options of `search`. docs/search.md has the default bounds.
+ * The options of `search`. docs/simulation.md has the default bounds.
  *
  * @example
  * const options: SearchOptions = { settings: { leaderNoop: false }, step: immerStep, symmetry: false, longTurns: true }

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
-const page = readFileSync(join(root, 'docs/figure-2.md'), 'utf8')
+const page = readFileSync(join(root, 'docs/inside/figure-2.md'), 'utf8')
 const rows = page.split('\n').filter((line) => line.startsWith('| '))
 
 /** The page shortens the names of rules and of their tests. */
@@ -15,7 +15,7 @@ const named = rows.flatMap((row) =>
   [...row.matchAll(/`((?:[\w.-]+\/[\w./-]*)|(?:(?:section|thesis)-[\w.-]+))`/g)].map(([, name = '']) => pathOf(name)),
 )
 
-describe('docs/figure-2.md', () => {
+describe('docs/inside/figure-2.md', () => {
   it('names files and folders that exist', () => {
     expect(named.length).toBeGreaterThan(90)
     expect(named.filter((path) => !/^rxraft\//.test(path) && !existsSync(join(root, path)))).toEqual([])

@@ -5,7 +5,7 @@ import { describe, expect, it } from '@jest/globals'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 const read = (path: string): string => readFileSync(join(root, path), 'utf8')
-const page = read('docs/code-tour.md')
+const page = read('docs/inside/code-tour.md')
 
 /** Every file that a text names. */
 const filesIn = (text: string): ReadonlyArray<string> => [...text.matchAll(/[\w/.-]+\.ts\b/g)].map(([path]) => path)
@@ -35,7 +35,7 @@ const missing = ({ path, text }: Stop, source: string): ReadonlyArray<string> =>
 
 const stops = stopsOf(page)
 
-describe('docs/code-tour.md', () => {
+describe('docs/inside/code-tour.md', () => {
   it('has its stops in the order of their numbers', () => {
     expect(stops.length).toBeGreaterThan(20)
     expect(stops.map(({ number }) => number)).toEqual(stops.map((_, i) => i + 1))

@@ -13,7 +13,7 @@ import { commands } from '../../streams/testing/transcriptCommands.js'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 const read = (path: string): string => readFileSync(join(root, path), 'utf8')
-const page = read('docs/legend.md')
+const page = read('docs/inside/legend.md')
 const vocabulary = read('marbles/vocabulary.md')
 const section = (heading: string, on = page): string => new RegExp(`^#+ ${heading}\\n([\\s\\S]*?)(?=^#|(?![\\s\\S]))`, 'm').exec(on)![1]!
 /** The texts in backticks in the first cells of a section's table. */
@@ -111,7 +111,7 @@ const messages: Readonly<Record<Message['_tag'], ReadonlyArray<RegExp>>> = {
   Answer: [/Answer/],
 }
 
-describe('docs/legend.md, transcripts', () => {
+describe('docs/inside/legend.md, transcripts', () => {
   it('the transcript is real', () => {
     const [, shown = ''] = /```text\n([\s\S]*?)```/.exec(page)!
     expect(transcript(shown)).toBe(shown)

@@ -1,4 +1,4 @@
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { dirname, join, normalize } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from '@jest/globals'
@@ -39,7 +39,7 @@ describe('links between pages', () => {
   })
 
   it('a broken link is noticed', () => {
-    const text = '[a](storage.md) [b](storage.md#a-damaged-log) [c](none.md) [d](storage.md#none)\n\n[e](#none) [f](https://none.example)'
+    const text = '[a](storage.md) [b](storage.md#the-directory) [c](none.md) [d](storage.md#none)\n\n[e](#none) [f](https://none.example)'
     expect(brokenLinks({ path: 'docs/a.md', text })).toEqual(['docs/a.md:1 none.md', 'docs/a.md:1 storage.md#none', 'docs/a.md:3 #none'])
   })
 
@@ -47,6 +47,28 @@ describe('links between pages', () => {
     const contents = pages().find(({ path }) => path === 'docs/README.md')!.text
     const pagesOfDocs = pages().flatMap(({ path }) => [...path.matchAll(/^docs\/([\w-]+\.md)$/g)].map(([, name]) => name!))
     expect(pagesOfDocs.filter((name) => name !== 'README.md' && !contents.includes(`(${name})`))).toEqual([])
+  })
+
+  it('reach every page about the inside from its own table', () => {
+    const contents = pages().find(({ path }) => path === 'docs/inside/README.md')!.text
+    const inside = readdirSync(join(root, 'docs/inside')).filter((name) => name.endsWith('.md') && name !== 'README.md')
+    expect(inside.filter((name) => !contents.includes(`(${name})`))).toEqual([])
+  })
+
+  it('do not lead from the manual to the inside, which is not in the package', () => {
+    const packed = pages().filter(({ path }) => /^(README|CHANGELOG|docs\/[\w-]+)\.md$/.test(path))
+    expect(packed.filter(({ text }) => /\]\((docs\/)?inside\//.test(text)).map(({ path }) => path)).toEqual([])
+  })
+
+  it('every page that a comment or a message names exists', () => {
+    const files = ['src', 'streams', 'cli', 'web', 'bench', 'tools', 'examples'].flatMap((folder) =>
+      readdirSync(join(root, folder), { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile()),
+    )
+    const named = files.flatMap(({ parentPath, name }) =>
+      [...readFileSync(join(parentPath, name), 'utf8').matchAll(/\bdocs\/(?:decisions|[\w/-]+\.md)/g)].map(([page]) => ({ name, page })),
+    )
+    expect(named.length).toBeGreaterThan(50)
+    expect(named.filter(({ page }) => !existsSync(join(root, page)))).toEqual([])
   })
 
   it('every file that a page names exists', () => {

@@ -15,7 +15,7 @@ describe('npm run site', () => {
     expect(told).toMatch(/^\d+ pages in .*, 0 broken links\n$/)
     const page = readFileSync(join(folder, 'docs/cli.html'), 'utf8')
     expect(page).toContain('<title>The command line · rxraft</title>')
-    expect(page).toContain('<a href="simulation.html#a-picture-of-a-run">')
+    expect(page).toContain('<a href="simulation.html#on-the-command-line">')
   })
 
   it('has a search that finds the section with the answer', async () => {

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { freePortBase, killAll, run, type Running, start } from './processes.js'
 import { agree, until } from './servers.js'
 
-/* Real directories are copied, and real servers run from the copies (docs/decisions/0018). */
+/* Real directories are copied, and real servers run from the copies (docs/inside/design.md). */
 
 const ids = ['n1', 'n2', 'n3'] as const
 type Id = (typeof ids)[number]

@@ -22,5 +22,5 @@ it('and it does what its comments say', () => {
 })
 
 it('the page names every limit with its default', () => {
-  expect(defaultsIn(page)).toEqual(defaultLimits)
+  expect(defaultsIn(page.split('## In a program')[0]!)).toEqual(defaultLimits)
 })

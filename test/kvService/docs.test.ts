@@ -40,10 +40,14 @@ it('the page on the client names every bound with its default', () => {
 it('the page on HTTP names every bound with its default', () => {
   const server = createKvServer({ id: 'n1', network: memoryNetwork().join('n1'), storage: memoryStorage(['n1']) })
   const { port: _, ...tuning } = tunedHttp({ server, port: 0 })
-  expect(defaultsIn(httpPage)).toEqual({ ...numbersIn(tuning), ...numbersIn(kvServerDefaults) })
+  expect(defaultsIn(httpPage)).toEqual(numbersIn(tuning))
 })
 
-it('the page on HTTP lists every tag under its status, and no other', () => {
+it('the page on the store names every bound of its server with its default', () => {
+  expect(defaultsIn(read('docs/kv.md').split('## In a program')[1]!)).toEqual(numbersIn(kvServerDefaults))
+})
+
+it('the page on errors lists every tag of HTTP under its status, and no other', () => {
   const sources = ['streams/base/http', 'streams/api/rest', 'streams/kv/json']
     .flatMap((space) => readdirSync(new URL(space, root)).map((name) => read(`${space}/${name}`)))
     .join('\n')
@@ -53,7 +57,7 @@ it('the page on HTTP lists every tag under its status, and no other', () => {
     .join('\n')
   const refusals = [...table.matchAll(/(\w+): (\d{3})/g)].map(([, tag, status]) => `${status} ${tag}`)
   const unknown = '504 Indeterminate' // The tag is that of the failure.
-  const shown = [...httpPage.matchAll(/^\| (\d{3}) \| ([^|]+) \|/gm)].flatMap(([, status, tags = '']) =>
+  const shown = [...read('docs/errors.md').matchAll(/^\| (\d{3}) \| ([^|]+) \|/gm)].flatMap(([, status, tags = '']) =>
     [...tags.matchAll(/`(\w+)`/g)].map(([, tag]) => `${status} ${tag}`),
   )
   expect(shown.sort()).toEqual([...new Set([...problems, ...refusals, unknown])].sort())

@@ -28,8 +28,8 @@ describe('the metrics of /metrics', () => {
     expect(Object.fromEntries(rows)).toEqual(Object.fromEntries(reported))
   })
 
-  it('have a row on that page for every alert', () => {
-    const page = readFileSync('docs/metrics.md', 'utf8')
+  it('have a row on the page on monitoring for every alert', () => {
+    const page = readFileSync('docs/monitoring.md', 'utf8')
     const alerts = [...readFileSync('examples/service/alerts.yml', 'utf8').matchAll(/- alert: (\w+)/g)].map(([, name]) => name!)
     expect(alerts.length).toBeGreaterThan(5)
     expect(alerts.filter((name) => !page.includes(`\n| ${name} | `))).toEqual([])

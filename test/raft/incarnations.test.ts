@@ -29,7 +29,7 @@ import {
 } from './servers.js'
 
 /*
- * A name belongs to one data directory (docs/decisions/0012). A server that comes back with its old name and an empty
+ * A name belongs to one data directory (docs/inside/design.md). A server that comes back with its old name and an empty
  * disk has forgotten its votes (§5.2) and the entries that it acknowledged (§5.3): it is another server.
  */
 

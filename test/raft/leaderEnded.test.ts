@@ -22,7 +22,7 @@ import {
 } from './servers.js'
 import { proposed, requestVote, requestVoteReply } from './servers.js'
 
-/* A leader whose process has ended is replaced at once (docs/elections.md). n1 follows n2. */
+/* A leader whose process has ended is replaced at once (docs/inside/design.md). n1 follows n2. */
 
 const settings = { preVote: true, checkQuorum: true }
 const ended = { _tag: 'Ended', peer: n2 } as const

@@ -31,8 +31,8 @@ import {
 } from './servers.js'
 
 /*
- * The servers of a cluster are replaced one after another (docs/decisions/0027). n1 leads, and its state machine knows
- * commands up to version 3. The others report their versions with their runs.
+ * The servers of a cluster are replaced one after another (docs/inside/design.md). n1 leads, and its state machine
+ * knows commands up to version 3. The others report their versions with their runs.
  */
 
 const disk = (id: NodeId): Incarnation => id.charCodeAt(1).toString(16).padStart(32, '0') as Incarnation

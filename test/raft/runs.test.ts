@@ -11,7 +11,7 @@ import { figure2Settings } from '../../src/raft/settings.js'
 import { after, appendEntries, n1, n2, n3, n4, on, persisted, requestVote, requestVoteReply, timeout } from './servers.js'
 
 /*
- * Two servers may run from copies of one data directory (docs/decisions/0018). Below, n2 is in its run 4. It had 70
+ * Two servers may run from copies of one data directory (docs/inside/design.md). Below, n2 is in its run 4. It had 70
  * writes on its disk when that began, and 90 when it was last heard.
  */
 

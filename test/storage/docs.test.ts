@@ -18,7 +18,7 @@ it('and it does what its comments say', async () => {
   expect(seen).toEqual(['the first day', 'the first day', 'the second day'])
 })
 
-it('the page has a row for every error', () => {
+it('the page on errors has a row for every error of a storage', () => {
   const tags: Record<StorageError['_tag'], true> = {
     NotBootstrapped: true,
     WrongIdentity: true,
@@ -29,5 +29,8 @@ it('the page has a row for every error', () => {
     StorageFull: true,
     StorageFailed: true,
   }
-  expect([...page.matchAll(/^\| `([A-Z]\w+)` \|/gm)].map(([, tag]) => tag)).toEqual(Object.keys(tags))
+  const section = read('docs/errors.md')
+    .split(/^#+ /m)
+    .find((text) => text.startsWith('Errors of a storage\n'))!
+  expect([...section.matchAll(/^\| `([A-Z]\w+)` \|/gm)].map(([, tag]) => tag)).toEqual(Object.keys(tags))
 })

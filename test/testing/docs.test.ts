@@ -7,12 +7,10 @@ import { text } from './linearizabilityExample.js'
 import { right, wrong } from './searchExample.js'
 
 const read = (path: string): string => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8')
-const [simulation, faults, checkers, search, linearizability] = ['simulation', 'faults', 'checkers', 'search', 'linearizability'].map(
-  (page) => read(`docs/${page}.md`),
-) as [string, string, string, string, string]
+const page = read('docs/simulation.md')
 
 it('the page on simulation shows test/testing/example.ts', () => {
-  const shown = /```ts\n([\s\S]*?)```/.exec(simulation)?.[1]
+  const shown = /```ts\n([\s\S]*?)```/.exec(page)?.[1]
   expect(shown).toBe(read('test/testing/example.ts'))
 })
 
@@ -21,30 +19,30 @@ it('and it runs: nothing is wrong with it', () => {
   expect(run.operations).toBeGreaterThan(50)
 })
 
-it('the pages name every fault and every checker', () => {
-  expect(faultNames.filter((name) => !faults.includes(`\`${name}\``))).toEqual([])
+it('the page names every fault and every checker', () => {
+  expect(faultNames.filter((name) => !page.includes(`\`${name}\``))).toEqual([])
   const names = testing.allChecks.map((check) => Object.entries(testing).find(([, value]) => value === check)?.[0] ?? '')
-  expect(names.filter((name) => name === '' || !checkers.includes(`\`${name}\``))).toEqual([])
+  expect(names.filter((name) => name === '' || !page.includes(`\`${name}\``))).toEqual([])
 })
 
-it('the page on checkers names every check of `Seen`, and shows how the example puts them on a cluster', () => {
+it('the page names every check of `Seen`, and shows how the example puts them on a cluster', () => {
   const names = ['noneStops', 'sameAnswers', 'toldTheTruth', 'watchesInOrder', 'recovers', 'linearizable'] as const
-  expect(names.filter((name) => typeof testing[name] !== 'function' || !checkers.includes(`| \`${name}`))).toEqual([])
-  const block = /## Beside the steps[\s\S]*?```ts\n([\s\S]*?)```/.exec(checkers)![1]!
+  expect(names.filter((name) => typeof testing[name] !== 'function' || !page.includes(`| \`${name}`))).toEqual([])
+  const block = /## Beside the steps[\s\S]*?```ts\n([\s\S]*?)```/.exec(page)![1]!
   const shown = block.replace(/^(import .*\n)+\n/, '')
   expect(read('test/testing/checkersExample.ts').replace(/^ {2}/gm, '')).toContain(shown)
 })
 
-it('the page on linearizability shows the example of a bad history, and its output', () => {
-  expect(linearizability).toContain(`\`\`\`ts\n${read('test/testing/linearizabilityExample.ts')}\`\`\``)
-  expect(linearizability).toContain(`\`\`\`text\n${text}\n\`\`\``)
+it('the page shows the example of a bad history, and its output', () => {
+  expect(page).toContain(`\`\`\`ts\n${read('test/testing/linearizabilityExample.ts')}\`\`\``)
+  expect(page).toContain(`\`\`\`text\n${text}\n\`\`\``)
 })
 
-it('the page on search shows its example, and the result', () => {
-  expect(search).toContain(`\`\`\`ts\n${read('test/testing/searchExample.ts')}\`\`\``)
+it('the page shows the example of a search, and the result', () => {
+  expect(page).toContain(`\`\`\`ts\n${read('test/testing/searchExample.ts')}\`\`\``)
   const { exhausted, states, depth, counterexample } = right
   expect(counterexample).toBeNull()
   expect(exhausted).toBe(true)
-  expect(search).toContain(`${states.toLocaleString('en')} states, ${depth} moves deep`)
-  expect(search).toContain(`"${wrong.counterexample?.violation.invariant}"`)
+  expect(page).toContain(`${states.toLocaleString('en')} states, ${depth} moves deep`)
+  expect(page).toContain(`"${wrong.counterexample?.violation.invariant}"`)
 })

@@ -7,9 +7,9 @@ import { again, lines, recordings, verdict } from './example.js'
 import { tracedCluster } from './runs.js'
 
 const read = (path: string): string => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8')
-const page = read('docs/traces.md')
+const page = read('docs/inside/traces.md')
 
-describe('docs/traces.md', () => {
+describe('docs/inside/traces.md', () => {
   it('shows test/trace/example.ts', () => {
     expect(/```ts\n([\s\S]*?)```/.exec(page)?.[1]).toBe(read('test/trace/example.ts').replaceAll(/^export /gm, ''))
   })

@@ -36,8 +36,9 @@ const htmlOf = (text) => {
 const menuOf = (address, parts) => {
   const entries = {
     'index.html': 'rxraft',
-    'docs/index.html': 'Docs',
+    'docs/index.html': 'Manual',
     'docs/raft-in-marbles.html': 'Raft in marbles',
+    'docs/inside/index.html': 'Inside',
     ...Object.fromEntries(Object.entries(parts).map(([folder, name]) => [`${folder}/index.html`, name])),
   }
   return Object.entries(entries)

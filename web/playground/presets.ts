@@ -18,13 +18,13 @@ export const presets: ReadonlyArray<Preset> = [
   {
     title: 'The leader crashes',
     says: 'n1 leads and crashes. The others hear nothing, and after a while one of them is elected. n1 comes back as a follower.',
-    page: 'elections',
+    page: 'raft-in-marbles',
     run: 'seed=1&until=380&400.crash.n1&800.restart.n1',
   },
   {
     title: 'The votes are split',
     says: 'Several servers stand at the same time, and none gets three votes. Random timeouts end that in term 3.',
-    page: 'elections',
+    page: 'raft-in-marbles',
     run: 'seed=17&until=150&rules=paper',
   },
   {
@@ -36,19 +36,19 @@ export const presets: ReadonlyArray<Preset> = [
   {
     title: 'One link is cut, and the lead changes hands',
     says: 'Only n1 and n3 cannot hear each other. With Figure 2 alone, n3 stands for election although all others hear their leader.',
-    page: 'elections',
+    page: 'raft-in-marbles',
     run: 'seed=1&until=380&rules=paper&400.cut.n1.n3',
   },
   {
     title: 'One link is cut, and the leader stays',
     says: 'The same with pre-vote: n3 asks before it stands. The others hear their leader, and say no.',
-    page: 'elections',
+    page: 'raft-in-marbles',
     run: 'seed=1&until=380&400.cut.n1.n3',
   },
   {
     title: 'The disk of the leader is slow',
     says: 'Each write of n1 takes 60 ms. The commands a and b commit before that, because three other disks are a majority.',
-    page: 'storage',
+    page: 'guarantees',
     run: 'seed=1&until=380&400.slow.n1.60&450.propose.n1.a&480.propose.n1.b',
   },
   {

@@ -3,7 +3,7 @@ import { type Directory, type Founding, namesText, type Status } from './status.
 
 /*
  * Which cluster does an empty data directory belong to? The answer only opens the network. A founding becomes a cluster
- * by its first election, which needs the vote of every founder (docs/decisions/0012). So an answer that rests on
+ * by its first election, which needs the vote of every founder (docs/inside/design.md). So an answer that rests on
  * outdated statuses costs time, and nothing else.
  */
 

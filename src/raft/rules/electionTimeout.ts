@@ -22,7 +22,7 @@ export const electionTimedOut = (server: ServerDraft, generation: number, at: nu
 
 /**
  * Not in the paper: an election timeout only guesses that the leader has crashed, and here the network knows it
- * (docs/elections.md). So the server asks at once, unless another one asks first.
+ * (docs/inside/design.md). So the server asks at once, unless another one asks first.
  */
 export const leaderEnded = (
   server: ServerDraft,

@@ -9,7 +9,7 @@ import { scheduleFlush, transferInProgress } from './shared.js'
 /**
  * Servers are replaced one after another, so builds of several versions run together for a while. Each server announces
  * the versions that it knows with its run. Once all members know newer ones than the configuration has, the leader
- * appends a configuration with them (docs/decisions/0027). They never go down.
+ * appends a configuration with them (docs/inside/design.md). They never go down.
  */
 
 /** True if there is nothing to raise. Each heartbeat asks this, so it only compares numbers. */

@@ -33,7 +33,7 @@ export const isElected = (server: ServerDraft, votes: ReadonlyArray<Member>): bo
 
 /**
  * Not in the paper. In a cluster that was made with data directories, the first leader needs the vote of every voter.
- * It records their incarnations in its first entry (docs/decisions/0012). A server whose log lacks that entry cannot
+ * It records their incarnations in its first entry (docs/inside/design.md). A server whose log lacks that entry cannot
  * distinguish a voter that lost its disk from a voter that never had a log. But a candidate that lacks the entry needs
  * every vote, and a voter that has it refuses: its log is more up-to-date. A voter that the operator has named as lost
  * needs not vote (lostVoters.ts).

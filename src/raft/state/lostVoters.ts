@@ -8,7 +8,7 @@ const lostDirectory = '0'.repeat(32) as Incarnation
 
 /**
  * The log of a server whose operator says that the servers `lost` are lost for good. The first election of a cluster
- * then needs every other voter, and these must be a majority (docs/decisions/0012). A lost server comes back as one
+ * then needs every other voter, and these must be a majority (docs/inside/design.md). A lost server comes back as one
  * that lost its disk. After the first election this changes nothing, because the log names every data directory.
  */
 export const withLostVoters = (log: Log, lost: ReadonlyArray<string>): Log => {

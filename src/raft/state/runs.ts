@@ -6,7 +6,7 @@ import { KnownVersion } from './version.js'
 /*
  * Two servers may run from copies of one data directory: the same name, the same incarnation. One of them lacks what
  * the other has written since the copy was made: votes (§5.2) and acknowledged entries (§5.3). So servers remember the
- * last run of each member, and hear no copy (docs/decisions/0018).
+ * last run of each member, and hear no copy (docs/inside/design.md).
  */
 
 const Count = t.refinement(t.number, (n) => Number.isSafeInteger(n) && n >= 0, 'Count')

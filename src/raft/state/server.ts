@@ -43,7 +43,7 @@ export interface Server extends HardState {
 
 /**
  * A server while the rules of one step write to it. A rule replaces fields. It never changes the value in a field.
- * (docs/decisions/0002 says why immer's draft comes after the rules.)
+ * (docs/inside/design.md says why immer's draft comes after the rules.)
  */
 export type ServerDraft = { -readonly [Field in keyof Server]: Server[Field] }
 

@@ -3,7 +3,7 @@ import * as t from 'io-ts'
 /*
  * Servers of one cluster are replaced one after another, so builds of several versions run together. The configuration
  * therefore holds the version of the cluster: the newest one that every member knows. A message, an entry kind or an
- * apply rule that came with a version is used only once the cluster has reached it (docs/decisions/0013).
+ * apply rule that came with a version is used only once the cluster has reached it (docs/inside/design.md).
  */
 
 /**

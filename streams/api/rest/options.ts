@@ -80,7 +80,7 @@ export interface KvHttpTuning {
   readonly tokenTtlMs: number
   /** The origins whose pages may ask this server: `https://app.example.org`. Default none but its own. */
   readonly corsOrigins: ReadonlyArray<string>
-  /** Serve a page at `/` that shows the cluster live (docs/dashboard.md). It writes nothing. Default true. */
+  /** Serve a page at `/` that shows the cluster live (docs/monitoring.md). It writes nothing. Default true. */
   readonly dashboard: boolean
   /** The directory of a `flightRecorder`, for `GET /v1/steps`. Default null: none. */
   readonly steps: string | null

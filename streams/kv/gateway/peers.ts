@@ -63,8 +63,8 @@ let changes = 0
 
 /**
  * Reaches the other servers over the connections of the log. A follower proposes a write itself, and answers when it
- * has applied it (docs/decisions/0041). While its disk is slow or it rebuilds its store, and for what needs the leader
- * itself, it asks the leader.
+ * has applied it (docs/inside/design.md). While its disk is slow or it rebuilds its store, and for what needs the
+ * leader itself, it asks the leader.
  */
 export const peersOf = ({ server, scheduler, former, isRebuilding = () => false }: PeersOptions): Peers => {
   const { raft } = server

@@ -33,10 +33,10 @@ export interface Metrics extends Counts, Timings {
   readonly storageBytes: number
   /** How long the oldest write has been in flight; 0 if there is none. The disk hangs if this exceeds `diskStallMs`. */
   readonly diskWaitMs: number
-  /** The versions that all members know (docs/versions.md): that of the cluster, and that of the commands. */
+  /** The versions that all members know (docs/upgrade.md): that of the cluster, and that of the commands. */
   readonly clusterVersion: number
   readonly stateMachineVersion: number
-  /** Servers that run from a copy of their data directory. They are refused (docs/membership.md). */
+  /** Servers that run from a copy of their data directory. They are refused (docs/operations.md). */
   readonly copies: ReadonlyArray<string>
   readonly proposals: ProposalCounts
   readonly reads: ReadCounts

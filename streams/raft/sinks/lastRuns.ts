@@ -13,7 +13,7 @@ export interface LastRunsOptions {
 
 /**
  * Has the storage remember the last runs of the other servers, so that a restart of this one lets in no copy of them
- * (docs/decisions/0018). The first change is written at once, later ones together.
+ * (docs/inside/design.md). The first change is written at once, later ones together.
  *
  *   state     i-a-bc--------d--     each with other runs
  *   written   --a----c------d--     everyMs 5

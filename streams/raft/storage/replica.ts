@@ -2,7 +2,7 @@ import type { Incarnation } from '../../../src/raft/ids.js'
 
 /*
  * A group may leave a machine and come back. The new replica has forgotten the votes of the former one, so it needs an
- * incarnation of its own (docs/decisions/0012). The first replica of each group has that of the data directory: who
+ * incarnation of its own (docs/inside/design.md). The first replica of each group has that of the data directory: who
  * knows the directories of its founders knows their replicas. Later ones differ from it in the last eight digits.
  */
 

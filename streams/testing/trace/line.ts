@@ -4,8 +4,9 @@ import { plainText } from '../../base/text/plain.js'
 
 /*
  * A step of one server as a line of a trace. It consists of plain numbers and strings, so that it can be stored as JSON
- * and read by a program that knows nothing of this library (docs/traces.md has the table of its fields). The types are
- * on purpose not those of src/raft: the checker of traces (figure2/) shares nothing with the servers that make them.
+ * and read by a program that knows nothing of this library (docs/inside/traces.md has the table of its fields). The
+ * types are on purpose not those of src/raft: the checker of traces (figure2/) shares nothing with the servers that
+ * make them.
  */
 
 const index = t.refinement(t.number, (n) => Number.isSafeInteger(n) && n >= 0, 'a whole number')

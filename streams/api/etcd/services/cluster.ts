@@ -123,7 +123,7 @@ export const clusterService = (context: EtcdContext): Readonly<Record<string, Me
     MemberUpdate: unary(memberUpdateRequest, membersResponse, ({ id, peerUrls }, call) =>
       changing(call, id, ({ name, peerUrls: present }) => {
         if (present.length === peerUrls.length && present.every((url) => peerUrls.includes(url))) return members()
-        throw other('FailedPrecondition', `${name} keeps its address: start the servers with its new one in --peers`)
+        throw other('FailedPrecondition', `${name} keeps its address: change it with rxraft member move`)
       }),
     ),
     MemberPromote: unary(memberRequest, membersResponse, ({ id }, call) =>

@@ -10,8 +10,8 @@ import { keepOne, readmit } from './refusal.js'
 export type Reached = BehaviorSubject<ReadonlyMap<NodeId, Incarnation>>
 
 /**
- * Knows which data directory belongs to which name (docs/decisions/0016). The configuration in the log says so. Until a
- * leader has written them there, our own calls say so.
+ * Knows which data directory belongs to which name (docs/inside/design.md). The configuration in the log says so. Until
+ * a leader has written them there, our own calls say so.
  */
 export class DataDirectories {
   constructor(
@@ -67,7 +67,9 @@ export class DataDirectories {
     return known === null || known === incarnation || this.named(peer) !== null ? null : reachedAnother(peer, incarnation, known)
   }
 
-  /** The reason to refuse a server that runs from a copy of its data directory (decision 0018), otherwise null. */
+  /**
+   * The reason to refuse a server that runs from a copy of its data directory (docs/inside/design.md), otherwise null.
+   */
   copied(peer: NodeId, incarnation: Incarnation, run: Run | null): HandshakeRejection | null {
     const last = lastRunOf(this.lastRuns$.value, peer, incarnation)
     return run !== null && last !== null && isCopy(run, last) ? runsFromCopy(peer) : null

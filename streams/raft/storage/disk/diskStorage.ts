@@ -27,8 +27,8 @@ const maxSegmentBytes = 2 ** 30
 /**
  * Figure 2's persistent state in `directory`, which `bootstrap` made. It has a segmented write-ahead log with
  * checksums, and makes one durable write for each batch. Term and vote stand a second time in a file of their own.
- * Snapshots (§7) are files too; the log drops the segments that they replace. docs/storage.md has the format and the
- * rules of recovery.
+ * Snapshots (§7) are files too; the log drops the segments that they replace. docs/inside/formats.md has the format and
+ * the rules of recovery.
  *
  * Opening locks the directory, reads all of it, and cuts off the incomplete end of a write that a crash interrupted.
  * `open()` fails with `NotBootstrapped`, `WrongIdentity`, `Locked`, `Unreadable`, `Corrupt`, `Unsupported`,

@@ -11,8 +11,8 @@ import { replaceFile } from './replaceFile.js'
 
 /*
  * The last run of each other server, in a file of one record (record.ts) that is replaced as a whole. The log does not
- * need it: a server without this file only hears copies of the others (docs/decisions/0018). So a file that is missing
- * or damaged counts as empty.
+ * need it: a server without this file only hears copies of the others (docs/inside/design.md). So a file that is
+ * missing or damaged counts as empty.
  */
 
 const LastRuns = t.readonlyArray(LastRun)

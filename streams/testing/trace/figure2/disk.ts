@@ -3,9 +3,9 @@ import { type Change, changed, entryAt, isSame, lastIndex, type ModelLog, termAt
 import { must } from './must.js'
 
 /*
- * "Updated on stable storage before responding to RPCs" (Figure 2), where writing takes time (docs/divergences.md).
- * This is a disk, and the writes in flight to it. A part of the disk that a write in flight will replace does not
- * count as durable.
+ * "Updated on stable storage before responding to RPCs" (Figure 2), where writing takes time
+ * (docs/inside/divergences.md). This is a disk, and the writes in flight to it. A part of the disk that a write in
+ * flight will replace does not count as durable.
  */
 
 interface HardState {

@@ -40,8 +40,8 @@ export const requestVoteReply = (
 
 /**
  * The receiver may go one of two ways, and the trace says which. A full receiver takes none of the entries, and its
- * answer says so (docs/divergences.md). It may acknowledge as much of a heartbeat's match as it likes, if that is on
- * its disk.
+ * answer says so (docs/inside/divergences.md). It may acknowledge as much of a heartbeat's match as it likes, if that
+ * is on its disk.
  */
 export const appendEntries = (server: ModelServer, rpc: TraceMessageOf<'AppendEntries'>, line: TraceLine): Done => {
   const actions = ['HandleAppendEntriesRequest']

@@ -155,8 +155,8 @@ const followIn = (server: ModelServer, term: number): void => {
 }
 
 /**
- * Not in the paper (docs/divergences.md): a server ignores answers and forwarded proposals if the configuration names
- * another disk for their sender, and any message with an absurd term.
+ * Not in the paper (docs/inside/divergences.md): a server ignores answers and forwarded proposals if the configuration
+ * names another disk for their sender, and any message with an absurd term.
  */
 const isBelieved = (server: ModelServer, message: TraceMessage, incarnation: string | null): boolean => {
   const isOfMembers = 're' in message || message._tag === 'Propose'
@@ -222,7 +222,8 @@ const handled = (model: Model, server: ModelServer, message: TraceMessage, incar
 
 /**
  * "If votes received from majority of servers: become leader." It may open its term with a no-op (§8). The first leader
- * of a cluster whose disks have names needs all votes, and opens its term with these names (docs/divergences.md).
+ * of a cluster whose disks have names needs all votes, and opens its term with these names
+ * (docs/inside/divergences.md).
  */
 const counted = (server: ModelServer, voter: string, disk: string | null, { after, at }: TraceLine): Done => {
   const { currentTerm, incarnation, log } = server

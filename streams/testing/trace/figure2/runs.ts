@@ -3,8 +3,8 @@ import { diskNameOf } from './log.js'
 import type { ModelServer } from './model.js'
 
 /*
- * Not in the paper (docs/divergences.md): two servers may run from copies of one disk, and one of them lacks what the
- * other has written. A server believes only one of the two.
+ * Not in the paper (docs/inside/divergences.md): two servers may run from copies of one disk, and one of them lacks
+ * what the other has written. A server believes only one of the two.
  */
 
 /** True if `run` began with a copy of the disk, as far as this server knows the runs of `from`. */

@@ -84,7 +84,10 @@ export const snapshotStored = (server: ModelServer, line: TraceLine, { ref, size
   return forgets ? done([], { _tag: 'Snapshot', ...stored, keepsSuffix: true, kept: Number.POSITIVE_INFINITY }) : done()
 }
 
-/** Not in the paper (docs/divergences.md): the state machine refuses a leader's snapshot that it cannot begin with. */
+/**
+ * Not in the paper (docs/inside/divergences.md): the state machine refuses a leader's snapshot that it cannot begin
+ * with.
+ */
 export const snapshotRefused = (server: ModelServer, { ref }: TraceEventOf<'SnapshotRefused'>): Done => {
   must(server.storing.get(ref)?.from !== null, 'it refuses a snapshot of its own')
   server.storing = new Map([...server.storing].filter(([other]) => other !== ref))

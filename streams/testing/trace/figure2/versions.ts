@@ -5,8 +5,8 @@ import { done, type Done, type ModelServer } from './model.js'
 import { must } from './must.js'
 
 /*
- * Not in the paper (docs/divergences.md): servers of several versions run together, and the configuration says what all
- * of them know.
+ * Not in the paper (docs/inside/divergences.md): servers of several versions run together, and the configuration says
+ * what all of them know.
  */
 
 /** The newest version of the cluster that the servers of a trace know. */

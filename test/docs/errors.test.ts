@@ -1,0 +1,76 @@
+import { readdirSync, readFileSync } from 'node:fs'
+import { expect, it } from '@jest/globals'
+import type { ClientError } from '../../streams/kv/client/outcome.js'
+import type { WatchError } from '../../streams/kv/watchError.js'
+import type { StopReason } from '../../streams/raft/server/stopReason.js'
+import type { TransferError } from '../../streams/raft/sinks/leadershipTransfer.js'
+import type { MembershipError } from '../../streams/raft/sinks/membershipProgress.js'
+import type { ProposalError } from '../../streams/raft/sinks/proposal.js'
+import type { ReadError } from '../../streams/raft/sinks/reading.js'
+import type { DispatchError } from '../../streams/store/dispatch.js'
+
+const page = readFileSync(new URL('../../docs/errors.md', import.meta.url), 'utf8')
+const [ofPrograms = ''] = page.split('## HTTP')
+const missing = (names: ReadonlyArray<string>): ReadonlyArray<string> => names.filter((name) => !ofPrograms.includes(`\`${name}\``))
+
+it('docs/errors.md names every class of errors that the package exports', async () => {
+  const entries = readdirSync(new URL('../surface', import.meta.url)).map((name) => name.replace('.txt', ''))
+  const modules = await Promise.all(entries.map((entry) => import(`../../streams/${entry}.js`) as Promise<Record<string, unknown>>))
+  const classes = modules.flatMap((module) =>
+    Object.entries(module).flatMap(([name, value]) => (typeof value === 'function' && value.prototype instanceof Error ? [name] : [])),
+  )
+  expect(classes.length).toBeGreaterThan(15)
+  expect(missing(classes)).toEqual([])
+})
+
+type Failure = ClientError | DispatchError | MembershipError | ProposalError | ReadError | TransferError | WatchError
+
+it('and every reason of them', () => {
+  /** A new reason does not compile until it is here. No command ends as `NotStarted` any more. */
+  const reasons: Record<Exclude<Failure['reason']['_tag'], 'NotStarted'> | StopReason['_tag'], true> = {
+    Aborted: true,
+    AddressInUse: true,
+    ChangeInFlight: true,
+    Closed: true,
+    Compacted: true,
+    Corrupt: true,
+    CrossShard: true,
+    Declined: true,
+    Denied: true,
+    Disconnected: true,
+    Failed: true,
+    Indeterminate: true,
+    InvalidChange: true,
+    InvariantViolation: true,
+    Killed: true,
+    LeadsAlready: true,
+    Locked: true,
+    NetworkFailed: true,
+    NoAnswer: true,
+    NoMajorityAnswers: true,
+    NotBootstrapped: true,
+    NotCaughtUp: true,
+    NotInForce: true,
+    NotLeader: true,
+    NotVoter: true,
+    OtherHistory: true,
+    OtherLeader: true,
+    Overloaded: true,
+    Refused: true,
+    StateMachineFailed: true,
+    Stopped: true,
+    StorageFailed: true,
+    StorageFull: true,
+    TermNotCommitted: true,
+    Threw: true,
+    TimedOut: true,
+    TooSlow: true,
+    Transferring: true,
+    Unavailable: true,
+    UnknownIncarnation: true,
+    Unreadable: true,
+    Unsupported: true,
+    WrongIdentity: true,
+  }
+  expect(missing(Object.keys(reasons))).toEqual([])
+})
