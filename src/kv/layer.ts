@@ -97,6 +97,11 @@ export class Layer extends TimeSlicedMap<Key, KeyValue> implements SortedTree<Ke
     for (const [, kv] of this.entries()) yield kv
   }
 
+  /** The keys that it has changed, in order; null for a deleted one. The ranges of `without` are not among them. */
+  *changes(): Generator<readonly [Key, KeyValue | null], void> {
+    for (const [key, { kv }] of this.changed.entries()) yield [key, kv]
+  }
+
   private getBelow(key: Key): KeyValue | undefined {
     if (this.swept.some((range) => contains(range, key))) return undefined
     if (this.last?.key !== key) this.last = { key, kv: this.below.get(key) }

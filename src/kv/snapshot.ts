@@ -14,6 +14,7 @@ import { readBody, type SnapshotPart } from './snapshotReading.js'
 import { snapshotBody } from './snapshotWriting.js'
 import { atOnce } from './timeSlices.js'
 import { seal, type Store } from './store.js'
+import { needsPacking, packingDraft } from './packed/packing.js'
 
 /*
  *   'R' 'X' 'K' 'V'
@@ -165,8 +166,13 @@ export function* snapshotReading(bytes: Uint8Array, limits: Partial<KvLimits> = 
   for (const reading = readStore(reader, itsVersion.right, limits); ; yield) {
     const step = reading.next()
     if (step.done === true) return step.value
+    if (reader.sound && isPackedNow(step.value)) yield* packingDraft(step.value.draft)
   }
 }
+
+/** A base answers for all of its revision. So if it has some of the keys before the history, it must get the rest. */
+const isPackedNow = ({ draft, hasAllKeys }: SnapshotPart): boolean =>
+  draft.pending.length === 0 && (needsPacking(draft) || (hasAllKeys && draft.history.base?.revision === draft.revision))
 
 /** Reads the beginning of a snapshot: the version of its format. */
 export const readVersion = (reader: Reader): either.Either<SnapshotError, number> => {

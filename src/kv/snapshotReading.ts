@@ -55,6 +55,7 @@ export function* readBody(reader: Reader, limits: KvLimits, hasLeases: boolean, 
   yield part
 
   while (draft.revision < last && reader.sound) {
+    let endsPart = false
     for (let rest = reader.number(); rest > 0 && reader.sound; rest--) {
       const key = reader.key()
       const former = draft.keys.get(key)
@@ -65,9 +66,13 @@ export function* readBody(reader: Reader, limits: KvLimits, hasLeases: boolean, 
       if (value !== null) change(draft, putOf(draft, key, value, lease))
       else if (former !== undefined) change(draft, deleteOf(draft, former))
       else reader.fail('a key is deleted that is not there')
-      if (fillsPart(key.length + (value?.length ?? 0) + (former?.value.length ?? 0))) yield part
+      if (!fillsPart(key.length + (value?.length ?? 0) + (former?.value.length ?? 0))) continue
+      endsPart = true
+      if (rest > 1) yield part
     }
     addRevision(draft)
+    // Only whole revisions can be packed.
+    if (endsPart) yield part
   }
   for (const _ of readClients(reader, draft)) yield part
   if (hasLeases) for (const _ of readLeases(reader, draft)) yield part

@@ -7,6 +7,7 @@ import {
   between,
   type Caller,
   type Change,
+  decodeSnapshot,
   digest,
   emptyStore,
   encodeRequest,
@@ -29,8 +30,8 @@ import { aKeyCommand, aLimitCommand, aRange, aSetAlarm } from './arbitraries.js'
 import { memoryBase } from './memoryBase.js'
 import { right } from './right.js'
 import { leaseId } from '../../src/kv/ids.js'
-import type { PackedHistory } from '../../src/kv/packed/packedHistory.js'
-import { packing } from '../../src/kv/packed/packing.js'
+import { PackedStore } from '../../src/kv/packed/packedStore.js'
+import { needsPacking, packing } from '../../src/kv/packed/packing.js'
 import { atOnce } from '../../src/kv/timeSlices.js'
 
 const aCaller: fc.Arbitrary<Caller> = fc.oneof(
@@ -133,25 +134,22 @@ it('reads pages of a base in order, with the changes between them', () => {
   expect(right(range(layered, between(low, high), { count: true }))).toEqual(right(range(whole, between(low, high), { count: true })))
 })
 
-describe('a store whose older history is packed', () => {
-  const withCheckpoint = (store: Store): Store =>
-    store.revision > (store.checkpoints.at(-1)?.revision ?? store.history.base?.revision ?? 0)
-      ? { ...store, checkpoints: [...store.checkpoints, { revision: store.revision, keys: store.keys.copy() }] }
-      : store
+describe('a store that is packed', () => {
+  const recordsOf = (store: Store) => (store.history.base as PackedStore).records
+  const heldBytes = (store: Store) => [...recordsOf(store).blocks.values()].reduce((sum, block) => sum + block.heldBytes, 0)
 
   it('answers, changes and remembers like one that has it as objects', () => {
-    const aPackingStep = fc.record({ request: aRequest, kept: fc.constantFrom(null, null, 0, 1) })
+    const aPackingStep = fc.record({ request: aRequest, packs: fc.constantFrom(false, false, true) })
     fc.assert(
       fc.property(fc.array(aPackingStep, { maxLength: 60, size: 'max' }), fc.array(aRange, { maxLength: 4 }), (steps, ranges) => {
         const queries = ranges.map((range, i) => ({ range, limit: i === 0 ? null : i }))
         let whole = emptyStore({ maxHistoryRevisions: 16, maxHistoryBytes: 6_000 })
         let packed = emptyStore(whole.limits)
-        steps.forEach(({ request, kept }, i) => {
+        steps.forEach(({ request, packs }, i) => {
           const [ours, theirs] = [packed, whole].map((store) => apply(store, i + 1, encodeRequest(request)))
           expect([ours!.result, ours!.events]).toEqual([theirs!.result, theirs!.events])
           whole = theirs!.store
-          packed = kept === null ? ours!.store : atOnce(packing(withCheckpoint(ours!.store), kept))
-          if (kept !== 0) return
+          packed = packs ? atOnce(packing(ours!.store)) : ours!.store
           expect(view(packed, queries)).toEqual(view(whole, queries))
         })
       }),
@@ -177,8 +175,7 @@ describe('a store whose older history is packed', () => {
     ]
     const entries = commands.map((command, i) => ({ index: i + 1, command: encodeRequest({ caller: anonymous, command }) }))
     const whole = applyAll(emptyStore(), entries).store
-    const pack = (store: Store, from: number, to?: number) =>
-      atOnce(packing(withCheckpoint(applyAll(store, entries.slice(from, to)).store), 0))
+    const pack = (store: Store, from: number, to?: number) => atOnce(packing(applyAll(store, entries.slice(from, to)).store))
     const packed = pack(pack(emptyStore(), 0, 1_000), 1_000)
     const seen = (store: Store) => ({
       states: [2, 1_500, 3_002, 3_003].map((at) => right(range(store, everything, { revision: revision(at), count: true }))),
@@ -190,13 +187,48 @@ describe('a store whose older history is packed', () => {
 
     const compacted = (to: number) => {
       const command = encodeRequest({ caller: anonymous, command: { _tag: 'Compact', revision: revision(to) } })
-      const { segments, lastChanges } = atOnce(packing(apply(packed, 9_999, command).store)).history.base as PackedHistory
-      return [segments.map(({ longValues }) => longValues.size), lastChanges.size]
+      const [ours, theirs] = [packed, whole].map((store) => apply(store, 9_999, command).store)
+      const cleaned = atOnce(packing(ours!))
+      expect(digest(cleaned)).toBe(digest(theirs!))
+      return [recordsOf(cleaned).blocks.size, recordsOf(cleaned).index.length]
     }
-    expect([2, 5, 1_001].map(compacted)).toEqual([
-      [[2, 1], 3_000],
-      [[0, 1], 3_000],
-      [[1], 2_779],
+    expect([2, 3_004].map(compacted)).toEqual([
+      [12, 3_000],
+      [2, 395],
     ])
+  })
+
+  const writing = (store: Store, count: number, commandOf: (i: number) => KvCommand): Store => {
+    const entries = Array.from({ length: count }, (_, i) => ({
+      index: store.appliedIndex + i + 1,
+      command: encodeRequest({ caller: anonymous, command: commandOf(i) }),
+    }))
+    return applyAll(store, entries).store
+  }
+  const putOf = (name: string, bytes = 100): KvCommand => ({ _tag: 'Put', key: key(name), value: new Uint8Array(bytes), prevKv: false })
+  const compactAll = (store: Store) => writing(store, 1, () => ({ _tag: 'Compact', revision: store.revision }))
+
+  it('keeps no block for one version that is left in it', () => {
+    let store = emptyStore({ maxHistoryRevisions: 600 })
+    for (let round = 0; round < 40; round++)
+      store = atOnce(packing(writing(store, 512, (i) => putOf(i === 0 ? `stays/${round}` : `changes/${i % 10}`))))
+    expect(store.keys.size).toBe(50)
+    expect(heldBytes(store)).toBeLessThan(4 * 512 * 240)
+  })
+
+  it('is packed early when a few large values are gone', () => {
+    const full = atOnce(packing(writing(emptyStore(), 20, (i) => putOf(`large/${i}`, 1 << 20))))
+    const deleted = writing(full, 1, () => ({ _tag: 'Delete', range: everything, prevKv: false }))
+    const emptied = compactAll(writing(deleted, 1, () => putOf('small')))
+    expect([full, deleted, emptied].map(needsPacking)).toEqual([false, false, true])
+    expect(heldBytes(atOnce(packing(emptied)))).toBeLessThan(2_000)
+  })
+
+  it('is packed while its snapshot is read, both the keys and the history', () => {
+    const keys = compactAll(writing(emptyStore(), 9_000, (i) => putOf(`old/${i}`, 1)))
+    for (const whole of [keys, writing(keys, 18_000, (i) => putOf(`new/${i % 100}`, 1))]) {
+      const read = right(decodeSnapshot(encodeSnapshot(whole)))
+      expect([read.history.base instanceof PackedStore, needsPacking(read), digest(read)]).toEqual([true, false, digest(whole)])
+    }
   })
 })

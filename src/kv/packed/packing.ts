@@ -1,80 +1,115 @@
 import { isChange } from '../edit.js'
-import { editsAt, heldIn } from '../history.js'
-import { revision } from '../ids.js'
+import { editsAt } from '../history.js'
+import { nextRevision, revision } from '../ids.js'
 import type { Key } from '../key.js'
-import type { Change } from '../keyValue.js'
+import type { KeyValue } from '../keyValue.js'
+import { Layer } from '../layer.js'
+import { putUnder } from '../layers.js'
 import { byString } from '../order.js'
-import type { Store } from '../store.js'
+import { type Draft, fork, seal, type Store } from '../store.js'
 import type { TimeSliced } from '../timeSlices.js'
-import { emptyTree, pairsPerTimeSlice } from '../tree.js'
-import { PackedHistory } from './packedHistory.js'
-import { ChangeReader, packingSegment, type Segment, startAfter } from './segment.js'
+import { emptyTree, pairsPerTimeSlice, type SortedTree } from '../tree.js'
+import { recordsPerBlock } from './block.js'
+import { cleaning } from './cleaning.js'
+import { PackedStore } from './packedStore.js'
+import { Records, RecordsDraft } from './records.js'
+import { lastRevisionOf, packingSegment, type Segment } from './segment.js'
 
-/** The history since so many checkpoints stays as objects: most watches and reads of the past are there. */
-const keptCheckpoints = 2
+/** Commands wait while changes are packed. So many take some ten milliseconds. */
+const changesPerPacking = 8_192
+/** A store that has lost so many bytes is packed early, which gives their memory back. */
+const shrunkBytes = 8 << 20
 
-/**
- * The same store, with its older history in a `PackedHistory`, and without what compaction has dropped from that. No
- * answer changes. The store must have no other base.
- */
-export function* packing(store: Store, kept = keptCheckpoints): TimeSliced<Store> {
-  let packed = yield* trimming(store)
-  while (packed.checkpoints.length > kept) packed = yield* packingToCheckpoint(packed)
-  return packed
-}
+const packedOf = ({ history: { base } }: Store): PackedStore | null => (base instanceof PackedStore ? base : null)
+const estimatedBytesOf = ({ liveBytes, history }: Store): number => liveBytes + history.bytes
 
-const packedOf = ({ history: { base } }: Store): PackedHistory | null => (base instanceof PackedHistory ? base : null)
-
-function* packingToCheckpoint(store: Store): TimeSliced<Store> {
-  const { history } = store
-  const [checkpoint, ...checkpoints] = store.checkpoints
-  const { revision: last, keys } = checkpoint!
-  const before = packedOf(store)
-  const start = before === null ? { firstRevision: history.first, firstChange: 0, pastBytes: 0 } : startAfter(before.segments.at(-1)!)
-  const revisions = Array.from({ length: last + 1 - start.firstRevision }, (_, i) =>
-    editsAt(history, revision(start.firstRevision + i)).filter(isChange),
-  )
-  const lastChanges = before?.lastChanges.clone() ?? emptyTree<Key, number>(byString)
-  const segment = yield* packingSegment(start, revisions, (key, change) => {
-    const previous = lastChanges.get(key) ?? -1
-    lastChanges.set(key, change)
-    return previous
-  })
-  const [segments, sizes] = [
-    [...(before?.segments ?? []), segment],
-    [...(before?.sizes ?? []), sizesOf(revisions, keys.size)],
-  ]
-  return {
-    ...store,
-    checkpoints,
-    history: heldIn(history, new PackedHistory(last, keys, lastChanges, segments, sizes, before?.first ?? history.first)),
-  }
-}
-
-/** The number of keys before each of these revisions, and after the last. */
-const sizesOf = (revisions: ReadonlyArray<ReadonlyArray<Change>>, last: number): Uint32Array => {
-  const sizes = new Uint32Array(revisions.length + 1).fill(last)
-  for (let i = revisions.length - 1; i >= 0; i--)
-    sizes[i] = revisions[i]!.reduce((size, { kv, prevKv }) => size - Number(kv !== null) + Number(prevKv !== null), sizes[i + 1]!)
-  return sizes
-}
-
-function* trimming(store: Store): TimeSliced<Store> {
-  const { history } = store
+/** True if a store has many versions as objects, or its buffers have much that it has forgotten. */
+export const needsPacking = (store: Store): boolean => {
   const packed = packedOf(store)
-  if (packed === null || packed.first === history.first) return store
-  if (packed.revision < history.first) return { ...store, history: { ...history, base: null } }
-  const count = packed.segments.findLastIndex(({ firstRevision }) => firstRevision <= history.first)
-  const [oldest, ...others] = packed.segments.slice(count) as [Segment, ...Segment[]]
-  const lastChanges = packed.lastChanges.clone()
-  for (const segment of packed.segments.slice(0, count))
-    for (let change = segment.firstChange; change < startAfter(segment).firstChange; change++) {
-      const { changed } = new ChangeReader(segment, change)
-      if (lastChanges.get(changed) === change) lastChanges.delete(changed)
-      if (change % pairsPerTimeSlice === 0) yield
+  return (
+    store.checkpoints.length > 0 ||
+    store.changesSinceCheckpoint >= changesPerPacking ||
+    store.keys.size - (packed?.size ?? 0) >= changesPerPacking ||
+    (packed?.estimatedBytes ?? 0) - estimatedBytesOf(store) >= shrunkBytes
+  )
+}
+
+/** The same store, with its keys and its history in a `PackedStore`. No answer changes. It must have no other base. */
+export function* packing(store: Store): TimeSliced<Store> {
+  const draft = fork(store)
+  yield* packingDraft(draft)
+  return seal(draft)
+}
+
+/** What changes in the index for one key. */
+interface IndexEdit {
+  readonly position: number
+  readonly former: number | undefined
+  /** Null: the key leaves the index. */
+  record: number | null
+}
+
+/** The same for a draft without pending changes. */
+export function* packingDraft(draft: Draft): TimeSliced<void> {
+  const { history, revision: last } = draft
+  const packed = packedOf(draft)
+  const before = packed?.records ?? new Records()
+  const records = new RecordsDraft(before)
+  const edits = emptyTree<Key, IndexEdit>(byString)
+  /** Gives the record of the key that `record` replaces. */
+  const replace = (key: Key, record: number | null): number => {
+    const edit = edits.get(key)
+    if (edit === undefined) {
+      const position = before.search(key)
+      const former = before.lastOf(key, position)
+      edits.set(key, { position, former, record })
+      return former ?? -1
     }
-  const firstSlot = 2 * (oldest.starts[history.first - oldest.firstRevision]! - oldest.firstChange)
-  const segments = [{ ...oldest, longValues: new Map([...oldest.longValues].filter(([slot]) => slot >= firstSlot)) }, ...others]
-  const base = new PackedHistory(packed.revision, packed.keys, lastChanges, segments, packed.sizes.slice(count), history.first)
-  return { ...store, history: { ...history, base } }
+    const replaced = edit.record ?? -1
+    edit.record = record
+    return replaced
+  }
+
+  const segments = packed?.segments.filter((segment) => lastRevisionOf(segment) >= history.first) ?? []
+  const isWhole = segments.length > 0
+  const firstRevision = isWhole ? nextRevision(packed!.revision) : history.first
+  const revisions = Array.from({ length: last + 1 - firstRevision }, (_, i) =>
+    editsAt(history, revision(firstRevision + i)).filter(isChange),
+  )
+  const unpacked = { firstRevision, revisions, pastBytes: segments.at(-1)?.pastBytes.at(-1) ?? 0, size: draft.keys.size }
+  if (revisions.length > 0) segments.push(yield* packingSegment(unpacked, records, replace))
+  // The history may lack changes since the last packing. The keys have their results.
+  let count = 0
+  for (const [key, kv] of isWhole ? [] : unpackedKeys(draft)) {
+    if (edits.get(key) === undefined) replace(key, kv === null ? null : records.addMoved(kv))
+    if (++count % recordsPerBlock === 0) yield
+  }
+
+  const indexed = records.seal(yield* merging(before.index, edits, records))
+  const cleaned = yield* cleaning(indexed, firstKeptChange(segments[0], history.first) ?? records.nextChange)
+  putUnder(draft, new PackedStore(last, draft.keys.size, estimatedBytesOf(draft), cleaned, segments))
+  draft.changesSinceCheckpoint = 0
+}
+
+const firstKeptChange = (oldest: Segment | undefined, first: number): number | undefined => oldest?.starts[first - oldest.firstRevision]
+
+/** The keys that are objects, with null for a packed one that was deleted. */
+const unpackedKeys = (store: Store): Iterable<readonly [Key, KeyValue | null]> => {
+  const keys = store.keys.copy()
+  return packedOf(store) !== null && keys instanceof Layer ? keys.changes() : keys.entries()
+}
+
+/** A copy of the index with these edits. */
+function* merging(before: Float64Array, edits: SortedTree<Key, IndexEdit>, records: RecordsDraft): TimeSliced<Float64Array> {
+  const index = new Float64Array(before.length + edits.size)
+  let [read, length, count] = [0, 0, 0]
+  for (const { position, former, record } of edits.values()) {
+    while (read < position) index[length++] = before[read++]!
+    if (former !== undefined) records.count(before[read++]!, -1)
+    if (record !== null) index[length++] = record
+    if (record !== null && record >= 0) records.count(record, 1)
+    if (++count % pairsPerTimeSlice === 0) yield
+  }
+  index.set(before.subarray(read), length)
+  return index.subarray(0, length + before.length - read)
 }

@@ -8,7 +8,7 @@ import { versionOf } from '../../../src/kv/versions.js'
 import type { Advice } from '../hashCheck/alarm.js'
 import { type HashChecks, hashChecks, type HashChecksOptions } from '../hashCheck/hashChecks.js'
 import { present } from '../../base/rx/present.js'
-import { PackedHistory } from '../../../src/kv/packed/packedHistory.js'
+import { PackedStore } from '../../../src/kv/packed/packedStore.js'
 
 export interface KeyChecksOptions extends Pick<
   HashChecksOptions<Store>,
@@ -50,4 +50,4 @@ const adviceFor = (keys: string): Advice => ({
     `The ${keys} at ${servers} differ, and no majority agrees, so they are still served. Start every voter. If all run, choose the server to trust, and replace the others (docs/hash-checks.md).`,
 })
 
-const isOnDisk = ({ history: { base } }: Store): boolean => base !== null && !(base instanceof PackedHistory)
+const isOnDisk = ({ history: { base } }: Store): boolean => base !== null && !(base instanceof PackedStore)

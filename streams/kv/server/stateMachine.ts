@@ -1,7 +1,7 @@
 import type { BehaviorSubject, Observable, SchedulerLike } from 'rxjs'
 import { applying } from '../../../src/kv/apply.js'
 import type { KvLimits } from '../../../src/kv/limits.js'
-import { packing } from '../../../src/kv/packed/packing.js'
+import { needsPacking, packing } from '../../../src/kv/packed/packing.js'
 import type { KvResult } from '../../../src/kv/result.js'
 import { emptyStore, type Store } from '../../../src/kv/store.js'
 import type { Snapshot, StateMachine } from '../../raft/stateMachine/stateMachine.js'
@@ -88,7 +88,7 @@ const machineWith = (write: typeof snapshotOf, options: KvStateMachineOptions): 
     initial: emptyStore(limits),
     *applying(store, msgs) {
       const { store: next, applied } = yield* applying(store, msgs)
-      return { store: yield* packing(next), results: applied.map(({ result }) => result) }
+      return { store: needsPacking(next) ? yield* packing(next) : next, results: applied.map(({ result }) => result) }
     },
     write: (store) => write(store, scheduler),
     read: (snapshot) => storeOf(snapshot, limits, scheduler),

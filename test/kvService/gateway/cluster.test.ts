@@ -1,46 +1,12 @@
 import { describe, expect, it } from '@jest/globals'
 import { delayWhen, timer } from 'rxjs'
-import { anonymous, type Caller, type KvRequest } from '../../../src/kv/command.js'
+import { anonymous } from '../../../src/kv/command.js'
 import { key } from '../../../src/kv/key.js'
 import { readKey } from '../../../src/kv/query.js'
-import { type Gateway, gateway } from '../../../streams/kv/gateway/gateway.js'
-import { peersOf } from '../../../streams/kv/gateway/peers.js'
-import { rebuilding } from '../../../streams/kv/gateway/rebuilding.js'
 import type { KvState } from '../../../streams/kv/server/state.js'
 import { kvStateMachine } from '../../../streams/kv/server/stateMachine.js'
-import { bytes, ids, record, text, virtualCluster } from '../cluster.js'
-
-/** Three servers in virtual time, with a gateway before each. */
-const gatewayCluster = (seed: number, optionsOf?: Parameters<typeof virtualCluster>[3]) => {
-  const gateways = new Map<string, Gateway>()
-  const cluster = virtualCluster(seed, {}, undefined, optionsOf)
-  const { scheduler } = cluster
-  const options = { scheduler, leaderWaitMs: 4_000, maxRequests: 1_000, maxWatches: 10, maxWatchBehind: 10, watchHeartbeatMs: 1_000 }
-  const open = (id: string): void => {
-    const server = cluster.server(id)
-    gateways.set(id, gateway({ ...options, server, peers: peersOf({ server, scheduler, isRebuilding: rebuilding(server) }) }))
-  }
-  ids.forEach(open)
-  return {
-    ...cluster,
-    gatewayOf: (id: string): Gateway => gateways.get(id)!,
-    crash: (id: string): void => {
-      gateways.get(id)!.stop()
-      gateways.delete(id)
-      cluster.crash(id)
-    },
-    restart: (id: string): void => {
-      cluster.start(id)
-      open(id)
-    },
-    execute: (id: string, request: KvRequest) => record(gateways.get(id)!.execute({ request, token: null, timeoutMs: 10_000 })),
-  }
-}
-
-const append = (name: string, caller: Caller): KvRequest => ({
-  caller,
-  command: { _tag: 'Append', key: key('log'), value: bytes(`${name} `), prevKv: false },
-})
+import { bytes, ids, text } from '../cluster.js'
+import { append, gatewayCluster, writesThroughKills } from './gatewayCluster.js'
 
 describe('gateways before a cluster, without any protocol between them', () => {
   it("give the leader's answer at every server", () => {
@@ -103,25 +69,7 @@ describe('gateways before a cluster, without any protocol between them', () => {
   })
 
   it('give no error to the clients of the other servers, and do no write twice, through a hundred kills of the leader', () => {
-    const cluster = gatewayCluster(1)
-    const outcomes: ReturnType<typeof cluster.execute>[] = []
-    cluster.run(2_000)
-    for (let kill = 0; kill < 100; kill++) {
-      const { id } = cluster.leader()
-      for (let i = 0; i < 6; i++) {
-        outcomes.push(cluster.execute(ids.filter((other) => other !== id)[i % 2]!, append(String(outcomes.length), anonymous)))
-        cluster.run(Math.floor(cluster.random() * 4))
-      }
-      cluster.crash(id)
-      cluster.run(1_500)
-      cluster.restart(id)
-      cluster.run(500)
-    }
-    expect(outcomes.filter(({ values: [one] }) => one?._tag !== 'Replied' || one.result._tag !== 'Written')).toEqual([])
-    const done = text(cluster.leader().store().keys.get(key('log'))!.value)
-      .trim()
-      .split(' ')
-    expect(done.map(Number).sort((a, b) => a - b)).toEqual(outcomes.map((_, i) => i))
+    expect(writesThroughKills(1, 100)).toEqual({ failed: [], twice: [], lost: [] })
   })
 
   it.each([1, 2, 3, 4, 5])('do each write once, through changes of leader (seed %d)', (seed) => {

@@ -29,11 +29,14 @@ import { streams } from './streams.js'
 import { successors } from './successors.js'
 import { sweeps } from './sweeps.js'
 import { twoHistories } from './twoHistories.js'
+import { killedLeaders } from './killedLeaders.js'
+import { packedStore } from './packedStore.js'
 
 /** The scenarios, cheapest first. */
 export const scenarios: ReadonlyArray<Scenario> = [
   store,
   sweeps,
+  packedStore,
   shards,
   formerAnswers,
   formerLife,
@@ -56,6 +59,7 @@ export const scenarios: ReadonlyArray<Scenario> = [
   stranger,
   streams,
   differingReplica,
+  killedLeaders,
   autopilotRules,
   shardUsers,
   spoiledMap,

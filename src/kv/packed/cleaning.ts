@@ -1,0 +1,37 @@
+import type { TimeSliced } from '../timeSlices.js'
+import { blockOf, recordsPerBlock } from './block.js'
+import { type Records, RecordsDraft } from './records.js'
+
+const recordsPerTimeSlice = 65_536
+
+/**
+ * The same records without the blocks that are mostly garbage. The history needs the changes from `firstKept` on. Of
+ * the older records only the present versions are needed, and these move to new blocks.
+ */
+export function* cleaning(records: Records, firstKept: number): TimeSliced<Records> {
+  const sparse = new Set<number>()
+  let garbageBytes = 0
+  for (const [block, { heldBytes }] of records.blocks) {
+    const usedBytes = records.usedBytes.get(block) ?? 0
+    if (block >= blockOf(firstKept) || 2 * usedBytes >= heldBytes) continue
+    sparse.add(block)
+    garbageBytes += heldBytes - usedBytes
+  }
+  // The garbage pays for the pass over the index.
+  if (garbageBytes <= records.index.byteLength) return records
+
+  const draft = new RecordsDraft(records)
+  const index = new Float64Array(records.index.length)
+  let [length, moved] = [0, 0]
+  for (let position = 0; position < index.length; position++) {
+    const record = records.index[position]!
+    if (position % recordsPerTimeSlice === 0) yield
+    if (!sparse.has(blockOf(record))) index[length++] = record
+    else if (!records.isDelete(record)) {
+      index[length++] = draft.addMoved(records.read(record).version(true)!)
+      if (++moved % recordsPerBlock === 0) yield
+    }
+  }
+  for (const block of sparse) draft.remove(block)
+  return draft.seal(length === index.length ? index : index.slice(0, length))
+}

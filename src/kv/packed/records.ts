@@ -1,0 +1,108 @@
+import { Writer } from '../bytes.js'
+import type { Key } from '../key.js'
+import { type Block, blockOf, byKey, packBlock, positionOf, RecordReader, recordsPerBlock, type Versions } from './block.js'
+
+/**
+ * The records of a packed store, by their numbers. The changes of the history count up from 0, in their order. A
+ * version that outlives its history stays in its block. If most of that block is garbage, it moves to a number below 0.
+ */
+export class Records {
+  constructor(
+    /** The number of the last record of each key, in the order of the keys. A deleted key may still have one. */
+    readonly index: Float64Array = new Float64Array(0),
+    readonly blocks: ReadonlyMap<number, Block> = new Map(),
+    /** The sum of the `sizes` of the records of each block that are in the index. */
+    readonly usedBytes: ReadonlyMap<number, number> = new Map(),
+    /** The numbers of all blocks are between these two. */
+    readonly below = -1,
+    readonly above = 0,
+  ) {}
+
+  /** The position of a key in the index, or of the next higher one. */
+  search(key: Key): number {
+    let low = 0
+    for (let high = this.index.length; low < high;) {
+      const middle = (low + high) >>> 1
+      if (this.compare(this.index[middle]!, key) < 0) low = middle + 1
+      else high = middle
+    }
+    return low
+  }
+
+  /** The number of the last record of a key. */
+  lastOf(key: Key, position = this.search(key)): number | undefined {
+    const record = this.index[position]
+    return record !== undefined && this.compare(record, key) === 0 ? record : undefined
+  }
+
+  read(record: number): RecordReader {
+    return new RecordReader(this.blocks.get(blockOf(record))!, positionOf(record))
+  }
+
+  isDelete(record: number): boolean {
+    return this.blocks.get(blockOf(record))!.sizes[positionOf(record)] === 0
+  }
+
+  private compare(record: number, key: Key): number {
+    return byKey(this.blocks.get(blockOf(record))!, positionOf(record), key)
+  }
+}
+
+/** Adds blocks to records, and removes blocks. The former records stay as they are. */
+export class RecordsDraft {
+  private readonly blocks: Map<number, Block>
+  private readonly usedBytes: Map<number, number>
+  private readonly writer = new Writer()
+  private below: number
+  private above: number
+  private moved: Versions[] = []
+
+  constructor({ blocks, usedBytes, below, above }: Records) {
+    this.blocks = new Map(blocks)
+    this.usedBytes = new Map(usedBytes)
+    this.below = below
+    this.above = above
+  }
+
+  /** The number that the first change of the next block gets. */
+  get nextChange(): number {
+    return this.above * recordsPerBlock
+  }
+
+  /** Adds a block of changes. None of them is in the index yet. */
+  addChanges(changes: ReadonlyArray<Versions>): void {
+    this.blocks.set(this.above++, packBlock(changes, this.writer))
+  }
+
+  /** Adds a version without history, and gives its number. The index must get it. */
+  addMoved(kv: NonNullable<Versions['kv']>): number {
+    const record = this.below * recordsPerBlock + this.moved.length
+    if (this.moved.push({ key: kv.key, kv, prevKv: null }) === recordsPerBlock) this.endMoved()
+    return record
+  }
+
+  /** Notes that a record enters the index (1) or leaves it (-1). */
+  count(record: number, sign: 1 | -1): void {
+    const block = blockOf(record)
+    this.usedBytes.set(block, (this.usedBytes.get(block) ?? 0) + sign * this.blocks.get(block)!.sizes[positionOf(record)]!)
+  }
+
+  remove(block: number): void {
+    this.blocks.delete(block)
+    this.usedBytes.delete(block)
+  }
+
+  seal(index: Float64Array): Records {
+    if (this.moved.length > 0) this.endMoved()
+    return new Records(index, this.blocks, this.usedBytes, this.below, this.above)
+  }
+
+  private endMoved(): void {
+    const block = packBlock(this.moved.splice(0), this.writer)
+    this.usedBytes.set(
+      this.below,
+      block.sizes.reduce((sum, size) => sum + size),
+    )
+    this.blocks.set(this.below--, block)
+  }
+}
