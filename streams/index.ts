@@ -20,7 +20,7 @@ export type { StopReason } from './raft/server/stopReason.js'
 // Several groups on one machine.
 export { createHost, type Group, type Host, type HostOptions } from './raft/host/host.js'
 export type { HostNetwork } from './raft/network/hostNetwork.js'
-export type { Founders, HostStorage } from './raft/storage/hostStorage.js'
+export type { Fill, Founders, HostStorage } from './raft/storage/hostStorage.js'
 
 // The values in the streams of a server.
 export type { Inspection } from './raft/loop/run.js'

@@ -32,7 +32,7 @@ export { isDone, type KvFailure, type KvReply, replyMessage } from './kv/reply.j
 export type { Addresses, KeysStage, Machine, NewMachine, ReplicaStage, ShardGroup, ShardMap } from '../src/shards/map.js'
 export type { ShardStep } from '../src/shards/steps.js'
 export type { ShardedServerOptions } from './shards/options.js'
-export { createShardedServer, type ShardedServer } from './shards/shardedServer.js'
+export { createShardedServer, type ForceOptions, type ShardedServer } from './shards/shardedServer.js'
 export { shardedTransport } from './shards/shardedTransport.js'
 export { fetchTransport, type FetchTransportOptions } from './kv/client/http/fetchTransport.js'
 export type { KvState, KvStateOptions, KvStateParts } from './kv/server/state.js'

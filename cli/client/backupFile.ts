@@ -11,20 +11,28 @@ import type { Needed, Scratch } from './scratch.js'
 /*
  * The backup of a store is its snapshot. A sharded store has one for each group:
  *
- *   'R' 'X' 'K' 'S'  version: 1
+ *   'R' 'X' 'K' 'S'  version: 1, or 2 if it lacks groups
  *   for each group: the length of its snapshot, 8 bytes | the snapshot
  *
  * Group 0 comes first. Each snapshot names the groups to which its group gave keys, and these follow in this order. So
- * the snapshots alone say which groups there are, and where their keys begin.
+ * the snapshots alone say which groups there are, and where their keys begin. A group that was not saved has a
+ * snapshot without keys, and the first byte of its length is 1.
  */
 
 const header = Buffer.from('RXKS\x01', 'latin1')
+const partialHeader = Buffer.from('RXKS\x02', 'latin1')
 const lengthBytes = 8
 
 /** A group that was read and checked. */
-export interface SavedGroup extends Part {
+export interface SavedGroup extends Part, GroupBytes {
   readonly store: Store
+}
+
+/** The snapshot of a group. */
+export interface GroupBytes {
   readonly bytes: LargeBytes
+  /** The group did not answer, and the snapshot only stands for it. */
+  readonly isMissing?: boolean
 }
 
 /** Where the groups of a backup come from. */
@@ -33,7 +41,7 @@ export interface Source {
   readonly name: string
   /** False: the backup is of one group, even if that gave keys to others. */
   readonly isWhole: boolean
-  readonly read: (group: number) => Promise<either.Either<Outcome, LargeBytes>>
+  readonly read: (part: Part) => Promise<either.Either<Outcome, GroupBytes>>
 }
 
 /** A backup that was read and checked. It is valid as long as its scratch. */
@@ -52,11 +60,11 @@ export const backupFrom = async (
   const groups: SavedGroup[] = []
   try {
     for (const part of parts) {
-      const bytes = await read(part.group)
-      if (either.isLeft(bytes)) return bytes
-      const store = await scratch.storeIn(backupIn(bytes.right), needed)
+      const found = await read(part)
+      if (either.isLeft(found)) return found
+      const store = await scratch.storeIn(backupIn(found.right.bytes), needed)
       if (either.isLeft(store)) return either.left(sentence(name, store.left))
-      groups.push({ ...part, store: store.right, bytes: bytes.right })
+      groups.push({ ...part, ...found.right, store: store.right })
       if (isWhole) parts.push(...store.right.shard.given)
     }
   } catch (error) {
@@ -67,12 +75,13 @@ export const backupFrom = async (
 }
 
 /** The bytes of the file with these groups. */
-export function* piecesOf(groups: ReadonlyArray<Pick<SavedGroup, 'bytes'>>): Generator<Buffer, void> {
+export function* piecesOf(groups: ReadonlyArray<GroupBytes>): Generator<Buffer, void> {
   const isSharded = groups.length > 1
-  if (isSharded) yield header
-  for (const { bytes } of groups) {
+  if (isSharded) yield groups.some(({ isMissing }) => isMissing) ? partialHeader : header
+  for (const { bytes, isMissing } of groups) {
     const length = Buffer.alloc(lengthBytes)
     length.writeBigUInt64BE(BigInt(bytes.size))
+    if (isMissing === true) length[0] = 1
     if (isSharded) yield length
     yield* inPieces(bytes)
   }
@@ -95,14 +104,16 @@ const reading = async <A>(name: string, read: () => Promise<either.Either<Outcom
 }
 
 const sourceIn = (name: string, file: LargeBytes): Source => {
-  const isWhole = file.size > header.length && file.read(0, header.length).equals(header)
+  const isWhole = file.size > header.length && [header, partialHeader].some((one) => file.read(0, one.length).equals(one))
   let at = header.length
-  const next = (): either.Either<Outcome, LargeBytes> => {
+  const next = (): either.Either<Outcome, GroupBytes> => {
     const start = at + lengthBytes
-    at = start < file.size ? start + Number(file.read(at, start).readBigUInt64BE()) : Infinity
-    return at <= file.size ? either.right(rangeOf(file, start, at)) : either.left(damaged(name, 'it ends too early'))
+    const length = start < file.size ? file.read(at, start).readBigUInt64BE() : null
+    const isMissing = length !== null && length >> 56n === 1n && file.read(0, header.length).equals(partialHeader)
+    at = length === null ? Infinity : start + Number(isMissing ? BigInt.asUintN(56, length) : length)
+    return at <= file.size ? either.right({ bytes: rangeOf(file, start, at), isMissing }) : either.left(damaged(name, 'it ends too early'))
   }
-  return { name, isWhole, read: () => Promise.resolve(isWhole ? next() : either.right(file)) }
+  return { name, isWhole, read: () => Promise.resolve(isWhole ? next() : either.right({ bytes: file })) }
 }
 
 export const withoutSpace = (name: string, { folder }: Scratch, error: unknown): Outcome =>

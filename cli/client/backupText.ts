@@ -6,6 +6,7 @@ import { textOfKey } from '../../streams/kv/text.js'
 import type { Details } from '../outcome.js'
 import { columns } from '../view/columns.js'
 import { count, counted, size } from '../view/format.js'
+import { printable } from '../view/printable.js'
 import type { Backup } from './backupFile.js'
 
 /** Keys that a division has left behind count in their new group. */
@@ -26,19 +27,28 @@ export const backupText = (file: string, backup: Backup): string => {
   const rows = byNumber(backup).map((one) => [
     String(one.group),
     textOfKey(one.prefix) || 'all others',
-    count(keysOf(one.store)),
-    count(one.store.revision),
+    ...(one.isMissing === true ? ['missing', '–'] : [count(keysOf(one.store)), count(one.store.revision)]),
   ])
-  return `${file} is a backup of ${keys} in ${groups.length} groups, in ${size(bytes)}.\n${columns([['GROUP', 'PREFIX', 'KEYS', 'REVISION'], ...rows])}`.trimEnd()
+  return `${file} is a backup of ${keys} in ${groups.length} groups, in ${size(bytes)}.\n${columns([['GROUP', 'PREFIX', 'KEYS', 'REVISION'], ...rows])}${lacking(backup)}`.trimEnd()
 }
+
+const lacking = (backup: Backup): string =>
+  byNumber(backup)
+    .filter(({ isMissing }) => isMissing)
+    .map(
+      ({ group, prefix }) =>
+        `IT LACKS THE KEYS OF GROUP ${group} (${printable(textOfKey(prefix)) || 'all others'}), which did not answer.\n`,
+    )
+    .join('')
 
 /** The revision is that of group 0. */
 export const backupDetails = (backup: Backup): Details => {
-  const groups = byNumber(backup).map(({ group, prefix, store }) => ({
+  const groups = byNumber(backup).map(({ group, prefix, store, isMissing }) => ({
     group,
     prefix: textOfKey(prefix),
     keys: keysOf(store),
     revision: store.revision,
+    ...(isMissing === true && { missing: true }),
   }))
   const { revision } = groups[0]!
   return { revision, keys: keysIn(backup), bytes: backup.bytes, ...(groups.length > 1 && { groups }) }

@@ -36,6 +36,7 @@ export const Stage = t.union([
   t.type({ stage: t.literal('CaughtUp'), ids }),
   t.type({ stage: t.literal('Joint'), index: t.number, ...members }),
   t.type({ stage: t.literal('Committed'), index: t.number, ...members }),
+  t.type({ stage: t.literal('Waiting'), group: t.number, reason: t.string }),
   t.intersection([t.type({ stage: aStep, group: t.number }), t.partial({ machine: t.string })]),
 ])
 export type Stage = t.TypeOf<typeof Stage>

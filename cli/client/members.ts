@@ -1,6 +1,7 @@
 import { createInterface } from 'node:readline'
 import type { Readable } from 'node:stream'
 import { text } from 'node:stream/consumers'
+import type { ShardStep } from '../../src/shards/steps.js'
 import { Problem } from '../../streams/kv/json/problem.js'
 import type { Membership } from '../../streams/raft/server/membershipRequest.js'
 import type { CommandCall } from '../command.js'
@@ -8,6 +9,7 @@ import { type Details, done, type Outcome } from '../outcome.js'
 import { print } from '../print.js'
 import { asking, failed } from './asking.js'
 import { decoded, detailsOf, Members, memberTable, Stage, stageText } from './memberLines.js'
+import { Waits } from './waits.js'
 
 const path = '/v1/members'
 const shownBy = 'rxraft member list'
@@ -28,21 +30,26 @@ export const listMembers = ({ settings }: Pick<CommandCall, 'settings'>): Promis
 }
 
 /** Asks for a change, and prints its stages until it is over. */
-export const changeMembers = ({ settings, json, io }: CommandCall, change: Membership): Promise<Outcome> => {
+export const changeMembers = async ({ settings, json, io }: CommandCall, change: Membership): Promise<Outcome> => {
   const headers = { 'content-type': 'application/json' }
-  const request = { method: 'POST', path, headers, body: Buffer.from(JSON.stringify(change)), shownBy }
+  const request = { method: 'POST', path: `${path}?waits`, headers, body: Buffer.from(JSON.stringify(change)), shownBy }
   const out = json ? io.stderr : io.stdout
-  return asking(settings, request, settings.timeoutMs ?? changeMs, (body) => follow(body, (line) => print(out, `${line}\n`)))
+  const waits = new Waits()
+  const report = (stage: Stage): Promise<void> => {
+    if ('group' in stage) waits.see({ ...stage, _tag: stage.stage } as ShardStep)
+    return print(out, `${stageText(stage)}\n`)
+  }
+  return waits.explain(await asking(settings, request, settings.timeoutMs ?? changeMs, (body) => follow(body, report)))
 }
 
 /** An empty line is a keep-alive. */
-const follow = async (body: Readable, report: (line: string) => Promise<void>): Promise<Outcome> => {
+const follow = async (body: Readable, report: (stage: Stage) => Promise<void>): Promise<Outcome> => {
   for await (const line of createInterface({ input: body })) {
     if (line === '') continue
     const stage = decoded(Stage, line)
     if (stage?.stage === 'Committed') return done(committed(stage), `${stageText(stage)}\n${memberTable(stage.members)}`)
     if (stage === null) return failed(shownBy, decoded(Problem, line))
-    await report(stageText(stage))
+    await report(stage)
   }
   return failed(shownBy, null)
 }

@@ -4,6 +4,8 @@ import { type Connector, originOf } from '../../streams/base/http/connector.js'
 import { exchange } from '../../streams/base/http/exchange.js'
 import * as t from 'io-ts'
 import { Problem } from '../../streams/kv/json/problem.js'
+import { ReplicaStatus } from '../../streams/kv/json/replicas.js'
+import { Shards } from '../../streams/kv/json/shards.js'
 import { count } from '../view/format.js'
 import { decoded } from './memberLines.js'
 import { printable } from '../view/printable.js'
@@ -31,6 +33,9 @@ const Standing = t.readonly(
       alarms: t.readonlyArray(t.string),
       /** For each group whose replicas differ. */
       hashAlarms: t.readonlyArray(t.type({ message: t.string })),
+      /** At a machine of a sharded store: its map, and its replicas. */
+      shards: Shards,
+      replicas: t.readonlyArray(ReplicaStatus),
     }),
   ]),
 )
@@ -106,7 +111,7 @@ export const statusTable = (asked: ReadonlyArray<Asked>): string => {
     .join('')
 }
 
-const copiesIn = (standings: ReadonlyArray<Standing>): ReadonlyArray<string> =>
+export const copiesIn = (standings: ReadonlyArray<Standing>): ReadonlyArray<string> =>
   [...new Set(standings.flatMap(({ copies = [] }) => copies))].sort().map((copy) => {
     const by = standings.filter(({ copies = [] }) => copies.includes(copy)).map(({ id }) => id)
     return `${copy} runs from a copy of its data directory, and is refused by ${by.join(', ')}. Their logs say what to do.\n`
@@ -126,10 +131,13 @@ const alarmsIn = (standings: ReadonlyArray<Standing>): ReadonlyArray<string> => 
   // A server that was cut off may know an old state.
   const [newest] = [...standings].sort((a, b) => b.lastApplied - a.lastApplied)
   const { alarms = [] } = newest ?? {}
-  return alarms.length === 0 ? [] : [`The disk is nearly full at ${alarms.join(', ')}. Only deletes are taken until there is room.\n`]
+  return alarmLines(alarms)
 }
 
-const hashAlarmsIn = (standings: ReadonlyArray<Standing>): ReadonlyArray<string> => [
+export const alarmLines = (alarms: ReadonlyArray<string>): ReadonlyArray<string> =>
+  alarms.length === 0 ? [] : [`The disk is nearly full at ${alarms.join(', ')}. Only deletes are taken until there is room.\n`]
+
+export const hashAlarmsIn = (standings: ReadonlyArray<Standing>): ReadonlyArray<string> => [
   ...new Set(standings.flatMap(({ hashAlarms = [] }) => hashAlarms.map(({ message }) => `${message}\n`))),
 ]
 

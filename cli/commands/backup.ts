@@ -2,16 +2,22 @@ import { either } from 'fp-ts'
 import { fstatSync, type Stats } from 'node:fs'
 import { open, rename, rm, stat, writeFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
-import { rootGroup } from '../../src/kv/part.js'
+import { type Part, rootGroup } from '../../src/kv/part.js'
+import { snapshotPieces } from '../../src/kv/snapshot.js'
+import { emptyStore, type Store } from '../../src/kv/store.js'
+import { backupIn } from '../../streams/api/etcd/snapshotFile.js'
+import { prefixFrom } from '../../streams/kv/prefix.js'
+import { textOfKey } from '../../streams/kv/text.js'
 import type { LargeBytes } from '../../streams/raft/storage/disk/largeBytes.js'
 import { asking } from '../client/asking.js'
-import { type Backup, backupFrom, messageOf, piecesOf } from '../client/backupFile.js'
+import { type Backup, backupFrom, messageOf, piecesOf, type Source } from '../client/backupFile.js'
 import { backupDetails, backupText } from '../client/backupText.js'
+import { groupsAt, type ShardGroup } from '../client/eachGroup.js'
 import { type Scratch, withScratch } from '../client/scratch.js'
 import type { Command, CommandCall } from '../command.js'
 import type { Settings } from '../config/settings.js'
 import { behindLinks } from '../links.js'
-import { done, type Outcome, refused, usage } from '../outcome.js'
+import { done, exitCodeOf, type Outcome, refused, unansweredCode, usage } from '../outcome.js'
 import { print } from '../print.js'
 import { syncDirectory } from '../../streams/raft/storage/disk/sync.js'
 
@@ -27,18 +33,60 @@ export const backup: Command = async (call) => {
 
 /** Gets all groups and checks them, before `use` sees any. */
 const withBackup = (
-  { settings, io }: CommandCall,
+  { settings, options, io }: CommandCall,
   name: string,
   use: (backup: Backup) => Promise<Outcome>,
   folder?: string,
 ): Promise<Outcome> => {
   const fetch = async (scratch: Scratch): Promise<Outcome> => {
-    const read = (group: number): ReturnType<typeof groupFrom> =>
+    const ofGroup = (group: number): ReturnType<typeof groupFrom> =>
       groupFrom(group === rootGroup ? settings : { ...settings, group }, scratch)
+    const read: Source['read'] = async (part) => {
+      const bytes = await ofGroup(part.group)
+      if (either.isRight(bytes)) return either.right({ bytes: bytes.right })
+      const failure = bytes.left
+      const groups = failure._tag === 'Refused' && isUnanswered(failure) ? ((await groupsAt(settings)) ?? []) : []
+      if (failure._tag !== 'Refused' || groups.length < 2) return bytes
+      if (options['partial'] === true) return standIn(part, groups, ofGroup, scratch, failure)
+      const keys = textOfKey(part.prefix) || 'all others'
+      return either.left({
+        ...failure,
+        message: `Group ${part.group} (${keys}) gives no backup, and --partial would go on without it. ${failure.message}`,
+      })
+    }
     const found = await backupFrom({ name, isWhole: settings.group === undefined, read }, scratch, 'outline')
     return either.isLeft(found) ? found.left : use(found.right)
   }
   return withScratch(io, fetch, folder)
+}
+
+const isUnanswered = (failure: Outcome & { readonly reason: string }): boolean =>
+  exitCodeOf(failure) === unansweredCode || failure.reason === 'NotLeader'
+
+/**
+ * The snapshot that stands for a group which does not answer. It has no keys, and leads to the groups within it. A
+ * restore takes the users from group 0, so its stand-in has those of another group.
+ */
+const standIn = async (
+  { group, prefix }: Part,
+  groups: ReadonlyArray<ShardGroup>,
+  ofGroup: (group: number) => ReturnType<typeof groupFrom>,
+  scratch: Scratch,
+  failure: Outcome,
+): ReturnType<Source['read']> => {
+  const parts = groups.map((one) => ({ group: one.group, prefix: prefixFrom(one.prefix) }))
+  const inner = parts.filter((one) => one.group !== group && one.prefix.startsWith(prefix))
+  const given = inner.filter((one) => !inner.some((outer) => outer !== one && one.prefix.startsWith(outer.prefix)))
+  let common: Pick<Store, 'auth' | 'limits' | 'areLimitsSet'> | null = group === rootGroup ? null : emptyStore()
+  for (const other of inner) {
+    const bytes = common === null ? await ofGroup(other.group) : null
+    const store = bytes !== null && either.isRight(bytes) ? await scratch.storeIn(backupIn(bytes.right), 'outline') : null
+    if (store !== null && either.isRight(store)) common = store.right
+  }
+  if (common === null) return either.left(failure)
+  const { auth, limits, areLimitsSet } = common
+  const empty = { ...emptyStore(), auth, limits, areLimitsSet, shard: { prefix, given } }
+  return either.right({ bytes: await scratch.keep(snapshotPieces(empty), 'Writing an empty group'), isMissing: true })
 }
 
 const saved = (file: string, backup: Backup, text = `${backupText(file, backup)}\n`): Outcome =>

@@ -1,5 +1,6 @@
 import { either } from 'fp-ts'
 import type { KvLimits } from '../../src/kv/index.js'
+import { inEachGroup } from '../client/eachGroup.js'
 import { execute } from '../client/execute.js'
 import { wholeOption } from '../client/values.js'
 import { withClient } from '../client/withClient.js'
@@ -20,9 +21,11 @@ export const limits: Command = async (call) => {
     if (either.isLeft(value)) return value.left
     if (value.right !== null) wanted[limit] = value.right
   }
-  return withClient(call.settings, async (client) => {
-    const { limits } = await execute(client, { _tag: 'SetLimits', limits: wanted }, 'LimitsSet')
-    const lines = Object.entries(named).map(([option, limit]) => [option, limits[limit]] as const)
-    return done(Object.fromEntries(lines), lines.map(([option, value]) => `${option}\t${count(value)}\n`).join(''))
-  })
+  return inEachGroup(call.settings, (settings) =>
+    withClient(settings, async (client) => {
+      const { limits } = await execute(client, { _tag: 'SetLimits', limits: wanted }, 'LimitsSet')
+      const lines = Object.entries(named).map(([option, limit]) => [option, limits[limit]] as const)
+      return done(Object.fromEntries(lines), lines.map(([option, value]) => `${option}\t${count(value)}\n`).join(''))
+    }),
+  )
 }

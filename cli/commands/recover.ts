@@ -201,6 +201,6 @@ const shardsText = (groups: ReadonlyArray<number>, gone: ReadonlyArray<string>):
     ? []
     : [
         'Remove the lost machines from the map, all at once. It takes about a minute:',
-        `  ${gone.map((id) => `rxraft shards leave ${id}`).join(' & ')}`,
+        `  ${gone.map((id) => `rxraft shards leave ${id} --force`).join(' & ')}`,
       ]),
 ]

@@ -4,14 +4,15 @@ import { existsSync } from 'node:fs'
 import { mkdir, realpath } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { concat, from, lastValueFrom, type Observable } from 'rxjs'
+import { mapGroup } from '../../src/shards/map.js'
 import { checkStates, type StateBesideLog } from '../../streams/kv/disk/checkBeside.js'
 import { type Belonging, belongsNowhere } from '../../streams/raft/autopilot/belonging.js'
 import { ensureDirectory, readBelonging, writeBelonging } from '../../streams/raft/storage/disk/belongingFile.js'
 import { bootstrapToJoin } from '../../streams/raft/storage/disk/bootstrapToJoin.js'
 import { diskStorage } from '../../streams/raft/storage/disk/diskStorage.js'
 import { groupOnDisk, type Holdings, readHoldings } from '../../streams/raft/storage/disk/holdings.js'
-import type { Identity } from '../../streams/raft/storage/disk/identity.js'
-import { belongingFile, dataDirectoryOf, stateDirectory } from '../../streams/raft/storage/disk/layout.js'
+import { type Identity, readIdentity } from '../../streams/raft/storage/disk/identity.js'
+import { belongingFile, dataDirectoryOf, groupsDirectory, stateDirectory } from '../../streams/raft/storage/disk/layout.js'
 import { ownerOf, repairIdentity } from '../../streams/raft/storage/disk/repairIdentity.js'
 import type { HostStorage } from '../../streams/raft/storage/hostStorage.js'
 import { messageOf } from '../client/backupFile.js'
@@ -24,6 +25,7 @@ import { print } from '../print.js'
 import { setAsideReplica } from '../server/damagedReplica.js'
 import { setAside } from '../server/setAside.js'
 import { stateIn } from '../server/state.js'
+import { groupName } from '../view/stepText.js'
 import { votersIn } from '../view/holdings.js'
 
 /** `rxraft repair DIR`: brings back a server whose data directory is damaged. */
@@ -33,12 +35,13 @@ export const repair: Command = async (call) => {
   const directory = await realpath(named).catch(() => named)
   const notices: string[] = []
   const storage = diskStorage(directory, { notify: ({ message }) => notices.push(message) })
+  const owner = await attempt(readIdentity(directory))
+  const damaged = either.isRight(owner) ? await damagedGroups(storage) : []
+  if (either.isRight(owner) && damaged.length > 0) return replaceReplicas(call, directory, owner.right, damaged)
   const found = await attempt(readHoldings(storage))
   if (either.isRight(found)) {
     const belonging = await attempt(readBelonging(directory))
     if (either.isLeft(belonging)) return withoutFounding(call, directory, found.right, belonging.left)
-    const damaged = await damagedGroup(storage)
-    if (damaged !== null) return replaceReplica(call, directory, found.right, damaged)
     for (const state of await lastValueFrom(checkStates(storage, checkingStore(call.io)))) {
       if (either.isLeft(state.found)) return repairState(call, directory, found.right, state, state.found.left)
       // Its snapshot may have the wrong keys too. So it needs the others.
@@ -54,8 +57,8 @@ export const repair: Command = async (call) => {
   if (either.isRight(identity)) return done({ directory, damaged: true, lost: false }, identityText(directory, identity.right))
   // A later version of rxraft may have written the directory. That is no damage.
   if (damage._tag === 'Unsupported') return refusedBy(damage)
-  const owner = await attempt(ownerOf(directory))
-  return either.isLeft(owner) ? refusedBy(damage) : replaceDirectory(call, directory, owner.right, damage)
+  const former = await attempt(ownerOf(directory))
+  return either.isLeft(former) ? refusedBy(damage) : replaceDirectory(call, directory, former.right, damage)
 }
 
 /** The log is whole, but nothing says which founding it belongs to. */
@@ -82,28 +85,48 @@ interface DamagedGroup {
   readonly damage: CommandError
 }
 
-/** The first group beside group 0 that cannot be read; null if all are whole. */
-const damagedGroup = async (storage: HostStorage): Promise<DamagedGroup | null> => {
-  for (const group of await lastValueFrom(from(storage.groups()))) {
-    const read = group === 0 ? null : await attempt(readHoldings(groupOnDisk(storage, group)))
-    if (read !== null && either.isLeft(read)) return { group, damage: read.left }
+/** The groups of a sharded store that cannot be read. */
+const damagedGroups = async (storage: HostStorage): Promise<ReadonlyArray<DamagedGroup>> => {
+  const groups = either.getOrElse((): ReadonlyArray<number> => [])(await attempt(from(storage.groups())))
+  const damaged: DamagedGroup[] = []
+  for (const group of groups.length > 1 ? groups : []) {
+    const read = await attempt(readHoldings(groupOnDisk(storage, group)))
+    if (either.isLeft(read)) damaged.push({ group, damage: read.left })
   }
-  return null
+  return damaged
 }
 
-/** A group of a sharded store: the server comes back to it as a new member, as `replaceDirectory` says. */
-const replaceReplica = async (
+/** The machine comes back to each of these groups as a new member, as `replaceDirectory` says. The others stay. */
+const replaceReplicas = async (
   call: CommandCall,
   directory: string,
-  { id, incarnation: former }: Identity,
-  { group, damage }: DamagedGroup,
+  owner: Identity,
+  damaged: ReadonlyArray<DamagedGroup>,
 ): Promise<Outcome> => {
-  if (damage._tag !== 'Corrupt') return refusedBy(damage)
-  const { kept, incarnation } = await setAsideReplica(directory, group, former)
+  const other = damaged.find(({ damage }) => damage._tag !== 'Corrupt')
+  if (other !== undefined) return refusedAtDirectory(other.damage)
   const { json, io, settings } = call
-  const text = `${firstSentence(damage)}\nThe replica of group ${group} is kept as ${kept}. Start ${id}: it gets the group from the others.\n`
-  await print(json ? io.stderr : io.stdout, text)
-  return changeMembers({ ...call, settings: { ...settings, group } }, { remove: [id], add: [{ id, incarnation }] })
+  const { id } = owner
+  const made: Array<{ readonly group: number; readonly incarnation: string }> = []
+  for (const { group, damage } of damaged) {
+    const { kept, incarnation } = await setAsideReplica(directory, group, owner)
+    made.push({ group, incarnation })
+    await print(json ? io.stderr : io.stdout, `${firstSentence(damage)}\nThe replica of ${groupName(group)} is kept as ${kept}.\n`)
+  }
+  await print(json ? io.stderr : io.stdout, `Start ${id}: it gets the ${made.length === 1 ? 'group' : 'groups'} from the others.\n`)
+  // The members of the map's group are those of the whole store.
+  const outcomes = await Promise.all(
+    made.map(({ group, incarnation }) =>
+      changeMembers(
+        { ...call, settings: group === mapGroup ? settings : { ...settings, group } },
+        { remove: [id], add: [{ id, incarnation }] },
+      ),
+    ),
+  )
+  const failure = outcomes.find((outcome) => outcome._tag !== 'Done')
+  return failure === undefined
+    ? outcomes[0]!
+    : { ...failure, message: `${failure.message} When a majority serves, start ${id}, and say \`rxraft member readmit ${id}\`.` }
 }
 
 /** The log and the votes are whole. If the log has the whole store too, the server needs no other one. */
@@ -116,7 +139,9 @@ const repairState = async (
 ): Promise<Outcome> => {
   if (damage._tag !== 'Corrupt') return refusedBy(damage)
   if (!isInLog)
-    return group === 0 ? replaceDirectory(call, directory, identity, damage) : replaceReplica(call, directory, identity, { group, damage })
+    return existsSync(groupsDirectory(directory))
+      ? replaceReplicas(call, directory, await lastValueFrom(readIdentity(directory)), [{ group, damage }])
+      : replaceDirectory(call, directory, identity, damage)
   let kept: string
   try {
     kept = await setAside(directory, state, `damaged-state-${randomBytes(4).toString('hex')}`)

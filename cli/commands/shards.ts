@@ -9,12 +9,14 @@ import type { ShardStep } from '../../src/shards/steps.js'
 import { Problem } from '../../streams/kv/json/problem.js'
 import { Shards } from '../../streams/kv/json/shards.js'
 import { asking, failed } from '../client/asking.js'
+import { Waits } from '../client/waits.js'
 import { decoded } from '../client/memberLines.js'
 import { asMember, peer, peerNotation } from '../config/peer.js'
 import type { Command, CommandCall } from '../command.js'
 import { done, type Outcome, usage } from '../outcome.js'
 import { print } from '../print.js'
 import { columns } from '../view/columns.js'
+import { printable } from '../view/printable.js'
 import { stepText } from '../view/stepText.js'
 
 const path = '/v1/shards'
@@ -23,7 +25,7 @@ const lookMs = 10_000
 /** A replica may have to receive a long log. */
 const changeMs = 600_000
 
-const actions = ['divide', 'move', 'join', 'drain', 'leave'] as const
+const actions = ['divide', 'move', 'join', 'drain', 'leave', 'recover'] as const
 type Action = (typeof actions)[number]
 
 /** `rxraft shards`: where the groups of a sharded store are, and the actions that move them. */
@@ -33,7 +35,7 @@ export const shards: Command = (call) => {
   if (!isAction(action))
     return Promise.resolve(usage('Usage', `there is no shards ${action}: say one of ${actions.join(', ')}, or nothing`))
   const asked = name === undefined || rest.length > 0 ? either.left(needs[action]) : actionOf(action, name, call)
-  return either.isLeft(asked) ? Promise.resolve(usage('Usage', asked.left)) : act(call, asked.right)
+  return either.isLeft(asked) ? Promise.resolve(usage('Usage', asked.left)) : act(call, action, asked.right)
 }
 
 const isAction = (action: string): action is Action => actions.some((one) => one === action)
@@ -44,15 +46,18 @@ const needs: Readonly<Record<Action, string>> = {
   join: `shards join takes a server as ${peerNotation}, or the name of one that was drained`,
   drain: 'shards drain takes the name of a server',
   leave: 'shards leave takes the name of a server',
+  recover: 'shards recover takes a group: rxraft shards recover 2',
 }
 
-const actionOf = (action: Action, name: string, { options: { to, from } }: CommandCall): either.Either<string, unknown> => {
-  if (action !== 'move') {
-    if (to !== undefined || from !== undefined) return either.left('--to and --from go with move')
-    return action === 'join' ? joining(name) : either.right({ [action]: name })
-  }
-  if (!/^\d{1,10}$/.test(name) || typeof to !== 'string') return either.left(needs.move)
-  return either.right({ move: { group: Number(name), to, ...(from !== undefined && { from }) } })
+const actionOf = (action: Action, name: string, { options: { to, from, force } }: CommandCall): either.Either<string, unknown> => {
+  if (to !== undefined && action !== 'move') return either.left('--to goes with move')
+  if (from !== undefined && action !== 'move' && action !== 'recover') return either.left('--from goes with move and recover')
+  if (force === true && !['drain', 'leave', 'recover'].includes(action)) return either.left('--force goes with drain, leave and recover')
+  const forced = force === true && { force }
+  if (action === 'join') return joining(name)
+  if (action !== 'move' && action !== 'recover') return either.right({ [action]: name, ...forced })
+  if (!/^\d{1,10}$/.test(name) || (action === 'move' && typeof to !== 'string')) return either.left(needs[action])
+  return either.right({ [action]: { group: Number(name), to, from }, ...forced })
 }
 
 /** A name, or a name with its addresses. */
@@ -73,8 +78,8 @@ const look = ({ settings }: CommandCall): Promise<Outcome> => {
 const table = ({ machines, groups }: Shards): string => {
   const names = Object.keys(machines)
   const titles = names.map((name) => {
-    const { isDrained, isLost } = machines[name]!
-    return `${name}${isLost === true ? ' (lost)' : isDrained ? ' (drained)' : ''}`
+    const { isDrained, isLost, isSilent } = machines[name]!
+    return `${name}${isLost === true ? ' (lost)' : isSilent === true ? ' (silent)' : isDrained ? ' (drained)' : ''}`
   })
   return columns([
     ['GROUP', 'KEYS', ...titles],
@@ -86,21 +91,30 @@ const table = ({ machines, groups }: Shards): string => {
   ])
 }
 
-const act = ({ settings, json, io }: CommandCall, action: unknown): Promise<Outcome> => {
+const act = async ({ settings, json, io }: CommandCall, action: Action, asked: unknown): Promise<Outcome> => {
   const headers = { 'content-type': 'application/json' }
-  const request = { method: 'POST', path, headers, body: Buffer.from(JSON.stringify(action)), shownBy }
-  const out = json ? io.stderr : io.stdout
-  return asking(settings, request, settings.timeoutMs ?? changeMs, (body) => follow(body, (line) => print(out, `${line}\n`)))
+  const request = { method: 'POST', path, headers, body: Buffer.from(JSON.stringify(asked)), shownBy }
+  const waits = new Waits()
+  const report = (step: ShardStep): Promise<void> => {
+    waits.see(step)
+    return print(json ? io.stderr : io.stdout, `${stepText(step)}\n`)
+  }
+  const outcome = waits.explain(await asking(settings, request, settings.timeoutMs ?? changeMs, (body) => follow(body, report)))
+  return outcome._tag === 'Done' && action === 'recover' ? done(outcome.details, `${afterRecovery}\ndone\n`) : outcome
 }
 
+const afterRecovery = 'WRITES MAY BE LOST: those that only the other replicas had. Remove each lost machine with `rxraft shards leave`.'
+
 /** An empty line is a keep-alive. */
-const follow = async (body: Readable, report: (line: string) => Promise<void>): Promise<Outcome> => {
+const follow = async (body: Readable, report: (step: ShardStep) => Promise<void>): Promise<Outcome> => {
   for await (const line of createInterface({ input: body })) {
     if (line === '') continue
     const step = decoded(t.UnknownRecord, line)
-    if (step?.['done'] === true) return done({}, 'done\n')
+    const warning = step?.['warning']
+    if (step?.['done'] === true)
+      return typeof warning === 'string' ? done({ warning }, `${printable(warning)}\ndone\n`) : done({}, 'done\n')
     if (step === null || typeof step['_tag'] !== 'string') return failed(shownBy, decoded(Problem, line))
-    await report(stepText(step as unknown as ShardStep))
+    await report(step as unknown as ShardStep)
   }
   return failed(shownBy, null)
 }

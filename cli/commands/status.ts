@@ -1,9 +1,10 @@
 import { either } from 'fp-ts'
 import { connecting } from '../client/connecting.js'
+import { shardsStatus, type ShardsStatus, shardsTables, withoutLeaders } from '../client/groupStatus.js'
 import { ask, type Asked, statusTable, withoutLeader } from '../client/status.js'
 import { endpointsOf } from '../client/withClient.js'
 import type { Command } from '../command.js'
-import { type Details, done, type Json, refused } from '../outcome.js'
+import { type Details, done, type Json, type Outcome, refused } from '../outcome.js'
 import { print } from '../print.js'
 
 /** The refusals that depend on who asks. */
@@ -12,9 +13,15 @@ const denials: ReadonlySet<string> = new Set(['Unauthenticated', 'Forbidden', 'N
 /** `rxraft status`. */
 export const status: Command = async ({ settings, json, io }) => {
   const { timeoutMs = 2_000 } = settings
-  const asked = await connecting(settings, (connector) =>
-    Promise.all(endpointsOf(settings).map((endpoint) => ask(connector, endpoint, timeoutMs))),
-  )
+  const { asked, sharded } = await connecting(settings, async (connector) => {
+    const all = await Promise.all(endpointsOf(settings).map((endpoint) => ask(connector, endpoint, timeoutMs)))
+    return { asked: all, sharded: await shardsStatus(connector, all, timeoutMs) }
+  })
+  if (sharded !== null) {
+    const outcome = outcomeOf(asked, sharded)
+    if (outcome._tag !== 'Done' && !json) await print(io.stdout, shardsTables(asked, sharded))
+    return outcome
+  }
   const leaders = asked.flatMap(({ answer }) =>
     either.isRight(answer) && answer.right.standing.leader !== null ? [answer.right.standing] : [],
   )
@@ -32,6 +39,20 @@ export const status: Command = async ({ settings, json, io }) => {
         details,
       )
     : refused('NoLeader', withoutLeader(asked), details)
+}
+
+/** `leader` is that of group 0. */
+const outcomeOf = (asked: ReadonlyArray<Asked>, sharded: ShardsStatus): Outcome => {
+  const { groups, mapLeader, failures } = sharded
+  const details: Details = {
+    leader: groups[0]!.leader,
+    mapLeader,
+    groups: groups.map((one) => ({ ...one })),
+    servers: asked.map(detailsOf),
+  }
+  const unserved = withoutLeaders(sharded)
+  if (unserved !== null) return refused('NoLeader', unserved, details)
+  return failures.length > 0 ? refused('ReplicaStopped', failures[0]!, details) : done(details, shardsTables(asked, sharded))
 }
 
 const detailsOf = ({ endpoint, answer }: Asked): Details =>

@@ -7,7 +7,7 @@ import type { Autopilot } from '../../streams/raft/autopilot/autopilot.js'
 import { createHost, type Group, type HostOptions } from '../../streams/raft/host/host.js'
 import { refusedByMap } from '../../streams/api/rest/shards.js'
 import { createKvServer, type KvServer } from '../../streams/kv/server/kvServer.js'
-import { alarmEvents } from '../../streams/api/eventLog/alarms.js'
+import { alarmEvents, eventsOfGroups } from '../../streams/api/eventLog/alarms.js'
 import { present } from '../../streams/base/rx/present.js'
 import type { Raft } from '../../streams/raft/server/createRaft.js'
 import { createShardedServer, type ShardedServer } from '../../streams/shards/shardedServer.js'
@@ -24,6 +24,7 @@ import { memoryWarnings, usersWarnings } from './warnings.js'
 
 /** What runs in a data directory: one server, or a machine of a sharded store. */
 export interface RunningMachine {
+  /** In a sharded store, the first server of group 0. It stops if the group leaves this machine. */
   readonly server: KvServer
   /** Null if the store has no shards. */
   readonly groups: ShardedServer | null
@@ -157,11 +158,12 @@ const withShards = ({ id, network, storage, tuning, memory, shards = [] }: Machi
     raft: groups.raft,
     events$: merge(
       viewEventsOf(groups.raft, Date.now),
+      eventsOfGroups(groups, Date.now),
       own$.pipe(map((step) => happened(id, 'Plain', stepText(step)))),
       merge(refused$, memoryWarnings(servers$, memory, tuning), usersWarnings(groups)).pipe(map((text) => happened(id, 'Bad', text))),
     ),
     handOver: () => {
-      for (const server of present(groups.servers$)!.values()) server.raft.transferLeadership().subscribe()
+      for (const server of [groups, ...present(groups.servers$)!.values()]) server.raft.transferLeadership().subscribe()
     },
     start: () => {
       groups.start()

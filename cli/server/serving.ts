@@ -21,11 +21,12 @@ import {
   tap,
 } from 'rxjs'
 import { existsSync } from 'node:fs'
+import { rootGroup } from '../../src/kv/part.js'
 import { machineOf } from '../../streams/api/replica/machine.js'
 import { tunedReplica } from '../../streams/api/replica/options.js'
 import { urlAt } from '../../streams/base/http/connector.js'
 import { kvHttp } from '../../streams/api/rest/http.js'
-import { hashEventsOfGroups } from '../../streams/api/eventLog/alarms.js'
+import { eachServer } from '../../streams/shards/health.js'
 import type { TcpNetworkOptions } from '../../streams/raft/network/tcp/options.js'
 import { type TcpNetwork, tcpNetwork } from '../../streams/raft/network/tcp/tcpNetwork.js'
 import { flightRecorder } from '../../streams/recorder/flightRecorder.js'
@@ -252,7 +253,7 @@ const serve = (
           return {
             id: self.id,
             url: http.url,
-            events$: merge(events$, progress$, groups === null ? EMPTY : hashEventsOfGroups(groups, Date.now)),
+            events$: merge(events$, progress$),
             warning$,
             stop,
           }
@@ -263,12 +264,15 @@ const serve = (
   const failed$ = stopped$.pipe(mergeMap((reason) => ('message' in reason ? refuse(reason) : [])))
   const closed$ = stopped$.pipe(filter(({ _tag }) => _tag === 'Closed'))
   const urls = Object.entries(forClients.peers).flatMap(([id, url]) => (id === self.id ? [] : [url]))
+  const servers$ = groups === null ? of(server) : eachServer(groups)
+  const root$ = servers$.pipe(filter(({ group }) => group === rootGroup))
+  const addressing$ = merge(servers$, groups === null ? EMPTY : of(groups)).pipe(mergeMap(({ raft }) => writingAddresses(raft, peers)))
   const noted$ = merge(
-    setup.disableAuth === true ? disablingAuth(server) : EMPTY,
+    setup.disableAuth === true ? root$.pipe(switchMap(disablingAuth), take(1)) : EMPTY,
     groups === null ? withoutShards(self.id, { metrics$: network$.pipe(switchMap(({ metrics$ }) => metrics$)) }) : EMPTY,
-    urls.length > 0 && autopilot === null ? removal(server.raft, { endpoints: urls, ...clientTls }) : EMPTY,
+    urls.length > 0 && autopilot === null ? removal((groups ?? server).raft, { endpoints: urls, ...clientTls }) : EMPTY,
   )
-  return merge(up$, failed$, noted$.pipe(tap(onTrouble), ignoreElements()), writingAddresses(server.raft, peers)).pipe(
+  return merge(up$, failed$, noted$.pipe(tap(onTrouble), ignoreElements()), addressing$).pipe(
     takeUntil(closed$),
     finalize(() => machine.kill()),
   )

@@ -1,5 +1,8 @@
+import { mapGroup } from '../../src/shards/map.js'
 import type { ShardStep } from '../../src/shards/steps.js'
 import { count } from './format.js'
+
+export const groupName = (group: number): string => (group === mapGroup ? 'the map' : `group ${group}`)
 
 /** A step as a line for people. */
 export const stepText = (step: ShardStep): string => {
@@ -20,5 +23,7 @@ export const stepText = (step: ShardStep): string => {
       return `group ${step.group}: the former group has given up its keys`
     case 'Held':
       return `group ${step.group}: serves its keys`
+    case 'Waiting':
+      return `${groupName(step.group)} ${step.reason}`
   }
 }

@@ -1,8 +1,8 @@
 import * as either from '../either.js'
 import type { Key } from '../kv/key.js'
 import { rootGroup } from '../kv/part.js'
-import { groupIn, type Machine, type NewMachine, type ShardGroup, type ShardMap, withGroup } from './map.js'
-import { spread, spreadLeaders } from './spread.js'
+import { answers, groupIn, type Machine, type NewMachine, type ShardGroup, type ShardMap, votersOf, withGroup } from './map.js'
+import { preferring, spread, spreadLeaders } from './spread.js'
 
 /*
  * The actions of operators. Each gives the next map, or says why there is none. Only `join`, `leave`, `drain` and a new
@@ -44,7 +44,7 @@ export const begin = (
 export const join = (map: ShardMap, { id, ...addresses }: NewMachine): Acted => {
   const known = map.machines[id]
   if (known?.isDrained === false) return either.right(map)
-  if (known !== undefined) return either.right(withMachine(map, id, { ...known, ...addresses, isDrained: false }))
+  if (known !== undefined) return either.right(withMachine(map, id, { ...notSilent(known), ...addresses, isDrained: false }))
   const former = map.groups.find(({ replicas }) => replicas[id] !== undefined)
   return former === undefined
     ? either.right(withMachine(map, id, { ...addresses, isDrained: false, isNew: true }))
@@ -72,6 +72,26 @@ export const lose = (map: ShardMap, machine: string): Acted => {
   return begunElsewhere(map, withMachine(map, machine, { ...known, isLost: true }), machine)
 }
 
+/**
+ * A machine has not answered for some seconds, or answers again. No replica moves because of that. But a group that
+ * lacks a replica does not wait for a silent machine if another one can take it.
+ */
+export const hear = (map: ShardMap, { machine, isSilent }: { readonly machine: string; readonly isSilent: boolean }): Acted => {
+  const known = Object.hasOwn(map.machines, machine) ? map.machines[machine] : undefined
+  if (known === undefined || (known.isSilent === true) === isSilent) return either.right(map)
+  const next = { ...map, machines: { ...map.machines, [machine]: isSilent ? { ...known, isSilent } : notSilent(known) } }
+  const replanned = aroundSilent(next)
+  return either.right(replanned === next ? next : raised(map, replanned))
+}
+
+const notSilent = ({ isSilent: _, ...machine }: Machine): Machine => machine
+
+/** The replica of the map on a machine is a new one. */
+export const readmit = (map: ShardMap, { machine, incarnation }: { readonly machine: string; readonly incarnation: string }): Acted =>
+  Object.hasOwn(map.machines, machine)
+    ? either.right({ ...map, machines: { ...map.machines, [machine]: { ...map.machines[machine]!, mapReplica: incarnation } } })
+    : noMachine(map, machine)
+
 /** The map's group has forgotten the machine that had this name before. */
 export const admit = (map: ShardMap, machine: string): Acted => {
   const { isNew, ...known } = map.machines[machine] ?? { isDrained: false }
@@ -97,7 +117,7 @@ export const leave = (map: ShardMap, machine: string): Acted => {
  * another one replaces it.
  */
 const begunElsewhere = (map: ShardMap, next: ShardMap, machine: string): Acted => {
-  const isUnborn = ({ replicas }: ShardGroup): boolean => replicas[machine] === 'Founder'
+  const isUnborn = ({ replicas, refounded }: ShardGroup): boolean => replicas[machine] === 'Founder' && refounded === undefined
   const again = map.groups
     .filter(isUnborn)
     .reduce<Acted>(
@@ -113,11 +133,12 @@ export const move = (
   { group: number, from, to }: { readonly group: number; readonly from?: string; readonly to: string },
 ): Acted => {
   const group = groupIn(map, number)
-  if (group === undefined) return either.left(`There is no group ${number}: it is one of ${map.groups.map((one) => one.group).join(', ')}.`)
+  if (group === undefined) return noGroup(map, number)
   if (map.machines[to] === undefined) return noMachine(map, to)
   if (map.machines[to].isDrained) return either.left(`${to} is drained, and gets no replicas: join it again first.`)
   if (group.wanted.includes(to)) return either.right(map)
-  const left = from ?? busiest(map, group.wanted)
+  if (map.machines[to].isSilent === true) return either.left(`${to} does not answer: start it, or name another machine.`)
+  const left = from ?? byLoad(map, group.wanted)[0]!
   if (!group.wanted.includes(left)) return either.left(`Group ${number} is on ${group.wanted.join(', ')}, and not on ${left}.`)
   const wanted = [...group.wanted.filter((machine) => machine !== left), to].sort()
   return either.right(
@@ -153,10 +174,64 @@ export const divide = (map: ShardMap, prefix: Key): Acted => {
   return either.right(withGroup(next, { ...assigned, replicas: { [assigned.preferredLeader]: 'Founder' } }))
 }
 
+/**
+ * The distance between the last term of a group and the first one after its recovery. Former leaders never get so far.
+ */
+const termLeap = 1_000_000
+
+/** The recovery of one group. */
+export interface GroupRecovery {
+  readonly group: number
+  /** The machine whose replica is kept. Default: one that answers. */
+  readonly from?: string
+  /** Also if a majority of its machines answer, or if no replica is left. */
+  readonly force?: boolean
+}
+
+/** Founds a group again that has lost its majority, with the log of one replica. All other replicas are made anew. */
+export const recover = (map: ShardMap, { group: number, from, force = false }: GroupRecovery): Acted => {
+  const group = groupIn(map, number)
+  if (group === undefined) return noGroup(map, number)
+  const voters = votersOf(group)
+  const left = voters.filter((machine) => answers(map, machine))
+  if (left.some((machine) => group.replicas[machine] === 'Founder' && machine === (from ?? machine))) return either.right(map)
+  if (!force && 2 * left.length > voters.length)
+    return either.left(
+      `Group ${number} has its majority: ${left.join(', ')} answer. If their replicas are damaged or lost, name a whole one with --from, and add --force (\`force\`).`,
+    )
+  const founder = from ?? left[0] ?? preferring([...group.wanted, ...available(map)], silentIn(map))[0] ?? ''
+  if (!answers(map, founder)) return either.left(`${founder} is no machine that answers: start it, or name another one.`)
+  if (!force && !voters.includes(founder))
+    return either.left(
+      `The replicas of group ${number} are on ${voters.join(', ')}. Start one of them. With --force (\`force\`) the group begins on ${founder}, and its keys are lost.`,
+    )
+  const term = group.toldAt.term + termLeap
+  const mayStay = available(map).includes(founder) && !group.wanted.includes(founder)
+  const replaced = group.wanted.find((machine) => !answers(map, machine)) ?? group.wanted[0]
+  const wanted = mayStay ? [...group.wanted.filter((machine) => machine !== replaced), founder].sort() : group.wanted
+  const refounded: ShardGroup = {
+    ...group,
+    wanted,
+    preferredLeader: wanted.includes(founder) ? founder : group.preferredLeader,
+    leader: null,
+    replicas: { [founder]: 'Founder' },
+    toldAt: { term, index: 0 },
+    refounded: { term, stale: [...new Set([...Object.keys(map.machines), ...voters])].filter((machine) => machine !== founder) },
+  }
+  const next = raised(map, aroundSilent(withGroup(map, refounded)))
+  // A replica that was ready before is a stale one.
+  return either.right(withGroup(next, { ...groupIn(next, number)!, wantedAt: next.epoch }))
+}
+
 const neverReported = { term: 0, index: 0 }
 
 export const available = ({ machines }: ShardMap): ReadonlyArray<string> =>
   Object.keys(machines).filter((machine) => !machines[machine]!.isDrained && machines[machine]!.isLost !== true)
+
+const silentIn = ({ machines }: ShardMap): ReadonlyArray<string> => Object.keys(machines).filter((id) => machines[id]!.isSilent === true)
+
+const noGroup = ({ groups }: ShardMap, number: number): Acted =>
+  either.left(`There is no group ${number}: it is one of ${groups.map((one) => one.group).join(', ')}.`)
 
 const noMachine = (map: ShardMap, machine: string): Acted =>
   either.left(`There is no machine ${machine}: it is one of ${Object.keys(map.machines).join(', ')}.`)
@@ -179,15 +254,43 @@ const spreadAnew = (map: ShardMap): ShardMap => {
     map.groups.map(({ wanted }) => wanted),
     available(map),
     map.copies,
+    silentIn(map),
   )
   const leaders = spreadLeaders(
-    placement,
+    placement.map((on) => preferring(on, silentIn(map))),
     map.groups.map(({ preferredLeader }) => preferredLeader),
   )
-  return raised(map, { ...map, groups: map.groups.map((group, i) => ({ ...group, wanted: placement[i]!, preferredLeader: leaders[i]! })) })
+  const groups = map.groups.map((group, i) => ({ ...group, wanted: placement[i]!, preferredLeader: leaders[i]! }))
+  return raised(map, aroundSilent({ ...map, groups }))
 }
 
-const busiest = ({ groups }: ShardMap, machines: ReadonlyArray<string>): string => {
+/**
+ * Gives the replicas that groups lack to machines that answer, in place of silent ones. The same map if there are none.
+ */
+const aroundSilent = (map: ShardMap): ShardMap => {
+  const [fit, silent] = [available(map), silentIn(map)]
+  const plan = (next: ShardMap, group: ShardGroup): ShardMap => {
+    const { wanted, preferredLeader } = group
+    const voters = votersOf(group).filter((machine) => fit.includes(machine))
+    const from = wanted.find((machine) => silent.includes(machine) && !voters.includes(machine))
+    if (from === undefined || voters.length >= wanted.length) return next
+    const to = byLoad(
+      next,
+      fit.filter((machine) => !silent.includes(machine) && !wanted.includes(machine)),
+    ).at(-1)
+    if (to === undefined) return next
+    const moved = {
+      ...group,
+      wanted: wanted.map((machine) => (machine === from ? to : machine)).sort(),
+      preferredLeader: preferredLeader === from ? to : preferredLeader,
+    }
+    return plan(withGroup(next, moved), moved)
+  }
+  return map.groups.reduce(plan, map)
+}
+
+/** The busiest first. */
+const byLoad = ({ groups }: ShardMap, machines: ReadonlyArray<string>): ReadonlyArray<string> => {
   const load = (machine: string): number => groups.filter(({ wanted }) => wanted.includes(machine)).length
-  return [...machines].sort((a, b) => load(b) - load(a))[0]!
+  return [...machines].sort((a, b) => load(b) - load(a))
 }

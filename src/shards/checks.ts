@@ -1,8 +1,8 @@
 import type { Key } from '../kv/key.js'
 import { isNodeId } from '../raft/ids.js'
 import { isAddress } from '../raft/state/address.js'
-import { type Acted, leave } from './actions.js'
-import type { NewMachine, ShardMap } from './map.js'
+import { type Acted, available, leave } from './actions.js'
+import { answers, type NewMachine, type ShardMap } from './map.js'
 
 /*
  * Validates actions on the map of shards. A machine checks an action before it proposes it, and the reducers check it
@@ -15,6 +15,9 @@ import type { NewMachine, ShardMap } from './map.js'
  * map's group the version of group 0, up to 6, and such a group must start.
  */
 export const checkedSince = 7
+
+/** The version of the map. It brought silent machines and the recovery of one group. */
+export const mapVersion = 8
 
 export const maxPrefixBytes = 4_096
 /** The most groups, and the most machines. Each machine has the whole map. */
@@ -43,13 +46,21 @@ export const joinProblem = (map: ShardMap, { id, peerAddress, clientAddress }: N
   return names.length < maxInMap || names.includes(id) ? null : `The store has ${maxInMap} machines: one must leave first.`
 }
 
+/** For a machine that is to give up its replicas. One that does not answer adds no safety, so it may always go. */
+export const copiesProblem = (map: ShardMap, name: string): string | null => {
+  const { length } = available(map).filter((other) => other !== name)
+  return length > 0 && length < map.copies && available(map).includes(name) && answers(map, name)
+    ? `Without ${name}, each group would have only ${length} of ${map.copies} replicas. Join another machine first, or accept fewer with --force (\`force\`).`
+    : null
+}
+
+export const groupProblem = (group: number): string | null =>
+  Number.isSafeInteger(group) && group >= 0 && !Object.is(group, -0) ? null : 'A group has a whole number: `rxraft shards` lists them.'
+
 export const moveProblem = (
   map: ShardMap,
   { group, from, to }: { readonly group: number; readonly from?: string; readonly to: string },
-): string | null => {
-  if (!Number.isSafeInteger(group) || group < 0 || Object.is(group, -0)) return 'A group has a whole number: `rxraft shards` lists them.'
-  return nameProblem(to) ?? (from === undefined ? null : knownNameProblem(map, from))
-}
+): string | null => groupProblem(group) ?? nameProblem(to) ?? (from === undefined ? null : knownNameProblem(map, from))
 
 export const prefixProblem = (prefix: string): string | null => {
   if (!isBinary(prefix)) return 'A prefix in the map has one unit for each byte: encode it as UTF-8.'

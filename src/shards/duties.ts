@@ -1,9 +1,9 @@
 import type { GiveUp } from '../kv/shardCommands.js'
 import { rootGroup } from '../kv/part.js'
 import { isNodeId } from '../raft/ids.js'
-import { available } from './actions.js'
+import { available, type GroupRecovery } from './actions.js'
 import { isBinary } from './checks.js'
-import { groupIn, type ShardGroup, type ShardMap } from './map.js'
+import { answers, groupIn, type ShardGroup, type ShardMap, votersOf } from './map.js'
 
 /*
  * Derives a machine's duties from the map. Each machine computes its own duties, so it needs no orders. Every duty may
@@ -18,6 +18,8 @@ export interface Kept {
   readonly group: number
   /** The group begins here. Otherwise the replica begins empty, and gets the log from the others. */
   readonly isFounder: boolean
+  /** The term in which it has to found the group again, with the log that it has. */
+  readonly refoundsIn?: number
 }
 
 /** The replicas that a machine has to keep. It deletes all others. */
@@ -25,12 +27,18 @@ export const keptBy = (map: ShardMap, machine: string): ReadonlyArray<Kept> => {
   const present = map.groups.filter(({ replicas }) => replicas[machine] !== undefined)
   const arriving = present.filter(({ replicas }) => replicas[machine] !== 'Member').length
   // A founder comes first: until then there is nothing to join.
-  const waiting = map.groups.filter((one) => one.wanted.includes(machine) && !present.includes(one) && !isUnborn(one))
-  return [...present, ...waiting.slice(0, Math.max(0, maxArriving - arriving))].map(({ group, replicas }) => ({
+  const waiting = map.groups.filter(
+    (one) => one.wanted.includes(machine) && !present.includes(one) && !isUnborn(one) && !isStale(one, machine),
+  )
+  return [...present, ...waiting.slice(0, Math.max(0, maxArriving - arriving))].map(({ group, replicas, refounded }) => ({
     group,
     isFounder: replicas[machine] === 'Founder',
+    ...(replicas[machine] === 'Founder' && refounded !== undefined && { refoundsIn: refounded.term }),
   }))
 }
+
+/** True if a machine may have a replica from before the group was founded again. */
+export const isStale = ({ refounded }: ShardGroup, machine: string): boolean => refounded?.stale.includes(machine) === true
 
 const isUnborn = ({ replicas }: ShardGroup): boolean => Object.values(replicas).includes('Founder')
 
@@ -87,6 +95,27 @@ export const areUsersTaken = ({ users, groups }: ShardMap, edition: number): boo
 export const isComplete = ({ wanted, replicas }: ShardGroup): boolean =>
   Object.keys(replicas).length === wanted.length && wanted.every((machine) => replicas[machine] === 'Member')
 
+/**
+ * A new group begins with one voter, and gets the others one by one. If it loses its majority meanwhile, the leader of
+ * the map founds it again: it has served no key, so nothing is lost. Undefined if there is no such group.
+ */
+export const dueRecovery = (map: ShardMap): GroupRecovery | undefined => {
+  const isStuck = (group: ShardGroup): boolean => {
+    const voters = votersOf(group)
+    const { length } = voters.filter((machine) => answers(map, machine))
+    const grows = voters.length < group.wanted.length || voters.some((machine) => !Object.hasOwn(map.machines, machine))
+    return (
+      group.keys === 'Wanted' &&
+      group.copy === undefined &&
+      grows &&
+      2 * length <= voters.length &&
+      group.wanted.some((machine) => answers(map, machine))
+    )
+  }
+  const stuck = map.groups.find(isStuck)
+  return stuck && { group: stuck.group, force: true }
+}
+
 /** The most machines that vote on the map. All others learn it. */
 const maxMapVoters = 5
 
@@ -101,7 +130,10 @@ export const mapMembersChange = (
   const fit = available(map).filter(isKnown)
   const first = [...voters.filter((machine) => fit.includes(machine)), ...fit.filter((machine) => !voters.includes(machine))]
   // An even number of voters survives no more than the odd one below it.
-  const wanted = first.slice(0, Math.min(maxMapVoters, fit.length - 1 + (fit.length % 2)))
+  const count = Math.min(maxMapVoters, fit.length - 1 + (fit.length % 2))
+  // A silent voter stays one. But when the voters change anyway, those that answer come first.
+  const isSettled = voters.length === count && voters.every((machine) => fit.includes(machine))
+  const wanted = (isSettled ? first : first.sort((a, b) => Number(answers(map, b)) - Number(answers(map, a)))).slice(0, count)
   const add = machines.filter((machine) => !voters.includes(machine) && !learners.includes(machine))
   const promote = wanted.filter((machine) => learners.includes(machine))
   const demote = voters.filter((machine) => machines.includes(machine) && !wanted.includes(machine))

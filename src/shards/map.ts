@@ -41,6 +41,10 @@ export interface Machine extends Addresses {
   readonly isDrained: boolean
   /** It was silent for so long that its replicas are made anew elsewhere. It gets others when it answers again. */
   readonly isLost?: true
+  /** It has not answered for some seconds. It keeps its replicas, and gets others only if no other machine can. */
+  readonly isSilent?: true
+  /** Its replica of the map was damaged. The map's group has to take the one with this incarnation. */
+  readonly mapReplica?: string
   /** It joins, perhaps under a name that another one had. The map's group has to forget that one first. */
   readonly isNew?: true
 }
@@ -83,6 +87,16 @@ export interface ShardGroup {
    * serve while its keys are still `Wanted` here. `isUnwanted`: an operator has asked for the call-off.
    */
   readonly copy?: { readonly keys: number; readonly of: number; readonly isUnwanted?: true }
+  /** Left out: it was founded only once. */
+  readonly refounded?: Refounded
+}
+
+/** A group lost its majority, and was founded again with the log of one replica. */
+export interface Refounded {
+  /** The term in which it began again, far above all former ones. */
+  readonly term: number
+  /** The machines that may still have a replica from before. They get a new one only after they have deleted that. */
+  readonly stale: ReadonlyArray<string>
 }
 
 /** `Wanted`: the parent still has them. `Given`: the parent refuses them. `Held`: the group serves them. */
@@ -104,6 +118,14 @@ export const mapGroup = 1
 export const noMap: ShardMap = { epoch: 0, copies: 3, machines: {}, nextGroup: 2, groups: [] }
 
 export const groupIn = ({ groups }: ShardMap, number: number): ShardGroup | undefined => groups.find(({ group }) => group === number)
+
+/** The machines that vote in a group. */
+export const votersOf = ({ replicas }: Pick<ShardGroup, 'replicas'>): ReadonlyArray<string> =>
+  Object.keys(replicas).filter((machine) => replicas[machine] !== 'Ready')
+
+/** False for a machine that is silent or lost, or that has left. */
+export const answers = ({ machines }: ShardMap, machine: string): boolean =>
+  Object.hasOwn(machines, machine) && machines[machine]!.isSilent !== true && machines[machine]!.isLost !== true
 
 /** The map with another value of one group. */
 export const withGroup = (map: ShardMap, changed: ShardGroup): ShardMap => ({

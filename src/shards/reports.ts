@@ -19,6 +19,8 @@ export type Report =
       readonly members: ReadonlyArray<string>
       readonly epoch: number
     }
+  /** This machine has no replica from before the group was founded again in `term`. */
+  | { readonly _tag: 'Discarded'; readonly group: number; readonly machine: string; readonly term: number }
   /** The parent has given up the keys. */
   | { readonly _tag: 'Given'; readonly group: number }
   /** The group has begun its history, and serves its keys. */
@@ -52,6 +54,11 @@ const groupAfter = (group: ShardGroup, report: Exclude<Report, { _tag: 'Users' }
     }
     case 'Settled':
       return isOlder(report, group.toldAt) ? null : settled(group, report)
+    case 'Discarded': {
+      const { term, stale } = group.refounded ?? { term: 0, stale: [] }
+      const others = stale.filter((machine) => machine !== report.machine)
+      return term === report.term && others.length < stale.length ? { ...group, refounded: { term, stale: others } } : null
+    }
     case 'Given':
       return group.keys === 'Wanted' ? { ...group, keys: 'Given' } : null
     case 'Held':

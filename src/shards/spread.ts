@@ -5,12 +5,18 @@ export type Placement = ReadonlyArray<ReadonlyArray<string>>
 
 /**
  * Spreads replicas: each group gets `copies` machines, and no machine has two replicas more than another. Moves no more
- * than that needs. It depends on its arguments alone, so every server computes the same.
+ * than that needs. A `silent` machine keeps its replicas, and gets one only if no other machine can. It depends on its
+ * arguments alone, so every server computes the same.
  *
  * @example
  * spread([['n1'], ['n1'], ['n1']], ['n1', 'n2'], 1) // [['n2'], ['n1'], ['n1']]
  */
-export const spread = (placement: Placement, machines: ReadonlyArray<string>, copies: number): Placement => {
+export const spread = (
+  placement: Placement,
+  machines: ReadonlyArray<string>,
+  copies: number,
+  silent: ReadonlyArray<string> = [],
+): Placement => {
   const load = new Load(machines)
   const groups = placement.map((on) => on.filter((machine) => load.has(machine)))
   for (const machine of groups.flat()) load.add(machine, 1)
@@ -26,9 +32,11 @@ export const spread = (placement: Placement, machines: ReadonlyArray<string>, co
   }
 
   for (const on of groups) while (on.length > copies) replace(on, load.most(on), null)
-  for (const on of groups) while (on.length < Math.min(copies, machines.length)) replace(on, null, load.least(load.without(on)))
-  while (load.range > 1) {
-    const [from, to] = [load.most(machines), load.least(machines)]
+  for (const on of groups)
+    while (on.length < Math.min(copies, machines.length)) replace(on, null, load.least(preferring(load.without(on), silent)))
+  const answering = preferring(machines, silent)
+  while (load.range(answering) > 1) {
+    const [from, to] = [load.most(answering), load.least(answering)]
     // There is such a group: `from` has more groups than `to`.
     replace(
       groups.find((on) => on.includes(from) && !on.includes(to))!,
@@ -37,6 +45,12 @@ export const spread = (placement: Placement, machines: ReadonlyArray<string>, co
     )
   }
   return groups.map((on) => on.sort(byString))
+}
+
+/** Those of `machines` that are not `silent`; all if there is none. */
+export const preferring = (machines: ReadonlyArray<string>, silent: ReadonlyArray<string>): ReadonlyArray<string> => {
+  const answering = machines.filter((machine) => !silent.includes(machine))
+  return answering.length === 0 ? machines : answering
 }
 
 /**
@@ -68,8 +82,8 @@ class Load {
   }
 
   /** How many more the busiest has than the idlest. */
-  get range(): number {
-    const loads = [...this.loads.values()]
+  range(among: ReadonlyArray<string>): number {
+    const loads = among.map((machine) => this.of(machine))
     return loads.length === 0 ? 0 : Math.max(...loads) - Math.min(...loads)
   }
 

@@ -9,6 +9,17 @@ export type ShardStep =
   | { readonly _tag: 'Wanted' | 'Ready' | 'Member' | 'Left'; readonly group: number; readonly machine: string }
   | { readonly _tag: 'Given' | 'Held' | 'Deleted'; readonly group: number }
   | { readonly _tag: 'Copying'; readonly group: number; readonly keys: number; readonly of: number }
+  | Waiting
+
+/**
+ * An action has made no step for a while. `reason` follows the name of the group: "waits for n3, which does not
+ * answer".
+ */
+export interface Waiting {
+  readonly _tag: 'Waiting'
+  readonly group: number
+  readonly reason: string
+}
 
 /** The steps between two maps, the later of which is the next one. */
 export const stepsBetween = (before: ShardMap, after: ShardMap): ReadonlyArray<ShardStep> =>

@@ -19,3 +19,9 @@ export const prefixText = (prefix: string): string => {
   if (!isBinary(prefix)) return prefix
   return isText(prefix) ? textOfKey(prefix) : prefix.replace(/[\x80-\xff]/g, (byte) => `\\x${byte.charCodeAt(0).toString(16)}`)
 }
+
+/** The prefix that `prefixText` was given. */
+export const prefixFrom = (text: string): Key => {
+  const bytes = text.replace(/\\x([89a-f][\da-f])/g, (_, hex: string) => String.fromCharCode(Number.parseInt(hex, 16)))
+  return bytes !== text && prefixText(bytes) === text ? (bytes as Key) : keyOfBytes(new TextEncoder().encode(text))
+}

@@ -52,6 +52,8 @@ export const leading = ({ group, server, map$, memberOf, report, maxCommandBytes
     const [shards, state] = [present(map$), present(raft.state$)]
     const configuration = state && settledIn(state)
     if (shards === null || configuration === null || groupIn(shards, group) === undefined) return null
+    // A later leader has reported, perhaps of a group that was founded again.
+    if (state!.currentTerm < groupIn(shards, group)!.toldAt.term) return null
     const members = membersIn(configuration)
     const reports = news(shards, state!, members)
     if (reports.length > 0) return merge(...reports.map(report))

@@ -1,10 +1,12 @@
-import { concatMap, defer, EMPTY, filter, ignoreElements, map, merge, mergeMap, type Observable, type SchedulerLike } from 'rxjs'
+import { concatMap, defer, EMPTY, exhaustMap, from, ignoreElements, map, merge, type Observable, type SchedulerLike } from 'rxjs'
 import { take, timeout } from 'rxjs'
 import { either } from 'fp-ts'
-import { type Acted, lose, regain } from '../../src/shards/actions.js'
-import { unfitMachine } from '../../src/shards/checks.js'
-import { mapMembersChange, type Members } from '../../src/shards/duties.js'
-import { addressesIn, type ShardMap } from '../../src/shards/map.js'
+import { membersOf, type Simple } from '../../src/raft/state/configuration.js'
+import { type Acted, hear, lose, regain } from '../../src/shards/actions.js'
+import { mapVersion, unfitMachine } from '../../src/shards/checks.js'
+import { dueRecovery, mapMembersChange, type Members } from '../../src/shards/duties.js'
+import { addressesIn, type Machine, type ShardMap } from '../../src/shards/map.js'
+import type { StoreCommand } from '../../src/store/entry.js'
 import { whileLeading } from '../kv/server/leaderWork.js'
 import { present } from '../base/rx/present.js'
 import type { ServerToAdd } from '../raft/server/membershipRequest.js'
@@ -19,15 +21,17 @@ export interface MapLeadingOptions {
   readonly copies: number
   /** Null: never. */
   readonly lostAfterMs: number | null
+  readonly silentAfterMs: number
   readonly scheduler: SchedulerLike
 }
 
 /**
  * The leader of the map begins the map, makes each machine a member so that it learns the map, and notices
- * which machines are lost. All other work is done where the groups are. Emits nothing.
+ * which machines are silent or lost. All other work is done where the groups are. Emits nothing.
  */
-export const mapLeading = ({ store, copies, lostAfterMs, scheduler }: MapLeadingOptions): Observable<never> => {
+export const mapLeading = ({ store, copies, lostAfterMs, silentAfterMs, scheduler }: MapLeadingOptions): Observable<never> => {
   const { raft } = store
+  const isRecent = (): boolean => present(raft.stateMachineVersion$)! >= mapVersion
   const next = (): Observable<unknown> | null => {
     const state = present(raft.state$)
     const configuration = state && settledIn(state)
@@ -39,6 +43,10 @@ export const mapLeading = ({ store, copies, lostAfterMs, scheduler }: MapLeading
     if (unfit !== undefined) return store.dispatch(mapSlice.left(unfit))
     const newcomer = Object.keys(shards.machines).find((id) => shards.machines[id]!.isNew === true && !isMember(members, id))
     if (newcomer !== undefined) return store.dispatch(mapSlice.admitted(newcomer))
+    const recovery = isRecent() ? dueRecovery(shards) : undefined
+    if (recovery !== undefined) return store.dispatch(mapSlice.recovered(recovery))
+    const repaired = repairedIn(shards, configuration)
+    if (repaired !== undefined) return raft.changeMembership({ remove: [repaired.id], add: [{ ...repaired, learner: true }] })
     const change = mapMembersChange(shards, members)
     if (change === null) return null
     const changing = (): Observable<unknown> => raft.changeMembership({ ...change, add: change.add.map((id) => serverOn(id, shards)) })
@@ -47,17 +55,41 @@ export const mapLeading = ({ store, copies, lostAfterMs, scheduler }: MapLeading
     return changed$.pipe(take(1), timeout({ first: state!.settings.electionTimeoutMs.min, scheduler, with: changing }))
   }
   const changed$ = merge(later(store.state$), later(raft.state$.pipe(map(settledIn))))
-  const noticing$ = lostAfterMs === null ? EMPTY : defer(() => silence({ raft, afterMs: lostAfterMs, scheduler }))
-  const judging$ = noticing$.pipe(
-    mergeMap((silent) => Array.from(silent, ([id, isSilent]) => ({ id, isSilent }))),
-    filter(({ id, isSilent }) => isNews((isSilent ? lose : regain)(store.getState().shards, id), store.getState().shards)),
-    concatMap(({ id, isSilent }) => store.dispatch((isSilent ? mapSlice.lost : mapSlice.regained)(id))),
-    ignoreElements(),
-  )
+  /**
+   * Tells the map who has not answered for `afterMs`, and who answers again. `commandOf` gives null if that is no news.
+   */
+  const judging = (afterMs: number, mark: keyof Machine, commandOf: (id: string, isSilent: boolean) => StoreCommand | null) =>
+    defer(() => silence({ raft, afterMs, wasSilent: (id) => store.getState().shards.machines[id]?.[mark] === true, scheduler })).pipe(
+      exhaustMap((silent) =>
+        from(new Map(silent).set(raft.id, false)).pipe(
+          concatMap(([id, isSilent]) => {
+            const command = commandOf(id, isSilent)
+            return command === null ? EMPTY : store.dispatch(command)
+          }),
+        ),
+      ),
+      ignoreElements(),
+    )
+  const heard = (machine: string, isSilent: boolean): StoreCommand | null =>
+    isRecent() && isNews(store, (shards) => hear(shards, { machine, isSilent })) ? mapSlice.heard({ machine, isSilent }) : null
+  const lost = (id: string, isSilent: boolean): StoreCommand | null =>
+    isNews(store, (shards) => (isSilent ? lose : regain)(shards, id)) ? (isSilent ? mapSlice.lost : mapSlice.regained)(id) : null
+  const judging$ = merge(judging(silentAfterMs, 'isSilent', heard), lostAfterMs === null ? EMPTY : judging(lostAfterMs, 'isLost', lost))
   return whileLeading(raft.role$, merge(stepwise(next, changed$, scheduler), judging$))
 }
 
-const isNews = (acted: Acted, shards: ShardMap): boolean => either.isRight(acted) && acted.right !== shards
+const isNews = ({ getState }: MapLeadingOptions['store'], act: (shards: ShardMap) => Acted): boolean => {
+  const { shards } = getState()
+  const acted = act(shards)
+  return either.isRight(acted) && acted.right !== shards
+}
+
+/** A member whose replica of the map is another one now. */
+const repairedIn = ({ machines }: ShardMap, configuration: Simple): { readonly id: string; readonly incarnation: string } | undefined =>
+  membersOf(configuration).flatMap(({ id, incarnation }) => {
+    const { mapReplica = incarnation } = machines[id] ?? {}
+    return mapReplica === null || mapReplica === incarnation ? [] : [{ id, incarnation: mapReplica }]
+  })[0]
 
 const isMember = ({ voters, learners }: Members, id: string): boolean => voters.includes(id) || learners.includes(id)
 

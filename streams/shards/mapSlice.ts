@@ -3,10 +3,33 @@ import * as t from 'io-ts'
 import * as either from '../../src/either.js'
 import type { Key } from '../../src/kv/key.js'
 import { rootGroup } from '../../src/kv/part.js'
-import { isNodeId } from '../../src/raft/ids.js'
+import { Incarnation, isNodeId } from '../../src/raft/ids.js'
 import { Address } from '../../src/raft/state/address.js'
-import { type Acted, admit, begin, divide, drain, join, leave, lose, move, regain } from '../../src/shards/actions.js'
-import { checkedSince, divideProblem, joinProblem, knownNameProblem, moveProblem, withoutUnfitGroups } from '../../src/shards/checks.js'
+import {
+  type Acted,
+  admit,
+  begin,
+  divide,
+  drain,
+  hear,
+  join,
+  leave,
+  lose,
+  move,
+  readmit,
+  recover,
+  regain,
+} from '../../src/shards/actions.js'
+import {
+  checkedSince,
+  copiesProblem,
+  divideProblem,
+  joinProblem,
+  knownNameProblem,
+  mapVersion,
+  moveProblem,
+  withoutUnfitGroups,
+} from '../../src/shards/checks.js'
 import { noMap, type ShardMap } from '../../src/shards/map.js'
 import { type Report, reported } from '../../src/shards/reports.js'
 import type { State } from '../store/reducing.js'
@@ -31,6 +54,7 @@ const aReport: t.Type<Report> = t.union([
     members: names,
     epoch: t.number,
   }),
+  t.type({ _tag: t.literal('Discarded'), group: t.number, machine: name, term: t.number }),
   t.type({ _tag: t.literal('Given'), group: t.number }),
   t.type({ _tag: t.literal('Held'), group: t.number }),
   t.type({ _tag: t.literal('Copying'), group: t.number, keys: t.number, of: t.number }),
@@ -57,6 +81,9 @@ const acting = <A>(
     return acted.right as Draft<ShardMap>
   })
 
+/** A command that waits until all machines know it. */
+const recent = <A>(command: Reducer<Draft<ShardMap>, A>): Reducer<Draft<ShardMap>, A> => ({ ...command, since: mapVersion })
+
 /** The map as a part of a replicated state. Its commands are the actions of operators, and the reports of machines. */
 export const mapSlice = slice({
   name: 'shards',
@@ -66,6 +93,19 @@ export const mapSlice = slice({
     joined: acting(newMachine, join, joinProblem),
     left: acting(t.string, leave, knownNameProblem),
     drained: acting(t.string, drain, knownNameProblem),
+    /** `left` or `drained`, unless groups would have fewer replicas. */
+    retired: recent(
+      acting(
+        t.type({ machine: t.string, leaves: t.boolean }),
+        (map, { machine, leaves }) => (leaves ? leave : drain)(map, machine),
+        (map, { machine }) => knownNameProblem(map, machine) ?? copiesProblem(map, machine),
+      ),
+    ),
+    heard: recent(acting(t.type({ machine: name, isSilent: t.boolean }), hear)),
+    readmitted: recent(
+      acting(t.type({ machine: name, incarnation: t.refinement(t.string, (text): boolean => Incarnation.is(text)) }), readmit),
+    ),
+    recovered: recent(acting(t.intersection([t.type({ group: t.number }), t.partial({ from: name, force: t.boolean })]), recover)),
     admitted: acting(t.string, admit),
     lost: acting(t.string, lose),
     regained: acting(t.string, regain),
@@ -80,6 +120,6 @@ export const mapSlice = slice({
 /** The options of the store that has the map. */
 export const mapStore = {
   slices: { shards: mapSlice },
-  version: checkedSince,
+  version: mapVersion,
   migrations: { [checkedSince]: (state: State): State => ({ shards: withoutUnfitGroups(state['shards'] as ShardMap) }) },
 }

@@ -49,5 +49,9 @@ export const tunedShardedServer = (options: ShardedServerOptions) => {
   )
   // A machine that answers is silent between two heartbeats too.
   const { max } = tuned.electionTimeoutMs ?? defaultTuning.electionTimeoutMs
-  return { ...withClock(tuned), lostAfterMs: lostAfterMs === null || lostAfterMs === 0 ? null : Math.max(lostAfterMs, max) }
+  return {
+    ...withClock(tuned),
+    silentAfterMs: Math.max(2_000, 2 * max),
+    lostAfterMs: lostAfterMs === null || lostAfterMs === 0 ? null : Math.max(lostAfterMs, max),
+  }
 }

@@ -1,14 +1,16 @@
-import { concat, defer, ignoreElements, merge, type Observable, Subscription, takeUntil } from 'rxjs'
+import { concat, ignoreElements, merge, type Observable, Subscription, takeUntil } from 'rxjs'
 import { rootGroup } from '../../src/kv/part.js'
 import type { NodeId } from '../../src/raft/ids.js'
 import { memberOf as memberIn, type NewVoter, type Simple, votersOnly } from '../../src/raft/state/configuration.js'
-import { keptBy } from '../../src/shards/duties.js'
+import type { GroupRecovery } from '../../src/shards/actions.js'
+import { mapVersion } from '../../src/shards/checks.js'
 import { mapGroup, type NewMachine, type ShardMap } from '../../src/shards/map.js'
-import { type Report, reported } from '../../src/shards/reports.js'
+import type { Report } from '../../src/shards/reports.js'
 import type { ShardStep } from '../../src/shards/steps.js'
 import type { Group } from '../raft/host/host.js'
 import type { KvServer } from '../kv/server/kvServer.js'
-import type { WaitOptions } from '../base/abort.js'
+import { signalIn, type WaitOptions } from '../base/abort.js'
+import { flag, optional } from '../base/options/checks.js'
 import { disposing, type Disposing } from '../base/dispose.js'
 import { IterableObservable } from '../base/rx/iterable.js'
 import { present } from '../base/rx/present.js'
@@ -17,22 +19,23 @@ import { createStore, type Store } from '../store/createStore.js'
 import { takingCopies } from './copyRequests.js'
 import { dividing as givingKeys } from './dividing.js'
 import { rootServer, shardServer } from './groupServers.js'
-import { later, leading } from './leading.js'
-import { dividing, draining, joining, leaving, movingReplica } from './mapActions.js'
+import { keeping } from './keeping.js'
+import { leading } from './leading.js'
+import { dividing, joining, type MapAction, movingReplica, readmitting, recovering, retiring } from './mapActions.js'
 import { mapLeading } from './mapLeading.js'
 import { mapSlice, mapStore } from './mapSlice.js'
 import { type ShardedServerOptions, tunedShardedServer } from './options.js'
 import { aboutLeases, answerAboutLeases, otherGroups } from './otherGroups.js'
 import { rearranging, stepsOf } from './rearranging.js'
+import { refounding } from './recovery/refounding.js'
 import { Replicas } from './replicas.js'
 import { SharedQuota } from './sharedQuota.js'
-import { stepwise } from './stepwise.js'
 
 /**
  * A machine of a sharded store. It keeps replicas of several groups, each of which is a whole key/value store with the
  * keys of its shard. The actions dispatch at once and only once, from any machine. Their streams emit each step, and
- * complete when the replicas are where they should be. They fail with a `DispatchError` that says why, also when their
- * signal is aborted.
+ * what they wait for if none comes. They complete when the wanted state holds, also if another call asked for it first.
+ * They fail with a `DispatchError` that says why, also when their signal is aborted.
  *
  * @example
  * const moveAll = (machine: ShardedServer) => {
@@ -58,6 +61,8 @@ export interface ShardedServer extends Disposing {
   readonly mapAlarm$: Store<unknown>['hashAlarm$']
   /** The servers here, by group; replays the last. */
   readonly servers$: IterableObservable<ReadonlyMap<number, KvServer>>
+  /** Why a replica could not be deleted or replaced, as a sentence. The machine tries again. Replays the last. */
+  readonly trouble$: IterableObservable<string>
   /** The server of a group, if this machine has one. */
   server(group: number): KvServer | undefined
   /**
@@ -66,15 +71,30 @@ export interface ShardedServer extends Disposing {
   divide(prefix: string | Uint8Array, options?: WaitOptions): IterableObservable<ShardStep>
   /** A machine joins, or takes replicas again after `drain`. */
   join(machine: string | NewMachine, options?: WaitOptions): IterableObservable<ShardStep>
-  /** Moves all replicas away from a machine. */
-  drain(machine: string, options?: WaitOptions): IterableObservable<ShardStep>
-  /** A machine leaves for good. If it is lost, its replicas are made anew elsewhere. */
-  leave(machine: string, options?: WaitOptions): IterableObservable<ShardStep>
+  /** Moves all replicas away from a machine. It needs `force` if groups have fewer replicas afterwards. */
+  drain(machine: string, options?: ForceOptions): IterableObservable<ShardStep>
+  /**
+   * A machine leaves for good. If it is lost, its replicas are made anew elsewhere. It needs `force` as `drain` does.
+   */
+  leave(machine: string, options?: ForceOptions): IterableObservable<ShardStep>
   /** Moves one replica of a group, by default away from the machine with most of them. */
   move(
     replica: { readonly group: number; readonly from?: string; readonly to: string },
     options?: WaitOptions,
   ): IterableObservable<ShardStep>
+  /**
+   * Founds a group again that has lost its majority for good, with the replica on `from`. Writes that only the others
+   * had are lost. It needs `force` if a majority of its machines answer, or if no replica is left.
+   */
+  recover(replica: Omit<GroupRecovery, 'force'>, options?: ForceOptions): IterableObservable<ShardStep>
+  /** Has the map's group take a new replica on a machine, in place of its damaged one. */
+  readmit(machine: string, incarnation: string, options?: WaitOptions): IterableObservable<ShardStep>
+}
+
+/** The options of an action that may lower the safety of the keys. */
+export interface ForceOptions extends WaitOptions {
+  /** Default false: it is refused then. */
+  readonly force?: boolean | undefined
 }
 
 /**
@@ -92,8 +112,8 @@ export interface ShardedServer extends Disposing {
  * await lastValueFrom(all[0]!.divide('/events/')) // these keys have a group of their own now
  */
 export const createShardedServer = (options: ShardedServerOptions): ShardedServer => {
-  const { host, machines, copies, lostAfterMs, otherBytes, ...tuned } = tunedShardedServer(options)
-  const { maxCommandBytes, scheduler } = tuned
+  const { host, machines, copies, lostAfterMs, silentAfterMs, otherBytes, ...tuned } = tunedShardedServer(options)
+  const { maxCommandBytes, scheduler, random = Math.random } = tuned
   const server = (group: number): KvServer | undefined => replicas.servers$.value.get(group)
   /** Machines ask each other over the connections of the map. The first byte says about what. */
   const answer = (question: Uint8Array): Observable<Uint8Array> =>
@@ -120,21 +140,17 @@ export const createShardedServer = (options: ShardedServerOptions): ShardedServe
     const giving$ = givingKeys({ ...work, mapRaft: store.raft })
     running.add(merge(leading(work), giving$).pipe(takeUntil(server.raft.stopped$)).subscribe())
   }
-  const replicas: Replicas = new Replicas({ host, serverOf, onServer, founding: () => votersOnly([memberOf(host.id) as NewVoter]) })
+  const replicas: Replicas = new Replicas({
+    host,
+    serverOf,
+    onServer,
+    founding: () => votersOnly([memberOf(host.id) as NewVoter]),
+    refounding: (group) => refounding(shards(), group, memberOf(host.id) as NewVoter, random),
+    mayDeleteRoot: () => present(store.raft.stateMachineVersion$)! >= mapVersion,
+    scheduler,
+  })
 
-  /** Replicas are made and deleted as the map says. */
-  const next = (): Observable<unknown> | null => {
-    // The map has not begun, and says nothing yet.
-    if (shards().epoch === 0) return null
-    const settling = replicas.settle(keptBy(shards(), host.id))
-    if (settling !== null) return settling
-    const ready = keptBy(shards(), host.id).map(({ group }): Report => ({ _tag: 'Ready', group, machine: host.id, epoch: shards().epoch }))
-    const news = ready.filter((one) => reported(shards(), one) !== shards())
-    return news.length === 0 ? null : merge(...news.map(report))
-  }
-  // A map of long ago could name a founder that has founded already. The map that has this command is newer.
-  const keeping$ = concat(defer(() => store.dispatch(mapSlice.seen())).pipe(ignoreElements()), stepwise(next, later(map$), scheduler))
-  const act = rearranging(store, scheduler)
+  const keeping$ = keeping(store, replicas, scheduler)
   const close = (): Observable<never> => {
     running.unsubscribe()
     return merge(
@@ -148,7 +164,7 @@ export const createShardedServer = (options: ShardedServerOptions): ShardedServe
     raft: store.raft,
     start: () => {
       store.start()
-      const work$ = merge(concat(replicas.startStored(), keeping$), mapLeading({ store, copies, lostAfterMs, scheduler }))
+      const work$ = merge(concat(replicas.startStored(), keeping$), mapLeading({ store, copies, lostAfterMs, silentAfterMs, scheduler }))
       running.add(work$.pipe(takeUntil(store.raft.stopped$)).subscribe())
     },
     close,
@@ -162,12 +178,29 @@ export const createShardedServer = (options: ShardedServerOptions): ShardedServe
     mapAlarm$: store.hashAlarm$,
     steps$: new IterableObservable(stepsOf(map$)),
     servers$: new IterableObservable(replicas.servers$),
+    trouble$: new IterableObservable(replicas.trouble$),
     server,
+    ...actionsOf(rearranging(store, scheduler)),
+  }
+}
+
+const actionsOf = (
+  begin: ReturnType<typeof rearranging>,
+): Pick<ShardedServer, 'divide' | 'join' | 'drain' | 'leave' | 'move' | 'recover' | 'readmit'> => {
+  const act = (action: MapAction, how: WaitOptions | undefined) => begin(action, signalIn(how))
+  const forcing = (actionOf: (force: boolean) => MapAction, how: ForceOptions | undefined) => {
+    const signal = signalIn(how, 'force')
+    optional(flag)('force', how?.force)
+    return begin(actionOf(how?.force === true), signal)
+  }
+  return {
     divide: (prefix, how) => act(dividing(prefix), how),
     join: (machine, how) => act(joining(machine), how),
-    drain: (machine, how) => act(draining(machine), how),
-    leave: (machine, how) => act(leaving(machine), how),
+    drain: (machine, how) => forcing((force) => retiring(machine, { leaves: false, force }), how),
+    leave: (machine, how) => forcing((force) => retiring(machine, { leaves: true, force }), how),
     move: (replica, how) => act(movingReplica(replica), how),
+    recover: (replica, how) => forcing((force) => recovering(replica, force), how),
+    readmit: (machine, incarnation, how) => act(readmitting(machine, incarnation), how),
   }
 }
 

@@ -5,6 +5,8 @@ import { present } from '../base/rx/present.js'
 export interface SilenceOptions {
   readonly raft: { readonly state$: Observable<Server> }
   readonly afterMs: number
+  /** True for a follower that the former leader found silent. It stays so until it answers. */
+  readonly wasSilent?: (id: string) => boolean
   readonly scheduler: SchedulerLike
 }
 
@@ -20,7 +22,12 @@ const looks = 10
  *   looks      -·-·-·-·-·-·-·-·-·-·-·-·
  *   silent     fffffffffffffffffttttff     with five looks
  */
-export const silence = ({ raft, afterMs, scheduler }: SilenceOptions): Observable<ReadonlyMap<string, boolean>> => {
+export const silence = ({
+  raft,
+  afterMs,
+  wasSilent = () => false,
+  scheduler,
+}: SilenceOptions): Observable<ReadonlyMap<string, boolean>> => {
   let seen = new Map<string, { readonly heardAt: number; readonly count: number }>()
   return interval(Math.ceil(afterMs / looks), scheduler).pipe(
     map(() => {
@@ -29,7 +36,8 @@ export const silence = ({ raft, afterMs, scheduler }: SilenceOptions): Observabl
       seen = new Map(
         followers.map(({ id, heardAt }) => {
           const last = seen.get(id)
-          return [id, { heardAt, count: last?.heardAt === heardAt ? last.count + 1 : 0 }]
+          if (last === undefined) return [id, { heardAt, count: wasSilent(id) ? looks : 0 }]
+          return [id, { heardAt, count: last.heardAt === heardAt ? last.count + 1 : 0 }]
         }),
       )
       return new Map(Array.from(seen, ([id, { count }]) => [id, count >= looks]))

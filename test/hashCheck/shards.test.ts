@@ -1,6 +1,6 @@
 import { expect, it } from '@jest/globals'
 import { groupIn } from '../../src/shards/map.js'
-import { hashEventsOfGroups } from '../../streams/api/eventLog/alarms.js'
+import { eventsOfGroups } from '../../streams/api/eventLog/alarms.js'
 import { ids, last, record } from '../kvService/cluster.js'
 import { machinesOf } from '../shards/cluster.js'
 import { put, spoiling } from './spoiling.js'
@@ -8,7 +8,7 @@ import { put, spoiling } from './spoiling.js'
 it('a group of a sharded store outvotes its preferred leader, and does not hand back to it', () => {
   const cluster = machinesOf(ids, { hashCheckMs: 1_000 })
   const machines = ids.map((id) => cluster.start(id, ids, undefined, { state: spoiling(id) }))
-  const [events] = machines.map((machine) => record(hashEventsOfGroups(machine, () => 0)))
+  const [events] = machines.map((machine) => record(eventsOfGroups(machine, () => 0)))
   cluster.run(3_000)
   machines[0]!.divide('/a/')
   cluster.run(10_000)
@@ -22,5 +22,7 @@ it('a group of a sharded store outvotes its preferred leader, and does not hand 
   cluster.run(10_000)
   expect(leaders.values).toEqual([expect.not.stringMatching(wrong)])
   expect([0, 2].map((group) => cluster.server(wrong).server(group)!.isOutvoted())).toEqual([false, true])
-  expect(events!.values.map(({ text }) => text)).toEqual([expect.stringContaining(`The keys of group 2 at ${wrong} differ`)])
+  expect(events!.values.flatMap(({ mood, text }) => (mood === 'Bad' ? [text] : []))).toEqual([
+    expect.stringContaining(`group 2: hash alarm: The keys of group 2 at ${wrong} differ`),
+  ])
 })

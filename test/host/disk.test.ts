@@ -2,12 +2,12 @@ import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { firstValueFrom, from, lastValueFrom } from 'rxjs'
+import { EMPTY, firstValueFrom, from, lastValueFrom, throwError } from 'rxjs'
 import { nodeId } from '../../src/raft/ids.js'
 import { votersOnly } from '../../src/raft/state/configuration.js'
 import { bootstrap } from '../../streams/raft/storage/disk/bootstrap.js'
 import { diskStorage } from '../../streams/raft/storage/disk/diskStorage.js'
-import type { Founders } from '../../streams/raft/storage/hostStorage.js'
+import type { Fill, Founders } from '../../streams/raft/storage/hostStorage.js'
 import type { OpenStorage } from '../../streams/raft/storage/storage.js'
 
 const cluster = ['n1', 'n2', 'n3']
@@ -101,7 +101,32 @@ describe('the groups in a data directory', () => {
     })
   })
 
-  it('cannot be removed if the group is the machine itself', async () => {
-    await expect(removed(diskStorage(directory), 0)).rejects.toMatchObject({ _tag: 'Locked' })
+  it('include group 0, whose removal leaves an empty replica with another incarnation', async () => {
+    const storage = diskStorage(directory)
+    for (const replica of ['0-2', '0-3']) {
+      await removed(storage, 0)
+      const open = await opened(diskStorage(directory), 0)
+      expect([voters(open), open.recovered.incarnation === incarnation]).toEqual([[], false])
+      await closed(open)
+      expect(readdirSync(directory).sort()).toEqual(['groups', 'identity', 'identity.json'])
+      expect(readdirSync(join(directory, 'groups')).filter((name) => !name.endsWith('.removed'))).toEqual([replica])
+    }
+    expect(await groupsOf(storage)).toEqual([0])
+  })
+
+  it.each([0, 7])('are replaced whole or not at all: group %i', async (group) => {
+    const storage = diskStorage(directory)
+    await closed(await opened(storage, group, cluster))
+    const alone = votersOnly([nodeId('n1')])
+    const replaced = (fill: Fill) => lastValueFrom(from(storage.replace!(group, alone, fill)), { defaultValue: null })
+    const found = async () => {
+      const open = await opened(storage, group)
+      await closed(open)
+      return [voters(open), open.recovered.incarnation === incarnation]
+    }
+    await expect(replaced(() => throwError(() => new Error('no room')))).rejects.toThrow('no room')
+    expect(await found()).toEqual([cluster, true])
+    await replaced(() => EMPTY)
+    expect(await found()).toEqual([['n1'], false])
   })
 })

@@ -27,7 +27,7 @@ describe('a machine that is silent', () => {
     const { map, crash, start, run, server } = begun(five)
     crash('n2')
     run(2 * lostAfterMs)
-    expect(map().machines['n2']).toEqual({ isDrained: false, isLost: true })
+    expect(map().machines['n2']).toEqual({ isDrained: false, isLost: true, isSilent: true })
     expect(map().groups.map((group) => isComplete(group) && !group.wanted.includes('n2'))).toEqual([true, true, true])
     start('n2')
     run(lostAfterMs)

@@ -1,8 +1,10 @@
-import { distinctUntilChanged, from, map, merge, mergeMap, type Observable, pairwise, skipWhile, startWith } from 'rxjs'
+import { distinctUntilChanged, map, merge, mergeMap, type Observable, type SchedulerLike, skipWhile, takeUntil } from 'rxjs'
 import type { HashAlarm } from '../../kv/hashCheck/alarm.js'
+import { eachServer } from '../../shards/health.js'
 import type { ShardedServer } from '../../shards/shardedServer.js'
 import type { KvServer } from '../../kv/server/kvServer.js'
 import type { Happened } from '../../kv/dashboard/event.js'
+import { happenings } from './serverEvents.js'
 
 /** The alarms of the cluster as events, as this server learns of them. `now` is the wall clock. */
 export const alarmEvents = (
@@ -24,18 +26,20 @@ export const alarmEvents = (
     hashEvents(server, hashAlarm$, '', now),
   )
 
-/** The hash alarms of all groups on a machine of a sharded store, and of its map. */
-export const hashEventsOfGroups = ({ id, servers$, mapAlarm$ }: ShardedServer, now: () => number): Observable<Happened> =>
-  merge(
-    hashEvents(id, mapAlarm$, ' of the map', now),
-    servers$.pipe(
-      map((servers) => [...servers.values()]),
-      startWith<ReadonlyArray<KvServer>>([]),
-      pairwise(),
-      mergeMap(([before, servers]) => from(servers.filter((server) => !before.includes(server)))),
-      mergeMap(({ hashAlarm$, group }) => hashEvents(id, hashAlarm$, ` of group ${group}`, now)),
-    ),
+/** The events of all replicas on a machine of a sharded store, each with its group, and the hash alarms of its map. */
+export const eventsOfGroups = (machine: ShardedServer, now: () => number, scheduler?: SchedulerLike): Observable<Happened> => {
+  const bad = (text: string): Happened => ({ _tag: 'Happened', at: now(), server: machine.id, mood: 'Bad', text })
+  const eventsOf = (server: KvServer): Observable<Happened> =>
+    merge(
+      merge(happenings(server.raft, now, scheduler), alarmEvents(server, now)).pipe(takeUntil(server.raft.stopped$)),
+      server.raft.stopped$.pipe(mergeMap((reason) => ('message' in reason ? [bad(`stopped: ${reason.message}`)] : []))),
+    ).pipe(map((happened) => ({ ...happened, text: `group ${server.group}: ${happened.text}` })))
+  return merge(
+    hashEvents(machine.id, machine.mapAlarm$, ' of the map', now),
+    machine.trouble$.pipe(map(bad)),
+    eachServer(machine).pipe(mergeMap(eventsOf)),
   )
+}
 
 const hashEvents = (server: string, alarm$: Observable<HashAlarm | null>, ofWhat: string, now: () => number): Observable<Happened> =>
   alarm$.pipe(

@@ -1,19 +1,5 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import {
-  exhaustMap,
-  filter,
-  map,
-  merge,
-  mergeMap,
-  type Observable,
-  pairwise,
-  share,
-  startWith,
-  type Subscription,
-  takeUntil,
-  tap,
-  timer,
-} from 'rxjs'
+import { exhaustMap, filter, map, merge, type Observable, share, type Subscription, takeUntil, tap, timer } from 'rxjs'
 import { rootGroup } from '../../../src/kv/part.js'
 import { noMembers } from '../../../src/raft/state/configuration.js'
 import { present } from '../../base/rx/present.js'
@@ -22,13 +8,12 @@ import { Feed, type News, settle } from '../../kv/dashboard/feed.js'
 import type { Dashboard, Member, StatusMetrics, Vitals } from '../../kv/dashboard/state.js'
 import { shardsOf } from '../../kv/json/shards.js'
 import { randomId } from '../../kv/randomId.js'
-import { alarmEvents } from '../eventLog/alarms.js'
+import { alarmEvents, eventsOfGroups } from '../eventLog/alarms.js'
 import { type Happened, note } from '../../kv/dashboard/event.js'
 import { happenings } from '../eventLog/serverEvents.js'
 import { type HttpAnswer, problem } from '../../base/http/answer.js'
 import { noSuchPath, notRunning } from './refused.js'
 import { eventHeaders } from '../../base/http/live.js'
-import type { KvServer } from '../../kv/server/kvServer.js'
 import { survey } from './dashboardGroups.js'
 import type { HttpContext } from './httpContext.js'
 import { metricsOfMembers } from './memberMetrics.js'
@@ -122,21 +107,10 @@ const vitalsOf = ({ role, term, leader, commitIndex, storageBytes, keys, alarms,
 })
 
 /** The events of this server. The dashboard of a machine has those of all its replicas. */
-const eventsOf = ({ options: { server, groups, scheduler } }: HttpContext, now: () => number): Observable<Happened> => {
-  const at = (one: KvServer): Observable<Happened> => merge(happenings(one.raft, now, scheduler), alarmEvents(one, now))
-  if (groups === null || server.group !== rootGroup) return at(server)
-  return groups.servers$.pipe(
-    startWith(new Map<number, KvServer>()),
-    pairwise(),
-    mergeMap(([before, after]) => [...after.values()].filter((one) => before.get(one.group) !== one)),
-    mergeMap((one) =>
-      at(one).pipe(
-        map((happened) => ({ ...happened, text: `group ${one.group}: ${happened.text}` })),
-        takeUntil(one.raft.stopped$),
-      ),
-    ),
-  )
-}
+const eventsOf = ({ options: { server, groups, scheduler } }: HttpContext, now: () => number): Observable<Happened> =>
+  groups === null || server.group !== rootGroup
+    ? merge(happenings(server.raft, now, scheduler), alarmEvents(server, now))
+    : eventsOfGroups(groups, now, scheduler)
 
 export const onFollow: Route['answer'] = (asked) => {
   if (asked.dashboard === null) reply(asked.context, asked.res, noSuchPath)

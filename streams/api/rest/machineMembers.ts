@@ -1,12 +1,14 @@
 import { catchError, concat, defer, first, map, type Observable, of, shareReplay, timeout } from 'rxjs'
-import { memberOf, membersOf } from '../../../src/raft/state/configuration.js'
-import type { NodeId } from '../../../src/raft/ids.js'
+import { type Configuration, incarnationOf, memberOf, membersOf } from '../../../src/raft/state/configuration.js'
+import { isIncarnation, type NodeId } from '../../../src/raft/ids.js'
 import { nameProblem } from '../../../src/shards/checks.js'
+import { mapMembersChange } from '../../../src/shards/duties.js'
 import { addressesIn } from '../../../src/shards/map.js'
 import type { ShardStep } from '../../../src/shards/steps.js'
 import { present } from '../../base/rx/present.js'
 import type { Membership } from '../../raft/server/membershipRequest.js'
-import { settledIn } from '../../shards/leading.js'
+import { isReplicaIn } from '../../raft/storage/replica.js'
+import { membersIn, settledIn } from '../../shards/leading.js'
 import type { ShardedServer } from '../../shards/shardedServer.js'
 import type { Gateway } from '../../kv/gateway/gateway.js'
 import { type ChangeOutcome, Members, type MembersOptions } from '../../kv/gateway/members.js'
@@ -43,23 +45,39 @@ export const machineMembers = (
 }
 
 const progressOf = (groups: ShardedServer, peers: Readonly<Record<string, string>>, change: Membership): Observable<ReportedStage> => {
-  const { add = [], promote = [], demote = [], remove = [], move = [] } = change
+  const { add = [], promote = [], demote = [], remove = [], move = [], force } = change
   const added = add.map((server) => (typeof server === 'string' ? { id: server, learner: false } : server))
   if (promote.length + demote.length + move.length > 0 || added.some(({ learner }) => learner === true)) return of(onlyMachines)
   const isAdded = (id: string): boolean => added.some((server) => server.id === id)
   // Before the first step, so that no part of a refused change is made.
   const [message] = added.flatMap((one) => nameProblem(one.id) ?? unreachable(groups, peers, one, remove) ?? [])
   if (message !== undefined) return of({ _tag: 'NotRearranged', message })
-  const leave = (id: string): Observable<ShardStep> => defer(() => groups.leave(id))
+  // A machine that joins again lowers no number of replicas for good.
+  const leave = (id: string): Observable<ShardStep> => defer(() => groups.leave(id, { force: force === true || isAdded(id) }))
   // A machine that comes back with a new disk keeps its addresses, which the map forgets when it leaves.
   const configuration = present(groups.raft.configuration$)
   const former = new Map(remove.map((id) => [id, addressesIn((configuration && memberOf(configuration, id as NodeId)) ?? {})]))
-  return concat(
-    ...remove.filter(isAdded).map(leave),
-    ...added.map(({ id, ...server }) => defer(() => groups.join({ ...former.get(id), ...addressesIn(server), id }))),
-    ...remove.filter((id) => !isAdded(id)).map(leave),
-    committed(groups, change),
-  ).pipe(catchError((error: unknown) => of(refusedByMap(error))))
+  const repaired = configuration && repairedIn(change, configuration)
+  const steps =
+    repaired !== null
+      ? [defer(() => groups.readmit(repaired.id, repaired.incarnation))]
+      : [
+          ...remove.filter(isAdded).map(leave),
+          ...added.map(({ id, ...server }) => defer(() => groups.join({ ...former.get(id), ...addressesIn(server), id }))),
+          ...remove.filter((id) => !isAdded(id)).map(leave),
+        ]
+  return concat(...steps, committed(groups, change)).pipe(catchError((error: unknown) => of(refusedByMap(error))))
+}
+
+/**
+ * The new replica of the map, if a change names one in the data directory that a machine has. Its other replicas stay.
+ */
+const repairedIn = ({ add = [], remove = [] }: Membership, configuration: Configuration): { id: string; incarnation: string } | null => {
+  const [server] = add
+  if (typeof server !== 'object' || add.length > 1 || remove.join() !== server.id) return null
+  const { id, incarnation } = server
+  const former = incarnationOf(configuration, id as NodeId)
+  return isIncarnation(incarnation) && isIncarnation(former) && isReplicaIn(former, incarnation) ? { id, incarnation } : null
 }
 
 const onlyMachines: NotRearranged = {
@@ -75,8 +93,15 @@ const committed = ({ raft, map$ }: ShardedServer, { add = [], remove = [] }: Mem
   return concat(raft.state$, unknownEnd$).pipe(
     first((state) => {
       const configuration = settledIn(state)
-      const ids: ReadonlyArray<string> = configuration === null ? [] : membersOf(configuration).map(({ id }) => id)
-      const isIn = (id: string): boolean => ids.includes(id) && present(map$)?.machines[id]?.isNew !== true
+      if (configuration === null) return false
+      const ids: ReadonlyArray<string> = membersOf(configuration).map(({ id }) => id)
+      const shards = present(map$)!
+      const { promote = [] } = mapMembersChange(shards, membersIn(configuration)) ?? {}
+      const isIn = (id: string): boolean => {
+        const incarnation = incarnationOf(configuration, id as NodeId)
+        const { isNew, mapReplica = incarnation } = shards.machines[id] ?? {}
+        return ids.includes(id) && isNew !== true && mapReplica === incarnation && !promote.includes(id)
+      }
       return ids.length > 0 && added.every(isIn) && remove.every((id) => added.includes(id) || !ids.includes(id))
     }),
     map(({ log }) => reportedStage({ _tag: 'Committed', index: log.configurationIndex, configuration: log.configuration })),

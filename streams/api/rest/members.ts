@@ -29,7 +29,7 @@ export const membersNow = ({ context: { gateway, options } }: Asked): Observable
 }
 
 /** Asks for a change of members, once. The first stage decides the status. Each stage is a line. */
-export const onChangeMembers: Route['answer'] = ({ context, req, res }) => {
+export const onChangeMembers: Route['answer'] = ({ context, req, res, query }) => {
   const { options, gateway, buffered } = context
   const { maxBodyBytes: maxBytes, maxBufferedBytes, answerTimeoutMs: timeoutMs } = options
   const answer = (answered: HttpAnswer): void => reply(context, res, answered)
@@ -40,7 +40,9 @@ export const onChangeMembers: Route['answer'] = ({ context, req, res }) => {
       if (outcome._tag === 'AuthRefused') answer(refused(outcome))
       else if (outcome._tag !== 'Begun') answer(answerOfOther(outcome))
       else if (isFailure(outcome.first)) answer(membershipProblem(outcome.first))
-      else reportStages(context, res, outcome.stage$)
+      // The command line of former releases would break off at this stage.
+      else
+        reportStages(context, res, outcome.stage$.pipe(filter(({ _tag }) => _tag !== 'Waiting' || new URLSearchParams(query).has('waits'))))
     })
   }
   readBody(req, res, { maxBytes, maxBufferedBytes, buffered }, run, answer)

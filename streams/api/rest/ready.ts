@@ -1,14 +1,20 @@
 import type { IncomingMessage } from 'node:http'
-import { map, type Observable, of } from 'rxjs'
+import { concat, defer, filter, first, map, merge, NEVER, type Observable, of, tap, timeout } from 'rxjs'
 import { anonymous } from '../../../src/kv/command.js'
-import { rootGroup } from '../../../src/kv/part.js'
-import { isAnswer, type KvResult } from '../../../src/kv/result.js'
-import { type HttpAnswer, json } from '../../base/http/answer.js'
+import { isAnswer, type KvAnswer, type KvResult } from '../../../src/kv/result.js'
+import { groupIn } from '../../../src/shards/map.js'
+import { type HttpAnswer, json, problem, soon } from '../../base/http/answer.js'
 import { splitUrl } from '../../base/http/path.js'
 import { present } from '../../base/rx/present.js'
+import { repeatAfter } from '../../base/rx/repeating.js'
 import { readOfNothing } from '../../kv/gateway/request.js'
-import { notRunning, refused } from './refused.js'
-import { answerOf, answerOfOther } from './outcome.js'
+import { isFailure } from '../../kv/reply.js'
+import type { KvServer } from '../../kv/server/kvServer.js'
+import { alarmsOf, failureOf } from '../../shards/health.js'
+import type { ShardedServer } from '../../shards/shardedServer.js'
+import type { HttpContext } from './httpContext.js'
+import { noLeader, notRunning, refused } from './refused.js'
+import { answerOf } from './outcome.js'
 import type { Asked } from './route.js'
 
 /** True for the requests of a platform's probes. These have no client certificate. */
@@ -28,26 +34,59 @@ const readyWithinMs = 1_000
  * server stays ready: otherwise no client could reach it to delete.
  */
 export const readyOf = ({ context }: Asked): Observable<HttpAnswer> => {
-  const { gateway, closing$, options } = context
-  const { server, groups } = options
-  // Its store is not read yet, or it no longer takes new connections.
+  const { gateway, closing$, options, machine } = context
+  const { server } = options
+  // It no longer takes new connections, or its store is not read yet.
   if (closing$.value) return of(notRunning())
-  // A machine without group 0 passes its requests on. It is ready when it knows the present map.
-  if (groups !== null && groups.server(rootGroup) === undefined)
-    return gateway
-      .members(readyWithinMs)
-      .pipe(
-        map((outcome) =>
-          outcome._tag === 'Listed' ? json(200, { ok: true, leader: gateway.leader(), alarms: [] }) : answerOfOther(outcome),
-        ),
-      )
+  if (machine !== null) return machineReady(context, machine)
   if (server.store().historyId === null) return of(notRunning())
-  // A probe has no token. The store refuses its read for that only after it has applied the log.
   const answer = (read: KvResult): HttpAnswer =>
-    isAnswer(read) || read._tag === 'AuthRefused'
-      ? json(200, { ok: true, leader: gateway.leader(), alarms: server.store().alarms })
-      : refused(read)
-  return gateway
-    .execute({ request: { caller: anonymous, command: readOfNothing }, token: null, timeoutMs: readyWithinMs })
-    .pipe(map((outcome) => answerOf(outcome, answer)))
+    isRead(read) ? json(200, { ok: true, leader: gateway.leader(), alarms: server.store().alarms }) : refused(read)
+  return gateway.execute({ request: aRead, token: null, timeoutMs: readyWithinMs }).pipe(map((outcome) => answerOf(outcome, answer)))
+}
+
+const aRead = { caller: anonymous, command: readOfNothing }
+
+/** A probe has no token. The store refuses its read for that only after it has applied the log. */
+const isRead = (read: KvResult): read is KvAnswer | Extract<KvResult, { readonly _tag: 'AuthRefused' }> =>
+  isAnswer(read) || read._tag === 'AuthRefused'
+
+/** The replicas that have answered a read since they started. */
+const caughtUp = new WeakSet<KvServer>()
+
+/** The interval at which a replica without a leader is asked again. */
+const againMs = 100
+
+/**
+ * A machine of a sharded store is ready when each of its voting replicas has caught up, so that the next machine may be
+ * restarted. From then on, one group or the map must answer. So a group that loses its majority does not take the
+ * machines of all other groups out of service.
+ */
+const machineReady = ({ gateway, options: { scheduler } }: HttpContext, machine: ShardedServer): Observable<HttpAnswer> => {
+  const servers = [...present(machine.servers$)!.values()]
+  const [failure] = servers.flatMap((server) => (failureOf(server) === null ? [] : [server.group]))
+  if (failure !== undefined)
+    return of(problem(503, 'ReplicaStopped', `The replica of group ${failure} has stopped. \`rxraft status\` and the log say why.`))
+  const shards = present(machine.map$)!
+  const voting = servers.filter(({ group }) => {
+    const known = groupIn(shards, group)
+    return shards.epoch === 0 || (known?.keys === 'Held' && known.replicas[machine.id] === 'Member' && known.wanted.includes(machine.id))
+  })
+  const behind = (): ReadonlyArray<number> => voting.filter((server) => !caughtUp.has(server)).map(({ group }) => group)
+  const readAt = (server: KvServer): Observable<unknown> =>
+    defer(() => server.submit(aRead)).pipe(
+      repeatAfter(againMs, scheduler),
+      first((reply) => !isFailure(reply) && isRead(reply)),
+      tap(() => caughtUp.add(server)),
+    )
+  const late = (): HttpAnswer =>
+    behind().length === 0
+      ? noLeader(readyWithinMs)
+      : problem(503, 'NoLeader', `Group ${behind().join(', ')} has not caught up here: check that a majority of its machines runs.`, soon)
+  const mapRead$ = gateway.members(readyWithinMs).pipe(filter(({ _tag }) => _tag === 'Listed'))
+  return concat(merge(mapRead$, ...voting.map(readAt)), NEVER).pipe(
+    first(() => behind().length === 0),
+    map(() => json(200, { ok: true, leader: gateway.leader(), alarms: alarmsOf(servers) })),
+    timeout({ first: readyWithinMs, scheduler, with: () => of(late()) }),
+  )
 }

@@ -2,11 +2,14 @@ import { either } from 'fp-ts'
 import * as t from 'io-ts'
 import { interval, map, mergeMap, type Observable, of, take, takeUntil, throwError } from 'rxjs'
 import { Address } from '../../../src/raft/state/address.js'
+import { available } from '../../../src/shards/actions.js'
 import { nameProblem } from '../../../src/shards/checks.js'
+import type { ShardMap } from '../../../src/shards/map.js'
 import type { ShardStep } from '../../../src/shards/steps.js'
 import { type HttpAnswer, json, problem } from '../../base/http/answer.js'
 import { readBody } from '../../base/http/body.js'
 import { reply } from '../../base/http/send.js'
+import { present } from '../../base/rx/present.js'
 import { prefixOfText } from '../../kv/prefix.js'
 import type { ShardedServer } from '../../shards/shardedServer.js'
 import { DispatchError } from '../../store/dispatch.js'
@@ -32,11 +35,14 @@ export const shardsNow = ({ context: { options } }: Asked): Observable<HttpAnswe
 
 const NewMachine = t.intersection([t.type({ id: t.string }), t.partial({ peerAddress: Address, clientAddress: Address })])
 
+const Force = t.partial({ force: t.boolean })
+
 const Action = t.union([
   t.strict({ divide: t.string }),
   t.strict({ join: t.union([t.string, NewMachine]) }),
-  t.strict({ drain: t.string }),
-  t.strict({ leave: t.string }),
+  t.exact(t.intersection([t.type({ drain: t.string }), Force])),
+  t.exact(t.intersection([t.type({ leave: t.string }), Force])),
+  t.exact(t.intersection([t.type({ recover: t.intersection([t.type({ group: t.number }), t.partial({ from: t.string })]) }), Force])),
   t.strict({ move: t.intersection([t.type({ group: t.number, to: t.string }), t.partial({ from: t.string })]) }),
 ])
 type Action = t.TypeOf<typeof Action>
@@ -61,8 +67,9 @@ const begin = (groups: ShardedServer, peers: Readonly<Record<string, string>>, a
     const problem = nameProblem(machine.id) ?? hostProblem(machine) ?? unreachable(groups, peers, machine)
     return problem === null ? groups.join(machine) : refusing(problem)
   }
-  if ('drain' in action) return groups.drain(action.drain)
-  return 'leave' in action ? groups.leave(action.leave) : groups.move(action.move)
+  if ('drain' in action) return groups.drain(action.drain, { force: action.force })
+  if ('recover' in action) return groups.recover(action.recover, { force: action.force })
+  return 'leave' in action ? groups.leave(action.leave, { force: action.force }) : groups.move(action.move)
 }
 
 const refusing = (message: string): Observable<ShardStep> => throwError(() => new DispatchError({ _tag: 'Refused', message }))
@@ -72,7 +79,14 @@ export const refusedByMap = (error: unknown): ReportedFailure => {
   if (!(error instanceof DispatchError)) throw error
   const { reason, message } = error
   if (reason._tag === 'Indeterminate') return { _tag: 'Indeterminate', index: null }
+  if (reason._tag === 'NotInForce')
+    return { _tag: 'NotRearranged', message: 'Some machines run an older release: upgrade all of them first.' }
   return { _tag: 'NotRearranged', message: reason._tag === 'Threw' || reason._tag === 'Refused' ? reason.message : message }
+}
+
+const fewerIn = (shards: ShardMap): { readonly warning?: string } => {
+  const { length } = available(shards)
+  return length < shards.copies ? { warning: `Each group has only ${length} of ${shards.copies} replicas now: join another machine.` } : {}
 }
 
 /** The time between two keep-alives, which are empty lines. A proxy may close a silent answer. */
@@ -103,7 +117,8 @@ export const onRearrange: Route['answer'] = ({ context, req, res }) => {
         else answer(refusal)
       },
       complete: () => {
-        write('{"done":true}')
+        const isRetiring = 'drain' in action.right || 'leave' in action.right
+        write(JSON.stringify({ done: true, ...(isRetiring && fewerIn(present(groups.map$)!)) }))
         res.end()
       },
     })

@@ -2,6 +2,11 @@ import { defaultIfEmpty, forkJoin, map, type Observable, of, race, take, timer }
 import { rootGroup } from '../../../src/kv/part.js'
 import { emptyStore } from '../../../src/kv/store.js'
 import { anonymousVoters } from '../../../src/raft/state/configuration.js'
+import { mapGroup } from '../../../src/shards/map.js'
+import type { ReplicaStatus } from '../../kv/json/replicas.js'
+import { shardsOf } from '../../kv/json/shards.js'
+import { alarmsOf, failureOf } from '../../shards/health.js'
+import type { ShardedServer } from '../../shards/shardedServer.js'
 import { present } from '../../base/rx/present.js'
 import type { Metrics } from '../../raft/server/metrics.js'
 import type { Raft } from '../../raft/server/raftServer.js'
@@ -27,12 +32,13 @@ const metricsIn = (rafts: ReadonlyArray<Pick<Raft, 'metrics$'>>, { options }: Ht
 }
 
 /**
- * The state of this server, in numbers. A machine of a sharded store reports that of group 0. If it does not have that
- * one, it reports that of the map, which has no keys.
+ * The state of this server, in numbers. A machine of a sharded store reports that of group 0, or of the map if no
+ * replica of group 0 runs there. It adds the map, each of its replicas, and the alarms of all.
  */
 export const statusOf = ({ context }: Pick<Asked, 'context'>): Observable<HttpAnswer> => {
   const { options, machine, addresses, gateway } = context
-  const hasStore = machine === null || machine.server(rootGroup) !== undefined
+  const root = machine?.server(rootGroup)
+  const hasStore = machine === null || (root !== undefined && failureOf(root) === null)
   const { raft } = hasStore ? options.server : machine
   return metricsIn([raft], context).pipe(
     map(([found]) => {
@@ -44,9 +50,34 @@ export const statusOf = ({ context }: Pick<Asked, 'context'>): Observable<HttpAn
       const leaderUrl = metrics.leader === null ? null : addresses.urlOf(metrics.leader)
       const hashAlarms = hashAlarmsOf(context)
       const counts = { revision, compactRevision, keys: keys.size, liveBytes, sessions: clients.sessions.size, alarms, hashAlarms }
-      return json(200, { ...metrics, leaderUrl, neededVotes, proposals, ...counts, watches: gateway.counts().watches })
+      return json(200, {
+        ...metrics,
+        leaderUrl,
+        neededVotes,
+        proposals,
+        ...counts,
+        watches: gateway.counts().watches,
+        ...(machine && groupsOf(machine)),
+      })
     }),
   )
+}
+
+const groupsOf = (machine: ShardedServer) => {
+  const servers = [...present(machine.servers$)!.values()].sort((a, b) => a.group - b.group)
+  const standingOf = (group: number, raft: Pick<Raft, 'state$' | 'leader$'>) => ({
+    group,
+    term: present(raft.state$)?.currentTerm ?? 0,
+    leader: present(raft.leader$),
+  })
+  const replicas = servers.map((server): ReplicaStatus => {
+    const failure = failureOf(server)
+    if (failure !== null) return { group: server.group, term: 0, leader: null, revision: 0, keys: 0, failure }
+    const { revision, keys } = server.store()
+    return { ...standingOf(server.group, server.raft), revision, keys: keys.size }
+  })
+  const ofMap: ReplicaStatus = { ...standingOf(mapGroup, machine.raft), revision: 0, keys: 0 }
+  return { alarms: alarmsOf(servers), shards: shardsOf(present(machine.map$)!), replicas: [ofMap, ...replicas] }
 }
 
 /** The metrics of this server, or of all groups on this machine. */

@@ -15,7 +15,10 @@ const ShardGroup = t.type({
 /** The map of a sharded store, as `/v1/shards` and the dashboard give it. */
 export const Shards = t.type({
   epoch: t.number,
-  machines: t.record(t.string, t.intersection([t.type({ isDrained: t.boolean }), t.partial({ isLost: t.literal(true) })])),
+  machines: t.record(
+    t.string,
+    t.intersection([t.type({ isDrained: t.boolean }), t.partial({ isLost: t.literal(true), isSilent: t.literal(true) })]),
+  ),
   groups: t.readonlyArray(ShardGroup),
 })
 export interface Shards extends t.TypeOf<typeof Shards> {}
@@ -35,9 +38,10 @@ export const shardsOf = ({ epoch, copies, machines, groups }: ShardMap): Shards 
 })
 
 /** An older map kept any field that a machine joined with. */
-const knownFields = ({ isDrained, isLost, isNew, ...addresses }: Machine): Machine => ({
+const knownFields = ({ isDrained, isLost, isSilent, isNew, ...addresses }: Machine): Machine => ({
   ...addressesIn(addresses),
   isDrained,
   ...(isLost === true && { isLost }),
+  ...(isSilent === true && { isSilent }),
   ...(isNew === true && { isNew }),
 })

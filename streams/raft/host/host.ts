@@ -1,11 +1,12 @@
-import { from, type Observable } from 'rxjs'
+import { from, type Observable, throwError } from 'rxjs'
 import { isNodeId, type NodeId } from '../../../src/raft/ids.js'
+import type { Configuration } from '../../../src/raft/state/configuration.js'
 import type { HostNetwork } from '../network/hostNetwork.js'
 import type { Network } from '../network/network.js'
 import { check, having, record, whole } from '../../base/options/checks.js'
 import { InvalidOption } from '../../base/options/invalidOption.js'
 import { checkSpelling } from '../../base/options/misspelt.js'
-import type { Founders, HostStorage } from '../storage/hostStorage.js'
+import type { Fill, Founders, HostStorage } from '../storage/hostStorage.js'
 import type { Storage } from '../storage/storage.js'
 
 /**
@@ -57,6 +58,11 @@ export interface Host {
    * group comes back, it begins without members, and the others take it for a new server.
    */
   remove(group: number): Observable<never>
+  /**
+   * Replaces what a group has stored by a copy that `fill` makes, after its server has stopped. The copy belongs to a
+   * new server with these members. Fails if the storage cannot do this.
+   */
+  replace(group: number, configuration: Configuration, fill: Fill): Observable<never>
 }
 
 /**
@@ -86,6 +92,10 @@ export const createHost = (options: HostOptions): Host => {
     remove: (group) => {
       aGroup('group', group)
       return from(storage.remove(group))
+    },
+    replace: (group, configuration, fill) => {
+      aGroup('group', group)
+      return from(storage.replace?.(group, configuration, fill) ?? throwError(() => new InvalidOption('storage', 'has no `replace`')))
     },
   }
 }

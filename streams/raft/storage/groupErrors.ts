@@ -10,8 +10,3 @@ export const isOpenGroup = (group: number): StorageError => ({
   _tag: 'Locked',
   message: `Group ${group} is in use: close its server first.`,
 })
-
-export const noRemoval: StorageError = {
-  _tag: 'Locked',
-  message: 'Group 0 belongs to the machine itself: it cannot be removed.',
-}

@@ -1,6 +1,6 @@
 import type { ObservableInput } from 'rxjs'
 import type { Configuration } from '../../../src/raft/state/configuration.js'
-import type { Storage } from './storage.js'
+import type { OpenStorage, Storage } from './storage.js'
 
 /**
  * The members with which a group begins: the names of its voters, or a configuration. If the configuration names the
@@ -27,7 +27,16 @@ export interface HostStorage {
   groups(): ObservableInput<ReadonlyArray<number>>
   /**
    * Deletes what a group has stored, and remembers that it was here. Completes when that would survive a power loss.
-   * Fails with `Locked` while a server has it open. Group 0 cannot be removed.
+   * Fails with `Locked` while a server has it open. Each machine has a storage for group 0, so an empty one takes its
+   * place.
    */
   remove(group: number): ObservableInput<never>
+  /**
+   * Replaces the storage of a group by that of a new server with these members, which `fill` makes from the former one.
+   * After a crash there is either the former one or all of the new one. Fails with `Locked` while a server has it open.
+   */
+  replace?(group: number, configuration: Configuration, fill: Fill): ObservableInput<never>
 }
+
+/** Writes into a new storage what it keeps of the former one. */
+export type Fill = (made: OpenStorage, former: OpenStorage) => ObservableInput<never>

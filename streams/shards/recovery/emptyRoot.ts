@@ -1,8 +1,5 @@
 import { EMPTY, type Observable } from 'rxjs'
-import { noAuth } from '../../../src/kv/auth/state.js'
-import { anonymous } from '../../../src/kv/command.js'
 import { rootGroup } from '../../../src/kv/part.js'
-import { encodeRequest } from '../../../src/kv/requestCodec.js'
 import { logIndex, term } from '../../../src/raft/ids.js'
 import { logFrom } from '../../../src/raft/state/chunkedLog.js'
 import type { Configuration } from '../../../src/raft/state/configuration.js'
@@ -10,11 +7,10 @@ import { noopEntry } from '../../../src/raft/state/entry.js'
 import { groupIn, type ShardMap } from '../../../src/shards/map.js'
 import type { StoreEntry } from '../../../src/store/entry.js'
 import { mapSlice } from '../mapSlice.js'
-import { usersFor } from '../users.js'
 import { textOf } from '../../store/text.js'
 import { utf8 } from '../../raft/wire/codec.js'
 import { refuse } from '../../raft/storage/refuse.js'
-import type { CopySource } from '../../raft/storage/disk/copyInto.js'
+import type { CopySource } from '../../raft/storage/copyInto.js'
 import { storageError } from '../../raft/storage/disk/errors.js'
 import type { Holdings } from '../../raft/storage/disk/holdings.js'
 
@@ -37,16 +33,6 @@ export const noRoot = ({ id }: Holdings, shards: ShardMap): Observable<never> =>
         `one (${holders.join(', ')}), or restore a backup. With --without-root (\`withoutRoot\`), group 0 begins with the users and no keys.`,
     ),
   )
-}
-
-/** The commands that give an empty group 0 what the map knows of it: the parts that it gave away, and the users. */
-export const rootCommands = (shards: ShardMap): ReadonlyArray<Uint8Array> => {
-  const given = shards.groups.filter(({ parent, keys }) => parent === rootGroup && keys !== 'Wanted')
-  const users = usersFor(shards, noAuth)
-  return [
-    ...given.map(({ prefix, group }) => encodeRequest({ caller: anonymous, command: { _tag: 'GiveUp', prefix, group } })),
-    ...(users === null ? [] : [users]),
-  ]
 }
 
 /** The entries after the log of the map that put group 0 on this machine. A session has the index of its entry. */

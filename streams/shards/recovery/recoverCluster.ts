@@ -11,9 +11,9 @@ import { belongsNowhere } from '../../raft/autopilot/belonging.js'
 import { readBelonging, writeBelonging } from '../../raft/storage/disk/belongingFile.js'
 import { incarnationName, name, newIdentity } from '../../raft/storage/disk/bootstrap.js'
 import { copyFiles } from '../../raft/storage/disk/copyFiles.js'
-import { copyInto } from '../../raft/storage/disk/copyInto.js'
+import { copyInto } from '../../raft/storage/copyInto.js'
 import type { DiskStorage, OpenDisk } from '../../raft/storage/disk/diskStorage.js'
-import { emptyRoot, mapCommands, noRoot, rootCommands } from './emptyRoot.js'
+import { emptyRoot, mapCommands, noRoot } from './emptyRoot.js'
 import { storageError } from '../../raft/storage/disk/errors.js'
 import { type FileSystem, nodeFileSystem } from '../../raft/storage/disk/fileSystem.js'
 import { groupOnDisk, type Holdings, holdingsOf } from '../../raft/storage/disk/holdings.js'
@@ -22,6 +22,7 @@ import type { Identity } from '../../raft/storage/disk/identity.js'
 import { replicaDirectory, stateDirectory } from '../../raft/storage/disk/layout.js'
 import { lastly } from '../../raft/storage/disk/lastly.js'
 import { makeFilled } from '../../raft/storage/disk/makeFilled.js'
+import { knownToMap } from './refounding.js'
 import { type Usable, usableGroups } from './usableGroups.js'
 
 /** The source of a recovered cluster, and what is to be different. */
@@ -105,7 +106,7 @@ export const recoverCluster = (
   }
   const makeEmptyRoot = (former: Holdings, identity: Identity, shards: ShardMap, more: Observable<never>): Observable<Identity> => {
     const configuration = onlyMember(former, changed)
-    const first = [...given(rootGroup), ...rootCommands(shards)]
+    const first = [...given(rootGroup), ...knownToMap(shards, rootGroup)]
     const fill = (disk: OpenDisk): Observable<never> => concat(copyInto(disk, emptyRoot(shards, configuration), configuration, first), more)
     return makeFilled(directory, identity, configuration, fill, fileSystem)
   }

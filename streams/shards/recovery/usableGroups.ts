@@ -16,8 +16,8 @@ export interface Usable {
 }
 
 /**
- * A machine of a sharded store may have copies that are no replicas: one that is still empty, one that it has not
- * deleted yet, and that of group 0, which it never deletes. Its map distinguishes them.
+ * A machine of a sharded store may have copies that are no replicas: one that is still empty, or one that it has
+ * not deleted yet. Its map distinguishes them.
  */
 export const usableGroups = (storage: DiskStorage & Partial<HostStorage>): Observable<Usable> =>
   defer(() => storage.groups?.() ?? of([rootGroup])).pipe(

@@ -5,7 +5,7 @@ import type { HostStorage } from '../hostStorage.js'
 import type { Storage } from '../storage.js'
 import { DirectoryLock } from './directoryLock.js'
 import { GroupDirectories } from './groupDirectories.js'
-import { type DiskOptions, openDirectory, type OpenDisk } from './openDirectory.js'
+import type { DiskOptions, OpenDisk } from './openDirectory.js'
 
 export type { DiskOptions, OpenDisk } from './openDirectory.js'
 
@@ -46,12 +46,13 @@ export const diskStorage = (directory: string, options: DiskOptions = {}): DiskS
   check<DiskOptions>(tuned, checks)
   const lock = new DirectoryLock(directory)
   const groups = new GroupDirectories(lock, tuned)
-  const open = (): Observable<OpenDisk> => openDirectory({ directory, group: 0, lock }, tuned)
+  const open = (): Observable<OpenDisk> => groups.openFirst()
   return {
     open,
     group: (group, founders) => (group === 0 ? { open } : { open: () => groups.open(group, founders) }),
     groups: () => groups.list(),
     remove: (group) => groups.remove(group),
+    replace: (group, configuration, fill) => groups.replace(group, configuration, fill),
   }
 }
 

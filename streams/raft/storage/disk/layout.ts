@@ -17,6 +17,7 @@ import { type SnapshotRef, snapshotRef } from '../../../../src/raft/ids.js'
  *   unfinished-1f0c9a7e/  files of an `init` that was interrupted
  *   groups/7-1/           the same for the first replica of group 7; what lies beside it belongs to group 0
  *   groups/7-1.removed/   the first replica of group 7 was removed; it is empty
+ *   groups/0-2/           the second replica of group 0; the files of the first one are deleted
  */
 
 export const identityFile = (directory: string): string => join(directory, 'identity.json')
@@ -39,6 +40,9 @@ export const removedReplica = (directory: string, group: number, replica: number
  * True for a name in a data directory that is no part of its server: that of a new disk, or files that were set aside.
  */
 export const isBesideData = (name: string): boolean => /^(lost\+found|(damaged|unfinished)-[\w-]+)$/.test(name)
+
+/** True for the name of a file that belongs to the first replica of group 0, and not to the whole data directory. */
+export const isOfFirstReplica = (name: string): boolean => /^(\d{10,}\.(log|snapshot)|vote|runs)$/.test(name)
 
 /** The data directory that the directory of a replica lies in. Any other one is a data directory itself. */
 export const dataDirectoryOf = (directory: string): string => directory.replace(/[\\/]groups[\\/]\d+-\d+$/, '')

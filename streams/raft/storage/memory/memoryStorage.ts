@@ -105,6 +105,7 @@ const storageOf = (groups: MemoryGroups<Memory>): MemoryStorage => ({
   group: (group, founders) => ({ open: () => groups.open(group, founders) }),
   groups: () => defer(() => of(groups.present)),
   remove: (group) => defer(() => groups.remove(group)),
+  replace: (group, configuration, fill) => defer(() => groups.replace(group, configuration, fill)),
 })
 
 const checks = {

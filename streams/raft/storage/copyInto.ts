@@ -1,13 +1,13 @@
 import { concat, defer, EMPTY, expand, from, ignoreElements, mergeMap, type Observable, of } from 'rxjs'
-import type { Configuration } from '../../../../src/raft/state/configuration.js'
-import type { Persist, StoreSnapshot, Write } from '../../../../src/raft/effect.js'
-import { commandEntry, type Entry, noopEntry } from '../../../../src/raft/state/entry.js'
-import { after, before, type LogIndex, minIndex, term, writeSeq } from '../../../../src/raft/ids.js'
-import type { Log, LogBase, ReadLimit } from '../../../../src/raft/state/log.js'
-import type { Recovered } from '../../../../src/raft/state/server.js'
-import type { StoredSnapshot } from '../../../../src/raft/state/snapshots.js'
-import { recoveredTerm } from '../recoveredTerm.js'
-import type { OpenStorage, SnapshotStorage } from '../storage.js'
+import type { Configuration } from '../../../src/raft/state/configuration.js'
+import type { Persist, StoreSnapshot, Write } from '../../../src/raft/effect.js'
+import { commandEntry, type Entry, noopEntry } from '../../../src/raft/state/entry.js'
+import { after, before, type LogIndex, minIndex, term, writeSeq } from '../../../src/raft/ids.js'
+import type { Log, LogBase, ReadLimit } from '../../../src/raft/state/log.js'
+import type { Recovered } from '../../../src/raft/state/server.js'
+import type { StoredSnapshot } from '../../../src/raft/state/snapshots.js'
+import { recoveredTerm } from './recoveredTerm.js'
+import type { OpenStorage, SnapshotStorage } from './storage.js'
 
 /** The part of a snapshot that is in memory at a time. */
 const pieceBytes = 1 << 20
@@ -24,17 +24,18 @@ export interface CopySource {
  * Copies the snapshot and the log of `source` into the empty `target`, as the beginning of another cluster with the
  * members in `configuration`. The copy is in the term of the last entry and has no vote. Entries that name the members
  * of the old cluster become no-ops, with the same index and term. A server writes the same bytes when a leader sends it
- * everything. `commands` follow the log.
+ * everything. `commands` follow the log, in `currentTerm` if that is later.
  */
 export const copyInto = (
   target: OpenStorage,
   source: CopySource,
   configuration: Configuration,
   commands: ReadonlyArray<Uint8Array>,
+  currentTerm = 1, // entries have terms from 1 on
 ): Observable<never> => {
   const { log, snapshot, commitIndex } = source.recovered
   const base: LogBase = { index: log.base.index, term: recoveredTerm(log.base.term), configuration }
-  const lastTerm = term(Math.max(1, recoveredTerm(log.lastTerm))) // entries have terms from 1 on
+  const lastTerm = term(Math.max(currentTerm, recoveredTerm(log.lastTerm)))
   const committed = minIndex(commitIndex, log.lastIndex)
   const beginning = persist({
     snapshot: snapshot === null ? null : { ...snapshot, base, keepsSuffix: false },

@@ -1,0 +1,24 @@
+import { from, mergeMap, type Observable, pairwise, startWith } from 'rxjs'
+import { present } from '../base/rx/present.js'
+import type { KvServer } from '../kv/server/kvServer.js'
+import type { ShardedServer } from './shardedServer.js'
+
+/* A machine is its groups: what holds for a server without shards holds here for each replica. */
+
+/** Emits the server of each replica on a machine: those that it has, and then each new one. */
+export const eachServer = ({ servers$ }: Pick<ShardedServer, 'servers$'>): Observable<KvServer> =>
+  servers$.pipe(
+    startWith(new Map<number, KvServer>()),
+    pairwise(),
+    mergeMap(([before, after]) => from([...after.values()].filter((one) => before.get(one.group) !== one))),
+  )
+
+/** Why a replica has stopped, such as a damaged log; null if it runs, or was stopped on purpose. */
+export const failureOf = ({ raft }: Pick<KvServer, 'raft'>): string | null => {
+  const reason = present(raft.stopped$)
+  return reason !== null && 'message' in reason ? reason.message : null
+}
+
+/** The machines whose disks are nearly full, as any of these replicas knows. */
+export const alarmsOf = (servers: ReadonlyArray<Pick<KvServer, 'store'>>): ReadonlyArray<string> =>
+  [...new Set(servers.flatMap((server) => server.store().alarms))].sort()

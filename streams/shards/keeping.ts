@@ -1,0 +1,33 @@
+import { concat, defer, ignoreElements, merge, type Observable, type SchedulerLike } from 'rxjs'
+import { isStale, keptBy } from '../../src/shards/duties.js'
+import type { ShardMap } from '../../src/shards/map.js'
+import { type Report, reported } from '../../src/shards/reports.js'
+import type { Store } from '../store/createStore.js'
+import { later } from './leading.js'
+import { mapSlice } from './mapSlice.js'
+import type { Replicas } from './replicas.js'
+import { stepwise } from './stepwise.js'
+
+/** A machine makes and deletes its replicas as the map says, and reports that. Emits nothing. */
+export const keeping = (store: Store<{ readonly shards: ShardMap }>, replicas: Replicas, scheduler: SchedulerLike): Observable<never> => {
+  const next = (): Observable<unknown> | null => {
+    const { shards } = store.getState()
+    // The map has not begun, and says nothing yet.
+    if (shards.epoch === 0) return null
+    const settling = replicas.settle(keptBy(shards, store.id))
+    if (settling !== null) return settling
+    const news = newsOf(shards, store.id)
+    return news.length === 0 ? null : merge(...news.map((one) => store.dispatch(mapSlice.reported(one))))
+  }
+  const changed$ = merge(later(store.state$), later(store.raft.stateMachineVersion$))
+  // A map of long ago could name a founder that has founded already. The map that has this command is newer.
+  return concat(defer(() => store.dispatch(mapSlice.seen())).pipe(ignoreElements()), stepwise(next, changed$, scheduler))
+}
+
+/** What a machine reports when it has the replicas that it should have, and no others. */
+const newsOf = (shards: ShardMap, machine: string): ReadonlyArray<Report> => {
+  const ready = keptBy(shards, machine).map(({ group }): Report => ({ _tag: 'Ready', group, machine, epoch: shards.epoch }))
+  const stale = shards.groups.filter((one) => isStale(one, machine))
+  const discarded = stale.map(({ group, refounded }): Report => ({ _tag: 'Discarded', group, machine, term: refounded!.term }))
+  return [...ready, ...discarded].filter((one) => reported(shards, one) !== shards)
+}

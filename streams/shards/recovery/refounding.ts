@@ -1,0 +1,41 @@
+import { anonymous, type KvCommand } from '../../../src/kv/command.js'
+import { noAuth } from '../../../src/kv/auth/state.js'
+import { historyId } from '../../../src/kv/ids.js'
+import { encodeRequest } from '../../../src/kv/requestCodec.js'
+import { type Configuration, type NewVoter, stateMachineVersionOf, votersOnly } from '../../../src/raft/state/configuration.js'
+import { groupIn, type ShardMap } from '../../../src/shards/map.js'
+import { randomId } from '../../kv/randomId.js'
+import { copyInto } from '../../raft/storage/copyInto.js'
+import type { Fill } from '../../raft/storage/hostStorage.js'
+import { usersFor } from '../users.js'
+
+/** How a machine founds a group again, while all other groups run. */
+export interface Refounding {
+  readonly configuration: Configuration
+  readonly fill: Fill
+}
+
+/** The replica keeps its whole log, and is the only member. */
+export const refounding = (shards: ShardMap, group: number, founder: NewVoter, random: () => number): Refounding => {
+  const { keys, prefix, refounded } = groupIn(shards, group)!
+  const configuration = votersOnly([founder])
+  // The log may have lost entries. So the revisions and sessions that clients know get no second meaning.
+  const anew = encoded({ _tag: 'BeginHistory', id: historyId(randomId(random)), anew: true, prefix })
+  const commands = keys === 'Held' ? [anew, ...knownToMap(shards, group)] : []
+  const fill: Fill = (made, former) => {
+    const stateMachineVersion = stateMachineVersionOf(former.recovered.log.configuration)
+    const source = { recovered: former.recovered, snapshots: former.snapshots! }
+    const members = stateMachineVersion === 1 ? configuration : { ...configuration, stateMachineVersion }
+    return copyInto(made, source, members, commands, refounded?.term)
+  }
+  return { configuration, fill }
+}
+
+/** The commands that give a group what the map knows of it: the parts that it gave away, and the users. */
+export const knownToMap = (shards: ShardMap, number: number): ReadonlyArray<Uint8Array> => {
+  const given = shards.groups.filter(({ parent, keys }) => parent === number && keys !== 'Wanted')
+  const users = usersFor(shards, noAuth)
+  return [...given.map(({ prefix, group }) => encoded({ _tag: 'GiveUp', prefix, group })), ...(users === null ? [] : [users])]
+}
+
+const encoded = (command: KvCommand): Uint8Array => encodeRequest({ caller: anonymous, command })
