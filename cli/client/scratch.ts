@@ -14,6 +14,7 @@ import { inFile, inMemory, type LargeBytes } from '../../streams/raft/storage/di
 import type { Io } from '../io.js'
 import { size } from '../view/format.js'
 import { longWork } from './progress.js'
+import { filterFor } from '../../streams/kv/disk/bloomFilter.js'
 
 /** The most bytes of backups that are read into memory. As a store they take several times as much. */
 const memoryBytes = 32 << 20
@@ -77,6 +78,7 @@ export class Scratch {
         () => 0,
         () => undefined,
       ),
+      filterFor(snapshot.size),
     )
     const report = this.progress('Checking the backup')
     const reader = needed === 'outline' ? new SnapshotOutline(snapshot) : new SnapshotFile(snapshot)

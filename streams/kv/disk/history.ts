@@ -2,6 +2,7 @@ import { nextRevision, type Revision } from '../../../src/kv/ids.js'
 import type { Key } from '../../../src/kv/key.js'
 import { type Change, type KeyValue, pastSizeOf, type Write } from '../../../src/kv/keyValue.js'
 import type { Pages } from '../../../src/kv/timeSlices.js'
+import type { BloomFilter } from './bloomFilter.js'
 import { changesFrom } from './checkedRows.js'
 import type { Database } from './database.js'
 import { copied, positionIn, positionOf, revisionIn, rowOf, unordered } from './rowKeys.js'
@@ -27,6 +28,8 @@ export class HistoryWriter {
     private readonly database: Database,
     /** Those after the last change. */
     public sums: Sums,
+    /** Gets each key that is written. */
+    private readonly written?: BloomFilter,
   ) {}
 
   changes(pages: Pages<Change>): Promise<void> {
@@ -57,6 +60,7 @@ export class HistoryWriter {
   private put(position: Buffer, write: Write): number {
     const record = encodeRecord(write, this.sums)
     this.database.changes.put(position, record)
+    this.written?.add(write.key)
     const row = rowOf(write.key, position, write.kv !== null)
     this.database.versions.put(row, checksumOf(row))
     return record.length

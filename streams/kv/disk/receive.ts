@@ -3,6 +3,7 @@ import { either } from 'fp-ts'
 import type { KvLimits } from '../../../src/kv/limits.js'
 import { inFile } from '../../raft/storage/disk/largeBytes.js'
 import { unfit } from '../server/storeSnapshots.js'
+import { filterFor } from './bloomFilter.js'
 import { fill } from './fill.js'
 import type { UntilSpace } from './fullDisk.js'
 import type { Readers } from './readers.js'
@@ -43,7 +44,13 @@ export const build = async ({ directory, number, readers, limits, untilSpace, on
   const handle = await open(path)
   try {
     const file = await buildState(directory, number, untilSpace, async (database) => {
-      const store = await fill(WrittenStore.begin({ number, database }, readers), new SnapshotFile(inFile(handle.fd)), limits, onProgress)
+      const bytes = inFile(handle.fd)
+      const store = await fill(
+        WrittenStore.begin({ number, database }, readers, filterFor(bytes.size)),
+        new SnapshotFile(bytes),
+        limits,
+        onProgress,
+      )
       if (either.isLeft(store)) throw unfit(store.left)
     })
     return await WrittenStore.open(file, readers, limits)

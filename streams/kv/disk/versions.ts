@@ -4,6 +4,7 @@ import { contains, type Key } from '../../../src/kv/key.js'
 import { type Change, deleteAt, type KeyValue } from '../../../src/kv/keyValue.js'
 import type { TimeSliced, Pages } from '../../../src/kv/timeSlices.js'
 import { type Break, pairsPerTimeSlice, scanning, type Rest, TimeSlicedMap, type Visit } from '../../../src/kv/tree.js'
+import type { BloomFilter } from './bloomFilter.js'
 import { changesFrom, versionsFrom } from './checkedRows.js'
 import { Damage } from './damage.js'
 import type { Database } from './database.js'
@@ -54,6 +55,8 @@ export class Versions {
     private readonly reads: (at: Revision) => void,
     /** Called for each read that fails. */
     private readonly onFailure: (error: unknown) => void,
+    /** Has all keys of the file, if it is being filled. A search for a key that is not there is saved then. */
+    private readonly written?: BloomFilter,
   ) {}
 
   /** Everything up to `revision`. `sums` are those after it. */
@@ -88,6 +91,7 @@ export class Versions {
   }
 
   get(key: Key, at: Revision): KeyValue | undefined {
+    if (this.written?.mayHave(key) === false) return undefined
     this.reads(at)
     const row = this.newest(key, positionOf(at, lastChange))
     return row !== null && isThere(row) ? this.versionIn(row) : undefined

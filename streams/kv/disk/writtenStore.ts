@@ -7,6 +7,7 @@ import { beginLayer } from '../../../src/kv/layers.js'
 import type { KvLimits } from '../../../src/kv/limits.js'
 import { emptyStore, seal, type Store } from '../../../src/kv/store.js'
 import { type Term, term } from '../../../src/raft/ids.js'
+import type { BloomFilter } from './bloomFilter.js'
 import { compact, HistoryWriter, removeAfter } from './history.js'
 import type { Readers } from './readers.js'
 import type { StateFile } from './stateFiles.js'
@@ -45,19 +46,20 @@ export class WrittenStore {
     private tables: MemoryTables,
     /** The rows that older revisions need were removed. */
     private compacted: Revision,
+    keys?: BloomFilter,
   ) {
     this.spared = compacted
     const note = (at: Revision): void => {
       if (at < this.spared - 1) throw new Error(`revision ${at} was compacted while it was being read: read again, and faster`)
       readers.note(at)
     }
-    this.history = new HistoryWriter(file.database, { keys: 0, pastBytes: 0 })
-    this.versions = new Versions(file.database, note, readers.onFailure)
+    this.history = new HistoryWriter(file.database, { keys: 0, pastBytes: 0 }, keys)
+    this.versions = new Versions(file.database, note, readers.onFailure, keys)
   }
 
-  /** For a new file. */
-  static begin(file: Omit<StateFile, 'state'>, readers: Readers): WrittenStore {
-    return new WrittenStore(file, readers, tablesOf(emptyStore()), revision(1))
+  /** For a new file. An empty filter for its `keys` makes the first write of each key faster. */
+  static begin(file: Omit<StateFile, 'state'>, readers: Readers, keys?: BloomFilter): WrittenStore {
+    return new WrittenStore(file, readers, tablesOf(emptyStore()), revision(1), keys)
   }
 
   /** Reads the store in a file: everything but its keys and its history. */
