@@ -155,7 +155,7 @@ const using = {
       for (const runtime of runtimes) {
         const printed = await runIn(runtime, 'readme.mjs')
         const isSame = basename(runtime) === 'node' ? printed === prints : inOneLine(printed) === inOneLine(prints)
-        if (!isSame) throw new Error(`The README says:\n${prints}With ${runtime} it is:\n${printed}`)
+        if (!isSame) throw new Error(`The page says:\n${prints}With ${runtime} it is:\n${printed}`)
       }
     }
   },

@@ -1,5 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { expect, it } from '@jest/globals'
+import type { KvHttpError } from '../../streams/base/http/listenError.js'
 import type { ClientError } from '../../streams/kv/client/outcome.js'
 import type { WatchError } from '../../streams/kv/watchError.js'
 import type { StopReason } from '../../streams/raft/server/stopReason.js'
@@ -27,7 +28,7 @@ type Failure = ClientError | DispatchError | MembershipError | ProposalError | R
 
 it('and every reason of them', () => {
   /** A new reason does not compile until it is here. No command ends as `NotStarted` any more. */
-  const reasons: Record<Exclude<Failure['reason']['_tag'], 'NotStarted'> | StopReason['_tag'], true> = {
+  const reasons: Record<Exclude<Failure['reason']['_tag'], 'NotStarted'> | StopReason['_tag'] | KvHttpError['_tag'], true> = {
     Aborted: true,
     AddressInUse: true,
     ChangeInFlight: true,
@@ -44,6 +45,7 @@ it('and every reason of them', () => {
     InvariantViolation: true,
     Killed: true,
     LeadsAlready: true,
+    ListenFailed: true,
     Locked: true,
     NetworkFailed: true,
     NoAnswer: true,
