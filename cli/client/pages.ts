@@ -1,5 +1,6 @@
 import { key, keyOfBytes, type KeyValue, revision as asRevision, withPrefix } from '../../src/kv/index.js'
 import type { Client, KvReadOptions, RangeOptions } from '../../streams/kv.js'
+import { revisionOfPages } from '../../streams/kv/client/asking.js'
 import { rangeCommand } from '../../streams/kv/rangeOptions.js'
 import { execute } from './execute.js'
 
@@ -26,8 +27,8 @@ export interface ListedPage {
 const maxPage = 5_000
 
 /**
- * The keys with a prefix, all at one revision. It asks for the next page when the reader is done with the last. In
- * another order than that of the keys there is only one page.
+ * The keys with a prefix, all at one revision if they are in one shard. It asks for the next page when the reader is
+ * done with the last. In another order than that of the keys there is only one page.
  */
 export async function* pagesOf(
   client: Client,
@@ -36,13 +37,16 @@ export async function* pagesOf(
   let range = withPrefix(keyOfBytes(Buffer.from(prefix)))
   const inOrder = (select.sortBy ?? 'key') === 'key' && select.descending !== true
   let at = revision === null ? null : asRevision(revision)
+  let first: number | undefined
   for (let left = limit; ;) {
     const most = inOrder ? Math.min(left, maxPage) : left
     const command = rangeCommand(range, { ...select, ...(most < Infinity && { limit: most }), ...(at !== null && { revision: at }) })
-    const { kvs, more, revision } = await execute(client, command, 'Ranged', { consistency })
-    at ??= revision
+    const page = await execute(client, command, 'Ranged', { consistency })
+    const { kvs, more } = page
+    if (first === undefined) at ??= revisionOfPages(page)
+    first ??= at ?? page.revision
     left -= kvs.length
-    yield { revision: at, kvs, more }
+    yield { revision: first, kvs, more }
     const last = kvs.at(-1)
     if (!more || left === 0 || last === undefined || !inOrder) return
     range = { ...range, start: key(`${last.key}\0`) }

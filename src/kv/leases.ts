@@ -1,5 +1,4 @@
 import { either } from 'fp-ts'
-import type { KvCommand } from './command.js'
 import { leftBehind } from './division/state.js'
 import { type LeaseId, noLease } from './ids.js'
 import { contains, type Key } from './key.js'
@@ -46,12 +45,6 @@ export const noteLeases = ({ revision, leases: table }: Draft, { left }: NoteLea
     noted++
   }
   return { _tag: 'LeasesNoted', revision, noted }
-}
-
-/** The leases that a command gives to keys. */
-export const leasesIn = (command: KvCommand): ReadonlyArray<LeaseId> => {
-  if (command._tag === 'Txn') return [...command.success, ...command.failure].flatMap(leasesIn)
-  return command._tag === 'Put' && command.lease !== undefined ? [command.lease] : []
 }
 
 /** A lease, as the store knows it. */

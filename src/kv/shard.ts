@@ -1,5 +1,6 @@
 import type { KvCommand, KvRequest, Range, TxnOp } from './command.js'
 import type { Compare } from './compare.js'
+import type { LeaseId } from './ids.js'
 import { contains, type KeyRange, single, withPrefix } from './key.js'
 import { isDivided, type Part, root, type Shard } from './part.js'
 import type { KvResult } from './result.js'
@@ -42,6 +43,12 @@ export const isWithin = (inner: KeyRange, { start, end }: KeyRange): boolean =>
   inner.start >= start && (end === null || (inner.end !== null && inner.end <= end))
 
 const overlaps = (a: KeyRange, b: KeyRange): boolean => contains(a, b.start) || contains(b, a.start)
+
+/** The leases that a command gives to keys. */
+export const leasesIn = (command: KvCommand): ReadonlyArray<LeaseId> => {
+  if (command._tag === 'Txn') return [...command.success, ...command.failure].flatMap(leasesIn)
+  return command._tag === 'Put' && command.lease !== undefined ? [command.lease] : []
+}
 
 /** The keys that a command reads or changes. */
 export const rangesOf = (command: KvCommand | Pick<Range, '_tag' | 'range'>): ReadonlyArray<KeyRange> => {

@@ -1,5 +1,6 @@
 import type { CallOffReason } from '../kv/division/state.js'
 import type { Key } from '../kv/key.js'
+import type { Part } from '../kv/part.js'
 import type { Address } from '../raft/state/address.js'
 
 /**
@@ -126,6 +127,13 @@ export const votersOf = ({ replicas }: Pick<ShardGroup, 'replicas'>): ReadonlyAr
 /** False for a machine that is silent or lost, or that has left. */
 export const answers = ({ machines }: ShardMap, machine: string): boolean =>
   Object.hasOwn(machines, machine) && machines[machine]!.isSilent !== true && machines[machine]!.isLost !== true
+/**
+ * The parts whose former groups refuse them, the longest prefix first. A log may have given more than the map knows.
+ */
+export const givenParts = ({ groups }: ShardMap): ReadonlyArray<Part> =>
+  groups
+    .flatMap(({ group, prefix, parent, keys }) => (parent === null || keys === 'Wanted' ? [] : [{ prefix, group }]))
+    .sort((a, b) => b.prefix.length - a.prefix.length)
 
 /** The map with another value of one group. */
 export const withGroup = (map: ShardMap, changed: ShardGroup): ShardMap => ({

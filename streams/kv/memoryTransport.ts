@@ -1,8 +1,10 @@
 import { concat, defer, map, type Observable, of, type SchedulerLike, subscribeOn, throwError } from 'rxjs'
+import { switchedAt } from '../../src/kv/division/state.js'
 import { type Key, type KeyRange, withPrefix } from '../../src/kv/key.js'
 import type { Revision } from '../../src/kv/ids.js'
 import type { Change } from '../../src/kv/keyValue.js'
 import { partsIn } from '../../src/kv/shard.js'
+import type { Store } from '../../src/kv/store.js'
 import { withClock } from '../base/time/defaultClock.js'
 import { check, scheduler as isScheduler, whole } from '../base/options/checks.js'
 import { withDefaults } from '../base/options/given.js'
@@ -70,14 +72,23 @@ export const memoryTransport = (
 
 /** The message that a watching client gets for a server's changes. */
 export const messageOf = (server: KvServer, range: KeyRange, { revision, changes }: Changes): WatchMessage => {
-  const { historyId, shard } = server.store()
-  const parts = partsIn(shard, range)
+  const store = server.store()
+  const { historyId } = store
   return {
     revision,
     events: changes.map(eventOf),
-    ...(parts.length > 0 && { parts }),
+    ...(changes.length === 0 && partsAt(store, range, revision)),
     ...(historyId !== null && { history: historyId }),
   }
+}
+
+/** What a keep-alive at this position says about other groups. */
+export const partsAt = (store: Store, range: KeyRange, position: Revision): Pick<WatchMessage, 'parts' | 'isBehind'> => {
+  const parts = partsIn(store.shard, range).map((part) => {
+    const at = switchedAt(store, part.group)
+    return at === 0 ? part : { ...part, switchedAt: at }
+  })
+  return parts.length === 0 ? {} : { parts, ...(position < store.revision && { isBehind: true }) }
 }
 
 /** The values in replies are the store's own. A client that wrote into one would change a replica. */

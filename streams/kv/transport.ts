@@ -26,6 +26,11 @@ export type Delivery =
 /** A change of one key, as a client sees it. */
 export type WatchEvent = { readonly _tag: 'Put'; readonly kv: KeyValue } | { readonly _tag: 'Delete'; readonly key: Key }
 
+/** A part that another group holds. That group's revisions go on after `switchedAt`; left out: they begin anew. */
+export interface WatchedPart extends Part {
+  readonly switchedAt?: Revision
+}
+
 /**
  * A message to the client of a watch: all events of one revision, in order of revision. Without events it is a
  * keep-alive.
@@ -34,8 +39,10 @@ export interface WatchMessage {
   /** All changes up to and including this revision have been sent. */
   readonly revision: Revision
   readonly events: ReadonlyArray<WatchEvent>
-  /** The parts of the range that other groups hold. They have to be watched there. */
-  readonly parts?: ReadonlyArray<Part>
+  /** In a keep-alive: the parts of the range that other groups hold. They have to be watched there. */
+  readonly parts?: ReadonlyArray<WatchedPart>
+  /** With `parts`: true if this group may have later changes of them. Another keep-alive follows those. */
+  readonly isBehind?: true
   /** The history that `revision` belongs to, where the transport reports it. A watch does not resume in another one. */
   readonly history?: HistoryId
 }
@@ -68,6 +75,11 @@ export interface Transport {
    * reports the position.
    */
   watch(endpoint: string, prefix: Key, from: Revision | null): ObservableInput<WatchMessage>
+  /**
+   * The parts that have a group of their own, as the machine at an endpoint knows them. It may fail, or emit nothing.
+   * Left out: a new client finds no shard while group 0 has no majority.
+   */
+  parts?(endpoint: string): ObservableInput<ReadonlyArray<Part>>
 }
 
 /** The same servers, as those of one group of a sharded store. */

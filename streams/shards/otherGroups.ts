@@ -4,7 +4,7 @@ import type { KvRequest } from '../../src/kv/command.js'
 import { rootGroup } from '../../src/kv/part.js'
 import { decodeRequest, encodeRequest } from '../../src/kv/requestCodec.js'
 import { checkedSince } from '../../src/shards/checks.js'
-import { groupIn, type ShardMap } from '../../src/shards/map.js'
+import { givenParts, groupIn, type ShardMap } from '../../src/shards/map.js'
 import { present } from '../base/rx/present.js'
 import { repeatAfter } from '../base/rx/repeating.js'
 import { decodeReplies, encodeReplies } from '../kv/batchCodec.js'
@@ -42,12 +42,14 @@ export interface OtherGroupsOptions {
 export const otherGroups = ({ raft, shards, server, scheduler }: OtherGroupsOptions): OtherGroups => {
   /** The map may have no majority, and then names former leaders. */
   const leaders = new Map<number, string>()
-  let turn = 0
+  const turns = new Map<number, number>()
 
   const attempt = (group: number, question: Uint8Array): Observable<KvReply> => {
     const planned = groupIn(shards(), group)
     const machines = Object.keys(planned?.replicas ?? {})
-    const to = leaders.get(group) ?? machines[turn++ % machines.length]
+    const turn = turns.get(group) ?? 0
+    turns.set(group, turn + 1)
+    const to = leaders.get(group) ?? machines[turn % machines.length]
     return ((to === undefined ? null : raft.ask(to, question)) ?? EMPTY).pipe(
       timeout({ first: attemptMs, scheduler, with: () => EMPTY }),
       map((answer) => either.getOrElseW(() => [])(decodeReplies(answer))[0] ?? noLeader),
@@ -64,8 +66,7 @@ export const otherGroups = ({ raft, shards, server, scheduler }: OtherGroupsOpti
     // The log of group 0 knows of a new shard before the map does.
     shards: () => {
       const given = server(rootGroup)?.store().shard.given ?? []
-      const inMap = shards().groups.filter(({ group, keys }) => group !== rootGroup && keys !== 'Wanted')
-      return [...new Set([...given, ...inMap].map(({ group }) => group))]
+      return [...new Set([...given, ...givenParts(shards())].map(({ group }) => group))]
     },
     takeCopies: () => (present(raft.stateMachineVersion$) ?? 0) >= checkedSince,
     ask: (group, request) => {

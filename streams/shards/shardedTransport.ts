@@ -1,3 +1,5 @@
+import { from, map, take } from 'rxjs'
+import { givenParts } from '../../src/shards/map.js'
 import { memoryTransport, type MemoryTransportOptions } from '../kv/memoryTransport.js'
 import type { Transport } from '../kv/transport.js'
 import type { ShardedServer } from './shardedServer.js'
@@ -15,8 +17,9 @@ export const shardedTransport = (
   options: MemoryTransportOptions = {},
 ): Transport => {
   const find = typeof machines === 'function' ? machines : (id: string) => machines.find((machine) => machine.id === id)
-  return memoryTransport((endpoint) => {
+  const transport = memoryTransport((endpoint) => {
     const [id = '', group = '0'] = endpoint.split('/groups/')
     return find(id)?.server(Number(group))
   }, options)
+  return { ...transport, parts: (id) => from(find(id)?.map$ ?? []).pipe(take(1), map(givenParts)) }
 }

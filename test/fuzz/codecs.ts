@@ -97,7 +97,7 @@ const aStore = fc.array(aKeyCommand, { maxLength: 12 }).map(
 
 const aChange = fc.record({ key: anyKey, value: aValue }).map(({ key, value }) => {
   const kv = { key, value, createRevision: 1, modRevision: 2, version: 1 }
-  return jsonOfChange({ _tag: 'Put', kv } as Parameters<typeof jsonOfChange>[0])
+  return jsonOfChange({ key, kv } as Parameters<typeof jsonOfChange>[0])
 })
 
 const place = { index: 7, term: 1 }

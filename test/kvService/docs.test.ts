@@ -49,7 +49,11 @@ it('the page on the store names every bound of its server with its default', () 
 
 it('the page on errors lists every tag of HTTP under its status, and no other', () => {
   const sources = ['streams/base/http', 'streams/api/rest', 'streams/kv/json']
-    .flatMap((space) => readdirSync(new URL(space, root)).map((name) => read(`${space}/${name}`)))
+    .flatMap((space) =>
+      readdirSync(new URL(space, root), { recursive: true, encoding: 'utf8' })
+        .filter((name) => name.endsWith('.ts'))
+        .map((name) => read(`${space}/${name}`)),
+    )
     .join('\n')
   const problems = [...sources.matchAll(/problem\(\s*(\d{3}),\s*'(\w+)'/g)].map(([, status, tag]) => `${status} ${tag}`)
   const table = [...sources.matchAll(/(?:(?:refusal|membership|user)Status:|transferStatus =)[^{]*\{([\s\S]*?)\n\}/g)]

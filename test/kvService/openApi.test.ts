@@ -69,7 +69,7 @@ const requests: Readonly<Record<string, ReadonlyArray<() => Partial<Ask>>>> = {
   delete: [() => ({ path: '/v1/kv/a' })],
 }
 /** Their answers have no end, are not for people, or need shards. Other tests read them. */
-const readElsewhere = ['watch', 'dashboard', 'batch', 'changeMembers', 'logIn', 'shards', 'changeShards']
+const readElsewhere = ['watch', 'dashboard', 'batch', 'changeMembers', 'logIn', 'parts', 'shards', 'changeShards']
 
 const answerTo = async ({ path, method }: { path: string; method: string }, request: Partial<Ask>): Promise<Answer> =>
   cluster.ask(leader, { method: method.toUpperCase(), path, ...request })

@@ -1,9 +1,18 @@
 import { describe, expect, it } from '@jest/globals'
-import type { Observable } from 'rxjs'
+import { concatMap, delay, from, lastValueFrom, type Observable, of, toArray } from 'rxjs'
+import { isQuery, type KvRequest } from '../../src/kv/command.js'
+import { decodeRequest } from '../../src/kv/requestCodec.js'
+import type { KvChanges } from '../../streams/kv/client/items.js'
+import { createClient } from '../../streams/kv/client/createClient.js'
+import { op } from '../../streams/kv/client/op.js'
+import type { Transport } from '../../streams/kv/transport.js'
 import { record } from '../kvService/cluster.js'
 import { clientsOf, keysOf } from './clients.js'
 
 const clientOf = (...prefixes: ReadonlyArray<string>) => clientsOf(['n1', 'n2', 'n3'], prefixes)
+
+const keysTold = (told: ReadonlyArray<KvChanges>): ReadonlyArray<string> =>
+  told.flatMap(({ events }) => events.map((event) => (event._tag === 'Put' ? event.item.key : `-${event.key}`)))
 
 describe('a client of a sharded store', () => {
   it('finds the shard of a key, and then asks it at once', async () => {
@@ -63,5 +72,77 @@ describe('a client of a sharded store', () => {
     run(15_000)
     expect(watched.error).toBeUndefined()
     expect(watched.values.flatMap(({ events }) => events.map(({ item }) => item!.key))).toEqual(['/a', '/b/1', '/c/1'])
+  })
+
+  it('scans several shards in more than one page', async () => {
+    const { client, wait } = clientOf('/b/')
+    const value = new Uint8Array(1 << 20)
+    const keys = ['/a', '/b/', '/c'].flatMap((prefix) => Array.from({ length: 7 }, (_, i) => `${prefix}${i}`))
+    for (const key of keys) await wait(client.put(key, value))
+    expect(await wait(client.range('/'))).toMatchObject({ more: true })
+    expect(keysOf({ items: await wait(lastValueFrom(from(client.scan('/')).pipe(toArray()))) })).toEqual(keys)
+  })
+
+  it('finds a shard while group 0 has no majority', async () => {
+    const { client, newClient, wait, stopGroup, run } = clientOf('/b/')
+    const { revision } = await wait(client.put('/b/1', '1'))
+    stopGroup(0)
+    const [now, since] = [record(newClient().watch('/b/')), record(newClient().watch('/b/', { fromRevision: revision }))]
+    run(3_000)
+    const fresh = newClient()
+    fresh.put('/a', '1').catch(() => undefined) // It waits for group 0, and keeps no other operation waiting.
+    await wait(fresh.txn().then(op.put('/b/2', '1')).commit())
+    expect(keysOf(await wait(newClient().range('/b/')))).toEqual(['/b/1', '/b/2'])
+    expect([keysTold(now.values), keysTold(since.values)]).toEqual([['/b/2'], ['/b/1', '/b/2']])
+  })
+
+  it.each(['/', '/x/', '/x/1'])('tells a watch of %s each change once and in order, also if it lags over a divide', async (prefix) => {
+    const { client, newClient, transport, scheduler, random, wait, divide, run } = clientOf()
+    const slow: Transport = {
+      ...transport,
+      watch: (endpoint, ...rest) =>
+        from(transport.watch(endpoint, ...rest)).pipe(
+          concatMap((one) => of(one).pipe(delay(endpoint.includes('/') ? 0 : 3_000, scheduler))),
+        ),
+    }
+    const lagging = record(createClient({ transport: slow, endpoints: ['n1'], scheduler, random }).watch(prefix))
+    const prompt = record(client.watch(prefix))
+    run(1_000)
+    const { revision } = await wait(client.put('/x/1', '1'))
+    await wait(client.delete('/x/1'))
+    await wait(client.put('/x/10', '1'))
+    divide('/x/')
+    for (let i = 0; i < 5; i++) await wait(client.put('other', '1'))
+    await wait(client.put('/x/1', '2'))
+    const resumed = record(newClient().watch(prefix, { fromRevision: revision }))
+    run(20_000)
+    const all = ['/x/1', '-/x/1', '/x/10', '/x/1']
+    expect([lagging, prompt, resumed].map(({ values }) => keysTold(values))).toEqual([all, all, all])
+  })
+
+  it('refuses one revision for a watch of several shards', async () => {
+    const { client, newClient, wait, run } = clientOf('/b/')
+    await wait(client.put('/b/1', '1'))
+    const { revision } = await wait(client.put('/b/1', '2'))
+    const watched = record(newClient().watch('/', { fromRevision: revision }))
+    run(1_000)
+    expect(watched.error).toMatchObject({ reason: { _tag: 'CrossShard' } })
+  })
+
+  it('misses no write that follows the call of a watch, even if reads are slow', async () => {
+    const { transport, scheduler, random, wait, run } = clientOf('/b/')
+    const isRead = (request: Uint8Array): boolean => isQuery((decodeRequest(request) as { right: KvRequest }).right.command)
+    const send: Transport['send'] = (endpoint, requests) =>
+      of(null).pipe(
+        delay(requests.some(isRead) ? 50 : 0, scheduler),
+        concatMap(() => transport.send(endpoint, requests)),
+      )
+    const client = createClient({ transport: { ...transport, send }, endpoints: ['n1', 'n2', 'n3'], scheduler, random, maxBatch: 1 })
+    const putAll = () => wait(Promise.all(['/a', '/b/1'].map((key) => client.put(key, '1'))))
+    await putAll()
+    const watched = record(client.watch('/'))
+    await putAll()
+    run(1_000)
+    expect([...keysTold(watched.values)].sort()).toEqual(['/a', '/b/1'])
   })
 })

@@ -6,12 +6,15 @@ import { createShardedServer, type ShardedServer } from '../../streams/shards/sh
 import { memoryStorage } from '../../streams/raft/storage/memory/memoryStorage.js'
 
 /** Machines in memory, each with its HTTP server, on the real clock. `urls` are their addresses, by name. */
-export const httpMachines = async (machines: ReadonlyArray<string>) => {
+export const httpMachines = async (machines: ReadonlyArray<string>, options: { readonly answerTimeoutMs?: number } = {}) => {
   const urls: Record<string, string> = {}
   const network = memoryNetwork()
   const listen = (groups: ShardedServer): Promise<KvListening> =>
     new Promise((resolve, reject) => {
-      kvHttp({ server: groups.server(0)!, groups, port: 0, peers: urls, dashboard: false }).subscribe({ next: resolve, error: reject })
+      kvHttp({ ...options, server: groups.server(0)!, groups, port: 0, peers: urls, dashboard: false }).subscribe({
+        next: resolve,
+        error: reject,
+      })
     })
   const disks = machines.map((_, i) => memoryStorage(machines, { incarnation: `${i + 1}`.padStart(32, '0') }))
   const serverOf = (id: string, i: number): ShardedServer =>

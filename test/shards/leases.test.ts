@@ -1,8 +1,11 @@
 import { describe, expect, it } from '@jest/globals'
 import { lastValueFrom } from 'rxjs'
+import { root } from '../../src/kv/auth/state.js'
 import type { KvCommand } from '../../src/kv/command.js'
 import { leaseId } from '../../src/kv/ids.js'
+import { key } from '../../src/kv/key.js'
 import { clientsOf, keysOf } from './clients.js'
+import { ann, enabling, withShards } from './storeUsers.js'
 
 const id = leaseId('00000000000000a1')
 const keys = ['/a', '/b/1', '/c/1']
@@ -16,6 +19,14 @@ const leased = async (ttlMs: number) => {
   await wait(Promise.all(keys.map((key) => newClient().put(key, '1', { lease: id }))))
   return { ...store, execute, left: async (prefix = '/') => keysOf(await wait(store.client.range(prefix))) }
 }
+
+describe('the machines of a sharded store', () => {
+  it('can all ask each other, although followers of the map never hear each other', () => {
+    const ids = ['n1', 'n2', 'n3', 'n4', 'n5']
+    const { server } = clientsOf(ids, [])
+    expect(ids.flatMap((from) => ids.filter((to) => server(from).raft.ask(to, Uint8Array.of(0)) === null))).toEqual([])
+  })
+})
 
 describe('a lease of a sharded store', () => {
   it('keeps its keys in all groups while any process renews it, and ends them together', async () => {
@@ -64,5 +75,17 @@ describe('a lease of a sharded store', () => {
     expect(await execute({ _tag: 'RevokeLease', id })).toMatchObject({ answer: { deleted: 2 } })
     restart()
     expect(await left()).toEqual([])
+  })
+
+  it('is not revoked or shown by a user without the right for its key in a shard', () => {
+    const { ask, change } = withShards(['/b/'])
+    for (const one of enabling) change(0, one)
+    ask(0, { _tag: 'GrantLease', id, ttlMs: 60_000 }, root)
+    expect(ask(2, { _tag: 'Put', key: key('/b/1'), value: Uint8Array.of(1), prevKv: false, lease: id }, root)).toMatchObject({
+      _tag: 'Written',
+    })
+    const denied = { _tag: 'AuthRefused', reason: 'PermissionDenied' }
+    expect([ask(0, { _tag: 'RevokeLease', id }, ann), ask(0, { _tag: 'ShowLease', id, keys: true }, ann)]).toEqual([denied, denied])
+    expect(ask(0, { _tag: 'RevokeLease', id }, root)).toMatchObject({ deleted: 1 })
   })
 })

@@ -2,11 +2,9 @@ import type { ServerResponse } from 'node:http'
 import { BehaviorSubject } from 'rxjs'
 import type { Revision } from '../../../src/kv/ids.js'
 import type { KeyRange } from '../../../src/kv/key.js'
-import { type Change, sizeOf } from '../../../src/kv/keyValue.js'
-import type { Part } from '../../../src/kv/part.js'
+import { sizeOf, type Write } from '../../../src/kv/keyValue.js'
 import { type Compacted, refusalMessage } from '../../../src/kv/result.js'
-import { partsIn } from '../../../src/kv/shard.js'
-import type { Changes } from '../../kv/server/watch.js'
+import { partsAt } from '../../kv/memoryTransport.js'
 import type { HttpContext } from './httpContext.js'
 import { stallTimer } from '../../base/http/stallTimer.js'
 import { writeChunks } from '../../base/http/writeChunks.js'
@@ -15,13 +13,23 @@ import { commaSeparated, inChunksOf, chunkBytes } from '../../base/http/chunks.j
 import { jsonOfParts } from '../../kv/json/events.js'
 import { jsonOfChange, piecesOfChange } from '../../kv/json/items.js'
 
+/** The changes of one revision. */
+interface Changes {
+  readonly revision: Revision
+  readonly changes: ReadonlyArray<Write>
+}
+
 /** A keep-alive says from where to resume, and which parts of the range other groups hold. */
-const keepAliveOf = (revision: Revision, parts: ReadonlyArray<Part>): string =>
-  `: alive\nid: ${revision}\n${parts.length === 0 ? '' : `event: parts\ndata: ${jsonOfParts(parts)}\n`}\n`
+const keepAliveOf = (id: string, told: ReturnType<typeof partsAt>): string =>
+  `: alive\nid: ${id}\n${told.parts === undefined ? '' : `event: parts\ndata: ${jsonOfParts(told)}\n`}\n`
 
 /** A server-sent event with all changes of a revision, in pieces. */
-function* eventPieces({ revision, changes }: Changes, piecesOf: (change: Change) => Iterable<string> = piecesOfChange): Generator<string> {
-  yield `id: ${revision}\ndata: {"revision":${revision},"events":[`
+function* eventPieces(
+  { revision, changes }: Changes,
+  id: string,
+  piecesOf: (change: Write) => Iterable<string> = piecesOfChange,
+): Generator<string> {
+  yield `id: ${id}\ndata: {"revision":${revision},"events":[`
   yield* commaSeparated(changes, piecesOf)
   yield ']}\n\n'
 }
@@ -59,12 +67,12 @@ export const eventStream = (
   })
   res.on('close', () => release?.())
 
-  const textOf = (change: Change): Iterable<string> => [changeTexts(change, () => JSON.stringify(jsonOfChange(change)))]
+  const textOf = (change: Write): Iterable<string> => [changeTexts(change, () => JSON.stringify(jsonOfChange(change)))]
 
-  const sendLong = (changes: Changes, bytes: number): void => {
+  const sendLong = (changes: Changes, id: string, bytes: number): void => {
     paused$.next(true)
     release = eventBudget.hold(changes.revision, bytes, cut)
-    writeChunks(scheduler, res, inChunksOf(eventPieces(changes)), client, () => {
+    writeChunks(scheduler, res, inChunksOf(eventPieces(changes, id)), client, () => {
       release?.()
       release = undefined
       if (isEnding) res.end()
@@ -75,14 +83,14 @@ export const eventStream = (
   return {
     /** True while no event may be sent. */
     paused$,
-    send: (changes: Changes): void => {
+    send: (changes: Changes, id = `${changes.revision}`): void => {
       if (res.destroyed) return
       const bytes = sizeOfEvent(changes)
-      if (bytes > chunkBytes) return sendLong(changes, bytes)
+      if (bytes > chunkBytes) return sendLong(changes, id, bytes)
       const isKeepAlive = changes.changes.length === 0
       const text = isKeepAlive
-        ? keepAliveOf(changes.revision, range === null ? [] : partsIn(options.server.store().shard, range))
-        : [...eventPieces(changes, textOf)].join('')
+        ? keepAliveOf(id, range === null ? {} : partsAt(options.server.store(), range, changes.revision))
+        : [...eventPieces(changes, id, textOf)].join('')
       if (res.write(text)) return
       paused$.next(true)
       client.begin()

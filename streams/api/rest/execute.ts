@@ -1,13 +1,15 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { either } from 'fp-ts'
+import type { Observable } from 'rxjs'
 import type { Caller, KvCommand } from '../../../src/kv/command.js'
 import type { KvResult } from '../../../src/kv/result.js'
 import { type HttpAnswer, problem } from '../../base/http/answer.js'
 import { historyOf } from './caller.js'
 import type { Consistency } from './consistency.js'
-import type { HttpContext } from './httpContext.js'
+import type { HttpContext, Routed } from './httpContext.js'
 import { answerOf } from './outcome.js'
 import type { BadText } from '../../base/http/path.js'
+import { misdirected } from './refused.js'
 import { tokenIn, userIn } from './rights.js'
 import { reply } from '../../base/http/send.js'
 import { subscribeFor } from '../../base/http/requestScope.js'
@@ -31,6 +33,8 @@ export const execute = (
   const named = historyOf(req.headers)
   if (either.isLeft(named)) return reply(context, res, badRequest(named.left))
   const request = { ...named.right, ...userIn(context, req), caller, command }
-  const outcome$ = context.gateway.execute({ request, token: tokenIn(req), consistency, timeoutMs })
-  subscribeFor(res, outcome$, (outcome) => reply(context, res, answerOf(outcome, render)))
+  const outcome$: Observable<Routed> = (context.router ?? context.gateway).execute({ request, token: tokenIn(req), consistency, timeoutMs })
+  subscribeFor(res, outcome$, (outcome) =>
+    reply(context, res, outcome._tag === 'NotLeader' ? misdirected(outcome, context.addresses) : answerOf(outcome, render)),
+  )
 }

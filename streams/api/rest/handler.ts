@@ -9,7 +9,7 @@ import type { LiveDashboard } from './dashboard.js'
 import type { HttpContext, TimedMethod } from './httpContext.js'
 import { refusedIfOutvoted } from './outvoted.js'
 import { isProbe } from './ready.js'
-import { noLeader } from './refused.js'
+import { noLeader, uncertifiedHeader } from './refused.js'
 import { refusedByRights, tokenIn } from './rights.js'
 import type { Asked } from './route.js'
 import { routeOf } from './routes.js'
@@ -55,9 +55,6 @@ const answer = (asked: Asked, refusedUser: HttpAnswer | null): void => {
   if (route.isStream !== true) timeAnswer(context, req, res)
   route.answer(asked)
 }
-
-/** In the answer to a client without a certificate, which may be another machine (groups.ts). */
-export const uncertifiedHeader = 'rxraft-uncertified'
 
 const uncertified = problem(
   403,

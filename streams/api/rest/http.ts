@@ -140,11 +140,8 @@ const groupHandler = (context: HttpContext, groups: ShardedServer | null = null)
     context.gateway.stop()
   }
   const members = groups === null ? null : machineMembers(groups, options)
-  const handleForMachine = handler(
-    { ...context, machine: groups, users: usersOfMachine, gateway: { ...context.gateway, ...members } },
-    dashboard,
-  )
-  return { context, handle: handler(context, dashboard), handleForMachine, stop }
+  const ofMachine = { ...context, machine: groups, users: usersOfMachine, gateway: { ...context.gateway, ...members } }
+  return { context, ofMachine, handle: handler(context, dashboard), handleForMachine: handler(ofMachine, dashboard), stop }
 }
 
 const contextOf = ({ connector, isCertified }: Ends<Server>, options: TunedHttp): HttpContext => {

@@ -1,4 +1,5 @@
 import type { Socket } from 'node:net'
+import type { Observable } from 'rxjs'
 import type { Histogram } from '../../raft/server/durations.js'
 import type { ShardedServer } from '../../shards/shardedServer.js'
 import type { Access } from '../../kv/auth/access.js'
@@ -7,10 +8,13 @@ import type { Buffered } from '../../base/http/body.js'
 import type { ClientAddresses } from '../../base/http/clientAddresses.js'
 import type { Connector } from '../../base/http/connector.js'
 import type { Gateway } from '../../kv/gateway/gateway.js'
+import type { GatewayOutcome, NotLeader } from '../../kv/gateway/outcome.js'
+import type { GatewayRequest } from '../../kv/gateway/request.js'
+import type { Groups } from '../../kv/router/groups.js'
 import type { TunedHttp } from './options.js'
 import type { Listener, ListenerCounts } from '../../base/http/listenerLimits.js'
 import type { EventBudget } from './eventBudget.js'
-import type { Change } from '../../../src/kv/keyValue.js'
+import type { Write } from '../../../src/kv/keyValue.js'
 import type { Once } from '../../kv/oncePerTurn.js'
 
 /** Everything that the parts of the HTTP server share. */
@@ -29,12 +33,39 @@ export interface HttpContext extends Listener {
   /** True if the client at the other end may speak: it has shown a certificate, if it needs one. */
   readonly isCertified: (client: Socket) => boolean
   readonly gateway: Gateway
+  /** Brings a request to the groups that have its keys. Left out: it is for the server of this context. */
+  readonly router?: Router
   readonly buffered: Buffered
   /** The JSON of changes, for all watches. */
-  readonly changeTexts: Once<Change, string>
+  readonly changeTexts: Once<Write, string>
   /** The bytes that long events keep in memory until they are sent. */
   readonly eventBudget: EventBudget
   readonly counted: Counted
+}
+
+/** The way to all groups of a sharded store. */
+export interface Router {
+  /** Emits one outcome, within the time limit of the request. */
+  execute(request: GatewayRequest): Observable<Routed>
+  /** The groups for a watch. Their reads fail with `Unanswered`. */
+  groupsFor(watcher: Watcher): Groups
+}
+
+/** `NotLeader`: the leader takes no requests of this machine, so the client has to go there. */
+export type Routed = GatewayOutcome | NotLeader
+
+/** The error of a read that no store has answered. */
+export class Unanswered extends Error {
+  constructor(readonly outcome: Exclude<Routed, { readonly _tag: 'Replied' }>) {
+    super(outcome._tag)
+  }
+}
+
+/** A client that watches. */
+export interface Watcher {
+  readonly token: string | null
+  /** Replays. True while its socket is full. */
+  readonly paused$: Observable<boolean>
 }
 
 /** What the routes count, in addition to the listener's counts. */

@@ -24,7 +24,11 @@ const ofKeys = /^\/v1\/(kv|watch|txn|session|leases|backup)\b/
 export const refusedIfOutvoted = ({ context, route: { path } }: Pick<Asked, 'context' | 'route'>): HttpAnswer | null => {
   const { server } = context.options
   const outvoted =
-    path === '/readyz' ? serversOf(context).find((one) => one.isOutvoted()) : server.isOutvoted() && ofKeys.test(path) ? server : undefined
+    path === '/readyz'
+      ? serversOf(context).find((one) => one.isOutvoted())
+      : context.router === undefined && server.isOutvoted() && ofKeys.test(path)
+        ? server
+        : undefined
   return outvoted === undefined
     ? null
     : problem(503, 'Outvoted', `Nothing was done: ask another server. ${outvoted.hashAlarm()!.message}`, soon)

@@ -49,4 +49,7 @@ export const noAnswer = (waitedMs: number): HttpAnswer =>
 
 export const outcomeUnknown = (): HttpAnswer => problem(504, indeterminate._tag, replyMessage(indeterminate))
 
+/** In the answer to a client without a certificate, which may be another machine (groups.ts). */
+export const uncertifiedHeader = 'rxraft-uncertified'
+
 export const noSuchPath = problem(404, 'NoSuchPath', 'There is no such path: docs/http.md lists those there are.')

@@ -6,6 +6,7 @@ import { onFollow, onPage } from './dashboard.js'
 import { onAppend, onDelete, onGet, onPut, onRange, onSession } from './keys.js'
 import { onLease } from './leases.js'
 import { membersNow, onChangeMembers } from './members.js'
+import { partsNow } from './router/parts.js'
 import { liveOf, readyOf } from './ready.js'
 import { noSuchPath } from './refused.js'
 import { answerWith, type Route } from './route.js'
@@ -48,6 +49,7 @@ export const routes: ReadonlyArray<Route> = [
   { method: 'GET', path: '/v1/roles', right: 'Identity', answer: answerWith(listAuth('roles')) },
 
   // A machine of a sharded store alone has these (docs/shards.md).
+  { method: 'GET', path: '/v1/parts', right: 'Identity', isLocal: true, answer: answerWith(partsNow) },
   { method: 'GET', path: '/v1/shards', right: 'read', isLastCheck: true, answer: answerWith(shardsNow) },
   { method: 'POST', path: '/v1/shards', right: 'operate', isLastCheck: true, answer: onRearrange },
 

@@ -11,6 +11,7 @@ import { type HttpAnswer, overloaded, problem } from '../../base/http/answer.js'
 import { noLeader, notRunning, refused } from './refused.js'
 import { eventHeaders } from '../../base/http/live.js'
 import { eventStream } from './eventStream.js'
+import { positionIn, routedWatch } from './router/routedWatch.js'
 import { userIn } from './rights.js'
 import { reply } from '../../base/http/send.js'
 import type { Route } from './route.js'
@@ -22,8 +23,9 @@ import { subscribeFor } from '../../base/http/requestScope.js'
  * in the history. A client that reads nothing for too long, or falls too far behind, is disconnected. It can resume
  * with the last id that it saw.
  */
-export const onWatch: Route['answer'] = ({ context, req, res, query }) => {
-  const { gateway, closing$, options, users } = context
+export const onWatch: Route['answer'] = (request) => {
+  const { context, req, res, query } = request
+  const { router, gateway, closing$, options, users } = context
   const { leaderWaitMs, scheduler } = options
   const bad = (sentence: string): void => reply(context, res, problem(400, 'BadRequest', sentence))
 
@@ -31,18 +33,20 @@ export const onWatch: Route['answer'] = ({ context, req, res, query }) => {
   if (either.isLeft(asked)) return bad(asked.left)
   // A browser that reconnects sends the same URL and adds the last id that it saw.
   const lastSeen = req.headers['last-event-id']
+  const prefix = asked.right.prefix ?? key('')
+  const position = router === undefined ? null : positionIn(typeof lastSeen === 'string' ? lastSeen : (asked.right.from ?? ''))
+  if (router !== undefined && position !== null) return routedWatch(request, router, prefix, position)
   const seen = typeof lastSeen === 'string' ? naturalIn(lastSeen) : undefined
   const from = asked.right.from === undefined ? undefined : naturalIn(asked.right.from)
-  if (seen === null || from === null) return bad('from and last-event-id are whole numbers.')
+  if (seen === null || (from === null && seen === undefined)) return bad('from and last-event-id are whole numbers.')
   const first = seen === undefined ? from : seen + 1
-  const range = withPrefix(asked.right.prefix ?? key(''))
+  const fromRevision = first === undefined || first === null ? null : revision(first)
+  if (router !== undefined) return routedWatch(request, router, prefix, fromRevision)
+  const range = withPrefix(prefix)
   const { user } = userIn(context, req)
   const reason = refusalToRead(options.server.store().auth, user, range)
   if (reason !== null) return reply(context, res, refused({ _tag: 'AuthRefused', reason }))
-  const begin = gateway.watch({
-    range,
-    fromRevision: first === undefined ? null : revision(first),
-  })
+  const begin = gateway.watch({ range, fromRevision })
   if (either.isLeft(begin)) return reply(context, res, refusalOf(begin.left))
 
   const events = eventStream(context, res, range)

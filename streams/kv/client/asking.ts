@@ -77,13 +77,16 @@ export const asking = ({ execute }: Core, defaultMs: number) => {
     ask: <A>({ command, answerOf }: Question<A>, given: KvReadOptions = {}): Promise<A> =>
       lastValueFrom(defer(() => beginWith(command, given)).pipe(map(answerIn), map(answerOf))),
     page,
-    /** All pages from the first one on. They show the store at the revision of the first. */
+    /** All pages from the first one on. They show one group at the revision of the first. */
     pages: (range: KeyRange, given: CallOptions): Observable<Answer<'Ranged'>> =>
       allPages((part, revision) => page(part, { ...given, ...(revision !== null && { revision }) }), range),
   }
 }
 
 export type Asking = ReturnType<typeof asking>
+
+/** The revision at which to read the pages after this first one. Null: the present, since several shards have none. */
+export const revisionOfPages = ({ revision, parts }: Answer<'Ranged'>): Revision | null => (parts === undefined ? revision : null)
 
 /** All pages of a range. `page` reads the first at the present revision (null), and the others at that of the first. */
 export const allPages = (
@@ -93,7 +96,7 @@ export const allPages = (
   page(range, null).pipe(
     mergeMap((first) => {
       const after = ({ kvs }: Answer<'Ranged'>): KeyRange => ({ ...range, start: asKey(`${kvs.at(-1)!.key}\0`) })
-      return of(first).pipe(expand((last) => (last.more ? page(after(last), first.revision) : EMPTY)))
+      return of(first).pipe(expand((last) => (last.more ? page(after(last), revisionOfPages(first)) : EMPTY)))
     }),
   )
 

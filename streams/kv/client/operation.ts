@@ -22,6 +22,8 @@ export class Operation {
   isInDoubt = false
   /** The servers at which the client has stopped waiting for an earlier attempt. */
   lateAt: Set<string> | undefined
+  /** True for a read that must not see the writes after it: it finds where a watch begins. */
+  isBarrier = false
   attempts = 0
   hasEnded = false
 

@@ -2,8 +2,9 @@ import { interval, type Observable, of, Subscription, timer } from 'rxjs'
 import * as either from '../../../src/either.js'
 import type { KvCommand } from '../../../src/kv/command.js'
 import type { HistoryId } from '../../../src/kv/ids.js'
-import type { Part } from '../../../src/kv/part.js'
+import { type Part, rootGroup } from '../../../src/kv/part.js'
 import { abortedBefore, type Signal } from '../../base/abort.js'
+import type { KnownParts } from '../router/groups.js'
 import type { Delivery } from '../transport.js'
 import { attempt } from './attempt.js'
 import { Operation } from './operation.js'
@@ -16,6 +17,15 @@ import { judge, type Verdict } from './verdict.js'
 
 /** One timer checks all operations at this interval, so a deadline may be late by as much. */
 const sweepMs = 50
+
+/** The place of one group among all that a client knows. */
+export interface Among {
+  readonly group: number
+  readonly parts: KnownParts
+  readonly at: (group: number) => Operations
+  /** Asks the machines for parts that are not known yet. */
+  readonly locate: () => void
+}
 
 /**
  * The operations of a client. Those of one turn go to the leader as a batch. If a server did not take them, or if their
@@ -36,6 +46,8 @@ export class Operations {
   private readonly subscription = new Subscription()
   /** Operations without an outcome. */
   private open = new Set<Operation>()
+  /** The barriers that were sent, and have no outcome. */
+  private barriers = 0
   private session: Session | null = null
   private registration: Operation | null = null
   private hasHistoryEnded = false
@@ -46,10 +58,9 @@ export class Operations {
   private turn: Subscription | undefined
   private sweeping: Subscription | undefined
 
-  /** `elsewhere` gives the operations of another group, which has the keys of a part. */
   constructor(
     private readonly options: ClientOptions & ClientTuning,
-    private readonly elsewhere: (part: Part) => Operations,
+    private readonly among: Among,
   ) {
     this.choice = new ServerChoice(options.endpoints, options)
     this.queue = new Queue(options)
@@ -60,13 +71,14 @@ export class Operations {
     return this.choice.target$
   }
 
-  /** Executes a command, at once and only once. Replays the outcome. */
-  execute(command: KvCommand, timeoutMs: number, signal?: Signal): Observable<Outcome> {
+  /** Executes a command, at once and only once. Replays the outcome. Later writes wait for a read that `isBarrier`. */
+  execute(command: KvCommand, timeoutMs: number, signal?: Signal, isBarrier = false): Observable<Outcome> {
     const { maxQueued } = this.options
     if (this.subscription.closed) return of(closed)
     if (this.hasHistoryEnded) return of(historyEnded)
     if (this.queue.length >= maxQueued) return of(overloaded(maxQueued))
     const operation = new Operation(command, timeoutMs, this.options, signal)
+    operation.isBarrier = isBarrier
     this.adopt(operation)
     return operation.outcome$
   }
@@ -83,14 +95,30 @@ export class Operations {
     this.sweeping ??= interval(sweepMs, this.options.scheduler).subscribe(() => this.sweep())
   }
 
-  /** The keys are in another group. A client that asks one group only gets the refusal. */
+  /** The keys are in another group. The router gets the refusal of a range, and so does a client of one group only. */
   private handOver(operation: Operation, part: Part): void {
-    const other = this.elsewhere(part)
-    if (other === this) return this.end(operation, refused({ ...part, _tag: 'WrongShard' }))
+    const { command } = operation
+    const refusal = { ...part, _tag: 'WrongShard' } as const
+    const next = this.among.parts.next(this.among.group, command, refusal)
+    if (next === null || command._tag === 'Range') return this.end(operation, refused(refusal))
     if (!this.open.delete(operation)) return
-    this.inFlight--
+    if (operation.attempts > 0) this.inFlight--
     operation.beginAnew()
-    other.adopt(operation)
+    this.among.at(next).adopt(operation)
+  }
+
+  /** True if another group is known to have its keys. A write in doubt stays: only this group knows if it was done. */
+  private isElsewhere({ command, reads, isInDoubt }: Operation): boolean {
+    const group = this.among.parts.groupOf(command)
+    return (reads || !isInDoubt) && group !== rootGroup && group !== this.among.group
+  }
+
+  /** No server leads here. Hands over what other groups can do meanwhile. */
+  private handOverWaiting(): void {
+    const { parts, locate } = this.among
+    locate()
+    if (parts.all.length === 0) return
+    for (const operation of this.queue.remove((one) => this.isElsewhere(one))) this.handOver(operation, parts.partOf(operation.command))
   }
 
   /** Takes a new operation, or one that came to another group first. */
@@ -105,6 +133,7 @@ export class Operations {
   private end(operation: Operation, outcome: Outcome): void {
     if (!this.open.delete(operation)) return
     if (operation.attempts > 0) this.inFlight--
+    if (operation.attempts > 0 && operation.isBarrier) this.barriers--
     if (operation === this.registration) this.registration = null
     operation.end(outcome)
     this.schedule()
@@ -117,6 +146,7 @@ export class Operations {
     for (const operation of this.open) {
       if (operation.deadline <= now) this.end(operation, operation.outcomeAt('deadline', this.lastFailure))
     }
+    if (this.open.size > 0 && this.choice.isSearching) this.handOverWaiting()
     if (this.open.size > 0) return
     this.sweeping?.unsubscribe()
     this.sweeping = undefined
@@ -152,6 +182,8 @@ export class Operations {
   private admit(operation: Operation): boolean {
     const isFirst = operation.attempts === 0
     if ((isFirst && this.inFlight >= this.options.maxInFlight) || !this.hasSlot(operation)) return false
+    if (isFirst && !operation.reads && this.barriers > 0) return false
+    if (isFirst && operation.isBarrier) this.barriers++
     operation.attempts++
     if (isFirst) this.inFlight++
     else this.retries++
@@ -247,6 +279,8 @@ export class Operations {
   }
 
   private retry(operation: Operation): void {
-    if (!operation.hasEnded && operation !== this.registration) this.queue.pushAgain(operation)
+    if (operation.hasEnded || operation === this.registration) return
+    if (this.isElsewhere(operation)) this.handOver(operation, this.among.parts.partOf(operation.command))
+    else this.queue.pushAgain(operation)
   }
 }

@@ -25,6 +25,11 @@ export class Queue {
     this.again.push(operation)
   }
 
+  /** Takes the wanted operations out. */
+  remove(isWanted: (operation: Operation) => boolean): ReadonlyArray<Operation> {
+    return [...this.again.remove(isWanted), ...this.first.remove(isWanted)]
+  }
+
   /** A server refused a batch of `size` as too large: the next ones are at most half as long. */
   halve(size: number): void {
     this.maxBatch = Math.max(1, size >> 1)

@@ -1,34 +1,61 @@
-import { AsyncSubject, defer, forkJoin, map, merge, mergeMap, type Observable, of, switchMap, throwError } from 'rxjs'
+import {
+  AsyncSubject,
+  catchError,
+  defer,
+  EMPTY,
+  filter,
+  from,
+  map,
+  merge,
+  mergeMap,
+  type Observable,
+  of,
+  race,
+  take,
+  takeUntil,
+  tap,
+  throwError,
+  throwIfEmpty,
+  timer,
+} from 'rxjs'
 import type { KvCommand, Range } from '../../../src/kv/command.js'
-import { nextRevision, type Revision, revision } from '../../../src/kv/ids.js'
-import { type Key, type KeyRange, withPrefix } from '../../../src/kv/key.js'
-import { type Part, rootGroup } from '../../../src/kv/part.js'
-import { isWithin, rangesOf } from '../../../src/kv/shard.js'
+import type { Revision } from '../../../src/kv/ids.js'
+import { type Key, withPrefix } from '../../../src/kv/key.js'
+import { rootGroup } from '../../../src/kv/part.js'
+import type { KvResult } from '../../../src/kv/result.js'
 import type { Signal } from '../../base/abort.js'
-import { WatchError } from '../watchError.js'
+import { atOnce } from '../../base/rx/atOnce.js'
+import { ShardLeases } from '../former/shardLeases.js'
+import { type Groups, KnownParts, Refused } from '../router/groups.js'
+import { readRange } from '../router/ranges.js'
+import { type Watched, watchPrefix } from '../router/watches.js'
 import { transportTo, type WatchMessage } from '../transport.js'
-import { mergedRange } from './mergedRange.js'
+import { WatchError } from '../watchError.js'
+import { answerIn } from './asking.js'
 import { Operations } from './operations.js'
 import type { ClientOptions, ClientTuning } from './options.js'
-import { answerIn, expecting } from './asking.js'
-import { type Outcome, refused } from './outcome.js'
-import { ShardLeases } from './shardLeases.js'
+import { ClientError, type Outcome, refused } from './outcome.js'
 import { present, resuming } from './watch.js'
 
+/** While a group does not answer, the client asks one machine after another for the parts, at this interval. */
+const locateMs = 250
+
 /**
- * The groups of a sharded store, as a client finds them. It begins at the root, and each refusal `WrongShard` gives it
- * another part. What it has learned stays true: keys are given to another group once, and for ever. A store without
- * shards has the root alone.
+ * The groups of a store, as a client reaches them. It learns the parts from their answers. While a group does not
+ * answer, it asks the machines, so that the others can be found without it.
  */
 export class Shards {
   /** The server that is taken for the leader of group 0. */
   readonly target$: Observable<string>
   private readonly groups = new Map<number, Operations>()
-  private parts: ReadonlyArray<Part> = []
+  private readonly parts = new KnownParts()
+  private readonly closed$ = new AsyncSubject<true>()
   private readonly leases = new ShardLeases({
-    groupOf: (command) => this.groupOf(command),
+    groupOf: (command) => this.parts.groupOf(command),
     ask: (...asked) => this.ask(...asked),
   })
+  private isClosed = false
+  private located = { times: 0, at: -Infinity }
 
   /** `others` know the histories of the groups already. */
   constructor(
@@ -44,101 +71,115 @@ export class Shards {
 
   /** Executes a command, at once and only once. Replays the outcome. */
   execute(command: KvCommand, timeoutMs: number, signal?: Signal): Observable<Outcome> {
-    const more =
-      command._tag === 'Range'
-        ? (outcome: Outcome) => this.withParts(command, outcome, timeoutMs, signal)
-        : this.leases.after(command, timeoutMs, signal)
-    const outcome$ = this.ask(this.groupOf(command), command, timeoutMs, signal)
-    if (more === null) return outcome$
-    const whole$ = new AsyncSubject<Outcome>()
-    outcome$.pipe(mergeMap(more)).subscribe(whole$)
-    return whole$
+    if (command._tag === 'Range') return atOnce(this.range(command, timeoutMs, signal))
+    const more = this.leases.after(command, timeoutMs, signal)
+    const outcome$ = this.ask(this.parts.groupOf(command), command, timeoutMs, signal)
+    return more === null ? outcome$ : atOnce(outcome$.pipe(mergeMap(more)))
   }
 
   /** The changes of the keys with a prefix in all groups that have some, each in order. Null: from now on. */
   watch(prefix: Key, first: Revision | null, cutOffMs: number | null): Observable<WatchMessage> {
-    if (first !== null) return this.follow(prefix, first, cutOffMs, false)
-    const query: Range = { _tag: 'Range', range: withPrefix(prefix), limit: 0, revision: null, keysOnly: true, count: false }
-    const look = (): Observable<Outcome> => this.at(this.groupOf(query)).execute(query, cutOffMs ?? this.options.timeoutMs)
-    return present(defer(look).pipe(map(answerIn), map(expecting('Ranged'))), cutOffMs ?? undefined).pipe(
-      switchMap(({ revision: at, parts = [] }) => {
-        this.learn(parts)
-        const here$ = this.follow(prefix, nextRevision(at), cutOffMs, true)
-        return merge(here$, ...parts.map((part) => this.watch(longer(prefix, part.prefix), null, cutOffMs)))
-      }),
+    const look = (group: number, query: Range): Observable<KvResult> =>
+      defer(() => this.ask(group, query, cutOffMs ?? this.options.timeoutMs, undefined, true)).pipe(map(resultIn))
+    const groups: Groups = {
+      parts: this.parts,
+      read: (group, query) => present(look(group, query), cutOffMs ?? undefined),
+      watch: (group, inside, next) => resuming({ ...this.optionsOf(group), cutOffMs }, inside, next),
+    }
+    const watch$ = watchPrefix(groups, prefix, first)
+    return (first === null ? watch$ : this.atHolder(prefix, watch$)).pipe(
+      map(({ message }) => message),
+      filter(({ events }) => events.length > 0),
     )
   }
 
   close(): void {
+    this.isClosed = true
+    this.closed$.next(true)
+    this.closed$.complete()
     for (const operations of this.groups.values()) operations.close()
   }
 
+  private range(query: Range, timeoutMs: number, signal?: Signal): Observable<Outcome> {
+    const { scheduler } = this.options
+    const deadline = scheduler.now() + timeoutMs
+    const read: Groups['read'] = (group, part) =>
+      this.ask(group, part, Math.max(1, Math.min(timeoutMs, Math.ceil(deadline - scheduler.now()))), signal).pipe(map(resultIn))
+    return readRange({ parts: this.parts, read }, query).pipe(
+      map((answer): Outcome => ({ _tag: 'Done', answer })),
+      catchError((error: unknown) => {
+        if (error instanceof Refused) return of(refused(error.refusal))
+        return error instanceof ClientError ? of(error.reason) : throwError(() => error)
+      }),
+    )
+  }
+
   /**
-   * Watches one group, and from the beginning each part that it gives away meanwhile. `knowsParts`: those that were
-   * given away before are watched already.
+   * A watch from a revision begins at the group that is known. That may be down, or may have compacted a revision that
+   * is not its own. Then it begins again if the machines name another group.
    */
-  private follow(prefix: Key, first: Revision, cutOffMs: number | null, knowsParts: boolean): Observable<WatchMessage> {
-    const range = withPrefix(prefix)
-    const group = this.groupOf({ _tag: 'Range', range })
-    const known = new Set(this.parts.map((part) => part.group))
-    return resuming({ ...this.optionsOf(group), cutOffMs }, prefix, first).pipe(
-      mergeMap((message) => {
-        const news = (message.parts ?? []).filter((part) => !known.has(part.group))
-        for (const part of news) known.add(part.group)
-        this.learn(news)
-        const all = news.find((part) => isWithin(range, withPrefix(part.prefix)))
-        if (all !== undefined) return this.follow(prefix, first, cutOffMs, false)
-        if (news.length > 0 && !knowsParts) return throwError(() => new WatchError({ _tag: 'CrossShard', keys: [prefix, news[0]!.prefix] }))
-        const parts$ = news.map((part) => this.follow(longer(prefix, part.prefix), revision(1), cutOffMs, true))
-        return message.events.length === 0 ? merge(...parts$) : merge(of(message), ...parts$)
-      }),
+  private atHolder(prefix: Key, watch$: Observable<Watched>): Observable<Watched> {
+    const holder = (): number => this.parts.groupOf({ _tag: 'Range', range: withPrefix(prefix) })
+    return defer(() => {
+      const asked = holder()
+      let hasBegun = false
+      const moved = (located$: Observable<unknown>): Observable<unknown> =>
+        located$.pipe(
+          filter(() => holder() !== asked),
+          take(1),
+        )
+      const again = (): Observable<Watched> => this.atHolder(prefix, watch$)
+      const afterError = (error: unknown): Observable<Watched> =>
+        hasBegun || !(error instanceof WatchError) || error.reason._tag !== 'Compacted'
+          ? throwError(() => error)
+          : moved(merge(...this.options.endpoints.map((endpoint) => this.locateAt(endpoint)))).pipe(
+              throwIfEmpty(() => error),
+              mergeMap(again),
+            )
+      const located$ = timer(locateMs, locateMs, this.options.scheduler).pipe(tap(() => this.locate()))
+      const here$ = watch$.pipe(
+        tap(() => (hasBegun = true)),
+        catchError(afterError),
+      )
+      return this.options.transport.parts === undefined ? here$ : race(here$, moved(located$).pipe(mergeMap(again)))
+    })
+  }
+
+  private locate(): void {
+    const { endpoints, scheduler } = this.options
+    const { times, at } = this.located
+    if (scheduler.now() < at + locateMs) return
+    this.located = { times: times + 1, at: scheduler.now() }
+    this.locateAt(endpoints[times % endpoints.length]!).subscribe()
+  }
+
+  /** Emits if this machine has told the parts. */
+  private locateAt(endpoint: string): Observable<unknown> {
+    const { transport, scheduler, attemptTimeoutMs } = this.options
+    return defer(() => from(transport.parts?.(endpoint) ?? EMPTY)).pipe(
+      catchError(() => EMPTY),
+      tap((parts) => this.parts.learn(parts)),
+      takeUntil(merge(timer(attemptTimeoutMs, scheduler), this.closed$)),
     )
   }
 
-  /** A range that other groups have parts of: asks them too. */
-  private withParts(query: Range, outcome: Outcome, timeoutMs: number, signal?: Signal): Observable<Outcome> {
-    if (outcome._tag !== 'Done' || outcome.answer._tag !== 'Ranged' || outcome.answer.parts === undefined) return of(outcome)
-    const { parts } = outcome.answer
-    this.learn(parts)
-    if (query.revision !== null) return of(refused({ _tag: 'CrossShard', keys: [query.range.start, parts[0]!.prefix] }))
-    const first = outcome.answer
-    const others = parts.map((part) => this.execute({ ...query, range: common(query.range, withPrefix(part.prefix)) }, timeoutMs, signal))
-    return forkJoin(others).pipe(
-      map((outcomes): Outcome => {
-        const failure = outcomes.find(({ _tag }) => _tag !== 'Done')
-        return failure ?? { _tag: 'Done', answer: mergedRange(query, [first, ...outcomes.map(answerIn).map(expecting('Ranged'))]) }
-      }),
-    )
-  }
-
-  private ask(group: number, command: KvCommand, timeoutMs: number, signal?: Signal): Observable<Outcome> {
+  private ask(group: number, command: KvCommand, timeoutMs: number, signal?: Signal, isBarrier = false): Observable<Outcome> {
     const operations = this.at(group)
     operations.history ??= this.others?.at(group).history ?? null
-    return operations.execute(command, timeoutMs, signal)
-  }
-
-  /** The group that has all keys of a command, as far as it is known. */
-  private groupOf(command: KvCommand | Pick<Range, '_tag' | 'range'>): number {
-    if (this.parts.length === 0) return rootGroup
-    const [range] = rangesOf(command)
-    const part = range && this.parts.find(({ prefix }) => isWithin(range, withPrefix(prefix)))
-    return part?.group ?? rootGroup
-  }
-
-  private learn(parts: ReadonlyArray<Part>): void {
-    const news = parts.filter(({ group }) => group !== rootGroup && !this.parts.some((known) => known.group === group))
-    // The longest prefix comes first.
-    if (news.length > 0) this.parts = [...this.parts, ...news].sort((a, b) => b.prefix.length - a.prefix.length)
+    return operations.execute(command, timeoutMs, signal, isBarrier)
   }
 
   private at(group: number): Operations {
     let operations = this.groups.get(group)
     if (operations === undefined) {
-      operations = new Operations(this.optionsOf(group), (part) => {
-        this.learn([part])
-        return this.at(part.group)
+      operations = new Operations(this.optionsOf(group), {
+        group,
+        parts: this.parts,
+        at: (other) => this.at(other),
+        locate: () => this.locate(),
       })
       this.groups.set(group, operations)
+      if (this.isClosed) operations.close()
     }
     return operations
   }
@@ -148,9 +189,6 @@ export class Shards {
   }
 }
 
-const longer = (a: Key, b: Key): Key => (a.length > b.length ? a : b)
-
-const common = (a: KeyRange, b: KeyRange): KeyRange => ({
-  start: a.start > b.start ? a.start : b.start,
-  end: a.end === null || (b.end !== null && b.end < a.end) ? b.end : a.end,
-})
+/** The router follows `WrongShard`. Throws a `ClientError` for any other outcome without an answer. */
+const resultIn = (outcome: Outcome): KvResult =>
+  outcome._tag === 'Refused' && outcome.refusal._tag === 'WrongShard' ? outcome.refusal : answerIn(outcome)

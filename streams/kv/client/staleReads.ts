@@ -24,6 +24,7 @@ export const staleReads = (
       transport: {
         send: (to, requests) => transport.send(to, requests, { consistency: 'stale' }),
         watch: (...watched) => transport.watch(...watched),
+        parts: (endpoint) => transport.parts?.(endpoint) ?? [],
       },
     }
     const stale = new Shards(staleOptions, shards)

@@ -40,7 +40,7 @@ const otherHistory = new WatchError({ _tag: 'OtherHistory' })
 /**
  * Watches one server after another as if they were one. Each message has the revision from which to resume. So
  * nothing comes twice and nothing is missing. Fails only if that revision was compacted away, or if the cluster has
- * another history now.
+ * another history now. Keep-alives come too.
  */
 export const resuming = (options: ResumingOptions, prefix: Key, fromRevision: Revision): Observable<WatchMessage> =>
   new Observable((subscriber) => {
@@ -80,7 +80,7 @@ export const resuming = (options: ResumingOptions, prefix: Key, fromRevision: Re
             if (message.history !== undefined && message.history !== history) return subscriber.error(otherHistory)
             const events = message.revision < next ? [] : message.events
             next = nextRevision(revision(Math.max(message.revision, next - 1)))
-            if (events.length > 0 || message.parts !== undefined) subscriber.next({ ...message, events })
+            subscriber.next({ ...message, events })
           },
           error: (error: unknown) => (isFinal(error) ? subscriber.error(error) : resume()),
           complete: resume,

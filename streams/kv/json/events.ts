@@ -2,11 +2,10 @@ import { either, function as F } from 'fp-ts'
 import * as t from 'io-ts'
 import { LeaseId, Revision } from '../../../src/kv/ids.js'
 import { type Key, keyOfBytes } from '../../../src/kv/key.js'
-import type { Part } from '../../../src/kv/part.js'
 import { decodePiece, encodePiece } from '../../base/http/path.js'
 import { bytesOfBase64 } from '../../raft/wire/base64.js'
 import { keyOfText } from '../text.js'
-import type { WatchEvent, WatchMessage } from '../transport.js'
+import type { WatchedPart, WatchEvent, WatchMessage } from '../transport.js'
 
 /* Decodes the events of a watch for its client, from the JSON that wireItems.ts makes. Browsers load this too. */
 
@@ -54,20 +53,30 @@ export const messageIn = (data: string): WatchMessage | null =>
     either.getOrElseW(() => null),
   )
 
-const Parts = t.array(t.type({ prefix: t.string, group: t.number }))
+const Parts = t.array(
+  t.intersection([t.type({ prefix: t.string, group: t.number }), t.partial({ switchedAt: Revision, isBehind: t.literal(true) })]),
+)
+
+type PartsOfMessage = Pick<WatchMessage, 'parts' | 'isBehind'>
 
 /** The parts of a range that other groups hold. Each prefix is percent-encoded, as in a URL. */
-export const jsonOfParts = (parts: ReadonlyArray<Part>): string =>
-  JSON.stringify(parts.map(({ prefix, group }) => ({ prefix: encodePiece(prefix), group })))
+export const jsonOfParts = ({ parts = [], isBehind }: PartsOfMessage): string =>
+  JSON.stringify(parts.map(({ prefix, group, switchedAt }) => ({ prefix: encodePiece(prefix), group, switchedAt, isBehind })))
 
 /** Null if the data is not valid. */
-export const partsIn = (data: string): ReadonlyArray<Part> | null =>
+export const partsIn = (data: string): PartsOfMessage | null =>
   F.pipe(
     decodeJson(Parts, data),
     either.chainW((parts) =>
-      either.traverseArray(({ prefix, group }: { prefix: string; group: number }) =>
-        either.map((key: Key): Part => ({ prefix: key, group }))(decodePiece(prefix)),
-      )(parts),
+      F.pipe(
+        parts,
+        either.traverseArray(({ prefix, group, switchedAt }) =>
+          either.map((key: Key): WatchedPart => ({ prefix: key, group, ...(switchedAt !== undefined && { switchedAt }) }))(
+            decodePiece(prefix),
+          ),
+        ),
+        either.map((all): PartsOfMessage => ({ parts: all, ...(parts[0]?.isBehind && { isBehind: true }) })),
+      ),
     ),
     either.getOrElseW(() => null),
   )

@@ -1,5 +1,5 @@
 import { bytesOfKey, type Key } from '../../../src/kv/key.js'
-import type { Change, KeyValue } from '../../../src/kv/keyValue.js'
+import type { KeyValue, Write } from '../../../src/kv/keyValue.js'
 import type { KvAnswer } from '../../../src/kv/result.js'
 import { isText, textOfKey } from '../text.js'
 import { commaSeparated, chunkBytes } from '../../base/http/chunks.js'
@@ -16,8 +16,8 @@ const keyIn = (key: Key): Json => (isText(key) ? { key: textOfKey(key) } : { key
 
 export const jsonOfKeyValue = ({ key, value, ...about }: KeyValue): Json => ({ ...keyIn(key), value: base64(value), ...about })
 
-export const jsonOfChange = (change: Change): Json =>
-  change._tag === 'Put' ? { type: 'put', ...jsonOfKeyValue(change.kv) } : { type: 'delete', ...keyIn(change.key) }
+export const jsonOfChange = ({ key, kv }: Write): Json =>
+  kv === null ? { type: 'delete', ...keyIn(key) } : { type: 'put', ...jsonOfKeyValue(kv) }
 
 /**
  * The bytes of a value that are encoded at once. Base64 makes four characters of three bytes, so a multiple of three
@@ -46,7 +46,7 @@ export function* piecesOfRange({ revision, kvs, more, count }: Ranged): Generato
 }
 
 /** `JSON.stringify(jsonOfChange(change))`, in pieces. */
-export const piecesOfChange = (change: Change): Iterable<string> =>
-  change._tag === 'Delete' || change.kv.value.length <= encodedBytes
+export const piecesOfChange = (change: Write): Iterable<string> =>
+  change.kv === null || change.kv.value.length <= encodedBytes
     ? [JSON.stringify(jsonOfChange(change))]
     : fields({ type: 'put', ...keyIn(change.key) }, change.kv)

@@ -18,11 +18,11 @@ import {
 import { refusalForRoot } from '../../../src/kv/auth/rights.js'
 import { anonymous, type KvCommand, type KvRequest } from '../../../src/kv/command.js'
 import type { LeaseId } from '../../../src/kv/ids.js'
-import { leasesIn } from '../../../src/kv/leases.js'
 import { copyTtlMs } from '../../../src/kv/leaseTable.js'
 import { rootGroup } from '../../../src/kv/part.js'
-import { elsewhere } from '../../../src/kv/shard.js'
+import { elsewhere, leasesIn } from '../../../src/kv/shard.js'
 import type { Store } from '../../../src/kv/store.js'
+import { atOnce } from '../../base/rx/atOnce.js'
 import { isFailure, type KvFailure, type KvReply } from '../reply.js'
 import { asRoot, type LeaderWork, whileLeading } from './leaderWork.js'
 
@@ -51,12 +51,6 @@ export type WithLeases = (request: KvRequest, submit: Submit) => Observable<KvRe
 const unanswered: KvFailure = { _tag: 'NotLeader', leader: null }
 
 const asUser = ({ user }: Pick<KvRequest, 'user'>, command: KvCommand): KvRequest => ({ ...(user && { user }), caller: anonymous, command })
-
-const atOnce = <T>(work$: Observable<T>): Observable<T> => {
-  const result$ = new AsyncSubject<T>()
-  work$.subscribe(result$)
-  return result$
-}
 
 const all = <T>(works: ReadonlyArray<Observable<T>>): Observable<ReadonlyArray<T>> => forkJoin([...works]).pipe(defaultIfEmpty([]))
 

@@ -40,8 +40,8 @@ export interface WatchOptions {
   /** The most revisions that may pass while it is paused; the next one ends it with `TooSlow`. Default 10,000. */
   readonly maxBehind?: number
   /**
-   * Emits the position without changes: once when the first revision is known, and then at this interval unless it is
-   * paused. Default: never.
+   * Emits the position without changes: once when the first revision is known, then at this interval unless it is
+   * paused, and when a part of the store goes to another group. Default: never.
    */
   readonly progressMs?: number
   /** When this emits, the watch reads on at once and then emits its position, unless it is paused. Default: never. */
@@ -116,6 +116,8 @@ class Watch {
   private store: Store | undefined
   private next: Revision | undefined
   private isPaused = false
+  /** The parts that the store had given away at the last keep-alive that was not behind it. */
+  private toldParts = 0
   private turn: Subscription | undefined
   private readonly joined: Joined
 
@@ -123,7 +125,7 @@ class Watch {
     private readonly subscriber: Subscriber<Changes>,
     private readonly reader: RevisionReader,
     private readonly scheduler: SchedulerLike,
-    private readonly bounds: Required<Pick<WatchOptions, 'maxBehind' | 'joinBytes'>>,
+    private readonly bounds: Required<Pick<WatchOptions, 'maxBehind' | 'joinBytes'>> & Pick<WatchOptions, 'progressMs'>,
   ) {
     this.joined = new Joined(bounds.joinBytes, (changes) => this.deliver(changes))
     subscriber.add(() => {
@@ -149,7 +151,10 @@ class Watch {
   }
 
   emitProgress(): void {
-    if (this.next !== undefined && !this.isPaused) this.deliver(none)
+    const { next, store } = this
+    if (next === undefined || this.isPaused) return
+    if (store !== undefined && next > store.revision) this.toldParts = store.shard.given.length
+    this.deliver(none)
   }
 
   readonly read = (): void => {
@@ -169,7 +174,7 @@ class Watch {
   }
 
   private readOn(store: Store): void {
-    const { revision: last, history } = store
+    const { revision: last, history, shard } = store
     let found: ReturnType<RevisionReader['read']> = none
     for (let read = 0; this.next! <= last && read < revisionsPerTurn && !this.isPaused && !this.subscriber.closed; read++) {
       found = this.reader.read(history, this.next!)
@@ -180,6 +185,7 @@ class Watch {
     this.joined.emit()
     if (found === 'TooLarge') this.fail({ _tag: 'Compacted', compactRevision: nextRevision(this.next!) })
     else if (this.next! <= last && !this.isPaused) this.schedule(found === 'Waiting' ? askAgainMs : 0)
+    else if (shard.given.length > this.toldParts && this.bounds.progressMs !== undefined) this.emitProgress()
   }
 
   private schedule(delayMs = 0): void {

@@ -2,7 +2,7 @@ import { catchError, defer, EMPTY, filter, Observable, type ObservableInput, typ
 import type { Answer, Ask } from '../../../src/raft/askMessages.js'
 import { type MessageSeq, messageSeq, type NodeId } from '../../../src/raft/ids.js'
 import type { Message } from '../../../src/raft/messages.js'
-import { incarnationOf, type Member, memberOf } from '../../../src/raft/state/configuration.js'
+import { incarnationOf, type Member, memberOf, stateMachineVersionOf } from '../../../src/raft/state/configuration.js'
 import { lastRunOf, type Run } from '../../../src/raft/state/runs.js'
 import type { Server } from '../../../src/raft/state/server.js'
 import type { Beside } from '../loop/sources.js'
@@ -25,6 +25,8 @@ export interface AsksOptions {
   readonly answer: Answering
   /** The most questions of others without an answer. The next one gets none. */
   readonly maxAsked: number
+  /** True for a group of a host. Its members all know `Ask`, which came before hosts. */
+  readonly isOfHost: boolean
 }
 
 interface Waiting {
@@ -91,7 +93,9 @@ export class Asks implements Beside {
   private answers({ incarnation, log, lastRuns }: Server, to: NodeId): boolean {
     const member = memberOf(log.configuration, to)
     const run = member && (lastRunOf(lastRuns, to, member.incarnation) ?? this.unnamed.get(member))
-    return incarnation === null || run?.answers === true
+    // Followers do not hear each other. So the run may be unknown, or one from before an upgrade.
+    const isOutdated = (run?.stateMachineVersion ?? 1) < stateMachineVersionOf(log.configuration)
+    return incarnation === null || run?.answers === true || (this.options.isOfHost && isOutdated)
   }
 
   private answered({ from: sender, re, data }: Answer): void {

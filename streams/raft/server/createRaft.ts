@@ -20,7 +20,7 @@ import { snapshotPolicy } from '../sinks/snapshotPolicy.js'
 import { transfers } from '../sinks/transfer.js'
 import { bytes, type Codec, commandBytes } from '../wire/codec.js'
 import { asking } from './asking.js'
-import { Asks } from './asks.js'
+import { Asks, type AsksOptions } from './asks.js'
 import { closing } from './closing.js'
 import { Lifecycle, type LoopStorage } from './lifecycle.js'
 import { Observed } from './observed.js'
@@ -88,7 +88,7 @@ export function createRaft<C, R>(options: RaftOptions<C, R>): Raft<C, R> | Needs
   const members = membership({ scheduler, catchUpTimeoutMs: tuning.catchUpTimeoutMs })
   const operators = transfers({ scheduler, newLeaderWithinMs: tuning.electionTimeoutMs.max })
   const policy = snapshotPolicy({ ...location.policy, scheduler, maxEveryBytes: Math.max(1, tuning.maxLogBytes - maxCommandBytes) })
-  const asks = options.answer && new Asks({ id, server: () => observed.state$.value, answer: options.answer, maxAsked: maxReads })
+  const asks = options.answer && asksOf(options, observed, { id, answer: options.answer, maxAsked: maxReads })
   const timers = [
     electionTimer({ timeoutMs: tuning.electionTimeoutMs, priority: tuning.electionPriority, random, scheduler }),
     heartbeat({ heartbeatMs: tuning.heartbeatMs, scheduler, isTogether: options.group !== undefined }),
@@ -135,6 +135,9 @@ export function createRaft<C, R>(options: RaftOptions<C, R>): Raft<C, R> | Needs
     ...views<C>({ ...sources, codec, scheduler, metricsMs: tuning.metricsMs, close }),
   }
 }
+
+const asksOf = ({ group }: Pick<RaftOptions, 'group'>, observed: Observed, own: Pick<AsksOptions, 'id' | 'answer' | 'maxAsked'>): Asks =>
+  new Asks({ ...own, server: () => observed.state$.value, isOfHost: group !== undefined })
 
 /** The groups of a host come and go by its plan, so their servers need no notice. */
 const removalOf = ({ network, group }: Pick<RaftOptions, 'network' | 'group'>, observed: Observed): Removal | undefined => {

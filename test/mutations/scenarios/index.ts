@@ -18,6 +18,7 @@ import { removals } from './removals.js'
 import type { Scenario } from './scenario.js'
 import { formerLeaders, replicatedStore, service } from './service.js'
 import { shardMoves } from './shardMoves.js'
+import { shardRouter } from './shardRouter.js'
 import { shards } from './shards.js'
 import { shardUsers } from './shardUsers.js'
 import { spoiledMap } from './spoiledMap.js'
@@ -62,6 +63,7 @@ export const scenarios: ReadonlyArray<Scenario> = [
   killedLeaders,
   autopilotRules,
   shardUsers,
+  shardRouter,
   spoiledMap,
   shardMoves,
   simulator,

@@ -1,13 +1,18 @@
 import { either } from 'fp-ts'
+import type { Part } from '../../../../src/kv/part.js'
 import { decodeReplies } from '../../batchCodec.js'
 import { deliveryOf } from '../../memoryTransport.js'
 import type { ReadOptions } from '../../../raft/sinks/reads.js'
 import type { Delivery } from '../../transport.js'
+import { partsIn } from '../../json/events.js'
 import { denialIn } from '../../json/problem.js'
 
 /** Where a server takes batches. */
 export const batchPath = ({ consistency }: ReadOptions = {}): string =>
   consistency === undefined ? '/v1/batch' : `/v1/batch?consistency=${consistency}`
+
+/** The parts in the body of an answer to `GET /v1/parts`. A refusal has none. */
+export const partsOfBody = (body: Uint8Array): ReadonlyArray<Part> => partsIn(new TextDecoder().decode(body))?.parts ?? []
 
 /** An answer to `POST /v1/batch`. */
 export interface BatchAnswer {

@@ -6,8 +6,8 @@ import { readsHistory } from '../../former/registered.js'
 import { encodeRequests } from '../../batchCodec.js'
 import { WatchError } from '../../watchError.js'
 import type { Delivery, Transport, WatchMessage } from '../../transport.js'
-import { batchPath, deliveryIn } from './deliveryIn.js'
-import { disconnected, maxProblemLength, refusedWatch, watchPath, watchReader } from './watchReader.js'
+import { batchPath, deliveryIn, partsOfBody } from './deliveryIn.js'
+import { acceptsOneGroup, disconnected, maxProblemLength, partsPath, refusedWatch, watchPath, watchReader } from './watchReader.js'
 
 /**
  * The options of `fetchTransport`.
@@ -55,7 +55,7 @@ export const fetchTransport = (options: FetchTransportOptions = {}): Transport =
     watch: (endpoint, prefix, fromRevision) => {
       const selector = (response: Response): Observable<WatchMessage> =>
         response.status === 200 ? messagesIn(endpoint, response) : refusalIn(endpoint, response)
-      const headers = { ...shown, accept: 'text/event-stream' }
+      const headers = { ...shown, accept: acceptsOneGroup }
       return concat(
         fromFetch(`${endpoint}${watchPath(prefix, fromRevision)}`, { headers, selector }),
         throwError(() => disconnected(`${endpoint}: the server ended the watch`)),
@@ -65,6 +65,10 @@ export const fetchTransport = (options: FetchTransportOptions = {}): Transport =
         ),
       )
     },
+    parts: (endpoint) =>
+      fromFetch(`${endpoint}${partsPath}`, { headers: shown, selector: (response) => wholeBody(response, maxAnswerBytes) }).pipe(
+        map(partsOfBody),
+      ),
   }
 }
 

@@ -8,9 +8,10 @@ import { checkCredentials, type Credentials } from '../../../base/tls/credential
 import type { ReadOptions } from '../../../raft/sinks/reads.js'
 import type { Delivery, Transport } from '../../transport.js'
 import { Connector, originOf, origins } from '../../../base/http/connector.js'
-import { batchPath, deliveryIn } from './deliveryIn.js'
+import { batchPath, deliveryIn, partsOfBody } from './deliveryIn.js'
 import { exchange, type Exchange } from '../../../base/http/exchange.js'
 import { watchOver } from './watchClient.js'
+import { partsPath } from './watchReader.js'
 
 /**
  * The options of `httpTransport`.
@@ -88,6 +89,13 @@ export const httpTransport = (options: HttpTransportOptions = {}): HttpTransport
   return {
     send: sender(connector, maxAnswerBytes),
     watch: (endpoint, prefix, fromRevision) => watchOver(connector, originOf(endpoint), prefix, fromRevision),
+    parts: (endpoint) =>
+      exchange(
+        connector,
+        originOf(endpoint),
+        { method: 'GET', path: partsPath, headers: {}, body: new Uint8Array(0) },
+        maxAnswerBytes,
+      ).pipe(map((exchanged) => (exchanged._tag === 'Responded' ? partsOfBody(exchanged.body) : []))),
     close: () => connector.destroy(),
     ...disposing(() => connector.destroy()),
   }
@@ -107,7 +115,7 @@ export const sender = (connector: Connector, maxAnswerBytes: number): HttpTransp
   }
 }
 
-const deliveryOfExchange = (endpoint: string, exchanged: Exchange): Delivery => {
+export const deliveryOfExchange = (endpoint: string, exchanged: Exchange): Delivery => {
   if (exchanged._tag !== 'Responded') return exchanged
   const leader = exchanged.headers['rxraft-leader']
   return deliveryIn(endpoint, { ...exchanged, leader: typeof leader === 'string' ? leader : null })

@@ -1,13 +1,19 @@
 import type { IncomingMessage } from 'node:http'
-import { Observable } from 'rxjs'
+import { EMPTY, Observable } from 'rxjs'
 import type { Revision } from '../../../../src/kv/ids.js'
 import type { Key } from '../../../../src/kv/key.js'
 import type { WatchMessage } from '../../transport.js'
 import type { Connector, Origin } from '../../../base/http/connector.js'
-import { disconnected, maxProblemLength, refusedWatch, watchPath, watchReader } from './watchReader.js'
+import { acceptsOneGroup, disconnected, maxProblemLength, refusedWatch, watchPath, watchReader } from './watchReader.js'
 
-/** Watches one server over HTTP, until the connection ends. */
-export const watchOver = (connector: Connector, to: Origin, prefix: Key, from: Revision | null): Observable<WatchMessage> =>
+/** Watches one server over HTTP, until the connection ends. While `paused$` says so, it reads no further. */
+export const watchOver = (
+  connector: Connector,
+  to: Origin,
+  prefix: Key,
+  from: Revision | null,
+  { token = null, paused$ = EMPTY }: { readonly token?: string | null; readonly paused$?: Observable<boolean> } = {},
+): Observable<WatchMessage> =>
   new Observable((subscriber) => {
     const hostPort = `${to.host}:${to.port}`
     const fail = (message: string): void => subscriber.error(disconnected(`${hostPort}: ${message}`))
@@ -25,6 +31,7 @@ export const watchOver = (connector: Connector, to: Origin, prefix: Key, from: R
           subscriber.error(error)
         }
       })
+      subscriber.add(paused$.subscribe((isPaused) => (isPaused ? response.pause() : response.resume())))
       response.on('end', () => fail('the server ended the watch'))
     }
 
@@ -39,7 +46,7 @@ export const watchOver = (connector: Connector, to: Origin, prefix: Key, from: R
     const request = connector.request(to, {
       path: watchPath(prefix, from),
       agent: false,
-      headers: { accept: 'text/event-stream' },
+      headers: { accept: acceptsOneGroup, ...(token !== null && { authorization: `Bearer ${token}` }) },
     })
     request.on('response', onResponse)
     request.on('error', (error) => fail(error.message))

@@ -18,6 +18,12 @@ export const maxProblemLength = 64 << 10
 export const watchPath = (prefix: Key, from: Revision | null): string =>
   `/v1/watch?prefix=${encodePiece(prefix)}${from === null ? '' : `&from=${from}`}`
 
+/** Our client follows the parts itself. So it watches the group that it names, also without a number in the path. */
+export const acceptsOneGroup = 'text/event-stream; groups=one'
+
+/** Where a machine tells the parts that have a group of their own. */
+export const partsPath = '/v1/parts'
+
 export const disconnected = (message: string): WatchError => new WatchError({ _tag: 'Disconnected', message })
 
 const compacted = (data: string): WatchError | null => {
@@ -44,7 +50,7 @@ export const watchReader = (hostPort: string, historyHeader: unknown): ((piece: 
     if (data === '' || event === 'parts') {
       const at = id === null ? null : naturalIn(id)
       const parts = event === 'parts' ? partsIn(data) : null
-      return at === null ? null : { revision: revision(at), events: [], ...(parts !== null && { parts }), ...history }
+      return at === null ? null : { revision: revision(at), events: [], ...parts, ...history }
     }
     const message = messageIn(data)
     if (message === null) throw disconnected(`${hostPort}: an event makes no sense`)

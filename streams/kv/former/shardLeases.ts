@@ -1,9 +1,10 @@
 import { forkJoin, map, mergeMap, type Observable, of } from 'rxjs'
-import type { KvCommand, TxnOp } from '../../../src/kv/command.js'
+import type { KvCommand } from '../../../src/kv/command.js'
 import type { LeaseId } from '../../../src/kv/ids.js'
 import { rootGroup } from '../../../src/kv/part.js'
+import { leasesIn } from '../../../src/kv/shard.js'
 import type { Signal } from '../../base/abort.js'
-import type { Outcome } from './outcome.js'
+import type { Outcome } from '../client/outcome.js'
 
 export interface ShardLeasesOptions {
   /** The group that has the keys of a command. */
@@ -17,8 +18,8 @@ interface Lease {
 }
 
 /**
- * The leases that a client holds in a sharded store. Each is granted at the root, and under the same id in each other
- * group when a key there first needs it. All are renewed and revoked together.
+ * While a machine of release `131b461f` runs, no shard copies a lease (server/shardLeases.ts). Then the client that has
+ * granted it grants it in each shard that needs it, and renews and revokes all together. Delete this with that release.
  */
 export class ShardLeases {
   private readonly leases = new Map<LeaseId, Lease>()
@@ -38,12 +39,14 @@ export class ShardLeases {
         return groups.length === 0 ? null : (outcome) => this.inAll(groups, command, timeoutMs, outcome)
       }
       default:
-        return this.leases.size > 0 && hasLease(command) ? (outcome) => this.granted(command, timeoutMs, outcome, signal) : null
+        return this.leases.size > 0 && leasesIn(command).length > 0 ? (outcome) => this.granted(command, timeoutMs, outcome, signal) : null
     }
   }
 
   private inAll(groups: ReadonlyArray<number>, command: KvCommand, timeoutMs: number, first: Outcome): Observable<Outcome> {
     return forkJoin(groups.map((group) => this.options.ask(group, command, timeoutMs))).pipe(
+      // Group 0 of this release has revoked them already.
+      map((others) => (command._tag === 'RevokeLease' ? others.filter(({ _tag }) => _tag !== 'Refused') : others)),
       map((others) => [first, ...others].find(({ _tag }) => _tag !== 'Done') ?? first),
     )
   }
@@ -54,13 +57,15 @@ export class ShardLeases {
     const id = outcome._tag === 'Refused' && outcome.refusal._tag === 'LeaseNotFound' ? outcome.refusal.id : null
     const lease = id === null ? undefined : this.leases.get(id)
     const group = groupOf(command)
-    if (id === null || lease === undefined || group === rootGroup || lease.groups.has(group)) return of(outcome)
-    lease.groups.add(group)
-    return ask(group, { _tag: 'GrantLease', id, ttlMs: lease.ttlMs }, timeoutMs).pipe(
-      mergeMap((grant) => (grant._tag === 'Done' ? ask(group, command, timeoutMs, signal) : of(grant))),
+    if (id === null || lease === undefined || group === rootGroup) return of(outcome)
+    const grant = (): Observable<Outcome> => {
+      lease.groups.add(group)
+      return ask(group, { _tag: 'GrantLease', id, ttlMs: lease.ttlMs }, timeoutMs)
+    }
+    const exists = (one: Outcome): boolean => one._tag === 'Done' || (one._tag === 'Refused' && one.refusal._tag === 'LeaseExists')
+    return ask(rootGroup, { _tag: 'ShowLease', id, keys: false }, timeoutMs, signal).pipe(
+      mergeMap((shown) => (shown._tag === 'Done' ? grant() : of(shown))),
+      mergeMap((granted) => (exists(granted) ? ask(group, command, timeoutMs, signal) : of(granted))),
     )
   }
 }
-
-const hasLease = (command: KvCommand | TxnOp): boolean =>
-  command._tag === 'Txn' ? [...command.success, ...command.failure].some(hasLease) : command._tag === 'Put' && command.lease !== undefined
