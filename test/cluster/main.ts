@@ -2,10 +2,11 @@ import { Option } from 'commander'
 import { tell } from '../../bench/report.js'
 import { count, tool } from '../../bench/tool.js'
 import { killAll } from '../e2e/processes.js'
+import { runDividing, runGrowing } from './dividing.js'
 import { runCluster } from './run.js'
 import { runSharded } from './sharded.js'
 
-/* `npm run cluster`: see run.ts, and sharded.ts for `--shards`. Progress goes to stderr, and the report to stdout. */
+/* `npm run cluster`: see run.ts, sharded.ts for `--shards`, and dividing.ts for `--grow` and `--divide`. Progress goes to stderr, and the report to stdout. */
 
 interface Asked {
   readonly operations: number
@@ -20,6 +21,9 @@ interface Asked {
   readonly rate?: number
   readonly snapshotEntries: number
   readonly keep?: true
+  readonly grow?: true
+  readonly divide?: true
+  readonly keys: number
 }
 const asked = tool('cluster', 'Real processes under load, which are killed and replaced. Exits with 1 if something is wrong.')
   .option('--operations <N>', 'end after so many operations', count, 100_000)
@@ -31,14 +35,18 @@ const asked = tool('cluster', 'Real processes under load, which are killed and r
   .addOption(new Option('--protocol <NAME>', 'what the clients speak').choices(['http', 'etcd']).default('http'))
   .option('--shards <N>', 'so many shards on five machines, which are drained and replaced', count, 1)
   .option('--minutes <N>', 'with --shards: end after so long', count, 10)
-  .option('--rate <N>', 'with --shards: at most so many operations a second, and no pause may be longer than an election', count)
+  .option('--rate <N>', 'with shards: at most so many operations a second; with --shards no pause may be longer than an election', count)
   .option('--snapshot-entries <N>', 'with --shards: as of `rxraft serve`', count, 1_000)
   .option('--keep', 'with --shards: keep the data directories, for `rxraft incident`')
+  .addOption(new Option('--grow', 'one group on three machines grows to three shards on five, under kills').conflicts(['shards', 'divide']))
+  .addOption(new Option('--divide', 'a prefix becomes a shard, without kills: reports the longest pauses of writes').conflicts('shards'))
+  .option('--keys <N>', 'with --grow and --divide: the keys of each prefix', count, 100_000)
   .parse()
   .opts<Asked>()
 
 process.once('SIGINT', () => void killAll().then(() => process.exit(130)))
 
-const report = await (asked.shards > 1 ? runSharded({ ...asked, tell }) : runCluster({ ...asked, replaced: 5, tell }))
+const run = asked.grow ? runGrowing : asked.divide ? runDividing : asked.shards > 1 ? runSharded : runCluster
+const report = await run({ ...asked, replaced: 5, tell })
 console.log(JSON.stringify(report, null, 2))
 process.exit(report.violations.length === 0 ? 0 : 1)

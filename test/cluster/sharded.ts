@@ -36,7 +36,7 @@ export interface ShardedReport extends Pick<Report, 'operations' | 'unknown' | '
 /** The waits after a put that measures pauses, and after the moves of a machine. Both are much of the load. */
 const paces = { flatOut: { probeMs: 10, restMs: 0 }, withRate: { probeMs: 50, restMs: 5_000 } }
 
-const idleMs = (): number => cpus().reduce((sum, { times }, _, all) => sum + times.idle / all.length, 0)
+export const idleMs = (): number => cpus().reduce((sum, { times }, _, all) => sum + times.idle / all.length, 0)
 
 /** The time limit for replicas to be where they should be. */
 const settledMs = 120_000
@@ -140,7 +140,7 @@ const replaceOne = async (servers: Servers, last: number): Promise<number> => {
 }
 
 /** A machine that is killed cannot say that it has done it. So this asks until one has, as an operator does. */
-const asked = async (servers: Servers, action: string, what: string): Promise<void> => {
+export const asked = async (servers: Servers, action: string, what: string): Promise<void> => {
   for (const giveUpAt = performance.now() + settledMs; ;) {
     const { code, stderr } = await servers.ask('shards', action, what)
     // It has left already, if the answer to an earlier try was lost.
@@ -160,7 +160,7 @@ const isSettled = ({ keys, wanted, replicas }: Group): boolean =>
   keys === 'Held' && Object.keys(replicas).sort().join() === wanted.join() && wanted.every((id) => replicas[id] === 'Member')
 
 /** Waits until all replicas are where they should be, in so many groups at least. */
-const settled = async (servers: Servers, atLeast = 1): Promise<void> => {
+export const settled = async (servers: Servers, atLeast = 1): Promise<void> => {
   let groups: ReadonlyArray<Group> = []
   for (const giveUpAt = performance.now() + settledMs; performance.now() < giveUpAt;) {
     const maps = await Promise.all(servers.ids.map((id) => mapAt(servers.urlOf(id))))
@@ -185,7 +185,11 @@ const mapAt = async (url: string): Promise<Shards | null> => {
 }
 
 /** Kills one machine after another, until `signal` aborts. Each comes back before the next one is killed. */
-const killSome = async (servers: Servers, { seed, killEveryMs }: ShardedRunOptions, signal: AbortSignal): Promise<number> => {
+export const killSome = async (
+  servers: Servers,
+  { seed, killEveryMs }: Pick<RunOptions, 'seed' | 'killEveryMs'>,
+  signal: AbortSignal,
+): Promise<number> => {
   const random = seeded(seed + 1)
   for (let kills = 0; ; kills++) {
     await pause(killEveryMs * (0.5 + random()), null, { signal }).catch(() => undefined)

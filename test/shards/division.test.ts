@@ -13,7 +13,9 @@ describe('a prefix that has keys becomes a shard while clients work', () => {
   it.each(seeds)('tells its progress, and writes pause for less than an election timeout: seed %p', (seed) => {
     const { wrong, told, pauseMs } = runDivide(seed, 'none')
     expect(wrong).toEqual([])
-    expect(told.values.filter((step) => !('machine' in step)).slice(-3)).toEqual(['Given', 'Held', 'Deleted'].map((_tag) => ({ _tag, group: 2 })))
+    expect(told.values.filter((step) => !('machine' in step)).slice(-3)).toEqual(
+      ['Given', 'Held', 'Deleted'].map((_tag) => ({ _tag, group: 2 })),
+    )
     expect(told.values).toContainEqual(expect.objectContaining({ _tag: 'Copying', of: coldKeys + 3 }))
     expect(Math.max(...pauseMs)).toBeLessThan(defaultTuning.electionTimeoutMs.min)
   })

@@ -67,7 +67,8 @@ export const runDivide = (seed: number, victim: (typeof victims)[number]) => {
     if (isOver) return own.close()
     const [k, value, call] = [keyOfBytes(encode(name)), `${moment} `, ++moment]
     const input: KeyValueInput = random() < 0.3 ? { _tag: 'Get' } : { _tag: 'Append', value }
-    const command = input._tag === 'Get' ? ({ _tag: 'Get', revision: null } as const) : ({ _tag: 'Append', value: encode(value), prevKv: false } as const)
+    const command =
+      input._tag === 'Get' ? ({ _tag: 'Get', revision: null } as const) : ({ _tag: 'Append', value: encode(value), prevKv: false } as const)
     own.execute({ ...command, key: k }, { timeoutMs: 60_000 }).subscribe((outcome) => {
       if (outcome._tag !== 'Done') return void wrong.push(`a client got ${JSON.stringify(outcome)}`)
       const { answer } = outcome
@@ -95,13 +96,16 @@ export const runDivide = (seed: number, victim: (typeof victims)[number]) => {
   const told = record(dividing$)
   for (const [step, [group, holds]] of Object.entries(steps)) {
     if (!until(() => stores(group).some(holds))) wrong.push(`the division has not reached the step ${step}`)
-    const down = { none: [], 'old leader': [leaderOf(0)], 'new leader': [leaderOf(2)], all: five }[victim].filter((one) => one !== undefined)
+    const down = { none: [], 'old leader': [leaderOf(0)], 'new leader': [leaderOf(2)], all: five }[victim].filter(
+      (one) => one !== undefined,
+    )
     for (const machine of down.filter((one) => servers.has(one))) {
       crash(machine)
       scheduler.schedule(() => void start(machine), 100 + Math.floor(random() * 600))
     }
   }
-  const isDone = (): boolean => servers.size === 5 && last(server('n2').map$)!.groups.filter((one) => one.keys === 'Held' && !one.copy).length === 2
+  const isDone = (): boolean =>
+    servers.size === 5 && last(server('n2').map$)!.groups.filter((one) => one.keys === 'Held' && !one.copy).length === 2
   if (!until(isDone, 50)) wrong.push('the division has not ended')
   run(victim === 'none' ? 500 : 4_000)
   if (stores(2).some(({ keys }) => keys.get(leased)?.lease !== id)) wrong.push('a key has lost its lease')
