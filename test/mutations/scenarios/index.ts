@@ -3,6 +3,7 @@ import { byHand, membersByHand } from './byHand.js'
 import { copies } from './copies.js'
 import { differingReplica } from './differingReplica.js'
 import { disk } from './disk.js'
+import { divisions } from './divisions.js'
 import { ended } from './ended.js'
 import { formerAnswers } from './formerAnswers.js'
 import { formerLife } from './formerLife.js'
@@ -39,6 +40,7 @@ export const scenarios: ReadonlyArray<Scenario> = [
   sweeps,
   packedStore,
   shards,
+  divisions,
   formerAnswers,
   formerLife,
   halfSnapshot,
