@@ -104,6 +104,8 @@ export const dividing = (options: DividingOptions): Observable<never> => {
   const next = (): Observable<unknown> | null => {
     if (present(map$) === null) return null
     const { outgoing } = store().divisions
+    const lost = version() >= divisionVersion ? lostSwitch(shards(), store(), group) : undefined
+    if (lost !== undefined) return slowly(execute({ _tag: 'ConcedeKeys', prefix: lost.prefix, group: lost.group }))
     // Writes wait for the rest, so it does not wait for the map.
     const step$ = outgoing && goOn(outgoing)
     const news = step$ === null ? reportsOf(store()).filter((one) => reported(shards(), one) !== shards()) : []
@@ -138,6 +140,17 @@ const whyEnd = (shards: ShardMap, { alarms }: Store, group: number): CallOffReas
   if (one === undefined ? group < shards.nextGroup : one.copy?.isUnwanted === true) return 'Asked'
   return alarms.length > 0 ? 'DiskAlarm' : null
 }
+
+/** A group that serves keys which this store has not given away, as after its recovery. A store that is behind looks so too. */
+const lostSwitch = ({ groups }: ShardMap, { historyId, shard, divisions: { outgoing } }: Store, parent: number): Part | undefined =>
+  groups.find(
+    (one) =>
+      historyId !== null &&
+      one.parent === parent &&
+      one.keys !== 'Wanted' &&
+      (outgoing ?? one).group === one.group &&
+      !shard.given.some(({ group }) => group === one.group),
+  )
 
 /** The divisions that have ended in this store. */
 const reportsOf = ({ shard, divisions: { outgoing, calledOff } }: Store): ReadonlyArray<Report> => [

@@ -195,7 +195,7 @@ const aDivisionCommand: fc.Arbitrary<KvCommand> = fc.oneof(
   fc.record({ _tag: fc.constant('StartDivision' as const), ...partFields, pieceBytes: fc.constantFrom(0, 1_024), holdBytes: natural }),
   fc.record({ _tag: fc.constant('CallOffDivision' as const), ...partFields, reason: fc.constant('Asked' as const) }),
   fc.record({ _tag: fc.constant('SwitchDivision' as const), ...partFields, position: aPosition }),
-  fc.record({ _tag: fc.constant('DeleteCopy' as const), ...partFields }),
+  fc.record({ _tag: fc.constantFrom('DeleteCopy' as const, 'ConcedeKeys' as const), ...partFields }),
   fc.record({
     _tag: fc.constant('TakeCopy' as const),
     ...partFields,

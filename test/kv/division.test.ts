@@ -58,6 +58,13 @@ describe('a division in the logs', () => {
     expect(recovered.divisions).toMatchObject({ outgoing: null, calledOff: [{ group: 2, reason: 'Recovered' }] })
   })
 
+  it('concedes the keys, without events, to a group whose switch it has lost', () => {
+    const conceded = all(copying, callOff, { _tag: 'ConcedeKeys', ...part })
+    expect(after(conceded, put('a/1')).result).toEqual({ _tag: 'WrongShard', ...part })
+    const { store, events } = after(conceded, { _tag: 'DeleteCopy', ...part })
+    expect([store.keys.size, store.divisions.outgoing, events]).toEqual([1, null, []])
+  })
+
   it('neither shows nor counts the keys of a lease that it has left behind', () => {
     const switched = all(copying, switching)
     expect(leaseOf(switched, id)).toEqual(either.right({ id, ttlMs: 1_000, keys: ['b'] }))

@@ -28,6 +28,14 @@ interface SwitchDivision extends Part {
   readonly position: Position
 }
 
+/**
+ * A switch without a rest, for an old log that was recovered and has lost its switch. The new group serves already, so
+ * what this one has of the keys is void. It waits for the end of any other division.
+ */
+interface ConcedeKeys extends Part {
+  readonly _tag: 'ConcedeKeys'
+}
+
 /** Deletes the next slice of the copy that the switch has left behind. Watches see nothing of it. */
 interface DeleteCopy extends Part {
   readonly _tag: 'DeleteCopy'
@@ -43,7 +51,7 @@ export interface TakeCopy extends Part {
 }
 
 /** The commands in the log of the old group. */
-export type GivingCommand = StartDivision | CallOffDivision | SwitchDivision | DeleteCopy
+export type GivingCommand = StartDivision | CallOffDivision | SwitchDivision | ConcedeKeys | DeleteCopy
 
 export type DivisionCommand = GivingCommand | TakeCopy
 
@@ -53,6 +61,7 @@ export const divisionVariants: Variants<DivisionCommand> = {
   SwitchDivision: [42, { ...partFields, position: positionCodec }],
   DeleteCopy: [43, partFields],
   TakeCopy: [44, { ...partFields, hash: natural(), offset: natural(), bytes, isLast: flag }],
+  ConcedeKeys: [45, partFields],
 }
 
 const tags: ReadonlySet<string> = new Set(Object.keys(divisionVariants))

@@ -1,5 +1,5 @@
-import { revision } from '../ids.js'
-import { withPrefix } from '../key.js'
+import { nextRevision, revision } from '../ids.js'
+import { type Key, withPrefix } from '../key.js'
 import { checkpointChanges } from '../past.js'
 import { isWhole } from '../shard.js'
 import { addRevision, callOff, changing, type Draft, endHold } from '../store.js'
@@ -21,30 +21,37 @@ const restPieces = 8
 
 /** Executes a command. False if it is refused. Deletes are pending afterwards. */
 export function* giving(draft: Draft, command: GivingCommand): TimeSliced<boolean> {
-  const { group } = command
+  const { prefix, group } = command
   const { outgoing, switched, calledOff } = draft.divisions
   const own = outgoing?.group === group ? outgoing : null
   const isSwitched = switched.some((part) => part.group === group)
   const isCalledOff = calledOff.some((attempt) => attempt.group === group)
+  const isGiven = draft.shard.given.some((part) => part.group === group)
   switch (command._tag) {
     case 'StartDivision':
       return own !== null || (outgoing === null && !isCalledOff && (yield* starting(draft, command)))
     case 'CallOffDivision':
-      if (draft.shard.given.some((part) => part.group === group)) return false
+      if (isGiven) return false
       if (!isCalledOff) callOff(draft, group, command.reason)
       return true
     case 'SwitchDivision':
       return own?._tag === 'Copying' ? yield* switching(draft, own, command.position) : isSwitched
+    case 'ConcedeKeys':
+      if (isGiven || outgoing !== own || !isPartOf(draft, prefix)) return isGiven
+      leave(draft, { _tag: 'Deleting', prefix, group, nextKey: prefix })
+      return true
     case 'DeleteCopy':
       if (own !== null && own._tag !== 'Copying') yield* deleting(draft, own)
       return isSwitched
   }
 }
 
+const isPartOf = ({ historyId, shard }: Draft, prefix: Key): boolean =>
+  historyId !== null && prefix !== shard.prefix && isWhole(shard, withPrefix(prefix))
+
 function* starting(draft: Draft, command: Extract<GivingCommand, { _tag: 'StartDivision' }>): TimeSliced<boolean> {
   const { prefix, group, pieceBytes, holdBytes } = command
-  const isFit = pieceBytes >= minPieceBytes && pieceBytes <= maxPieceBytes && prefix !== draft.shard.prefix
-  if (!isFit || draft.historyId === null || !isWhole(draft.shard, withPrefix(prefix))) return false
+  if (pieceBytes < minPieceBytes || pieceBytes > maxPieceBytes || !isPartOf(draft, prefix)) return false
   // The new group uses two revisions of its own for each piece of keys, and must stay below the revision of the copy.
   while (draft.revision < 2 * (draft.liveBytes / pieceBytes + 1)) {
     addRevision(draft)
@@ -65,14 +72,18 @@ function* switching(draft: Draft, copying: Copying, from: Position): TimeSliced<
   if (!isFollowing || draft.revision - from.revision >= maxRevisions) return false
   const piece = yield* nextPiece(draft, copying, from, restPieces * pieceBytes)
   if (!isCaughtUp(draft, piece)) return false
-  // A revision of its own tells the watches.
+  const rest = encodePiece({ ...piece, to: { ...piece.to, revision: nextRevision(draft.revision) }, history: draft.historyId })
+  leave(draft, { _tag: 'Switched', prefix, group, rest })
+  return true
+}
+
+/** Ends the service for a part. A revision of its own tells the watches. */
+const leave = (draft: Draft, outgoing: Exclude<Outgoing, Copying>): void => {
   addRevision(draft)
-  const { revision, historyId, shard, divisions } = draft
-  const rest = encodePiece({ ...piece, to: { ...piece.to, revision }, history: historyId })
+  const [{ revision, shard, divisions }, { prefix, group }] = [draft, outgoing]
   draft.shard = { ...shard, given: [...shard.given, { prefix, group }] }
   const switched = [...divisions.switched, { prefix, group, revision }]
-  endHold(draft, { ...divisions, outgoing: { _tag: 'Switched', prefix, group, rest }, switched })
-  return true
+  endHold(draft, { ...divisions, outgoing, switched })
 }
 
 function* deleting(draft: Draft, outgoing: Exclude<Outgoing, Copying>): TimeSliced<void> {

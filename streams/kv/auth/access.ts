@@ -52,6 +52,7 @@ const ofOperators: ReadonlySet<KvCommand['_tag']> = new Set([
   'StartDivision',
   'CallOffDivision',
   'SwitchDivision',
+  'ConcedeKeys',
   'DeleteCopy',
   'TakeCopy',
   'TakeUsers',
