@@ -25,7 +25,7 @@ const lookMs = 10_000
 /** A replica may have to receive a long log. */
 const changeMs = 600_000
 
-const actions = ['divide', 'move', 'join', 'drain', 'leave', 'recover'] as const
+const actions = ['divide', 'call-off', 'move', 'join', 'drain', 'leave', 'recover'] as const
 type Action = (typeof actions)[number]
 
 /** `rxraft shards`: where the groups of a sharded store are, and the actions that move them. */
@@ -42,6 +42,7 @@ const isAction = (action: string): action is Action => actions.some((one) => one
 
 const needs: Readonly<Record<Action, string>> = {
   divide: 'shards divide takes the beginning of keys: rxraft shards divide /users/',
+  'call-off': 'shards call-off takes the prefix that is being divided: rxraft shards call-off /users/',
   move: 'shards move takes a group and a server: rxraft shards move 2 --to n4',
   join: `shards join takes a server as ${peerNotation}, or the name of one that was drained`,
   drain: 'shards drain takes the name of a server',
@@ -55,6 +56,7 @@ const actionOf = (action: Action, name: string, { options: { to, from, force } }
   if (force === true && !['drain', 'leave', 'recover'].includes(action)) return either.left('--force goes with drain, leave and recover')
   const forced = force === true && { force }
   if (action === 'join') return joining(name)
+  if (action === 'call-off') return either.right({ callOff: name })
   if (action !== 'move' && action !== 'recover') return either.right({ [action]: name, ...forced })
   if (!/^\d{1,10}$/.test(name) || (action === 'move' && typeof to !== 'string')) return either.left(needs[action])
   return either.right({ [action]: { group: Number(name), to, from }, ...forced })

@@ -53,7 +53,7 @@ export const operating: ReadonlyArray<CommandSpec> = [
     usage: 'shards [action] [name]',
     summary: 'print where the groups of a sharded store are, or move them while it serves',
     notes: [
-      'divide: the keys that begin with NAME get a group of their own, once there are none of them.',
+      'divide: the keys that begin with NAME move to a group of their own, while clients work. call-off: they stay, if it is not too late.',
       'move: a replica of group NAME goes to another server.',
       'join: server NAME gets replicas; a new one is named with its addresses, as in --peers. drain: it loses them, until it joins again. leave: it leaves for good.',
       'recover: group NAME has lost its majority for good, and goes on with one replica. Its last writes may be lost.',

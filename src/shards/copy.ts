@@ -1,4 +1,6 @@
+import * as either from '../either.js'
 import type { CallOffReason } from '../kv/division/state.js'
+import type { Acted } from './actions.js'
 import { groupIn, type ShardGroup, type ShardMap, withGroup } from './map.js'
 
 /* The map shows the divisions of groups. The logs of the two groups decide them (src/kv/division). */
@@ -33,6 +35,16 @@ const withoutGroup = (map: ShardMap, { group, parent }: ShardGroup, reason: Call
   groups: map.groups.filter((one) => one.group !== group).map((one) => (one.parent === group ? { ...one, parent } : one)),
   calledOff: [...(map.calledOff ?? []), { group, reason }].slice(-maxCalledOff),
 })
+
+export const tooLate = 'These keys have changed their group already, and shards cannot be merged.'
+
+/** An operator asks for the call-off of a division. The log of the old group decides whether that is in time. */
+export const callOff = (map: ShardMap, prefix: string): Acted => {
+  const one = map.groups.find((group) => group.prefix === prefix && group.parent !== null)
+  if (one === undefined) return either.left('No group waits for the keys with this prefix: `rxraft shards` lists the groups.')
+  if (one.keys !== 'Wanted') return either.left(tooLate)
+  return either.right(withGroup(map, { ...one, copy: { keys: 0, of: 0, ...one.copy, isUnwanted: true } }))
+}
 
 const sentences: Readonly<Record<CallOffReason, string>> = {
   Asked: 'An operator has asked for that.',

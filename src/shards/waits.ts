@@ -1,5 +1,5 @@
 import * as either from '../either.js'
-import { calledOffProblem } from './copy.js'
+import { calledOffProblem, tooLate } from './copy.js'
 import { isComplete, isStale } from './duties.js'
 import { answers, groupIn, mapGroup, type ShardGroup, type ShardMap, votersOf } from './map.js'
 import type { Waiting } from './steps.js'
@@ -29,12 +29,23 @@ export const divided =
   (progress) => {
     const { map, first } = progress
     const asked = first.groups.find((one) => one.prefix === prefix)
-    const calledOff = asked === undefined ? null : calledOffProblem(map, asked.group)
+    const problem = asked === undefined ? null : calledOffProblem(map, asked.group)
     const group = map.groups.find((one) => one.prefix === prefix)
-    if (calledOff !== null || group === undefined) return either.left(calledOff ?? 'The new group was removed meanwhile: ask again.')
+    if (problem !== null || group === undefined) return either.left(problem ?? 'The new group was removed meanwhile: ask again.')
     const waits = unsettled(progress, (one) => one === group)
     const isDone = group.keys === 'Held' && group.copy === undefined
     return either.right(isComplete(group) && !isDone ? [...waits, waiting(group.group, keysWait(map, group))] : waits)
+  }
+
+/** The group that was to get the prefix has left the map. */
+export const calledOff =
+  (prefix: string): Goal =>
+  ({ map, first }) => {
+    const group = map.groups.find((one) => one.group === first.groups.find((asked) => asked.prefix === prefix)?.group)
+    if (group === undefined) return either.right([])
+    return group.keys === 'Wanted'
+      ? either.right([waiting(group.group, `waits for group ${group.parent} to call off`)])
+      : either.left(tooLate)
   }
 
 /** The machine answers, and has the replicas that are meant for it. */

@@ -14,7 +14,7 @@ import type { GiveUp } from '../../src/kv/shardCommands.js'
 import type { Store } from '../../src/kv/store.js'
 import { countingIn } from '../../src/kv/tree.js'
 import { versionOf } from '../../src/kv/versions.js'
-import { checkedSince } from '../../src/shards/checks.js'
+import { mapVersion } from '../../src/shards/checks.js'
 import { givenBy, isComplete } from '../../src/shards/duties.js'
 import { groupIn, type ShardMap } from '../../src/shards/map.js'
 import { type Report, reported } from '../../src/shards/reports.js'
@@ -92,7 +92,7 @@ export const dividing = (options: DividingOptions): Observable<never> => {
   const begin = (): Observable<unknown> | null => {
     const wanted = givenBy(shards(), group)
     const unwanted = shards().groups.find((one) => one.parent === group && one.keys === 'Wanted' && one.copy?.isUnwanted === true)
-    if (version() < divisionVersion || present(mapRaft.stateMachineVersion$)! < checkedSince)
+    if (version() < divisionVersion || present(mapRaft.stateMachineVersion$)! < mapVersion)
       return wanted.length === 0 ? null : concat(...wanted.map((one) => slowly(giveUp(one))))
     if (unwanted !== undefined) return callOff(unwanted, 'Asked')
     const [first] = wanted
@@ -141,7 +141,10 @@ const whyEnd = (shards: ShardMap, { alarms }: Store, group: number): CallOffReas
   return alarms.length > 0 ? 'DiskAlarm' : null
 }
 
-/** A group that serves keys which this store has not given away, as after its recovery. A store that is behind looks so too. */
+/**
+ * A group that serves keys which this store has not given away, as after its recovery. A store that is behind looks so
+ * too.
+ */
 const lostSwitch = ({ groups }: ShardMap, { historyId, shard, divisions: { outgoing } }: Store, parent: number): Part | undefined =>
   groups.find(
     (one) =>

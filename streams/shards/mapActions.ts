@@ -10,9 +10,10 @@ import {
   mapVersion,
   moveProblem,
   nameProblem,
+  prefixProblem,
 } from '../../src/shards/checks.js'
 import { addressesIn, type NewMachine, type ShardMap } from '../../src/shards/map.js'
-import { divided, emptied, type Goal, joined, moved, recovered } from '../../src/shards/waits.js'
+import { calledOff, divided, emptied, type Goal, joined, moved, recovered } from '../../src/shards/waits.js'
 import type { StoreCommand } from '../../src/store/entry.js'
 import { mapSlice } from './mapSlice.js'
 import { prefixOf } from '../kv/prefix.js'
@@ -35,6 +36,11 @@ export const dividing =
   (given: string | Uint8Array): MapAction =>
   (map) =>
     either.chain((prefix: string) => unless(divideProblem(map, prefix), () => mapSlice.divided(prefix), divided(prefix)))(prefixOf(given))
+
+export const callingOff =
+  (given: string | Uint8Array): MapAction =>
+  () =>
+    either.chain((prefix: string) => unless(prefixProblem(prefix), () => mapSlice.calledOff(prefix), calledOff(prefix)))(prefixOf(given))
 
 export const joining = (given: string | NewMachine): MapAction => {
   const machine = typeof given === 'string' ? { id: given } : { ...given }

@@ -30,6 +30,7 @@ import {
   moveProblem,
   withoutUnfitGroups,
 } from '../../src/shards/checks.js'
+import { callOff } from '../../src/shards/copy.js'
 import { noMap, type ShardMap } from '../../src/shards/map.js'
 import { type Report, reported } from '../../src/shards/reports.js'
 import type { State } from '../store/reducing.js'
@@ -111,6 +112,7 @@ export const mapSlice = slice({
     regained: acting(t.string, regain),
     moved: acting(t.intersection([t.type({ group: t.number, to: t.string }), t.partial({ from: t.string })]), move, moveProblem),
     divided: acting(t.string, (map, prefix) => divide(map, prefix as Key), divideProblem),
+    calledOff: recent(acting(t.string, callOff)),
     /** Changes nothing. A machine whose map has it has all before it. */
     seen: acting(t.void, (map) => either.right(map)),
     reported: acting(aReport, (map, report) => either.right(reported(map, report))),

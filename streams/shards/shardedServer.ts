@@ -21,7 +21,7 @@ import { dividing as givingKeys } from './dividing.js'
 import { rootServer, shardServer } from './groupServers.js'
 import { keeping } from './keeping.js'
 import { leading } from './leading.js'
-import { dividing, joining, type MapAction, movingReplica, readmitting, recovering, retiring } from './mapActions.js'
+import { callingOff, dividing, joining, type MapAction, movingReplica, readmitting, recovering, retiring } from './mapActions.js'
 import { mapLeading } from './mapLeading.js'
 import { mapSlice, mapStore } from './mapSlice.js'
 import { type ShardedServerOptions, tunedShardedServer } from './options.js'
@@ -69,6 +69,8 @@ export interface ShardedServer extends Disposing {
    * Moves the keys with a prefix to a group of their own, while clients work (docs/dividing.md). Text counts as UTF-8.
    */
   divide(prefix: string | Uint8Array, options?: WaitOptions): IterableObservable<ShardStep>
+  /** Ends a division before its switch. The keys stay where they are, and the new group is removed. */
+  callOff(prefix: string | Uint8Array, options?: WaitOptions): IterableObservable<ShardStep>
   /** A machine joins, or takes replicas again after `drain`. */
   join(machine: string | NewMachine, options?: WaitOptions): IterableObservable<ShardStep>
   /** Moves all replicas away from a machine. It needs `force` if groups have fewer replicas afterwards. */
@@ -186,7 +188,7 @@ export const createShardedServer = (options: ShardedServerOptions): ShardedServe
 
 const actionsOf = (
   begin: ReturnType<typeof rearranging>,
-): Pick<ShardedServer, 'divide' | 'join' | 'drain' | 'leave' | 'move' | 'recover' | 'readmit'> => {
+): Pick<ShardedServer, 'divide' | 'callOff' | 'join' | 'drain' | 'leave' | 'move' | 'recover' | 'readmit'> => {
   const act = (action: MapAction, how: WaitOptions | undefined) => begin(action, signalIn(how))
   const forcing = (actionOf: (force: boolean) => MapAction, how: ForceOptions | undefined) => {
     const signal = signalIn(how, 'force')
@@ -195,6 +197,7 @@ const actionsOf = (
   }
   return {
     divide: (prefix, how) => act(dividing(prefix), how),
+    callOff: (prefix, how) => act(callingOff(prefix), how),
     join: (machine, how) => act(joining(machine), how),
     drain: (machine, how) => forcing((force) => retiring(machine, { leaves: false, force }), how),
     leave: (machine, how) => forcing((force) => retiring(machine, { leaves: true, force }), how),

@@ -6,7 +6,9 @@ import { Readable } from 'node:stream'
 import { setTimeout as pause } from 'node:timers/promises'
 import { lastValueFrom, reduce } from 'rxjs'
 import { crc32 } from '../../src/crc32.js'
-import { type Client, createClient, type KvEntry } from '../../streams/kv.js'
+import type { Put } from '../../src/kv/command.js'
+import { key } from '../../src/kv/key.js'
+import { type Client, createClient } from '../../streams/kv.js'
 import { httpTransport } from '../../streams/node.js'
 import { checkLinearizability, keyValueModel, seeded } from '../../streams/testing.js'
 import { freePortBase, killAll } from '../e2e/processes.js'
@@ -15,7 +17,10 @@ import { flagsOf, type RunOptions } from './run.js'
 import { Servers } from './servers.js'
 import { asked, idleMs, killSome, settled } from './sharded.js'
 
-/* Prefixes that have keys become shards of real processes, while clients work: `npm run cluster -- --grow` and `--divide`. */
+/*
+ * Prefixes that have keys become shards of real processes, while clients work: `npm run cluster -- --grow` and
+ * `--divide`.
+ */
 
 export interface DividingRunOptions extends Pick<RunOptions, 'seed' | 'clients' | 'killEveryMs' | 'electionTimeoutMs' | 'state' | 'tell'> {
   /** The keys of each prefix that is divided, beside those that the clients change. */
@@ -25,7 +30,7 @@ export interface DividingRunOptions extends Pick<RunOptions, 'seed' | 'clients' 
 }
 
 const timeoutMs = 120_000
-const value = 'x'.repeat(100)
+const value = new Uint8Array(100).fill(120)
 
 /** Writes to one key, one put after another, and watches it. Each version must come once and in order. */
 class Probe {
@@ -91,8 +96,18 @@ const digestOf = (client: Client, prefix: string): Promise<string> =>
     ),
   ).then(({ keys, hash }) => `${keys} keys with the hash ${hash}`)
 
-function* entries(prefix: string, keys: number): Generator<KvEntry> {
-  for (let i = 0; i < keys; i++) yield { key: `${prefix}cold/${i}`, value }
+/** Writes so many keys, in transactions. */
+const fill = async (client: Client, prefix: string, keys: number): Promise<void> => {
+  let next = 0
+  const put = (i: number): Put => ({ _tag: 'Put', key: key(`${prefix}cold/${i}`), value, prevKv: false })
+  const write = async (): Promise<void> => {
+    while (next < keys) {
+      const success = Array.from({ length: Math.min(100, keys - next) }, () => put(next++))
+      const outcome = await lastValueFrom(client.execute({ _tag: 'Txn', compares: [], success, failure: [] }))
+      if (outcome._tag !== 'Done') throw new Error(`the keys could not be written: ${JSON.stringify(outcome)}`)
+    }
+  }
+  await Promise.all(Array.from({ length: 8 }, write))
 }
 
 interface Work {
@@ -119,7 +134,7 @@ const underLoad = async <R>(
   try {
     await servers.found(['n1', 'n2', 'n3'])
     const client = clientOf()
-    for (const prefix of prefixes) await lastValueFrom(client.load(entries(prefix, keys)))
+    for (const prefix of prefixes) await fill(client, prefix, keys)
     const lease = await client.lease({ ttlMs: 10_000 }).acquire()
     for (const prefix of prefixes) await client.put(`${prefix}cold/leased`, '', { lease: lease.id })
     const digests = (): Promise<string[]> => Promise.all(prefixes.map((prefix) => digestOf(client, `${prefix}cold/`)))

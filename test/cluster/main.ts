@@ -6,7 +6,10 @@ import { runDividing, runGrowing } from './dividing.js'
 import { runCluster } from './run.js'
 import { runSharded } from './sharded.js'
 
-/* `npm run cluster`: see run.ts, sharded.ts for `--shards`, and dividing.ts for `--grow` and `--divide`. Progress goes to stderr, and the report to stdout. */
+/*
+ * `npm run cluster`: see run.ts, sharded.ts for `--shards`, and dividing.ts for `--grow` and `--divide`. Progress goes
+ * to stderr, and the report to stdout.
+ */
 
 interface Asked {
   readonly operations: number

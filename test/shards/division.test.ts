@@ -41,6 +41,41 @@ describe('a prefix that has keys becomes a shard while clients work', () => {
     client.close()
   })
 
+  it('is called off by an operator, but not after the switch', () => {
+    const { server, client, stores, until, run } = withKeys(1)
+    const first = record(server('n1').divide(prefix))
+    until(() => stores(2).some((store) => keysIn(store) > 0))
+    const early = record(server('n2').callOff(prefix))
+    run(2_000)
+    expect([early.error, String(first.error)]).toEqual([undefined, expect.stringContaining('An operator has asked')])
+    expect([...stores(0), ...stores(2)].map(keysIn)).toEqual([coldKeys, coldKeys, coldKeys])
+    server('n1').divide(prefix)
+    until(() => stores(0).some(({ shard }) => shard.given.length > 0))
+    const late = record(server('n2').callOff(prefix))
+    run(2_000)
+    expect(String(late.error)).toContain('have changed their group already')
+    expect([...stores(0), ...stores(3)].map(keysIn)).toEqual([0, 0, 0, coldKeys, coldKeys, coldKeys])
+    client.close()
+  })
+
+  it('leaves the keys in the new group if the old one is recovered from a replica without the switch', () => {
+    const { server, client, stores, until, run, network, leaderOf, crash } = withKeys(1)
+    server('n1').divide(prefix)
+    until(() => stores(2).some((store) => keysIn(store) > 0))
+    const [old, next] = last(server('n1').map$)!.groups
+    const behind = old!.wanted.find((id) => id !== leaderOf(0) && id !== next!.preferredLeader)!
+    network.isolate(behind)
+    run(5_000)
+    for (const id of old!.wanted) if (id !== behind) crash(id)
+    network.rejoin(behind)
+    expect(server(behind).server(0)!.store().shard.given).toEqual([])
+    server(behind).recover({ group: 0, from: behind }, { force: true })
+    run(15_000)
+    expect(stores(0).map((store) => [keysIn(store), store.shard.given.length])).toEqual(Array(stores(0).length).fill([0, 1]))
+    expect(stores(0)).not.toEqual([])
+    client.close()
+  })
+
   it('takes the users along', () => {
     const { change, ask, divide } = withShards([])
     for (const how of enabling) change(0, how)

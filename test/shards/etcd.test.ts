@@ -50,7 +50,8 @@ describe('a shard at a port of its own', () => {
   it('takes what Kubernetes does there: events, a check of health, and the turn to compact', async () => {
     const [first, second] = await servedBy(3)
     const event = { key: base64(`${prefix}default/a`), value: base64('1') }
-    expect(await ask(first!, 'kv/put', event)).toMatchObject({ header: { revision: '2' } })
+    // The start and the switch of its division have the revisions 3 and 4.
+    expect(await ask(first!, 'kv/put', event)).toMatchObject({ header: { revision: '5' } })
     expect(await ask(second!, 'kv/range', { key: base64(prefix), range_end: base64('/registry/events0') })).toMatchObject({ count: '1' })
     expect(await ask(second!, 'kv/range', { key: base64('/registry/health') })).not.toHaveProperty('error')
     const turn = { key: base64('compact_rev_key'), value: base64('2') }

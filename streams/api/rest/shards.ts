@@ -39,6 +39,7 @@ const Force = t.partial({ force: t.boolean })
 
 const Action = t.union([
   t.strict({ divide: t.string }),
+  t.strict({ callOff: t.string }),
   t.strict({ join: t.union([t.string, NewMachine]) }),
   t.exact(t.intersection([t.type({ drain: t.string }), Force])),
   t.exact(t.intersection([t.type({ leave: t.string }), Force])),
@@ -62,6 +63,7 @@ const actionIn = (body: Buffer): either.Either<unknown, Action> => {
 
 const begin = (groups: ShardedServer, peers: Readonly<Record<string, string>>, action: Action): Observable<ShardStep> => {
   if ('divide' in action) return either.match(refusing, (prefix: string) => groups.divide(prefix))(prefixOfText(action.divide))
+  if ('callOff' in action) return either.match(refusing, (prefix: string) => groups.callOff(prefix))(prefixOfText(action.callOff))
   if ('join' in action) {
     const machine = typeof action.join === 'string' ? { id: action.join } : action.join
     const problem = nameProblem(machine.id) ?? hostProblem(machine) ?? unreachable(groups, peers, machine)
