@@ -68,6 +68,7 @@ describe('a prefix that has keys becomes a shard while clients work', () => {
     run(5_000)
     for (const id of old!.wanted) if (id !== behind) crash(id)
     network.rejoin(behind)
+    run(5_000)
     expect(server(behind).server(0)!.store().shard.given).toEqual([])
     server(behind).recover({ group: 0, from: behind }, { force: true })
     run(15_000)

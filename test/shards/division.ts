@@ -96,10 +96,8 @@ export const runDivide = (seed: number, victim: (typeof victims)[number]) => {
   const told = record(dividing$)
   for (const [step, [group, holds]] of Object.entries(steps)) {
     if (!until(() => stores(group).some(holds))) wrong.push(`the division has not reached the step ${step}`)
-    const down = { none: [], 'old leader': [leaderOf(0)], 'new leader': [leaderOf(2)], all: five }[victim].filter(
-      (one) => one !== undefined,
-    )
-    for (const machine of down.filter((one) => servers.has(one))) {
+    const isVictim = (id: string): boolean => victim === 'all' || (victim !== 'none' && id === leaderOf(victim === 'old leader' ? 0 : 2))
+    for (const machine of [...servers.keys()].filter(isVictim)) {
       crash(machine)
       scheduler.schedule(() => void start(machine), 100 + Math.floor(random() * 600))
     }

@@ -1,5 +1,6 @@
 import { anonymous, type KvCommand } from '../../../src/kv/command.js'
 import { noAuth } from '../../../src/kv/auth/state.js'
+import { divisionVersion } from '../../../src/kv/division/commands.js'
 import { historyId } from '../../../src/kv/ids.js'
 import { encodeRequest } from '../../../src/kv/requestCodec.js'
 import { type Configuration, type NewVoter, stateMachineVersionOf, votersOnly } from '../../../src/raft/state/configuration.js'
@@ -26,16 +27,20 @@ export const refounding = (shards: ShardMap, group: number, founder: NewVoter, r
     const stateMachineVersion = stateMachineVersionOf(former.recovered.log.configuration)
     const source = { recovered: former.recovered, snapshots: former.snapshots! }
     const members = stateMachineVersion === 1 ? configuration : { ...configuration, stateMachineVersion }
-    return copyInto(made, source, members, commands, refounded?.term)
+    const conceding = keys === 'Held' && stateMachineVersion >= divisionVersion ? giving('ConcedeKeys', shards, group) : []
+    return copyInto(made, source, members, [...commands, ...conceding], refounded?.term)
   }
   return { configuration, fill }
 }
 
 /** The commands that give a group what the map knows of it: the parts that it gave away, and the users. */
 export const knownToMap = (shards: ShardMap, number: number): ReadonlyArray<Uint8Array> => {
-  const given = shards.groups.filter(({ parent, keys }) => parent === number && keys !== 'Wanted')
   const users = usersFor(shards, noAuth)
-  return [...given.map(({ prefix, group }) => encoded({ _tag: 'GiveUp', prefix, group })), ...(users === null ? [] : [users])]
+  return [...giving('GiveUp', shards, number), ...(users === null ? [] : [users])]
 }
+
+/** `GiveUp` is refused where the log has lost a switch, and still has the keys. */
+const giving = (_tag: 'GiveUp' | 'ConcedeKeys', { groups }: ShardMap, number: number): ReadonlyArray<Uint8Array> =>
+  groups.filter(({ parent, keys }) => parent === number && keys !== 'Wanted').map(({ prefix, group }) => encoded({ _tag, prefix, group }))
 
 const encoded = (command: KvCommand): Uint8Array => encodeRequest({ caller: anonymous, command })
