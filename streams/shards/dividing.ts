@@ -113,14 +113,17 @@ export const dividing = (options: DividingOptions): Observable<never> => {
   }
 
   const changed$ = merge(later(map$), later(server.store$.pipe(map(({ divisions, shard }) => divisions.outgoing?._tag ?? shard))))
-  const reporting$ = progress$.pipe(
-    filter((one) => reported(shards(), one) !== shards()),
+  return whileLeading(raft.role$, merge(reporting(progress$, options), stepwise(next, changed$, scheduler)))
+}
+
+/** Reports some of the progress. The copy does not wait for that, because the map may have no majority. */
+const reporting = (progress$: Observable<Report>, { map$, report, scheduler }: DividingOptions): Observable<never> =>
+  progress$.pipe(
+    filter((one) => reported(present(map$)!, one) !== present(map$)),
     throttleTime(progressMs, scheduler, { leading: true, trailing: true }),
     exhaustMap(report),
     ignoreElements(),
   )
-  return whileLeading(raft.role$, merge(reporting$, stepwise(next, changed$, scheduler)))
-}
 
 /** The history may grow to so many times its limit during a division, and by so many bytes at most. */
 const holdFactor = 4

@@ -36,8 +36,8 @@ export const withKeys = (seed: number, options: Partial<ShardedServerOptions> = 
   const stores = (group: number): ReadonlyArray<Store> => [...servers.values()].flatMap((one) => one.server(group)?.store() ?? [])
   /** Lets time pass until something holds, for at most a minute. */
   const until = (holds: () => boolean, stepMs = 1): boolean => {
-    for (const end = scheduler.now() + 60_000; !holds(); run(stepMs)) if (scheduler.now() > end) return false
-    return true
+    for (const end = scheduler.now() + 60_000; !holds() && scheduler.now() < end;) run(stepMs)
+    return holds()
   }
   return { ...machines, client, clientOf, stores, until }
 }
