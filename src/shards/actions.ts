@@ -199,6 +199,10 @@ export const recover = (map: ShardMap, { group: number, from, force = false }: G
     return either.left(
       `Group ${number} has its majority: ${left.join(', ')} answer. If their replicas are damaged or lost, name a whole one with --from, and add --force (\`force\`).`,
     )
+  if (!force && group.copy !== undefined)
+    return either.left(
+      `The division of group ${number} has not ended, so the replica that is left may lack copied keys. Call the division off, or accept that with --force (\`force\`).`,
+    )
   const founder = from ?? left[0] ?? preferring([...group.wanted, ...available(map)], silentIn(map))[0] ?? ''
   if (!answers(map, founder)) return either.left(`${founder} is no machine that answers: start it, or name another one.`)
   if (!force && !voters.includes(founder))

@@ -141,6 +141,20 @@ describe('a group that has lost its majority', () => {
     for (const id of holders) expect(['kept', 'lost', 'new'].map((name) => has(id, group, prefix + name))).toEqual([true, false, true])
   })
 
+  it('does not serve keys again that it gave away after the end of the remaining log', () => {
+    const { crash, ask, map, write, run, any, network, server } = begun(5, [])
+    const [left, ...lost] = groupIn(map(), 0)!.wanted as [string, string, string]
+    write(0, '/a/moved')
+    network.isolate(left)
+    run(4_000)
+    expect(ask(server(lost[0]).divide('/a/')).end).toBe('done')
+    lost.forEach(crash)
+    network.rejoin(left)
+    run(5_000)
+    expect(ask(any().recover({ group: 0 })).end).toBe('done')
+    expect(['/a/moved', '/b/'].map((name) => write(0, name))).toEqual(['WrongShard', 'Written'])
+  })
+
   it('begins without keys if no replica is left, but only with force', () => {
     const { crash, ask, map, write, run, any } = begun(5, ['/a/', '/a/b/'], 1)
     const [lost] = groupIn(map(), 2)!.wanted

@@ -188,6 +188,47 @@ const lostDisk = (seed: number): string | null => {
   return store?.keys.get(key('/a/log'))?.version === 1 ? null : `${empty} holds ${store?.keys.size} keys`
 }
 
+/** A shard is recovered from a replica that lacks an append. A machine that has the append gets a replica again. */
+const staleReplica = (seed: number): string | null => {
+  const { group, ask, run, server, network, crash, start } = begun(seed)
+  const [left, ...lost] = group().wanted as [string, string, string]
+  network.isolate(left)
+  run(2_000)
+  ask(append)
+  lost.forEach(crash)
+  network.rejoin(left)
+  run(5_000)
+  server(left).recover({ group: shard })
+  run(5_000)
+  server(left).leave(six.find((id) => id !== left && !lost.includes(id))!)
+  // With too few other machines, the group waits for a silent one.
+  for (const id of six.filter((one) => one !== left && !lost.includes(one)).slice(1)) server(left).drain(id, { force: true })
+  run(2_000)
+  for (const id of lost) start(id)
+  run(10_000)
+  const stores = lost.map((id) => server(id).server(shard)?.store())
+  const { historyId } = server(left).server(shard)!.store()
+  return stores.every((store) => store?.historyId === historyId && store.keys.size === 0) ? null : 'a replica has the former history'
+}
+
+/** A drain cannot end, since a machine that has to take replicas is cut off. It is asked for again. */
+const drainedTwice = (seed: number): string | null => {
+  const { group, run, server, network } = begun(seed)
+  const [drained, asked] = group().wanted as [string, string]
+  const to = six.find((id) => !group().wanted.includes(id))!
+  server(asked).move({ group: shard, from: drained, to })
+  network.isolate(to)
+  run(500)
+  server(asked).drain(drained)
+  run(500)
+  let isDone = false
+  server(asked)
+    .drain(drained)
+    .subscribe({ complete: () => (isDone = true) })
+  run(500)
+  return isDone ? `done, and ${drained} is still a ${group().replicas[drained]}` : null
+}
+
 /** What went wrong in other sharded stores while replicas moved. Each scenario reports what is wrong, or null. */
 export const stories: Readonly<Record<string, (seed: number) => string | null>> = {
   'an append is repeated after a move, and done once': lostAnswer,
@@ -196,4 +237,6 @@ export const stories: Readonly<Record<string, (seed: number) => string | null>> 
   'a watch tells each change once': watched,
   'a replica that came back has no vote of the former one': forgottenVote,
   'a machine with an empty disk is a new one': lostDisk,
+  'a replica from before a recovery is not used again': staleReplica,
+  'a drain that is asked again waits': drainedTwice,
 }
