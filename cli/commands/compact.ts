@@ -1,7 +1,6 @@
 import { either } from 'fp-ts'
 import { revision as asRevision } from '../../src/kv/index.js'
 import type { Client } from '../../streams/kv.js'
-import { readOfNothing } from '../../streams/kv/gateway/request.js'
 import { groupsAt, inEachGroup } from '../client/eachGroup.js'
 import { execute } from '../client/execute.js'
 import { wholeIn, wholeOption } from '../client/values.js'
@@ -37,7 +36,8 @@ const compactTo = async (client: Client, oldest: number): Promise<Outcome> => {
 /** A store that has no more than `count` revisions is as it should be. */
 const keeping = async (settings: Settings, count: number): Promise<Outcome> => {
   const outcome = await withClient(settings, async (client) => {
-    const { revision } = await execute(client, readOfNothing, 'Ranged')
+    // Each group answers this, whatever keys it has.
+    const { revision } = await execute(client, { _tag: 'SetLimits', limits: {} }, 'LimitsSet')
     return compactTo(client, Math.max(1, revision - count + 1))
   })
   return outcome._tag === 'Refused' && outcome.reason === 'Compacted' ? done({}, 'there is no older revision\n') : outcome

@@ -27,23 +27,34 @@ const cluster = async (...flags: ReadonlyArray<string>) => {
   await Promise.any(servers.map((server) => server.says(/group 2: serves its keys/)))
   const rxraft = (...args: ReadonlyArray<string>) => run([...args, '--peers', peers], { cwd })
   expect(await rxraft('put', '/users/ada', 'hello')).toMatchObject({ code: 0 })
-  return { place, peers, serve, servers }
+  return { place, peers, serve, servers, urlOf: (id: string) => `http://127.0.0.1:${base + Number(id[1])}` }
 }
 
-it('a damaged group comes back by `repair`, and the server keeps the others', async () => {
-  const { peers, serve, servers } = await cluster()
+it('damaged replicas are reported and come back by `repair`, also those of group 0 and of the map', async () => {
+  const { peers, serve, servers, urlOf } = await cluster()
+  const damage = async (replica: string): Promise<void> => {
+    const log = await open(join(cwd, 'n1', replica, '0000000001.log'), 'r+')
+    await log.write('x', 60)
+    await log.close()
+  }
   await servers[0]!.kill('SIGKILL')
-  const log = await open(join(cwd, 'n1', 'groups', '2-1', '0000000001.log'), 'r+')
-  await log.write('x', 60)
-  await log.close()
+  await damage('groups/2-1')
   const damaged = await run(['verify', 'n1'], { cwd })
   expect([damaged.code, damaged.stderr]).toEqual([1, expect.stringContaining('`rxraft repair n1` brings it back')])
+  const running = serve('n1', 'n1', '--peers', peers)
+  await running.says(/group 2: stopped: .*damaged/)
+  expect(await (await fetch(`${urlOf('n1')}/readyz`)).json()).toMatchObject({ error: { tag: 'ReplicaStopped' } })
+  expect(await run(['status', '--peers', peers], { cwd })).toMatchObject({ stdout: expect.stringContaining('group 2 on n1 has stopped') })
+  await running.kill('SIGKILL')
+
+  await Promise.all(['.', 'groups/1-1'].map(damage))
   const repairing = start(['repair', 'n1', '--peers', peers], { cwd })
-  await repairing.says(/group 2 is kept as/)
+  await repairing.says(/Start n1/)
   const again = serve('n1', 'n1', '--peers', peers)
   expect(await repairing.exited).toMatchObject({ code: 0, stdout: expect.stringContaining('committed') })
   await again.kill('SIGKILL')
   expect(await run(['verify', 'n1'], { cwd })).toMatchObject({ code: 0, stdout: expect.stringMatching(/Group 1 .*\nGroup 2 /) })
+  expect((await readdir(join(cwd, 'n1/groups'))).sort()).toEqual(['0-2', '1-2', '2-2'])
 }, 120_000)
 
 it('`recover` begins a new cluster with all groups of the directory, and their states on the disk', async () => {
@@ -54,7 +65,7 @@ it('`recover` begins a new cluster with all groups of the directory, and their s
   expect(groups).toEqual([0, 1, 2])
   expect(await readdir(join(cwd, 'new/groups/2-1/state'))).not.toEqual([])
   const server = start(['serve', '--id', 'n1', '--cluster', name, '--peers', place('n1'), '--data', 'new', '--log', 'text'], { cwd })
-  await server.says(/group 2: serves its keys/)
+  await server.says(/group 2: won term/)
   const rxraft = (...args: ReadonlyArray<string>) => run([...args, '--peers', place('n1')], { cwd })
   expect(await rxraft('get', '/users/ada')).toMatchObject({ code: 0, stdout: 'hello' })
 }, 120_000)

@@ -15,6 +15,7 @@ interface Asked {
   readonly seed: number
   readonly betweenMs: number
   readonly electionTimeoutMs: string
+  readonly shards?: true
 }
 const { from, ...asked } = tool(
   'upgrade',
@@ -25,6 +26,7 @@ const { from, ...asked } = tool(
   .option('--seed <N>', 'decides what is asked', count, 1)
   .option('--between-ms <MS>', 'time from one replacement to the next', count, 10_000)
   .option('--election-timeout-ms <MIN-MAX>', 'as of `rxraft serve`', '1000-2000')
+  .option('--shards', 'four machines with shards, whose replicas move after each replacement')
   .parse()
   .opts<Asked>()
 

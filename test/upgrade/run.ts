@@ -8,6 +8,7 @@ import { checkLinearizability, keyValueModel, seeded } from '../../streams/testi
 import { Clients } from '../cluster/clients.js'
 import { watchPlaces } from '../cluster/run.js'
 import { Servers } from '../cluster/servers.js'
+import { settled } from '../cluster/sharded.js'
 import { freePortBase, killAll } from '../e2e/processes.js'
 import { type Status, statusOf } from '../e2e/servers.js'
 
@@ -20,6 +21,8 @@ export interface UpgradeOptions {
   /** The time from one replacement to the next. */
   readonly betweenMs: number
   readonly electionTimeoutMs: string
+  /** The store has shards and a fourth machine. After each replacement, a machine is drained and joins again. */
+  readonly shards?: true
   readonly tell: (line: string) => void
 }
 
@@ -35,7 +38,7 @@ export interface UpgradeReport {
   readonly violations: ReadonlyArray<string>
 }
 
-const ids = ['n1', 'n2', 'n3']
+const prefixes = ['a-', 'b-']
 /** The cluster version, and the version of the store's commands. */
 const newest = `${newestVersion}/${commandVersion}`
 const versionsIn = ({ clusterVersion, stateMachineVersion }: Status): string => `${clusterVersion}/${stateMachineVersion}`
@@ -43,30 +46,36 @@ const versionsIn = ({ clusterVersion, stateMachineVersion }: Status): string => 
 const backMs = 60_000
 
 /**
- * Replaces three real servers by another build, one after another, while HTTP clients write and read. Each answer is
+ * Replaces real servers by another build, one after another, while HTTP clients write and read. Each answer is
  * checked. The versions must rise after the last replacement, and not before.
  */
 export const runUpgrade = async (options: UpgradeOptions): Promise<UpgradeReport> => {
-  const { from, to, betweenMs, seed, tell } = options
+  const { from, to, betweenMs, seed, shards, tell } = options
   const directory = await mkdtemp(join(tmpdir(), 'rxraft-cluster-'))
   const begunAt = performance.now()
   const over = new AbortController()
   try {
-    const servers = new Servers(directory, await freePortBase(), () => ['--election-timeout-ms', options.electionTimeoutMs], from)
+    const ids = shards ? ['n1', 'n2', 'n3', 'n4'] : ['n1', 'n2', 'n3']
+    const flags = ['--election-timeout-ms', options.electionTimeoutMs, ...(shards ? ['--shards', prefixes.join()] : [])]
+    const servers = new Servers(directory, await freePortBase(4), () => flags, from)
     await servers.found(ids)
     await follow(servers, () => true)
-    const clients = new Clients({ clients: options.clients, random: seeded(seed), places: watchPlaces(servers, over.signal) })
+    if (shards) await settled(servers, prefixes.length + 1)
+    const places = watchPlaces(servers, over.signal)
+    const clients = new Clients({ clients: options.clients, random: seeded(seed), places, ...(shards && { prefixes: ['', ...prefixes] }) })
     const versions: (string | null)[] = []
     for (const id of ids) {
       await pause(betweenMs)
       versions.push(await versionIn(servers))
       await servers.upgrade(id, to)
       await follow(servers, () => true)
+      if (shards) await moveReplicas(servers, ids[(ids.indexOf(id) + 1) % ids.length]!)
       tell(`${clients.history.length} operations. ${id} runs the new build.`)
     }
     await follow(servers, (all) => all.every((status) => versionsIn(status) === newest))
     versions.push(await versionIn(servers))
     tell(`The cluster has the versions ${newest}.`)
+    if (shards) await operate(servers, 'shards', 'divide', '1')
     await pause(betweenMs)
     await clients.end()
     const verdict = checkLinearizability(clients.history, keyValueModel)
@@ -86,18 +95,32 @@ export const runUpgrade = async (options: UpgradeOptions): Promise<UpgradeReport
   }
 }
 
+/** Replicas leave a machine and come back, between servers of both builds. */
+const moveReplicas = async (servers: Servers, id: string): Promise<void> => {
+  await operate(servers, 'shards', 'drain', id)
+  await operate(servers, 'shards', 'join', id)
+  await settled(servers)
+  await operate(servers, 'status')
+}
+
+const operate = async (servers: Servers, ...args: ReadonlyArray<string>): Promise<void> => {
+  const { code, stderr, stdout } = await servers.ask(...args)
+  if (code !== 0) servers.failures.push(`rxraft ${args.join(' ')}: ${stderr}${stdout}`)
+}
+
 /** Waits until all servers answer, know a leader, and are as wanted. */
 const follow = async (servers: Servers, stand: (all: ReadonlyArray<Status>) => boolean): Promise<void> => {
   const giveUpAt = performance.now() + backMs
   while (performance.now() < giveUpAt) {
     const all = (await statuses(servers)).filter((status) => status !== null)
-    if (all.length === ids.length && all.every(({ leader }) => leader !== null) && stand(all)) return
+    if (all.length === servers.ids.length && all.every(({ leader }) => leader !== null) && stand(all)) return
     await pause(100)
   }
   throw new Error(`the servers are not ready after ${backMs} ms: ${servers.failures.join('; ') || JSON.stringify(await statuses(servers))}`)
 }
 
-const statuses = (servers: Servers): Promise<ReadonlyArray<Status | null>> => Promise.all(ids.map((id) => statusOf(servers.urlOf(id))))
+const statuses = (servers: Servers): Promise<ReadonlyArray<Status | null>> =>
+  Promise.all(servers.ids.map((id) => statusOf(servers.urlOf(id))))
 
 /** The highest versions that a server tells. */
 const versionIn = async (servers: Servers): Promise<string | null> => {

@@ -1,0 +1,78 @@
+import { afterAll, beforeAll, expect, it } from '@jest/globals'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { PassThrough } from 'node:stream'
+import { filter, firstValueFrom, lastValueFrom } from 'rxjs'
+import type { Command, CommandCall } from '../../cli/command.js'
+import { backup } from '../../cli/commands/backup.js'
+import { compact } from '../../cli/commands/compact.js'
+import { limits } from '../../cli/commands/limits.js'
+import { shards } from '../../cli/commands/shards.js'
+import { status } from '../../cli/commands/status.js'
+import { verify } from '../../cli/commands/verify.js'
+import { isComplete } from '../../src/shards/duties.js'
+import { answers, groupIn, type ShardMap } from '../../src/shards/map.js'
+import { httpMachines } from './httpMachines.js'
+
+/* The commands of operators, at machines in this process. The tests follow each other. */
+
+const directory = mkdtempSync(join(tmpdir(), 'rxraft-operating-'))
+let machines: Awaited<ReturnType<typeof httpMachines>>
+let running = ['n1', 'n2', 'n3', 'n4', 'n5']
+
+const rxraft = (command: Command, args: ReadonlyArray<string> = [], options = {}) => {
+  const io = { stdout: new PassThrough().resume(), stderr: new PassThrough().resume() }
+  const settings = { endpoints: running.map((id) => machines.urls[id]!) }
+  return command({ args, options, settings, json: false, io } as unknown as CommandCall)
+}
+const mapWhen = (holds: (map: ShardMap) => boolean): Promise<ShardMap> =>
+  firstValueFrom(machines.servers.find(({ id }) => id === running[0])!.map$.pipe(filter(holds)))
+const readiness = (): Promise<number[]> => Promise.all(running.map(async (id) => (await fetch(`${machines.urls[id]}/readyz`)).status))
+
+beforeAll(async () => {
+  machines = await httpMachines(running)
+  for (const prefix of ['/ü/', '/ü/x/']) await lastValueFrom(machines.servers[0]!.divide(Buffer.from(prefix)))
+  await mapWhen(({ groups }) => groups.every(isComplete))
+  for (const key of ['a', '/ü/a', '/ü/x/a'])
+    await fetch(`${machines.urls['n1']}/v1/kv/${encodeURIComponent(key)}`, { method: 'PUT', body: '1' })
+}, 60_000)
+
+afterAll(async () => {
+  await machines.close()
+  rmSync(directory, { recursive: true })
+})
+
+it('`limits` and `compact --keep` concern all groups, and `compact` with a revision says that it does not', async () => {
+  const each = (details: object) => ({ _tag: 'Done', details: { groups: [0, 2, 3].map((group) => ({ group, ...details })) } })
+  expect(await rxraft(limits, [], { valueBytes: '5000' })).toMatchObject(each({ valueBytes: 5_000 }))
+  expect(await rxraft(compact, ['2'])).toMatchObject({ _tag: 'Done', text: expect.stringContaining('group 0 alone') })
+  expect(await rxraft(compact, [], { keep: '1' })).toMatchObject(each({ compactRevision: expect.any(Number) }))
+}, 30_000)
+
+it('a group without its majority fails `status` and `backup`, leaves the machines ready, and is recovered', async () => {
+  expect(await readiness()).toEqual([200, 200, 200, 200, 200])
+  const { groups } = await mapWhen(() => true)
+  const [ofRoot, ofInner] = [groups[0]!.wanted, groups[2]!.wanted]
+  // The other groups lose one replica at most.
+  const pairs = running.flatMap((a) => running.filter((b) => b > a).map((b) => [a, b]))
+  const within = (pair: ReadonlyArray<string>, wanted: ReadonlyArray<string>): boolean => pair.every((id) => wanted.includes(id))
+  const lost = pairs.find((pair) => within(pair, groups[1]!.wanted) && !within(pair, ofRoot) && !within(pair, ofInner))!
+  for (const server of machines.servers) if (lost.includes(server.id)) server.kill()
+  running = running.filter((id) => !lost.includes(id))
+  await mapWhen((map) => lost.every((id) => !answers(map, id)) && [0, 3].every((group) => running.includes(groupIn(map, group)!.leader!)))
+
+  expect(await rxraft(status)).toMatchObject({ reason: 'NoLeader', message: expect.stringMatching(/^Group 2 .* "\/ü\/" are not served/) })
+  expect(await readiness()).toEqual([200, 200, 200])
+  const file = join(directory, 'backup')
+  const [whole, partial] = await Promise.all([rxraft(backup, [`${file}.whole`]), rxraft(backup, [file], { partial: true })])
+  expect(whole).toMatchObject({ _tag: 'Refused', message: expect.stringContaining('Group 2 (/ü/) gives no backup') })
+  const lacking = {
+    text: expect.stringContaining('IT LACKS THE KEYS OF GROUP 2'),
+    details: { keys: 2, groups: [{}, { missing: true }, {}] },
+  }
+  expect([partial, await rxraft(verify, [file])]).toMatchObject([lacking, lacking])
+
+  expect(await rxraft(shards, ['recover', '2'])).toMatchObject({ _tag: 'Done', text: expect.stringContaining('WRITES MAY BE LOST') })
+  expect(await rxraft(status)).toMatchObject({ _tag: 'Done', details: { groups: [{ keys: 1 }, { keys: 1 }, { keys: 1 }] } })
+}, 60_000)
