@@ -1,4 +1,5 @@
 import * as either from '../either.js'
+import { mapVersion } from './checks.js'
 import { calledOffProblem, tooLate } from './copy.js'
 import { isComplete, isStale } from './duties.js'
 import { answers, groupIn, mapGroup, type ShardGroup, type ShardMap, votersOf } from './map.js'
@@ -14,6 +15,8 @@ export interface Progress {
   readonly map: ShardMap
   /** The first map that has the action. */
   readonly first: ShardMap
+  /** The version of the map. It rises when all machines are upgraded. */
+  readonly version: number
   /** The machines that vote on the map. */
   readonly voters: ReadonlyArray<string>
   /** The groups that this action gave other machines. */
@@ -80,23 +83,23 @@ export const moved =
 /** The group serves, and has its replicas on all its machines that answer. */
 export const recovered =
   (number: number): Goal =>
-  ({ map }) => {
+  ({ map, version }) => {
     const group = groupIn(map, number)
     if (group === undefined) return either.left(`Group ${number} was removed meanwhile.`)
     const isDone = group.leader !== null && group.wanted.every((machine) => group.replicas[machine] === 'Member' || !answers(map, machine))
-    return either.right(isDone ? [] : [waiting(number, replicasWait(map, group))])
+    return either.right(isDone ? [] : [waiting(number, replicasWait(map, group, version))])
   }
 
 const waiting = (group: number, reason: string): Waiting => ({ _tag: 'Waiting', group, reason })
 
 /** The waits of the groups that an action has changed, and of those that it is about. */
-const unsettled = ({ map, changed }: Progress, isAbout: (group: ShardGroup) => boolean): ReadonlyArray<Waiting> =>
+const unsettled = ({ map, changed, version }: Progress, isAbout: (group: ShardGroup) => boolean): ReadonlyArray<Waiting> =>
   map.groups
     .filter((one) => (changed.includes(one.group) || isAbout(one)) && !isComplete(one))
-    .map((one) => waiting(one.group, replicasWait(map, one)))
+    .map((one) => waiting(one.group, replicasWait(map, one, version)))
 
 /** Why a group does not have its wanted replicas yet. */
-export const replicasWait = (map: ShardMap, group: ShardGroup): string => {
+const replicasWait = (map: ShardMap, group: ShardGroup, version: number): string => {
   const { wanted, replicas } = group
   const voters = votersOf(group)
   const isSilent = (machine: string): boolean => !answers(map, machine)
@@ -108,7 +111,8 @@ export const replicasWait = (map: ShardMap, group: ShardGroup): string => {
   const [next] = missing
   if (next !== undefined) {
     const work = replicas[next] === 'Ready' ? 'receive the log' : isStale(group, next) ? 'delete its former replica' : 'make a replica'
-    return `waits for ${next} to ${work}`
+    // A group rises to the newest version when its own machines are upgraded.
+    return `waits for ${next} to ${work}${version < mapVersion ? ', or for its upgrade if it runs an older release than the group' : ''}`
   }
   // The machines that stay must be a majority by themselves.
   if (2 * wanted.filter(isSilent).length >= wanted.length) return forSilent(wanted.filter(isSilent))

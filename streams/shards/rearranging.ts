@@ -101,7 +101,7 @@ const towards = (goal: Goal, before: ShardMap, store: MapStore, scheduler: Sched
   )
   return combineLatest([voters$, mapsOf(store)]).pipe(
     map(([voters, shards]) => {
-      const waits = goal({ map: shards, first, voters, changed })
+      const waits = goal({ map: shards, first, voters, changed, version: present(raft.stateMachineVersion$) ?? 1 })
       if (either.isLeft(waits)) throw refusal(waits.left)
       return { shards, waits: waits.right }
     }),

@@ -26,7 +26,7 @@ const { from, ...asked } = tool(
   .option('--seed <N>', 'decides what is asked', count, 1)
   .option('--between-ms <MS>', 'time from one replacement to the next', count, 10_000)
   .option('--election-timeout-ms <MIN-MAX>', 'as of `rxraft serve`', '1000-2000')
-  .option('--shards', 'four machines with shards, whose replicas move after each replacement')
+  .option('--shards', 'four machines with shards, whose replicas move between the replacements')
   .parse()
   .opts<Asked>()
 

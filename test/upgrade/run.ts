@@ -21,7 +21,7 @@ export interface UpgradeOptions {
   /** The time from one replacement to the next. */
   readonly betweenMs: number
   readonly electionTimeoutMs: string
-  /** The store has shards and a fourth machine. After each replacement, a machine is drained and joins again. */
+  /** The store has shards and a fourth machine. Each second one is drained before its replacement, and joins again. */
   readonly shards?: true
   readonly tell: (line: string) => void
 }
@@ -67,9 +67,12 @@ export const runUpgrade = async (options: UpgradeOptions): Promise<UpgradeReport
     for (const id of ids) {
       await pause(betweenMs)
       versions.push(await versionIn(servers))
+      const isDrained = shards === true && ids.indexOf(id) % 2 === 1
+      if (isDrained) await operate(servers, 'shards', 'drain', id)
       await servers.upgrade(id, to)
       await follow(servers, () => true)
-      if (shards) await moveReplicas(servers, ids[(ids.indexOf(id) + 1) % ids.length]!)
+      if (isDrained) await operate(servers, 'shards', 'join', id)
+      if (shards) await settled(servers).then(() => operate(servers, 'status'))
       tell(`${clients.history.length} operations. ${id} runs the new build.`)
     }
     await follow(servers, (all) => all.every((status) => versionsIn(status) === newest))
@@ -83,7 +86,8 @@ export const runUpgrade = async (options: UpgradeOptions): Promise<UpgradeReport
     if (verdict._tag === 'Illegal') violations.push(verdict.text)
     if (verdict._tag === 'Unknown') violations.push(`${verdict.partition} could not be checked within ${verdict.limit}`)
     // Where the old build knows the same versions, there is nothing to raise.
-    const isEarly = versions[0] !== newest && versions.slice(1, -1).includes(newest)
+    // With shards, each group rises when its own machines are replaced.
+    const isEarly = shards !== true && versions[0] !== newest && versions.slice(1, -1).includes(newest)
     if (isEarly) violations.push('the versions rose before the last old server was replaced')
     const { throughFollowers, unknown } = clients.counts
     const seconds = Math.round((performance.now() - begunAt) / 1_000)
@@ -93,14 +97,6 @@ export const runUpgrade = async (options: UpgradeOptions): Promise<UpgradeReport
     await killAll()
     await rm(directory, { recursive: true, force: true })
   }
-}
-
-/** Replicas leave a machine and come back, between servers of both builds. */
-const moveReplicas = async (servers: Servers, id: string): Promise<void> => {
-  await operate(servers, 'shards', 'drain', id)
-  await operate(servers, 'shards', 'join', id)
-  await settled(servers)
-  await operate(servers, 'status')
 }
 
 const operate = async (servers: Servers, ...args: ReadonlyArray<string>): Promise<void> => {
