@@ -197,6 +197,7 @@ const nextSteps = (
 /** A sharded store: its map still has the lost machines. It waits for a machine until the last one has left. */
 const shardsText = (groups: ReadonlyArray<number>, gone: ReadonlyArray<string>): ReadonlyArray<string> => [
   `It has the groups ${listed(groups.map(String))} of the sharded store. Keys of other groups are lost, and the last writes to these may be.`,
+  'Each other group begins again without keys after `rxraft shards recover GROUP --force`.',
   ...(gone.length === 0
     ? []
     : [

@@ -5,7 +5,6 @@ import type { ShardStep } from '../../src/shards/steps.js'
 import { rewordRejections } from '../../streams/api/replica/advice.js'
 import type { Autopilot } from '../../streams/raft/autopilot/autopilot.js'
 import { createHost, type Group, type HostOptions } from '../../streams/raft/host/host.js'
-import { refusedByMap } from '../../streams/api/rest/shards.js'
 import { createKvServer, type KvServer } from '../../streams/kv/server/kvServer.js'
 import { alarmEvents, eventsOfGroups } from '../../streams/api/eventLog/alarms.js'
 import { present } from '../../streams/base/rx/present.js'
@@ -18,6 +17,7 @@ import type { ViewEvent } from '../view/reduce.js'
 import { stepText } from '../view/stepText.js'
 import { viewEventsOf } from '../view/serverEvents.js'
 import { firstLimits, snapshotsFor } from './firstLimits.js'
+import { firstShard } from './firstShard.js'
 import type { Memory } from './memory.js'
 import type { ServerTuning } from './tuning.js'
 import { memoryWarnings, usersWarnings } from './warnings.js'
@@ -137,20 +137,16 @@ const alone = (
   }
 }
 
+/** So many sentences about the first shards are kept until the log is shown. */
+const maxSentences = 16
+
 const withShards = ({ id, network, storage, tuning, memory, shards = [] }: MachineOptions, machines: Founders): RunningMachine => {
   const groups = createShardedServer({ ...tuning, host: createHost({ id, network, storage }), machines })
   // Each step is reported once: by the machine that it is about, or by the leader of the map.
   const isOwn = (step: ShardStep): boolean => ('machine' in step ? step.machine === id : present(groups.raft.role$) === 'Leader')
   const own$ = groups.steps$.pipe(filter(isOwn))
   const servers$ = groups.servers$.pipe(map((servers) => [...servers.values()]))
-  const refused$ = new ReplaySubject<string>(shards.length)
-  const divide = (prefix: string): void =>
-    void groups.divide(Buffer.from(prefix)).subscribe({
-      error: (error: unknown) => {
-        const failure = refusedByMap(error)
-        if (failure._tag === 'NotRearranged') refused$.next(`${JSON.stringify(prefix)} gets no shard. ${failure.message}`)
-      },
-    })
+  const dividing$ = new ReplaySubject<string>(maxSentences)
   return {
     server: groups.server(0)!,
     groups,
@@ -160,7 +156,7 @@ const withShards = ({ id, network, storage, tuning, memory, shards = [] }: Machi
       viewEventsOf(groups.raft, Date.now),
       eventsOfGroups(groups, Date.now),
       own$.pipe(map((step) => happened(id, 'Plain', stepText(step)))),
-      merge(refused$, memoryWarnings(servers$, memory, tuning), usersWarnings(groups)).pipe(map((text) => happened(id, 'Bad', text))),
+      merge(dividing$, memoryWarnings(servers$, memory, tuning), usersWarnings(groups)).pipe(map((text) => happened(id, 'Bad', text))),
     ),
     handOver: () => {
       for (const server of [groups, ...present(groups.servers$)!.values()]) server.raft.transferLeadership().subscribe()
@@ -168,7 +164,8 @@ const withShards = ({ id, network, storage, tuning, memory, shards = [] }: Machi
     start: () => {
       groups.start()
       // The outer boundaries come first. Those that are there already change nothing.
-      for (const prefix of [...shards].sort((a, b) => a.length - b.length)) divide(prefix)
+      const prefixes = [...shards].sort((a, b) => a.length - b.length)
+      merge(...prefixes.map((prefix) => firstShard(groups, prefix))).subscribe(dividing$)
     },
     close: () => groups.close(),
     kill: () => groups.kill(),
