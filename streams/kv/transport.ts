@@ -82,11 +82,14 @@ export interface Transport {
   parts?(endpoint: string): ObservableInput<ReadonlyArray<Part>>
 }
 
-/** The same servers, as those of one group of a sharded store. */
-export const transportTo = (group: number, transport: Transport): Transport => ({
-  send: (endpoint, ...rest) => transport.send(groupEndpoint(endpoint, group), ...rest),
-  watch: (endpoint, ...rest) => transport.watch(groupEndpoint(endpoint, group), ...rest),
-})
+/** The same servers, as those of one group of a sharded store. It may send a client on to the groups of its parts. */
+export const transportTo = (group: number, transport: Transport): Transport => {
+  const at = (endpoint: string): string => (/\/groups\/\d+$/.test(endpoint) ? endpoint : groupEndpoint(endpoint, group))
+  return {
+    send: (endpoint, ...rest) => transport.send(at(endpoint), ...rest),
+    watch: (endpoint, ...rest) => transport.watch(at(endpoint), ...rest),
+  }
+}
 
 /** Where a group of a sharded store is served. */
 export const groupEndpoint = (endpoint: string, group: number): string => `${endpoint}/groups/${group}`

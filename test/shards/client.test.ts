@@ -5,7 +5,7 @@ import { decodeRequest } from '../../src/kv/requestCodec.js'
 import type { KvChanges } from '../../streams/kv/client/items.js'
 import { createClient } from '../../streams/kv/client/createClient.js'
 import { op } from '../../streams/kv/client/op.js'
-import type { Transport } from '../../streams/kv/transport.js'
+import { type Transport, transportTo } from '../../streams/kv/transport.js'
 import { record } from '../kvService/cluster.js'
 import { clientsOf, keysOf } from './clients.js'
 
@@ -118,6 +118,13 @@ describe('a client of a sharded store', () => {
     run(20_000)
     const all = ['/x/1', '-/x/1', '/x/10', '/x/1']
     expect([lagging, prompt, resumed].map(({ values }) => keysTold(values))).toEqual([all, all, all])
+  })
+
+  it('goes on from one group to its parts, if it was made for that group', async () => {
+    const { transport, scheduler, random, wait } = clientOf('/b/')
+    const client = createClient({ transport: transportTo(0, transport), endpoints: ['n1', 'n2', 'n3'], scheduler, random })
+    await wait(client.put('/b/1', '1'))
+    expect(keysOf(await wait(client.range('/')))).toEqual(['/b/1'])
   })
 
   it('refuses one revision for a watch of several shards', async () => {

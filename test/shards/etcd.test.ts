@@ -88,4 +88,18 @@ describe('a shard at a port of its own', () => {
     await firstValueFrom(moved$)
     expect(await ask(to, 'kv/range', { key: base64(`${prefix}default/a`) })).toMatchObject({ count: '1' })
   })
+
+  it('cancels a watch whose keys go to another group', async () => {
+    const inner = `${prefix}inner/`
+    const [id] = await servedBy(3)
+    const { host, port } = ports.value[id!]!
+    const body = JSON.stringify({ create_request: { key: base64(`${inner}a`) } })
+    const watch = await fetch(`http://${host}:${port}/v3/watch`, { method: 'POST', body })
+    await ask(id!, 'kv/put', { key: base64(`${inner}a`), value: base64('1') })
+    await lastValueFrom(servers[0]!.divide(inner))
+    let told = ''
+    for await (const piece of watch.body as AsyncIterable<Uint8Array>)
+      if ((told += Buffer.from(piece).toString()).includes('canceled')) break
+    expect(told).toMatch(/created[^]*events[^]*"canceled":true.*Group 3 holds/)
+  }, 30_000)
 })

@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import { lastValueFrom } from 'rxjs'
 import { root } from '../../src/kv/auth/state.js'
-import type { KvCommand } from '../../src/kv/command.js'
+import { anonymous, type KvCommand } from '../../src/kv/command.js'
 import { leaseId } from '../../src/kv/ids.js'
 import { key } from '../../src/kv/key.js'
 import { clientsOf, keysOf } from './clients.js'
@@ -47,6 +47,17 @@ describe('a lease of a sharded store', () => {
     expect(await execute({ _tag: 'RevokeLease', id })).toMatchObject({ answer: { deleted: 3 } })
     expect(await left()).toEqual([])
     await expect(wait(client.put('/b/1', '1', { lease: id }))).rejects.toMatchObject({ reason: { refusal: { _tag: 'LeaseNotFound' } } })
+  })
+
+  it('is renewed at the etcd port of a shard too', async () => {
+    const { server, leaderOf, run, left } = await leased(3_000)
+    for (let i = 0; i < 8; i++) {
+      server(leaderOf(2)!)
+        .server(2)!
+        .submit({ anyKey: true, caller: anonymous, command: { _tag: 'RenewLease', id } })
+      run(1_000)
+    }
+    expect(await left()).toEqual(keys)
   })
 
   it('is copied once for many writes at the same time', async () => {

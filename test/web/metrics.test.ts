@@ -72,6 +72,7 @@ describe('the key browser', () => {
   it('goes on after the last key, at the revision of the first page', () => {
     const next = cursorAfter({ prefix: 'a/' }, { revision: 7, kvs: [item('a/1'), item('a/ü')], more: true })
     expect(addressOf(next!)).toBe('v1/kv?prefix=a%2F&start=a%2F%C3%BC%00&revision=7&limit=20')
+    expect(cursorAfter({ prefix: '' }, { revision: 7, kvs: [item('a')], more: true, parts: [] })).toEqual({ prefix: '', start: 'a\0' })
     expect(cursorAfter({ prefix: '' }, { revision: 7, kvs: [item('a')], more: false })).toBeNull()
     expect(cursorAfter({ prefix: '' }, { revision: 7, kvs: [{ keyBase64: '/w==', value: '', modRevision: 1 }], more: true })).toBeNull()
   })

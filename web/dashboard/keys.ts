@@ -12,11 +12,13 @@ export interface Page {
   readonly revision: number
   readonly kvs: ReadonlyArray<Item>
   readonly more: boolean
+  /** Set if it has the keys of several shards, which have no revision in common. */
+  readonly parts?: unknown
 }
 
 export const pageSize = 20
 
-/** Where a page begins. All pages after the first show the same revision as it. */
+/** Where a page begins. All pages after the first show the same revision as it, within one shard. */
 export interface Cursor {
   readonly prefix: string
   readonly start?: string
@@ -31,9 +33,10 @@ export const addressOf = ({ prefix, start, revision }: Cursor): string => {
 }
 
 /** The cursor after this page. Null if it is the last one, or if its last key cannot stand in an address. */
-export const cursorAfter = ({ prefix }: Cursor, { kvs, more, revision }: Page): Cursor | null => {
+export const cursorAfter = ({ prefix, start, revision: first }: Cursor, { kvs, more, revision, parts }: Page): Cursor | null => {
+  const at = start === undefined && parts === undefined ? revision : first
   const last = kvs.at(-1)?.key
-  return more && last !== undefined ? { prefix, start: `${last}\0`, revision } : null
+  return more && last !== undefined ? { prefix, start: `${last}\0`, ...(at !== undefined && { revision: at }) } : null
 }
 
 /** A page of keys, or a sentence that says why there is none. */

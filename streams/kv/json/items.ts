@@ -1,6 +1,7 @@
 import { bytesOfKey, type Key } from '../../../src/kv/key.js'
 import type { KeyValue, Write } from '../../../src/kv/keyValue.js'
 import type { KvAnswer } from '../../../src/kv/result.js'
+import { jsonOfParts } from './events.js'
 import { isText, textOfKey } from '../text.js'
 import { commaSeparated, chunkBytes } from '../../base/http/chunks.js'
 
@@ -39,10 +40,10 @@ export const piecesOfKeyValue = (kv: KeyValue): Iterable<string> =>
 type Ranged = Extract<KvAnswer, { readonly _tag: 'Ranged' }>
 
 /** A range as JSON, in pieces. */
-export function* piecesOfRange({ revision, kvs, more, count }: Ranged): Generator<string> {
+export function* piecesOfRange({ revision, kvs, more, count, parts }: Ranged): Generator<string> {
   yield `{"revision":${revision},"kvs":[`
   yield* commaSeparated(kvs, piecesOfKeyValue)
-  yield `],"more":${more}${count === null ? '' : `,"count":${count}`}}`
+  yield `],"more":${more}${count === null ? '' : `,"count":${count}`}${parts === undefined ? '' : `,"parts":${jsonOfParts({ parts })}`}}`
 }
 
 /** `JSON.stringify(jsonOfChange(change))`, in pieces. */

@@ -54,6 +54,8 @@ const asUser = ({ user }: Pick<KvRequest, 'user'>, command: KvCommand): KvReques
 
 const all = <T>(works: ReadonlyArray<Observable<T>>): Observable<ReadonlyArray<T>> => forkJoin([...works]).pipe(defaultIfEmpty([]))
 
+const isCopyIn = ({ leases: { leases } }: Store, id: LeaseId): boolean => leases.get(id)?.value.ttlMs === copyTtlMs
+
 const askRoot = (others: OtherGroups, id: LeaseId): Observable<KvReply> =>
   others.ask(rootGroup, asUser({}, { _tag: 'ShowLease', id, keys: false }))
 
@@ -127,11 +129,15 @@ export const withLeasesOfShard = (others: OtherGroups, store: () => Store): With
   }
 
   return (request, submit) => {
-    const lacking = leasesIn(request.command).filter((id) => copying.has(id) || store().leases.leases.get(id) === undefined)
+    const { command } = request
+    // A client of etcd has followed its keys to the port of their shard, with its lease.
+    if (command._tag === 'RenewLease' && request.anyKey === true && isCopyIn(store(), command.id))
+      return atOnce(others.ask(rootGroup, asUser(request, command)))
+    const lacking = leasesIn(command).filter((id) => copying.has(id) || store().leases.leases.get(id) === undefined)
     // The etcd port of a shard has leases of its own.
     if (lacking.length === 0 || request.anyKey === true || !others.takeCopies() || elsewhere(store().shard, request) !== null)
       return submit(request)
-    const copies = lacking.map((id) => copy(id, (command) => submit(asRoot(store(), command))))
+    const copies = lacking.map((id) => copy(id, (own) => submit(asRoot(store(), own))))
     return atOnce(all(copies).pipe(mergeMap((failures) => (failures.every((one) => one === null) ? submit(request) : of(unanswered)))))
   }
 }
@@ -155,7 +161,6 @@ const maxAsking = 64
  *   submit    ---------R-      R: RevokeLease
  */
 export const endingCopies = ({ role$, store, store$, scheduler, submit, others }: CopiesOptions): Observable<never> => {
-  const isCopy = (id: LeaseId): boolean => store().leases.leases.get(id)?.value.ttlMs === copyTtlMs
   /** Emits the time until the next question. */
   const check = (id: LeaseId): Observable<number> =>
     (others === undefined ? of<KvReply>({ _tag: 'LeaseNotFound', id }) : askRoot(others, id)).pipe(
@@ -176,7 +181,7 @@ export const endingCopies = ({ role$, store, store$, scheduler, submit, others }
       filter((id) => !followed.has(id)),
     )
     const stays = (id: LeaseId): boolean => {
-      if (isCopy(id)) followed.add(id)
+      if (isCopyIn(store(), id)) followed.add(id)
       else followed.delete(id)
       return followed.has(id)
     }

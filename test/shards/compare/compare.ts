@@ -10,7 +10,7 @@ import { plainStore, shardedStore } from './stores.js'
  * Sends the same random operations to a store without shards and to one that gets shards meanwhile, through all three
  * doors, while replicas move and machines are killed. The answers must be equal, but for what docs/shards.md lists:
  *
- *  - revisions differ, and a watch keeps the order of each key only;
+ *  - revisions differ, a merged page names its `parts`, and a watch keeps the order of each key only;
  *  - a transaction over several shards is refused;
  *  - a shard that has no leader deletes the keys of a revoked lease a little later.
  *
@@ -31,7 +31,9 @@ const maxSteps = 3_000
 const watchedPrefixes = ['/', '/b/', '/b/x/']
 
 const textOf = (answer: unknown): string =>
-  JSON.stringify(answer ?? null, (name, value: unknown) => (/^(revision|(mod|create)Revision|leftMs)$/.test(name) ? undefined : value))
+  JSON.stringify(answer ?? null, (name, value: unknown) =>
+    /^(revision|(mod|create)Revision|leftMs|parts)$/.test(name) ? undefined : value,
+  )
 
 const until = async (holds: () => boolean | Promise<boolean>): Promise<boolean> => {
   for (const end = Date.now() + waitMs; Date.now() < end;) {

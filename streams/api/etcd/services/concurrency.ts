@@ -20,6 +20,7 @@ import { bytesOfKey, type Key, keyOfBytes, single, withPrefix } from '../../../.
 import type { KeyValue } from '../../../../src/kv/keyValue.js'
 import { type Answer, allPages } from '../../../kv/client/asking.js'
 import { headOf, type WaitQueueOptions, type Waiter, waiterKey, waitInQueue } from '../../../kv/client/waitQueue.js'
+import { Refused } from '../../../kv/router/groups.js'
 import { WatchError } from '../../../kv/watchError.js'
 import { leaseOf } from '../commands.js'
 import { execute, type EtcdContext, headerAt } from '../context.js'
@@ -27,7 +28,8 @@ import { type Call, type Method, streaming, unary } from '../grpc.js'
 import { headerResponse } from '../messages/kv.js'
 import * as messages from '../messages/concurrency.js'
 import { keyValueOf } from '../ranges.js'
-import { failure } from '../status.js'
+import { failure, other } from '../status.js'
+import { untilGiven } from '../untilGiven.js'
 import { userOf } from '../users.js'
 import { drawnId } from './lease.js'
 
@@ -48,9 +50,10 @@ interface Acquired {
   readonly revision: number
 }
 
-/** The error of etcd for a watch that ended because its user lost a right. */
+/** The error of etcd for a watch that ended because its user lost a right, or because its keys have left. */
 const orDenied = <T>(): MonoTypeOperatorFunction<T> =>
   catchError((error: unknown) => {
+    if (error instanceof Refused) throw other('FailedPrecondition', error.message)
     throw error instanceof WatchError && error.reason._tag === 'Denied' ? failure('PermissionDenied') : error
   })
 
@@ -85,7 +88,7 @@ const waitQueuesOf = (context: EtcdContext, random: () => number) => {
           if (reason !== null) throw failure(reason)
           const begun = context.gateway.watch({ range, fromRevision })
           if (either.isLeft(begun)) throw begun.left._tag === 'Compacted' ? new WatchError(begun.left) : failure('TooManyRequests')
-          return begun.right(of(false)).pipe(context.users.whileAllowed(user, range))
+          return begun.right(of(false)).pipe(untilGiven(context.server, range), context.users.whileAllowed(user, range))
         }),
         map(({ changes }) => ({ events: changes })),
         concatWith(throwError(() => failure('Stopped'))),

@@ -24,6 +24,7 @@ import { type Change, type KeyValue, pastSizeOf, sizeOf } from '../../../../src/
 import type { Compacted } from '../../../../src/kv/result.js'
 import type { WatchRequest as GatewayWatch } from '../../../kv/gateway/watches.js'
 import { oncePerTurn } from '../../../kv/oncePerTurn.js'
+import { Refused } from '../../../kv/router/groups.js'
 import type { Changes } from '../../../kv/server/watch.js'
 import { WatchError } from '../../../kv/watchError.js'
 import { type EtcdContext, headerAt } from '../context.js'
@@ -33,6 +34,7 @@ import { type WatchCreateRequest, type WatchRequest, watchRequest, watchResponse
 import type { MessageOf } from '../protobuf.js'
 import { keysOf, keyValueOf } from '../ranges.js'
 import { failure, Status } from '../status.js'
+import { untilGiven } from '../untilGiven.js'
 import { userOf } from '../users.js'
 
 const noEvents: WatchResponse = {
@@ -119,14 +121,18 @@ const watches = (context: EtcdContext, eventOf: EventOf, request$: Observable<Wa
 
 /** The changes that a user may see, each when there is memory for it. Left: the past is compacted. */
 const changesFor = (
-  { gateway, users }: EtcdContext,
+  { gateway, users, server }: EtcdContext,
   call: Call,
   user: RequestUser | undefined,
   request: GatewayWatch,
 ): either.Either<Compacted, Observable<Changes>> => {
   const begun = gateway.watch({ ...request, joinBytes: responseBytes })
   if (either.isRight(begun))
-    return either.right(begun.right(call.paused$).pipe(users.whileAllowed(user, request.range), whenReserved(call, bytesOf)))
+    return either.right(
+      begun
+        .right(call.paused$)
+        .pipe(untilGiven(server, request.range), users.whileAllowed(user, request.range), whenReserved(call, bytesOf)),
+    )
   if (begun.left._tag === 'Overloaded') throw failure('TooManyRequests')
   return either.left(begun.left)
 }
@@ -186,7 +192,7 @@ const watching = (
       const reason = error instanceof WatchError ? error.reason : null
       if (reason?._tag === 'Compacted') return of(ended(reason.compactRevision))
       if (reason?._tag === 'Denied') return of({ ...ended(0), cancelReason: failure('PermissionDenied').message })
-      return throwError(() => error)
+      return error instanceof Refused ? of({ ...ended(0), cancelReason: error.message }) : throwError(() => error)
     }),
   )
 }
