@@ -101,7 +101,7 @@ const compareOf = (request: CompareRequest): Compare => {
 /** No number of a key is negative, or as high as this. So each comparison has an equal one with a natural number. */
 const unreached = Number.MAX_SAFE_INTEGER
 
-const toNatural = (relation: Relation, operand: number): { readonly relation: Relation; readonly operand: number } => {
+export const toNatural = (relation: Relation, operand: number): { readonly relation: Relation; readonly operand: number } => {
   if (operand >= 0) return { relation, operand }
   return { relation: relation === '>' || relation === '!=' ? '!=' : '=', operand: unreached }
 }

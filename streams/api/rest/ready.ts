@@ -2,7 +2,7 @@ import type { IncomingMessage } from 'node:http'
 import { concat, defer, filter, first, map, merge, NEVER, type Observable, of, tap, timeout } from 'rxjs'
 import { anonymous } from '../../../src/kv/command.js'
 import { isAnswer, type KvAnswer, type KvResult } from '../../../src/kv/result.js'
-import { groupIn } from '../../../src/shards/map.js'
+import { groupIn, noMap } from '../../../src/shards/map.js'
 import { type HttpAnswer, json, problem, soon } from '../../base/http/answer.js'
 import { splitUrl } from '../../base/http/path.js'
 import { present } from '../../base/rx/present.js'
@@ -67,7 +67,7 @@ const machineReady = ({ gateway, options: { scheduler } }: HttpContext, machine:
   const [failure] = servers.flatMap((server) => (failureOf(server) === null ? [] : [server.group]))
   if (failure !== undefined)
     return of(problem(503, 'ReplicaStopped', `The replica of group ${failure} has stopped. \`rxraft status\` and the log say why.`))
-  const shards = present(machine.map$)!
+  const shards = present(machine.map$) ?? noMap
   const voting = servers.filter(({ group }) => {
     const known = groupIn(shards, group)
     return shards.epoch === 0 || (known?.keys === 'Held' && known.replicas[machine.id] === 'Member' && known.wanted.includes(machine.id))

@@ -22,7 +22,7 @@ import { type Answer, allPages } from '../../../kv/client/asking.js'
 import { headOf, type WaitQueueOptions, type Waiter, waiterKey, waitInQueue } from '../../../kv/client/waitQueue.js'
 import { Refused } from '../../../kv/router/groups.js'
 import { WatchError } from '../../../kv/watchError.js'
-import { leaseOf } from '../commands.js'
+import { leaseOf, toNatural } from '../commands.js'
 import { execute, type EtcdContext, headerAt } from '../context.js'
 import { type Call, type Method, streaming, unary } from '../grpc.js'
 import { headerResponse } from '../messages/kv.js'
@@ -163,7 +163,7 @@ export const electionService = (context: EtcdContext, random: () => number): Rea
     const key = keyOfBytes(leader.key)
     const txn: Txn = {
       _tag: 'Txn',
-      compares: [{ _tag: 'CreateRevision', range: single(key), relation: '=', operand: leader.revision }],
+      compares: [{ _tag: 'CreateRevision', range: single(key), ...toNatural('=', leader.revision) }],
       success: [operation(key)],
       failure: [],
     }
