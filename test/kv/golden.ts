@@ -23,6 +23,8 @@ import {
 
 const checkHashes: KvCommand = { _tag: 'CheckHashes', voters: [['n1']], members: [{ id: 'n1', incarnation: null }] }
 
+const part = { prefix: key('k/'), group: 2 }
+
 const command = (name: string, c: KvCommand): readonly [string, Uint8Array] => [
   `command ${name}`,
   encodeRequest({ caller: anonymous, command: c }),
@@ -112,6 +114,12 @@ export const golden: ReadonlyArray<readonly [name: string, bytes: Uint8Array]> =
     auth: { ...noAuth, users: new Map([[key('ann'), { password: value, since: 2, roles: [key('root')] }]]) },
   }),
   command('give-up', { _tag: 'GiveUp', prefix: key('k/'), group: 2 }),
+  command('start-division', { _tag: 'StartDivision', ...part, pieceBytes: 1_024, holdBytes: 4_096 }),
+  command('call-off-division', { _tag: 'CallOffDivision', ...part, reason: 'HoldExceeded' }),
+  command('switch-division', { _tag: 'SwitchDivision', ...part, position: { nextKey: null, keys: 1, revision: revision(3), usedAt: 2.5 } }),
+  command('concede-keys', { _tag: 'ConcedeKeys', ...part }),
+  command('delete-copy', { _tag: 'DeleteCopy', ...part }),
+  command('take-copy', { _tag: 'TakeCopy', ...part, hash: 7, offset: 0, bytes: value, isLast: true }),
   command('set-alarm', { _tag: 'SetAlarm', server: 'n1', stands: true }),
   command('check-hashes', checkHashes),
   command('report-hash', { _tag: 'ReportHash', index: 70, server: 'n1', hash: 2 ** 32 - 1 }),
@@ -176,6 +184,10 @@ export const golden: ReadonlyArray<readonly [name: string, bytes: Uint8Array]> =
   [
     'snapshot with-alarm',
     encodeSnapshot(applyAll(emptyStore(), [request(anonymous, { _tag: 'SetAlarm', server: 'n1', stands: true }, 1)]).store),
+  ],
+  [
+    'snapshot with-division',
+    encodeSnapshot(applyAll(emptyStore(), [request(anonymous, { _tag: 'CallOffDivision', ...part, reason: 'Asked' }, 1)]).store),
   ],
   ['snapshot with-hash-check', encodeSnapshot(applyAll(emptyStore(), [request(anonymous, checkHashes, 1)]).store)],
 ]

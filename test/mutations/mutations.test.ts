@@ -73,7 +73,14 @@ describe('npm run mutations -- --list', () => {
 
 describe('without a mistake', () => {
   /** Their histories are long, and other tests run them too. */
-  const fewerSeeds: Readonly<Record<string, number>> = { shardRouter: 1, shardMoves: 2, service: 4, 'replicated store': 4, simulator: 4 }
+  const fewerSeeds: Readonly<Record<string, number>> = {
+    shardRouter: 1,
+    dividing: 1,
+    shardMoves: 2,
+    service: 4,
+    'replicated store': 4,
+    simulator: 4,
+  }
 
   it.each(scenarios.map((scenario) => ({ name: scenario.name, scenario })))('$name: no check finds anything', async ({ scenario }) => {
     for (let seed = 0; seed < (fewerSeeds[scenario.name] ?? 12); seed++)

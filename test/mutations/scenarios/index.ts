@@ -3,6 +3,7 @@ import { byHand, membersByHand } from './byHand.js'
 import { copies } from './copies.js'
 import { differingReplica } from './differingReplica.js'
 import { disk } from './disk.js'
+import { dividing } from './dividing.js'
 import { divisions } from './divisions.js'
 import { ended } from './ended.js'
 import { formerAnswers } from './formerAnswers.js'
@@ -68,6 +69,7 @@ export const scenarios: ReadonlyArray<Scenario> = [
   shardRouter,
   spoiledMap,
   shardMoves,
+  dividing,
   simulator,
   service,
   formerLeaders,
