@@ -8,7 +8,7 @@ import { lastValueFrom, reduce } from 'rxjs'
 import { crc32 } from '../../src/crc32.js'
 import type { Put } from '../../src/kv/command.js'
 import { key } from '../../src/kv/key.js'
-import { type Client, createClient } from '../../streams/kv.js'
+import { type Client, createClient, type HeldLease } from '../../streams/kv.js'
 import { httpTransport } from '../../streams/node.js'
 import { checkLinearizability, keyValueModel, seeded } from '../../streams/testing.js'
 import { freePortBase, killAll } from '../e2e/processes.js'
@@ -135,7 +135,16 @@ const underLoad = async <R>(
     await servers.found(['n1', 'n2', 'n3'])
     const client = clientOf()
     for (const prefix of prefixes) await fill(client, prefix, keys)
-    const lease = await client.lease({ ttlMs: 10_000 }).acquire()
+    const lost: string[] = []
+    const lease = await new Promise<HeldLease>((next) =>
+      client.lease({ ttlMs: 10_000 }).subscribe({
+        next,
+        error: (error: unknown) => {
+          tell('the lease is lost')
+          lost.push(`the client has lost its lease: ${String(error)}`)
+        },
+      }),
+    )
     for (const prefix of prefixes) await client.put(`${prefix}cold/leased`, '', { lease: lease.id })
     const digests = (): Promise<string[]> => Promise.all(prefixes.map((prefix) => digestOf(client, `${prefix}cold/`)))
     const before = await digests()
@@ -154,6 +163,7 @@ const underLoad = async <R>(
     const verdict = checkLinearizability(clients.history, keyValueModel)
     const violations = [
       ...servers.failures,
+      ...lost,
       ...Object.values(probes).flatMap((probe) => probe.violations),
       ...(after.join() === before.join() ? [] : [`before there were ${before.join(' and ')}, and now ${after.join(' and ')}`]),
       ...(verdict._tag === 'Illegal' ? [verdict.text] : []),
@@ -176,7 +186,7 @@ export const runGrowing = (options: DividingRunOptions) => {
     options,
     ['a-', 'b-'],
     () => flags,
-    async ({ servers }) => {
+    async ({ servers, probes }) => {
       const over = new AbortController()
       await pause(3_000)
       flags = ['--shards', 'a-']
@@ -198,7 +208,8 @@ export const runGrowing = (options: DividingRunOptions) => {
       } finally {
         over.abort()
       }
-      return { kills: await killing }
+      const pauses = Object.entries(probes).map(([prefix, probe]) => [prefix, probe.longestPauseMs(0, Infinity)] as const)
+      return { kills: await killing, longestWithoutWriteMs: Object.fromEntries(pauses) }
     },
   )
 }
