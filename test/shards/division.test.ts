@@ -78,8 +78,8 @@ describe('a prefix that has keys becomes a shard while clients work', () => {
   })
 
   it('answers a change of users only when a group that receives a copy has it', () => {
-    const { change, ask, server, run, leaderOf } = withShards([], 1, { maxCommandBytes: 10_000 })
-    for (let i = 0; i < 20; i++) ask(0, { _tag: 'Put', key: key(`/a/${i}`), value: new Uint8Array(5_000), prevKv: false })
+    const { change, asking, server, run, leaderOf } = withShards([], 1, { maxCommandBytes: 10_000 })
+    for (let i = 0; i < 150; i++) asking(0, { _tag: 'Put', key: key(`/a/${i}`), value: new Uint8Array(5_000), prevKv: false })
     server('n1').divide('/a/')
     while (last(server('n1').map$)!.groups[1]?.copy === undefined) run(1)
     for (const how of enabling) change(0, how)
