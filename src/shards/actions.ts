@@ -137,7 +137,6 @@ export const move = (
   if (map.machines[to] === undefined) return noMachine(map, to)
   if (map.machines[to].isDrained) return either.left(`${to} is drained, and gets no replicas: join it again first.`)
   if (group.wanted.includes(to)) return either.right(map)
-  if (map.machines[to].isSilent === true) return either.left(`${to} does not answer: start it, or name another machine.`)
   const left = from ?? byLoad(map, group.wanted)[0]!
   if (!group.wanted.includes(left)) return either.left(`Group ${number} is on ${group.wanted.join(', ')}, and not on ${left}.`)
   const wanted = [...group.wanted.filter((machine) => machine !== left), to].sort()

@@ -137,6 +137,6 @@ const keysWait = (map: ShardMap, group: ShardGroup): string => {
 
 const silentIn = (map: ShardMap, group: ShardGroup): ReadonlyArray<string> => votersOf(group).filter((machine) => !answers(map, machine))
 
-const lacksMajority = (map: ShardMap, group: ShardGroup): boolean => 2 * silentIn(map, group).length >= votersOf(group).length
+export const lacksMajority = (map: ShardMap, group: ShardGroup): boolean => 2 * silentIn(map, group).length >= votersOf(group).length
 
 const withoutMajority = (map: ShardMap, group: ShardGroup): string => `has no majority, and ${forSilent(silentIn(map, group))}`

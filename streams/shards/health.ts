@@ -1,4 +1,6 @@
 import { from, mergeMap, type Observable, pairwise, startWith } from 'rxjs'
+import { groupIn } from '../../src/shards/map.js'
+import { lacksMajority } from '../../src/shards/waits.js'
 import { present } from '../base/rx/present.js'
 import type { KvServer } from '../kv/server/kvServer.js'
 import type { ShardedServer } from './shardedServer.js'
@@ -17,6 +19,15 @@ export const eachServer = ({ servers$ }: Pick<ShardedServer, 'servers$'>): Obser
 export const failureOf = ({ raft }: Pick<KvServer, 'raft'>): string | null => {
   const reason = present(raft.stopped$)
   return reason !== null && 'message' in reason ? reason.message : null
+}
+
+/** True if a group has a leader, as its replica on this machine knows, or else the map. */
+export const isLed = (machine: Pick<ShardedServer, 'server' | 'map$'>, group: number): boolean => {
+  const server = machine.server(group)
+  if (server !== undefined) return failureOf(server) === null && present(server.raft.leader$) !== null
+  const shards = present(machine.map$)!
+  const known = groupIn(shards, group)
+  return known !== undefined && known.leader !== null && !lacksMajority(shards, known)
 }
 
 /** The machines whose disks are nearly full, as any of these replicas knows. */

@@ -67,7 +67,10 @@ describe('an action', () => {
     const actions = [server('n1').drain('n2'), ...['/e/', '/f/', '/g/'].map((prefix) => server('n1').divide(prefix))]
     const ends = actions.map((action$) => ask(action$, 4_000))
     expect(ends.map(({ end }) => end)).toEqual(['done', 'done', 'done', 'done'])
-    expect(ask(server('n1').move({ group: map().groups.at(-1)!.group, to: 'n3' }), 500).end).toContain('n3 does not answer')
+    expect(ask(server('n1').move({ group: map().groups.at(-1)!.group, to: 'n3' }), 3_000)).toEqual({
+      end: null,
+      waits: ['waits for n3, which does not answer'],
+    })
   })
 
   it('needs force for fewer replicas, also if two are asked at once', () => {

@@ -76,3 +76,30 @@ it('a group without its majority fails `status` and `backup`, leaves the machine
   expect(await rxraft(shards, ['recover', '2'])).toMatchObject({ _tag: 'Done', text: expect.stringContaining('WRITES MAY BE LOST') })
   expect(await rxraft(status)).toMatchObject({ _tag: 'Done', details: { groups: [{ keys: 1 }, { keys: 1 }, { keys: 1 }] } })
 }, 60_000)
+
+it('an operator logs in while group 0 has no majority, and recovers it', async () => {
+  const own = await httpMachines(['n1', 'n2', 'n3', 'n4', 'n5'])
+  const post = (id: string, path: string, body: unknown, token?: string): Promise<Response> =>
+    fetch(`${own.urls[id]}${path}`, {
+      method: 'POST',
+      body: JSON.stringify(body),
+      headers: token === undefined ? {} : { authorization: `Bearer ${token}` },
+    })
+  try {
+    const { map$ } = own.servers[0]!
+    const { groups } = await firstValueFrom(map$.pipe(filter((map) => map.epoch > 0 && map.groups.every(isComplete))))
+    const root = { name: 'root', password: 'secret' }
+    for (const change of [{ type: 'addUser', ...root }, { type: 'grantRole', user: 'root', role: 'root' }, { type: 'enable' }])
+      expect((await post('n1', '/v1/auth', change)).status).toBe(200)
+    const lost = groups[0]!.wanted.filter((id) => id !== 'n1').slice(0, 2)
+    for (const server of own.servers) if (lost.includes(server.id)) server.kill()
+    await firstValueFrom(map$.pipe(filter((map) => lost.every((id) => !answers(map, id)))))
+    expect((await post('n1', '/v1/login', { ...root, password: 'wrong' })).status).toBe(401)
+    const { token } = (await (await post('n1', '/v1/login', root)).json()) as { readonly token: string }
+    expect((await post('n1', '/v1/shards', { recover: { group: 0 } })).status).toBe(401)
+    expect(await (await post('n1', '/v1/shards', { recover: { group: 0 } }, token)).text()).toContain('{"done":true}')
+    expect([(await post('n1', '/v1/kv/a/append', 1)).status, (await post('n1', '/v1/kv/a/append', 1, token)).status]).toEqual([401, 200])
+  } finally {
+    await own.close()
+  }
+}, 60_000)

@@ -6,6 +6,8 @@ import type { Connector } from '../../base/http/connector.js'
 import { decodePiece, splitUrl } from '../../base/http/path.js'
 import type { Handle } from '../../base/http/pipelining.js'
 import { reply } from '../../base/http/send.js'
+import { present } from '../../base/rx/present.js'
+import { isLed } from '../../shards/health.js'
 import type { ShardedServer } from '../../shards/shardedServer.js'
 import type { KvServer } from '../../kv/server/kvServer.js'
 import { groupEndpoint } from '../../kv/transport.js'
@@ -78,7 +80,7 @@ export const groupsHandler = (
     const { group, url } = targetOf(req, parts())
     const server = groups.server(group ?? rootGroup)
     // Group 0 may have come back to this machine with another server.
-    if (group === null) return (server === undefined ? main : at(server)).handleForMachine(req, res)
+    if (group === null || logsInAtMap(req, groups)) return (server === undefined ? main : at(server)).handleForMachine(req, res)
     // It refuses. A request that is passed on would have the certificate of this server.
     if (!context.isCertified(req.socket)) return main.handle(req, res)
     if (ofRouter.test(req.url ?? '/') && !watchesOneGroup(req)) return routed(group)(req, res)
@@ -104,6 +106,10 @@ export const groupsHandler = (
     })
   }
 }
+
+/** The map has the users too. So users can log in while group 0 has no leader, and operators can recover it. */
+const logsInAtMap = ({ url }: IncomingMessage, machine: ShardedServer): boolean =>
+  url === '/v1/login' && !isLed(machine, rootGroup) && present(machine.raft.leader$) !== null
 
 /** Our own client finds the leader by itself, so it need not wait here. Others would not know what to do. */
 const isOfOwnClient = (url: string): boolean => url.startsWith('/v1/batch')

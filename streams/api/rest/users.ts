@@ -24,10 +24,10 @@ import { subscribeFor } from '../../base/http/requestScope.js'
 /* The users and roles in the store: their list, their changes, and the tokens that users get for their passwords. */
 
 /** The users and roles, with every change that was acknowledged before. */
-const authNow = ({ gateway, options }: HttpContext): Observable<either.Either<HttpAnswer, Auth>> =>
+const authNow = ({ gateway, options, users }: HttpContext): Observable<either.Either<HttpAnswer, Auth>> =>
   gateway
     .members(options.answerTimeoutMs)
-    .pipe(map((outcome) => (outcome._tag === 'Listed' ? either.right(options.server.store().auth) : either.left(answerOfOther(outcome)))))
+    .pipe(map((outcome) => (outcome._tag === 'Listed' ? either.right(users.auth()) : either.left(answerOfOther(outcome)))))
 
 /** True if users are enabled. Everyone may know. */
 export const authStatus = ({ context }: Asked): Observable<HttpAnswer> =>
@@ -87,13 +87,13 @@ const changeAnswer = (result: KvResult): HttpAnswer => {
 
 /** A token for a name and a password. */
 export const onLogIn: Route['answer'] = ({ context, req, res }) => {
-  const { options, buffered } = context
-  const { server, scheduler, tokenTtlMs } = options
+  const { options, buffered, users } = context
+  const { scheduler, tokenTtlMs } = options
   const run = (body: Buffer): void => {
     const login = loginIn(body)
     if (either.isLeft(login)) return reply(context, res, badRequest(login.left))
     const expiresAt = (): number => wallNowOf(scheduler)() + tokenTtlMs
-    const token$ = logIn(() => server.store(), login.right, expiresAt).pipe(
+    const token$ = logIn(() => ({ auth: users.auth() }), login.right, expiresAt).pipe(
       map((token) => (either.isLeft(token) ? withoutToken(token.left) : json(200, { token: token.right }))),
     )
     const answer$ = authNow(context).pipe(mergeMap((known) => (either.isLeft(known) ? of(known.left) : token$)))
