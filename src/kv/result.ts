@@ -212,7 +212,7 @@ export const refusalMessage = (refusal: KvRefusal): string => {
         ? `Group ${refusal.group} holds the users, and all keys without a shard of their own: ask one of its servers.`
         : `Group ${refusal.group} holds the keys that begin with ${named(refusal.prefix)}: ask one of its servers.`
     case 'CrossShard':
-      return `The keys ${refusal.keys.map(named).join(' and ')} lie in different shards: ask for those of each shard by themselves.`
+      return `The keys ${refusal.keys.map(named).join(' and ')} lie in different shards: ask for those of each shard by themselves, or read without naming a revision.`
     case 'PartInUse':
       return `The keys that begin with ${named(refusal.prefix)} cannot change their group in this way now: use \`rxraft shards divide\`.`
     case 'AuthRefused':
@@ -222,7 +222,15 @@ export const refusalMessage = (refusal: KvRefusal): string => {
   }
 }
 
-const named = (key: Key): string => JSON.stringify(key)
+/** A key as the text of its UTF-8, or else with a character for each byte. */
+const named = (key: Key): string => {
+  const escaped = key.replace(/[%\x80-\xff]/g, (byte) => `%${byte.charCodeAt(0).toString(16)}`)
+  try {
+    return JSON.stringify(decodeURIComponent(escaped))
+  } catch {
+    return JSON.stringify(key)
+  }
+}
 
 const authSentences: Readonly<Record<AuthRefusal, string>> = {
   UserEmpty: 'The store has users: say who you are, with a token.',

@@ -77,7 +77,8 @@ describe('a client of a sharded store', () => {
   it('scans several shards in more than one page', async () => {
     const { client, wait } = clientOf('/b/')
     const value = new Uint8Array(1 << 20)
-    const keys = ['/a', '/b/', '/c'].flatMap((prefix) => Array.from({ length: 7 }, (_, i) => `${prefix}${i}`))
+    // The first page ends before the shard.
+    const keys = [...Array.from({ length: 17 }, (_, i) => `/a${i + 10}`), '/b/1', '/c']
     for (const key of keys) await wait(client.put(key, value))
     expect(await wait(client.range('/'))).toMatchObject({ more: true })
     expect(keysOf({ items: await wait(lastValueFrom(from(client.scan('/')).pipe(toArray()))) })).toEqual(keys)

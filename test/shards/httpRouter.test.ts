@@ -48,6 +48,13 @@ describe('the router behind HTTP', () => {
     expect(await watched('prefix=%2Fa&from=2:1,0:1', '}')).toMatchObject({ status: 400 })
   })
 
+  it('refuses a bound of revisions for several shards, and names their keys as text', async () => {
+    expect(await (await ask('/v1/kv?prefix=%2F&minModRevision=2')).json()).toMatchObject({
+      keys: ['/', '/ü/'],
+      error: { tag: 'CrossShard', message: expect.stringContaining('"/ü/"') },
+    })
+  })
+
   it('gives a client of release 131b461f one group and its parts', async () => {
     expect((await watched('prefix=%2F&from=1000', '}', { accept: 'text/event-stream' })).text).toContain('event: parts')
   })

@@ -5,6 +5,7 @@ import type { ClientAddresses } from '../../base/http/clientAddresses.js'
 import { indeterminate, type NotLeader } from '../../kv/gateway/outcome.js'
 import { refusalStatus, userStatus } from '../../kv/json/refusals.js'
 import { replyMessage } from '../../kv/reply.js'
+import { textOfKey } from '../../kv/text.js'
 
 /* Answers for what the store refused, and for what had no answer. */
 
@@ -12,7 +13,12 @@ export const refused = (refusal: KvRefusal): HttpAnswer => {
   const { _tag, ...details } = refusal
   if (_tag === 'AuthRefused') return refusedUser(refusal.reason, replyMessage(refusal))
   const status = refusalStatus[_tag]
-  return problem(status, _tag, replyMessage(refusal), status === 429 ? soon : {}, details)
+  return problem(status, _tag, replyMessage(refusal), status === 429 ? soon : {}, { ...details, ...keysAsText(refusal) })
+}
+
+const keysAsText = (refusal: KvRefusal): object => {
+  if (refusal._tag === 'CrossShard') return { keys: refusal.keys.map(textOfKey) }
+  return 'prefix' in refusal ? { prefix: textOfKey(refusal.prefix) } : {}
 }
 
 const refusedUser = (reason: AuthRefusal, message: string): HttpAnswer => {

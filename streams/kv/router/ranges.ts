@@ -6,6 +6,7 @@ import { byString } from '../../../src/kv/order.js'
 import type { Part } from '../../../src/kv/part.js'
 import { isAnswer, type KvAnswer } from '../../../src/kv/result.js'
 import { sorted } from '../../../src/kv/selection.js'
+import { bounds } from '../rangeOptions.js'
 import { type Groups, Refused } from './groups.js'
 
 export type Ranged = Extract<KvAnswer, { readonly _tag: 'Ranged' }>
@@ -26,12 +27,16 @@ export const readRange = (groups: Readable, query: Range): Observable<Ranged> =>
     mergeMap(({ page }) => {
       const { parts } = page
       if (parts === undefined) return of(page)
-      if (query.revision !== null) throw new Refused({ _tag: 'CrossShard', keys: [query.range.start, parts[0]!.prefix] })
+      if (namesRevision(query)) throw new Refused({ _tag: 'CrossShard', keys: [query.range.start, parts[0]!.prefix] })
       if (!query.keysOnly || query.select?.sortBy !== 'value') return withParts(groups, query, page, parts)
       // Only the values say how to merge these pages.
       return readRange(groups, { ...query, keysOnly: false }).pipe(map((all) => ({ ...all, kvs: all.kvs.map(withoutValue) })))
     }),
   )
+
+/** A revision belongs to one group. In any other one it would select keys by chance. */
+const namesRevision = ({ revision, select }: Range): boolean =>
+  revision !== null || (select !== undefined && bounds.some((bound) => select[bound] !== null))
 
 /** The page of the innermost group that has all of a range, but for the parts that it names. */
 export const readAtHolder = (groups: Readable, query: Range): Observable<{ readonly group: number; readonly page: Ranged }> => {
