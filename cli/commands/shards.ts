@@ -31,12 +31,17 @@ type Action = (typeof actions)[number]
 /** `rxraft shards`: where the groups of a sharded store are, and the actions that move them. */
 export const shards: Command = (call) => {
   const [action, name, ...rest] = call.args
-  if (action === undefined) return look(call)
+  if (action === undefined) return look(call).then(unlessUnsharded)
   if (!isAction(action))
     return Promise.resolve(usage('Usage', `there is no shards ${action}: say one of ${actions.join(', ')}, or nothing`))
   const asked = name === undefined || rest.length > 0 ? either.left(needs[action]) : actionOf(action, name, call)
-  return either.isLeft(asked) ? Promise.resolve(usage('Usage', asked.left)) : act(call, action, asked.right)
+  return either.isLeft(asked) ? Promise.resolve(usage('Usage', asked.left)) : act(call, action, asked.right).then(unlessUnsharded)
 }
+
+const unlessUnsharded = (outcome: Outcome): Outcome =>
+  outcome._tag === 'Refused' && outcome.reason === 'NoSuchPath'
+    ? { ...outcome, message: 'This store has no shards. Start each of its servers again with --shards PREFIX (docs/shards.md).' }
+    : outcome
 
 const isAction = (action: string): action is Action => actions.some((one) => one === action)
 

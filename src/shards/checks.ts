@@ -46,13 +46,19 @@ export const joinProblem = (map: ShardMap, { id, peerAddress, clientAddress }: N
   return names.length < maxInMap || names.includes(id) ? null : `The store has ${maxInMap} machines: one must leave first.`
 }
 
-/** For a machine that is to give up its replicas. One that does not answer adds no safety, so it may always go. */
+/**
+ * For a machine that is to give up its replicas. One that does not answer adds no safety, so it may go. But a drain
+ * that waits for it would then end with fewer replicas.
+ */
 export const copiesProblem = (map: ShardMap, name: string): string | null => {
   const { length } = available(map).filter((other) => other !== name)
-  return length > 0 && length < map.copies && available(map).includes(name) && answers(map, name)
+  return length > 0 && length < map.copies && available(map).includes(name) && (answers(map, name) || isDraining(map))
     ? `Without ${name}, each group would have only ${length} of ${map.copies} replicas. Join another machine first, or accept fewer with --force (\`force\`).`
     : null
 }
+
+const isDraining = (map: ShardMap): boolean =>
+  map.groups.some(({ replicas }) => Object.keys(replicas).some((id) => answers(map, id) && map.machines[id]!.isDrained))
 
 export const groupProblem = (group: number): string | null =>
   Number.isSafeInteger(group) && group >= 0 && !Object.is(group, -0) ? null : 'A group has a whole number: `rxraft shards` lists them.'

@@ -46,6 +46,7 @@ describe('an action', () => {
     const [first, second] = [ask(server('n1').drain('n2')), ask(server('n3').drain('n2'))]
     expect([first.end, second.end]).toEqual([null, null])
     expect(second.waits).toContain('waits for n4, which does not answer')
+    expect(ask(server('n1').leave('n4'), 500).end).toContain('only 2 of 3 replicas')
     start('n4')
     run(8_000)
     expect([first.end, second.end]).toEqual(['done', 'done'])
