@@ -59,6 +59,11 @@ describe('the router behind HTTP', () => {
     expect((await watched('prefix=%2F&from=1000', '}', { accept: 'text/event-stream' })).text).toContain('event: parts')
   })
 
+  it('does not take curl for such a client', async () => {
+    const { status } = await watched('prefix=%2F&from=1000', '}', { accept: 'text/event-stream', 'user-agent': 'curl/8' })
+    expect(status).toBe(422)
+  })
+
   it('leaves a leader that hangs, or answers in time that it does not know', async () => {
     const leader = (await shard()).leader!
     const hanging = createServer(() => undefined).listen(0, '127.0.0.1')

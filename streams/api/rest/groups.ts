@@ -122,11 +122,14 @@ const needsMap = (req: IncomingMessage, groups: ShardedServer): boolean => {
 
 /**
  * True for a watch of our own client, which follows the parts itself. One of release `131b461f` does not say so. It
- * differs from an `EventSource`, which forbids caches, and always names a revision.
+ * runs on JavaScript, always names a revision, and differs from an `EventSource`, which forbids caches.
  */
 const watchesOneGroup = ({ url = '', headers }: IncomingMessage): boolean =>
   headers.accept === acceptsOneGroup ||
-  (headers.accept === 'text/event-stream' && /&from=\d+$/.test(url) && !('cache-control' in headers || 'last-event-id' in headers))
+  (headers.accept === 'text/event-stream' &&
+    /&from=\d+$/.test(url) &&
+    !('cache-control' in headers || 'last-event-id' in headers) &&
+    /^($|node|undici|Mozilla|Bun|Deno)/.test(headers['user-agent'] ?? ''))
 
 /** The group of a request, as far as its URL says, and its URL there. Null: it is about this machine. */
 const targetOf = (
