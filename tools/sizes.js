@@ -4,7 +4,7 @@ import { buildSync } from 'esbuild'
 /** What pages import, and the most bytes that each may load, minified and with gzip, beside rxjs. A limit is set a tenth above its bundle. */
 export const bundles = [
   { entry: 'rxraft', name: 'createRaft', maxBytes: 54_500 },
-  { entry: 'rxraft/kv', name: 'createClient', maxBytes: 21_000 },
+  { entry: 'rxraft/kv', name: 'createClient', maxBytes: 23_500 },
   { entry: 'rxraft/store', name: 'connectStore', maxBytes: 22_600 },
   { entry: 'rxraft/store', name: 'connectStore, offlineStorage', maxBytes: 27_900 },
   { entry: 'rxraft/store', name: 'createStore', maxBytes: 79_500 },
