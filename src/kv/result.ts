@@ -212,7 +212,7 @@ export const refusalMessage = (refusal: KvRefusal): string => {
         ? `Group ${refusal.group} holds the users, and all keys without a shard of their own: ask one of its servers.`
         : `Group ${refusal.group} holds the keys that begin with ${named(refusal.prefix)}: ask one of its servers.`
     case 'CrossShard':
-      return `The keys ${refusal.keys.map(named).join(' and ')} lie in different shards: ask for those of each shard by themselves, or read without naming a revision.`
+      return `The keys ${refusal.keys.map(named).join(' and ')} lie in different shards: ask for those of each shard by themselves. Only a read or a watch that names no revision may span shards.`
     case 'PartInUse':
       return `The keys that begin with ${named(refusal.prefix)} cannot change their group in this way now: use \`rxraft shards divide\`.`
     case 'AuthRefused':

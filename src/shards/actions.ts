@@ -145,7 +145,7 @@ export const move = (
   )
 }
 
-/** The keys with a prefix get a group of their own. The group that has them gives them up once none is there. */
+/** The keys with a prefix get a group of their own. The group that has them gives them away in a division. */
 export const divide = (map: ShardMap, prefix: Key): Acted => {
   if (map.groups.some((one) => one.prefix === prefix)) return either.right(map)
   const inside = map.groups.find((one) => one.prefix.startsWith(prefix))

@@ -41,7 +41,10 @@ export const tooLate = 'These keys have changed their group already, and shards 
 /** An operator asks for the call-off of a division. The log of the old group decides whether that is in time. */
 export const callOff = (map: ShardMap, prefix: string): Acted => {
   const one = map.groups.find((group) => group.prefix === prefix && group.parent !== null)
-  if (one === undefined) return either.left('No group waits for the keys with this prefix: `rxraft shards` lists the groups.')
+  if (one === undefined)
+    return either.left(
+      'No group waits for the keys with this prefix: it is called off already, or misspelt. `rxraft shards` lists the groups.',
+    )
   if (one.keys !== 'Wanted') return either.left(tooLate)
   return either.right(withGroup(map, { ...one, copy: { keys: 0, of: 0, ...one.copy, isUnwanted: true } }))
 }

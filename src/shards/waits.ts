@@ -68,8 +68,8 @@ export const emptied =
     const { map, voters } = progress
     if (map.machines[machine]?.isDrained === false) return either.left(`${machine} has joined again meanwhile.`)
     const waits = unsettled(progress, ({ replicas }) => Object.hasOwn(replicas, machine))
-    const votes = voters.includes(machine)
-    return either.right(votes ? [...waits, waiting(mapGroup, `waits for a majority to take the vote of ${machine}`)] : waits)
+    const votes = waits.length === 0 && voters.includes(machine)
+    return either.right(votes ? [waiting(mapGroup, `waits for a majority to take the vote of ${machine}`)] : waits)
   }
 
 /** The group has a replica on the machine, and no more the one that it replaces. */
