@@ -20,6 +20,7 @@ it('a store on disk that began without shards is divided, and each backup meanwh
   const machines = (flags: string) => start(`start --log text --state disk ${flags}`.split(' '), options)
 
   const first = machines('--data old')
+  await first.says(/ won term /)
   const lines = Array.from({ length: keys }, (_, i) => `${JSON.stringify({ key: `/büro/${i}`, value: 'x'.repeat(2_000) })}\n`)
   await rxraft('import -', lines.join(''))
   await first.kill('SIGTERM')
@@ -37,6 +38,7 @@ it('a store on disk that began without shards is divided, and each backup meanwh
 
   await rxraft(`restore meanwhile --id n1 --peers n1=127.0.0.1:${base + 101}/${base + 1} --data new/n1`)
   const restored = machines('--data new')
+  await restored.says(/ won term /)
   expect(JSON.parse(await rxraft('backup restored --json'))).toMatchObject({ keys })
   await restored.kill('SIGKILL')
   await rm(cwd, { recursive: true })

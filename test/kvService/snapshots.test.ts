@@ -300,7 +300,7 @@ describe('the state machine', () => {
   const changed = (at: number, to: number): Uint8Array => whole.map((byte, i) => (i === at ? to : byte))
   it.each([
     { what: 'that is not one', data: bytes('a letter'), message: /^These bytes are no snapshot of a key\/value store/ },
-    { what: 'of another version', data: changed(4, 9), message: /^This snapshot has format 9, this program reads formats 1 to 8/ },
+    { what: 'of another version', data: changed(4, 10), message: /^This snapshot has format 10, this program reads formats 1 to 9/ },
     { what: 'with a bad byte', data: changed(9, 0xff), message: /^The snapshot is damaged: .* Take it from another server\.$/ },
     { what: 'that was cut', data: whole.subarray(0, -1), message: /^The snapshot is damaged/ },
   ])('fails with a sentence on a snapshot $what', ({ data, message }) => {
