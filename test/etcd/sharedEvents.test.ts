@@ -1,9 +1,9 @@
 import { expect, it, jest } from '@jest/globals'
 import { either } from 'fp-ts'
 import { BehaviorSubject, identity, NEVER, Subject, VirtualTimeScheduler, of } from 'rxjs'
-import { noAuth } from '../../src/kv/auth/state.js'
 import { revision } from '../../src/kv/ids.js'
 import { key } from '../../src/kv/key.js'
+import { emptyStore } from '../../src/kv/store.js'
 import { Access } from '../../streams/kv/auth/access.js'
 import type { EtcdContext } from '../../streams/api/etcd/context.js'
 import { protobuf } from '../../streams/api/etcd/grpc.js'
@@ -17,9 +17,10 @@ import { noWatch } from './differential/watches.js'
 const watching = (count: number) => {
   const scheduler = new VirtualTimeScheduler()
   const changes$ = new BehaviorSubject<Changes>({ revision: revision(1), changes: [] })
+  const store = { ...emptyStore(), revision: revision(2), historyId: 'h' }
   const context = {
     scheduler,
-    server: { id: 'n1', store: () => ({ revision: revision(2), compactRevision: revision(1), historyId: 'h', auth: noAuth }) },
+    server: { id: 'n1', store: () => store },
     access: new Access(),
     users: { isReady: () => true, userOf: () => undefined, whileAllowed: () => identity },
     gateway: { watch: () => either.right(() => changes$) },

@@ -112,7 +112,7 @@ export const incarnations: Scenario = {
       const mayEnter = Object.keys(lies).length === 0 && (expected === undefined || expected === there.disk)
       if (refusal === null && !mayEnter) say('let in', `${host} lets in ${guest}, with ${expected === undefined ? 'lies' : 'another disk'}`)
       if (refusal !== null && mayEnter) say('turned away', `${host} turns away ${guest}: ${refusal.reason}`)
-      const counts = !directories.isOther(nodeId(guest), incarnation)
+      const counts = !directories.isOther(nodeId(guest), { incarnation, run: null })
       if (counts !== (belongs === undefined || belongs === there.disk)) say('counted', `${host} ${counts ? 'counts' : 'ignores'} ${guest}`)
       return refusal === null
     }

@@ -194,6 +194,7 @@ export const greeting: Greeting = {
   named: undefined,
   run: undefined,
   since: undefined,
+  replica: undefined,
   first: undefined,
 }
 

@@ -213,7 +213,9 @@ describe('the data directory of a greeting', () => {
   it('that differs from the recorded one is reported once, however often the configuration changes', () => {
     const configuration$ = new BehaviorSubject<Configuration | null>(null)
     const reported: string[] = []
-    new DataDirectories(configuration$).superseded(n2, b).subscribe(({ reason }) => reported.push(reason))
+    new DataDirectories(configuration$)
+      .superseded(n2, () => ({ incarnation: b, run: null }))
+      .subscribe(({ reason }) => reported.push(reason))
     for (const next of [nobodyNamed, named({ n2: 'b' })]) configuration$.next(next)
     expect(reported).toEqual([])
     for (const next of [bothNamed, named({ n2: 'b' }), bothNamed]) configuration$.next(next)
@@ -235,16 +237,16 @@ describe('a server whose run is known', () => {
 
   it('is refused if it begins with an older copy of its data directory', () => {
     const directories = knowing(new BehaviorSubject<ReadonlyArray<LastRun>>([{ id: n2, incarnation: a, run }]))
-    expect(directories.copied(n2, a, older)?.code).toBe('copy')
-    for (const other of [run, next, null]) expect(directories.copied(n2, a, other)).toBeNull()
-    expect(directories.copied(nodeId('n3'), a, older)).toBeNull()
+    expect(directories.copied(n2, { incarnation: a, run: older })?.code).toBe('copy')
+    for (const other of [run, next, null]) expect(directories.copied(n2, { incarnation: a, run: other })).toBeNull()
+    expect(directories.copied(nodeId('n3'), { incarnation: a, run: older })).toBeNull()
   })
 
   it('loses its connection when a later run of the same data directory is heard', () => {
     const lastRuns$ = new BehaviorSubject<ReadonlyArray<LastRun>>([{ id: n2, incarnation: a, run }])
     let ends = 0
     knowing(lastRuns$)
-      .followed(n2, a, () => run)
+      .followed(n2, () => ({ incarnation: a, run }))
       .subscribe(() => ends++)
     lastRuns$.next([{ id: n2, incarnation: a, run: { ...run, written: 95 } }])
     expect(ends).toBe(0)

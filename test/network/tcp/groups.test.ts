@@ -6,6 +6,7 @@ import { type Incarnation, nodeId } from '../../../src/raft/ids.js'
 import { votersOnly } from '../../../src/raft/state/configuration.js'
 import type { LastRun } from '../../../src/raft/state/runs.js'
 import type { Message } from '../../../src/raft/messages.js'
+import { replicaIn } from '../../../streams/raft/storage/replica.js'
 import type { NetworkEvent, NetworkUser } from '../../../streams/raft/network/network.js'
 import { frameType } from '../../../streams/raft/network/tcp/frame.js'
 import { keepAlive } from '../../../streams/raft/network/tcp/keepAlive.js'
@@ -96,6 +97,20 @@ describe('the server of group 0 comes back to a machine', () => {
       back.leave()
     }
     expect([...here.events, ...there.events].filter(({ _tag }) => _tag !== 'Received')).toEqual([])
+  })
+
+  it('as a later replica, which a new connection neither refuses as a copy nor takes for the first one', async () => {
+    const first = incarnationOf('a') as Incarnation
+    const later = replicaIn(first, 1)
+    const lastRuns$ = of([{ id: nodeId('n2'), incarnation: first, run }])
+    const peers = { n2: nowhere }
+    const n1 = await start('n1', peers, {}, { ...member, lastRuns$ })
+    const n2 = await start('n2', { n1: n1.address }, {}, { ...inRun(1), incarnation: later })
+    peers.n2 = n2.address
+    await Promise.all([n1, n2].map(connected))
+    n2.send(vote('n2', 'n1', 1))
+    await until(() => heard(n1).length > 0)
+    expect(n1.events.find(({ _tag }) => _tag === 'Received')).toMatchObject({ incarnation: later })
   })
 
   it('and its greeting names the first run', async () => {

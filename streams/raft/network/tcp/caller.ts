@@ -18,7 +18,7 @@ import {
   type HandshakeRejection,
   protocolVersions,
 } from './greeting.js'
-import { processOf, readGreeting, versionsOf } from './greeting.js'
+import { type FirstServer, firstServerOf, processOf, readGreeting, versionsOf } from './greeting.js'
 import type { Outbox } from './outbox.js'
 import { PeerServers } from './peerServers.js'
 import { readClose } from './refusal.js'
@@ -194,17 +194,17 @@ class Call {
     const { settings, directories } = session
     const welcome = readGreeting(payload, settings)
     if (either.isLeft(welcome)) return this.refuse(welcome.left)
-    const { from, incarnation, run = null } = welcome.right
+    const { from, incarnation } = welcome.right
+    const first = (): FirstServer | null => this.servers?.first ?? firstServerOf(welcome.right)
     const wrong: HandshakeRejection | null =
       from !== peer
         ? { code: 'name', reason: `${hostPort} should be ${peer}, but ${from} answers there: correct the address.` }
-        : (checkGreeting(welcome.right, settings) ?? directories.copied(peer, incarnation, run))
+        : (checkGreeting(welcome.right, settings) ?? directories.copied(peer, first()))
     if (wrong !== null) return this.refuse(wrong)
     directories.reached(peer, incarnation)
     subscription.add(session.contradicted(peer, incarnation).subscribe((rejection) => this.refuse(rejection)))
-    const followed$ = directories.followed(peer, incarnation, () => (this.servers ?? { run }).run)
-    subscription.add(followed$.subscribe(() => this.lost(`${peer} was started again`)))
-    subscription.add(directories.superseded(peer, incarnation).subscribe((rejection) => subscriber.next(session.object(peer, rejection))))
+    subscription.add(directories.followed(peer, first).subscribe(() => this.lost(`${peer} was started again`)))
+    subscription.add(directories.superseded(peer, first).subscribe((rejection) => subscriber.next(session.object(peer, rejection))))
     if (welcome.right.named === false) subscriber.next(session.object(peer, unnamed(settings.id, peer)))
     this.deadline.unsubscribe()
     this.socket.once('close', session.ends.answered(peer, processOf(welcome.right)))

@@ -5,7 +5,16 @@ import type { NodeId } from '../../../../src/raft/ids.js'
 import type { NetworkEvent } from '../network.js'
 import type { Connections } from './connections.js'
 import { frameOf, FrameReader, frameType } from './frame.js'
-import { type Greeting, knowsGroups, maxGreetingBytes, checkGreeting, processOf, readGreeting } from './greeting.js'
+import {
+  type FirstServer,
+  firstServerOf,
+  type Greeting,
+  knowsGroups,
+  maxGreetingBytes,
+  checkGreeting,
+  processOf,
+  readGreeting,
+} from './greeting.js'
 import { unreachableStranger, welcomeFrame } from './greeting.js'
 import { PeerServers } from './peerServers.js'
 import { readClose, type RefusalCode } from './refusal.js'
@@ -132,25 +141,26 @@ class Conversation {
     const { settings, directories } = session
     const hello = readGreeting(payload, settings)
     if (either.isLeft(hello)) return this.refuse(hello.left.code, hello.left.reason)
-    const { from, incarnation, run = null } = hello.right
+    const { from, incarnation } = hello.right
+    const first = (): FirstServer | null => this.servers?.first ?? firstServerOf(hello.right)
     const wrong =
       this.sockets.rejection(socket, from) ??
       checkGreeting(hello.right, settings) ??
       session.rejection(from, incarnation) ??
       (session.canVouchFor(from, incarnation) ? null : unreachableStranger(settings.id, from))
     if (wrong !== null) return this.refuse(wrong.code, wrong.reason)
-    const copied = directories.copied(from, incarnation, run)
+    const copied = directories.copied(from, first())
     if (copied !== null) return this.refuse(copied.code, copied.reason, from)
     this.caller = hello.right
     this.deadline.unsubscribe()
     this.reader.maxBytes = settings.maxFrameBytes
-    const named = directories.isOther(from, incarnation) ? false : undefined
+    const named = directories.isOther(from, first()) ? false : undefined
     socket.write(welcomeFrame(session.greetingTo(from, named)))
     this.connections.admit(this.accepted, hello.right)
     subscription.add(session.silence(socket, hello.right).subscribe(() => socket.destroy()))
     subscription.add(session.contradicted(from, incarnation).subscribe(({ code, reason }) => this.refuse(code, reason)))
-    subscription.add(directories.followed(from, incarnation, () => (this.servers ?? { run }).run).subscribe(() => socket.destroy()))
-    subscription.add(directories.superseded(from, incarnation).subscribe((rejection) => subscriber.next(session.object(from, rejection))))
+    subscription.add(directories.followed(from, first).subscribe(() => socket.destroy()))
+    subscription.add(directories.superseded(from, first).subscribe((rejection) => subscriber.next(session.object(from, rejection))))
     this.answerOver(hello.right)
     session.callNow$.next(from)
     if (session.isListed(from, incarnation)) this.whenClosed(from, session.ends.called(from, processOf(hello.right)))

@@ -1,9 +1,9 @@
 import { BehaviorSubject, filter, map, type Observable, take } from 'rxjs'
 import { type Configuration, incarnationOf, isNamed, memberOf } from '../../../../src/raft/state/configuration.js'
 import type { Incarnation, NodeId } from '../../../../src/raft/ids.js'
-import { isCopy, type LastRun, lastRunOf, type Run } from '../../../../src/raft/state/runs.js'
+import { isCopy, type LastRun, lastRunOf } from '../../../../src/raft/state/runs.js'
 import { isReplicaIn } from '../../storage/replica.js'
-import type { HandshakeRejection } from './greeting.js'
+import type { FirstServer, HandshakeRejection } from './greeting.js'
 import { keepOne, readmit } from './refusal.js'
 
 /** The data directory that answered at each peer's configured address. A caller's own claim is not recorded. */
@@ -53,9 +53,9 @@ export class DataDirectories {
   }
 
   /** True if the configuration names another data directory. Such a server is heard, but its answers do not count. */
-  isOther(peer: NodeId, incarnation: Incarnation): boolean {
+  isOther(peer: NodeId, server: FirstServer | null): boolean {
     const { value: configuration } = this.configuration$
-    return configuration !== null && !isNamed(configuration, peer, incarnation)
+    return configuration !== null && server !== null && !isNamed(configuration, peer, server.incarnation)
   }
 
   /**
@@ -70,7 +70,8 @@ export class DataDirectories {
   /**
    * The reason to refuse a server that runs from a copy of its data directory (docs/inside/design.md), otherwise null.
    */
-  copied(peer: NodeId, incarnation: Incarnation, run: Run | null): HandshakeRejection | null {
+  copied(peer: NodeId, server: FirstServer | null): HandshakeRejection | null {
+    const { incarnation = null, run = null } = server ?? {}
     const last = lastRunOf(this.lastRuns$.value, peer, incarnation)
     return run !== null && last !== null && isCopy(run, last) ? runsFromCopy(peer) : null
   }
@@ -79,15 +80,15 @@ export class DataDirectories {
    * Emits once a later run is known than the one at the end of a connection. That is no reason to complain: a server
    * that was restarted leaves such a connection behind.
    */
-  followed(peer: NodeId, incarnation: Incarnation, run: () => Run | null): Observable<unknown> {
-    return this.lastRuns$.pipe(filter(() => this.copied(peer, incarnation, run()) !== null))
+  followed(peer: NodeId, server: () => FirstServer | null): Observable<unknown> {
+    return this.lastRuns$.pipe(filter(() => this.copied(peer, server()) !== null))
   }
 
   /** Emits once, as soon as the configuration names another data directory. The operator of this server is notified. */
-  superseded(peer: NodeId, incarnation: Incarnation): Observable<HandshakeRejection> {
+  superseded(peer: NodeId, server: () => FirstServer | null): Observable<HandshakeRejection> {
     return this.configuration$.pipe(
-      filter(() => this.isOther(peer, incarnation)),
-      map(() => namedAnother(peer, incarnation, this.named(peer)!)),
+      filter(() => this.isOther(peer, server())),
+      map(() => namedAnother(peer, server()!.incarnation, this.named(peer)!)),
       take(1),
     )
   }

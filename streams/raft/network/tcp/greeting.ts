@@ -7,6 +7,7 @@ import { differingConstant, quoted, type SharedConstants } from '../constants.js
 import { frameOf, frameType } from './frame.js'
 import type { TcpSettings } from './options.js'
 import type { RefusalCode } from './refusal.js'
+import { isReplicaIn } from '../../storage/replica.js'
 
 /*
  * The handshake. A server is admitted by what both ends say about themselves, never by the Raft configuration or the
@@ -61,6 +62,8 @@ const Greeting = t.readonly(
      * machine and come back, while the other groups go on.
      */
     since: t.union([t.number, t.undefined]),
+    /** The incarnation of the replica of group 0, if that is not the first one in the data directory. */
+    replica: t.union([Incarnation, t.undefined]),
     /** False if the machine has no server of group 0. Then `constants` are only those of the connection. */
     first: t.union([t.boolean, t.undefined]),
   }),
@@ -91,7 +94,7 @@ export type GreetingSettings = Pick<TcpSettings, 'clusterId' | 'id' | 'incarnati
 export const greetingTo = (
   to: NodeId,
   { clusterId, id, incarnation, constants, maxFrameBytes, first }: GreetingSettings,
-  { named, run, since }: Partial<Pick<Greeting, 'named' | 'run' | 'since'>> = {},
+  { named, run, since, replica }: Partial<Pick<Greeting, 'named' | 'run' | 'since' | 'replica'>> = {},
 ): Greeting => ({
   rxraft: protocolVersions.max,
   oldest: protocolVersions.min,
@@ -103,8 +106,19 @@ export const greetingTo = (
   named,
   run,
   since: since === run?.number ? undefined : since,
+  replica: replica !== undefined && replica !== incarnation && isReplicaIn(incarnation, replica) ? replica : undefined,
   first: first === null ? false : undefined,
 })
+
+/** The server of group 0 at the other end of a connection. */
+export interface FirstServer {
+  readonly incarnation: Incarnation
+  readonly run: Run | null
+}
+
+/** Null if the machine that greets has none. */
+export const firstServerOf = ({ first, replica, incarnation, run }: Greeting): FirstServer | null =>
+  first === false ? null : { incarnation: replica ?? incarnation, run: run ?? null }
 
 /** Numbers the process that greets. A later process has a higher number. Null if the greeting has no run. */
 export const processOf = ({ run, since = run?.number }: Greeting): Pick<Run, 'number'> | null =>

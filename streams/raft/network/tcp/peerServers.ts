@@ -5,7 +5,7 @@ import { admit } from '../inbound.js'
 import type { NetworkUser } from '../network.js'
 import { readAnnouncement } from './announcement.js'
 import { frameType, groupIn, messageIn, readPacked } from './frame.js'
-import type { Greeting, HandshakeRejection } from './greeting.js'
+import { type FirstServer, firstServerOf, type Greeting, type HandshakeRejection } from './greeting.js'
 import type { GroupEndpoint } from './groupEndpoint.js'
 import type { TcpSession } from './session.js'
 import { writtenIn } from './keepAlive.js'
@@ -34,17 +34,19 @@ export class PeerServers {
   constructor(
     private readonly session: TcpSession,
     private readonly isCaller: boolean,
-    { from, incarnation, run }: Greeting,
+    greeting: Greeting,
   ) {
-    this.peer = from
-    this.directory = incarnation
-    this.servers.set(0, { incarnation, constants: null, run: run ?? null, compared: null })
+    const first = firstServerOf(greeting)
+    this.peer = greeting.from
+    this.directory = greeting.incarnation
+    if (first === null) return
+    this.servers.set(0, { ...first, constants: null, compared: null })
     this.hear(0)
   }
 
-  /** The run of the server of group 0, as last reported. */
-  get run(): Run | null {
-    return this.servers.get(0)!.run
+  /** The server of group 0, as last reported. */
+  get first(): FirstServer | null {
+    return this.servers.get(0) ?? null
   }
 
   /** Takes a frame that follows the greetings. Answers null, or why the connection must end. */

@@ -143,7 +143,7 @@ export class TcpSession {
   greetingTo(to: NodeId, named?: boolean): Greeting {
     const run = this.first?.run?.()
     this.firstRun ??= run?.number
-    return greetingTo(to, this.settings, { named, run, since: this.firstRun })
+    return greetingTo(to, this.settings, { named, run, since: this.firstRun, replica: this.first?.incarnation ?? undefined })
   }
 
   /**
