@@ -15,8 +15,7 @@ import {
 import { aborted, signalIn, type WaitOptions, whenAborted } from '../base/abort.js'
 import { fn } from '../base/options/checks.js'
 import { repeatAfter } from '../base/rx/repeating.js'
-import type { Raft } from '../raft/server/raftServer.js'
-import { ReadError } from '../raft/sinks/reading.js'
+import { ReadError, type ReadEvent } from '../raft/sinks/reading.js'
 import { stopped } from '../raft/sinks/stopped.js'
 import { retryMs } from './executor.js'
 
@@ -32,7 +31,7 @@ export interface LinearizableReads<S> {
 }
 
 interface Parts<S> {
-  readonly raft: Pick<Raft<never>, 'readIndex'>
+  readonly raft: { readonly readIndex: () => Observable<ReadEvent<unknown>> }
   /** Null while this server must not serve its state. */
   readonly state: () => S | null
   readonly scheduler: SchedulerLike

@@ -1,4 +1,4 @@
-import { firstValueFrom, type SchedulerLike } from 'rxjs'
+import { defaultIfEmpty, filter, firstValueFrom, map, mergeMap, type Observable, of, take, type SchedulerLike } from 'rxjs'
 import { after, type LogIndex } from '../../../../src/raft/ids.js'
 import { stateMachineVersionOf } from '../../../../src/raft/state/configuration.js'
 import type { Log } from '../../../../src/raft/state/log.js'
@@ -14,6 +14,8 @@ import { partsOfStore } from '../../../store/parts.js'
 import { emptyClients } from '../../../store/replica.js'
 import { snapshotOf } from '../../../store/snapshots.js'
 import { BackupError, type Contents } from './format.js'
+import type { ReadEvent } from '../../../raft/sinks/reading.js'
+import { stopped } from '../../../raft/sinks/stopped.js'
 
 /**
  * The present state of a store. Sessions are named by indexes, which a restored cluster uses again. So the backup has
@@ -35,7 +37,18 @@ export const raftContents = <C>(
   raft: Pick<Raft<C>, 'readIndex' | 'state$' | 'changes'>,
   scheduler: SchedulerLike = defaultClock,
 ): ((options: WaitOptions) => Promise<Contents>) => {
-  const servers = linearizableReads({ raft, state: () => present(raft.state$), scheduler, maxReads: defaultTuning.maxReads })
+  // A read is answered when the state machine has its commands. `lastApplied` may say so only a step later.
+  const shown = (event: ReadEvent<LogIndex>): Observable<ReadEvent<LogIndex>> =>
+    event._tag !== 'Read'
+      ? of(event)
+      : raft.state$.pipe(
+          filter(({ lastApplied }) => lastApplied >= event.index),
+          take(1),
+          map(() => event),
+          defaultIfEmpty(stopped),
+        )
+  const readIndex = (): Observable<ReadEvent<LogIndex>> => raft.readIndex().pipe(mergeMap(shown))
+  const servers = linearizableReads({ raft: { readIndex }, state: () => present(raft.state$), scheduler, maxReads: defaultTuning.maxReads })
   return async (options) => {
     for (let attempt = 0; attempt < maxAttempts; attempt++) {
       const before = await servers.read(undefined, options)

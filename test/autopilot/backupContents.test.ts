@@ -1,0 +1,29 @@
+import { expect, it } from '@jest/globals'
+import { BehaviorSubject, of } from 'rxjs'
+import { logIndex, nodeId, term } from '../../src/raft/ids.js'
+import { logFrom } from '../../src/raft/state/chunkedLog.js'
+import { votersOnly } from '../../src/raft/state/configuration.js'
+import { commandEntry, noopEntry } from '../../src/raft/state/entry.js'
+import { raftContents } from '../../streams/api/replica/backup/contents.js'
+
+const entries = [noopEntry(term(1)), commandEntry(term(1), Uint8Array.of(7))]
+const log = logFrom({ index: logIndex(0), term: term(0), configuration: votersOnly([nodeId('n1')]) }, entries)
+
+/** A server whose read is answered before its state says that the entries are applied. */
+const behindItsRead = () => {
+  const state$ = new BehaviorSubject({ log, lastApplied: 1 })
+  const raft = { state$, readIndex: () => of({ _tag: 'Read', index: 2, value: 2 }) }
+  return { state$, contents: raftContents(raft as unknown as Parameters<typeof raftContents>[0])({}) }
+}
+
+it('the backup of a server has every entry up to its read', async () => {
+  const { state$, contents } = behindItsRead()
+  state$.next({ log, lastApplied: 2 })
+  expect((await contents).entries).toEqual(entries)
+})
+
+it('it fails if the server stops before that', async () => {
+  const { state$, contents } = behindItsRead()
+  state$.complete()
+  await expect(contents).rejects.toMatchObject({ reason: { _tag: 'Stopped' } })
+})
