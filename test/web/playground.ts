@@ -143,7 +143,7 @@ const checks: Readonly<Record<string, Check['check']>> = {
     assert.equal(await page.locator('a:not([download]), link[rel=help]').count(), 0)
     await page.evaluate(`document.head.insertAdjacentHTML('beforeend', '<link rel="help" href="../docs/playground.html">')`)
     await page.getByLabel('Watch').selectOption('The leader crashes')
-    assert.match((await page.getByRole('link', { name: 'More about it' }).getAttribute('href'))!, /\/docs\/elections\.html$/)
+    assert.match((await page.getByRole('link', { name: 'More about it' }).getAttribute('href'))!, /\/docs\/raft-in-marbles\.html$/)
     await page.getByLabel('Speed').selectOption('1')
     await page.locator('.server.Down', { hasText: 'n1' }).waitFor()
   },
