@@ -1,4 +1,4 @@
-import { Reader, Writer } from '../bytes.js'
+import { Reader, type Writer } from '../bytes.js'
 import { leaseIdCodec } from '../codec.js'
 import { revision } from '../ids.js'
 import type { Key } from '../key.js'
