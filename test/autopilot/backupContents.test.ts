@@ -22,7 +22,7 @@ it('the backup of a server has every entry up to its read', async () => {
   expect((await contents).entries).toEqual(entries)
 })
 
-it('it fails if the server stops before that', async () => {
+it('the backup fails if the server stops before that', async () => {
   const { state$, contents } = behindItsRead()
   state$.complete()
   await expect(contents).rejects.toMatchObject({ reason: { _tag: 'Stopped' } })
