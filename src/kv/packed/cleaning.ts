@@ -23,15 +23,28 @@ export function* cleaning(records: Records, firstKept: number): TimeSliced<Recor
   const draft = new RecordsDraft(records)
   const index = new Float64Array(records.index.length)
   let [length, moved] = [0, 0]
-  for (let position = 0; position < index.length; position++) {
-    const record = records.index[position]!
-    if (position % recordsPerTimeSlice === 0) yield
-    if (!sparse.has(blockOf(record))) index[length++] = record
-    else if (!records.isDelete(record)) {
-      index[length++] = draft.addMoved(records.read(record).version(true)!)
+  for (let position = 0; position < index.length;) {
+    const end = Math.min(index.length, (Math.floor(position / recordsPerTimeSlice) + 1) * recordsPerTimeSlice)
+    const next = firstIn(sparse, records.index, position, end)
+    if (next > position) index.set(records.index.subarray(position, next), length)
+    length += next - position
+    position = next
+    if (next === end) yield
+    else if (!records.isDelete(records.index[position++]!)) {
+      index[length++] = draft.addMoved(records.read(records.index[next]!).version(true)!)
       if (++moved % recordsPerBlock === 0) yield
     }
   }
   for (const block of sparse) draft.remove(block)
   return draft.seal(length === index.length ? index : index.slice(0, length))
+}
+
+/**
+ * The first position from `start` on whose record is in one of these blocks, or `end`. V8 compiles this loop better
+ * outside of a generator.
+ */
+const firstIn = (blocks: ReadonlySet<number>, index: Float64Array, start: number, end: number): number => {
+  let position = start
+  while (position < end && !blocks.has(blockOf(index[position]!))) position++
+  return position
 }
