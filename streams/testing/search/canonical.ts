@@ -39,11 +39,11 @@ export class Canonical {
       renamed[end] = state[end]!
       renamed[end + 1] = tables.renamedHistory(p, state[end + 1]!)
       if (found === null || isLess(renamed, least)) {
-        least.set(renamed)
+        copy(renamed, least)
         found = p
       }
     }
-    state.set(least)
+    copy(least, state)
     return found!
   }
 
@@ -55,13 +55,18 @@ export class Canonical {
   }
 }
 
+/** For a few numbers a loop is faster than `set`. */
+const copy = (from: StateNumbers, to: StateNumbers): void => {
+  for (let i = 0; i < from.length; i++) to[i] = from[i]!
+}
+
 const isLess = (a: StateNumbers, b: StateNumbers): boolean => {
   for (let i = 0; i < a.length; i++) if (a[i] !== b[i]) return a[i]! < b[i]!
   return false
 }
 
 /** A few numbers in place: insertion costs a tenth of the general sort. */
-export const sort = (numbers: Int32Array, start: number, end: number): void => {
+export const sort = (numbers: Int32Array | number[], start: number, end: number): void => {
   for (let i = start + 1; i < end; i++) {
     const number = numbers[i]!
     let j = i

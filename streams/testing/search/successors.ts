@@ -146,7 +146,7 @@ export class Successors {
     for (let i = 0; i < servers; i++) next[i] = states[at + i]!
     const before = next[move.server]!
     next[move.server] = outcome.site
-    pool.length = 0
+    shorten(pool, 0)
     for (let slot = servers; slot < stride - 2; slot++) {
       let message = states[at + slot]!
       if (message === 0 || slot === arrived) continue
@@ -159,7 +159,11 @@ export class Successors {
     }
     for (const message of outcome.sent) pool.push(message)
     let history = states[at + stride - 1]!
-    if (tables.view(before) !== tables.view(outcome.site)) history = tables.observe(history, Array.from(next.subarray(0, servers)))
+    if (tables.view(before) !== tables.view(outcome.site))
+      history = tables.observe(
+        history,
+        ids.map((_, i) => next[i]!),
+      )
     next[stride - 2] = pack(used)
     next[stride - 1] = history
     const outlook = this.outlook(used)
@@ -178,10 +182,10 @@ export class Successors {
   /** Drops the messages in flight that can change nothing any more. */
   private forget(outlook: Outlook): void {
     const { pool } = this
-    pool.sort((a, b) => a - b)
+    sort(pool, 0, pool.length)
     let kept = 0
     for (const message of pool) if (this.matters(message, outlook, kept > 0 && pool[kept - 1] === message)) pool[kept++] = message
-    pool.length = kept
+    shorten(pool, kept)
   }
 
   private matters(message: number, outlook: Outlook, again = false): boolean {
@@ -213,6 +217,11 @@ export class Successors {
     move.permutation = this.canonical.rename(next)
     this.onState()
   }
+}
+
+/** Setting `length` leaves the compiled code, and gives the array's memory away. */
+const shorten = (numbers: number[], length: number): void => {
+  while (numbers.length > length) numbers.pop()
 }
 
 const none: ReadonlyArray<number> = []
