@@ -4,10 +4,12 @@ import { votersOnly, withIncarnations } from '../../src/raft/state/configuration
 import type { RaftEvent } from '../../src/raft/event.js'
 import { type Incarnation, logIndex, type NodeId, term } from '../../src/raft/ids.js'
 import { logFrom } from '../../src/raft/state/chunkedLog.js'
+import { checkedStep } from '../../src/raft/invariants.js'
 import type { Message } from '../../src/raft/messages.js'
 import { isCopy, type LastRun, lastRunOf, Run, withRun } from '../../src/raft/state/runs.js'
 import { restart, type Server } from '../../src/raft/state/server.js'
 import { figure2Settings } from '../../src/raft/settings.js'
+import { Checks, electionTimeouts } from '../../streams/testing.js'
 import { after, appendEntries, n1, n2, n3, n4, on, persisted, requestVote, requestVoteReply, timeout } from './servers.js'
 
 /*
@@ -124,4 +126,22 @@ describe('a server that runs from a copy of its data directory', () => {
     const server = started()
     expect(on(server, from(requestVote({ from: n2, term: 7 }), run(3, 50, 70)))).toEqual({ server, effects: [] })
   })
+})
+
+it('a heartbeat that a leader sent before its restart puts off no election, and the check of timeouts agrees', () => {
+  const heartbeat = from(appendEntries({ from: n2, term: 1 }), known)
+  const checks = new Checks([electionTimeouts])
+  let server: Server = { ...started(), settings: { ...figure2Settings, preVote: true } }
+  const happens = (at: number, event: RaftEvent) => {
+    const before = server
+    const { server: next, effects } = checkedStep(before, event, at)
+    server = next
+    return checks.see({ at, event, before, after: server, effects })
+  }
+  happens(0, heartbeat)
+  happens(10, { _tag: 'Ended', peer: n2, waits: true })
+  happens(11, { _tag: 'RunHeard', heard: last(n2, run(5, 90)) })
+  happens(12, heartbeat)
+  expect(happens(17, timeout(server.counters.electionTimer))).toBeNull()
+  expect(server.role).toMatchObject({ votes: [{ id: n1 }] })
 })

@@ -1,5 +1,6 @@
 import type { NodeId } from '../../../src/raft/ids.js'
 import { isDiskStalled } from '../../../src/raft/rules/stalledDisk.js'
+import { isCopy, lastRunOf } from '../../../src/raft/state/runs.js'
 import type { Server } from '../../../src/raft/state/server.js'
 import type { Inspection } from '../../raft/loop/run.js'
 import { checkLimits } from '../limit.js'
@@ -121,9 +122,12 @@ const beginsTimer = (step: Inspection): boolean => {
   )
 }
 
-const hearsLeader = ({ event, after: { role, currentTerm } }: Inspection): boolean => {
+/** A message that the leader sent before its restart does not count: the server knows a later run, and ignores it. */
+const hearsLeader = ({ event, before, after: { role, currentTerm } }: Inspection): boolean => {
   if (event._tag !== 'Received') return false
-  const { message } = event
+  const { message, incarnation = null, run = null } = event
+  const last = lastRunOf(before.lastRuns, message.from, incarnation)
+  if (run !== null && last !== null && isCopy(run, last)) return false
   const isOfLeader = message._tag === 'AppendEntries' || message._tag === 'InstallSnapshot'
   return isOfLeader && role._tag === 'Follower' && role.leader === message.from && currentTerm === message.term
 }
