@@ -166,7 +166,7 @@ const run = (setup: Setup, assemble: Assembly): Observable<Serving> =>
       if (_tag === 'Full' || _tag === 'NoFileLeft') full$.next()
     }
     const state = stateIn(directory, setup.state, notify)
-    if (state !== undefined) keepHeapSmall()
+    keepHeapSmall()
     const tuning = { ...setup.tuning, otherBytes: recordingOf(setup).countedBytes, ...(state && { state }) }
     const { machine$, network$ } = assemble(setup, {
       id,

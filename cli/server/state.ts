@@ -15,11 +15,11 @@ export const stateIn = (directory: string, asked: Settings['state'], notify: Not
 }
 
 /**
- * V8 lets a heap grow to four times what it holds. With a store on the disk it holds little, so collections are cheap,
- * and the memory does more good as the cache of the file. A start reads the log into the heap, and collections would
- * only delay it.
+ * V8 lets a heap grow to four times what it holds. The keys are in buffers or on the disk, so it holds little, and
+ * collections are cheap. With less than twice, they take a tenth of a busy server's time. A start reads the log into
+ * the heap, and collections would only delay it.
  */
-export const keepHeapSmall = (): void => void setTimeout(() => setFlagsFromString('--heap-growing-percent=50'), startMs).unref()
+export const keepHeapSmall = (): void => void setTimeout(() => setFlagsFromString('--heap-growing-percent=100'), startMs).unref()
 const startMs = 2_000
 
 /** Where the groups in a data directory have their states, if these are on the disk. */
