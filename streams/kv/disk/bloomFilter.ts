@@ -23,7 +23,7 @@ export class BloomFilter {
 export const filterFor = (snapshotBytes: number): BloomFilter => new BloomFilter(Math.min(snapshotBytes / 32, 64 << 20))
 
 /** FNV-1a. */
-const hashOf = (key: Key): number => {
+export const hashOf = (key: Key): number => {
   let hash = 0x811c9dc5
   for (let i = 0; i < key.length; i++) hash = Math.imul(hash ^ key.charCodeAt(i), 0x01000193)
   return hash >>> 0

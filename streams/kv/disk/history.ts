@@ -2,13 +2,13 @@ import { nextRevision, type Revision } from '../../../src/kv/ids.js'
 import type { Key } from '../../../src/kv/key.js'
 import { type Change, type KeyValue, pastSizeOf, type Write } from '../../../src/kv/keyValue.js'
 import type { Pages } from '../../../src/kv/timeSlices.js'
-import type { BloomFilter } from './bloomFilter.js'
 import { changesFrom } from './checkedRows.js'
 import type { Database } from './database.js'
 import { copied, positionIn, positionOf, revisionIn, rowOf, unordered } from './rowKeys.js'
 import { encodeRecord, readRecord, type Sums } from './record.js'
 import { checksumOf } from './row.js'
 import { before, type Versions } from './versions.js'
+import type { WrittenKeys } from './writtenKeys.js'
 
 /** So many changes are encoded at once: a few milliseconds of work. */
 const changesPerChunk = 256
@@ -29,7 +29,7 @@ export class HistoryWriter {
     /** Those after the last change. */
     public sums: Sums,
     /** Gets each key that is written. */
-    private readonly written?: BloomFilter,
+    private readonly written: WrittenKeys,
   ) {}
 
   changes(pages: Pages<Change>): Promise<void> {
@@ -60,7 +60,7 @@ export class HistoryWriter {
   private put(position: Buffer, write: Write): number {
     const record = encodeRecord(write, this.sums)
     this.database.changes.put(position, record)
-    this.written?.add(write.key)
+    this.written.add(write.key, position)
     const row = rowOf(write.key, position, write.kv !== null)
     this.database.versions.put(row, checksumOf(row))
     return record.length

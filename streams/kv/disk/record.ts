@@ -38,6 +38,9 @@ const sumsIn = (reader: Reader): Sums => ({ keys: reader.number(), pastBytes: re
 
 export const readRecord = (row: Uint8Array): ChangeRecord => recordIn(readRow(row))
 
+/** The same without a copy of the value, which keeps the row in memory. */
+export const lendRecord = (row: Uint8Array): ChangeRecord => recordIn(readRow(row, Lending))
+
 const recordIn = (reader: Reader): ChangeRecord => {
   const before = sumsIn(reader)
   if (!reader.flag()) return { before, key: reader.key(), kv: null }
@@ -45,13 +48,13 @@ const recordIn = (reader: Reader): ChangeRecord => {
   return { before, key: kv.key, kv }
 }
 
-/** The row that the change at `position` has in `versions`. It reads no value, and so no checksum. */
+/** The row that the change at `position` has in `versions`. It copies no value, and reads no checksum. */
 export const versionOf = (position: Buffer, row: Uint8Array): Buffer => {
-  const { key, kv } = recordIn(new WithoutValues(row))
+  const { key, kv } = recordIn(new Lending(row))
   return rowOf(key, position, kv !== null)
 }
 
-class WithoutValues extends Reader {
+class Lending extends Reader {
   override bytes(): Uint8Array {
     return this.view()
   }

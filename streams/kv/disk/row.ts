@@ -14,11 +14,11 @@ export const takeRow = (writer: Writer): Buffer => {
 }
 
 /** Reads the value of a row. Throws if it is damaged. */
-export const readRow = (row: Uint8Array): Reader => {
+export const readRow = (row: Uint8Array, Of = Reader): Reader => {
   const end = row.length - checksumBytes
   const body = row.subarray(0, Math.max(0, end))
   if (end < 0 || new Reader(row.subarray(end, end + checksumBytes)).word() !== crc32(body)) throw new Damage('a checksum does not match')
-  return new Reader(body)
+  return new Of(body)
 }
 
 /** The value of a row in `versions`: the checksum of its key, which says all about the version. */

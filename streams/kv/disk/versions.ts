@@ -1,10 +1,9 @@
 import type { Base, Writes } from '../../../src/kv/base.js'
 import { nextRevision, type Revision, revision } from '../../../src/kv/ids.js'
-import { contains, type Key } from '../../../src/kv/key.js'
+import { contains, type Key, type KeyRange } from '../../../src/kv/key.js'
 import { type Change, deleteAt, type KeyValue } from '../../../src/kv/keyValue.js'
 import type { TimeSliced, Pages } from '../../../src/kv/timeSlices.js'
 import { type Break, pairsPerTimeSlice, scanning, type Rest, TimeSlicedMap, type Visit } from '../../../src/kv/tree.js'
-import type { BloomFilter } from './bloomFilter.js'
 import { changesFrom, versionsFrom } from './checkedRows.js'
 import { Damage } from './damage.js'
 import type { Database } from './database.js'
@@ -28,8 +27,9 @@ import {
   revisionIn,
   rowsFrom,
 } from './rowKeys.js'
-import { type ChangeRecord, readRecord, readSums, type Sums } from './record.js'
+import { type ChangeRecord, lendRecord, readRecord, readSums, type Sums } from './record.js'
 import { LongKeyGroups } from './longKeys.js'
+import type { WrittenKeys } from './writtenKeys.js'
 
 /** So many rows of versions that do not count are passed one by one. Beyond that, a search is faster. */
 const rowsPassed = 8
@@ -55,8 +55,7 @@ export class Versions {
     private readonly reads: (at: Revision) => void,
     /** Called for each read that fails. */
     private readonly onFailure: (error: unknown) => void,
-    /** Has all keys of the file, if it is being filled. A search for a key that is not there is saved then. */
-    private readonly written?: BloomFilter,
+    private readonly written: WrittenKeys,
   ) {}
 
   /** Everything up to `revision`. `sums` are those after it. */
@@ -66,8 +65,7 @@ export class Versions {
       revision,
       sweepsFromBytes,
       keysAt: (at) => new KeysAt(this, at, () => sumsBefore(nextRevision(at)).keys),
-      changesAt: (r, range) =>
-        this.recordsAt(r, (record, position) => (contains(range, record.key) ? this.changeOf(record, position) : null)),
+      changesAt: (r, range) => this.recordsAt(r, (row, position) => this.changeIn(range, readRecord(row), position)),
       writesAt: (r) => this.reportingFailure(() => this.writesAt(r)),
       pastBytesBefore: (r) => sumsBefore(r).pastBytes,
     }
@@ -91,8 +89,10 @@ export class Versions {
   }
 
   get(key: Key, at: Revision): KeyValue | undefined {
-    if (this.written?.mayHave(key) === false) return undefined
+    if (!this.written.mayHave(key)) return undefined
     this.reads(at)
+    const recent = this.recentVersion(key, at)
+    if (recent !== undefined) return recent
     const row = this.newest(key, positionOf(at, lastChange))
     return row !== null && isThere(row) ? this.versionIn(row) : undefined
   }
@@ -162,6 +162,14 @@ export class Versions {
     return count
   }
 
+  /** The version of a key at `at`, if it is known without a search. */
+  private recentVersion(key: Key, at: Revision): KeyValue | undefined {
+    const position = this.written.newest(key, at)
+    const bytes = position && this.database.changes.getBinaryFast(position)
+    const kv = bytes && readRecord(bytes).kv
+    return kv?.key === key && kv.modRevision === revisionIn(position!) ? kv : undefined
+  }
+
   /** The version of a row whose key is there. */
   private versionIn(row: Buffer): KeyValue {
     const position = positionIn(row)
@@ -220,13 +228,14 @@ export class Versions {
       if (revisionIn(position) > r) break
       if (++records > recordsPerPage || bytes > bytesPerTimeSlice) return { page, next: numberIn(position) }
       bytes += value.length
-      const picked = pick(readRecord(value), position)
+      const picked = pick(value, position)
       if (picked !== null) page.push(picked)
     }
     return { page, next: null }
   }
 
-  private changeOf({ key, kv }: ChangeRecord, position: Buffer): Change | null {
+  private changeIn(range: KeyRange, { key, kv }: ChangeRecord, position: Buffer): Change | null {
+    if (!contains(range, key)) return null
     const former = this.newest(key, before(position))
     const prevKv = former !== null && isThere(former) ? this.versionIn(former) : null
     if (kv !== null) return { _tag: 'Put', revision: kv.modRevision, key, kv, prevKv }
@@ -234,12 +243,12 @@ export class Versions {
   }
 
   private writesAt(r: Revision): Writes {
-    const { page, next } = this.pageAt(r, 0, whole)
+    const { page, next } = this.pageAt(r, 0, lendRecord)
     if (next === null) return { count: page.length, pages: [page] }
     const [last] = this.database.changes.getKeys({ start: positionOf(r, lastChange), reverse: true, limit: 1 })
     // It is checked by a search for it.
-    this.pageAt(r, numberIn(last!), whole)
-    return { count: numberIn(last!) + 1, pages: this.recordsAt(r, whole) }
+    this.pageAt(r, numberIn(last!), lendRecord)
+    return { count: numberIn(last!) + 1, pages: this.recordsAt(r, lendRecord) }
   }
 
   private sumsBefore(r: Revision): Sums | null {
@@ -248,8 +257,7 @@ export class Versions {
   }
 }
 
-type Picker<T> = (record: ChangeRecord, position: Buffer) => T | null
-const whole: Picker<ChangeRecord> = (record) => record
+type Picker<T> = (row: Buffer, position: Buffer) => T | null
 
 /** The position before another one, whether there is a change or not. */
 export const before = (position: Buffer): Buffer => {

@@ -14,6 +14,7 @@ import type { StateFile } from './stateFiles.js'
 import { writeState } from './stateRow.js'
 import { type MemoryTables, readTables, tablesOf, writeCount, writeTables } from './tables.js'
 import { Versions } from './versions.js'
+import { WrittenKeys } from './writtenKeys.js'
 
 /** A store as it was at some moment, and the edits that led there from the last one that was written. */
 export interface Moment {
@@ -46,13 +47,14 @@ export class WrittenStore {
     private tables: MemoryTables,
     /** The rows that older revisions need were removed. */
     private compacted: Revision,
-    keys?: BloomFilter,
+    filter?: BloomFilter,
   ) {
     this.spared = compacted
     const note = (at: Revision): void => {
       if (at < this.spared - 1) throw new Error(`revision ${at} was compacted while it was being read: read again, and faster`)
       readers.note(at)
     }
+    const keys = new WrittenKeys(filter)
     this.history = new HistoryWriter(file.database, { keys: 0, pastBytes: 0 }, keys)
     this.versions = new Versions(file.database, note, readers.onFailure, keys)
   }
