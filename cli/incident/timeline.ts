@@ -185,7 +185,7 @@ const lossOf = ({ id, cause }: NonNullable<Election['lost']>, elections: Readonl
   return `${time(elections[0]!.from)} The groups ${groupsOf(elections)} hear nothing of their leader ${id}. ${cause} New leaders: ${led.join('; ')}. Each election took ${ms(longest)} at most.`
 }
 
-/** The slow times of one kind at one machine, each a sentence for all of it within ten seconds. */
+/** The slow times of one kind at one machine, each a sentence for all within ten seconds, dated by its start. */
 export const slownessIn = (happened: ReadonlyArray<Happened>): ReadonlyArray<{ readonly at: number; readonly text: string }> => {
   const spells: {
     readonly key: string
@@ -202,7 +202,7 @@ export const slownessIn = (happened: ReadonlyArray<Happened>): ReadonlyArray<{ r
     const spell = spells.findLast((one) => one.key === key && at - one.until < 10_000)
     const count = fact._tag === 'WritesWaited' ? fact.count : 0
     const cause = fact._tag === 'Paused' && fact.cause !== undefined ? `: ${fact.cause}` : ''
-    if (spell === undefined) spells.push({ key, from: at, until: at, times: 1, longest: fact.forMs, count, cause })
+    if (spell === undefined) spells.push({ key, from: at - fact.forMs, until: at, times: 1, longest: fact.forMs, count, cause })
     else {
       if (cause !== '' && (spell.cause === '' || fact.forMs > spell.longest)) spell.cause = cause
       // All groups of a process pause together.

@@ -31,7 +31,7 @@ it('groups that lose their leader by one cause have one sentence', () => {
 it('a process that stands still is reported once for all its groups', () => {
   const paused = (time: number, group: number): Happened => at(time, 'n1', group, { _tag: 'Paused', forMs: 800 })
   const once = [paused(2_000, 0), paused(2_001, 1), paused(2_002, 2)]
-  expect(slownessIn(once)).toEqual([{ at: 2_000, text: '00:00:02.000 n1 stood still, for 800 ms at most.' }])
+  expect(slownessIn(once)).toEqual([{ at: 1_200, text: '00:00:01.200 n1 stood still, for 800 ms at most.' }])
   expect(slownessIn([...once, paused(4_000, 0)])[0]!.text).toContain('n1 stood still 2 times')
 })
 
@@ -69,7 +69,7 @@ it.each([
   ])
   expect(electionsIn(happened, runs(2))[0]!.text).toContain(`n3 stood still for 800 ms: ${cause}.`)
   expect(slownessIn(happened).map(({ text }) => text)).toEqual([
-    `00:00:01.800 n3 stood still, for 800 ms at most: ${cause}.`,
+    `00:00:01.000 n3 stood still, for 800 ms at most: ${cause}.`,
     expect.stringContaining('The disk of n1 was slow'),
   ])
 })
