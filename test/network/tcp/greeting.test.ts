@@ -204,7 +204,7 @@ describe('the data directory of a greeting', () => {
       'none is named and another was reached',
       nobodyNamed,
       a,
-      `n2 calls with the data directory ${b}, but ${a} answered at the address of n2: stop one of two servers called n2, or correct that address.`,
+      `n2 calls with the data directory ${b}, but ${a} answered at the address of n2: stop one of two servers called n2, or correct that address. If n2 has just got a new disk, this passes by itself.`,
     ],
   ] as const)('is compared with the one that our own call has reached, while none is recorded: %s', (_, configuration, reached, reason) => {
     expect(known(configuration, reached).rejection(n2, b)).toEqual(reason === null ? null : { code: 'incarnation', reason })

@@ -98,7 +98,7 @@ const reachedAnother = (peer: NodeId, incarnation: Incarnation, reached: Incarna
   code: 'incarnation',
   reason:
     `${peer} calls with the data directory ${incarnation}, but ${reached} answered at the address of ${peer}: ` +
-    `stop one of two servers called ${peer}, or correct that address.`,
+    `stop one of two servers called ${peer}, or correct that address. If ${peer} has just got a new disk, this passes by itself.`,
 })
 
 const namedAnother = (peer: NodeId, incarnation: Incarnation, named: Incarnation): HandshakeRejection => ({

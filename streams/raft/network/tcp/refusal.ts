@@ -80,7 +80,7 @@ export const advice = (code: RefusalCode | null, id: NodeId, peer: NodeId): stri
     case 'constants':
       return `${peer} has other constants: give all servers of the cluster the same least election timeout and maxFrameBytes.`
     case 'incarnation':
-      return `another data directory answered when ${peer} called ${id}: stop one of two servers called ${id}, or correct the address that ${peer} has for it.`
+      return `another data directory answered when ${peer} called ${id}: stop one of two servers called ${id}, or correct the address that ${peer} has for it. If ${id} has just got a new disk, this passes by itself.`
     case 'copy':
       return `${id} runs from a copy of its data directory, and lacks what was written since. ${keepOne(id)}`
     case 'timeout':
