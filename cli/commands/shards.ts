@@ -102,9 +102,9 @@ const act = async ({ settings, json, io }: CommandCall, action: Action, asked: u
   const headers = { 'content-type': 'application/json' }
   const request = { method: 'POST', path, headers, body: Buffer.from(JSON.stringify(asked)), shownBy }
   const waits = new Waits()
-  const report = (step: ShardStep): Promise<void> => {
-    waits.see(step)
-    return print(json ? io.stderr : io.stdout, `${stepText(step)}\n`)
+  const report = (step: ShardStep | string): Promise<void> => {
+    if (typeof step !== 'string') waits.see(step)
+    return print(json ? io.stderr : io.stdout, `${printable(typeof step === 'string' ? step : stepText(step))}\n`)
   }
   const outcome = waits.explain(await asking(settings, request, settings.timeoutMs ?? changeMs, (body) => follow(body, report)))
   return outcome._tag === 'Done' && action === 'recover' ? done(outcome.details, `${afterRecovery}\ndone\n`) : outcome
@@ -112,16 +112,23 @@ const act = async ({ settings, json, io }: CommandCall, action: Action, asked: u
 
 const afterRecovery = 'WRITES MAY BE LOST: those that only the other replicas had. Remove each lost machine with `rxraft shards leave`.'
 
-/** An empty line is a keep-alive. */
-const follow = async (body: Readable, report: (step: ShardStep) => Promise<void>): Promise<Outcome> => {
+const Step = t.union([
+  t.type({ _tag: t.keyof({ Wanted: null, Ready: null, Member: null, Left: null }), group: t.number, machine: t.string }),
+  t.type({ _tag: t.keyof({ Given: null, Held: null, Deleted: null }), group: t.number }),
+  t.type({ _tag: t.literal('Copying'), group: t.number, keys: t.number, of: t.number }),
+  t.type({ _tag: t.literal('Waiting'), group: t.number, reason: t.string }),
+])
+
+/** An empty line is a keep-alive. A step that only a newer release knows is reported as its line. */
+const follow = async (body: Readable, report: (step: ShardStep | string) => Promise<void>): Promise<Outcome> => {
   for await (const line of createInterface({ input: body })) {
     if (line === '') continue
     const step = decoded(t.UnknownRecord, line)
     const warning = step?.['warning']
     if (step?.['done'] === true)
       return typeof warning === 'string' ? done({ warning }, `${printable(warning)}\ndone\n`) : done({}, 'done\n')
-    if (step === null || typeof step['_tag'] !== 'string') return failed(shownBy, decoded(Problem, line))
-    await report(step as unknown as ShardStep)
+    if (typeof step?.['_tag'] !== 'string') return failed(shownBy, decoded(Problem, line))
+    await report(decoded(Step, line) ?? line)
   }
   return failed(shownBy, null)
 }
