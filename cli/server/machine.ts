@@ -1,4 +1,4 @@
-import { defer, EMPTY, filter, last, map, merge, mergeMap, type Observable, of, ReplaySubject } from 'rxjs'
+import { defer, EMPTY, filter, last, map, merge, mergeMap, type Observable, of, ReplaySubject, tap } from 'rxjs'
 import { members } from '../../src/raft/state/configuration.js'
 import { mapGroup } from '../../src/shards/map.js'
 import type { ShardStep } from '../../src/shards/steps.js'
@@ -17,6 +17,7 @@ import type { ViewEvent } from '../view/reduce.js'
 import { stepText } from '../view/stepText.js'
 import { viewEventsOf } from '../view/serverEvents.js'
 import { firstLimits, snapshotsFor } from './firstLimits.js'
+import { refuseForeignLog } from './foreignLog.js'
 import { firstShard } from './firstShard.js'
 import type { Memory } from './memory.js'
 import type { ServerTuning } from './tuning.js'
@@ -61,7 +62,7 @@ export const machineIn = (options: MachineOptions): Observable<RunningMachine> =
         // The members of the store begin the map. A directory that is to join has none, and waits for the others.
         return shards === undefined
           ? of(unsharded())
-          : readHoldings(storage).pipe(
+          : readHoldings({ open: () => storage.open().pipe(tap((disk) => refuseForeignLog(disk))) }).pipe(
               last(),
               map(({ configuration }) => withShards(sharded, configuration)),
             )
@@ -114,7 +115,11 @@ const alone = (
   const { id } = parts
   const { memory } = sizing
   const tuning = forGroups(sizing, 1)
-  const server = createKvServer({ ...parts, ...tuning })
+  const server = createKvServer({
+    ...parts,
+    ...tuning,
+    storage: { open: () => defer(() => parts.storage.open()).pipe(tap(refuseForeignLog)) },
+  })
   if (autopilot !== null) {
     autopilot.steer(server.raft)
     rewordRejections(server.raft, autopilot, 'start the servers with --heal, or say `rxraft member readmit NAME`')

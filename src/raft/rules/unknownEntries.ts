@@ -45,6 +45,7 @@ const olderStateMachine = (index: LogIndex, needed: number, version: number): In
   new InvariantViolation(
     'every committed entry is known',
     `Entry ${index} belongs to a cluster whose commands have version ${needed}, and the state machine here knows version ${version}: ` +
-      `run a build of your program whose option stateMachineVersion is at least ${needed}. Nothing is lost: this server goes on from here.`,
+      `run a build of your program whose option stateMachineVersion is at least ${needed}. Nothing is lost: this server goes on from here. ` +
+      'If the directory belongs to another program, give yours its own.',
     index,
   )

@@ -1,0 +1,48 @@
+import { expect, it } from '@jest/globals'
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { firstValueFrom, mergeMap } from 'rxjs'
+import { z } from 'zod'
+import { machineIn } from '../../cli/server/machine.js'
+import { memoryNetwork } from '../../streams/index.js'
+import { diskStorage, openStore } from '../../streams/node.js'
+import { slice } from '../../streams/store.js'
+
+const likes = slice({ name: 'likes', initial: 0, reducers: (reducer) => ({ added: reducer(z.number(), (sum, n) => sum + n) }) })
+
+it.each([
+  ['its log', undefined, 1_000, /another program/],
+  ['its log, where shards are asked for', ['/a/'], 1_000, /another program/],
+  ['its snapshot', undefined, 1, /snapshot/],
+])(
+  'the key/value store refuses the directory of an application by %s, and the application goes on',
+  async (_, shards, everyEntries, why) => {
+    const data = await mkdtemp(join(tmpdir(), 'rxraft-foreign-'))
+    const liked = async (): Promise<number> => {
+      const store = await openStore({ id: 'n1', peers: 'local', data, log: null, slices: { likes }, snapshots: { everyEntries } })
+      for (let i = 0; i < 5; i++) await store.dispatch(likes.added(1)).result()
+      const sum = await store.read((state) => state.likes)
+      await firstValueFrom(store.close(), { defaultValue: null })
+      return sum
+    }
+    await liked()
+    const memory = { heap: 2 ** 30, total: 2 ** 32 }
+    const stopped$ = machineIn({
+      id: 'n1',
+      network: memoryNetwork().host('n1'),
+      storage: diskStorage(data),
+      tuning: {},
+      memory,
+      shards,
+    }).pipe(
+      mergeMap((machine) => {
+        machine.start()
+        return machine.raft.stopped$
+      }),
+    )
+    expect(await firstValueFrom(stopped$).catch((error: unknown) => error)).toMatchObject({ message: expect.stringMatching(why) })
+    expect(await liked()).toBe(10)
+    await rm(data, { recursive: true })
+  },
+)
