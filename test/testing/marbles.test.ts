@@ -20,7 +20,7 @@ describe('marbles of rxraft/testing', () => {
 
   it('refuses a row that is no stream, and a stream without a row', () => {
     expect(() => marbles('given  -a-\nlatter  ---', later)).toThrow('there is no stream latter: there are given subscribed, later')
-    expect(() => marbles('gift  -a-\nlater  ---', later)).toThrow('there is no row given: write one')
+    expect(() => marbles('gift  -a-\nlater  ---', later)).toThrow('The marbles cannot be run:\n  there is no row given: write one')
   })
 
   it('starts a cold row at each subscription', () => {

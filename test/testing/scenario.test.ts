@@ -74,6 +74,7 @@ describe('a scenario in marbles', () => {
     ['n1 times out  -----t', 'n1 timeout, n1 times out: both say when it stands, so leave one out'],
     ['n2 times out  --t', 'n2 times out: its timer cannot run out at 2 ms'],
     ['n1 rule', 'there is no row n1 rule: a server has role, term'],
+    ['n2 timeout 9ms', 'put two spaces after n2 timeout in the row n2 timeout 9ms'],
     ['n1 runs     ^--^', '^ at 3 ms: a time begins with ^ and ends with !'],
     ['n2 timeout  30ms', 'n2 timeout 30ms: it must be within electionTimeoutMs=4…20'],
     ['n2 timeout  5', '5: write it as 5ms'],

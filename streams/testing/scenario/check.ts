@@ -5,7 +5,7 @@ import { Lists } from './lists.js'
 import { play } from './play.js'
 import { type Result, resultOf as clusterResult } from './results.js'
 import { extended, lengthOf, mislabelledAt, momentsOf, type Moments, type Ruler, rulerIn, rulerText, rowText } from './row.js'
-import { isGiven, setupOf } from './setup.js'
+import { isGiven, mustHaveGap, setupOf } from './setup.js'
 import { type MarbleStreams, runStreams } from './streams.js'
 
 /** A scenario that was played. */
@@ -47,6 +47,7 @@ interface ScenarioOutcome {
 const runMs = (ruler: Ruler, rows: ReadonlyArray<Row>): number => Math.max(ruler.lengthMs, ...rows.map(({ text }) => lengthOf(text)))
 
 const clusterOutcome = (scenario: Scenario, ruler: Ruler): ScenarioOutcome => {
+  scenario.rows.forEach(mustHaveGap)
   const timed = scenario.rows.filter((row) => !isGiven(row) && !row.name.endsWith(' log after'))
   const lengthMs = runMs(ruler, timed)
   const happenings = play(setupOf(scenario, lengthMs))

@@ -27,6 +27,6 @@ export const marbles = (text: string, streams?: MarbleStreams): void => {
     .map((row) => `    ${row.trim()}`.trimEnd())
   const scenario = ['# These rows', ...(streams === undefined ? [] : ['    operator  yours']), ...rows].join('\n')
   const [played] = playFile(scenario, streams === undefined ? {} : { yours: streams }).played
-  const difference = played!.difference
-  if (difference !== null) throw new Error(difference.replace(/^.*\n/, 'The marbles differ:\n'))
+  const { difference, isBroken } = played!
+  if (difference !== null) throw new Error(difference.replace(/^.*\n/, isBroken ? 'The marbles cannot be run:\n' : 'The marbles differ:\n'))
 }

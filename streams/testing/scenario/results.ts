@@ -110,7 +110,10 @@ export const resultOf = (name: string, happenings: ReadonlyArray<Happening>): Re
   const [, id, what = ''] = /^(n\d+) (.+)$/.exec(name) ?? []
   const own = happenings.filter((h) => h.id === id)
   if (what === 'log after') return lastLog(own)
-  if (!Object.hasOwn(rows, what)) throw new Error(`there is no row ${name}: a server has ${Object.keys(rows).join(', ')} and log after`)
+  if (!Object.hasOwn(rows, what))
+    throw new Error(
+      `there is no row ${name}: a server has ${Object.keys(rows).join(', ')} and log after, and is given timeout, times out, fsync, client and others`,
+    )
   return over(own, rows[what]!)
 }
 

@@ -72,6 +72,13 @@ const forms = {
 /** True if a row gives something. Otherwise it shows a result. */
 export const isGiven = ({ name }: Row): boolean => Object.values(forms).some((form) => form.test(name))
 
+/** With one space after its name, a given row would count as a result with a long name. */
+export const mustHaveGap = (row: Row): void => {
+  const words = row.name.split(' ')
+  const name = words.map((_, i) => words.slice(0, i).join(' ')).findLast((start) => isGiven({ ...row, name: start }))
+  if (name !== undefined && !isGiven(row)) throw new Error(`put two spaces after ${name} in the row ${row.name}`)
+}
+
 /** Reads the rows that are given. */
 export const setupOf = ({ rows }: Scenario, lengthMs: number): Setup => {
   const textOf = (name: string): string | undefined => rows.find((row) => row.name === name)?.text
