@@ -36,17 +36,21 @@ const askEach = async (
   question: Question,
   read: (body: IncomingMessage) => Promise<Outcome>,
 ): Promise<Outcome> => {
-  let last: Outcome = unavailable(endpoints)
+  let last: Outcome | null = null
+  let why = ''
   for (const endpoint of endpoints) {
     const begun = await firstValueFrom(begin(connector, originOf(endpoint), question))
     if (begun._tag === 'Lost' && question.shownBy !== null) return failed(question.shownBy, null)
-    if (begun._tag !== 'Begun') continue
+    if (begun._tag !== 'Begun') {
+      why = begun.message
+      continue
+    }
     const { status, body } = begun
     last = await (status === 200 ? read(body) : refusal(question.shownBy, body)).catch(() => failed(question.shownBy, null))
     // Nothing was done: another server may know a leader, or have the group.
     if (status !== 503 && status !== 421) return last
   }
-  return last
+  return last ?? unavailable(endpoints, why)
 }
 
 const refusal = async (shownBy: Question['shownBy'], body: IncomingMessage): Promise<Outcome> =>
@@ -64,8 +68,8 @@ const lookFirst = (shownBy: string): string => `It may have been done, or may ye
 
 const notUnderstood = refused('NotUnderstood', 'The answer is not understood: run versions of rxraft that understand each other.')
 
-const unavailable = (endpoints: ReadonlyArray<string>): Outcome =>
-  refused('Unavailable', `No server answers. Asked: ${endpoints.join(', ')}. --endpoints says where servers are.`)
+const unavailable = (endpoints: ReadonlyArray<string>, why: string): Outcome =>
+  refused('Unavailable', `No server answers. Asked: ${endpoints.join(', ')}. --endpoints says where servers are. The last try: ${why}`)
 
 const late = (shownBy: Question['shownBy'], timeoutMs: number): Outcome =>
   shownBy === null

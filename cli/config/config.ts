@@ -1,5 +1,6 @@
 import { either, function as F } from 'fp-ts'
 import * as t from 'io-ts'
+import { isMeant } from '../../streams/base/options/misspelt.js'
 import { jsonIn } from '../json.js'
 import { flagOf, type SettingName, settingNames, variableOf } from './names.js'
 import { codecs, fromText, isPath, type Settings } from './settings.js'
@@ -81,15 +82,18 @@ const fromTexts = (texts: Texts, sourceOf: (name: SettingName) => string): Layer
     }),
   )
 
+const hintFor = (name: string): string => {
+  const meant = settingNames.find((known) => isMeant(known, name))
+  return meant === undefined ? `; there are ${settingNames.join(', ')}` : `: did you mean ${meant}?`
+}
+
 const fromFile = (file: string, text: string): Layer => {
   const json = jsonIn(file, text)
   if (either.isLeft(json)) return either.left([json.left])
   if (!t.UnknownRecord.is(json.right) || Array.isArray(json.right))
     return either.left([`${file} holds ${shown(json.right)}, not an object of settings`])
   const given = Object.entries(json.right)
-  const strange = given
-    .filter(([name]) => !Object.hasOwn(codecs, name))
-    .map(([name]) => `${file}: ${name} is no setting; there are ${settingNames.join(', ')}`)
+  const strange = given.filter(([name]) => !Object.hasOwn(codecs, name)).map(([name]) => `${file}: ${name} is no setting${hintFor(name)}`)
   const decoded = decodeAll(
     given
       .filter(([name]) => Object.hasOwn(codecs, name))

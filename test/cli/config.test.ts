@@ -107,6 +107,7 @@ describe('configuration', () => {
     ],
     [{ file: file([]) }, 'rxraft.config.json holds [], not an object of settings'],
     [{ env: { RXRAFT_PORTBASE: '7400' } }, 'RXRAFT_PORTBASE is no setting: did you mean RXRAFT_PORT_BASE?'],
+    [{ file: file({ peerCA: 'ca.pem' }) }, /^rxraft\.config\.json: peerCA is no setting: did you mean peerCa\?$/],
     [{ file: file({ ports: 1 }) }, /^rxraft\.config\.json: ports is no setting; there are id, cluster, peers, /],
     [{ file: { name: 'c.json', text: '{"id": }' } }, /^c\.json is no JSON \(line 1: value expected\)/],
     [{ env: { RXRAFT_HOST_NAMES: 'http://db' } }, 'RXRAFT_HOST_NAMES/0 is "http://db", not a host name without scheme and port'],

@@ -181,6 +181,7 @@ describe('a connection', () => {
 
   it.each([
     ['that speaks something else', 'hello\r\n\r\n', 400, 'BadHttp'],
+    ['whose URL is not percent-encoded', 'GET /v1/kv?prefix=a\x7f HTTP/1.1\r\n\r\n', 400, 'BadHttp'],
     ['with endless headers', `GET / HTTP/1.1\r\nhost: localhost\r\nx: ${'y'.repeat(30_000)}\r\n\r\n`, 431, 'HeadersTooLarge'],
   ])('%s gets an answer and is closed', async (_, bytes, status, tag) => {
     const cluster = await started({}, { running: ['n1'] })

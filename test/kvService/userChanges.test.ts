@@ -76,6 +76,11 @@ describe('httpUsers', () => {
     transport.close()
   })
 
+  it('says why no server answered, and what an endpoint without a scheme lacks', async () => {
+    await expect(httpUsers({ endpoints: [absent] }).isEnabled()).rejects.toThrow(/the last try: .*ECONNREFUSED/)
+    await expect(httpUsers({ endpoints: ['localhost:7401'] }).isEnabled()).rejects.toThrow('write http:// or https:// before it')
+  })
+
   it('says whether a change may have been done', async () => {
     expect(await reasonOf(httpUsers({ endpoints: [absent] }).change({ type: 'disable' }))).toMatchObject({ _tag: 'Unavailable' })
     expect(await reasonOf(httpUsers({ endpoints: [silentUrl, ...endpoints] }).change({ type: 'disable' }))).toMatchObject({

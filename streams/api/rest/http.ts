@@ -218,6 +218,8 @@ const connectionProblem = (code: string): ReturnType<typeof problem> => {
   switch (code) {
     case 'HPE_HEADER_OVERFLOW':
       return problem(431, 'HeadersTooLarge', `Path and headers have at most ${maxHeaderBytes} bytes together: shorten them.`)
+    case 'HPE_INVALID_URL':
+      return problem(400, 'BadHttp', 'The URL has a space, a control character or one outside of ASCII: percent-encode it.')
     case 'ERR_HTTP_REQUEST_TIMEOUT':
       return problem(408, 'RequestTimeout', 'The request did not arrive in time: send it at once.')
     default:

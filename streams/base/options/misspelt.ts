@@ -10,10 +10,13 @@ const ofOthers = ['group', 'groups', 'maxBatchBytes', 'maxWatchBytes']
 export const checkSpelling = (options: object, known: ReadonlyArray<string>, path = ''): void => {
   for (const name of Object.keys(options)) {
     if (known.includes(name) || ofOthers.includes(name)) continue
-    const meant = known.find((one) => !(one in options) && (one === `${name}Ms` || isNear(name.toLowerCase(), one.toLowerCase())))
+    const meant = known.find((one) => !(one in options) && isMeant(one, name))
     if (meant !== undefined) throw new InvalidOption(path + name, `is no option: did you mean ${meant}?`)
   }
 }
+
+/** True if `name` looks like a misspelling of `known`. */
+export const isMeant = (known: string, name: string): boolean => known === `${name}Ms` || isNear(name.toLowerCase(), known.toLowerCase())
 
 /**
  * True if they differ in one letter, or in the order of two. Another letter makes another word of a short name: `host`

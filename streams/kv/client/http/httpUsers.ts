@@ -1,6 +1,6 @@
 import { either, function as F } from 'fp-ts'
 import type * as t from 'io-ts'
-import { concat, defaultIfEmpty, filter, firstValueFrom, map, type Observable, of, timeout } from 'rxjs'
+import { concat, defer, filter, firstValueFrom, map, type Observable, of, tap, timeout } from 'rxjs'
 import { signalIn, type WaitOptions } from '../../../base/abort.js'
 import { check, list, orNull, text, whole } from '../../../base/options/checks.js'
 import { withDefaults } from '../../../base/options/given.js'
@@ -101,15 +101,21 @@ export const httpUsers = (options: HttpUsersOptions): HttpUsers => {
     const isInDoubt = isChange && signal?.aborted !== true
     const bytes = Buffer.from(body === undefined ? '' : JSON.stringify(body))
     const request = { method: body === undefined ? 'GET' : 'POST', path, headers: { 'content-type': 'application/json' }, body: bytes }
+    let why: string | null = null
     const attempts = endpoints.map((endpoint): Observable<Verdict<A>> =>
-      exchange(connector, originOf(endpoint), request, maxAnswerBytes).pipe(map((exchanged) => verdictOf(exchanged, answer, isChange))),
+      exchange(connector, originOf(endpoint), request, maxAnswerBytes).pipe(
+        tap((exchanged) => (why = exchanged._tag === 'Responded' ? why : exchanged.message)),
+        map((exchanged) => verdictOf(exchanged, answer, isChange)),
+      ),
     )
-    const late = isChange ? indeterminate(`no answer came within ${timeoutMs} ms`) : unavailable(timeoutMs, null)
+    const late = (): ClientFailure => (isChange ? indeterminate(`no answer came within ${timeoutMs} ms`) : unavailable(timeoutMs, why))
     return firstValueFrom(
-      concat(...attempts).pipe(
+      concat(
+        ...attempts,
+        defer(() => of(either.left(unavailable(timeoutMs, why)))),
+      ).pipe(
         filter((verdict) => verdict !== null),
-        defaultIfEmpty(either.left(unavailable(timeoutMs, null))),
-        timeout({ first: timeoutMs, with: () => of(either.left(late)) }),
+        timeout({ first: timeoutMs, with: () => of(either.left(late())) }),
         map(
           either.getOrElse((failure): A => {
             throw new ClientError(failure)

@@ -219,7 +219,7 @@ const checkOwner = (
   const wrong = (message: string): Observable<never> => refuse(storageError('WrongIdentity', `${directory} ${message}`))
   if (id !== identity.id || clusterId !== identity.clusterId)
     return wrong(
-      `holds server ${identity.id} of cluster ${identity.clusterId}, and it was opened for server ${id} of cluster ${clusterId}. Give each server its own directory, or correct its name.`,
+      `holds server ${identity.id} of cluster ${identity.clusterId}, and it was opened for server ${id} of cluster ${clusterId}. ${id === identity.id ? `If it is the right directory, set the cluster to ${identity.clusterId}.` : 'Give each server its own directory, or correct its name.'}`,
     )
   const { group: found = 0 } = identity
   return found === group
