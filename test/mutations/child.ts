@@ -5,7 +5,9 @@ import { scenarios } from './scenarios/index.js'
  * seed. It prints the first find of each check as a line of JSON. So finds are known even if the mistake makes the
  * process run forever.
  *
- *   node child.mjs seconds scenario=seeds …     at most so many seconds for each scenario, and so many seeds
+ *   node child.mjs seconds until scenario=seeds …
+ *
+ * Each scenario gets at most so many seconds and seeds. With `first` for `until`, the first find ends the process.
  */
 
 /**
@@ -13,16 +15,17 @@ import { scenarios } from './scenarios/index.js'
  */
 const grace = { factor: 3, atLeastMs: 1_000 }
 
-const [seconds = '20', ...asked] = process.argv.slice(2)
+const [seconds = '20', until, ...asked] = process.argv.slice(2)
 const seedsOf = new Map(asked.map((each) => each.split('=') as [string, string]))
 const tell = (what: object): void => void process.stdout.write(`${JSON.stringify(what)}\n`)
 
 for (const scenario of scenarios.filter(({ name }) => seedsOf.has(name))) {
   const startMs = performance.now()
   const missing = new Set(scenario.checks)
+  const isDone = (): boolean => until === 'first' && missing.size < scenario.checks.length
   let untilMs = Number(seconds) * 1_000
   let seeds = 0
-  while (seeds < Number(seedsOf.get(scenario.name)) && missing.size > 0 && performance.now() - startMs < untilMs) {
+  while (seeds < Number(seedsOf.get(scenario.name)) && missing.size > 0 && !isDone() && performance.now() - startMs < untilMs) {
     const violations = await scenario.run(seeds++)
     for (const { check, why } of violations) {
       if (!missing.delete(check)) continue
@@ -32,4 +35,5 @@ for (const scenario of scenarios.filter(({ name }) => seedsOf.has(name))) {
     }
   }
   tell({ scenario: scenario.name, seeds, ms: Math.round(performance.now() - startMs) })
+  if (isDone()) break
 }

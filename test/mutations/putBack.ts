@@ -30,6 +30,8 @@ export interface Limits {
   readonly seedsOf?: Readonly<Record<string, number>>
   /** The limit for all of them together. A run that takes longer is stopped. */
   readonly timeoutMs: number
+  /** True: the first find is enough, and the other checks get no time. */
+  readonly quick?: boolean
 }
 
 const copied = ['src', 'streams', 'test', 'marbles', 'package.json']
@@ -40,7 +42,7 @@ const copied = ['src', 'streams', 'test', 'marbles', 'package.json']
  */
 export const putBack = async (
   mutation: Pick<Mutation, 'patch' | 'scenarios'>,
-  { root, seconds, seeds, seedsOf = {}, timeoutMs }: Limits,
+  { root, seconds, seeds, seedsOf = {}, timeoutMs, quick = false }: Limits,
 ): Promise<Outcome> => {
   const copy = mkdtempSync(join(tmpdir(), 'rxraft-mutation-'))
   try {
@@ -59,7 +61,10 @@ export const putBack = async (
     ])
     const asked = mutation.scenarios.map((name) => `${name}=${seedsOf[name] ?? seeds}`)
     return await found(
-      spawn(process.execPath, [child, String(seconds), ...asked], { cwd: copy, stdio: ['ignore', 'pipe', 'pipe'] }),
+      spawn(process.execPath, [child, String(seconds), quick ? 'first' : 'all', ...asked], {
+        cwd: copy,
+        stdio: ['ignore', 'pipe', 'pipe'],
+      }),
       timeoutMs,
     )
   } finally {

@@ -85,11 +85,11 @@ const controlOf = async (
   const { seconds, timeoutMs } = limits
   const used = scenarios.filter(({ name }) => [...mutations.values()].some((mutation) => mutation.scenarios.includes(name)))
   const needed = Object.fromEntries(used.map(({ name, checks }) => [name, seedsNeeded(results, checks)]))
-  const fewest = Math.min(fewestControlSeeds, limits.seeds)
+  const fewest = limits.quick === true ? 1 : Math.min(fewestControlSeeds, limits.seeds)
   const seedsOf = Object.fromEntries(Object.entries(needed).map(([name, seeds]) => [name, Math.max(fewest, seeds)]))
   try {
     const names = used.map(({ name }) => name)
-    const limitsOfControl = { ...limits, seedsOf, seconds: 3 * seconds, timeoutMs: 4 * timeoutMs }
+    const limitsOfControl = { ...limits, seedsOf, seconds: 3 * seconds, timeoutMs: (3 + names.length) * timeoutMs, quick: false }
     const outcome = await putBack({ patch: [], scenarios: names }, limitsOfControl)
     return { ...outcome, error: outcome.caught.length > 0 ? null : shortfall(outcome.histories, needed) }
   } catch (error) {
