@@ -103,7 +103,11 @@ const familiesOf = (metrics: Metrics): ReadonlyArray<MetricFamily> => {
     histogram('apply_duration_seconds', 'Time from commit until the state machine has applied the entry.', [
       { labels: {}, durations: apply },
     ]),
-    histogram('disk_write_duration_seconds', 'Time until a write is synced to disk.', [{ labels: {}, durations: write }]),
+    histogram(
+      'disk_write_duration_seconds',
+      'Time until a write is synced to disk. It includes the time in which the event loop is blocked.',
+      [{ labels: {}, durations: write }],
+    ),
     gauge('disk_wait_seconds', 'Age of the oldest write that is not synced yet, 0 if there is none.', secondsOf(metrics.diskWaitMs)),
     gauge('log_entries', 'Log entries in memory.', metrics.logEntries),
     gauge('log_bytes', 'Bytes of the commands of these log entries.', metrics.logBytes),
