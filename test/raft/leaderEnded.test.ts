@@ -152,6 +152,12 @@ describe('a voter', () => {
     expect(after(step.server, granted)).toMatchObject({ currentTerm: 1, role: { _tag: 'Follower' } })
   })
 
+  it('waits a whole timeout after it agrees, if it has heard the leader since its own question', () => {
+    const step = at(10_000, after(following(), ended, received(appendEntries({ term: 1 }))), question)
+    expect(sent(step)).toMatchObject([{ voteGranted: true }])
+    expect(arms(step)).toEqual([])
+  })
+
   it('gives up its own question when it votes, so that a late answer does not make it stand against its candidate', () => {
     const asking = after(following(), ended, received(preVoteReply({ from: n3, term: 2 })))
     const askingAgain = after(asking, { _tag: 'ElectionTimedOut', generation: asking.counters.electionTimer })

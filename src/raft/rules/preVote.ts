@@ -68,7 +68,8 @@ export const receivePreVote = (server: ServerDraft, rpc: PreVote, incarnation: I
   const answer = answerPreVote(server, rpc, wouldVote)
   if (!wouldVote || role._tag !== 'Follower' || role.votes === undefined) return [answer]
   withdrawQuestion(server)
-  return [armSoon(server), answer]
+  // If it has heard its leader since its question, it waits a whole timeout.
+  return lacksLeader(server, at) ? [armSoon(server), answer] : [answer]
 }
 
 /**
