@@ -120,7 +120,7 @@ export const clusterProperties: ReadonlyArray<ClusterProperty> = [
   },
   {
     name: 'what is committed is on the disks of a majority, from then on (§5.3)',
-    holds: (cluster) =>
+    holds: (cluster, { committed }) =>
       running(cluster).every(({ log, commitIndex }) => {
         const entry = log.at(commitIndex)
         if (entry === undefined) return true
@@ -135,8 +135,12 @@ export const clusterProperties: ReadonlyArray<ClusterProperty> = [
         // A server that joins knows no members before its first configuration. The other logs know those of that time.
         const knowsMembers = voterSets(log.configurationAt(commitIndex)).flat().length > 0
         const knowing = knowsMembers ? [log] : logs(cluster).filter((it) => isSame(it.at(commitIndex), entry))
+        // The next leader may remove that later configuration from every log. Then the entry may be left on only half
+        // of the disks, which is still enough: the others cannot elect.
+        const staysSafe = (members: Configuration): boolean =>
+          committed.has(commitIndex) && !isQuorum(voterSets(members), (id) => !holds(id))
         return (
-          knowing.some((it) => counted(it.configurationAt(commitIndex))) ||
+          knowing.map((it) => it.configurationAt(commitIndex)).some((members) => counted(members) || staysSafe(members)) ||
           logs(cluster).some((it) => configurationsFrom(it, commitIndex).some(counted))
         )
       }),

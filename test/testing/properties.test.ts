@@ -50,6 +50,9 @@ const leads = (id: NodeId, of: Given): Watched => watched({ ...leader(of), id })
 const fourth = follower({ id: nodeId('n4'), log: [1], commit: 1 })
 const joining = watched({ ...fourth, log: logFrom({ ...fourth.log.base, configuration: noMembers }, fourth.log.from(logIndex(1))) })
 
+/** Four voters, of which so many have a committed entry. */
+const atFirst = (count: number) => [n1, n2, n3, fourth.id].map((id, i) => given(id, { of: 4, ...(i < count && { log: [1], commit: 1 }) }))
+
 describe('the properties of a cluster are checked after each move', () => {
   const cases: ReadonlyArray<readonly [what: string, moves: ReadonlyArray<ReadonlyArray<Watched>>, name: string | null]> = [
     ['one leader for each term', [[leads(n1, { T: 2 }), leads(n2, { T: 3 })]], null],
@@ -95,6 +98,9 @@ describe('the properties of a cluster are checked after each move', () => {
       [[given(n1, { log: [1] }), given(n2, {}), joining]],
       'what is committed is on the disks of a majority, from then on (§5.3)',
     ],
+    ['an entry that is committed at two of four', [atFirst(2)], 'what is committed is on the disks of a majority, from then on (§5.3)'],
+    ['an entry that a majority has committed, and that two of four have now', [atFirst(3), atFirst(2)], null],
+    ['the same at one of four', [atFirst(3), atFirst(1)], 'what is committed is on the disks of a majority, from then on (§5.3)'],
   ]
 
   it.each(cases)('%s', (_, moves, name) => {
