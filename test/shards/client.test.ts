@@ -115,10 +115,32 @@ describe('a client of a sharded store', () => {
     divide('/x/')
     for (let i = 0; i < 5; i++) await wait(client.put('other', '1'))
     await wait(client.put('/x/1', '2'))
-    const resumed = record(newClient().watch(prefix, { fromRevision: revision }))
+    // The second one knows the new group, whose history begins later.
+    const resumed = [newClient(), client].map((one) => record(one.watch(prefix, { fromRevision: revision })))
     run(20_000)
     const all = ['/x/1', '-/x/1', '/x/10', '/x/1']
-    expect([lagging, prompt, resumed].map(({ values }) => keysTold(values))).toEqual([all, all, all])
+    expect([lagging, prompt, ...resumed].map(({ values }) => keysTold(values))).toEqual([all, all, all, all])
+  })
+
+  it('resumes a watch from before two divides, and says from where to go on once that is compacted', async () => {
+    const { client, wait, run, divide } = clientOf()
+    const { revision } = await wait(client.put('/b/x/1', '1'))
+    for (const prefix of ['/b/', '/b/x/']) {
+      await wait(client.put('/b/x/1', prefix))
+      divide(prefix)
+    }
+    const last = await wait(client.put('/b/x/2', '1'))
+    const resumed = record(client.watch('/b/x/', { fromRevision: revision }))
+    run(1_000)
+    expect(keysTold(resumed.values)).toEqual(['/b/x/1', '/b/x/1', '/b/x/1', '/b/x/2'])
+
+    await wait(lastValueFrom(client.execute({ _tag: 'Compact', revision: revision + 1 })))
+    const late = record(client.watch('/b/x/', { fromRevision: revision }))
+    run(5_000)
+    expect(late.error.reason._tag).toBe('Compacted')
+    const onward = record(client.watch('/b/x/', { fromRevision: late.error.reason.compactRevision }))
+    run(1_000)
+    expect(onward.values.at(-1).revision).toBe(last.revision)
   })
 
   it('goes on from one group to its parts, if it was made for that group', async () => {

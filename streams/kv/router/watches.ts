@@ -1,7 +1,23 @@
-import { concat, defer, EMPTY, map, merge, mergeMap, type Observable, of, Subject, takeUntil, toArray } from 'rxjs'
+import {
+  catchError,
+  concat,
+  defer,
+  EMPTY,
+  map,
+  merge,
+  mergeMap,
+  type Observable,
+  of,
+  Subject,
+  takeUntil,
+  tap,
+  throwError,
+  toArray,
+} from 'rxjs'
 import type { Range } from '../../../src/kv/command.js'
 import { nextRevision, type Revision, revision } from '../../../src/kv/ids.js'
 import { type Key, withPrefix } from '../../../src/kv/key.js'
+import { rootGroup } from '../../../src/kv/part.js'
 import type { WatchedPart, WatchMessage } from '../transport.js'
 import { WatchError } from '../watchError.js'
 import type { Groups } from './groups.js'
@@ -31,10 +47,30 @@ export interface Watched {
 export const watchPrefix = (groups: Groups, prefix: Key, from: Revision | Position | null): Observable<Watched> =>
   defer(() => {
     if (from === null) return presentOf(groups, prefix).pipe(mergeMap((position) => watchPrefix(groups, prefix, position)))
-    const isRevision = typeof from === 'number'
-    const position = new Map(isRevision ? [[groups.parts.groupOf(lookAt(prefix)), revision(Math.max(0, from - 1))]] : from)
-    return follow(groups, position, [...position.keys()][0]!, prefix, isRevision ? from : null)
+    if (typeof from !== 'number') return follow(groups, new Map(from), [...from.keys()][0]!, prefix, null)
+    const holders = groups.parts.all.filter((part) => prefix.startsWith(part.prefix)).map(({ group }) => group)
+    return fromRevision(groups, prefix, from, [...holders, rootGroup])
   })
+
+/**
+ * The history of a group begins when it gets its keys. An older revision is in a group that had them before, so these
+ * are asked in turn: `holders` has the latest first. If none has it, the latest says from where to go on.
+ */
+const fromRevision = (groups: Groups, prefix: Key, first: Revision, [group, ...former]: ReadonlyArray<number>): Observable<Watched> => {
+  let hasBegun = false
+  const isMissing = (error: unknown): boolean => !hasBegun && error instanceof WatchError && error.reason._tag === 'Compacted'
+  const begin = tap<Watched>(({ message }) => (hasBegun ||= message.revision >= first))
+  return follow(groups, new Map([[group!, revision(Math.max(0, first - 1))]]), group!, prefix, first).pipe(
+    begin,
+    catchError((error: unknown) => {
+      if (former.length === 0 || !isMissing(error)) throw error
+      return fromRevision(groups, prefix, first, former).pipe(
+        begin,
+        catchError((older: unknown) => throwError(() => (isMissing(older) ? error : older))),
+      )
+    }),
+  )
+}
 
 const lookAt = (prefix: Key): Range => ({
   _tag: 'Range',

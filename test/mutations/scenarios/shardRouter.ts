@@ -1,5 +1,5 @@
 import type { KvCommand } from '../../../src/kv/command.js'
-import { leaseId } from '../../../src/kv/ids.js'
+import { leaseId, revision } from '../../../src/kv/ids.js'
 import { key } from '../../../src/kv/key.js'
 import { record } from '../../kvService/cluster.js'
 import { clientsOf } from '../../shards/clients.js'
@@ -30,9 +30,13 @@ export const shardRouter: Scenario = {
     const watched = record(client.watch('/'))
     execute({ _tag: 'GrantLease', id: lease, ttlMs: 8_000 })
     execute(put('/x/1'))
+    execute(put('/y'))
     divide('/x/')
     execute(put('/x/2'))
-    if (watched.values.length !== 2) say('watch', `a watch tells ${watched.values.length} of 2 writes over a divide`)
+    if (watched.values.length !== 3) say('watch', `a watch tells ${watched.values.length} of 3 writes over a divide`)
+    const resumed = record(client.watch('/x/', { fromRevision: revision(1) }))
+    run(500)
+    if (resumed.values.length !== 2) say('watch', `a watch from before a divide tells ${resumed.values.length} of 2 writes`)
     const restart = stopGroup(0)
     run(12_000)
     if (!isThere('/x/1')) say('lease', 'a shard ends a lease that group 0 still has')
