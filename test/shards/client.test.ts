@@ -1,7 +1,9 @@
 import { describe, expect, it } from '@jest/globals'
 import { concatMap, delay, from, lastValueFrom, type Observable, of, toArray } from 'rxjs'
 import { isQuery, type KvRequest } from '../../src/kv/command.js'
+import { nextRevision, type Revision } from '../../src/kv/ids.js'
 import { decodeRequest } from '../../src/kv/requestCodec.js'
+import type { Compacted } from '../../src/kv/result.js'
 import type { KvChanges } from '../../streams/kv/client/items.js'
 import { createClient } from '../../streams/kv/client/createClient.js'
 import { op } from '../../streams/kv/client/op.js'
@@ -134,13 +136,14 @@ describe('a client of a sharded store', () => {
     run(1_000)
     expect(keysTold(resumed.values)).toEqual(['/b/x/1', '/b/x/1', '/b/x/1', '/b/x/2'])
 
-    await wait(lastValueFrom(client.execute({ _tag: 'Compact', revision: revision + 1 })))
+    await wait(lastValueFrom(client.execute({ _tag: 'Compact', revision: nextRevision(revision as Revision) })))
     const late = record(client.watch('/b/x/', { fromRevision: revision }))
     run(5_000)
-    expect(late.error.reason._tag).toBe('Compacted')
-    const onward = record(client.watch('/b/x/', { fromRevision: late.error.reason.compactRevision }))
+    expect(late.error).toMatchObject({ reason: { _tag: 'Compacted' } })
+    const { reason } = late.error as { reason: Compacted }
+    const onward = record(client.watch('/b/x/', { fromRevision: reason.compactRevision }))
     run(1_000)
-    expect(onward.values.at(-1).revision).toBe(last.revision)
+    expect(onward.values.at(-1)!.revision).toBe(last.revision)
   })
 
   it('goes on from one group to its parts, if it was made for that group', async () => {
