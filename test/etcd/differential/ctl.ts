@@ -34,4 +34,4 @@ const comparable = (output: string): string =>
     .replace(/\d{4}-\d\d-\d\dT[\d:.]+Z?|took (= )?[\d.]+[µm]?s/gu, 'TIME')
     .replace(/127\.0\.0\.1:\d+/gu, 'ADDRESS')
     .replace(/("?raft_?term"? ?: ?)\d+/giu, '$1TERM')
-    .replace(/0x[0-9a-f]+|-?\b[0-9a-f]{16}\b|\d{15,}/gu, 'ID')
+    .replace(/0x[0-9a-f]+|-?\b[0-9a-f]{16}\b|-?\d{15,}/gu, 'ID')
