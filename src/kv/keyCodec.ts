@@ -1,4 +1,5 @@
-import { bytes, type Codec, keyCodec, leaseIdCodec, natural, struct } from './codec.js'
+import { type Codec, leaseIdCodec } from './codec.js'
+import { revision } from './ids.js'
 import { between, from, isSingle, type Key, type KeyRange, single } from './key.js'
 import type { KeyValue } from './keyValue.js'
 
@@ -24,28 +25,31 @@ export const keyRangeCodec: Codec<KeyRange> = {
   },
 }
 
-const withoutLease = struct<Omit<KeyValue, 'lease'>>({
-  key: keyCodec,
-  value: bytes,
-  createRevision: natural(),
-  modRevision: natural(),
-  version: natural(),
-})
-
 /** No key of a store is empty. So a 0 in place of its length says that a lease comes first. */
 const leased = 0
 
+/** Every version on a disk and in a snapshot passes here. `struct` would look up each field by its name. */
 export const keyValueCodec: Codec<KeyValue> = {
   write: (writer, kv) => {
     if (kv.lease !== undefined) {
       writer.byte(leased)
       leaseIdCodec.write(writer, kv.lease)
     }
-    withoutLease.write(writer, kv)
+    writer.key(kv.key)
+    writer.bytes(kv.value)
+    writer.number(kv.createRevision)
+    writer.number(kv.modRevision)
+    writer.number(kv.version)
   },
   read: (reader) => {
     const lease = reader.skip(leased) ? leaseIdCodec.read(reader) : undefined
-    const kv = withoutLease.read(reader)
+    const kv = {
+      key: reader.key(),
+      value: reader.bytes(),
+      createRevision: revision(reader.number()),
+      modRevision: revision(reader.number()),
+      version: reader.number(),
+    }
     return lease === undefined ? kv : { ...kv, lease }
   },
 }

@@ -26,8 +26,8 @@ interface Changed {
 
 /** An ordered map of keys that has only the changes, over another one that stays as it is. */
 export class Layer extends TimeSlicedMap<Key, KeyValue> implements SortedTree<Key, KeyValue> {
-  /** The key that was last looked up below. A write comes right after the read of the same key. */
-  private last: { readonly key: Key; readonly kv: KeyValue | undefined } | null = null
+  /** The key that was last looked up. A write comes right after the read of the same key. */
+  private last: { readonly key: Key; readonly entry: Changed } | null = null
 
   constructor(
     private readonly below: SortedMap<Key, KeyValue>,
@@ -62,8 +62,7 @@ export class Layer extends TimeSlicedMap<Key, KeyValue> implements SortedTree<Ke
   }
 
   get(key: Key): KeyValue | undefined {
-    const changed = this.changed.get(key)
-    return changed === undefined ? this.getBelow(key) : (changed.kv ?? undefined)
+    return this.entryOf(key).kv ?? undefined
   }
 
   set(key: Key, kv: KeyValue): boolean {
@@ -102,17 +101,21 @@ export class Layer extends TimeSlicedMap<Key, KeyValue> implements SortedTree<Ke
     for (const [key, { kv }] of this.changed.entries()) yield [key, kv]
   }
 
-  private getBelow(key: Key): KeyValue | undefined {
-    if (this.swept.some((range) => contains(range, key))) return undefined
-    if (this.last?.key !== key) this.last = { key, kv: this.below.get(key) }
-    return this.last.kv
+  private entryOf(key: Key): Changed {
+    if (this.last?.key !== key) this.last = { key, entry: this.changed.get(key) ?? this.entryBelow(key) }
+    return this.last.entry
+  }
+
+  private entryBelow(key: Key): Changed {
+    const kv = this.swept.some((range) => contains(range, key)) ? undefined : this.below.get(key)
+    return { kv: kv ?? null, isBelow: kv !== undefined }
   }
 
   /** Returns true if the key was there. */
   private change(key: Key, kv: KeyValue | null): boolean {
-    const former = this.changed.get(key)
-    const isBelow = former === undefined ? this.getBelow(key) !== undefined : former.isBelow
-    const wasThere = former === undefined ? isBelow : former.kv !== null
+    const { kv: former, isBelow } = this.entryOf(key)
+    const wasThere = former !== null
+    this.last = null
     if (kv !== null || isBelow) this.changed.set(key, { kv, isBelow })
     else this.changed.delete(key)
     this.growth += (kv === null ? 0 : 1) - (wasThere ? 1 : 0)

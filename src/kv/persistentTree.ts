@@ -3,8 +3,9 @@ import type { EmptyTree, Rest, SortedMap, SortedTree, Visit } from './tree.js'
 
 /**
  * After so many edits a version gets a tree of its own. That ends the chain of edits on which older versions depend.
+ * A dead version in the old generation of the heap keeps the rest of its chain alive, so chains are short.
  */
-const editsPerCopy = 16_384
+const editsPerCopy = 2_048
 
 /** The value of a key before an edit, undefined if it had none, and then the edit before that one. */
 interface Undo<K, V> {

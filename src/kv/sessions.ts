@@ -135,7 +135,7 @@ export const remember = <R>(
     if (session === undefined) return // Its own command may have ended it.
     clients.answers = clients.answers.edit()
     clients.answers.set({ session: caller.session, serial: caller.serial }, answer, undefined)
-    clients.sessions.set(caller.session, { ...session, bytes: session.bytes + bytes })
+    clients.sessions.set(caller.session, { usedAt: session.usedAt, bytes: session.bytes + bytes, value: session.value })
   }
   if (caller._tag === 'Once') clients.idempotencyKeys.set(caller.idempotencyKey, { usedAt: index, bytes, value: answer })
   evict(clients, limits)
@@ -164,9 +164,9 @@ export const expire = <R>(
 const evict = <R>(clients: Clients<R>, { maxSessions, maxIdempotencyKeys, maxAnswerBytes }: ClientLimits): void => {
   const { sessions, idempotencyKeys } = clients
   const tooMany = () => sessions.size > maxSessions || sessions.bytes > maxAnswerBytes
-  dropOldest(sessions, Infinity, tooMany, (id) => endSession(clients, id))
+  if (tooMany()) dropOldest(sessions, Infinity, tooMany, (id) => endSession(clients, id))
   const tooManyKeys = () => idempotencyKeys.size > maxIdempotencyKeys || idempotencyKeys.bytes > maxAnswerBytes
-  dropOldest(idempotencyKeys, Infinity, tooManyKeys, (name) => idempotencyKeys.drop(name))
+  if (tooManyKeys()) dropOldest(idempotencyKeys, Infinity, tooManyKeys, (name) => idempotencyKeys.drop(name))
 }
 
 const dropOldest = <K, V>(table: UsedTable<K, V>, limit: number, isDue: (usedAt: number) => boolean, drop: (name: K) => void): number => {
@@ -195,6 +195,7 @@ const forgetBelow = <R>(clients: Clients<R>, session: SessionId, end: Serial): n
   })
   if (forgotten.length === 0) return 0
   clients.answers = clients.answers.edit()
-  for (const [call, answer] of forgotten) clients.answers.delete(call, answer)
+  // From the end of a node of the tree, nothing has to move up.
+  for (const [call, answer] of forgotten.reverse()) clients.answers.delete(call, answer)
   return bytes
 }

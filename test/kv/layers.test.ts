@@ -216,6 +216,22 @@ describe('a store that is packed', () => {
     expect(heldBytes(store)).toBeLessThan(4 * 512 * 240)
   })
 
+  it('is packed after few changes while it is small, and after more when it has many keys', () => {
+    const [small, large] = [10, 80_000].map((keys) => atOnce(packing(writing(emptyStore(), keys, (i) => putOf(`k/${i}`, 1)))))
+    const needsAfter = (store: Store) => [1_000, 1_100, 1_300].map((count) => needsPacking(writing(store, count, () => putOf('k/0'))))
+    expect(needsAfter(small!)).toEqual([false, true, true])
+    expect(needsAfter(large!)).toEqual([false, false, true])
+  })
+
+  it('finds the position of each key, whatever hint another version of the store has left', () => {
+    const names = ['b', 'd', 'f']
+    const records = recordsOf(atOnce(packing(writing(emptyStore(), 3, (i) => putOf(names[i]!)))))
+    for (const hint of [0, 1, 2, 3, 4]) {
+      records.hints.fill(hint)
+      expect(['a', 'b', 'c', 'd', 'e', 'f', 'g'].map((name) => records.search(key(name)))).toEqual([0, 0, 1, 1, 2, 2, 3])
+    }
+  })
+
   it('is packed early when a few large values are gone', () => {
     const full = atOnce(packing(writing(emptyStore(), 20, (i) => putOf(`large/${i}`, 1 << 20))))
     const deleted = writing(full, 1, () => ({ _tag: 'Delete', range: everything, prevKv: false }))

@@ -5,7 +5,7 @@ import { expect, it } from '@jest/globals'
 import { revision } from '../../src/kv/ids.js'
 import { anonymous, encodeRequest, key, type KvCommand } from '../../src/kv/index.js'
 import { logIndex, term } from '../../src/raft/ids.js'
-import { hashOf } from '../../streams/kv/disk/bloomFilter.js'
+import { fnv1a } from '../../src/kv/fnv1a.js'
 import { positionOf } from '../../streams/kv/disk/rowKeys.js'
 import { WrittenKeys } from '../../streams/kv/disk/writtenKeys.js'
 import { finished, withState } from '../storage/state/opened.js'
@@ -21,7 +21,7 @@ it('knows the newest change of a key, for the revisions from that one on', () =>
 })
 
 it('a store on disk gives each key its own version at each revision, also if two keys have one hash', async () => {
-  expect(hashOf(one)).toBe(hashOf(twin))
+  expect(fnv1a(one)).toBe(fnv1a(twin))
   const put = (k: typeof one, value: number): KvCommand => ({ _tag: 'Put', key: k, value: Uint8Array.of(value), prevKv: false })
   const commands: ReadonlyArray<KvCommand> = [put(one, 1), put(twin, 2), put(one, 3), put(one, 4)]
   const directory = await mkdtemp(join(tmpdir(), 'rxraft-'))

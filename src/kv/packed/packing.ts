@@ -15,8 +15,12 @@ import { PackedStore } from './packedStore.js'
 import { Records, RecordsDraft } from './records.js'
 import { lastRevisionOf, packingSegment, type Segment } from './segment.js'
 
-/** Commands wait while changes are packed. So many take some ten milliseconds. */
-const changesPerPacking = 8_192
+/**
+ * Commands wait while changes are packed, and few changes are packed before the collector has moved them. But each
+ * packing copies the index and the list of blocks, so a large store gathers more.
+ */
+const changesPerPacking = (records: Records | undefined): number =>
+  Math.min(8_192, Math.max(1_024, (records?.index.length ?? 0) / 64, (records?.blocks.size ?? 0) / 4))
 /** A store that has lost so many bytes is packed early, which gives their memory back. */
 const shrunkBytes = 8 << 20
 
@@ -26,10 +30,11 @@ const estimatedBytesOf = ({ liveBytes, history }: Store): number => liveBytes + 
 /** True if a store has many versions as objects, or its buffers have much that it has forgotten. */
 export const needsPacking = (store: Store): boolean => {
   const packed = packedOf(store)
+  const enough = changesPerPacking(packed?.records)
   return (
     store.checkpoints.length > 0 ||
-    store.changesSinceCheckpoint >= changesPerPacking ||
-    store.keys.size - (packed?.size ?? 0) >= changesPerPacking ||
+    store.changesSinceCheckpoint >= enough ||
+    store.keys.size - (packed?.size ?? 0) >= enough ||
     (packed?.estimatedBytes ?? 0) - estimatedBytesOf(store) >= shrunkBytes
   )
 }

@@ -1,4 +1,5 @@
 import { Writer } from '../bytes.js'
+import { fnv1a } from '../fnv1a.js'
 import type { Key } from '../key.js'
 import { type Block, blockOf, byKey, packBlock, positionOf, RecordReader, recordsPerBlock, type Versions } from './block.js'
 
@@ -16,10 +17,26 @@ export class Records {
     /** The numbers of all blocks are between these two. */
     readonly below = -1,
     readonly above = 0,
+    /** The last position of a key, by its hash. Each is checked before its use, so later records share them. */
+    readonly hints: Uint32Array = new Uint32Array(32_768),
   ) {}
 
   /** The position of a key in the index, or of the next higher one. */
   search(key: Key): number {
+    const slot = fnv1a(key) % this.hints.length
+    if (!this.belongsAt(this.hints[slot]!, key)) this.hints[slot] = this.binarySearch(key)
+    return this.hints[slot]!
+  }
+
+  private belongsAt(position: number, key: Key): boolean {
+    const { index } = this
+    if (position > index.length) return false
+    const order = position === index.length ? 1 : this.compare(index[position]!, key)
+    return order === 0 || (order > 0 && (position === 0 || this.compare(index[position - 1]!, key) < 0))
+  }
+
+  /** Each of its steps reads another block, which is seldom in the processor's cache. */
+  private binarySearch(key: Key): number {
     let low = 0
     for (let high = this.index.length; low < high;) {
       const middle = (low + high) >>> 1
@@ -52,12 +69,14 @@ export class Records {
 export class RecordsDraft {
   private readonly blocks: Map<number, Block>
   private readonly usedBytes: Map<number, number>
+  private readonly hints: Uint32Array
   private readonly writer = new Writer()
   private below: number
   private above: number
   private moved: Versions[] = []
 
-  constructor({ blocks, usedBytes, below, above }: Records) {
+  constructor({ blocks, usedBytes, below, above, hints }: Records) {
+    this.hints = hints
     this.blocks = new Map(blocks)
     this.usedBytes = new Map(usedBytes)
     this.below = below
@@ -94,7 +113,7 @@ export class RecordsDraft {
 
   seal(index: Float64Array): Records {
     if (this.moved.length > 0) this.endMoved()
-    return new Records(index, this.blocks, this.usedBytes, this.below, this.above)
+    return new Records(index, this.blocks, this.usedBytes, this.below, this.above, this.hints)
   }
 
   private endMoved(): void {

@@ -1,3 +1,4 @@
+import { fnv1a } from '../../../src/kv/fnv1a.js'
 import type { Key } from '../../../src/kv/key.js'
 
 /** A set of keys that may say yes for a key that it lacks, and never says no for one that it has. */
@@ -9,25 +10,18 @@ export class BloomFilter {
   }
 
   add(key: Key): void {
-    const hash = hashOf(key)
+    const hash = fnv1a(key)
     this.words[hash % this.words.length]! |= bitsOf(hash)
   }
 
   mayHave(key: Key): boolean {
-    const hash = hashOf(key)
+    const hash = fnv1a(key)
     return (bitsOf(hash) & ~this.words[hash % this.words.length]!) === 0
   }
 }
 
 /** A filter for the keys of a snapshot of this size. Its 64 MiB at most are enough for some thirty million. */
 export const filterFor = (snapshotBytes: number): BloomFilter => new BloomFilter(Math.min(snapshotBytes / 32, 64 << 20))
-
-/** FNV-1a. */
-export const hashOf = (key: Key): number => {
-  let hash = 0x811c9dc5
-  for (let i = 0; i < key.length; i++) hash = Math.imul(hash ^ key.charCodeAt(i), 0x01000193)
-  return hash >>> 0
-}
 
 /** Three bits of one word, so that a key costs one access to the memory. */
 const bitsOf = (hash: number): number => {

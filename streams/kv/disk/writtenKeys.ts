@@ -1,6 +1,7 @@
+import { fnv1a } from '../../../src/kv/fnv1a.js'
 import { type Revision, revision } from '../../../src/kv/ids.js'
 import type { Key } from '../../../src/kv/key.js'
-import { type BloomFilter, hashOf } from './bloomFilter.js'
+import type { BloomFilter } from './bloomFilter.js'
 import { numberIn, positionOf, revisionIn } from './rowKeys.js'
 
 /** They take 1 MiB, outside the heap. */
@@ -20,7 +21,7 @@ export class WrittenKeys {
   constructor(private readonly filter?: BloomFilter) {}
 
   add(key: Key, position: Buffer): void {
-    const hash = hashOf(key)
+    const hash = fnv1a(key)
     this.hashes[hash % slots] = hash
     this.revisions[hash % slots] = revisionIn(position)
     this.numbers[hash % slots] = numberIn(position)
@@ -34,7 +35,7 @@ export class WrittenKeys {
 
   /** The position of the newest change of a key with this hash, if it is known and not after revision `at`. */
   newest(key: Key, at: Revision): Buffer | null {
-    const hash = hashOf(key)
+    const hash = fnv1a(key)
     const r = revision(this.revisions[hash % slots]!)
     return this.hashes[hash % slots] === hash && r > 0 && r <= at ? positionOf(r, this.numbers[hash % slots]!) : null
   }

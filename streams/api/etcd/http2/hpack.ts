@@ -94,7 +94,7 @@ export class HeaderReader {
 
   /** A number that begins in the last bits of a byte (§5.1). */
   private number(prefixBits: number): number {
-    const most = 2 ** prefixBits - 1
+    const most = (1 << prefixBits) - 1
     let value = this.next() & most
     if (value < most) return value
     for (let unit = 1; ; unit *= 128) {
