@@ -33,10 +33,10 @@ export class Disk {
   private read!: () => Store
   usedBytes!: () => number
 
-  async open(): Promise<void> {
+  async open(scheduler = hasty()): Promise<void> {
     const { stateMachine, store$, usedBytes } = diskState(this.directory, { notify: ({ message }) => this.told.push(message) })({
       limits,
-      scheduler: hasty(),
+      scheduler,
     })
     const { open, abandon } = await opened(stateMachine as DurableStateMachine<Uint8Array, KvResult>)
     this.state = open

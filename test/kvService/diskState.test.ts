@@ -1,5 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
+import { Subscription } from 'rxjs'
 import {
   anonymous,
   apply,
@@ -18,6 +19,7 @@ import {
 } from '../../src/kv/index.js'
 import { commandUnder } from '../../src/kv/namespace.js'
 import { countingIn, pagesOf } from '../../src/kv/tree.js'
+import { realClock } from '../../streams/index.js'
 import { aKeyCommand } from '../kv/arbitraries.js'
 import { right } from '../kv/right.js'
 import { Disk, limits } from './disk.js'
@@ -99,6 +101,19 @@ it('removes old versions later if a reader needs them now, and nothing more is w
   await disk.sync()
   expect(disk.usedBytes()).toBeGreaterThan(before / 2)
   while (disk.usedBytes() > before / 2) await new Promise(setImmediate)
+  disk.close()
+})
+
+it('writes many small changes without waiting for its timer', async () => {
+  const disk = new Disk()
+  await disk.open({
+    now: () => 0,
+    schedule: (work, delay = 0) => (delay > 0 ? new Subscription() : realClock.schedule(work as () => void)),
+  })
+  const put = encodeRequest({ caller: anonymous, command: { _tag: 'Put', key: key('a'), value: Uint8Array.of(1), prevKv: false } })
+  for (let i = 1; i <= 512; i++) await disk.apply(i, put)
+  while (disk.store.history.base === null) await new Promise(setImmediate)
+  expect(disk.store.history.base.revision).toBe(513)
   disk.close()
 })
 

@@ -124,10 +124,11 @@ const environment = {
 }
 
 const commit = async (root: Root, tables: Readonly<Record<TableName, EngineTable>>, writes: ReadonlyArray<RowWrite>): Promise<void> => {
-  const promises: unknown[] = []
-  promises.push(
+  // Most writes of a batch give the same promise.
+  const promises = new Set<unknown>()
+  promises.add(
     root.batch(() => {
-      for (const { table, key, value } of writes) promises.push(value === null ? tables[table].remove(key) : tables[table].put(key, value))
+      for (const { table, key, value } of writes) promises.add(value === null ? tables[table].remove(key) : tables[table].put(key, value))
     }),
   )
   try {

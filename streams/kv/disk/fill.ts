@@ -14,8 +14,8 @@ import type { SnapshotFile } from './snapshotFile.js'
 import { tablesOf } from './tables.js'
 import type { WrittenStore } from './writtenStore.js'
 
-/** A transaction for each part would write the same pages again and again. */
-const slicesPerWrite = 4
+/** A transaction for each part would write the same pages again and again. A larger file has more such pages. */
+const partsPerWrite = (partsSoFar: number): number => Math.min(32, Math.max(4, partsSoFar / 8))
 
 /**
  * Reads a snapshot into an empty database, and gives its store. Only a few parts of it are in memory at a time.
@@ -32,9 +32,10 @@ export const fill = async (
   const reading = readStore(snapshot, version.right, limits)
   let base: Base | null = null
   let step = reading.next()
-  for (let n = 1; step.done !== true; step = reading.next(), n++) {
+  for (let n = 1, lastWrite = 0; step.done !== true; step = reading.next(), n++) {
     const beginsHistory = base === null && step.value.hasAllKeys
-    if (beginsHistory || n % slicesPerWrite === 0) {
+    if (beginsHistory || n - lastWrite >= partsPerWrite(lastWrite)) {
+      lastWrite = n
       base = await writePart(written, step.value, base)
       putUnder(step.value.draft, base)
     }

@@ -26,8 +26,9 @@ import { fileOf, openState, removeState } from './stateFiles.js'
 import { tablesOf } from './tables.js'
 import { type Moment, WrittenStore } from './writtenStore.js'
 
-/** Changes are written after this time, or when there are so many bytes of them. */
+/** Changes are written after this time, or when there are so many of them. Clients feel a long write as a pause. */
 const writeAfterMs = 1_000
+const writeFromChanges = 512
 const writeFromBytes = 8 << 20
 /** With so many bytes of changes in memory, commands wait for the disk. */
 const maxUnwrittenBytes = 64 << 20
@@ -285,7 +286,7 @@ export class OpenState implements OpenStateMachine<Uint8Array, KvResult> {
   }
 
   private schedule(): void {
-    if (this.unwrittenBytes >= writeFromBytes) this.begin()
+    if (this.edits.length >= writeFromChanges || this.unwrittenBytes >= writeFromBytes) this.begin()
     else if (!this.isClosed) this.timer ??= this.options.scheduler.schedule(() => this.begin(), writeAfterMs)
   }
 
