@@ -112,18 +112,19 @@ const windowIn = (call: CommandCall, { runs }: IncidentSummary, elections: Reado
   const spanMs = wholeOption(call, 'spanMs', 10_000)
   if (either.isLeft(spanMs)) return spanMs
   const end = Math.max(...runs.map(({ until }) => until))
+  const around = (moment: number): Window => ({ from: moment - spanMs.right / 2, until: moment + spanMs.right / 2 })
   const { at } = call.options
   if (typeof at === 'string') {
     const day = new Date(end).toISOString().slice(0, 11)
     const moment = Date.parse(/^\d{2}:\d{2}/.test(at) ? `${day}${at}Z` : at)
     return Number.isNaN(moment)
       ? either.left(usage('Usage', `--at is a time in UTC such as 03:12:04 or 2026-12-24T03:12:04Z, not ${at}`))
-      : either.right({ from: moment - spanMs.right / 2, until: moment + spanMs.right / 2 })
+      : either.right(around(moment))
   }
   const last = elections.at(-1)
-  return either.right(
-    last === undefined ? { from: end - spanMs.right, until: end } : { from: last.from - aroundMs, until: (last.until ?? end) + aroundMs },
-  )
+  if (last === undefined) return either.right({ from: end - spanMs.right, until: end })
+  const isSpanGiven = call.options['spanMs'] !== undefined
+  return either.right(isSpanGiven ? around(last.from) : { from: last.from - aroundMs, until: (last.until ?? end) + aroundMs })
 }
 
 /** Steps are missing while a recorder pauses, and the last ones before a kill. Then the server is known anew. */

@@ -3,7 +3,7 @@ import { lastValueFrom } from 'rxjs'
 import { bootstrap } from '../../streams/raft/storage/disk/bootstrap.js'
 import { bootstrapToJoin } from '../../streams/raft/storage/disk/bootstrapToJoin.js'
 import { readIdentity } from '../../streams/raft/storage/disk/identity.js'
-import type { Command } from '../command.js'
+import type { Command, CommandCall } from '../command.js'
 import { expected, refusedBy } from '../commandError.js'
 import type { Settings } from '../config/settings.js'
 import { done, type Outcome, refused, usage } from '../outcome.js'
@@ -26,7 +26,7 @@ export const init: Command = async (call) => {
     const { id, clusterId, incarnation } = await lastValueFrom(bootstrap(directory, server))
     return done(
       { id, cluster: clusterId, incarnation, directory },
-      made(directory, clusterId, id, peers) + (options['ifEmpty'] === true ? ifWiped(id) : ''),
+      made(directory, clusterId, id, peers, serveWith(options)) + (options['ifEmpty'] === true ? ifWiped(id) : ''),
     )
   } catch (error) {
     return refusedBy(error)
@@ -54,7 +54,7 @@ const alreadyThere = async ({ id, cluster, data }: Settings): Promise<Outcome | 
 const ifWiped = (id: string): string =>
   `If the cluster exists and ${id} has lost its volume, the others do not count it until \`rxraft member readmit ${id}\`, unless they have --heal.\n`
 
-const join: Command = async ({ settings: { id, cluster, data } }) => {
+const join: Command = async ({ settings: { id, cluster, data }, options }) => {
   if (id === undefined) return unnamed
   if (cluster === undefined)
     return usage(
@@ -64,17 +64,21 @@ const join: Command = async ({ settings: { id, cluster, data } }) => {
   const directory = directoryOf(id, data)
   try {
     const { clusterId, incarnation } = await lastValueFrom(bootstrapToJoin(directory, { id, clusterId: cluster }))
-    return done({ id, cluster: clusterId, incarnation, directory }, toJoin(directory, clusterId, id))
+    return done({ id, cluster: clusterId, incarnation, directory }, toJoin(directory, clusterId, id, serveWith(options)))
   } catch (error) {
     return refusedBy(error)
   }
 }
 
-const toJoin = (directory: string, cluster: string, id: string): string =>
-  `${directory} is ${id}, which joins ${cluster}. Now: rxraft serve --id ${id} --peers ${id}=HOST:PEER-PORT/HTTP-PORT --data ${directory}\n` +
+/** Without its file of settings, a server would start without the certificates and users in it. */
+const serveWith = ({ config }: CommandCall['options']): string =>
+  typeof config === 'string' ? `rxraft serve --config ${config}` : 'rxraft serve'
+
+const toJoin = (directory: string, cluster: string, id: string, serve: string): string =>
+  `${directory} is ${id}, which joins ${cluster}. Now: ${serve} --id ${id} --peers ${id}=HOST:PEER-PORT/HTTP-PORT --data ${directory}\n` +
   `Then: rxraft member add ${id}=HOST:PEER-PORT/HTTP-PORT --endpoints …, with servers of ${cluster}.\n` +
   `If ${id} is a member already and lost its disk: rxraft member readmit ${id} --endpoints …\n`
 
-const made = (directory: string, cluster: string, id: string, peers: ReadonlyArray<{ readonly id: string }>): string =>
-  `${directory} is ${id} of ${cluster}, with ${peers.map((peer) => peer.id).join(', ')}. Now: rxraft serve --id ${id} --peers … --data ${directory}\n` +
+const made = (directory: string, cluster: string, id: string, peers: ReadonlyArray<{ readonly id: string }>, serve: string): string =>
+  `${directory} is ${id} of ${cluster}, with ${peers.map((peer) => peer.id).join(', ')}. Now: ${serve} --id ${id} --peers … --data ${directory}\n` +
   `The first election needs all of them. Keep ${directory}: a new one would have forgotten its votes.\n`

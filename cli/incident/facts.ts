@@ -8,7 +8,14 @@ export type Fact =
   /** It led, and does no more. */
   | { readonly _tag: 'StepsDown' }
   /** It asks for votes, or whether it would get them. `silentMs` is null if it never heard a leader. */
-  | { readonly _tag: 'Stands'; readonly leader: string | null; readonly silentMs: number | null; readonly isTransfer: boolean }
+  | {
+      readonly _tag: 'Stands'
+      readonly leader: string | null
+      readonly silentMs: number | null
+      readonly isTransfer: boolean
+      /** The network has reported the end of the leader's process, so no timeout had to pass. */
+      readonly hasLeaderEnded?: boolean
+    }
   /** It stood, and follows a leader again. */
   | { readonly _tag: 'Follows' }
   /** Its process stood still. `cause` is left out if it was not measured. */
@@ -28,14 +35,20 @@ const waitedMs = 500
 export const factsIn = (emit: EmitFact): ((step: Inspection) => void) => {
   /** The last index of each batch that a leader appended, and when. */
   let waiting: { readonly lastIndex: number; readonly at: number }[] = []
+  let leaderEndedAt = -Infinity
 
   const stands = ({ at, event, before, after }: Inspection): void => {
+    if (event._tag === 'Ended' && event.peer === leaderOf(before)) leaderEndedAt = at
     const { _tag } = before.role
     if (after.role._tag === _tag || (after.role._tag !== 'PreCandidate' && after.role._tag !== 'Candidate') || _tag === 'PreCandidate')
       return
     const { heardLeaderAt } = before.counters
     const isTransfer = event._tag === 'Received' && event.message._tag === 'TimeoutNow'
-    emit({ _tag: 'Stands', leader: leaderOf(before), silentMs: heardLeaderAt === null ? null : at - heardLeaderAt, isTransfer }, at)
+    const silentMs = heardLeaderAt === null ? null : at - heardLeaderAt
+    emit(
+      { _tag: 'Stands', leader: leaderOf(before), silentMs, isTransfer, hasLeaderEnded: leaderEndedAt >= (heardLeaderAt ?? Infinity) },
+      at,
+    )
   }
 
   const writes = ({ at, before, after }: Inspection): void => {

@@ -49,6 +49,9 @@ const split = (bytes: Buffer): ReadonlyArray<Buffer> => {
   return files
 }
 
+const notAllowed = (endpoint: string): string =>
+  `${endpoint} gives its steps only to operators: use --user with the role root, or --token with the right to operate.`
+
 /** The steps of all servers that answer. */
 export const fromServers = (settings: Settings, endpoints: ReadonlyArray<string>): Promise<Collected> =>
   connecting(settings, async (connector) => {
@@ -58,6 +61,7 @@ export const fromServers = (settings: Settings, endpoints: ReadonlyArray<string>
         const begun = await firstValueFrom(begin(connector, originOf(endpoint), asked))
         if (begun._tag !== 'Begun') return { parts: [], missing: [`${endpoint} does not answer (${begun.message}).`] }
         const bytes = await buffer(begun.body).catch(() => Buffer.alloc(0))
+        if (begun.status === 401 || begun.status === 403) return { parts: [], missing: [notAllowed(endpoint)] }
         const parts = begun.status === 200 ? partsOf(split(bytes)) : []
         return { parts, missing: parts.length > 0 ? [] : [`${endpoint} gave no steps (status ${begun.status}).`] }
       }),

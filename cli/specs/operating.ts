@@ -28,7 +28,7 @@ export const operating: ReadonlyArray<CommandSpec> = [
     settings: ofGroup,
     options: [
       ['--at <TIME>', 'the time of the incident: 03:12:04 in UTC, or a date and time (default: the last election)'],
-      ['--span-ms <MS>', 'the period around that time (default: 10000)'],
+      ['--span-ms <MS>', 'the period around that time (default: 10000, or the whole election)'],
       ['--out <FILE>', 'the file to write (default: incident-TIME.ndjson)'],
       ['--check', 'check that the steps obey all properties of Raft'],
     ],
@@ -137,7 +137,10 @@ export const operating: ReadonlyArray<CommandSpec> = [
   {
     usage: 'export [prefix]',
     summary: 'print the keys that begin with PREFIX and their values, one line of JSON each',
-    notes: ['The export is consistent. Values that are not text are in base64. `rxraft import` reads these lines.'],
+    notes: [
+      'The export shows one moment, unless it spans several shards.',
+      'Values that are not text are in base64. `rxraft import` reads these lines.',
+    ],
     examples: ['rxraft export > all.jsonl', 'rxraft export users/'],
     settings: client,
     options: [],

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, it } from '@jest/globals'
 import { either } from 'fp-ts'
 import { existsSync } from 'node:fs'
-import { mkdtemp, readFile, rm } from 'node:fs/promises'
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fromNdjson } from '../../streams/testing/trace/line.js'
@@ -45,8 +45,13 @@ it('a leader is killed, and `rxraft incident` says so from the directories that 
   const { code, stdout } = await rxraft('incident', 'data/n1', 'data/n2', 'data/n3', '--out', 'incident.ndjson', '--check')
   expect(code).toBe(0)
   expect(stdout).toContain(`had heard nothing of ${leader}`)
+  expect(stdout).toContain('and saw that its process had ended')
   expect(stdout).toMatch(new RegExp(`${leader} made its last step at .*: it was killed, or its machine stopped\\.`))
   expect(stdout).toContain('No property of Raft is broken in them.')
+
+  await rxraft('incident', 'data/n1', 'data/n2', 'data/n3', '--out', 'short.ndjson', '--span-ms', '20')
+  const linesIn = async (file: string) => (await readFile(join(cwd, file), 'utf8')).split('\n').length
+  expect(await linesIn('short.ndjson')).toBeLessThan(await linesIn('incident.ndjson'))
 
   const long = await rxraft('incident', 'data/n1', '--at', '2020-01-01T03:12:04Z', '--out', 'none.ndjson')
   expect(long).toMatchObject({ code: 1, stderr: expect.stringContaining('No server recorded steps from 2020-01-01T03:1') })
@@ -55,6 +60,17 @@ it('a leader is killed, and `rxraft incident` says so from the directories that 
   expect(await repeatedFrom('incident.ndjson')).toMatch(same)
   expect(await readFile(join(cwd, 'incident.ndjson'), 'utf8')).not.toContain(Buffer.from('again').toString('hex'))
 }, 120_000)
+
+it('`init` keeps the file of settings in its advice, and `incident` names the right that a user lacks', async () => {
+  const token = 'a-long-random-text'
+  env = { RXRAFT_PEERS: env['RXRAFT_PEERS']!.split(',')[0]! }
+  await writeFile(join(cwd, 'users.json'), JSON.stringify({ ada: { token, may: ['read'] } }), { mode: 0o600 })
+  await writeFile(join(cwd, 'n1.json'), JSON.stringify({ id: 'n1', users: 'users.json' }))
+  expect((await rxraft('init', '--config', 'n1.json')).stdout).toContain('Now: rxraft serve --config n1.json')
+  await start(['serve', '--config', 'n1.json', '--log', 'text'], { cwd, env }).says(/lead/)
+  expect((await rxraft('get', '--prefix', 'a', '--token', token)).code).toBe(0)
+  expect((await rxraft('incident', '--token', token)).stderr).toContain('--token with the right to operate')
+}, 60_000)
 
 it('the story has all groups of a sharded store, and the file has the one with the incident', async () => {
   const ids = ['n1', 'n2', 'n3']

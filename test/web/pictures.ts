@@ -43,7 +43,7 @@ const ofCluster = async (page: Page, playground: string): Promise<void> => {
     await servers.end(leader)
     await leaderOn(page).filter({ hasNotText: leader }).waitFor()
     await lastValueFrom(timer(2_000))
-    const { code, stderr } = await run(['incident', ...others, '--span-ms', '1000', '--out', 'incident.ndjson'], { cwd: directory })
+    const { code, stderr } = await run(['incident', ...others, '--out', 'incident.ndjson'], { cwd: directory })
     assert.equal(code, 0, stderr)
     await page.goto(playground)
     await page.getByLabel('Open a file').setInputFiles(join(directory, 'incident.ndjson'))
