@@ -66,7 +66,10 @@ export const failed = (shownBy: Question['shownBy'], problem: Problem | null): O
 
 const lookFirst = (shownBy: string): string => `It may have been done, or may yet be: look at \`${shownBy}\` before you ask again.`
 
-const notUnderstood = refused('NotUnderstood', 'The answer is not understood: run versions of rxraft that understand each other.')
+const notUnderstood = refused(
+  'NotUnderstood',
+  'The answer is not understood: check that --endpoints names HTTP ports, not those for etcd or peers, and that the versions of rxraft fit.',
+)
 
 const unavailable = (endpoints: ReadonlyArray<string>, why: string): Outcome =>
   refused('Unavailable', `No server answers. Asked: ${endpoints.join(', ')}. --endpoints says where servers are. The last try: ${why}`)

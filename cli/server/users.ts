@@ -8,7 +8,7 @@ import { rereading } from '../../streams/base/tls/rereading.js'
 import { jsonIn } from '../json.js'
 
 /*
- * { "ada": { "token": "a long random text", "may": ["read", "write"] }, … }
+ * { "ada": { "token": "a-long-random-text", "may": ["read", "write"] }, … }
  */
 
 const minTokenLength = 16

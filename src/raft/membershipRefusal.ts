@@ -73,7 +73,7 @@ const invalid = ({ why, id }: InvalidChange): string => {
     case 'NamedTwice':
       return `The change names ${id} twice: do one thing with a server at a time.`
     case 'NoMember':
-      return `${id} is no member: only a member can be promoted, demoted or removed.`
+      return `${id} is no member: only a member can be promoted, demoted, readmitted or removed.`
     case 'AlreadyMember':
       return `${id} is a member already: promote or demote it. If its disk is lost, remove and add it in one change. For \`rxraft serve\` that is \`rxraft member readmit ${id}\`.`
     case 'NoLearner':

@@ -145,7 +145,7 @@ const verdictOf = <A>(exchanged: Exchange, answer: t.Type<A, unknown>, isChange:
     jsonIn(body),
     either.fromOption(() => null),
     either.chainW((json: unknown) => answer.decode(json)),
-    either.mapLeft(() => malformed('the answer is not understood: run versions of rxraft that understand each other')),
+    either.mapLeft(() => malformed('the answer is not understood: check that this is the HTTP port, and that the versions of rxraft fit')),
   )
 }
 
