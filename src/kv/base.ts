@@ -26,6 +26,9 @@ export interface Base {
   pastBytesBefore(r: Revision): number
 }
 
+/** The `sweepsFromBytes` of the bases of a server. */
+export const sweepsFromBytes = 16 << 20
+
 /** The writes of a revision, and their number. */
 export interface Writes {
   readonly count: number

@@ -6,8 +6,8 @@ import { mapPages, type Pages } from './timeSlices.js'
 import { pagesOf } from './tree.js'
 
 /**
- * The deletes of all keys of a range, in a store on a disk. They may not fit into the memory. So they are read from the
- * former keys whenever they are needed.
+ * The deletes of all keys of a range, in a store with a base. As objects they may not fit into the heap. So they are
+ * read from the former keys whenever they are needed.
  */
 export interface Sweep {
   readonly _tag: 'Sweep'

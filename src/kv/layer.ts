@@ -96,9 +96,11 @@ export class Layer extends TimeSlicedMap<Key, KeyValue> implements SortedTree<Ke
     for (const [, kv] of this.entries()) yield kv
   }
 
-  /** The keys that it has changed, in order; null for a deleted one. The ranges of `without` are not among them. */
+  /** The keys that it has changed, also by `without`; null for a deleted one. */
   *changes(): Generator<readonly [Key, KeyValue | null], void> {
     for (const [key, { kv }] of this.changed.entries()) yield [key, kv]
+    for (const range of this.swept)
+      for (const { key } of valuesIn(pagesOf(this.below, range))) if (this.changed.get(key) === undefined) yield [key, null]
   }
 
   private entryOf(key: Key): Changed {

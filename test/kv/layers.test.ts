@@ -25,6 +25,7 @@ import {
   sessionId,
   type Store,
 } from '../../src/kv/index.js'
+import { editsAt } from '../../src/kv/history.js'
 import { beginLayer, withBase } from '../../src/kv/layers.js'
 import { aKeyCommand, aLimitCommand, aRange, aSetAlarm } from './arbitraries.js'
 import { memoryBase } from './memoryBase.js'
@@ -138,7 +139,7 @@ describe('a store that is packed', () => {
   const recordsOf = (store: Store) => (store.history.base as PackedStore).records
   const heldBytes = (store: Store) => [...recordsOf(store).blocks.values()].reduce((sum, block) => sum + block.heldBytes, 0)
 
-  it('answers, changes and remembers like one that has it as objects', () => {
+  it.each([Infinity, 0])('answers, changes and remembers like one that has it as objects, with sweeps from %d bytes', (sweepsFromBytes) => {
     const aPackingStep = fc.record({ request: aRequest, packs: fc.constantFrom(false, false, true) })
     fc.assert(
       fc.property(fc.array(aPackingStep, { maxLength: 60, size: 'max' }), fc.array(aRange, { maxLength: 4 }), (steps, ranges) => {
@@ -150,6 +151,7 @@ describe('a store that is packed', () => {
           expect([ours!.result, ours!.events]).toEqual([theirs!.result, theirs!.events])
           whole = theirs!.store
           packed = packs ? atOnce(packing(ours!.store)) : ours!.store
+          Object.assign(packed.history.base ?? {}, { sweepsFromBytes })
           expect(view(packed, queries)).toEqual(view(whole, queries))
         })
       }),
@@ -230,6 +232,17 @@ describe('a store that is packed', () => {
       records.hints.fill(hint)
       expect(['a', 'b', 'c', 'd', 'e', 'f', 'g'].map((name) => records.search(key(name)))).toEqual([0, 0, 1, 1, 2, 2, 3])
     }
+  })
+
+  it('makes no object for each key of a large delete, and packs it whether or not the history still has it', () => {
+    const whole = writing(emptyStore(), 1_200, (i) => putOf(`k/${i}`, 15_000))
+    const deleting = (store: Store) => writing(store, 1, () => ({ _tag: 'Delete', range: between(key('k/1'), key('l')), prevKv: false }))
+    const swept = deleting(atOnce(packing(whole)))
+    expect(editsAt(swept.history, swept.revision).map(({ _tag }) => _tag)).toEqual(['Sweep'])
+    expect(needsPacking(swept)).toBe(true)
+    expect(digest(atOnce(packing(swept)))).toBe(digest(deleting(whole)))
+    const compacted = atOnce(packing(compactAll(writing(swept, 2, (i) => putOf(`k/${5 + i}`)))))
+    expect([...compacted.keys.copy().values()].map((kv) => kv.key)).toEqual(['k/0', 'k/5', 'k/6'])
   })
 
   it('is packed early when a few large values are gone', () => {

@@ -1,4 +1,4 @@
-import type { Base, Writes } from '../base.js'
+import { type Base, sweepsFromBytes, type Writes } from '../base.js'
 import type { Revision } from '../ids.js'
 import { contains, type Key, type KeyRange } from '../key.js'
 import { type Change, deleteAt, type KeyValue } from '../keyValue.js'
@@ -14,7 +14,7 @@ import type { Segment } from './segment.js'
  * the newest back. A past version is the one that the first later change has replaced.
  */
 export class PackedStore implements Base {
-  readonly sweepsFromBytes = Infinity
+  readonly sweepsFromBytes = sweepsFromBytes
 
   constructor(
     readonly revision: Revision,

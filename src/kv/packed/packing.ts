@@ -1,4 +1,3 @@
-import { isChange } from '../edit.js'
 import { editsAt } from '../history.js'
 import { nextRevision, revision } from '../ids.js'
 import type { Key } from '../key.js'
@@ -34,7 +33,7 @@ export const needsPacking = (store: Store): boolean => {
   return (
     store.checkpoints.length > 0 ||
     store.changesSinceCheckpoint >= enough ||
-    store.keys.size - (packed?.size ?? 0) >= enough ||
+    Math.abs(store.keys.size - (packed?.size ?? 0)) >= enough ||
     (packed?.estimatedBytes ?? 0) - estimatedBytesOf(store) >= shrunkBytes
   )
 }
@@ -78,9 +77,7 @@ export function* packingDraft(draft: Draft): TimeSliced<void> {
   const segments = packed?.segments.filter((segment) => lastRevisionOf(segment) >= history.first) ?? []
   const isWhole = segments.length > 0
   const firstRevision = isWhole ? nextRevision(packed!.revision) : history.first
-  const revisions = Array.from({ length: last + 1 - firstRevision }, (_, i) =>
-    editsAt(history, revision(firstRevision + i)).filter(isChange),
-  )
+  const revisions = Array.from({ length: last + 1 - firstRevision }, (_, i) => editsAt(history, revision(firstRevision + i)))
   const unpacked = { firstRevision, revisions, pastBytes: segments.at(-1)?.pastBytes.at(-1) ?? 0, size: draft.keys.size }
   if (revisions.length > 0) segments.push(yield* packingSegment(unpacked, records, replace))
   // The history may lack changes since the last packing. The keys have their results.

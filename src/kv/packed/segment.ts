@@ -1,7 +1,8 @@
+import { changesOf, countOf, type Edit, isChange } from '../edit.js'
 import { type Revision, revision } from '../ids.js'
 import type { Key } from '../key.js'
 import { type Change, pastSizeOf } from '../keyValue.js'
-import type { TimeSliced } from '../timeSlices.js'
+import { type TimeSliced, valuesIn } from '../timeSlices.js'
 import { recordsPerBlock } from './block.js'
 import type { RecordsDraft } from './records.js'
 
@@ -28,7 +29,7 @@ export interface Unpacked {
   readonly firstRevision: Revision
   /** The sum of `pastSizeOf` of all changes before them. */
   readonly pastBytes: number
-  readonly revisions: ReadonlyArray<ReadonlyArray<Change>>
+  readonly revisions: ReadonlyArray<ReadonlyArray<Edit>>
   /** The number of keys after them. */
   readonly size: number
 }
@@ -42,7 +43,7 @@ export function* packingSegment(
   follow: (key: Key, change: number) => number,
 ): TimeSliced<Segment> {
   const firstChange = records.nextChange
-  const count = revisions.reduce((sum, { length }) => sum + length, 0)
+  const count = revisions.reduce((sum, edits) => sum + countOf(edits), 0)
   const [starts, pastBytes] = [new Float64Array(revisions.length + 1), new Float64Array(revisions.length + 1)]
   const [previous, previousOutside] = [new Float64Array(count), new Float64Array(count)]
   const growths = new Int32Array(revisions.length + 1)
@@ -52,7 +53,8 @@ export function* packingSegment(
     starts[i] = firstChange + position
     pastBytes[i] = bytes
     growths[i] = growth
-    for (const change of revisions[i] ?? []) {
+    const edits = revisions[i] ?? []
+    for (const change of edits.every(isChange) ? edits : valuesIn(changesOf(edits))) {
       const before = (previous[position] = follow(change.key, firstChange + position))
       previousOutside[position] = before < firstChange ? before : previousOutside[before - firstChange]!
       bytes += pastSizeOf(change)

@@ -1,4 +1,4 @@
-import type { Base, Writes } from '../../../src/kv/base.js'
+import { type Base, sweepsFromBytes, type Writes } from '../../../src/kv/base.js'
 import { nextRevision, type Revision, revision } from '../../../src/kv/ids.js'
 import { contains, type Key, type KeyRange } from '../../../src/kv/key.js'
 import { type Change, deleteAt, type KeyValue } from '../../../src/kv/keyValue.js'
@@ -39,7 +39,6 @@ const valuesPerTimeSlice = 64
 const bytesPerTimeSlice = 4 << 20
 /** Records stand side by side, but each may take a search for its former version. */
 const recordsPerPage = 128
-const sweepsFromBytes = 16 << 20
 
 /** A key, and the row of its version at some revision. If it had none then, it is any of its rows. */
 interface Found {

@@ -3,7 +3,7 @@ import type { Revision } from '../../../src/kv/ids.js'
 import type { KeyRange } from '../../../src/kv/key.js'
 import { type Change, sizeOfChange } from '../../../src/kv/keyValue.js'
 
-/** The most bytes that a watch reads of one revision on a disk, as an estimate of the memory. */
+/** The most bytes that a watch reads of one revision, as an estimate of the memory. */
 const maxRevisionBytes = 512 << 20
 /** Beyond so many, the watches of a store read one at a time. So many watches need no more memory than one. */
 const exclusiveFromBytes = 4 << 20
@@ -11,7 +11,7 @@ const exclusiveFromBytes = 4 << 20
 /** For each store, the reader whose turn it is. */
 const lockHolders = new WeakMap<object, RevisionReader>()
 
-/** Reads the changes of one revision after another for a watch. A large revision on a disk takes many calls. */
+/** Reads the changes of one revision after another for a watch. A large revision takes many calls. */
 export class RevisionReader {
   private pages: Iterator<ReadonlyArray<Change>> | null = null
   private changes: Change[] = []

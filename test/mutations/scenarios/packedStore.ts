@@ -35,6 +35,7 @@ export const packedStore: Scenario = {
       plain = apply(plain, index, command).store
       packed = apply(packed, index, command).store
       if (below(6) === 0) packed = atOnce(packing(packed))
+      if (seed % 2 === 0) Object.assign(packed.history.base ?? {}, { sweepsFromBytes: 0 })
       try {
         if (digest(packed) !== digest(plain)) say('packed', `the stores differ after command ${index}`)
       } catch (error) {
