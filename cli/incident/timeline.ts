@@ -147,8 +147,8 @@ const why = (stood: Stood, scene: Scene): string => {
   if (isTransfer) return `${stands}: the leader handed over to it.`
   if (silentMs === null) return `${stands}: it had heard no leader since its start.`
   if (leader === null) return `${stands}: it knew no leader.`
-  const closed = stood.hasLeaderEnded === true ? ', and saw that its process had ended' : ''
-  return `${stands}: it had heard nothing of ${leader} for ${ms(silentMs)}${closed}. ${lostBefore(stood, scene)?.cause}`
+  const ended = stood.hasLeaderEnded === true ? ', and saw that its process had ended' : ''
+  return `${stands}: it had heard nothing of ${leader} for ${ms(silentMs)}${ended}. ${lostBefore(stood, scene)?.cause}`
 }
 
 const lostBefore = ({ at, leader, silentMs, isTransfer }: Stood, { happened, runs }: Scene): Election['lost'] =>
