@@ -65,7 +65,9 @@ it('a group without its majority fails `status` and `backup`, leaves the machine
   expect(await rxraft(status)).toMatchObject({ reason: 'NoLeader', message: expect.stringMatching(/^Group 2 .* "\/ü\/" are not served/) })
   expect(await readiness()).toEqual([200, 200, 200])
   const file = join(directory, 'backup')
-  const [whole, partial] = await Promise.all([rxraft(backup, [`${file}.whole`]), rxraft(backup, [file], { partial: true })])
+  // A server gives one backup at a time, and refuses a second one.
+  const whole = await rxraft(backup, [`${file}.whole`])
+  const partial = await rxraft(backup, [file], { partial: true })
   expect(whole).toMatchObject({ _tag: 'Refused', message: expect.stringContaining('Group 2 (/ü/) gives no backup') })
   const lacking = {
     text: expect.stringContaining('IT LACKS THE KEYS OF GROUP 2'),
@@ -75,7 +77,7 @@ it('a group without its majority fails `status` and `backup`, leaves the machine
 
   expect(await rxraft(shards, ['recover', '2'])).toMatchObject({ _tag: 'Done', text: expect.stringContaining('WRITES MAY BE LOST') })
   expect(await rxraft(status)).toMatchObject({ _tag: 'Done', details: { groups: [{ keys: 1 }, { keys: 1 }, { keys: 1 }] } })
-}, 60_000)
+}, 90_000)
 
 it('an operator logs in while group 0 has no majority, and recovers it', async () => {
   const own = await httpMachines(['n1', 'n2', 'n3', 'n4', 'n5'])
