@@ -77,7 +77,7 @@ it('a group without its majority fails `status` and `backup`, leaves the machine
 
   expect(await rxraft(shards, ['recover', '2'])).toMatchObject({ _tag: 'Done', text: expect.stringContaining('WRITES MAY BE LOST') })
   expect(await rxraft(status)).toMatchObject({ _tag: 'Done', details: { groups: [{ keys: 1 }, { keys: 1 }, { keys: 1 }] } })
-}, 90_000)
+}, 60_000)
 
 it('an operator logs in while group 0 has no majority, and recovers it', async () => {
   const own = await httpMachines(['n1', 'n2', 'n3', 'n4', 'n5'])
