@@ -1,6 +1,6 @@
 import { either } from 'fp-ts'
 import * as t from 'io-ts'
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { readdirSync, readFileSync, realpathSync } from 'node:fs'
 import { join } from 'node:path'
 
 const Mutation = t.type({
@@ -36,10 +36,12 @@ export const patched = (text: string, { file, find, replace }: Mutation['patch']
   return text.replace(find, () => replace)
 }
 
-/** Puts the mistake into the source under `root`. */
-export const putInto = (root: string, { patch }: Mutation): void => {
+/** The texts of the files under `root` with the mistake in them, by their paths. */
+export const patchedFiles = (root: string, patch: Mutation['patch']): ReadonlyMap<string, string> => {
+  const texts = new Map<string, string>()
   for (const change of patch) {
-    const path = join(root, change.file)
-    writeFileSync(path, patched(readFileSync(path, 'utf8'), change))
+    const path = realpathSync(join(root, change.file))
+    texts.set(path, patched(texts.get(path) ?? readFileSync(path, 'utf8'), change))
   }
+  return texts
 }

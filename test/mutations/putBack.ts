@@ -1,9 +1,10 @@
-import { execFileSync, spawn } from 'node:child_process'
+import { build, type Plugin } from 'esbuild'
+import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { cpSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs'
+import { mkdtempSync, rmSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { type Mutation, putInto } from './mutation.js'
+import { type Mutation, patchedFiles } from './mutation.js'
 
 /** The find of a check. */
 export interface Caught {
@@ -34,41 +35,48 @@ export interface Limits {
   readonly quick?: boolean
 }
 
-const copied = ['src', 'streams', 'test', 'marbles', 'package.json']
+/** Gives the bundler `texts` in place of the files at their paths. */
+const replacing = (texts: ReadonlyMap<string, string>): Plugin => ({
+  name: 'mistake',
+  setup: (bundler) =>
+    bundler.onLoad({ filter: /\.ts$/ }, ({ path }) => {
+      const contents = texts.get(path)
+      return contents === undefined ? null : { contents, loader: 'ts' }
+    }),
+})
 
 /**
- * Puts the mistakes into a temporary copy of the source, runs the scenarios on it in a process of its own, and reports
+ * Puts the mistakes into a temporary bundle of the source, runs the scenarios on it in its own process, and reports
  * the checks that saw something. The source itself never contains a mistake, not even behind a switch.
  */
 export const putBack = async (
   mutation: Pick<Mutation, 'patch' | 'scenarios'>,
   { root, seconds, seeds, seedsOf = {}, timeoutMs, quick = false }: Limits,
 ): Promise<Outcome> => {
-  const copy = mkdtempSync(join(tmpdir(), 'rxraft-mutation-'))
+  const folder = mkdtempSync(join(tmpdir(), 'rxraft-mutation-'))
   try {
-    for (const name of copied) cpSync(join(root, name), join(copy, name), { recursive: true })
-    symlinkSync(join(root, 'node_modules'), join(copy, 'node_modules'))
-    putInto(copy, { name: '', number: null, source: '', ...mutation })
-    const child = join(copy, 'child.mjs')
-    execFileSync(join(root, 'node_modules', '.bin', 'esbuild'), [
-      join(copy, 'test/mutations/child.ts'),
-      '--bundle',
-      '--platform=node',
-      '--format=esm',
-      '--packages=external',
-      '--log-level=error',
-      `--outfile=${child}`,
-    ])
+    symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'))
+    const child = join(folder, 'child.mjs')
+    await build({
+      entryPoints: [join(root, 'test/mutations/child.ts')],
+      outfile: child,
+      bundle: true,
+      platform: 'node',
+      format: 'esm',
+      packages: 'external',
+      logLevel: 'error',
+      plugins: [replacing(patchedFiles(root, mutation.patch))],
+    })
     const asked = mutation.scenarios.map((name) => `${name}=${seedsOf[name] ?? seeds}`)
     return await found(
       spawn(process.execPath, [child, String(seconds), quick ? 'first' : 'all', ...asked], {
-        cwd: copy,
+        cwd: root,
         stdio: ['ignore', 'pipe', 'pipe'],
       }),
       timeoutMs,
     )
   } finally {
-    rmSync(copy, { recursive: true, force: true })
+    rmSync(folder, { recursive: true, force: true })
   }
 }
 
