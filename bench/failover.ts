@@ -18,34 +18,40 @@ const writeEveryMs = 4
 const loadMs = 200
 const put = { key: 'AQ==', value: Buffer.alloc(256).toString('base64') }
 
+/** SIGKILL closes the connections of a process. After SIGSTOP it is silent, like a machine without power. */
+export type Fault = 'SIGKILL' | 'SIGSTOP'
+
 /**
- * Writes at the followers, and kills the leader meanwhile. Gives the time from the kill until a write that began after
- * it is acknowledged.
+ * Writes at the followers, and sends the leader the signal meanwhile. Gives the time from then until a write that began
+ * after it is acknowledged. The leader has ended afterwards.
  */
-const withoutWrite = async ({ ports, kill }: Servers, leader: number): Promise<number> => {
+const withoutWrite = async ({ ports, pidOf, kill }: Servers, leader: number, fault: Fault): Promise<number> => {
   const others = ports.filter((_, n) => n !== leader)
   const beganAt = performance.now()
-  let killing: { readonly at: number; readonly ended: Promise<void> } | undefined
+  let faultAt: number | undefined
   let writtenMs: number | undefined
   for (let n = 0; writtenMs === undefined; n++) {
-    const killedAt = killing?.at
+    const since = faultAt
     void post(others[n % others.length]!, 'kv/put', put, requestTimeoutMs).then((answer) => {
-      if (answer !== null && killedAt !== undefined) writtenMs ??= performance.now() - killedAt
+      if (answer !== null && since !== undefined) writtenMs ??= performance.now() - since
     })
-    if (performance.now() - beganAt > loadMs) killing ??= { at: performance.now(), ended: kill(leader) }
+    if (faultAt === undefined && performance.now() - beganAt > loadMs) {
+      faultAt = performance.now()
+      process.kill(pidOf(leader), fault)
+    }
     if (performance.now() - beganAt > wholeWithinMs) throw new Error(`no write within ${wholeWithinMs} ms`)
     await pause(writeEveryMs)
   }
-  await killing?.ended
+  await kill(leader)
   return writtenMs
 }
 
-/** Kills the leader with SIGKILL, again and again. It is started again, and catches up before the next kill. */
-export const failover = async (servers: Servers, kills: number): Promise<Failover> => {
+/** Takes the leader away, again and again. It is started again, and catches up before the next time. */
+export const failover = async (servers: Servers, kills: number, fault: Fault): Promise<Failover> => {
   const times: number[] = []
   while (times.length < kills) {
     const leader = await leaderAmong(servers)
-    const ms = Math.round(await withoutWrite(servers, leader))
+    const ms = Math.round(await withoutWrite(servers, leader, fault))
     times.push(ms)
     if (ms > 5 * median(times)) tell(`kill ${times.length} took ${ms} ms, until ${new Date().toISOString()}`)
     servers.start(leader)

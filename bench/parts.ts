@@ -1,5 +1,5 @@
 import { type EtcdOptions, etcdSpeed } from './etcd.js'
-import { failover } from './failover.js'
+import { type Failover, failover, type Fault } from './failover.js'
 import { type IdleGroups, idleGroups, usPerWrite } from './groups.js'
 import { immer } from './immer.js'
 import { jobFailover } from './jobs.js'
@@ -150,14 +150,8 @@ export const parts = {
       table(`peers: three servers in one process, ${title[library as keyof typeof title]}, commits per second`, rates, '/s')
     return figures
   },
-  failover: (options) =>
-    withEach(options, async (servers, store) => {
-      const figures = await failover(servers, options.kills)
-      const { kills, medianMs, p90Ms, p99Ms, worstMs } = figures
-      const title = `failover: ${titleOf(store)}, the leader of three processes killed ${kills} times; until the next write`
-      table(title, { median: medianMs, 'slowest in 10': p90Ms, 'slowest in 100': p99Ms, worst: worstMs }, 'ms')
-      return figures
-    }),
+  failover: (options) => failoverAfter('SIGKILL', options),
+  silence: (options) => failoverAfter('SIGSTOP', options),
   steady: (options) =>
     withEach(options, async (servers, store) => {
       const load = await steadyLoad(servers, options.minutes)
@@ -207,6 +201,15 @@ const withEach = async <A>(
   }
   return figures
 }
+
+const failoverAfter = (fault: Fault, options: PartOptions): Promise<Partial<Record<StoreName, Failover>>> =>
+  withEach(options, async (servers, store) => {
+    const figures = await failover(servers, options.kills, fault)
+    const { kills, medianMs, p90Ms, p99Ms, worstMs } = figures
+    const title = `failover: ${titleOf(store)}, the leader of three processes gets ${fault} ${kills} times; until the next write`
+    table(title, { median: medianMs, 'slowest in 10': p90Ms, 'slowest in 100': p99Ms, worst: worstMs }, 'ms')
+    return figures
+  })
 
 const ratio = (one: number, other: number): string => (one / other).toFixed(2)
 

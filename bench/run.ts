@@ -9,16 +9,30 @@ import { amount, count, tool } from './tool.js'
  */
 
 const names = Object.keys(parts) as ReadonlyArray<keyof typeof parts>
-const unasked: ReadonlyArray<string> = ['immer', 'etcd', 'peers', 'failover', 'steady', 'kills', 'jobs', 'size', 'shards', 'machines']
+const unasked: ReadonlyArray<string> = [
+  'immer',
+  'etcd',
+  'peers',
+  'failover',
+  'silence',
+  'steady',
+  'kills',
+  'jobs',
+  'size',
+  'shards',
+  'machines',
+]
 
 const program = tool('bench', 'Benchmarks.')
   .addArgument(new Argument('[part...]', `default: all but ${unasked.join(', ')}`).choices(names))
-  .option('--kills <N>', 'how often failover, kills and jobs kill a leader', count, 50)
+  .option('--kills <N>', 'how often failover, silence, kills and jobs kill a leader', count, 50)
   .option('--minutes <N>', 'how long the part steady lasts for each store', amount, 10)
   .option('--etcd <PATH>', 'the program etcd, for the parts that compare with it; etcd, steady and peers also need Go', 'etcd')
   .option('--seconds <N>', 'how long each measurement of the part etcd lasts', amount, 3)
   .option('--keys <N>', 'the largest store of the part size: 100000, 1000000 or 10000000', count, 1_000_000)
-  .addOption(new Option('--stores <NAME...>', 'what failover, steady, kills and size measure').choices(storeNames).default(storeNames))
+  .addOption(
+    new Option('--stores <NAME...>', 'what failover, silence, steady, kills and size measure').choices(storeNames).default(storeNames),
+  )
   .option('--json', 'all figures as one line of JSON, last, on stdout')
   .parse()
 const { json, ...options } = program.opts<PartOptions & { json?: true }>()
