@@ -76,3 +76,14 @@ it('and every reason of them', () => {
   }
   expect(missing(Object.keys(reasons))).toEqual([])
 })
+
+it('and every reason that the command line adds', () => {
+  const folder = new URL('../../cli/', import.meta.url)
+  const reasons = readdirSync(folder, { recursive: true, encoding: 'utf8' })
+    .filter((name) => name.endsWith('.ts'))
+    .map((name) => readFileSync(new URL(name, folder), 'utf8'))
+    .flatMap((text) => [...text.matchAll(/\b(?:refused|usage|unknown)\(\s*'(\w+)'/g), ...text.matchAll(/_tag: '(\w+)',\s+message\b/g)])
+    .map(([, reason]) => reason)
+  expect(reasons).toEqual(expect.arrayContaining(['Toothless', 'StateOnDisk']))
+  expect(reasons.filter((reason) => !page.includes(`\`${reason}\``))).toEqual([])
+})
