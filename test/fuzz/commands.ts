@@ -78,6 +78,7 @@ export const fuzzCommands = async (seed: number, rounds: number): Promise<Readon
     RXRAFT_DATA: join(folder, 'n1'),
     RXRAFT_TIMEOUT_MS: `${patienceMs}`,
   }
+  const begun: Promise<unknown>[] = []
   const once = async (spec: CommandSpec): Promise<void> => {
     const argv = commandLine(spec, folder, random)
     const streams = { stdin: new PassThrough().end('one\n'), stdout: new PassThrough().resume(), stderr: new PassThrough().resume() }
@@ -87,11 +88,14 @@ export const fuzzCommands = async (seed: number, rounds: number): Promise<Readon
     const ran = run(argv, '0.0.0', () => undefined, io).catch((error: unknown) =>
       findings.push(`${argv.join(' ')}: ${inspect(error).split('\n', 4).join()}`),
     )
+    begun.push(ran)
     await Promise.race([ran, pause(2 * patienceMs, null, { ref: false })])
   }
   const round = () => Promise.all(specs.filter(({ usage }) => !leftOut.test(usage)).map(once))
   for (let i = 1; i < rounds; i++) await round()
   await Promise.all([round(), close()])
+  // A slow command may still fail with a stack.
+  await Promise.all(begun)
   rmSync(folder, { recursive: true, force: true, maxRetries: 5 })
   return findings
 }

@@ -1,5 +1,5 @@
 import { buffer } from 'node:stream/consumers'
-import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
+import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
 import { BehaviorSubject, firstValueFrom } from 'rxjs'
 import { applying } from '../../src/kv/apply.js'
 import { editsAt } from '../../src/kv/history.js'
@@ -23,6 +23,7 @@ import {
 import { pagesOf } from '../../src/kv/tree.js'
 import { realClock } from '../../streams/index.js'
 import { periodMs, Readers } from '../../streams/kv/disk/readers.js'
+import { WrittenStore } from '../../streams/kv/disk/writtenStore.js'
 import { RevisionReader } from '../../streams/kv/server/revisionReader.js'
 import { watchStore } from '../../streams/kv/server/watch.js'
 import { memoryBase } from '../kv/memoryBase.js'
@@ -109,6 +110,28 @@ describe('a store on the disk with more keys than one command keeps in memory', 
     for (let i = 0; i < 3; i++) await give(put('z')).then(disk.sync)
     expect(Buffer.concat([first, await buffer(pieces)]).equals(wanted)).toBe(true)
   })
+})
+
+it('a snapshot of many parts is built whole, in transactions that grow', async () => {
+  const [parts, keysOfPart] = [100, 256]
+  let store = emptyStore(limits)
+  const give = (command: KvCommand) => (store = apply(store, store.appliedIndex + 1, encodeRequest({ caller: anonymous, command })).store)
+  give({ _tag: 'SetLimits', limits: { maxTxnOps: keysOfPart } })
+  for (let part = 0; part < parts; part++)
+    give({ _tag: 'Txn', compares: [], success: Array.from({ length: keysOfPart }, (_, i) => put(`${part}/${i}`)), failure: [] })
+  give({ _tag: 'Compact', revision: store.revision })
+  const disk = new Disk()
+  await disk.open()
+  const writes = jest.spyOn(WrittenStore.prototype, 'writeVersions')
+  try {
+    await disk.replace(encodeSnapshot(store))
+    expect([disk.store.keys.size, digest(disk.store)]).toEqual([parts * keysOfPart, digest(store)])
+    const sizes = writes.mock.calls.map(([versions]) => versions.length)
+    expect(Math.max(...sizes)).toBeGreaterThan(2 * sizes[0]!)
+  } finally {
+    writes.mockRestore()
+    disk.close()
+  }
 })
 
 it('a compaction waits ten minutes for a reader, however old its revision is', () => {
