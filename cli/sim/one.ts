@@ -47,6 +47,7 @@ export const one = (settings: SimSettings, seed: number, { io, json }: Pick<Comm
   const report = reportOf(run, (user + system) / 1_000)
   const details = { ...metricsOf(add(nothing, report)), hash: report.hash }
   if (settings.explain) {
+    if (run.violation !== null) io.stderr.write(`Seed ${seed} fails: ${run.violation.message}\nShrinking the run can take minutes.\n`)
     const shrunk = run.violation === null ? null : shrink(seed, options)
     ;(json ? io.stderr : io.stdout).write(`${explain(seed, shrunk?.options ?? options)}\n${madeSmall(shrunk)}`)
   }
