@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import { maxTerm } from '../../src/raft/ids.js'
+import { maxTerm, nodeId } from '../../src/raft/ids.js'
 import {
   after,
   appendEntries,
@@ -158,4 +158,29 @@ it('two servers whose terms and logs differ find a leader', () => {
   expect(again).toMatchObject({ message: { _tag: 'PreVote', term: 10 } })
   const yes = on(short, received(preVote({ from: n1, to: n2, term: 10, lastLogIndex: 2, lastLogTerm: 1 }))).effects[0]
   expect(yes).toMatchObject({ message: { term: 10, voteGranted: true } })
+})
+
+describe('without pre-vote, a server that refuses its vote', () => {
+  const better = { from: nodeId('n9'), term: 2, lastLogIndex: 3, lastLogTerm: 1 }
+  const follows = follower({ log: [1, 1] })
+  const stands = after(follows, timeout(1))
+
+  it('to an unknown voter with a better log, raises its term only if it would be elected', () => {
+    const asks = after(stands, received(requestVote(better)), timeout(2), timeout(3))
+    expect(asks).toMatchObject({ currentTerm: 2, votedFor: n1, role: { _tag: 'PreCandidate' } })
+    expect(after(asks, granted(n2, 3))).toMatchObject({ currentTerm: 3, role: { _tag: 'Candidate' } })
+  })
+
+  it.each([
+    { to: 'a known voter', rpc: { from: n2 } },
+    { to: 'an equal log', rpc: { lastLogIndex: 2 } },
+    { to: 'a worse log', rpc: { lastLogIndex: 1 } },
+  ])('to $to, goes on as in Figure 2', ({ rpc }) => {
+    expect(after(stands, received(requestVote({ ...better, ...rpc }))).role).toBe(stands.role)
+  })
+
+  it('keeps its leader', () => {
+    const led = after(follows, received(appendEntries({ from: n2, term: 3 })))
+    expect(after(led, received(requestVote(better))).role).toMatchObject({ _tag: 'Follower', leader: n2 })
+  })
 })

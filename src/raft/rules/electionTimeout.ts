@@ -17,7 +17,7 @@ export const electionTimedOut = (server: ServerDraft, generation: number, at: nu
     forgetLeader(server)
     return [armElectionTimer(server)]
   }
-  return server.settings.preVote ? askForPreVotes(server, at) : standForElection(server)
+  return server.settings.preVote || server.role._tag === 'PreCandidate' ? askForPreVotes(server, at) : standForElection(server)
 }
 
 /**

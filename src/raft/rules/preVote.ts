@@ -1,14 +1,15 @@
 import type { Decision, Decisions } from '../decision.js'
 import { type Incarnation, nextTerm, type NodeId } from '../ids.js'
-import type { PreVote, PreVoteReply } from '../messages.js'
+import type { PreVote, PreVoteReply, RequestVote } from '../messages.js'
 import type { Member } from '../state/configuration.js'
 import { PreCandidate } from '../state/role.js'
-import type { ServerDraft } from '../state/server.js'
+import { leaderOf, type ServerDraft } from '../state/server.js'
 import { standForElection } from './candidates.js'
 import { hearsLeader, lacksLeader } from './checkQuorum.js'
+import { isElectable } from './membership.js'
 import { armElectionTimer, armSoon, nextMessage } from './shared.js'
 import { isDiskStalled } from './stalledDisk.js'
-import { isElected, isUpToDate, rivals } from './votes.js'
+import { isElected, isEqualLog, isUpToDate, rivals } from './votes.js'
 
 /**
  * Thesis §9.6, "Preventing disruptions when a server rejoins the cluster": "a candidate only increments its term if it
@@ -30,6 +31,18 @@ export const askForPreVotes = (server: ServerDraft, at: number): Decisions => {
   const counted = countPreVote(server, { id: server.id, incarnation: server.incarnation })
   if (counted.length > 0) return counted
   return [armElectionTimer(server), ...rivals(server).map((to): Decision => ({ _tag: 'Send', message: preVote(server, to), after: null }))]
+}
+
+/**
+ * Not in the thesis. A server that has missed the addition of a voter does not ask it for votes, and so does not tell
+ * it the new terms. If that voter has longer timeouts, it stands in a used term each time, though it may be the only
+ * one that can win. So a server that has refused such a better log asks first from then on, also without `preVote`.
+ */
+export const yieldToUnknownVoter = (server: ServerDraft, rpc: RequestVote): void => {
+  const { settings, log } = server
+  if (settings.preVote || leaderOf(server) !== null || asks(server) || !isElectable(server)) return
+  const isBetter = isUpToDate(log, rpc) && !isEqualLog(log, rpc)
+  if (isBetter && !rivals(server).includes(rpc.from)) server.role = new PreCandidate()
 }
 
 /** A state machine applies so many entries in about the time of an election. */
@@ -78,7 +91,7 @@ export const receivePreVote = (server: ServerDraft, rpc: PreVote, incarnation: I
  */
 const goesFirst = (server: ServerDraft, rpc: PreVote, at: number): boolean => {
   const { id, log, currentTerm } = server
-  const isEqual = rpc.term === nextTerm(currentTerm) && rpc.lastLogTerm === log.lastTerm && rpc.lastLogIndex === log.lastIndex
+  const isEqual = rpc.term === nextTerm(currentTerm) && isEqualLog(log, rpc)
   return isEqual && id < rpc.from && asks(server) && lacksLeader(server, at)
 }
 

@@ -1,7 +1,7 @@
 import type { Decision, Decisions } from '../decision.js'
 import type { RequestVote } from '../messages.js'
 import type { ServerDraft } from '../state/server.js'
-import { withdrawQuestion } from './preVote.js'
+import { withdrawQuestion, yieldToUnknownVoter } from './preVote.js'
 import { armElectionTimer } from './shared.js'
 import { isUpToDate } from './votes.js'
 
@@ -18,6 +18,7 @@ export const receiveRequestVote = (server: ServerDraft, rpc: RequestVote): Decis
 
   if (voteGranted && votedFor === null) server.votedFor = rpc.candidateId
   if (voteGranted) withdrawQuestion(server)
+  if (!voteGranted) yieldToUnknownVoter(server, rpc)
 
   return [...(voteGranted ? [armElectionTimer(server)] : []), answerVote(server, rpc, voteGranted)]
 }

@@ -11,14 +11,18 @@ import type { ServerDraft } from '../state/server.js'
 export const rivals = ({ id, log }: ServerDraft): ReadonlyArray<NodeId> =>
   [...new Set(voterSets(log.configuration).flat())].filter((voter) => voter !== id).sort(byCodeUnit)
 
+type LogEnd = Pick<RequestVote, 'lastLogIndex' | 'lastLogTerm'>
+
 /**
  * §5.4.1: "If the logs have last entries with different terms, then the log with the later term is
  * more up-to-date. If the logs end with the same term, then whichever log is longer is more up-to-date."
  */
-export const isUpToDate = (
-  { lastTerm, lastIndex }: Log,
-  { lastLogTerm, lastLogIndex }: Pick<RequestVote, 'lastLogIndex' | 'lastLogTerm'>,
-): boolean => (lastLogTerm !== lastTerm ? lastLogTerm > lastTerm : lastLogIndex >= lastIndex)
+export const isUpToDate = ({ lastTerm, lastIndex }: Log, { lastLogTerm, lastLogIndex }: LogEnd): boolean =>
+  lastLogTerm !== lastTerm ? lastLogTerm > lastTerm : lastLogIndex >= lastIndex
+
+/** Logs that end in the same entry are identical (§5.3). */
+export const isEqualLog = ({ lastTerm, lastIndex }: Log, { lastLogTerm, lastLogIndex }: LogEnd): boolean =>
+  lastLogTerm === lastTerm && lastLogIndex === lastIndex
 
 /**
  * "If votes received from majority of servers: become leader." The first leader of a cluster needs every vote too, and

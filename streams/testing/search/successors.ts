@@ -96,7 +96,7 @@ export class Successors {
             if (tables.outcome(site, 'change', removed).site !== site) act('change', removed, { ...used, changes: used.changes + 1 })
         }
         if (used.entries < bounds.entries) act('propose', used.entries + 1, { ...used, entries: used.entries + 1 })
-      } else if (now.currentTerm < bounds.terms && now.role._tag !== 'PreCandidate') {
+      } else if (now.currentTerm < bounds.terms && (now.role._tag !== 'PreCandidate' || now.role.votes.length === 0)) {
         // A server that has asked once and got no answer would ask the same again.
         act('timeout', 0)
       }

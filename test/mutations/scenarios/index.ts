@@ -32,6 +32,7 @@ import { streams } from './streams.js'
 import { successors } from './successors.js'
 import { sweeps } from './sweeps.js'
 import { twoHistories } from './twoHistories.js'
+import { unknownVoter } from './unknownVoter.js'
 import { killedLeaders } from './killedLeaders.js'
 import { packedStore } from './packedStore.js'
 
@@ -52,6 +53,7 @@ export const scenarios: ReadonlyArray<Scenario> = [
   lateAnswers,
   successors,
   removals,
+  unknownVoter,
   shortLife,
   disk,
   byHand,

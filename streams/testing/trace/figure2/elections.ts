@@ -24,7 +24,7 @@ export const electionTimedOut = (server: ModelServer, { after, send, at }: Trace
   const asks = send.some(({ message }) => message._tag === 'PreVote')
   if (after.currentTerm === server.currentTerm && !asks) return done()
   mayStand(server)
-  if (!server.settings.preVote) return stand(server)
+  if (!server.settings.preVote && server.role !== 'PreCandidate') return stand(server)
   must(server.leaderEndedAt === null || !hearsLeader(server, at), 'it asks for votes, and has promised its leader a lease')
   // The question changes no role if the leader's process has ended.
   if (server.role !== 'Follower' || !lacksLeader(server, at)) server.role = 'PreCandidate'

@@ -1,6 +1,6 @@
 import type { TraceLine, TraceMessage, TraceMessageOf } from '../line.js'
 import { durableIndex } from './disk.js'
-import { configurationAt, entryAt, isMember, lastIndex, lastTerm, type ModelLog, termAt } from './log.js'
+import { configurationAt, entryAt, isMember, lastIndex, lastTerm, type ModelLog, termAt, voterLists } from './log.js'
 import { type Done, done, type ModelServer } from './model.js'
 import { must } from './must.js'
 
@@ -9,7 +9,7 @@ import { must } from './must.js'
  * the answers. The term rule ran before.
  */
 
-export const requestVote = (server: ModelServer, rpc: TraceMessageOf<'RequestVote'>): Done => {
+export const requestVote = (server: ModelServer, rpc: TraceMessageOf<'RequestVote'>, { after }: TraceLine): Done => {
   const { id, currentTerm, log } = server
   // 2. "If votedFor is null or candidateId, and candidate's log is at least as up-to-date as receiver's log, grant
   // vote."
@@ -20,6 +20,12 @@ export const requestVote = (server: ModelServer, rpc: TraceMessageOf<'RequestVot
   if (voteGranted) server.votedFor = rpc.candidateId
   // A follower that votes gives up its own question.
   if (voteGranted && server.role === 'Follower') server.preVotes = null
+  // Not in the paper: a server that refuses a voter whom it does not know may ask before its next election.
+  const mayYield = !voteGranted && upToDate && !voterLists(log).flat().includes(rpc.from)
+  if (mayYield && after.role === 'PreCandidate' && (server.role === 'Follower' || server.role === 'Candidate')) {
+    server.role = 'PreCandidate'
+    server.preVotes = new Map()
+  }
   return done(['HandleRequestVoteRequest'], null, {
     _tag: 'RequestVoteReply',
     from: id,

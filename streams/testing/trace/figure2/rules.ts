@@ -186,7 +186,7 @@ const received = (model: Model, server: ModelServer, line: TraceLine, event: Tra
 const handled = (model: Model, server: ModelServer, message: TraceMessage, incarnation: string | null, line: TraceLine): Done => {
   switch (message._tag) {
     case 'RequestVote':
-      return requestVote(server, message)
+      return requestVote(server, message, line)
     case 'PreVote':
       return preVote(server, message, incarnation, line.at)
     case 'PreVoteReply': {
