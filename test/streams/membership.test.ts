@@ -189,6 +189,17 @@ describe('changeMembership', () => {
     expect(words).toEqual(['Added', 'CatchingUp', 'NotCaughtUp', '|'])
   })
 
+  it('names the learner when it gives up, also if the request names a voter that is behind', async () => {
+    const { run, leader, follower, stop } = cluster()
+    const { id } = follower()
+    leader().changeMembership({ add: [{ id: 'n4', learner: true }] })
+    stop(id)
+    run()
+    const change = leader().changeMembership({ promote: [id, 'n4'] })
+    run(6_000)
+    await expect(change.result()).rejects.toMatchObject({ reason: { _tag: 'NotCaughtUp', id: 'n4' } })
+  })
+
   it('waits for a snapshot that takes longer than catchUpTimeoutMs, and reports its progress once a second', () => {
     const { start, run, leader, states } = cluster()
     leader().propose('word')

@@ -203,8 +203,11 @@ export class MembershipPlan {
       const progress = role.follower(id)
       return progress !== undefined && !isCaughtUp(progress, last.log, last.settings)
     }
-    const id = this.voters.find(isBehind) ?? this.voters[0]!
-    this.end({ _tag: 'NotCaughtUp', id, matchIndex: this.reached.get(id)!.matchIndex, lastIndex: last.log.lastIndex })
+    const learners = [...this.reached]
+    const awaited = learners.find(([id]) => isBehind(id)) ?? learners[0]
+    if (awaited === undefined) return this.end({ _tag: 'ChangeInFlight', index: last.log.configurationIndex })
+    const [id, { matchIndex }] = awaited
+    this.end({ _tag: 'NotCaughtUp', id, matchIndex, lastIndex: last.log.lastIndex })
   }
 
   private isNewcomer(id: NodeId): boolean {
