@@ -5,7 +5,22 @@ import { Progress } from '../../src/raft/state/progress.js'
 import { Leader } from '../../src/raft/state/role.js'
 import { Sending } from '../../src/raft/state/snapshots.js'
 import type { Server } from '../../src/raft/state/server.js'
-import { after, appendEntriesReply, flush, heartbeatDue, leader, n1, n2, n3, n4, on, progress, proposed, received } from './servers.js'
+import {
+  after,
+  appendEntriesReply,
+  flush,
+  heartbeatDue,
+  leader,
+  n1,
+  n2,
+  n3,
+  n4,
+  on,
+  persisted,
+  progress,
+  proposed,
+  received,
+} from './servers.js'
 
 const at = logIndex
 const named = (...ids: ReadonlyArray<NodeId>) => votersOnly(ids).voters
@@ -61,6 +76,15 @@ describe('followers that come and go in the middle of a term', () => {
     return leads.role._tag === 'Leader' ? { ...leads, role: leads.role.following(named(n2, n4), at(2), 0) } : leads
   }
 
+  const committing = ({ writeProgress }: Server) => [
+    persisted(writeProgress.written),
+    received(appendEntriesReply({ from: n2, to: n1, re: 1, term: 1, matchIndex: 1 })),
+  ]
+
+  it('one without a vote gets no entries before the first of the term is committed', () => {
+    expect(progress(after(changed(), flush), n4).inflight).toEqual([])
+  })
+
   it('the new one is asked about its log, and the one that left gets no messages', () => {
     const { effects, server } = on(changed(), heartbeatDue(1))
     expect(effects.flatMap((effect) => (effect._tag === 'Send' ? [effect.message.to] : []))).toEqual([n2, n4])
@@ -76,7 +100,8 @@ describe('followers that come and go in the middle of a term', () => {
   })
 
   it('an answer of the new one brings it the log', () => {
-    const asked = after(changed(), flush)
+    // Members change only after an entry of the term is committed.
+    const asked = after(changed(), ...committing(changed()), flush)
     const re = progress(asked, n4).inflight[0]!.seq
     const refusal = { from: n4, to: n1, re, term: 1, success: false, conflict: { term: null, index: 1 } } as const
     const probing = after(asked, received(appendEntriesReply(refusal)), flush)

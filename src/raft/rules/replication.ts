@@ -1,5 +1,6 @@
 import type { Decision, Decisions, Sent } from '../decision.js'
 import { after, before, logIndex, type LogIndex, maxIndex, type MessageSeq, minIndex, nextTerm, type NodeId } from '../ids.js'
+import { voterSets } from '../state/configuration.js'
 import type { Log, ReadLimit } from '../state/log.js'
 import type { AppendEntries, AppendEntriesReply, Conflict } from '../messages.js'
 import type { Settings } from '../settings.js'
@@ -20,6 +21,7 @@ import { nextMessage, scheduleFlush } from './shared.js'
  * Sends the entries that the follower was not sent, up to the window. Without such entries, it sends a new commitIndex.
  */
 export const replicate = (leader: LeaderDraft, progress: Progress, at: number): Sent => {
+  if (waitsForVoters(leader, progress)) return { progress, decisions: [] }
   if (needsSnapshot(leader, progress) && progress.flow !== 'Snapshot') return startSending(leader, progress)
   const sends: Decision[] = []
   let now = progress
@@ -34,6 +36,14 @@ export const replicate = (leader: LeaderDraft, progress: Progress, at: number): 
   }
   return { progress: now, decisions: sends }
 }
+
+/**
+ * Not in the paper: a learner gets no entries while the first one of this term is uncommitted. Otherwise it could be
+ * left with a better log than all voters. A voter with an uncommitted promotion of that learner would need its vote and
+ * never get it, and the learner, which knows of no promotion, would never stand.
+ */
+const waitsForVoters = ({ log, commitIndex, currentTerm }: LeaderDraft, { id }: Progress): boolean =>
+  log.termAt(commitIndex) !== currentTerm && log.lastTerm === currentTerm && !voterSets(log.configuration).flat().includes(id)
 
 /** The size limit of the follower's next request; null if there is nothing to send. */
 const nextLimit = ({ settings, log, commitIndex }: LeaderDraft, progress: Progress): ReadLimit | null => {

@@ -13,6 +13,7 @@ import { incarnations } from './incarnations.js'
 import { lateAnswers } from './lateAnswers.js'
 import { leases } from './leases.js'
 import { lostDisks } from './lostDisks.js'
+import { lostPromotion } from './lostPromotion.js'
 import { marbles } from './marbles.js'
 import { olderCopy } from './olderCopy.js'
 import { realDisk } from './realDisk.js'
@@ -54,6 +55,7 @@ export const scenarios: ReadonlyArray<Scenario> = [
   successors,
   removals,
   unknownVoter,
+  lostPromotion,
   shortLife,
   disk,
   byHand,
