@@ -4,7 +4,7 @@ import type { Key } from '../../../src/kv/key.js'
 import type { WatchMessage } from '../transport.js'
 import type { ClientOptions, ClientTuning } from './options.js'
 import { WatchError } from '../watchError.js'
-import { ClientError } from './outcome.js'
+import { ClientError, type ClientFailure } from './outcome.js'
 import { inAnyOrder, ServerChoice } from './serverChoice.js'
 
 /** No other server would say anything else. */
@@ -22,11 +22,16 @@ export const present = <T>(read$: Observable<T>, timeoutMs: number | undefined):
 
 const isUnavailable = (error: unknown): boolean => error instanceof ClientError && error.reason._tag === 'Unavailable'
 
+/** After `AuthOldRevision` another attempt may succeed. */
+const isDenial = (failure: ClientFailure): boolean =>
+  failure._tag === 'Denied' ||
+  (failure._tag === 'Refused' && failure.refusal._tag === 'AuthRefused' && failure.refusal.reason !== 'AuthOldRevision')
+
 const watchErrorOf = (error: unknown): unknown => {
   if (!(error instanceof ClientError)) return error
   const { reason } = error
   if (reason._tag === 'Refused' && reason.refusal._tag === 'OtherHistory') return otherHistory
-  return new WatchError({ _tag: reason._tag === 'Denied' ? 'Denied' : 'Disconnected', message: reason.message })
+  return new WatchError({ _tag: isDenial(reason) ? 'Denied' : 'Disconnected', message: reason.message })
 }
 
 export type ResumingOptions = ClientOptions &
