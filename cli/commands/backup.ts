@@ -31,6 +31,8 @@ export const backup: Command = async (call) => {
   return there === null || there.isFile() ? save(call, file) : hand(call, file, there)
 }
 
+const noBackupSent = refused('NoSnapshot', 'What the server sent is no backup: check that --endpoints names HTTP ports of rxraft.')
+
 /** Gets all groups and checks them, before `use` sees any. */
 const withBackup = (
   { settings, options, io }: CommandCall,
@@ -55,7 +57,8 @@ const withBackup = (
       })
     }
     const found = await backupFrom({ name, isWhole: settings.group === undefined, read }, scratch, 'outline')
-    return either.isLeft(found) ? found.left : use(found.right)
+    if (either.isRight(found)) return use(found.right)
+    return found.left._tag === 'Refused' && found.left.reason === 'NoSnapshot' ? noBackupSent : found.left
   }
   return withScratch(io, fetch, folder)
 }
