@@ -79,11 +79,13 @@ it('and every reason of them', () => {
 
 it('and every reason that the command line adds', () => {
   const folder = new URL('../../cli/', import.meta.url)
+  const forms = [/\b(?:refused|usage|unknown)\(\s*'(\w+)'/g, /_tag: '(\w+)',\s+message\b/g, /class (\w+) extends Error/g]
   const reasons = readdirSync(folder, { recursive: true, encoding: 'utf8' })
     .filter((name) => name.endsWith('.ts'))
     .map((name) => readFileSync(new URL(name, folder), 'utf8'))
-    .flatMap((text) => [...text.matchAll(/\b(?:refused|usage|unknown)\(\s*'(\w+)'/g), ...text.matchAll(/_tag: '(\w+)',\s+message\b/g)])
+    .flatMap((text) => forms.flatMap((form) => [...text.matchAll(form)]))
     .map(([, reason]) => reason)
+    .filter((reason) => reason !== 'LabFailure') // Users see it as `Misbehaves` or `Unusable`.
   expect(reasons).toEqual(expect.arrayContaining(['Toothless', 'StateOnDisk']))
   expect(reasons.filter((reason) => !page.includes(`\`${reason}\``))).toEqual([])
 })
