@@ -36,7 +36,7 @@ export const askForPreVotes = (server: ServerDraft, at: number): Decisions => {
 /**
  * Not in the thesis. A server that has missed the addition of a voter does not ask it for votes, and so does not tell
  * it the new terms. If that voter has longer timeouts, it stands in a used term each time, though it may be the only
- * one that can win. So a server that has refused such a better log asks first from then on, also without `preVote`.
+ * one that can win. So a server that has refused such a better log asks before it stands, also without `preVote`.
  */
 export const yieldToUnknownVoter = (server: ServerDraft, rpc: RequestVote): void => {
   const { settings, log } = server
