@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { setTimeout as pause } from 'node:timers/promises'
 import { type Answer, StatefulSet } from './pods/statefulSet.js'
 import { killAll, run } from './processes.js'
 
@@ -12,6 +13,7 @@ afterAll(async () => {
   rmSync(scratch, { recursive: true })
 })
 
+const demoteAfterMs = 5_000
 const secret = randomBytes(32).toString('hex')
 
 const rootWithSecret = (name: string): string => {
@@ -46,6 +48,8 @@ const lifeOf = async (set: StatefulSet, get: (n: number, path: string) => Promis
   await tolerates(4, 2)
   const atFifth = await read(4)
   await set.scale(3)
+  // The tolerance is also 1 while one of the two still counts as answering, and a follower reports it late.
+  await pause(demoteAfterMs)
   await tolerates(0, 1)
   await set.delete(2) // Two of five would be no majority.
   return [afterWipe, afterMove, atFifth, await read(0)]
