@@ -12,7 +12,7 @@ import * as t from 'io-ts'
  * @example
  * console.log(newestVersion)
  */
-export const newestVersion = 2
+export const newestVersion = 3
 
 /**
  * The version of a cluster, from 1. A configuration that was written before there were versions is of version 1.
@@ -33,12 +33,17 @@ const isVersion = (u: unknown): u is number => Number.isSafeInteger(u) && Number
 /** A version where one that is left out stays so. */
 export const KnownVersion = t.refinement(t.number, isVersion, 'Version')
 
-/** A feature that came with a cluster version. `stateMachineVersion` is a field of configurations. */
+/**
+ * A feature that came with a cluster version. `stateMachineVersion` and `expelled` are fields of configurations.
+ * `storeFormat3` is a format of a store's log.
+ */
 const cameWith = {
   command: 1,
   noop: 1,
   configuration: 1,
   stateMachineVersion: 2,
+  expelled: 3,
+  storeFormat3: 3,
 } as const
 /** A kind of entry, or a field in one, that came with a cluster version. */
 export type Feature = keyof typeof cameWith
