@@ -1,6 +1,7 @@
 import { expect, it } from '@jest/globals'
 import * as t from 'io-ts'
 import { reducer } from '../../streams/store/reducer.js'
+import { answer, decline } from '../../streams/store/reply.js'
 import { slice } from '../../streams/store/slice.js'
 import { checkSlices } from '../../streams/testing/store/checkSlices.js'
 import { counter, todos } from './cluster.js'
@@ -47,4 +48,27 @@ it('a command that cannot be dispatched is refused', () => {
 it('does not pass if it has checked nothing', () => {
   expect(() => checkSlices({ counter }, [])).toThrow('nothing would be checked')
   expect(checkSlices({ notes }, [notes.chosen(7)])).toMatchObject([{ at: 0, message: expect.stringContaining('no state was compared') }])
+})
+
+const box = slice({
+  name: 'box',
+  initial: 0,
+  reducers: (reducer) => ({
+    opened: reducer((sum) => sum + 1),
+    asked: reducer((sum) => answer(sum)),
+    declining: reducer((sum, _, { user }) => (user === null ? decline('anonymous') : sum + 1)),
+    ignoring: reducer((sum, _, { user }) => (user === null ? sum : sum + 1)),
+    throwing: reducer((sum, _, { user }) => sum + user!.length),
+  }),
+})
+
+it.each([
+  [box.declining(), 'is declined'],
+  [box.ignoring(), 'changes nothing'],
+  [box.throwing(), 'throws'],
+])('names a reducer that never had an effect, once, also beside others that had one: %j', (command, why) => {
+  const others = [box.opened(), box.asked()]
+  const message = expect.stringMatching(`^${why}.* add a command of ${command.type}`)
+  expect(checkSlices({ box }, [...others, command, command])).toMatchObject([{ at: 2, message }])
+  expect(checkSlices({ box }, [...others, command, { ...command, user: 'ann' }])).toEqual([])
 })

@@ -20,7 +20,8 @@ export interface SliceFlaw {
  * reduced all of them, and later on one that was restored from a snapshot before each. A reducer that reads a clock,
  * random numbers, a variable or the identity of an object gives two states. So does one that writes into a
  * `Uint8Array`. Throws `InvalidCommand` for a command that cannot be dispatched, and `InvalidOption` if there is none.
- * If every reducer throws, nothing was checked, and that is a flaw too. A command may have a `user`.
+ * A reducer whose commands all throw, are declined or do nothing was not checked, and that is a flaw too. A command may
+ * have a `user`.
  *
  * @example
  * import { reducer, slice } from 'rxraft/store'
@@ -39,14 +40,14 @@ export const checkSlices = (
   const reducing = new Reducing(slices)
   const checked = commands.map((given) => ({ ...reducing.checked(given).command, ...(given.user !== undefined && { user: given.user }) }))
   const found: SliceFlaw[] = []
-  const steps: { readonly before: State; readonly after: string; readonly problem: string | null }[] = []
+  const steps: { readonly before: State; readonly after: string; readonly idle: string | null }[] = []
   let state = reducing.initial
   checked.forEach((command, at) => {
     const before = freeze(valueOf(stateTextOf(state)) as State, true)
     const reduced = reducing.reduce(state, command, version)
     if (stateTextOf(state) !== stateTextOf(before))
       found.push({ at, command, message: 'changes the state before it: copy a Uint8Array, and change the copy' })
-    steps.push({ before, after: endOf(reduced), problem: reduced.problem })
+    steps.push({ before, after: endOf(reduced), idle: whyIdle(state, reduced) })
     state = reduced.state
   })
   letTimePass()
@@ -55,9 +56,26 @@ export const checkSlices = (
     if (endOf(reducing.reduce(before, command, version)) !== after)
       found.push({ at, command, message: 'gives another state the second time: a reducer may use its draft and its payload only' })
   })
-  if (found.length === 0 && steps.every(({ problem }) => problem !== null))
-    found.push({ at: 0, command: checked[0]!, message: `throws, as all others do, so no state was compared: ${steps[0]!.problem}` })
+  const settled = new Set(
+    [...checked.filter((_, at) => steps[at]!.idle === null), ...found.map(({ command }) => command)].map(({ type }) => type),
+  )
+  checked.forEach((command, at) => {
+    if (settled.has(command.type)) return
+    settled.add(command.type)
+    found.push({
+      at,
+      command,
+      message: `${steps[at]!.idle}, so no state was compared: add a command of ${command.type} that has an effect`,
+    })
+  })
   return found.sort((a, b) => a.at - b.at)
+}
+
+/** Why a command shows nothing about its reducer. Null if it has changed the state, or has an answer. */
+const whyIdle = (before: State, { state, problem, reply }: Reduced): string | null => {
+  if (reply !== undefined) return reply.isDeclined ? 'is declined (does it need a `user`?)' : null
+  if (problem !== null) return `throws (${problem})`
+  return state === before ? 'changes nothing' : null
 }
 
 const endOf = ({ state, problem, reply }: Reduced): string => stateTextOf({ state, problem, reply })
