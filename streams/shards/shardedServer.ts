@@ -31,6 +31,8 @@ import { refounding } from './recovery/refounding.js'
 import { Replicas } from './replicas.js'
 import { SharedQuota } from './sharedQuota.js'
 
+/* eslint-disable @typescript-eslint/unified-signatures -- a method that is passed as a callback has its last signature */
+
 /**
  * A machine of a sharded store. It keeps replicas of several groups, each of which is a whole key/value store with the
  * keys of its shard. The actions dispatch at once and only once, from any machine. Their streams emit each step, and
@@ -69,21 +71,31 @@ export interface ShardedServer extends Disposing {
    * Moves the keys with a prefix to a group of their own, while clients work (docs/dividing.md). Text counts as UTF-8.
    */
   divide(prefix: string | Uint8Array, options?: WaitOptions): IterableObservable<ShardStep>
+  /** The same as a callback of `map` or `concatMap`. */
+  divide(prefix: string | Uint8Array): IterableObservable<ShardStep>
   /** Ends a division before its switch. The keys stay where they are, and the new group is removed. */
   callOff(prefix: string | Uint8Array, options?: WaitOptions): IterableObservable<ShardStep>
   /** A machine joins, or takes replicas again after `drain`. */
   join(machine: string | NewMachine, options?: WaitOptions): IterableObservable<ShardStep>
+  /** The same as a callback of `map` or `concatMap`. */
+  join(machine: string | NewMachine): IterableObservable<ShardStep>
   /** Moves all replicas away from a machine. It needs `force` if groups have fewer replicas afterwards. */
   drain(machine: string, options?: ForceOptions): IterableObservable<ShardStep>
+  /** The same as a callback of `map` or `concatMap`. */
+  drain(machine: string): IterableObservable<ShardStep>
   /**
    * A machine leaves for good. If it is lost, its replicas are made anew elsewhere. It needs `force` as `drain` does.
    */
   leave(machine: string, options?: ForceOptions): IterableObservable<ShardStep>
+  /** The same as a callback of `map` or `concatMap`. */
+  leave(machine: string): IterableObservable<ShardStep>
   /** Moves one replica of a group, by default away from the machine with most of them. */
   move(
     replica: { readonly group: number; readonly from?: string; readonly to: string },
     options?: WaitOptions,
   ): IterableObservable<ShardStep>
+  /** The same as a callback of `map` or `concatMap`. */
+  move(replica: { readonly group: number; readonly from?: string; readonly to: string }): IterableObservable<ShardStep>
   /**
    * Founds a group again that has lost its majority for good, with the replica on `from`. Writes that only the others
    * had are lost. It needs `force` if a majority of its machines answer, or if no replica is left.
@@ -196,12 +208,12 @@ const actionsOf = (
     return begin(actionOf(how?.force === true), signal)
   }
   return {
-    divide: (prefix, how) => act(dividing(prefix), how),
+    divide: (prefix, how?: WaitOptions) => act(dividing(prefix), how),
     callOff: (prefix, how) => act(callingOff(prefix), how),
-    join: (machine, how) => act(joining(machine), how),
-    drain: (machine, how) => forcing((force) => retiring(machine, { leaves: false, force }), how),
-    leave: (machine, how) => forcing((force) => retiring(machine, { leaves: true, force }), how),
-    move: (replica, how) => act(movingReplica(replica), how),
+    join: (machine, how?: WaitOptions) => act(joining(machine), how),
+    drain: (machine, how?: ForceOptions) => forcing((force) => retiring(machine, { leaves: false, force }), how),
+    leave: (machine, how?: ForceOptions) => forcing((force) => retiring(machine, { leaves: true, force }), how),
+    move: (replica, how?: WaitOptions) => act(movingReplica(replica), how),
     recover: (replica, how) => forcing((force) => recovering(replica, force), how),
     readmit: (machine, incarnation, how) => act(readmitting(machine, incarnation), how),
   }

@@ -30,6 +30,8 @@ import { type StateChecks, stateChecks } from './stateChecks.js'
 import { upkeep } from './upkeep.js'
 import { type Views, viewsOf } from './views.js'
 
+/* eslint-disable @typescript-eslint/unified-signatures -- a method that is passed as a callback has its last signature */
+
 /**
  * A server with a replicated state. The state is an immutable value, and the same on every server. Its streams complete
  * when the server stops. `Type` names the commands that it takes.
@@ -62,6 +64,8 @@ export interface Store<S, Type extends string = string> extends Views<S>, Linear
    * reduces it once. Commands of one server keep their order. Throws `InvalidCommand` if no server could reduce it.
    */
   dispatch<V = unknown, E = never>(command: Command<Type, V, E>, options?: DispatchOptions): Dispatched<V, E>
+  /** The same as a callback, which gets an index too: `commands.map(store.dispatch)`. */
+  dispatch<V = unknown, E = never>(command: Command<Type, V, E>): Dispatched<V, E>
   /**
    * Every command after a position, once and in order, with its patches and the state after it. Where the log no longer
    * has the next one, and where a migration replaces the state, the whole state comes. `for await` reads at its own

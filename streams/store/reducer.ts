@@ -22,8 +22,16 @@ export interface ReducerContext {
 /** The things that a recipe may return: nothing, the next state, an `answer` or a `decline`. */
 export type Returned<D> = D | void | Answer<unknown, D> | Decline<unknown>
 
-/** An immer recipe. It changes the draft, or returns another state instead. */
-export type Recipe<D, A, R = NoInfer<D> | void> = (draft: D, payload: A, context: ReducerContext) => R
+/**
+ * An immer recipe. It changes the draft, or returns another state instead. Its `context` is a `ReducerContext`. A test
+ * that calls the recipe may leave out the `user`.
+ */
+export type Recipe<D, A, R = NoInfer<D> | void> = <Inside extends true = any>(
+  draft: D,
+  payload: A,
+  // The body of a recipe sees the constraint, so it has a `user`. A call sees the default, which takes both branches.
+  context: Inside extends true ? ReducerContext : Pick<ReducerContext, 'version'>,
+) => R
 
 /**
  * How a command changes the state of its slice. `reducer` makes it. `D` is the draft, `A` the payload, `Args` are the

@@ -1,6 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
+import * as t from 'io-ts'
 import { Agent, request } from 'node:http'
-import { filter, firstValueFrom, map, of, Subscription, timer, toArray } from 'rxjs'
+import { concatMap, filter, firstValueFrom, from, map, mergeMap, of, Subscription, timer, toArray } from 'rxjs'
 import {
   applied,
   compaction,
@@ -29,7 +30,10 @@ import {
   VirtualScheduler,
   votersOnly,
 } from 'rxraft'
+import type { ShardedServer } from 'rxraft/kv'
+import type { HttpUsers, UserChange } from 'rxraft/node'
 import { applied as appliedNow, groupCommit } from 'rxraft/sinks'
+import { type ConnectedStore, createStore, type Recipe, reducer, slice } from 'rxraft/store'
 import { listen } from '../kvService/httpCluster.js'
 
 /* Programs as they were written for a release, with its names, entries and shapes. They are never changed. */
@@ -157,5 +161,40 @@ describe('programs for bc0cd008', () => {
     })
     expect(machine.givenIndex()).toBe(0)
     expect(await firstValueFrom(of().pipe(groupCommit({ write: () => of(), maxWaitingSends: 1 }), toArray()))).toEqual([])
+  })
+})
+
+describe('programs for 131b461f', () => {
+  const add: Recipe<number, number> = (sum, n) => sum + n
+  const counter = slice({ name: 'counter', initial: 0, reducers: { added: reducer(t.number, add) } })
+  const commands = [counter.added(1), counter.added(2)]
+
+  /* eslint-disable @typescript-eslint/unbound-method -- these methods use no `this` */
+  it('methods as callbacks, which get an index too', async () => {
+    const store = createStore({ id: 'n1', network: memoryNetwork().join('n1'), storage: memoryStorage(['n1']), slices: { counter } })
+    store.start()
+    await Promise.all(commands.map(store.dispatch).map((dispatched) => dispatched.result()))
+    await firstValueFrom(from(commands).pipe(mergeMap(store.dispatch), toArray()))
+    expect(store.getState()).toEqual({ counter: 6 })
+    store.close()
+    const compiles = (page: ConnectedStore<unknown>, server: ShardedServer, users: HttpUsers, changes: UserChange[]) => [
+      commands.map(page.dispatch),
+      from(['a']).pipe(concatMap(server.divide)),
+      [['n4'].map(server.join), ['n1'].map(server.drain), ['n1'].map(server.leave), [{ group: 1, to: 'n4' }].map(server.move)],
+      changes.map(users.change),
+    ]
+    expect(compiles).toBeDefined()
+  })
+  /* eslint-enable @typescript-eslint/unbound-method */
+
+  it('a test that calls its own recipe', () => {
+    expect(add(1, 2, { version: 1 })).toBe(3)
+  })
+})
+
+describe('programs for 8c9c6284', () => {
+  it('a recipe that reads its user', () => {
+    const named: Recipe<string | null, void> = (_name, _payload, { user }) => (user === null ? null : user.toUpperCase())
+    expect(named(null, undefined, { version: 1, user: 'ann' })).toBe('ANN')
   })
 })

@@ -16,6 +16,8 @@ import { type ConnectOptions, tunedConnect } from './options.js'
 import { Cut } from './socket.js'
 import { type PageStatus, statusOf } from './status.js'
 
+/* eslint-disable @typescript-eslint/unified-signatures -- a method that is passed as a callback has its last signature */
+
 /**
  * The store of a cluster, as a page sees it. It is no member of the cluster.
  *
@@ -39,6 +41,8 @@ export interface ConnectedStore<S, Type extends string = string> extends Reading
    * goes. Commands of one page keep their order. Throws `InvalidCommand` if no server could reduce it.
    */
   dispatch<V = unknown, E = never>(command: Command<Type, V, E>, options?: WaitOptions): Dispatched<V, E>
+  /** The same as a callback, which gets an index too: `commands.map(store.dispatch)`. */
+  dispatch<V = unknown, E = never>(command: Command<Type, V, E>): Dispatched<V, E>
   /**
    * Ends the connection. What was sent and has no answer ends as `Indeterminate`, and so does what `offline` keeps for
    * a later page.
@@ -107,7 +111,8 @@ export const connectStore = <Slices extends Readonly<Record<string, AnySlice>>>(
     status$: untilStopped(status.status$, stopped$),
     status: status.store,
     restored$: untilStopped(visit?.restored$ ?? EMPTY, stopped$),
-    dispatch: (command, how) => outbox.add(reducing.checkedAtPage(command), signalAtPage(how)) as Dispatched<never, never>,
+    dispatch: (command: Command, how?: WaitOptions) =>
+      outbox.add(reducing.checkedAtPage(command), signalAtPage(how)) as Dispatched<never, never>,
     close: () => void close(),
     ...disposing(close),
   }

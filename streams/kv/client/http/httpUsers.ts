@@ -15,6 +15,8 @@ import { AuthChanged, AuthStatus, Roles, Token, Users } from '../../json/userAns
 import type { UserChange } from './userChange.js'
 import { jsonIn } from '../../json/txn.js'
 
+/* eslint-disable @typescript-eslint/unified-signatures -- a method that is passed as a callback has its last signature */
+
 /**
  * The options of `httpUsers`.
  *
@@ -44,6 +46,8 @@ export interface HttpUsersOptions {
 export interface HttpUsers {
   /** Changes users or roles, once. `revision` rises with each change. */
   change(change: UserChange, options?: WaitOptions): Promise<t.TypeOf<typeof AuthChanged>>
+  /** The same as a callback of `map` or `concatMap`. */
+  change(change: UserChange): Promise<t.TypeOf<typeof AuthChanged>>
   /** All users, in the order of their names. */
   users(options?: WaitOptions): Promise<t.TypeOf<typeof Users>['users']>
   /** All roles, in the order of their names. */
@@ -127,7 +131,7 @@ export const httpUsers = (options: HttpUsersOptions): HttpUsers => {
   }
 
   return {
-    change: (change, how) => ask({ path: '/v1/auth', body: change, isChange: true, answer: AuthChanged }, how),
+    change: (change, how?: WaitOptions) => ask({ path: '/v1/auth', body: change, isChange: true, answer: AuthChanged }, how),
     users: async (how) => (await ask({ path: '/v1/users', answer: Users }, how)).users,
     roles: async (how) => (await ask({ path: '/v1/roles', answer: Roles }, how)).roles,
     isEnabled: async (how) => (await ask({ path: '/v1/auth', answer: AuthStatus }, how)).enabled,
