@@ -1,4 +1,4 @@
-import { catchError, EMPTY, endWith, ignoreElements, Observable, takeUntil } from 'rxjs'
+import { catchError, defer, EMPTY, endWith, ignoreElements, NEVER, Observable, of, share, takeUntil } from 'rxjs'
 import { having, optional, record } from './options/checks.js'
 import { InvalidOption } from './options/invalidOption.js'
 import { checkSpelling } from './options/misspelt.js'
@@ -9,6 +9,8 @@ export interface Signal {
   readonly reason?: unknown
   /** Calls `listener` when the signal is aborted. */
   addEventListener(type: 'abort', listener: () => void): void
+  /** Is called when no call waits any more, so that the signal can be collected. */
+  removeEventListener?(type: 'abort', listener: () => void): void
 }
 
 /** The options of a call that waits. */
@@ -35,30 +37,30 @@ export const signalIn = (options: WaitOptions | undefined, ...others: ReadonlyAr
   return options.signal
 }
 
-/** Many calls may share one signal, and Node warns of more than ten listeners. So each signal gets only one. */
-const waiters = new WeakMap<Signal, Set<() => void>>()
+/**
+ * Many calls may share one signal, and Node warns of more than ten listeners. So a signal has one listener, and only
+ * while a call waits: Node keeps a signal of `AbortSignal.any` in memory as long as it has a listener.
+ */
+const aborts = new WeakMap<Signal, Observable<unknown>>()
 
-const waitersOf = (signal: Signal): Set<() => void> => {
-  const known = waiters.get(signal)
+const abortOf = (signal: Signal): Observable<unknown> => {
+  const known = aborts.get(signal)
   if (known !== undefined) return known
-  const made = new Set<() => void>()
-  waiters.set(signal, made)
-  signal.addEventListener('abort', () => made.forEach((waiter) => waiter()))
-  return made
-}
-
-/** Emits the reason when the signal is aborted, or at once if it is already. Without a signal it never emits. */
-export const whenAborted = (signal: Signal | undefined): Observable<unknown> =>
-  new Observable((subscriber) => {
-    if (signal === undefined) return undefined
+  const abort$ = new Observable((subscriber) => {
     const abort = (): void => {
       subscriber.next(signal.reason)
       subscriber.complete()
     }
-    if (signal.aborted) return abort()
-    const all = waitersOf(signal).add(abort)
-    return () => all.delete(abort)
-  })
+    signal.addEventListener('abort', abort)
+    return () => signal.removeEventListener?.('abort', abort)
+  }).pipe(share())
+  aborts.set(signal, abort$)
+  return abort$
+}
+
+/** Emits the reason when the signal is aborted, or at once if it is already. Without a signal it never emits. */
+export const whenAborted = (signal: Signal | undefined): Observable<unknown> =>
+  signal === undefined ? NEVER : defer(() => (signal.aborted ? of(signal.reason) : abortOf(signal)))
 
 /** Emits the reason if the signal is aborted before `call$` has ended. */
 export const abortedBefore = (call$: Observable<unknown>, signal: Signal | undefined): Observable<unknown> =>

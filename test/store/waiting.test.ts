@@ -51,6 +51,25 @@ describe('a signal', () => {
     expect(await all[0]!.result({ signal: controller.signal })).toBeGreaterThan(0)
     expect(follower.getState()).toEqual({ counter: 21 })
   })
+
+  it('has no listener after its calls have ended, so it can be collected, and serves later calls too', async () => {
+    const { follower, leader, controller, run } = running()
+    const { signal } = controller
+    const dispatched = follower.dispatch(counter.added(1), { signal })
+    const calls = [
+      dispatched.result({ signal }),
+      follower.read(undefined, { signal }),
+      follower.claimTick('job', 1, { signal }),
+      leader().raft.readIndex({ signal }).result({ signal }),
+    ]
+    follower.changes({ signal }).subscribe().unsubscribe()
+    run(1_000)
+    await Promise.all(calls)
+    expect(getEventListeners(signal, 'abort')).toEqual([])
+    const later = follower.read(undefined, { signal })
+    controller.abort()
+    await expect(later).rejects.toThrow(/aborted/i)
+  })
 })
 
 describe('read', () => {
