@@ -70,6 +70,9 @@ describe('a singleton', () => {
 describe('a schedule', () => {
   const scheduled = (options: ScheduleOptions, work: (tick: Tick) => Observable<unknown> = () => of(1)) => {
     const cluster = storeCluster({ counter }, { snapshots: { everyEntries: 3 } })
+    let behindMs = 0
+    Object.assign(cluster.scheduler, { wallNow: () => cluster.scheduler.now() - behindMs })
+    const setBack = (ms: number) => (behindMs += ms)
     const ticks: Tick[] = []
     const events: ScheduleEvent[] = []
     const start = (id: string) =>
@@ -83,7 +86,7 @@ describe('a schedule', () => {
       cluster.run(ms)
       ids.forEach(start)
     }
-    return { cluster, ticks, events, pause, times: () => ticks.map(({ at }) => at / 1_000) }
+    return { cluster, ticks, events, pause, setBack, times: () => ticks.map(({ at }) => at / 1_000) }
   }
 
   it.each([
@@ -140,6 +143,17 @@ describe('a schedule', () => {
     expect(times()).toEqual([1, 61])
     expect(events).toContainEqual({ _tag: 'Ahead', at: 60_000 })
     expect(warned).toEqual([[expect.stringContaining('Check the clocks')]])
+  })
+
+  it('says once that its clock was set back, and goes on when the time has come again', () => {
+    const warned = warnings()
+    const { cluster, events, times, setBack } = scheduled({ everyMs: 10_000 })
+    cluster.run(65_000)
+    setBack(60_000)
+    cluster.run(70_000)
+    expect(events.filter(({ _tag }) => _tag !== 'Done')).toEqual([{ _tag: 'Ahead', at: 60_000 }])
+    expect(warned).toEqual([[expect.stringContaining('Check the clocks')]])
+    expect(times()).toEqual([10, 20, 30, 40, 50, 60, 70])
   })
 
   it.each([

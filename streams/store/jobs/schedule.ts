@@ -58,7 +58,7 @@ export type ScheduleEvent =
   | { readonly _tag: 'Failed'; readonly at: number; readonly error: unknown }
   /** So many ticks up to `at` do not run. */
   | { readonly _tag: 'Missed'; readonly at: number; readonly count: number }
-  /** A replica with a wrong clock has claimed a tick in the future. Nothing runs until then. */
+  /** A tick in the future is claimed, because a clock was wrong or was set back. Nothing runs until then. */
   | { readonly _tag: 'Ahead'; readonly at: number }
 
 const defaults = { missed: 'last', runs: 'atMostOnce' } as const
@@ -92,7 +92,7 @@ const maxSteps = 10_000
 const maxSkewMs = 5_000
 
 /** True, with a warning, if the last claim keeps the schedule from running. */
-export const isAhead = (last: Claimed | null, nowMs: number): last is Claimed => {
+export const isAhead = (last: Pick<Claimed, 'name' | 'at'> | null, nowMs: number): boolean => {
   if (last === null || last.at <= nowMs + maxSkewMs) return false
   const seconds = Math.round((last.at - nowMs) / 1_000)
   warn(
@@ -105,6 +105,8 @@ export const isAhead = (last: Claimed | null, nowMs: number): last is Claimed =>
 export class Ticking {
   /** The ticks up to this time are claimed or missed. */
   private cursor = 0
+  /** The cursor that was last reported as `Ahead`. */
+  private reported: number | null = null
   private readonly now: () => number
 
   constructor(
@@ -128,12 +130,16 @@ export class Ticking {
     const { last } = this.holding
     this.cursor = last?.at ?? Math.floor(this.now())
     if (last === null) return this.claim(this.cursor, true).pipe(ignoreElements())
-    return concat(last.hasEnded ? EMPTY : this.run(last.at, true), this.ahead(last))
+    return last.hasEnded ? EMPTY : this.run(last.at, true)
   }
 
   private next(): Observable<ScheduleEvent> {
     const { missed, runs } = this.options
     const now = this.now()
+    if (this.reported !== this.cursor && isAhead({ name: this.name, at: this.cursor }, now)) {
+      this.reported = this.cursor
+      return of({ _tag: 'Ahead', at: this.cursor })
+    }
     let at = this.after(this.cursor)
     if (at > now) return timer(Math.min(Math.ceil(at - now), maxWaitMs), this.scheduler).pipe(ignoreElements())
     let count = 0
@@ -152,13 +158,13 @@ export class Ticking {
     const claimed$ = this.claim(at, runs === 'atMostOnce')
     return concat(
       missed$,
-      claimed$.pipe(concatMap(({ verdict, last }) => (verdict === 'Granted' ? this.run(at, false) : this.ahead(last)))),
+      claimed$.pipe(concatMap(({ verdict, last }) => (verdict === 'Granted' ? this.run(at, false) : this.goOnAfter(last)))),
     )
   }
 
-  private ahead(last: Claimed | null): Observable<ScheduleEvent> {
+  private goOnAfter(last: Claimed | null): Observable<never> {
     this.cursor = Math.max(this.cursor, last?.at ?? 0)
-    return isAhead(last, this.now()) ? of({ _tag: 'Ahead', at: last.at }) : EMPTY
+    return EMPTY
   }
 
   private after(ms: number): number {
