@@ -82,3 +82,25 @@ describe('a scenario in marbles', () => {
     expect(differenceOf('time        9ms', row)).toContain(`A title (line 1)\n  ${why}`)
   })
 })
+
+describe('a file of scenarios passes over no row', () => {
+  const wrong = scenario('time        0....5....', 'n1 role     f----cL---')
+  const right = scenario('time        0....5....', 'n1 role     f----c-L--')
+
+  it.each([
+    ['without a heading', wrong.replace(/^.*/, '')],
+    ['after a heading without a space', wrong.replace('# ', '#')],
+    ['after a no-break space in the heading', wrong.replace('# ', '#\u00A0')],
+    ['after a tab in the heading', wrong.replace('# ', '#\t')],
+    ['with no-break spaces only', wrong.replaceAll(' ', '\u00A0')],
+    ['with a space without width', wrong.replace('    n1 role', '\u200B    n1 role')],
+    ['indented by two spaces', wrong.replace('    n1 role', '  n1 role')],
+    ['not indented', wrong.replace('    n1 role', 'n1 role')],
+  ])('%s', (_, text) => {
+    expect(playFile(text + right).played.map(({ difference }) => difference)).toEqual([expect.stringContaining('▲ 6 ms'), null])
+  })
+
+  it('and a text before the first heading is no scenario', () => {
+    expect(playFile(`Two words.  And more.\n\n${right}`).played).toMatchObject([{ difference: null }])
+  })
+})

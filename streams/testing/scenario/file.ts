@@ -32,24 +32,32 @@ export interface Scenario {
 }
 
 const indent = '    '
-const heading = /^# (.+?)(?: \(([^()]*(?:§|[Ss]ection \d|Figure)[^()]*)\))?\s*$/
-/** Every indented line with text is a row, so none is passed over. */
-const rowForm = /^(?: {4}|\t)\s*(\S+(?: \S+)*)(?:\s+(.*))?$/
+const heading = /^ {0,3}#\s+(.+?)(?: \(([^()]*(?:§|[Ss]ection \d|Figure)[^()]*)\))?\s*$/
+/** Every indented line with text is a row, and so is a line with a gap before marbles. So none is passed over. */
+const rowForm = /^(?:\s+|(?=.*\S {2,}\S*---))(\S+(?: \S+)*)(?:\s+(.*))?$/
 
-/** Reads a file. Text before the first heading belongs to no scenario. */
+/** Text that is copied from a page may have spaces that only look like the usual one, or that have no width. */
+const withPlainSpaces = (text: string): string => text.replace(/\p{Zs}/gu, ' ').replace(/[\u200B\uFEFF]/g, '')
+
+/** Reads a file. A text without a heading has no scenario. Rows before the first heading are a scenario too. */
 export const scenariosIn = (text: string): ReadonlyArray<Scenario> => {
-  const lines = text.split('\n')
-  const begins = lines.flatMap((line, i) => (heading.test(line) ? [i] : []))
-  return begins.map((begin, i) => {
-    const [, title = '', section = ''] = heading.exec(lines[begin]!)!
-    const own = lines.slice(begin + 1, begins[i + 1])
-    const description = own.filter((line) => !line.startsWith(indent)).join('\n')
-    const rows = own.flatMap((line, j): ReadonlyArray<Row> => {
+  const lines = withPlainSpaces(text).split('\n')
+  const between = (from: number, to: number | undefined): Pick<Scenario, 'description' | 'rows'> => {
+    const own = lines.slice(from, to)
+    const description = own.filter((line) => !rowForm.test(line)).join('\n')
+    const rows = own.flatMap((line, i): ReadonlyArray<Row> => {
       const [, name, value = ''] = rowForm.exec(line) ?? []
-      return name === undefined ? [] : [{ name, text: value.trim(), line: begin + j + 2 }]
+      return name === undefined ? [] : [{ name, text: value.trim(), line: from + i + 1 }]
     })
-    return { title, section, description: description.trim(), line: begin + 1, rows }
+    return { description: description.trim(), rows }
+  }
+  const begins = lines.flatMap((line, i) => (heading.test(line) ? [i] : []))
+  const titled = begins.map((begin, i): Scenario => {
+    const [, title = '', section = ''] = heading.exec(lines[begin]!)!
+    return { title, section, line: begin + 1, ...between(begin + 1, begins[i + 1]) }
   })
+  const untitled = { title: 'The rows before the first heading', section: '', line: 1, ...between(0, begins[0] ?? 0) }
+  return untitled.rows.length === 0 ? titled : [untitled, ...titled]
 }
 
 /** The same file with other rows. Their names stay; a row `where` may come after the last row, or go. */
