@@ -2,9 +2,13 @@ import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
 import { Ajv2020 } from 'ajv/dist/2020.js'
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
+import { mkdtemp, rm } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { filter, firstValueFrom, lastValueFrom, type Observable, take, toArray } from 'rxjs'
+import { backup } from '../../cli/commands/backup.js'
 import { isComplete } from '../../src/shards/duties.js'
 import { httpTransport } from '../../streams/kv/client/http/httpTransport.js'
 import { createClient } from '../../streams/kv/client/createClient.js'
@@ -141,3 +145,22 @@ describe('a sharded store over HTTP', () => {
     expect(Number(/(\d+) ms/.exec(await answer.text())![1])).toBeLessThan(5_000)
   }, 15_000)
 })
+
+it('a machine that cannot read its map does not say that a group does not exist, so a backup asks the next one', async () => {
+  const own = await httpMachines(machines, { leaderWaitMs: 200 })
+  const folder = await mkdtemp(join(tmpdir(), 'rxraft-backup-'))
+  try {
+    await lastValueFrom(own.servers[0]!.divide('/users/'))
+    const { groups } = await firstValueFrom(own.servers[0]!.map$)
+    const id = machines.find((one) => groups.every(({ leader }) => leader !== one))!
+    await own.revive(id)
+    const settings = { endpoints: [id, ...machines].map((one) => own.urls[one]!) }
+    const call = { args: [join(folder, 'file')], settings, options: {}, json: false, io: undefined as never }
+    expect(await backup(call)).toMatchObject({ _tag: 'Done' })
+    for (const path of ['/v1/backup', '/v1/kv/a', '/v1/members', '/'])
+      expect([path, (await fetch(`${own.urls[id]}/groups/2${path}`)).status]).toEqual([path, 503])
+  } finally {
+    await own.close()
+    await rm(folder, { recursive: true })
+  }
+}, 60_000)

@@ -6,7 +6,10 @@ import { createShardedServer, type ShardedServer } from '../../streams/shards/sh
 import { memoryStorage } from '../../streams/raft/storage/memory/memoryStorage.js'
 
 /** Machines in memory, each with its HTTP server, on the real clock. `urls` are their addresses, by name. */
-export const httpMachines = async (machines: ReadonlyArray<string>, options: { readonly answerTimeoutMs?: number } = {}) => {
+export const httpMachines = async (
+  machines: ReadonlyArray<string>,
+  options: { readonly answerTimeoutMs?: number; readonly leaderWaitMs?: number } = {},
+) => {
   const urls: Record<string, string> = {}
   const network = memoryNetwork()
   const listen = (groups: ShardedServer): Promise<KvListening> =>

@@ -15,8 +15,9 @@ import { acceptsOneGroup } from '../../kv/client/http/watchReader.js'
 import { handler } from './handler.js'
 import type { HttpContext } from './httpContext.js'
 import { machineMembers } from './machineMembers.js'
+import { answerOfOther } from './outcome.js'
 import { passedHeader, passOn } from './passOn.js'
-import { misdirected, noSuchPath } from './refused.js'
+import { misdirected, noSuchGroup } from './refused.js'
 import { machineRouter } from './router/machineRouter.js'
 import { placesOf } from './router/places.js'
 import { subscribeFor } from '../../base/http/requestScope.js'
@@ -84,19 +85,24 @@ export const groupsHandler = (
     // It refuses. A request that is passed on would have the certificate of this server.
     if (!context.isCertified(req.socket)) return main.handle(req, res)
     if (ofRouter.test(req.url ?? '/') && !watchesOneGroup(req)) return routed(group)(req, res)
+    if (server === undefined && planned(group) === undefined && !isOfOwnClient(url)) return routeUnknown(group, req, res)
     req.url = url
     if (server !== undefined && (here(group) !== undefined || !ofGroups.test(url))) return at(server).handle(req, res)
     const leader = planned(group)?.leader ?? null
     const origin = leader === null ? null : context.addresses.urlOf(leader)
-    if (planned(group) === undefined && !isOfOwnClient(url)) return reply(context, res, noSuchPath)
     if (origin === null || isOfOwnClient(url) || req.headers[passedHeader] !== undefined)
       return reply(context, res, misdirected({ _tag: 'NotLeader', leader }, context.addresses))
     passOn(context, connector, { req, res, leader, to: groupEndpoint(origin, group) })
   }
+  const readMap$ = defer(() => machineMembers(groups, context.options).members(leaderWaitMs))
+  /** The map here may be empty or old. Only one that was just read shows that a group does not exist. */
+  const routeUnknown = (group: number, ...[req, res]: Parameters<Handle>): void =>
+    void subscribeFor(res, readMap$, (read) => {
+      if (planned(group) !== undefined) return route(req, res)
+      reply(context, res, read._tag === 'Listed' ? noSuchGroup(group) : answerOfOther(read))
+    })
   // After a start the map is empty or old, and would lead to group 0. Without a leader of the map it has to do.
-  const mapRead$ = defer(() => machineMembers(groups, context.options).members(leaderWaitMs)).pipe(
-    shareReplay({ bufferSize: 1, refCount: false }),
-  )
+  const mapRead$ = readMap$.pipe(shareReplay({ bufferSize: 1, refCount: false }))
   let isMapRead = false
   return (req, res) => {
     if (isMapRead || !needsMap(req, groups)) return route(req, res)

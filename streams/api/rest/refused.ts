@@ -59,3 +59,6 @@ export const outcomeUnknown = (): HttpAnswer => problem(504, indeterminate._tag,
 export const uncertifiedHeader = 'rxraft-uncertified'
 
 export const noSuchPath = problem(404, 'NoSuchPath', 'There is no such path: docs/http.md lists those there are.')
+
+export const noSuchGroup = (group: number): HttpAnswer =>
+  problem(404, 'NoSuchPath', `There is no group ${group}: \`rxraft shards\` lists those there are.`)
