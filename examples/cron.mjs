@@ -3,6 +3,8 @@ import { openStore } from 'rxraft/node'
 
 const { ID, PEERS, SECRET } = process.env
 const store = await openStore({ id: ID, peers: PEERS, secret: SECRET, data: `./data/cron/${ID}`, slices: {} })
+process.once('SIGTERM', () => store.close()) // a leader hands over first
+store.stopped$.subscribe(({ _tag }) => process.exit(_tag === 'Closed' ? 0 : 1))
 
 // The key of node-cron is the name of a task, a colon, and the planned time.
 cron.setRunCoordinator({

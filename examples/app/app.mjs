@@ -2,6 +2,7 @@
 //   ID=n1 PEERS=local DATA=./data node app.mjs
 import { createServer } from 'node:http'
 import process from 'node:process'
+import { setTimeout } from 'node:timers'
 import { interval } from 'rxjs'
 import { openStore } from 'rxraft/node'
 import { slice } from 'rxraft/store'
@@ -19,13 +20,20 @@ const answer = async ({ method }) => {
   return store.read((state) => state.counter)
 }
 
-const server = createServer((req, res) => {
+const server = createServer(async (req, res) => {
   if (store.handle(req, res)) return // /livez, /readyz and /metrics
-  answer(req).then(
-    (count) => res.end(`${count}\n`),
-    (error) => res.writeHead(503).end(`${error.message}\n`),
+  const [status, text] = await answer(req).then(
+    (count) => [200, count],
+    (error) => [503, error.message],
   )
+  res.writeHead(status, server.listening ? {} : { connection: 'close' }).end(`${text}\n`)
 }).listen(3000)
 
-// The requests in flight get their answers. Then a leader hands over.
-process.once('SIGTERM', () => server.close(() => store.close()))
+// The requests in flight get three seconds for their answers. Then a leader hands over.
+process.once('SIGTERM', () => {
+  server.close(() => store.close())
+  setTimeout(() => server.closeAllConnections(), 3_000)
+})
+
+// A replica also stops by itself, for example when its disk fails. It logs why, and the platform starts it again.
+store.stopped$.subscribe(({ _tag }) => process.exit(_tag === 'Closed' ? 0 : 1))

@@ -16,8 +16,11 @@ import { PollService, type PollStore, pollStore } from './poll.service.js'
 @Module({ controllers: [PollController], providers: [pollStore, PollService] })
 class PollModule {}
 
-const app = await NestFactory.create(PollModule)
-app.use(app.get<PollStore>(pollStore.provide).handle) // /livez, /readyz and /metrics
+// Without this option, a shutdown waits for each reader of /poll/live.
+const app = await NestFactory.create(PollModule, { forceCloseConnections: true })
+const store = app.get<PollStore>(pollStore.provide)
+app.use(store.handle) // /livez, /readyz and /metrics
+store.stopped$.subscribe(({ _tag }) => _tag === 'Closed' || process.exit(1)) // it has failed, and has logged why
 app.enableShutdownHooks() // SIGTERM closes the store
 await app.listen(process.env['PORT'] ?? 3000)
 console.log(`The poll is at ${await app.getUrl()}/poll`)

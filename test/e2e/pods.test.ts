@@ -1,5 +1,5 @@
 import { afterAll, expect, it } from '@jest/globals'
-import { randomBytes } from 'node:crypto'
+import { randomBytes, X509Certificate } from 'node:crypto'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -71,11 +71,15 @@ it.concurrent(
   async () => {
     const root = rootWithSecret('rxraft')
     const certs = join(root, 'secrets/rxraft-tls')
-    expect(await run(['cert', certs, '--peers', 'rxraft=rxraft:7501/7401'], { cwd: root })).toMatchObject({ code: 0 })
+    const [, flags = ''] = /^# +rxraft cert certs (.*)$/m.exec(readFileSync('examples/service/kubernetes.yaml', 'utf8')) ?? []
+    expect(await run(['cert', certs, ...flags.split(' ')], { cwd: root })).toMatchObject({ code: 0 })
     const [ca, cert, key] = ['ca.pem', 'rxraft.pem', 'rxraft.key'].map((name) => readFileSync(join(certs, name)))
     const client = { ca, cert, key, servername: 'rxraft', headers: { host: 'rxraft' }, rejectUnauthorized: true }
     const set = new StatefulSet('examples/service', root)
     const ask = (n: number, path: string, more = {}, port = 'http') => set.ask(n, { path, port, scheme: 'HTTPS' }, { ...client, ...more })
+    // A client that follows the leader asks for the name of a pod.
+    const pods = [0, 1, 2, 3, 4].map((n) => `rxraft-${n}.rxraft-peers`)
+    expect(pods.map((name) => new X509Certificate(cert!).checkHost(name))).toEqual(pods)
     const write = () => ask(0, '/v1/kv/a', { method: 'PUT', body: 'kept' })
     expect(await lifeOf(set, ask, write, '/v1/kv/a')).toEqual(Array(4).fill(expect.stringContaining('kept')))
     expect((await ask(0, '/v3/kv/range', { method: 'POST', body: `{"key":"${btoa('a')}"}` }, 'etcd')).body).toContain(btoa('kept'))

@@ -26,5 +26,10 @@ for (const tea of [1, 2]) {
   await fetch(`${second}/tea`, { method: 'POST' })
   deepEqual(await live(third, (votes) => votes.tea >= tea), { tea, coffee: 0 })
   await until('an announcement', () => lines.some((line) => line.includes(`tea ${tea}, coffee 0`)))
-  await Promise.all(ids.map((id) => stop(id, 'SIGTERM')))
+  // A reader that stays must not keep its process alive.
+  const reading = (await fetch(`${first}/live`)).text().catch(() => null)
+  let stopped = 0
+  for (const id of ids) void stop(id, 'SIGTERM').then(() => stopped++)
+  await until('the end of all after SIGTERM', () => stopped === ids.length)
+  await reading
 }

@@ -28,8 +28,8 @@ export const start = (file, ID, env = {}) => {
 
 export const stop = async (id, signal = 'SIGKILL') => {
   const child = running.get(id)
-  running.delete(id)
   if (child.kill(signal)) await once(child, 'exit')
+  running.delete(id)
 }
 
 /** The first result of `look` that is true. A failure counts as none. */
