@@ -48,7 +48,6 @@ export default {
   maxWorkers: Math.min(availableParallelism() + 1, 8),
   // Node never frees the ES modules of a test file, so a worker is replaced before its heap is full.
   workerIdleMemoryLimit: '1GB',
-  testSequencer: '<rootDir>/tools/jestOrder.js',
   testTimeout: 30_000,
   coverageProvider: 'v8',
 }

@@ -5,3 +5,7 @@ it('every file of npm test exists, since jest would skip a missing one without a
   const listed = readFileSync('test/quick.txt', 'utf8').trim().split(/\s+/)
   expect(listed.filter((path) => !existsSync(path))).toEqual([])
 })
+
+it.each(['test/store/dispatch.test.ts', 'test/ws/pages.test.ts', 'test/autopilot/autopilot.test.ts'])('npm test runs %s', (path) => {
+  expect(readFileSync('test/quick.txt', 'utf8').split(/\s+/)).toContain(path)
+})

@@ -1,7 +1,7 @@
 /**
  * `npm run test:measure`: runs all tests that need no build, and writes the list of the quick ones. Those are the
- * marbles, and the cheapest files that use no real clock, socket or process. Their processor time is a fixed share of
- * that of all files, so the list hardly depends on the machine.
+ * files that it must cover, and the cheapest others that use no real clock, socket or process. The processor time of
+ * the others is a fixed share of that of all files, so the list hardly depends on the machine.
  */
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -9,6 +9,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
 const share = 0.1
+
+/** The marbles, the store, autopilot and pages. Pages have real sockets in most tests, so four of those count too. */
+const isCovered = ({ path, isReal }) =>
+  (isReal ? /^test\/ws\/(pages|offline|serveStore|sessions)\./ : /^(marbles|test\/(store|autopilot|ws))\//).test(path)
 
 const folder = mkdtempSync(join(tmpdir(), 'rxraft-measure-'))
 const MEASURED = join(folder, 'files.jsonl')
@@ -19,12 +23,12 @@ try {
     .trim()
     .split('\n')
     .map((line) => JSON.parse(line))
-  const rank = ({ path, cpuMs }) => (path.startsWith('marbles/') ? 0 : cpuMs)
   let leftMs = share * files.reduce((sum, { cpuMs }) => sum + cpuMs, 0)
-  const quick = files
-    .filter(({ isReal }) => !isReal)
-    .sort((a, b) => rank(a) - rank(b))
+  const cheapest = files
+    .filter((file) => !file.isReal && !isCovered(file))
+    .sort((a, b) => a.cpuMs - b.cpuMs)
     .filter(({ cpuMs }) => (leftMs -= cpuMs) >= 0)
+  const quick = [...files.filter(isCovered), ...cheapest]
   const lines = quick.map(({ path }) => `${path}\n`).sort()
   writeFileSync('test/quick.txt', lines.join(''))
   console.log(`${quick.length} of ${files.length} files are quick.`)
