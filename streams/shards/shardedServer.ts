@@ -31,7 +31,7 @@ import { refounding } from './recovery/refounding.js'
 import { Replicas } from './replicas.js'
 import { SharedQuota } from './sharedQuota.js'
 
-/* eslint-disable @typescript-eslint/unified-signatures -- a method that is passed as a callback has its last signature */
+/* eslint-disable @typescript-eslint/unified-signatures -- a callback has only the last signature */
 
 /**
  * A machine of a sharded store. It keeps replicas of several groups, each of which is a whole key/value store with the

@@ -30,7 +30,7 @@ import { type StateChecks, stateChecks } from './stateChecks.js'
 import { upkeep } from './upkeep.js'
 import { type Views, viewsOf } from './views.js'
 
-/* eslint-disable @typescript-eslint/unified-signatures -- a method that is passed as a callback has its last signature */
+/* eslint-disable @typescript-eslint/unified-signatures -- a callback has only the last signature */
 
 /**
  * A server with a replicated state. The state is an immutable value, and the same on every server. Its streams complete

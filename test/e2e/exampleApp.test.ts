@@ -42,7 +42,7 @@ it('at SIGTERM it closes its store, also while connections are busy', async () =
   expect(await app.kill('SIGTERM')).toMatchObject({ code: 0 })
 })
 
-it('it ends with an error when its disk fails', async () => {
+it('when its disk fails, it ends with an error', async () => {
   const { app, keepAsking } = await started()
   execFileSync('prlimit', [`--pid=${app.child.pid}`, '--fsize=1'])
   keepAsking()

@@ -16,7 +16,7 @@ import { type ConnectOptions, tunedConnect } from './options.js'
 import { Cut } from './socket.js'
 import { type PageStatus, statusOf } from './status.js'
 
-/* eslint-disable @typescript-eslint/unified-signatures -- a method that is passed as a callback has its last signature */
+/* eslint-disable @typescript-eslint/unified-signatures -- a callback has only the last signature */
 
 /**
  * The store of a cluster, as a page sees it. It is no member of the cluster.

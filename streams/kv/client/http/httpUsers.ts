@@ -15,7 +15,7 @@ import { AuthChanged, AuthStatus, Roles, Token, Users } from '../../json/userAns
 import type { UserChange } from './userChange.js'
 import { jsonIn } from '../../json/txn.js'
 
-/* eslint-disable @typescript-eslint/unified-signatures -- a method that is passed as a callback has its last signature */
+/* eslint-disable @typescript-eslint/unified-signatures -- a callback has only the last signature */
 
 /**
  * The options of `httpUsers`.
