@@ -1,21 +1,16 @@
-import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
 import { connect } from 'node:net'
 import { either } from 'fp-ts'
 import { lastValueFrom } from 'rxjs'
-import { anonymous } from '../../src/kv/command.js'
-import { historyId } from '../../src/kv/ids.js'
 import { rootGroup } from '../../src/kv/part.js'
-import { encodeRequest } from '../../src/kv/requestCodec.js'
-import { mapGroup } from '../../src/shards/map.js'
 import type { Address } from '../../src/raft/state/address.js'
 import { membersOf } from '../../src/raft/state/configuration.js'
 import { checkStates } from '../../streams/kv/disk/checkBeside.js'
 import { diskStorage } from '../../streams/raft/storage/disk/diskStorage.js'
 import { type Holdings, readHoldings } from '../../streams/raft/storage/disk/holdings.js'
 import { belongingFile } from '../../streams/raft/storage/disk/layout.js'
-import { kindOfLog, type LogKind } from '../../streams/shards/recovery/keyValueLog.js'
+import { kindOfLog, type LogKind } from '../../streams/shards/recovery/logKind.js'
 import { recoverCluster, type RecoveredCluster } from '../../streams/shards/recovery/recoverCluster.js'
 import { usableGroups } from '../../streams/shards/recovery/usableGroups.js'
 import { connecting } from '../client/connecting.js'
@@ -59,7 +54,6 @@ export const recover: Command = async ({ args: [from = '', directory = ''], sett
     const kind = sharded === null ? await lastValueFrom(kindOfLog(storage)) : 'KeyValue'
     const recovery = {
       from: storage,
-      commands: kind === 'KeyValue' ? commands : [],
       withoutRoot: options['withoutRoot'] === true,
       ...(moved && addressesOf(moved)),
     }
@@ -75,18 +69,6 @@ export const recover: Command = async ({ args: [from = '', directory = ''], sett
   } catch (error) {
     return refusedAtDirectory(error)
   }
-}
-
-/** Only for a key/value store: any other state machine would fail at such a command. A map of shards has no history. */
-const commands = (group: number): ReadonlyArray<Uint8Array> => (group === mapGroup ? [] : [anew()])
-
-/**
- * The log goes on, and may have lost entries. So another history begins: the revisions and sessions that clients know
- * get no second meaning.
- */
-const anew = (): Uint8Array => {
-  const id = historyId(randomBytes(8).toString('hex'))
-  return encodeRequest({ caller: anonymous, command: { _tag: 'BeginHistory', id, anew: true } })
 }
 
 /**
@@ -177,7 +159,7 @@ const nextSteps = (
       `  Start ${id} as before, with ${directory} as its data directory.`,
       '  Start the others as before, each with an empty directory. They join by themselves.',
     ]
-  if (kind === 'Other')
+  if (kind === 'Other' || kind === 'Store')
     return [
       `  Start ${id} with ${directory} as its data directory, and with the clusterId ${clusterId}.`,
       '  Make a new directory for each other server with `bootstrapToJoin`, start it, and add it with `changeMembership`.',

@@ -67,12 +67,27 @@ const Hashing = t.union([
  */
 export const hashEntry = (hashCheck: HashCommand): StoreEntry => ({ _tag: 'Expire', unusedSince: 0, limit: 0, hashCheck })
 
+/**
+ * The entry that follows the log in a recovery. That log may have lost sessions, whose names will be given again. So
+ * all sessions end, and those of pages get another key. It cannot wait for a format, because it is written into the log
+ * of any release. Older releases end the sessions, and keep the key.
+ */
+export const recoveryEntry = (pagesKey: string): StoreEntry => ({
+  _tag: 'Expire',
+  unusedSince: Number.MAX_SAFE_INTEGER,
+  limit: Number.MAX_SAFE_INTEGER,
+  pagesKey,
+})
+
 /** An entry in the log of a store. */
 export const StoreEntry = t.union([
   Register,
   LoggedReduce,
-  /** Ends sessions that were not used since an index, or is a `hashEntry`. */
-  t.intersection([t.type({ _tag: t.literal('Expire'), unusedSince: t.number, limit: t.number }), t.partial({ hashCheck: Hashing })]),
+  /** Ends sessions that were not used since an index, or is a `hashEntry` or a `recoveryEntry`. */
+  t.intersection([
+    t.type({ _tag: t.literal('Expire'), unusedSince: t.number, limit: t.number }),
+    t.partial({ hashCheck: Hashing, pagesKey: t.string }),
+  ]),
   /** Begins the state: later servers may have other initial values. The first one counts. */
   t.intersection([t.type({ _tag: t.literal('Begin') }), versioned]),
   /** Raises the version. `initial` has the slices that came since. */

@@ -174,6 +174,7 @@ const apply = (rules: Rules, draft: Draft, msg: ApplyMsg, entry: Exclude<StoreEn
       return { _tag: 'Registered', session: register(draft.clients, defaultLimits, index) }
     case 'Expire':
       expire(draft.clients, entry)
+      draft.pagesKey = entry.pagesKey ?? draft.pagesKey
       if (entry.hashCheck !== undefined) check(draft, index, entry.hashCheck)
       return { _tag: 'Done' }
     case 'Begin':

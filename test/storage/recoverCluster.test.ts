@@ -96,6 +96,9 @@ const ofNamed = (size: number): SnapshotPointer => {
   return { ...of, base: { ...base, configuration: named } }
 }
 
+/** How far the new cluster of these tests begins after the term of the last entry. Its names decide that. */
+const leap = 1_060_807
+
 describe('a cluster that is recovered from one directory', () => {
   it('has all groups of the directory, each with commands of its own after its log', async () => {
     const old = await holding([aLog])
@@ -130,7 +133,7 @@ describe('a cluster that is recovered from one directory', () => {
     for (const [path, bytes] of Object.entries(stores)) expect(readFileSync(join(directory, path, storeFile)).equals(bytes)).toBe(true)
   })
 
-  it('holds its log in the term of the last entry, without its vote and with no-ops in place of configurations', async () => {
+  it('holds its log in a much later term, without its vote and with no-ops in place of configurations', async () => {
     const old = await holding([aLog])
     const before = plain(await found(old))
     const { directory, told } = await madeFrom(old)
@@ -143,7 +146,7 @@ describe('a cluster that is recovered from one directory', () => {
       groups: [0],
     })
     expect(plain(await found(directory))).toEqual({
-      currentTerm: 3,
+      currentTerm: 3 + leap,
       votedFor: null,
       commitIndex: 3,
       snapshot: null,
@@ -166,7 +169,7 @@ describe('a cluster that is recovered from one directory', () => {
     expect(told.former).toMatchObject({ lastIndex: 5, lastTerm: 3, commitIndex: 4, bytes: 70_001 })
     await withDisk(directory, async (disk) => {
       expect(plain(disk.recovered)).toEqual({
-        currentTerm: 3,
+        currentTerm: 3 + leap,
         votedFor: null,
         commitIndex: 4,
         snapshot: { ref: 4, size: 70_000 },
@@ -183,7 +186,7 @@ describe('a cluster that is recovered from one directory', () => {
     const { directory, told } = await madeFrom(old)
     expect(told.former).toMatchObject({ lastIndex: 9, lastTerm: 2, commitIndex: 9, bytes: size })
     await withDisk(directory, async (disk) => {
-      expect(disk.recovered).toMatchObject({ currentTerm: 2, commitIndex: 9, log: { base: { index: 9, term: 2 }, lastIndex: 9 } })
+      expect(disk.recovered).toMatchObject({ currentTerm: 2 + leap, commitIndex: 9, log: { base: { index: 9, term: 2 }, lastIndex: 9 } })
       expect((await bytesOf(disk, 1, size)).equals(snapshotBytes(1, size))).toBe(true)
     })
   })
@@ -191,17 +194,17 @@ describe('a cluster that is recovered from one directory', () => {
   it('of one that never ran is like any new one', async () => {
     const { directory, told } = await madeFrom(await holding())
     expect(told.former).toMatchObject({ lastIndex: 0, lastTerm: 0, commitIndex: 0, bytes: 0 })
-    expect(plain(await found(directory))).toMatchObject({ currentTerm: 1, commitIndex: 0, base: { configuration: alone }, entries: [] })
+    expect(plain(await found(directory))).toMatchObject({ currentTerm: leap, commitIndex: 0, base: { configuration: alone }, entries: [] })
   })
 
-  it('lets commands follow the log, in the term of its last entry', async () => {
+  it('lets commands follow the log, in the new term', async () => {
     const directory = anEmptyOne()
     const commands = ['x', 'y'].map((text) => Buffer.from(text))
     await lastValueFrom(recoverCluster(directory, { ...options(await holding([aLog])), commands }, hasty))
     const { entries } = plain(await found(directory)) as { readonly entries: ReadonlyArray<unknown> }
     expect(entries.slice(5)).toEqual([
-      [3, 'command', 'x'],
-      [3, 'command', 'y'],
+      [3 + leap, 'command', 'x'],
+      [3 + leap, 'command', 'y'],
     ])
   })
 
@@ -241,7 +244,7 @@ describe('a cluster that is recovered from one directory', () => {
     const { directory, told } = await madeFrom(old)
     expect(told.former.lastTerm).toBe(maxTerm) // Unchanged, for comparison with others.
     const { currentTerm, log } = await found(directory)
-    expect([currentTerm, ...[...log].map((entry) => entry.term)]).toEqual([high, 1, high, high, high, high])
+    expect([currentTerm, ...[...log].map((entry) => entry.term)]).toEqual([high + leap, 1, high, high, high, high])
     const before = pointer(1, 3, 5, { term: maxTerm })
     const { log: begins } = await found(
       (await madeFrom(await holding([persist({ snapshot: { ...before, keepsSuffix: false } })]))).directory,
@@ -275,11 +278,11 @@ describe('a cluster that is recovered from one directory', () => {
       },
     }
     const { directory } = await madeFrom({ open: () => diskStorage(old).open().pipe(map(watched)) }, fileSystem)
-    expect(pieces).toEqual([1 << 20, 1 << 20, 1 << 20])
+    expect(pieces).toEqual([64, 1 << 20, 1 << 20, 1 << 20]) // The first shows the kind of the log.
     expect(Math.max(...writes)).toBeLessThan((5 << 20) / 2) // A piece, and up to 1 MiB of space for the next.
     expect(plain(await found(directory))).toEqual({
       ...(plain(await found(old)) as object),
-      ...{ currentTerm: 2 },
+      ...{ currentTerm: 2 + leap },
       base: { index: 9, term: 2, configuration: alone },
       configuration: alone,
     })

@@ -1,11 +1,15 @@
-import { concat, defer, NEVER, type Observable, of, switchMap, take, throwError } from 'rxjs'
+import { concat, defer, map, NEVER, type Observable, of, switchMap, take, tap, throwError } from 'rxjs'
+import { isFounder } from '../../../src/raft/autopilot/founding.js'
 import type { Address } from '../../../src/raft/state/address.js'
-import { Autopilot } from '../../raft/autopilot/autopilot.js'
+import { members } from '../../../src/raft/state/configuration.js'
+import { Autopilot, type AutopilotOptions } from '../../raft/autopilot/autopilot.js'
+import { belongsNowhere } from '../../raft/autopilot/belonging.js'
 import type { PeerPort } from '../../raft/autopilot/peerPort.js'
 import { type TcpNetworkOptions, tcpSettings } from '../../raft/network/tcp/options.js'
 import { defaultClock } from '../../raft/server/options.js'
 import { belongingOnDisk, ensureDirectory } from '../../raft/storage/disk/belongingFile.js'
 import { type DiskOptions, diskStorage } from '../../raft/storage/disk/diskStorage.js'
+import type { OpenStorage, Storage } from '../../raft/storage/storage.js'
 import type { TunedReplica } from './options.js'
 import { TcpPort } from './tcpPort.js'
 
@@ -42,14 +46,7 @@ export const machineOf = (options: TunedReplica, { clientPort, tcp, disk }: Mach
     },
     scheduler,
     port: port ?? noPort(options.peers.get(id)!),
-    storage: {
-      open: () =>
-        concat(
-          ensureDirectory(data, { id, clusterId }),
-          defer(() => files.open()),
-        ),
-    },
-    belonging: belongingOnDisk(data),
+    ...directoryOf(options, files),
   })
   const listening$ =
     port === null
@@ -59,6 +56,23 @@ export const machineOf = (options: TunedReplica, { clientPort, tcp, disk }: Mach
           take(1),
         )
   return { autopilot, port, listening$ }
+}
+
+/** The log and the founding in a data directory. Only both together show whether it is that of a founder. */
+const directoryOf = ({ id, cluster: clusterId, data }: TunedReplica, files: Storage): Pick<AutopilotOptions, 'storage' | 'belonging'> => {
+  const file = belongingOnDisk(data)
+  let belonging = belongsNowhere
+  const founds = ({ recovered: { log, incarnation } }: OpenStorage): boolean =>
+    members(log.configuration).length > 0 ||
+    (belonging.founding !== null && isFounder({ id, incarnation: incarnation! }, belonging.founding))
+  const opened$ = defer(() => files.open()).pipe(map((opened) => ({ ...opened, isFounder: () => founds(opened) })))
+  return {
+    storage: { open: () => concat(ensureDirectory(data, { id, clusterId }), opened$) },
+    belonging: {
+      read: () => file.read().pipe(tap((found) => (belonging = found))),
+      write: (next) => file.write((belonging = next)),
+    },
+  }
 }
 
 const noPort = (address: Address): PeerPort => ({

@@ -21,6 +21,8 @@ export interface PagesContext {
   readonly feeds: Feeds<User | null>
   readonly access: Access
   readonly reportBug: ReportBug
+  /** Emits once, when the store has the key that it keeps. */
+  readonly key$: Observable<string>
 }
 
 type Hello = Extract<PageMessage, { readonly _tag: 'Hello' }>
@@ -208,13 +210,11 @@ export class Page implements Follower {
    * it.
    */
   private caughtUp(has: Hello['has']): Observable<Hello['has']> {
-    const { store, options } = this.context
+    const { store, options, key$ } = this.context
     const { replica$ } = store
-    return replica$.pipe(
-      filter(({ version, pagesKey }) => version > 0 && pagesKey !== null),
-      take(1),
-      concatMap(({ pagesKey, hashCheck }) => {
-        if (has === null || has.history !== historyOf(pagesKey!) || isAlarmed(hashCheck)) return of(null)
+    return key$.pipe(
+      concatMap((key) => {
+        if (has === null || has.history !== historyOf(key) || isAlarmed(replica$.value.hashCheck)) return of(null)
         const caughtUp$ = replica$.pipe(filter(({ appliedIndex }) => appliedIndex >= has.place.index))
         return race(caughtUp$, timer(behindMs, options.scheduler)).pipe(
           take(1),
@@ -231,8 +231,8 @@ export class Page implements Follower {
     if (feed === null) return this.abandon()
     this.feed = feed
     this.position = (feed.hasPast && has !== null ? feed.ring.after(has.place) : null) ?? beforeAll
-    // Without a view, each change names its session anyway.
-    if (session !== null && (feed.hasPast || this.owns(session, proof))) this.session = session
+    // A page of an older release shows no proof. Without a view, each change names its session anyway.
+    if (session !== null && ((feed.hasPast && proof === null) || this.owns(session, proof))) this.session = session
     const maxCommandBytes = Math.min(options.maxMessageBytes - envelopeBytes, store.maxCommandBytes)
     const isResumed = this.position !== beforeAll
     this.say({ _tag: 'Welcome', heartbeatMs: options.heartbeatMs, maxCommandBytes, user: this.user?.id ?? null, isResumed })

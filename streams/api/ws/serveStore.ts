@@ -1,7 +1,6 @@
-import { randomBytes } from 'node:crypto'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { concatMap, filter, Observable, skip, type Subscriber, Subscription, take } from 'rxjs'
+import { filter, Observable, skip, type Subscriber, Subscription } from 'rxjs'
 import type { WebSocket } from 'ws'
 import { bugReporter } from '../../base/http/bugs.js'
 import { type HandshakeRejection, rejectionOf } from '../../base/http/hosts.js'
@@ -9,9 +8,9 @@ import { listenError } from '../../base/http/listenError.js'
 import type { Store } from '../../store/createStore.js'
 import { closeCodes } from '../../store/page/messages.js'
 import { partsOfStore, type StoreParts } from '../../store/parts.js'
-import { textOf } from '../../store/text.js'
 import { Access, errorReporter } from './access.js'
 import { type AnyServeStoreOptions, type Authenticated, type ServeStoreOptions, type TunedServeStore, tunedServeStore } from './options.js'
+import { type PagesKey, pagesKey } from './pagesKey.js'
 import { Page } from './page.js'
 import { SocketServer } from './socketServer.js'
 import { UserViews } from './views/userViews.js'
@@ -44,15 +43,20 @@ export const serveStore = <S, Type extends string = string, Result extends Authe
 ): Observable<StoreListening> => {
   const tuned = tunedServeStore(options as unknown as AnyServeStoreOptions)
   const parts = partsOfStore(store)
-  return new Observable((subscriber) => subscriber.add(listen(parts, tuned, subscriber)))
+  return new Observable((subscriber) => subscriber.add(listen(parts, pagesKey(parts, store.raft.state$), tuned, subscriber)))
 }
 
-const listen = (store: StoreParts, options: TunedServeStore, subscriber: Subscriber<StoreListening>): Subscription => {
+const listen = (
+  store: StoreParts,
+  { key$, give$ }: PagesKey,
+  options: TunedServeStore,
+  subscriber: Subscriber<StoreListening>,
+): Subscription => {
   const { host, port, path, maxConnections, maxMessageBytes } = options
   const lifetime = new Subscription()
   const report = errorReporter(options.onTrouble)
   const feeds = options.view === undefined ? wholeState(store, options) : new UserViews(store, options, report)
-  const context = { store, options, feeds, access: new Access(options, report), reportBug: bugReporter(options.onTrouble) }
+  const context = { store, options, feeds, key$, access: new Access(options, report), reportBug: bugReporter(options.onTrouble) }
   lifetime.add(store.replica$.pipe(skip(1)).subscribe((replica) => feeds.update(replica)))
   const pages = new Set<Page>()
   const own = options.server === undefined ? createServer((_, res) => res.writeHead(426).end('This port speaks WebSocket only.\n')) : null
@@ -78,7 +82,7 @@ const listen = (store: StoreParts, options: TunedServeStore, subscriber: Subscri
     subscriber.next({ host, port: bound })
   }
   lifetime.add(store.isStopped$.pipe(filter(Boolean)).subscribe(() => sockets.clients.forEach(sendAway)))
-  lifetime.add(giveKey(store))
+  lifetime.add(give$.subscribe())
   lifetime.add(store.stopped$.subscribe(() => subscriber.complete()))
   lifetime.add(() => {
     for (const socket of sockets.clients) socket.terminate()
@@ -117,14 +121,3 @@ const refuse = (socket: WebSocket, code: number, reason: string): void => {
   socket.on('error', () => undefined)
   socket.close(code, reason)
 }
-
-/** The first server that serves pages gives the log a key for their sessions. */
-const giveKey = ({ replica$, execute }: StoreParts): Subscription =>
-  replica$
-    .pipe(
-      filter(({ version }) => version > 0),
-      take(1),
-      filter(({ pagesKey }) => pagesKey === null),
-      concatMap(() => execute(textOf({ _tag: 'PagesKey', key: randomBytes(32).toString('base64url') }))),
-    )
-    .subscribe()

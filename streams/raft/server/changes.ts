@@ -59,7 +59,7 @@ const sentences = {
   Aborted: 'Aborted: go on later, after the position of the last change.',
   Unreadable: 'The log no longer has the next change, and the state cannot be read: see the cause. Go on at another server.',
   OtherHistory:
-    'This cluster has no change at that position. It belongs to another cluster, or to the time before a restore: clear what you have kept, and begin without `after`.',
+    'This cluster has no change at that position. It belongs to another cluster, or to the time before a restore or a recovery: clear what you have kept, and begin without `after`.',
 }
 
 export interface ChangesSources<C> {

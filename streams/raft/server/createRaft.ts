@@ -79,8 +79,8 @@ export function createRaft<C, R>(options: RaftOptions<C, R>): Raft<C, R> | Needs
   const id = checkedId(options.id)
   const { maxProposals, maxReads, maxCommandBytes, maxAppliesPerTurn, maxWaitingSends, maxEffectsPerTurn } = tuning
 
-  const location = stateLocation(options, scheduler, () => lifecycle.storage!.snapshots)
   const observed = new Observed(scheduler, options.group)
+  const location = stateLocation(options, observed.state$, scheduler, () => lifecycle.storage!.snapshots)
   const machine: AppliedSink<C, R> = applied({ ...location, decode: (command) => codec.decode(command), scheduler, maxAppliesPerTurn })
   const clients = proposals<R>({ scheduler, maxProposals, maxCommandBytes, result$: machine.result$, forwards: forwardsOf(tuning) })
   const leases = leasing(tuning, scheduler)

@@ -20,11 +20,12 @@ export interface StateLocation<C, R> {
 
 export const stateLocation = <C, R>(
   { storage, stateMachine, snapshots }: Pick<RaftOptions<C, R>, 'storage' | 'stateMachine' | 'snapshots'>,
+  server$: Observable<Server>,
   scheduler: SchedulerLike,
   opened: () => SnapshotStorage,
 ): StateLocation<C, R> => {
   if (isDurable<C, R>(stateMachine)) {
-    const { take, readState, ...parts } = durableParts(storage, stateMachine, scheduler)
+    const { take, readState, ...parts } = durableParts(storage, stateMachine, server$, scheduler)
     return { ...parts, readState: ({ log }) => readState(log.base.index), policy: { ...snapshots, take, isTrailing: true } }
   }
   const readSnapshot = (ref: SnapshotRef, size: number): ObservableInput<Uint8Array> => opened().read(ref, 0, size)

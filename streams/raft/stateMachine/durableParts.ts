@@ -4,6 +4,7 @@ import {
   from,
   ignoreElements,
   map,
+  merge,
   mergeMap,
   Observable,
   type ObservableInput,
@@ -12,11 +13,12 @@ import {
   type Subscription,
 } from 'rxjs'
 import { type LogIndex, logIndex, type SnapshotRef } from '../../../src/raft/ids.js'
+import type { Server } from '../../../src/raft/state/server.js'
 import { isWhole } from '../../base/options/checks.js'
 import { kindOf } from '../../base/options/kind.js'
-import { recoveredTerm } from '../storage/recoveredTerm.js'
 import type { OpenStorage, Storage } from '../storage/storage.js'
 import type { AppliedCommand, DurableStateMachine, OpenStateMachine } from './durableStateMachine.js'
+import { checkFounder, checkingHistory } from './foreignState.js'
 import { keptElsewhere, KeptSnapshots } from './keptSnapshots.js'
 import { type OneAtATime, oneAtATime } from './oneAtATime.js'
 import { type Applied, type ApplyMsg, hadBefore, type Snapshot, type StateMachine, stateMachineFailed } from './stateMachine.js'
@@ -38,7 +40,12 @@ export interface DurableParts<C, R> {
 const noBytes = new Uint8Array(0)
 
 /** Makes the parts of a server that know nothing of a state on disk, from a state machine that keeps one. */
-export const durableParts = <C, R>(storage: Storage, machine: DurableStateMachine<C, R>, scheduler: SchedulerLike): DurableParts<C, R> => {
+export const durableParts = <C, R>(
+  storage: Storage,
+  machine: DurableStateMachine<C, R>,
+  server$: Observable<Server>,
+  scheduler: SchedulerLike,
+): DurableParts<C, R> => {
   let state: OpenStateMachine<C, R>
   let snapshots: KeptSnapshots
   const exclusive = oneAtATime()
@@ -49,10 +56,12 @@ export const durableParts = <C, R>(storage: Storage, machine: DurableStateMachin
       mergeMap((opened) =>
         from(machine.open(opened.path)).pipe(
           map((itsState) => {
-            checkApplied(itsState.applied())
+            const found = itsState.applied() ?? null
+            checkApplied(found)
+            checkFounder(found, opened)
             state = itsState
             snapshots = new KeptSnapshots(opened.snapshots, opened.recovered, () => state.read())
-            return withSnapshots(opened, snapshots, () => itsState.sizeBytes?.() ?? 0)
+            return withState(opened, snapshots, found, () => itsState.sizeBytes?.() ?? 0)
           }),
         ),
       ),
@@ -70,7 +79,11 @@ export const durableParts = <C, R>(storage: Storage, machine: DurableStateMachin
 
   return {
     storage: { open },
-    stateMachine: (apply$) => applying(apply$, () => state, exclusive, scheduler),
+    stateMachine: (apply$) => {
+      const last = state.applied() ?? null
+      const applied$ = applying(apply$, () => state, exclusive, scheduler)
+      return last === null ? applied$ : merge(checkingHistory(last, server$), applied$)
+    },
     take: (lastApplied) => takeOf(state, lastApplied),
     readSnapshot,
     readState: (least) => wholeState(state, least, exclusive, scheduler),
@@ -78,8 +91,8 @@ export const durableParts = <C, R>(storage: Storage, machine: DurableStateMachin
 }
 
 /** Without its index a state would get all commands a second time. */
-const checkApplied = (applied: Partial<AppliedCommand> | null | undefined): void => {
-  if (applied !== null && applied !== undefined && !isWhole(applied.index)) throw noIndex(applied)
+const checkApplied = (applied: Partial<AppliedCommand> | null): void => {
+  if (applied !== null && !isWhole(applied.index)) throw noIndex(applied)
 }
 
 /** Makes the snapshot of a state that is on disk by itself. */
@@ -89,10 +102,14 @@ export const takeOf = (state: OpenStateMachine<never>, lastApplied: LogIndex): O
     return concat(from(state.sync()).pipe(ignoreElements()), of({ index, data: keptElsewhere }))
   })
 
-const withSnapshots = (opened: OpenStorage, snapshots: KeptSnapshots, stateBytes: () => number): OpenStorage => ({
+const withState = (opened: OpenStorage, snapshots: KeptSnapshots, found: AppliedCommand | null, stateBytes: () => number): OpenStorage => ({
   recovered: opened.recovered,
   ...(opened.directory !== undefined && { directory: opened.directory }),
-  write: (batch) => opened.write(batch),
+  write: (batch) =>
+    defer(() => {
+      checkFounder(found, opened)
+      return opened.write(batch)
+    }),
   snapshots,
   ...(opened.run !== undefined && { run: () => opened.run!() }),
   ...(opened.remember !== undefined && { remember: (runs) => opened.remember!(runs) }),
@@ -125,9 +142,6 @@ const applying = <C, R>(
       waiting = []
       const last = state().applied()
       const had = batch.filter(({ index }) => index <= (last?.index ?? 0))
-      // A recovery lowers high terms in the log, but not in the state.
-      if (had.some(({ index, term }) => index === last?.index && last.term > 0 && recoveredTerm(term) !== recoveredTerm(last.term)))
-        return subscriber.error(otherHistory(last!.index))
       for (const { index } of had) subscriber.next({ index, result: hadBefore as R })
       const commands = batch.slice(had.length)
       if (commands.length === 0) return
@@ -162,11 +176,6 @@ const applying = <C, R>(
 const stateIsOlder = (applied: LogIndex, index: LogIndex): unknown =>
   stateMachineFailed(
     `The state ends with command ${applied}, and the log begins after ${index}: files of the state machine are missing, or are an older copy. Put them back, or give this server a new disk: for a store, \`rxraft repair\` does that.`,
-  )
-
-const otherHistory = (index: LogIndex): unknown =>
-  stateMachineFailed(
-    `The state has another command ${index} than the log: it belongs to another cluster. Put back the files of this server's state machine.`,
   )
 
 const noIndex = (applied: unknown): unknown =>

@@ -28,6 +28,11 @@ export interface OpenStorage {
    */
   readonly path?: string
   /**
+   * True if this storage is one of those with which its cluster begins. It may become true before the first write. Left
+   * out: true if its empty log has members.
+   */
+  isFounder?(): boolean
+  /**
    * Makes `batch` durable, in order and as one. Completes when all of it would survive a power loss. Fails with a
    * `StorageError`, after which nothing more is written. The next call comes only after this one completed. It may
    * complete synchronously.

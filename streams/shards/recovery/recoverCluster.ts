@@ -22,6 +22,9 @@ import type { Identity } from '../../raft/storage/disk/identity.js'
 import { replicaDirectory, stateDirectory } from '../../raft/storage/disk/layout.js'
 import { lastly } from '../../raft/storage/disk/lastly.js'
 import { makeFilled } from '../../raft/storage/disk/makeFilled.js'
+import { termOfNewHistory } from '../../raft/storage/recoveredTerm.js'
+import { kindIn, type LogKind } from './logKind.js'
+import { historyName, newHistory } from './newHistory.js'
 import { knownToMap } from './refounding.js'
 import { type Usable, usableGroups } from './usableGroups.js'
 
@@ -40,7 +43,8 @@ export interface Recovery {
   readonly clientAddress?: Address
   /**
    * Commands for the state machine that follow the old log. With one it can learn that acknowledged commands may be
-   * missing. A function gives them for each group; a list is for group 0. Default: none.
+   * missing. A function gives them for each group; a list is for group 0. Default: none. The stores of this package
+   * need none.
    */
   readonly commands?: ReadonlyArray<Uint8Array> | ((group: number) => ReadonlyArray<Uint8Array>)
   /**
@@ -67,10 +71,11 @@ export interface RecoveredCluster extends Identity {
  * and other servers are added as to any cluster. With an autopilot (`openStore`), they join when they start empty.
  *
  * It makes a new directory, and the old one does not change. The cluster has a new name, so it lets no server of the
- * old cluster in. The new directory is in the term of the last entry and has no vote. Entries that name the members of
- * the old cluster become no-ops. Terms above 2³¹ become 2³¹. Snapshot and log are copied in pieces of about 1 MiB. So
- * is a store on the disk (`diskState`), but only `rxraft recover` checks it first. The identity file is written last:
- * after a crash the directory is complete, or it is `NotBootstrapped` and can be removed.
+ * old cluster in. It also has a history of its own: a store ends all sessions, and any log but that of a key/value
+ * store goes on a million terms later, or more. Entries that name the members of the old cluster become no-ops. Terms
+ * above 2³¹ become 2³¹. Snapshot and log are copied in pieces of about 1 MiB. So is a store on the disk (`diskState`),
+ * but only `rxraft recover` checks it first. The identity file is written last: after a crash the directory is
+ * complete, or it is `NotBootstrapped` and can be removed.
  *
  * Errors: those of `from.open()`, and then nothing was made; `WrongIdentity` if both clusters have the same name, if
  * the directory is not empty, or if group 0 is on other machines; `Unreadable`, `StorageFull`, `StorageFailed`. Throws
@@ -87,26 +92,27 @@ export const recoverCluster = (
   check(recovery, checks)
   const { from, commands = [], withoutRoot = false, ...changed } = recovery
   const given = typeof commands === 'function' ? commands : (group: number) => (group === rootGroup ? commands : [])
-  const commandsOf = (old: OpenDisk, group: number, { groups, sharded }: Usable): ReadonlyArray<Uint8Array> => {
-    if (sharded === null) return given(group)
+  const commandsOf = (old: OpenDisk, identity: Identity, kind: LogKind, { groups, sharded }: Usable): ReadonlyArray<Uint8Array> => {
+    const { group = rootGroup } = identity
+    const anew = (): ReadonlyArray<Uint8Array> => [...newHistory(kind, historyName(identity)), ...given(group)]
+    if (sharded === null) return anew()
     if (group === mapGroup) return [...(groups.includes(rootGroup) ? [] : mapCommands(holdingsOf(old), sharded.shards)), ...given(group)]
     // A group without keys has no history yet. Its first leader begins one, with its prefix.
-    return groupIn(sharded.shards, group)?.keys === 'Held' ? given(group) : []
+    return groupIn(sharded.shards, group)?.keys === 'Held' ? anew() : []
   }
   /** `more` is done before the new directory counts. */
   const make = (old: OpenDisk, path: string, identity: Identity, usable: Usable, more: Observable<never>): Observable<Identity> => {
     const configuration = onlyMember(holdingsOf(old), changed)
+    const copy = (disk: OpenDisk, kind: LogKind): Observable<never> =>
+      copyInto(disk, old, configuration, commandsOf(old, identity, kind, usable), firstTerm(old, identity, kind))
+    const kind$ = usable.sharded === null ? kindIn(old) : of<LogKind>('KeyValue')
     const fill = (disk: OpenDisk): Observable<never> =>
-      concat(
-        copyInto(disk, old, configuration, commandsOf(old, identity.group ?? rootGroup, usable)),
-        copyFiles(stateDirectory(old.path), stateDirectory(path), fileSystem),
-        more,
-      )
+      concat(kind$.pipe(mergeMap((kind) => copy(disk, kind))), copyFiles(stateDirectory(old.path), stateDirectory(path), fileSystem), more)
     return makeFilled(path, identity, configuration, fill, fileSystem)
   }
   const makeEmptyRoot = (former: Holdings, identity: Identity, shards: ShardMap, more: Observable<never>): Observable<Identity> => {
     const configuration = onlyMember(former, changed)
-    const first = [...given(rootGroup), ...knownToMap(shards, rootGroup)]
+    const first = [...newHistory('KeyValue', historyName(identity)), ...given(rootGroup), ...knownToMap(shards, rootGroup)]
     const fill = (disk: OpenDisk): Observable<never> => concat(copyInto(disk, emptyRoot(shards, configuration), configuration, first), more)
     return makeFilled(directory, identity, configuration, fill, fileSystem)
   }
@@ -142,6 +148,10 @@ export const recoverCluster = (
     }),
   )
 }
+
+/** A key/value store names its history by itself, and a map of shards knows the terms of its groups. */
+const firstTerm = ({ recovered: { log } }: OpenDisk, identity: Identity, kind: LogKind): number | undefined =>
+  kind === 'KeyValue' ? undefined : termOfNewHistory(log.lastTerm, historyName(identity))
 
 /**
  * The directory of an autopilot begins a founding of its own. It is the only founder, unless an operator made the old

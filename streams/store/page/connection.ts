@@ -53,6 +53,8 @@ export class PageConnection {
   private readonly open$ = new BehaviorSubject<Open | null>(null)
   private readonly backoff: Backoff
   private session: { readonly id: number; readonly proof: string | null } | null = null
+  /** The proof of a session of a former history. Another page may have a session of that name now. */
+  private formerProof: string | null | undefined
   private turn: number
 
   constructor(private readonly options: PageConnectionOptions) {
@@ -176,8 +178,11 @@ export class PageConnection {
   private hear(message: ServerUpdate, answer$: Subject<Answer>): boolean {
     const { followed$ } = this.options
     this.backoff.reset()
+    const { history } = followed$.value
+    if (message._tag === 'Snapshot' && history !== null && history !== message.history) this.formerProof = this.session?.proof
+    const session = this.session === null || this.session.proof === this.formerProof ? null : this.session.id
     if (message._tag === 'Snapshot') followed$.next(received(followed$.value, message, message.text))
-    if (message._tag === 'Changes') followed$.next(changed(followed$.value, message.changes, this.session?.id ?? null))
+    if (message._tag === 'Changes') followed$.next(changed(followed$.value, message.changes, session))
     if (message._tag === 'Answer') answer$.next(message)
     return message._tag === 'Snapshot'
   }

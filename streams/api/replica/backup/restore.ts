@@ -9,6 +9,7 @@ import { InvalidOption } from '../../../base/options/invalidOption.js'
 import { record } from '../../../base/options/checks.js'
 import { writeBelonging } from '../../../raft/storage/disk/belongingFile.js'
 import { copyInto, type CopySource } from '../../../raft/storage/copyInto.js'
+import { termOfNewHistory } from '../../../raft/storage/recoveredTerm.js'
 import type { OpenDisk } from '../../../raft/storage/disk/diskStorage.js'
 import { messageOf } from '../../../raft/storage/disk/errors.js'
 import { nodeFileSystem } from '../../../raft/storage/disk/fileSystem.js'
@@ -52,7 +53,10 @@ export const restoreFrom = async (file: LargeBytes, options: RestoreOptions): Pr
   }
   const founding = { clusterId: `${cluster}-${randomBytes(16).toString('hex')}`, founders: [{ id, incarnation: identity.incarnation }] }
   const fill = (disk: OpenDisk): Observable<never> =>
-    concat(copyInto(disk, source, configuration, []), writeBelonging(data, { founding, expelled: [] }))
+    concat(
+      copyInto(disk, source, configuration, [], termOfNewHistory(log.lastTerm, founding.clusterId)),
+      writeBelonging(data, { founding, expelled: [] }),
+    )
   await lastValueFrom(makeFilled(data, identity, configuration, fill, nodeFileSystem)).catch((cause: unknown) => {
     throw new BackupError(`The backup was not restored. ${messageOf(cause)}`, { cause })
   })

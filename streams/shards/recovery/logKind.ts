@@ -4,24 +4,30 @@ import { Reader } from '../../../src/kv/bytes.js'
 import { decodeRequest } from '../../../src/kv/requestCodec.js'
 import { readVersion } from '../../../src/kv/snapshot.js'
 import type { Log } from '../../../src/raft/state/log.js'
+import { StoreEntry } from '../../../src/store/entry.js'
 import type { DiskStorage, OpenDisk } from '../../raft/storage/disk/diskStorage.js'
 import { lastly } from '../../raft/storage/disk/lastly.js'
 import { stateDirectory } from '../../raft/storage/disk/layout.js'
+import { messageIn } from '../../store/page/messages.js'
 
 /** The state machine that a log is for. `Unknown`: it has neither a command nor a snapshot. */
-export type LogKind = 'KeyValue' | 'Other' | 'Unknown'
+export type LogKind = 'KeyValue' | 'Store' | 'Other' | 'Unknown'
 
 /** A directory does not name its state machine, so its contents must show it. Errors: those of `open()`. */
 export const kindOfLog = (storage: DiskStorage): Observable<LogKind> =>
   storage.open().pipe(mergeMap((disk) => kindIn(disk).pipe(lastly(() => disk.close()))))
 
-const kindIn = ({ path, snapshots, recovered: { snapshot, log } }: OpenDisk): Observable<LogKind> => {
+/** The same for a directory that is open. */
+export const kindIn = ({ path, snapshots, recovered: { snapshot, log } }: OpenDisk): Observable<LogKind> => {
   if (existsSync(stateDirectory(path))) return of('KeyValue')
   if (snapshot === null) return of(kindOfCommands(log))
-  return from(snapshots.read(snapshot.ref, 0, 16)).pipe(
-    map((bytes) => readVersion(new Reader(bytes))),
-    map((version) => (version._tag === 'Left' && version.left._tag === 'NoSnapshot' ? 'Other' : 'KeyValue')),
-  )
+  return from(snapshots.read(snapshot.ref, 0, 64)).pipe(map(kindOfSnapshot))
+}
+
+const kindOfSnapshot = (beginning: Uint8Array): LogKind => {
+  if (/\{"format":\d+,"appliedIndex":\d+,/.test(Buffer.from(beginning).toString('latin1'))) return 'Store'
+  const version = readVersion(new Reader(beginning))
+  return version._tag === 'Left' && version.left._tag === 'NoSnapshot' ? 'Other' : 'KeyValue'
 }
 
 /** A key/value store begins a history first. In a log without one, every command must be a request. */
@@ -30,9 +36,19 @@ const kindOfCommands = (log: Log): LogKind => {
   for (const entry of log) {
     if (entry.kind !== 'command') continue
     const request = decodeRequest(entry.command)
-    if (request._tag === 'Left') return 'Other'
+    if (request._tag === 'Left') return beginsStore(log) ? 'Store' : 'Other'
     kind = 'KeyValue'
     if (request.right.command._tag === 'BeginHistory') break
   }
   return kind
+}
+
+/** Only a few entries, such as sessions, can come before the one that begins the state. */
+const beginsStore = (log: Log): boolean => {
+  for (const { kind, command } of log) {
+    if (kind !== 'command') continue
+    const entry = messageIn(StoreEntry, Buffer.from(command).toString())
+    if (entry === null || entry._tag === 'Begin') return entry !== null
+  }
+  return false
 }
