@@ -21,11 +21,11 @@ import { nextMessage, scheduleFlush } from './shared.js'
  * Sends the entries that the follower was not sent, up to the window. Without such entries, it sends a new commitIndex.
  */
 export const replicate = (leader: LeaderDraft, progress: Progress, at: number): Sent => {
-  if (waitsForVoters(leader, progress)) return { progress, decisions: [] }
   if (needsSnapshot(leader, progress) && progress.flow !== 'Snapshot') return startSending(leader, progress)
   const sends: Decision[] = []
+  const last = waitsForVoters(leader, progress) ? leader.commitIndex : leader.log.lastIndex
   let now = progress
-  for (let limit = nextLimit(leader, now); limit !== null; limit = nextLimit(leader, now)) {
+  for (let limit = nextLimit(leader, now, last); limit !== null; limit = nextLimit(leader, now, last)) {
     const request = appendEntries(leader, now.id, now.nextIndex, limit)
     now = now.with({
       nextIndex: now.flow === 'Replicate' ? after(lastIndexOf(request)) : now.nextIndex,
@@ -38,18 +38,19 @@ export const replicate = (leader: LeaderDraft, progress: Progress, at: number): 
 }
 
 /**
- * Not in the paper: a learner gets no entries while the first one of this term is uncommitted. Otherwise it could be
- * left with a better log than all voters. A voter with an uncommitted promotion of that learner would need its vote and
- * never get it, and the learner, which knows of no promotion, would never stand.
+ * Not in the paper: a learner gets only committed entries until one of this term is committed. Otherwise it could be
+ * left with a better log than all voters, also by entries of an older term. A voter with an uncommitted promotion of
+ * that learner would need its vote and never get it, and the learner, which knows of no promotion, would never stand.
  */
 const waitsForVoters = ({ log, commitIndex, currentTerm }: LeaderDraft, { id }: Progress): boolean =>
-  log.termAt(commitIndex) !== currentTerm && log.lastTerm === currentTerm && !voterSets(log.configuration).flat().includes(id)
+  log.termAt(commitIndex) !== currentTerm && !voterSets(log.configuration).flat().includes(id)
 
-/** The size limit of the follower's next request; null if there is nothing to send. */
-const nextLimit = ({ settings, log, commitIndex }: LeaderDraft, progress: Progress): ReadLimit | null => {
+/** The size limit of the follower's next request, which ends at `last` or before; null if there is nothing to send. */
+const nextLimit = ({ settings, commitIndex }: LeaderDraft, progress: Progress, last: LogIndex): ReadLimit | null => {
   const { flow, inflight, nextIndex, sentCommit } = progress
   const maySend = isWindowOpen(progress, settings)
-  if (maySend && nextIndex <= log.lastIndex) return { maxEntries: settings.maxEntriesPerMessage, maxBytes: settings.maxBytesPerMessage }
+  if (maySend && nextIndex <= last)
+    return { maxEntries: Math.min(settings.maxEntriesPerMessage, last - nextIndex + 1), maxBytes: settings.maxBytesPerMessage }
   const silentProbe = flow === 'Probe' && inflight.length === 0
   return silentProbe || (maySend && sentCommit < minIndex(commitIndex, before(nextIndex))) ? nothing : null
 }
