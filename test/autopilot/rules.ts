@@ -1,7 +1,7 @@
 import { deepStrictEqual as equal, match, ok } from 'node:assert'
 import { defaultHealing } from '../../src/raft/autopilot/healing.js'
 import { nodeId } from '../../src/raft/ids.js'
-import { members, votersOnly } from '../../src/raft/state/configuration.js'
+import { members, noMembers, votersOnly } from '../../src/raft/state/configuration.js'
 import { present } from '../../streams/base/rx/present.js'
 import type { AutopilotOptions } from '../../streams/raft/autopilot/autopilot.js'
 import { type Machine, peersOf, type World, writes } from './world.js'
@@ -139,6 +139,63 @@ export const rules: Readonly<Record<string, (world: World) => void>> = {
       ends.map((end$) => present(end$)?._tag),
       [undefined, 'Reduced'],
     )
+  },
+
+  'a founder that has joined founds anew if the first entry is lost': (world) => {
+    const machines = founders.map((id) => world.add(id))
+    for (const machine of machines) machine.disk = world.newDisk(noMembers, 'lost')
+    const [n1, n2, n3] = machines as [Machine, Machine, Machine]
+    // n1 wins the first election. Its first entry reaches no disk, and no other replica.
+    world.mayStand = (machine) => machine === n1
+    world.onState = ({ role, currentTerm }, machine) => {
+      if (machine === n1 && role._tag === 'Candidate' && n1.disk.storage.stored().currentTerm === currentTerm)
+        n1.disk.hangsUntil = world.now + 5_000
+      if (role._tag === 'Leader') world.isCut = (from, to) => from === n1 && (to === n2 || world.stateOf(to)?.currentTerm === currentTerm)
+    }
+    for (const machine of machines) world.start(machine)
+    ok(world.until(() => world.stateOf(n1)!.log.lastIndex > 0) !== null)
+    replace(world, n3)
+    ok(world.until(() => said(world, 'Joining').length > 0) !== null)
+    world.run(100)
+    world.crash(n1)
+    world.crash(n3)
+    equal(
+      machines.map(({ disk }) => disk.storage.stored().log.lastIndex),
+      [0, 0, 0],
+    )
+    Object.assign(world, { mayStand: () => true, onState: () => undefined, isCut: () => false })
+    for (const machine of machines) world.start(machine)
+    expectVoters(world, founders, 20_000)
+  },
+
+  'a learner whose disk hangs is not promoted, and holds up no other remedy': (world) => {
+    const [n1, n2] = running(world)
+    const [n4, n5] = ['n4', 'n5'].map((id) => world.add(id)) as [Machine, Machine]
+    n5.disk.hangsUntil = world.now + 40_000
+    for (const machine of [n4, n5]) world.start(machine)
+    world.run(10_000)
+    equal([world.voters(), world.isMember(n5)], [founders, true])
+    replace(world, n2)
+    ok(world.until(() => said(world, 'Readmitted').length > 0, 8_000) !== null)
+    expectVoters(world, five, 40_000)
+    expectWrite(world, n1, 'b')
+  },
+
+  'a learner whose disk begins to hang is promoted neither by healing nor by an operator': (world) => {
+    const [n1] = running(world)
+    const [n4] = startAll(world, ['n4']) as [Machine]
+    ok(world.until(() => world.isReady(n4)) !== null)
+    const [n5] = startAll(world, ['n5']) as [Machine]
+    ok(world.until(() => world.isMember(n5)) !== null)
+    world.run(200)
+    n4.disk.hangsUntil = world.now + 30_000
+    expectWrite(world, n1, 'b')
+    world.run(5_000)
+    equal(world.voters(), founders)
+    const stage$ = world.leader()!.store!.raft.changeMembership({ promote: ['n4'] })
+    startAll(world, ['n6'])
+    expectVoters(world, [...founders, 'n5', 'n6'], 8_000)
+    equal(present(stage$)?._tag, 'CatchingUp')
   },
 
   'one founder takes no second voter until all lists have three names': (world) => {

@@ -1,4 +1,4 @@
-import { defer, Observable, type Subscriber, tap, timer } from 'rxjs'
+import { defer, Observable, type SchedulerLike, type Subscriber, tap, timer } from 'rxjs'
 import { defaultHealing } from '../../src/raft/autopilot/healing.js'
 import type { Status } from '../../src/raft/autopilot/status.js'
 import { type Incarnation, nodeId } from '../../src/raft/ids.js'
@@ -31,6 +31,8 @@ export interface Disk {
   readonly incarnation: Incarnation
   readonly storage: MemoryStorage
   belonging: Belonging
+  /** A write of its log that begins before this time ends only then. */
+  hangsUntil: number
 }
 
 export interface Machine {
@@ -104,15 +106,20 @@ export class World {
     return min + Math.floor(this.random() * (max - min + 1))
   }
 
-  newDisk(members: Configuration = noMembers): Disk {
-    const { scheduler, random } = this
+  newDisk(members: Configuration = noMembers, onAbandon = (['kept', 'lost', 'torn'] as const)[this.whole(0, 2)]!): Disk {
+    const { random } = this
+    const scheduler: SchedulerLike = {
+      now: () => this.now,
+      schedule: (work, ms = 0, state?) => this.scheduler.schedule(work, Math.max(ms, disk.hangsUntil - this.now), state),
+    }
     const incarnation = Array.from({ length: 32 }, () => this.whole(0, 15).toString(16)).join('') as Incarnation
-    const onAbandon = (['kept', 'lost', 'torn'] as const)[this.whole(0, 2)]!
-    return {
+    const disk: Disk = {
       incarnation,
+      hangsUntil: 0,
       belonging: belongsNowhere,
       storage: memoryStorage(members, { incarnation, scheduler, random, onAbandon, writeMs: this.whole(1, 20) }),
     }
+    return disk
   }
 
   newIp(): string {

@@ -289,6 +289,15 @@ describe('§6: a leader refuses', () => {
       { _tag: 'NotCaughtUp', id: n4, matchIndex: 0, lastIndex: 2 },
     ],
     [
+      'a learner that answers a heartbeat, and has stored nothing',
+      () => {
+        const added = acknowledged(after(leads(), request({ add: [{ id: n4 }] })), n2)
+        return after(added, received(appendEntriesReply({ from: n4, re: progress(added, n4).inflight.at(-1)!.seq, matchIndex: 0 })))
+      },
+      { promote: [n4] },
+      { _tag: 'NotCaughtUp', id: n4, matchIndex: 0, lastIndex: 2 },
+    ],
+    [
       'a new data directory for itself',
       leads,
       { remove: [n1], add: [{ id: n1 }] },

@@ -28,7 +28,7 @@ export const decideFounding = (self: Status, heard: ReadonlyArray<Status>, mayFo
   if (holders.length > 0) return join(self, holders)
   if (!self.peers.includes(self.id)) return wait('no replica with data has answered, and only those in `peers` found a cluster')
   // Empty disks never outvote one with data, also when that one falls silent.
-  if (self.founding !== null && !isFounder(self, self.founding))
+  if (self.founding !== null && !isFounder(self, self.founding) && mayHaveCommitted(self.founding, answersTo(self, heard)))
     return wait(`it has seen data of the cluster ${self.founding.clusterId}, and no replica with that data answers now`)
   if (!mayFound) return wait('no replica with data has answered, and founding is forbidden')
   return found(self, heard)
@@ -37,6 +37,16 @@ export const decideFounding = (self: Status, heard: ReadonlyArray<Status>, mayFo
 /** True if this data directory is one of those that founded the cluster. */
 export const isFounder = ({ incarnation }: Directory, { founders }: Founding): boolean =>
   founders.some((founder) => founder.incarnation === incarnation)
+
+/**
+ * The data that a replica has seen may have been a first entry that reached no disk. A commit needs a majority of the
+ * directories that founded the cluster. If half of them are still empty, there was none. And there will be none once
+ * they have voted in a new founding (`mayFollow`).
+ */
+const mayHaveCommitted = (founding: Founding, answers: ReadonlyArray<Status | undefined>): boolean => {
+  const empty = answers.filter((answer) => answer !== undefined && isFounder(answer, founding))
+  return empty.length === 0 || 2 * empty.length < founding.founders.length
+}
 
 /**
  * A founder may have voted in its founding already. If it then returned to an earlier founding that counts it too, both
@@ -60,7 +70,7 @@ const join = (self: Status, holders: ReadonlyArray<Status>): FoundingDecision =>
 
 /** Every founder must have answered that it is empty, and has the same list. Silence never means "no cluster". */
 const found = (self: Status, heard: ReadonlyArray<Status>): FoundingDecision => {
-  const answers = self.peers.map((id) => (id === self.id ? self : firstCalled(id, heard)))
+  const answers = answersTo(self, heard)
   const silent = self.peers.filter((_, i) => answers[i] === undefined)
   if (silent.length > 0) return wait(`a new cluster needs an answer of every founder, and has none of ${namesText(silent)}`)
   const founders = answers.filter((answer) => answer !== undefined)
@@ -69,6 +79,10 @@ const found = (self: Status, heard: ReadonlyArray<Status>): FoundingDecision => 
   const founding = foundingBy(self.cluster, founders)
   return founding.clusterId === self.founding?.clusterId ? stay : { _tag: 'Found', founding }
 }
+
+/** For each name in `peers`, the empty replica that would found with `self`. */
+const answersTo = (self: Status, heard: ReadonlyArray<Status>): ReadonlyArray<Status | undefined> =>
+  self.peers.map((id) => (id === self.id ? self : firstCalled(id, heard)))
 
 /** Of two empty processes with one name, all founders choose the same. */
 const firstCalled = (id: NodeId, heard: ReadonlyArray<Status>): Status | undefined =>

@@ -109,10 +109,12 @@ const acknowledges = ({ answered, hasLost }: Progress): boolean => answered.seq 
 
 /**
  * True if one more round can complete a follower's log: the missing entries fit into one message, and the leader knows
- * where the two logs agree (thesis §4.2.1).
+ * where the two logs agree (thesis §4.2.1). A short log fits into one message even if the follower has stored none of
+ * it, so the latest configuration must be on its disk.
  */
 export const isCaughtUp = ({ flow, matchIndex }: Progress, log: Log, settings: Settings): boolean =>
   flow === 'Replicate' &&
+  matchIndex >= log.configurationIndex &&
   log.lastIndex - matchIndex <= settings.maxEntriesPerMessage &&
   log.bytesFrom(after(matchIndex)) <= settings.maxInflightBytes
 

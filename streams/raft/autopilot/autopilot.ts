@@ -22,6 +22,7 @@ import {
   throwError,
   timer,
 } from 'rxjs'
+import { toleranceAt } from '../../../src/raft/autopilot/contacts.js'
 import { decideFounding, isFounder } from '../../../src/raft/autopilot/founding.js'
 import type { Healing } from '../../../src/raft/autopilot/healing.js'
 import { type Directory, type Founding, namesText, type Status } from '../../../src/raft/autopilot/status.js'
@@ -36,7 +37,7 @@ import { carryingAsk, type Network, type NetworkError } from '../network/network
 import type { OpenStorage, Storage } from '../storage/storage.js'
 import { type Belonging, Belongings, type BelongingStorage } from './belonging.js'
 import { Events } from './events.js'
-import { Healer, type Piloted, toleranceAt } from './healer.js'
+import { Healer, type Piloted } from './healer.js'
 import type { PeerAddresses, PeerPort } from './peerPort.js'
 import { addressText, Probing } from './probing.js'
 import { addressesFor, hasEntries, isMember, maySend } from './standing.js'

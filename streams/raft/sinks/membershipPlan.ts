@@ -59,6 +59,8 @@ export class MembershipPlan {
   /** The entry that waits to be committed. */
   private entry: Appended | null = null
   private readonly reached = new Map<NodeId, Reached>()
+  /** The commitIndex when the new voters began to catch up. */
+  private committedBefore = 0
   private deadline: Subscription | undefined
   private last: Server | null = null
   private extensions = 0
@@ -133,6 +135,7 @@ export class MembershipPlan {
 
   private catchUp(server: Server): void {
     this.phase = 'catching up'
+    this.committedBefore = server.commitIndex
     this.hurry()
     this.onState(server)
   }
@@ -145,7 +148,7 @@ export class MembershipPlan {
   }
 
   private watch(server: Server): void {
-    const { role, log, settings, commitIndex } = server
+    const { role, log, commitIndex } = server
     if (role._tag !== 'Leader') return
     this.last = server
     // The leader changes the configuration too, when the newcomers let it raise the version of the cluster.
@@ -156,9 +159,14 @@ export class MembershipPlan {
       if (progress === undefined || isVoter(log.configuration, progress)) continue
       this.follow(progress, role.sending(id), log.lastIndex)
       if (this.over) return
-      isReady &&= isCaughtUp(progress, log, settings)
+      isReady &&= this.hasCaughtUp(progress, server)
     }
     if (isReady) this.change()
+  }
+
+  /** A learner whose disk hangs may lack only a few entries, but it never stores them. */
+  private hasCaughtUp(progress: Progress, { log, settings }: Server): boolean {
+    return progress.matchIndex >= this.committedBefore && isCaughtUp(progress, log, settings)
   }
 
   /** Reports how far a new voter is. Each step of it starts the time limit again. */
@@ -201,7 +209,7 @@ export class MembershipPlan {
     if (role.followers.some(isAtWork) && this.extensions++ < maxExtensions) return this.hurry()
     const isBehind = (id: NodeId): boolean => {
       const progress = role.follower(id)
-      return progress !== undefined && !isCaughtUp(progress, last.log, last.settings)
+      return progress !== undefined && !this.hasCaughtUp(progress, last)
     }
     const learners = [...this.reached]
     const awaited = learners.find(([id]) => isBehind(id)) ?? learners[0]
