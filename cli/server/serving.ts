@@ -226,6 +226,7 @@ const serve = (
     corsOrigins,
     dashboard,
     failureTolerance: () => autopilot?.failureTolerance() ?? null,
+    whyNotReady: () => autopilot?.whyNotReady() ?? null,
   }
   // An autopilot may not have made its directory yet.
   const http$ = readIdentity(setup.directory).pipe(

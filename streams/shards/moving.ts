@@ -76,7 +76,8 @@ export const moving = ({ server, memberOf, scheduler }: MovingOptions): Moving =
     const handOvers = remove.includes(raft.id) ? heirs.map(handOver) : []
     // The replica that leaves can serve. If the leader dies, its successor may have to.
     const ready$ = allApplied(promote).pipe(takeUntil(changed$.pipe(auditTime(answerMs, scheduler))))
-    const change$ = defer(() => raft.changeMembership({ promote, remove }))
+    // The map decides who is a member, so the log need not remember who has left.
+    const change$ = defer(() => raft.changeMembership({ promote, remove, mayReturn: true }))
     return ready$.pipe(mergeMap(() => concat(...handOvers, change$)))
   }
 

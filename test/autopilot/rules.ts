@@ -1,7 +1,8 @@
 import { deepStrictEqual as equal, match, ok } from 'node:assert'
 import { defaultHealing } from '../../src/raft/autopilot/healing.js'
 import { nodeId } from '../../src/raft/ids.js'
-import { members, noMembers, votersOnly } from '../../src/raft/state/configuration.js'
+import { members, noMembers, versionOf, votersOnly } from '../../src/raft/state/configuration.js'
+import { newestVersion } from '../../src/raft/state/version.js'
 import { present } from '../../streams/base/rx/present.js'
 import type { AutopilotOptions } from '../../streams/raft/autopilot/autopilot.js'
 import { type Machine, peersOf, type World, writes } from './world.js'
@@ -47,6 +48,28 @@ const stateOf = ({ store }: Machine): string => store!.getState().writes
 const replace = (world: World, ...machines: ReadonlyArray<Machine>): void => {
   for (const machine of machines) world.wipe(machine)
   for (const machine of machines) world.start(machine)
+}
+
+/** Lets time pass, and looks every 100 ms that this holds. */
+const expectAlways = (world: World, ms: number, isSo: () => boolean): void =>
+  equal(
+    world.until(() => !isSo(), ms),
+    null,
+  )
+
+const hasLeft = ({ store }: Machine): boolean => JSON.stringify(present(store!.stopped$)).includes('An operator has removed')
+
+/** Three replicas that an operator has made, at this cluster version. */
+const madeByHand = (world: World, version: number, options: Partial<AutopilotOptions> = {}): ReadonlyArray<Machine> => {
+  world.versionOf = () => version
+  const machines = founders.map((id) => world.add(id, options))
+  for (const machine of machines) {
+    machine.disk = world.newDisk({ ...votersOnly(founders.map(nodeId)), version })
+    machine.disk.belonging = { founding: { clusterId: 'made-by-hand', founders: [] }, expelled: [] }
+    world.start(machine)
+  }
+  expectVoters(world, founders)
+  return machines
 }
 
 export const rules: Readonly<Record<string, (world: World) => void>> = {
@@ -304,6 +327,114 @@ export const rules: Readonly<Record<string, (world: World) => void>> = {
     ok(!world.isMember(n4))
   },
 
+  'a removal stays if the leader dies as it acknowledges it, also its own': (world) => {
+    running(world, five)
+    for (const isOwn of [false, true]) {
+      const leader = world.leader()!
+      const gone = isOwn ? leader : world.machines.findLast((one) => one !== leader && world.isMember(one))!
+      const stage$ = leader.store!.raft.changeMembership({ remove: [gone.id] })
+      stage$.subscribe(({ _tag }) => _tag === 'Committed' && (world.isCut = (from, to) => from === leader || to === leader))
+      ok(world.until(() => present(stage$)?._tag === 'Committed') !== null)
+      world.crash(leader)
+      leader.disk.belonging = { ...leader.disk.belonging, expelled: [] } // The crash may come before that write.
+      world.isCut = () => false
+      world.start(leader)
+      world.run(8_000)
+      equal([said(world, 'Added'), world.isMember(gone), hasLeft(gone)], [[], false, true])
+    }
+  },
+
+  'before cluster version 3, statuses spread a removal, and the operator is warned': (world) => {
+    madeByHand(world, 2, { heals: true, healing: { ...defaultHealing, removeAfterMs: 4_000 } })
+    const [n4] = startAll(world, ['n4']) as [Machine]
+    ok(world.until(() => world.isReady(n4)) !== null)
+    world.crash(n4)
+    ok(world.until(() => !world.isMember(n4)) !== null)
+    world.start(n4)
+    ok(world.until(() => world.isReady(n4)) !== null)
+    world.leader()!.store!.raft.changeMembership({ remove: ['n4'] })
+    world.run(5_000)
+    const { configuration } = world.committed!
+    equal([hasLeft(n4), versionOf(configuration), 'expelled' in configuration], [true, 2, false])
+    match(said(world, 'Notice').join(), /^The log cannot record that n4 must stay out, because n\d, n\d and n4 did not report/)
+  },
+
+  'a former directory that healing has replaced is not expelled': (world) => {
+    const [, , n3] = running(world)
+    const { disk } = n3
+    replace(world, n3)
+    expectVoters(world, founders)
+    world.crash(n3)
+    n3.disk = disk
+    world.start(n3)
+    expectVoters(world, founders)
+  },
+
+  'a refused clone neither moves the member nor keeps its next directory out': (world) => {
+    running(world)
+    const original = world.machines.find((machine) => machine !== world.leader())!
+    const clone = world.clone(original)
+    for (const token of ['b', 'c']) expectWrite(world, original, token)
+    world.run(300)
+    world.start(clone)
+    expectAlways(world, 15_000, () => world.isReady(original))
+    equal(said(world, 'Moved'), [])
+    replace(world, original)
+    expectVoters(world, founders)
+    world.crash(clone)
+  },
+
+  'machines can be replaced one by one, each as soon as all are ready': (world) => {
+    const machines = running(world)
+    for (const machine of machines) {
+      replace(world, machine)
+      ok(world.until(() => machines.every((one) => world.isReady(one))) !== null)
+      equal(world.voters(), founders)
+    }
+    equal(machines.map(stateOf), [' a', ' a', ' a'])
+  },
+
+  'a learner stays ready when a second one comes, which is ready when both vote': (world) => {
+    running(world)
+    const [n4] = startAll(world, ['n4']) as [Machine]
+    ok(world.until(() => world.isReady(n4), 1_500) !== null)
+    const [n5] = startAll(world, ['n5']) as [Machine]
+    expectAlways(world, 6_000, () => world.isReady(n4) && (!world.isReady(n5) || world.voters().length === 5))
+    ok(world.isReady(n5))
+    const [n6] = startAll(world, ['n6']) as [Machine]
+    ok(world.until(() => world.isReady(n6), 1_500) !== null)
+  },
+
+  'a learner does not wait for another one that is down': (world) => {
+    const [, , , n4, n5] = running(world, five)
+    for (const machine of [n4, n5]) world.crash(machine)
+    expectVoters(world, founders)
+    world.start(n4)
+    ok(world.until(() => world.isReady(n4), 3_000) !== null)
+  },
+
+  'learners are ready if the leader wants fewer voters than they expect': (world) => {
+    running(world, founders, { healing: { ...defaultHealing, maxVoters: 3 } })
+    const further = startAll(world, ['n4', 'n5'])
+    ok(world.until(() => further.every((one) => world.isReady(one)), 7_000) !== null)
+    equal(world.voters(), founders)
+  },
+
+  'a replica that serves no read is not ready, and the others stay ready': (world) => {
+    running(world)
+    const leader = world.leader()!
+    const [ill, well] = world.machines.filter((machine) => machine !== leader) as [Machine, Machine]
+    const faults = [() => (world.maySpeak = (machine) => machine !== ill), () => (ill.disk.hangsUntil = world.now + 4_000)]
+    for (const fault of faults) {
+      fault()
+      expectWrite(world, well, 'b')
+      expectAlways(world, 3_000, () => world.isReady(leader) && world.isReady(well))
+      ok(!world.isReady(ill))
+      world.maySpeak = () => true
+      ok(world.until(() => world.isReady(ill), 5_000) !== null)
+    }
+  },
+
   'all stop, and return at new addresses without a leader': (world) => {
     const [n1, n2, , n4, n5] = running(world, five)
     for (const machine of [n1, n2]) world.crash(machine)
@@ -328,13 +459,7 @@ export const rules: Readonly<Record<string, (world: World) => void>> = {
   },
 
   'a cluster that an operator made keeps its members, unless healing is asked for': (world) => {
-    const machines = founders.map((id) => world.add(id))
-    for (const machine of machines) {
-      machine.disk = world.newDisk(votersOnly(founders.map(nodeId)))
-      machine.disk.belonging = { founding: { clusterId: 'made-by-hand', founders: [] }, expelled: [] }
-      world.start(machine)
-    }
-    expectVoters(world, founders)
+    const machines = madeByHand(world, newestVersion)
     const [n4] = startAll(world, ['n4']) as [Machine]
     world.run(8_000)
     equal([said(world, 'Founding'), changes(world)], [[], []])

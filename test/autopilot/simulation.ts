@@ -2,6 +2,7 @@ import { membersOf, voterSets } from '../../src/raft/state/configuration.js'
 import { present } from '../../streams/base/rx/present.js'
 import { findings, spread, type Violation } from '../mutations/scenarios/scenario.js'
 import { type Machine, World, writes } from './world.js'
+import { Promises } from './promises.js'
 import { Jobs } from './jobs.js'
 
 /*
@@ -15,6 +16,9 @@ export const checks = [
   'no write lost',
   'no stop',
   'heals',
+  'ready',
+  'stays out',
+  'no copy',
   'tick once',
   'every tick',
   'rising tokens',
@@ -32,7 +36,8 @@ export const simulateReplicas = (seed: number): Report => {
   const { say, violations } = findings()
   const counts: Record<string, number> = {}
   const count = (kind: string): void => void (counts[kind] = (counts[kind] ?? 0) + 1)
-  const nemesis = new Nemesis(world, count)
+  const promises = new Promises(world, say)
+  const nemesis = new Nemesis(world, count, promises)
   const acknowledged = new Map<string, string>()
   const leaders = new Map<string, string>()
   const clusterOf = ({ disk }: Machine): string => disk.belonging.founding?.clusterId ?? 'none'
@@ -42,13 +47,16 @@ export const simulateReplicas = (seed: number): Report => {
     if (_tag !== 'Waiting' && _tag !== 'Rejected') nemesis.after(machine)
   }
   const configurations = new WeakSet<object>()
-  world.onState = ({ role, currentTerm, log }, machine) => {
+  world.onState = (server, machine) => {
+    const { role, currentTerm, log } = server
     if (role._tag === 'Candidate' && log.lastIndex === 0 && world.random() < 0.2) nemesis.after(machine)
     if (role._tag !== 'Leader') return
     const term = `term ${currentTerm} of ${clusterOf(machine)}`
     if ((leaders.get(term) ?? machine.disk.incarnation) !== machine.disk.incarnation) say('one leader', `two leaders in ${term}`)
     leaders.set(term, machine.disk.incarnation)
-    if (!configurations.has(log.configuration)) nemesis.after(machine)
+    if (configurations.has(log.configuration)) return
+    promises.appended(server)
+    nemesis.after(machine)
     configurations.add(log.configuration)
   }
 
@@ -56,7 +64,19 @@ export const simulateReplicas = (seed: number): Report => {
   let tokens = 0
   const write = (machine: Machine): void => {
     const token = `w${++tokens}`
-    machine.store?.dispatch(writes.made(token)).subscribe(({ _tag }) => _tag === 'Reduced' && acknowledged.set(token, clusterOf(machine)))
+    machine.store?.dispatch(writes.made(token)).subscribe(({ _tag }) => {
+      if (_tag !== 'Reduced') return
+      acknowledged.set(token, clusterOf(machine))
+      promises.written.set(token, world.now)
+    })
+  }
+
+  const look = (): void => {
+    promises.judge()
+    for (const machine of world.machines) {
+      const stopped = machine.store === null ? null : present(machine.store.stopped$)
+      if (stopped !== null && !nemesis.replaceDismissed(machine)) say('no stop', `${machine.id}: ${JSON.stringify(stopped)}`)
+    }
   }
 
   for (let n = 1, size = [3, 3, 4, 5, 5, 6][world.whole(0, 5)]!; n <= size; n++) {
@@ -71,16 +91,13 @@ export const simulateReplicas = (seed: number): Report => {
     if (world.random() < 0.7) {
       nemesis.strike(nemesis.any(), 'shrink')
       world.run(4_900)
-    }
+    } else nemesis.strike(nemesis.any(), 'dismiss')
   }
   const endMs = world.now + world.whole(2_000, 16_000)
   while (world.now < endMs) {
     write(nemesis.any())
     if (world.random() < nemesis.rate) nemesis.strike(nemesis.any())
-    for (const { id, store } of world.machines) {
-      const stopped = store === null ? null : present(store.stopped$)
-      if (stopped !== null) say('no stop', `${id}: ${JSON.stringify(stopped)}`)
-    }
+    look()
     world.run(world.whole(100, 700))
   }
   nemesis.end()
@@ -93,7 +110,8 @@ export const simulateReplicas = (seed: number): Report => {
     members().every((machine) => world.isReady(machine)) &&
     world.voters().length >= wanted &&
     ['n1', 'n2', 'n3'].every((id) => world.voters().includes(id))
-  if (world.until(isWhole, 60_000) === null) say('heals', `after a minute without faults the voters are [${world.voters().join()}]`)
+  if (world.until(() => (look(), isWhole()), 60_000) === null)
+    say('heals', `after a minute without faults the voters are [${world.voters().join()}]`)
   else {
     const last = `w${tokens + 1}`
     write(members()[0]!)
@@ -119,16 +137,20 @@ class Nemesis {
   private readonly kinds: ReadonlyArray<keyof Nemesis['faults']>
   /** The lost disks that had taken part in an election. */
   private readonly lost: { readonly id: string; readonly incarnation: string }[] = []
+  /** The disks whose removal an operator has asked for. */
+  private readonly dismissed = new Set<string>()
   private cuts: ReadonlyArray<(from: Machine, to: Machine) => boolean> = []
   private lastAt = 0
 
   constructor(
     private readonly world: World,
     private readonly count: (kind: string) => void,
+    private readonly promises: Promises,
   ) {
     this.rate = 0.05 + 0.3 * world.random()
     this.kinds = (Object.keys(this.faults) as (keyof Nemesis['faults'])[]).filter((kind) => kind === 'wipe' || world.random() < 0.6)
     world.isCut = (from, to) => this.cuts.some((isCut) => isCut(from, to))
+    world.maySpeak = (machine) => world.machines.includes(machine) // The network refuses clones.
   }
 
   any(): Machine {
@@ -157,6 +179,13 @@ class Nemesis {
     for (const machine of world.machines) world.start(machine)
   }
 
+  /** A replica that has stopped because it was removed gets an empty disk. False for any other. */
+  replaceDismissed(machine: Machine): boolean {
+    if (!this.dismissed.has(machine.disk.incarnation) || this.world.isMember(machine)) return false
+    this.world.wipe(machine)
+    return Boolean(this.world.start(machine))
+  }
+
   /** Each returns false if it could do nothing. */
   private readonly faults = {
     crash: (machine: Machine) => this.restart(machine),
@@ -176,6 +205,17 @@ class Nemesis {
       if (world.machines.length > new Set(world.machines.map((machine) => machine.id)).size || !this.mayLose(id)) return false
       return Boolean(world.start(world.add(id)))
     },
+    dismiss: () => this.world.machines.toReversed().some((machine) => this.dismiss(machine)),
+    clone: (machine: Machine) => {
+      const { world } = this
+      if (!world.isReady(machine)) return false
+      const clone = world.clone(machine)
+      return this.later(() => {
+        this.promises.clones.add(world.start(clone))
+        this.later(() => world.crash(clone))
+      })
+    },
+    hang: ({ disk }: Machine) => Boolean((disk.hangsUntil = this.world.now + this.world.whole(100, 6_000))),
     isolate: (machine: Machine) => this.cut((from, to) => (from === machine) !== (to === machine)),
     oneWay: (machine: Machine) => this.cut((_, to) => to === machine),
     partition: () => {
@@ -216,6 +256,22 @@ class Nemesis {
       machine.ip = world.newIp()
     }
     return this.later(() => world.start(machine))
+  }
+
+  /** An operator removes a further replica. The leader may die as it acknowledges that. */
+  private dismiss(machine: Machine): boolean {
+    const { world } = this
+    const { id, disk } = machine
+    const leader = world.leader()
+    if (leader === undefined || id <= 'n3' || !world.isMember(machine) || !this.mayLose(id)) return false
+    this.lost.push({ id, incarnation: disk.incarnation })
+    this.dismissed.add(disk.incarnation)
+    leader.store!.raft.changeMembership({ remove: [id] }).subscribe(({ _tag }) => {
+      if (_tag !== 'Committed') return
+      this.promises.removed.add(disk.incarnation)
+      if (world.random() < 0.5) world.scheduler.schedule(() => this.strike(leader, 'crash'))
+    })
+    return true
   }
 
   private wipe(machine: Machine): boolean {

@@ -5,7 +5,9 @@ import { type Incarnation, nodeId } from '../../src/raft/ids.js'
 import type { Message } from '../../src/raft/messages.js'
 import type { Address } from '../../src/raft/state/address.js'
 import { type Configuration, membersOf, noMembers, voterSets } from '../../src/raft/state/configuration.js'
+import type { Run } from '../../src/raft/state/runs.js'
 import type { Server } from '../../src/raft/state/server.js'
+import { newestVersion } from '../../src/raft/state/version.js'
 import { present } from '../../streams/base/rx/present.js'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 import { Autopilot, type AutopilotOptions } from '../../streams/raft/autopilot/autopilot.js'
@@ -70,6 +72,10 @@ export class World {
   isCut: (from: Machine, to: Machine) => boolean = () => false
   /** The machines whose requests for votes pass. */
   mayStand: (machine: Machine) => boolean = () => true
+  /** The machines whose messages of Raft pass. Probes pass in any case. */
+  maySpeak: (machine: Machine) => boolean = () => true
+  /** The newest cluster version that a machine reports. */
+  versionOf: (machine: Machine) => number = () => newestVersion
   /** The share of messages and probes that take up to two seconds. */
   slowness = 0
   /** The newest configuration that any server has committed. */
@@ -77,6 +83,8 @@ export class World {
   onEvent: (event: ReplicaEvent, machine: Machine) => void = () => undefined
   onStart: (store: NonNullable<Machine['store']>) => void = () => undefined
   onState: (server: Server, machine: Machine) => void = () => undefined
+  /** The run with which each machine last opened its network. */
+  readonly runs = new Map<Machine, Run>()
   private readonly endpoints = new Map<string, Endpoint>()
   private ips = 0
 
@@ -108,10 +116,9 @@ export class World {
 
   newDisk(members: Configuration = noMembers, onAbandon = (['kept', 'lost', 'torn'] as const)[this.whole(0, 2)]!): Disk {
     const { random } = this
-    const scheduler: SchedulerLike = {
-      now: () => this.now,
-      schedule: (work, ms = 0, state?) => this.scheduler.schedule(work, Math.max(ms, disk.hangsUntil - this.now), state),
-    }
+    const schedule: VirtualScheduler['schedule'] = (work, ms, state) =>
+      this.scheduler.schedule(work, Math.max(ms ?? 0, disk.hangsUntil - this.now), state)
+    const scheduler: SchedulerLike = { now: () => this.now, schedule }
     const incarnation = Array.from({ length: 32 }, () => this.whole(0, 15).toString(16)).join('') as Incarnation
     const disk: Disk = {
       incarnation,
@@ -132,6 +139,11 @@ export class World {
     const machine = { id, ip: this.newIp(), hasName, disk: this.newDisk(), options, store: null, autopilot: null }
     this.machines.push(machine)
     return machine
+  }
+
+  /** A machine at another address, with a copy of that disk as it is now. It is not among `machines`. */
+  clone({ id, disk, options }: Machine): Machine {
+    return { id, ip: this.newIp(), hasName: false, disk: { ...disk, storage: disk.storage.copy() }, options, store: null, autopilot: null }
   }
 
   start(machine: Machine): Machine {
@@ -244,6 +256,7 @@ export class World {
           let peers: PeerAddresses = {}
           let configuration: Configuration | null = null
           this.endpoints.set(ip, here)
+          this.runs.set(machine, user!.run!())
           events.add(peers$.subscribe((now) => (peers = now)))
           events.add(user!.configuration$.subscribe((now) => (configuration = now)))
           events.add(
@@ -271,8 +284,9 @@ export class World {
   private carry(here: Endpoint, message: Message, address: Address | undefined): void {
     const { machine, user, clusterId } = here
     const { ip } = machine
-    if (message._tag === 'PreVote' && !this.mayStand(machine)) return
-    const received = { _tag: 'Received', message, incarnation: user.incarnation, run: user.run!() } as const
+    if (!this.maySpeak(machine) || (message._tag === 'PreVote' && !this.mayStand(machine))) return
+    const run = { ...user.run!(), version: this.versionOf(machine) }
+    const received = { _tag: 'Received', message, incarnation: user.incarnation, run } as const
     this.send(machine, address === undefined ? (here.callers.get(message.to) ?? null) : this.resolve(address), (there) => {
       if (there?.machine.id !== message.to || there.clusterId !== clusterId)
         return here.events.next({ _tag: 'Unreachable', peer: message.to })

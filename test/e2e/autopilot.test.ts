@@ -3,6 +3,7 @@ import { spawn } from 'node:child_process'
 import * as fs from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { exhaustMap, filter, firstValueFrom, interval } from 'rxjs'
 import { freePortBase, killAll, run, Running, start } from './processes.js'
 import { agree, until } from './servers.js'
 
@@ -76,6 +77,14 @@ it.concurrent(
     await n3.kill('SIGKILL')
     fs.rmSync(join(cwd, 'n3'), { recursive: true })
     await pod('n3')
+    await until([urls[2]!], ([status]) => status!.keys === 1)
+    await firstValueFrom(
+      interval(20).pipe(
+        exhaustMap(() => fetch(`${urls[2]!}/readyz`)),
+        filter(({ ok }) => ok),
+      ),
+    )
+    expect(await (await fetch(`${urls[2]!}/v1/members`)).json()).toMatchObject({ members: ids.map((id) => ({ id, votes: true })) })
     await anyOf([n1, n2], /n3 caught up: 3 replicas vote/)
     await until(urls, (all) => all.every(({ keys }) => keys === 1))
   },

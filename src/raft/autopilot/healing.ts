@@ -88,7 +88,7 @@ const readmit: Rule = (situation, { readmitAfterMs }) => {
       waiting = { _tag: 'Waiting', message: `A second process has the name ${id}, and is not admitted while the member ${id} answers.` }
     else if (contact.silentMs >= readmitAfterMs && !isHeard(former)) {
       const message = `${id} has a new data directory, and its former one is silent. It is a learner until it has caught up.`
-      return { _tag: 'Readmitted', change: { remove: [id], add: [memberFor(asker)] }, message }
+      return { _tag: 'Readmitted', change: { remove: [id], add: [memberFor(asker)], mayReturn: true }, message }
     }
   }
   return waiting
@@ -133,6 +133,26 @@ const promote: Rule = (situation, { maxVoters, promoteAfterMs, demoteAfterMs }) 
   return { _tag: 'Waiting', message: `${self.id} stays the only voter until three replicas run, each with three names in \`peers\`.` }
 }
 
+/**
+ * Whether healing will promote a learner. `Certain` does not depend on any other learner. `Likely` holds if the other
+ * learners catch up too.
+ */
+export type Prospect = 'Certain' | 'Likely' | 'None'
+
+/** A learner's own estimate. It has no contacts, so it asks the policy as if all but the `silent` had caught up. */
+export const prospectOf = (id: NodeId, known: Omit<Situation, 'contacts'>, silent: ReadonlyArray<NodeId>, healing: Healing): Prospect => {
+  const { voters, learners } = known.configuration
+  const contacts = learners.map(({ id }): Contact =>
+    silent.includes(id)
+      ? { id, silentMs: Infinity, answeringMs: null, isCaughtUp: false }
+      : { id, silentMs: 0, answeringMs: Infinity, isCaughtUp: true },
+  )
+  const situation = { ...known, contacts }
+  const remedy = promote(situation, healing)
+  if (remedy?._tag !== 'Promoted' || remedy.change.promote?.includes(id) !== true) return 'None'
+  return isAnchor(situation, id) && voters.length > 1 ? 'Certain' : 'Likely'
+}
+
 const odd = (count: number): number => (count % 2 === 1 ? count : count - 1)
 
 /** Silence demotes, it does not remove. */
@@ -150,7 +170,11 @@ const demote: Rule = (situation, { demoteAfterMs }) => {
 const remove: Rule = (situation, { removeAfterMs }) => {
   const id = silentAmong(situation, situation.configuration.learners, removeAfterMs)
   if (id === undefined) return null
-  return { _tag: 'Removed', change: { remove: [id] }, message: `${id} was silent for long, and is no member. It may ask to join again.` }
+  return {
+    _tag: 'Removed',
+    change: { remove: [id], mayReturn: true },
+    message: `${id} was silent for long, and is no member. It may ask to join again.`,
+  }
 }
 
 const move: Rule = ({ self, configuration, heard }) => {

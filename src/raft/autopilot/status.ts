@@ -1,15 +1,15 @@
 import * as t from 'io-ts'
 import { Incarnation, NodeId } from '../ids.js'
 import { Address } from '../state/address.js'
+import { isCopy, type LastRun, lastRunOf, Run } from '../state/runs.js'
 
 /*
  * Not in the paper. Replicas that found and heal their cluster by themselves exchange their statuses, beside Raft and
  * before it (docs/replicas.md). No status decides a vote or a commit.
  */
 
-/** The most members that the autopilot admits, and the most expelled data directories that it remembers. */
+/** The most members that the autopilot admits. */
 export const maxMembers = 32
-export const maxExpelled = 64
 
 /** A data directory, by the name of its replica. */
 export const Directory = t.type({ id: NodeId, incarnation: Incarnation })
@@ -27,6 +27,8 @@ export type Founding = t.TypeOf<typeof Founding>
 /** The facts that a replica states about itself, to each replica that it asks or answers. */
 export const Status = t.type({
   ...Directory.props,
+  /** Tells the process from a copy of its data directory. Former releases leave it out. */
+  run: t.union([Run, t.undefined]),
   /** The name of the cluster, as the operator gave it. */
   cluster: t.string,
   /** The names in its `peers`, sorted. */
@@ -44,6 +46,12 @@ export const Status = t.type({
   failureTolerance: t.union([t.number, t.null]),
 })
 export type Status = t.TypeOf<typeof Status>
+
+/** True if Raft does not hear the process that states this: it runs from a copy of a directory, or has ended. */
+export const isOfCopy = ({ id, incarnation, run }: Status, lastRuns: ReadonlyArray<LastRun>): boolean => {
+  const last = lastRunOf(lastRuns, id, incarnation)
+  return run !== undefined && last !== null && isCopy(run, last)
+}
 
 /** The sentence for a list of names: `n1, n2 and n3`. */
 export const namesText = (names: ReadonlyArray<string>): string =>

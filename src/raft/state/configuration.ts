@@ -37,14 +37,15 @@ export const Simple = t.readonly(
   t.exact(
     t.intersection([
       t.type({ _tag: t.literal('Simple'), version: ClusterVersion, voters: t.readonlyArray(Member), learners: t.readonlyArray(Member) }),
-      t.partial({ stateMachineVersion: KnownVersion }),
+      t.partial({ stateMachineVersion: KnownVersion, expelled: t.readonlyArray(Incarnation) }),
     ]),
   ),
   'Simple',
 )
 /**
  * Voters decide; learners receive the log and do not count (thesis §4.2.1). For `version` and `stateMachineVersion` see
- * version.ts.
+ * version.ts. `expelled` has the data directories that were last removed for good, oldest first. No rule of Raft reads
+ * it: replicas that heal their cluster do not admit these again.
  */
 export type Simple = t.TypeOf<typeof Simple>
 
@@ -146,6 +147,12 @@ export const versionOf = (c: Configuration): ClusterVersion =>
  */
 export const stateMachineVersionOf = (c: Configuration): number =>
   c._tag === 'Simple' ? (c.stateMachineVersion ?? 1) : Math.min(stateMachineVersionOf(c.old), stateMachineVersionOf(c.new))
+
+/** The most expelled data directories that are remembered. */
+export const maxExpelled = 64
+
+/** The data directories that were removed for good. One that an operator has added again may still be among them. */
+export const expelledIn = (c: Configuration): ReadonlyArray<Incarnation> => (c._tag === 'Simple' ? c : c.new).expelled ?? []
 
 /**
  * The member `id`; undefined if there is none. Every message needs it, and a search among a few names costs less than a

@@ -81,7 +81,8 @@ export const configurationBytes = (configuration: Configuration): Uint8Array =>
   Uint8Array.from(JSON.stringify(configuration, onlyFields), (c) => c.charCodeAt(0))
 
 /** The fields of configurations, and the positions in their lists. */
-const fields = /^(_tag|version|stateMachineVersion|voters|learners|old|new|id|incarnation|peerAddress|clientAddress|host|port|\d*)$/
+const fields =
+  /^(_tag|version|stateMachineVersion|expelled|voters|learners|old|new|id|incarnation|peerAddress|clientAddress|host|port|\d*)$/
 
 /** Leaves out all other fields, as the codec of configurations does. */
 const onlyFields = (name: string, value: unknown): unknown => (fields.test(name) ? value : undefined)

@@ -2,8 +2,18 @@ import * as t from 'io-ts'
 import * as either from '../../either.js'
 import { byCodeUnit, Incarnation, NodeId } from '../ids.js'
 import { Address } from './address.js'
-import { type Configuration, type Member, memberOf, type Simple, withIncarnations } from './configuration.js'
+import {
+  type Configuration,
+  expelledIn,
+  maxExpelled,
+  type Member,
+  memberOf,
+  membersOf,
+  type Simple,
+  withIncarnations,
+} from './configuration.js'
 import { configurationBytes, maxConfigurationBytes } from './entry.js'
+import { allows } from './version.js'
 
 /**
  * A server that is to be added: its name, and where it is reached. Its `incarnation` may be left out. The leader then
@@ -37,6 +47,7 @@ const names = t.readonlyArray(NodeId)
  *  - `remove`: these members leave. A name in `remove` and in `add` gets a new data directory, and keeps the addresses
  *    that `add` does not give;
  *  - `move`: these members have new addresses;
+ *  - `mayReturn`: the data directories in `remove` are not recorded as `expelled`;
  *  - `force`: make the change even if no majority answers after it.
  *
  * @example
@@ -50,6 +61,7 @@ export const MembershipChange = t.readonly(
       demote: names,
       remove: names,
       move: t.readonlyArray(Moved),
+      mayReturn: t.boolean,
       force: t.boolean,
     }),
   ),
@@ -107,7 +119,7 @@ export const changed = (
     list.filter(({ id }) => !gone.has(id)).map((member) => ({ ...member, ...move.find(({ id }) => id === member.id) }))
   const [voters, learners] = [stay(old.voters), stay(old.learners)]
   const after: Simple = {
-    ...old,
+    ...withExpelled(old, change.mayReturn === true ? [] : remove),
     voters: byName([...voters.filter((member) => !isDemoted(member)), ...learners.filter(isPromoted)]),
     learners: byName([...learners.filter((member) => !isPromoted(member)), ...voters.filter(isDemoted), ...add.map(asMember(before))]),
   }
@@ -119,6 +131,13 @@ export const changed = (
 }
 
 const invalid = (why: InvalidChange['why'], id: NodeId | null = null) => either.left<InvalidChange>({ _tag: 'InvalidChange', why, id })
+
+/** `old`, with the data directories of `ids` as the latest expelled ones. Members leave that list. */
+const withExpelled = (old: Simple, ids: ReadonlyArray<NodeId>): Simple => {
+  const earlier = expelledIn(old).filter((one) => membersOf(old).every(({ incarnation }) => incarnation !== one))
+  const expelled = [...earlier, ...ids.flatMap((id) => memberOf(old, id)?.incarnation ?? [])].slice(-maxExpelled)
+  return allows(old.version, 'expelled') && (expelled.length > 0 || old.expelled !== undefined) ? { ...old, expelled } : old
+}
 
 /** A name with a new data directory is reached where the former one was, unless the change says otherwise. */
 const asMember =

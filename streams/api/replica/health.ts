@@ -10,7 +10,7 @@ import type { Raft } from '../../raft/server/raftServer.js'
 export interface ReplicaHealth {
   /** False once it has stopped. A replica without a leader is live: a restart would not help it. */
   readonly isLive: boolean
-  /** True while it is a member, hears a leader, and has caught up. */
+  /** True while it serves a read promptly, and does not wait for its vote. */
   readonly isReady: boolean
   /** Why it is not ready; null if it is. */
   readonly reason: string | null

@@ -35,7 +35,7 @@ export const probesOf = (health: () => ReplicaHealth, raft: Pick<Raft, 'metrics$
     const { isReady, voters, failureTolerance } = health()
     return prometheusText([
       ...(ofRaft === null ? [] : raftFamilies(ofRaft)),
-      gauge('ready', '1 while this replica is a member, hears a leader and has caught up.', Number(isReady)),
+      gauge('ready', '1 while this replica serves a read promptly, and does not wait for its vote.', Number(isReady)),
       gauge('voters', 'Members that vote.', voters.length),
       toleranceFamily(failureTolerance),
     ])

@@ -40,7 +40,7 @@ export interface KvHttpOptions extends Partial<KvHttpTuning> {
  *   maxWatches: 100, maxWatchBehind: 1_000, maxWatchBytes: 16 << 20, watchStallMs: 10_000, watchHeartbeatMs: 5_000,
  *   maxConnections: 1_024, maxConnectionsPerAddress: 256, maxPipelined: 16,
  *   lingerMs: 2_000, headersTimeoutMs: 5_000, requestTimeoutMs: 30_000, keepAliveMs: 60_000,
- *   failureTolerance: () => null, onTrouble: (warning) => console.error(warning),
+ *   failureTolerance: () => null, whyNotReady: () => null, onTrouble: (warning) => console.error(warning),
  * }
  * kvHttp({ server: kvServer, port: 7401, ...tuning }).subscribe()
  */
@@ -86,6 +86,8 @@ export interface KvHttpTuning {
   readonly steps: string | null
   /** The value of the gauge `rxraft_failure_tolerance`, as an autopilot knows it. Default: null, for no gauge. */
   readonly failureTolerance: () => number | null
+  /** A further reason for 503 at `/readyz`, as an autopilot knows it. Default: null, for none. */
+  readonly whyNotReady: () => string | null
   /** How long a request waits for a leader before it gets 503. Default 4,000. */
   readonly leaderWaitMs: number
   /** How long a request may take in all. Then a write gets 504, and a read 503. Default 10,000. */
@@ -170,6 +172,7 @@ const defaults: KvHttpTuning = {
   dashboard: true,
   steps: null,
   failureTolerance: () => null,
+  whyNotReady: () => null,
   leaderWaitMs: 4_000,
   answerTimeoutMs: 10_000,
   maxRequests: 8_192,
@@ -216,6 +219,7 @@ export const tunedHttp = (options: KvHttpOptions): TunedHttp => {
     dashboard: flag,
     steps: orNull(text),
     failureTolerance: fn,
+    whyNotReady: fn,
     leaderWaitMs: whole(),
     answerTimeoutMs: whole(),
     maxRequests: whole(),

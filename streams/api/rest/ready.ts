@@ -40,8 +40,13 @@ export const readyOf = ({ context }: Asked): Observable<HttpAnswer> => {
   if (closing$.value) return of(notRunning())
   if (machine !== null) return machineReady(context, machine)
   if (server.store().historyId === null) return of(notRunning())
-  const answer = (read: KvResult): HttpAnswer =>
-    isRead(read) ? json(200, { ok: true, leader: gateway.leader(), alarms: server.store().alarms }) : refused(read)
+  const answer = (read: KvResult): HttpAnswer => {
+    if (!isRead(read)) return refused(read)
+    const why = options.whyNotReady()
+    return why === null
+      ? json(200, { ok: true, leader: gateway.leader(), alarms: server.store().alarms })
+      : problem(503, 'NotReady', why, soon)
+  }
   return gateway.execute({ request: aRead, token: null, timeoutMs: readyWithinMs }).pipe(map((outcome) => answerOf(outcome, answer)))
 }
 

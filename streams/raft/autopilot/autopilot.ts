@@ -2,6 +2,7 @@ import {
   BehaviorSubject,
   concat,
   concatMap,
+  connect,
   defer,
   distinctUntilChanged,
   EMPTY,
@@ -23,23 +24,34 @@ import {
   timer,
 } from 'rxjs'
 import { toleranceAt } from '../../../src/raft/autopilot/contacts.js'
+import { expelledAt, recordsRemovals, unrecordedText } from '../../../src/raft/autopilot/expulsion.js'
 import { decideFounding, isFounder } from '../../../src/raft/autopilot/founding.js'
-import type { Healing } from '../../../src/raft/autopilot/healing.js'
-import { type Directory, type Founding, namesText, type Status } from '../../../src/raft/autopilot/status.js'
+import { type Healing, type Prospect, prospectOf } from '../../../src/raft/autopilot/healing.js'
+import { type Directory, type Founding, isOfCopy, namesText, type Status } from '../../../src/raft/autopilot/status.js'
 import { byCodeUnit, type NodeId } from '../../../src/raft/ids.js'
 import type { Message } from '../../../src/raft/messages.js'
 import { hearsLeader } from '../../../src/raft/rules/checkQuorum.js'
 import { type Address, isSameAddress } from '../../../src/raft/state/address.js'
 import { logFrom } from '../../../src/raft/state/chunkedLog.js'
-import { incarnationOf, members, membersOf, voterSets, votersOnly } from '../../../src/raft/state/configuration.js'
+import {
+  type Configuration,
+  incarnationOf,
+  type Member,
+  members,
+  membersOf,
+  type Simple,
+  voterSets,
+  votersOnly,
+} from '../../../src/raft/state/configuration.js'
 import { leaderOf, leads, type Server } from '../../../src/raft/state/server.js'
-import { carryingAsk, type Network, type NetworkError } from '../network/network.js'
+import { carryingAsk, type Network, type NetworkError, type NetworkUser } from '../network/network.js'
 import type { OpenStorage, Storage } from '../storage/storage.js'
 import { type Belonging, Belongings, type BelongingStorage } from './belonging.js'
 import { Events } from './events.js'
 import { Healer, type Piloted } from './healer.js'
 import type { PeerAddresses, PeerPort } from './peerPort.js'
 import { addressText, Probing } from './probing.js'
+import { Readiness } from './readiness.js'
 import { addressesFor, hasEntries, isMember, maySend } from './standing.js'
 import { keptMs, recentMs, Statuses } from './statuses.js'
 
@@ -80,12 +92,14 @@ export class Autopilot {
   private readonly statuses: Statuses
   private readonly probing: Probing
   private readonly healer: Healer
+  private readonly readiness: Readiness
   private readonly peers$ = new BehaviorSubject<PeerAddresses>({})
   /** A value here stops the server, as an error of its network. */
   private readonly stop$ = new Subject<unknown>()
   /** They are known when the storage is open. Nothing asks before. */
   private self!: Directory
   private server!: Server
+  private user: NetworkUser | undefined
   /** True for the directory of an operator, which names its members before it has an entry. */
   private isBootstrapped = false
   private startedAt = 0
@@ -98,6 +112,8 @@ export class Autopilot {
     this.statuses = new Statuses(scheduler)
     this.probing = new Probing(port, () => this.status(), scheduler)
     this.healer = new Healer(options.healing)
+    const { promoteAfterMs } = options.healing
+    this.readiness = new Readiness({ prospectIn: (configuration) => this.prospectIn(configuration), promoteAfterMs }, scheduler)
   }
 
   readonly storage: Storage = {
@@ -108,6 +124,7 @@ export class Autopilot {
   }
 
   readonly network: Network = carryingAsk((message$, user) => {
+    this.user = user
     const sent$ = message$.pipe(filter((message) => this.maySend(message)))
     const peers$ = this.peers$.pipe(distinctUntilChanged((a, b) => JSON.stringify(a) === JSON.stringify(b)))
     const networkOf = (founding: Founding | null): Network =>
@@ -128,7 +145,7 @@ export class Autopilot {
     started$
       .pipe(
         switchMap(() => timer(0, tickMs, this.options.scheduler)),
-        mergeMap(() => this.tick(raft)),
+        connect((tick$) => merge(this.readiness.reading(raft, tick$), tick$.pipe(mergeMap(() => this.tick(raft))))),
         takeUntil(raft.stopped$),
       )
       .subscribe({ error: (error: unknown) => this.stop$.next(error) })
@@ -136,13 +153,8 @@ export class Autopilot {
 
   /** Why this replica does not serve; null if it does. */
   whyNotReady(): string | null {
-    const { server } = this
-    const { id, commitIndex, lastApplied, log, currentTerm } = server
-    if (!this.hasData) return this.whyWaiting() ?? `${id} is empty, and waits for a leader.`
-    if (!hearsLeader(server, this.now) || leaderOf(server) === null) return `${id} hears no leader.`
-    if (!isMember(server)) return `${id} is no member yet.`
-    const isCurrent = log.termAt(commitIndex) === currentTerm && commitIndex - lastApplied <= maxApplyLag
-    return isCurrent ? null : `${id} is catching up.`
+    if (this.hasData) return this.readiness.whyNot(this.server)
+    return this.whyWaiting() ?? `${this.options.id} is empty, and waits for a leader.`
   }
 
   /** The number of further voters that may fail, as the leader has last said. 0 without a leader. */
@@ -163,6 +175,17 @@ export class Autopilot {
 
   private get hasData(): boolean {
     return this.isBootstrapped || hasEntries(this.server)
+  }
+
+  /** Whether healing will promote this replica. It knows the leader's `peers`, and assumes that `heal` is the same. */
+  private prospectIn(configuration: Simple): Prospect {
+    if (!this.heals) return 'None'
+    const [own, heard] = [this.status(), this.fellows(keptMs)]
+    const self = heard.findLast(({ id }) => id === leaderOf(this.server)) ?? own
+    const isSilent = (learner: Member): boolean =>
+      this.failureOfMember(learner) !== '' && !heard.some(({ incarnation }) => incarnation === learner.incarnation)
+    const silent = configuration.learners.filter(isSilent).map(({ id }) => id)
+    return prospectOf(own.id, { self, configuration, heard: [own, ...heard] }, silent, this.options.healing)
   }
 
   /** An empty founder gets the founders as its first configuration. It is not stored, so `peers` may still change. */
@@ -201,20 +224,19 @@ export class Autopilot {
   private facts(): Status {
     const { cluster, clientAddress, port } = this.options
     const { founding, expelled } = this.belongings.value
-    const given = { cluster, peers: this.names, address: port.address(), clientAddress }
+    const given = { cluster, peers: this.names, address: port.address(), clientAddress, run: this.user?.run?.() }
     return { ...this.self, ...given, founding, expelled, hasData: false, referrals: [], failureTolerance: null }
   }
 
   private status(): Status {
     const { server, hasData } = this
-    const { log, commitIndex } = server
+    const { log } = server
     const facts = this.facts()
-    const named = [log.configuration, log.configurationAt(commitIndex)].flatMap(membersOf).map(({ incarnation }) => incarnation)
     return {
       ...facts,
       hasData,
       referrals: membersOf(log.configuration).flatMap(({ id, peerAddress }) => this.peers$.value[id] ?? peerAddress ?? []),
-      expelled: facts.expelled.filter((incarnation) => !named.includes(incarnation)), // An operator may add one again.
+      expelled: expelledAt(server, facts.expelled),
       failureTolerance: toleranceAt(server, this.now),
     }
   }
@@ -222,7 +244,8 @@ export class Autopilot {
   /** The statuses of the last `ms` that belong to the founding of this replica. */
   private fellows(ms: number): ReadonlyArray<Status> {
     const clusterId = this.belongings.value.founding?.clusterId
-    return this.statuses.within(ms).filter(({ founding }) => founding !== null && founding.clusterId === clusterId)
+    const all = this.statuses.within(ms).filter(({ founding }) => founding !== null && founding.clusterId === clusterId)
+    return all.filter((status) => !isOfCopy(status, this.server.lastRuns)) // That may have become known since.
   }
 
   private maySend(message: Message): boolean {
@@ -237,7 +260,8 @@ export class Autopilot {
   private hear(other: Status): void {
     const { id, cluster } = this.options
     const { founding } = this.belongings.value
-    if (other.incarnation === this.self.incarnation) return
+    // The network reports a copy. Its status must not replace that of the member.
+    if (other.incarnation === this.self.incarnation || isOfCopy(other, this.server.lastRuns)) return
     const who = `${other.id} at ${addressText(other.address)}`
     if (other.cluster !== cluster)
       return this.warn(`${who} is of the cluster ${other.cluster}, and ${id} of ${cluster}: correct \`peers\` or \`cluster\`.`)
@@ -259,14 +283,21 @@ export class Autopilot {
   }
 
   private moved(before: Server, server: Server): void {
-    const { configuration } = server.log
-    if (leads(before) && leads(server) && configuration !== before.log.configuration)
-      if (this.belongings.expel(this.healer.expelledBy(before.log.configuration, configuration))) this.probing.hurry()
+    if (leads(before) && leads(server) && server.log.configuration !== before.log.configuration)
+      this.spreadRemovals(before.log.configuration)
     if (before.role === server.role) return
     const leader = leaderOf(server)
     if (leader === null || leader === leaderOf(before)) return
     this.probing.hurry()
     this.events.report({ _tag: 'Leader', level: 'info', message: `${leader} leads in term ${server.currentTerm}.` })
+  }
+
+  /** This leader has changed the configuration `before`. Statuses spread a removal that the log cannot record. */
+  private spreadRemovals(before: Configuration): void {
+    const removed = this.healer.expelledBy(before, this.server.log.configuration)
+    if (recordsRemovals(before) || !this.belongings.expel(removed)) return
+    this.probing.hurry()
+    if (this.heals) this.events.report({ _tag: 'Notice', level: 'warn', message: unrecordedText(this.server, before, removed) })
   }
 
   private tick(raft: Piloted): Observable<unknown> {
@@ -315,6 +346,10 @@ export class Autopilot {
     return failure === null ? '' : ` ${id} at ${addressText(address)}: ${failure}.`
   }
 
+  private failureOfMember({ id, peerAddress }: Member): string {
+    return this.failureOf(id, this.peers$.value[id] ?? peerAddress)
+  }
+
   private foundOrJoin(): void {
     const { id, mayFound } = this.options
     const decision = decideFounding(this.status(), this.statuses.within(recentMs), mayFound)
@@ -345,7 +380,7 @@ export class Autopilot {
     const isHeard = (id: NodeId): boolean => recent.some((other) => other.incarnation === incarnationOf(server.log.configuration, id))
     const voters = voterSets(server.log.configuration).flat()
     const missing = membersOf(server.log.configuration).filter(({ id }) => id !== options.id && voters.includes(id) && !isHeard(id))
-    const failures = missing.map(({ id, peerAddress }) => this.failureOf(id, this.peers$.value[id] ?? peerAddress)).join('')
+    const failures = missing.map((member) => this.failureOfMember(member)).join('')
     const message =
       missing.length === 0 ? why : `${why} No member with data answers as ${namesText(missing.map(({ id }) => id))}.${failures}`
     this.events.holds({ _tag: 'Waiting', level: 'warn', message }, patienceMs)
@@ -362,9 +397,6 @@ export class Autopilot {
     )
   }
 }
-
-/** A replica whose state machine is further behind is not ready. */
-const maxApplyLag = 10_000
 
 const expelled = (id: NodeId): NetworkError => ({
   _tag: 'NetworkFailed',

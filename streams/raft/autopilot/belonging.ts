@@ -1,12 +1,13 @@
 import * as t from 'io-ts'
 import { BehaviorSubject, concatMap, defer, ignoreElements, type Observable, Subject, tap } from 'rxjs'
-import { Founding, maxExpelled } from '../../../src/raft/autopilot/status.js'
+import { Founding } from '../../../src/raft/autopilot/status.js'
 import { Incarnation } from '../../../src/raft/ids.js'
+import { maxExpelled } from '../../../src/raft/state/configuration.js'
 
 /** The autopilot's own durable state, which is part of the data directory. */
 export const Belonging = t.type({
   founding: t.union([Founding, t.null]),
-  /** The data directories that an operator has removed. */
+  /** The data directories that an operator has removed, as far as statuses have told. */
   expelled: t.readonlyArray(Incarnation),
 })
 export type Belonging = t.TypeOf<typeof Belonging>

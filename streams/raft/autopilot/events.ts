@@ -8,7 +8,7 @@ import type { Remedy } from '../../../src/raft/autopilot/healing.js'
  *  - `Readmitted`, `Added`, `Promoted`, `Demoted`, `Removed`, `Moved`: as the leader, it has changed the members;
  *  - `Waiting`: something is missing, and the message names it;
  *  - `Leader`: it knows another leader;
- *  - `Rejected`, `Notice`: it refused another process, or its disk needs attention;
+ *  - `Rejected`, `Notice`: it refused another process, or its disk or a removal needs attention;
  *  - `Stopped`: it has stopped, and nothing was asked for.
  */
 export interface ReplicaEvent {
@@ -19,6 +19,8 @@ export interface ReplicaEvent {
 
 /** A condition that has ended is forgotten after this time. */
 const forgetMs = 10_000
+/** A condition that was not seen for so long has not held meanwhile. */
+const pauseMs = 1_000
 const repeatMs = 60_000
 const maxConditions = 64
 
@@ -43,8 +45,9 @@ export class Events {
     for (const [message, { seenAt }] of conditions) if (now - seenAt > forgetMs) conditions.delete(message)
     const condition = conditions.get(event.message) ?? { reportAt: now + afterMs, seenAt: now }
     if (conditions.size >= maxConditions && !conditions.has(event.message)) return
-    const isDue = now >= condition.reportAt
-    conditions.set(event.message, { reportAt: isDue ? now + repeatMs : condition.reportAt, seenAt: now })
+    const reportAt = now - condition.seenAt > pauseMs ? Math.max(condition.reportAt, now + afterMs) : condition.reportAt
+    const isDue = now >= reportAt
+    conditions.set(event.message, { reportAt: isDue ? now + repeatMs : reportAt, seenAt: now })
     if (isDue) this.report(event)
   }
 }

@@ -9,7 +9,7 @@ import { leads, type Server } from '../../../src/raft/state/server.js'
 import type { Raft } from '../server/raftServer.js'
 
 /** The server that the autopilot steers. */
-export type Piloted = Pick<Raft<never>, 'state$' | 'stopped$' | 'changeMembership'>
+export type Piloted = Pick<Raft<never>, 'state$' | 'stopped$' | 'changeMembership' | 'readIndex'>
 
 /** The leader's half of the autopilot: it asks the policy, and makes one change at a time. */
 export class Healer {

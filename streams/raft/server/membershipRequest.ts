@@ -29,7 +29,8 @@ export interface MovedServer {
 /**
  * A change of members. A name that is in both `remove` and `add` gets a new data directory: so a server comes back that
  * lost its disk. It keeps its addresses if `add` gives none. A change after which no majority would answer is refused
- * (`NoMajorityAnswers`), unless `force` is true.
+ * (`NoMajorityAnswers`), unless `force` is true. A cluster that heals itself does not admit a removed data directory
+ * again, unless `mayReturn` is true.
  *
  * @example
  * server.changeMembership({ add: ['n4'], promote: ['n5'], demote: ['n2'], remove: ['n1'] })
@@ -41,29 +42,35 @@ export interface Membership {
   readonly demote?: ReadonlyArray<string>
   readonly remove?: ReadonlyArray<string>
   readonly move?: ReadonlyArray<MovedServer>
+  readonly mayReturn?: boolean
   readonly force?: boolean
 }
 
 /** The same request with checked names. Throws `InvalidOption`. */
 export const membershipRequest = (membership: Membership): MembershipRequest => {
   if (typeof membership !== 'object' || (membership as unknown) === null) throw new InvalidOption('membership', 'must be an object')
-  const names = Object.keys(membership).filter((name) => name !== 'force')
+  const names = Object.keys(membership).filter((name) => !flags.includes(name))
   if (Array.isArray(membership) || (names.length > 0 && !names.some((name) => lists.includes(name))))
     throw new InvalidOption('membership', `must have one of ${lists.join(', ')}`)
-  checkSpelling(membership, [...lists, 'force'], 'membership.')
-  const { force = false } = membership
-  if (typeof (force as unknown) !== 'boolean') throw new InvalidOption('membership.force', 'must be true or false')
+  checkSpelling(membership, [...lists, ...flags], 'membership.')
   return {
     add: listOf('add', membership.add).map((server) => serverIn('add', fields, typeof server === 'string' ? { id: server } : server)),
     promote: listOf('promote', membership.promote).map(nameIn('promote')),
     demote: listOf('demote', membership.demote).map(nameIn('demote')),
     remove: listOf('remove', membership.remove).map(nameIn('remove')),
     move: listOf('move', membership.move).map((server) => serverIn('move', movedFields, server)),
-    ...(force && { force }),
+    ...(isSet('mayReturn', membership.mayReturn) && { mayReturn: true }),
+    ...(isSet('force', membership.force) && { force: true }),
   }
 }
 
 const lists = ['add', 'promote', 'demote', 'remove', 'move']
+const flags = ['mayReturn', 'force']
+
+const isSet = (name: string, flag: unknown = false): boolean => {
+  if (typeof flag !== 'boolean') throw new InvalidOption(`membership.${name}`, 'must be true or false')
+  return flag
+}
 
 const listOf = <A>(name: string, list: ReadonlyArray<A> | undefined): ReadonlyArray<A> => {
   if (list === undefined) return []

@@ -194,7 +194,8 @@ export class MembershipPlan {
   }
 
   private ask(change: MembershipChange): void {
-    this.context.ask(this.request.force === true ? { ...change, force: true } : change)
+    const { mayReturn, force } = this.request
+    this.context.ask({ ...change, ...(mayReturn === true && { mayReturn }), ...(force === true && { force }) })
   }
 
   private giveUp(): void {

@@ -33,12 +33,16 @@ export type TraceEntry = t.TypeOf<typeof TraceEntry>
 const TraceMember = t.intersection([t.type({ id: name }), t.partial({ incarnation: orNull(incarnation) })])
 /** A member: its name, and that of its data directory if one is known. */
 export type TraceMember = t.TypeOf<typeof TraceMember>
-const Half = t.intersection([t.type({ _tag: t.literal('Simple'), voters: list(TraceMember), learners: list(TraceMember) }), versions])
+const Half = t.intersection([
+  t.type({ _tag: t.literal('Simple'), voters: list(TraceMember), learners: list(TraceMember) }),
+  versions,
+  t.partial({ expelled: list(incarnation) }),
+])
 const TraceConfiguration = t.union([Half, t.type({ _tag: t.literal('Joint'), old: Half, new: Half })])
 /** The members of the cluster (§6). */
 export type TraceConfiguration = t.TypeOf<typeof TraceConfiguration>
 
-const TraceChange = t.partial({ add: list(TraceMember), promote: list(name), demote: list(name), remove: list(name) })
+const TraceChange = t.partial({ add: list(TraceMember), promote: list(name), demote: list(name), remove: list(name), mayReturn: t.boolean })
 /** A change of the members. */
 export type TraceChange = t.TypeOf<typeof TraceChange>
 

@@ -88,7 +88,7 @@ export const withDisks = (configuration: Simple, disks: ReadonlyMap<string, stri
 /** For each member, its state after the change. */
 const changed = (
   before: Simple,
-  { add = [], promote = [], demote = [], remove = [] }: TraceEventOf<'MembershipRequested'>['change'],
+  { add = [], promote = [], demote = [], remove = [], mayReturn = false }: TraceEventOf<'MembershipRequested'>['change'],
 ): Simple => {
   const votes = new Map<string, readonly [member: TraceMember, votes: boolean]>()
   for (const member of before.learners) votes.set(member.id, [member, promote.includes(member.id)])
@@ -97,7 +97,15 @@ const changed = (
   for (const { incarnation = null, ...named } of add) votes.set(named.id, [{ ...named, incarnation }, false])
   const sorted = [...votes.values()].sort(([a], [b]) => (a.id < b.id ? -1 : 1))
   const those = (vote: boolean): ReadonlyArray<TraceMember> => sorted.filter(([, votes]) => votes === vote).map(([member]) => member)
-  return { ...before, voters: those(true), learners: those(false) }
+  return { ...before, ...expelled(before, mayReturn ? [] : remove), voters: those(true), learners: those(false) }
+}
+
+/** From version 3 on, a configuration lists the last 64 disks that were removed for good and have not come back. */
+const expelled = (before: Simple, removed: ReadonlyArray<string>): Pick<Simple, 'expelled'> => {
+  const disks = new Map(membersOf(before).map(({ id, incarnation }) => [id, incarnation]))
+  const stayOut = (before.expelled ?? []).filter((disk) => ![...disks.values()].includes(disk))
+  const all = [...stayOut, ...removed.flatMap((id) => disks.get(id) ?? [])]
+  return (before.version ?? 1) < 3 || (all.length === 0 && before.expelled === undefined) ? {} : { expelled: all.slice(-64) }
 }
 
 const only = (a: Simple, b: Simple): ReadonlyArray<TraceMember> => a.voters.filter(({ id }) => !b.voters.some((voter) => voter.id === id))

@@ -1,0 +1,83 @@
+import type { Term } from '../ids.js'
+import { hearsLeader } from '../rules/checkQuorum.js'
+import { incarnationOf, isVoter, type Simple } from '../state/configuration.js'
+import { leaderOf, type Server } from '../state/server.js'
+import type { Prospect } from './healing.js'
+
+/*
+ * A replica is ready when it serves a read promptly, and does not wait for its vote. It finds out both by itself, so
+ * that works under a leader of any release. It tries the read, because its own commitIndex does not show how far behind
+ * its log is, and a number of entries does not show how long they take.
+ */
+
+/** A replica becomes ready by a read that takes so long at most. It stays ready until one takes twice as long. */
+const promptMs = 1_000
+/** The time between two reads, while they are prompt. */
+const readEveryMs = 500
+/** A promotion that is later than `promoteAfterMs` by this time does not come. */
+const overdueMs = 3_000
+
+/** The last read that was served. */
+export type Pace =
+  /** There is none, or it was slow. */
+  { readonly _tag: 'Slow' } | { readonly _tag: 'Prompt'; readonly askedAt: number; readonly servedAt: number }
+
+export const slow: Pace = { _tag: 'Slow' }
+
+/** True if the next read should begin. The last one has ended. */
+export const isReadDue = (pace: Pace, now: number): boolean => pace._tag === 'Slow' || now - pace.askedAt >= readEveryMs
+
+/** True until the next read has waited too long. Refused attempts count as waiting. */
+const isPrompt = (pace: Pace, now: number): boolean =>
+  pace._tag === 'Prompt' && now - Math.max(pace.servedAt, pace.askedAt + readEveryMs) <= 2 * promptMs
+
+/** The pace after a read was served. */
+export const served = (pace: Pace, askedAt: number, now: number): Pace =>
+  now - askedAt <= promptMs || isPrompt(pace, now) ? { _tag: 'Prompt', askedAt, servedAt: now } : slow
+
+/** Why this server, which has data, serves no read promptly; null if it does. */
+export const whyNotServing = (server: Server, pace: Pace, now: number): string | null => {
+  const { id, incarnation, log, commitIndex, currentTerm } = server
+  if (!hearsLeader(server, now) || leaderOf(server) === null) return `${id} hears no leader.`
+  if (incarnationOf(log.configuration, id) !== incarnation) return `${id} is no member yet.`
+  if (log.termAt(commitIndex) === currentTerm && isPrompt(pace, now)) return null
+  return `${id} is catching up: it cannot serve a read within a second.`
+}
+
+/** A replica's wait for its vote. */
+export type Vote =
+  /** It votes, or does not serve yet. */
+  | { readonly _tag: 'NotDue' }
+  /** It has served as a learner since then, under the leader of that term. */
+  | { readonly _tag: 'Awaited'; readonly term: Term; readonly since: number }
+  /** It was ready as a learner. That lasts if a later learner lets both vote: that one waits for both. */
+  | { readonly _tag: 'NotExpected' }
+
+export const notDue: Vote = { _tag: 'NotDue' }
+
+/** The facts that decide on a wait for the vote. */
+export interface Outlook {
+  readonly server: Server
+  readonly isServing: boolean
+  /** The prospect of this replica as a learner in that configuration. */
+  readonly prospectIn: (configuration: Simple) => Prospect
+  readonly promoteAfterMs: number
+}
+
+/**
+ * The wait as it is now. A promotion that is only likely may never come, because another learner never catches up, or
+ * because the leader has other options. So that wait ends by itself.
+ */
+export const nextVote = (before: Vote, { server, isServing, prospectIn, promoteAfterMs }: Outlook, now: number): Vote => {
+  const committed = server.log.configurationAt(server.commitIndex)
+  const configuration = committed._tag === 'Joint' ? committed.old : committed
+  if (isVoter(configuration, server)) return notDue
+  if (!isServing) return before._tag === 'NotExpected' ? before : notDue
+  const term = server.currentTerm
+  const since = before._tag === 'Awaited' && before.term === term ? before.since : now
+  // Until the entry that adds it is committed, the learner cannot be promoted.
+  const prospect = incarnationOf(configuration, server.id) === server.incarnation ? prospectIn(configuration) : 'Certain'
+  const waits =
+    prospect === 'Certain' || (prospect === 'Likely' && before._tag !== 'NotExpected' && now - since < promoteAfterMs + overdueMs)
+  return waits ? { _tag: 'Awaited', term, since } : { _tag: 'NotExpected' }
+}
