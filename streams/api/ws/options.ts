@@ -162,5 +162,13 @@ export const tunedServeStore = (options: AnyServeStoreOptions) => {
     onTrouble: fn,
     scheduler,
   })
-  return { ...tuned, checksAllAgain: options.reauthenticateMs !== undefined }
+  return { ...tuned, onTrouble: neverThrowing(tuned.onTrouble), checksAllAgain: options.reauthenticateMs !== undefined }
 }
+
+/** It is called where errors are caught, so nothing would catch its own. */
+const neverThrowing =
+  (onTrouble: (warning: string) => unknown) =>
+  (warning: string): void => {
+    const tell = async (): Promise<unknown> => await onTrouble(warning)
+    tell().catch(() => warn(`\`onTrouble\` has failed at this warning: ${warning}`))
+  }

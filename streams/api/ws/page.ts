@@ -52,7 +52,7 @@ const beforeAll = -1
 
 /**
  * The server's side of a page. It has a position in the ring of its feed, and no queue. It sends the next changes
- * whenever its connection has room. Nothing that a page sends throws.
+ * whenever its connection has room. Whatever throws here ends only this page.
  */
 export class Page implements Follower {
   position = beforeAll
@@ -83,21 +83,22 @@ export class Page implements Follower {
     socket.on('message', (data, isBinary) => this.guarded(() => this.receive(data, isBinary)))
     socket.on('pong', () => (this.isAlive = true))
     socket.on('error', () => undefined) // `close` follows.
-    socket.on('close', () => this.lifetime.unsubscribe())
+    socket.on('close', () => this.guarded(() => this.lifetime.unsubscribe()))
     this.lifetime.add(() => this.feed !== null && context.feeds.leave(this, this.feed))
-    this.lifetime.add(interval(heartbeatMs, scheduler).subscribe(() => this.beat()))
+    this.lifetime.add(this.subscribe(interval(heartbeatMs, scheduler), () => this.beat()))
   }
 
   /** Sends as much as the connection can take. */
-  readonly pump = (): void => {
-    const { socket, context } = this
-    while (socket.readyState === socket.OPEN) {
-      this.isFull = socket.bufferedAmount >= context.options.maxBufferedBytes
-      const text = this.isFull ? null : this.next()
-      if (text === null) return
-      socket.send(text, this.sent)
-    }
-  }
+  readonly pump = (): void =>
+    this.guarded(() => {
+      const { socket, context } = this
+      while (socket.readyState === socket.OPEN) {
+        this.isFull = socket.bufferedAmount >= context.options.maxBufferedBytes
+        const text = this.isFull ? null : this.next()
+        if (text === null) return
+        socket.send(text, this.sent)
+      }
+    })
 
   abandon(): void {
     this.end(internalError, 'The server failed at this page, and its log says why.')

@@ -8,10 +8,11 @@ import { listenError } from '../../base/http/listenError.js'
 import type { Store } from '../../store/createStore.js'
 import { closeCodes } from '../../store/page/messages.js'
 import { partsOfStore, type StoreParts } from '../../store/parts.js'
+import type { Replica } from '../../store/replica.js'
 import { Access, errorReporter } from './access.js'
 import { type AnyServeStoreOptions, type Authenticated, type ServeStoreOptions, type TunedServeStore, tunedServeStore } from './options.js'
 import { type PagesKey, pagesKey } from './pagesKey.js'
-import { Page } from './page.js'
+import { Page, type PagesContext } from './page.js'
 import { SocketServer } from './socketServer.js'
 import { UserViews } from './views/userViews.js'
 import { wholeState } from './wholeState.js'
@@ -57,8 +58,8 @@ const listen = (
   const report = errorReporter(options.onTrouble)
   const feeds = options.view === undefined ? wholeState(store, options) : new UserViews(store, options, report)
   const context = { store, options, feeds, key$, access: new Access(options, report), reportBug: bugReporter(options.onTrouble) }
-  lifetime.add(store.replica$.pipe(skip(1)).subscribe((replica) => feeds.update(replica)))
   const pages = new Set<Page>()
+  lifetime.add(store.replica$.pipe(skip(1)).subscribe((replica) => update(context, replica, pages)))
   const own = options.server === undefined ? createServer((_, res) => res.writeHead(426).end('This port speaks WebSocket only.\n')) : null
   const server = own ?? options.server!
   const sockets = new SocketServer({
@@ -82,7 +83,7 @@ const listen = (
     subscriber.next({ host, port: bound })
   }
   lifetime.add(store.isStopped$.pipe(filter(Boolean)).subscribe(() => sockets.clients.forEach(sendAway)))
-  lifetime.add(give$.subscribe())
+  lifetime.add(give$.subscribe({ error: context.reportBug }))
   lifetime.add(store.stopped$.subscribe(() => subscriber.complete()))
   lifetime.add(() => {
     for (const socket of sockets.clients) socket.terminate()
@@ -96,6 +97,16 @@ const listen = (
     own.listen(port, host)
   }
   return lifetime
+}
+
+/** A throw that the feeds cannot blame on one user ends all pages. They return, and get the whole state. */
+const update = ({ feeds, reportBug }: PagesContext, replica: Replica, pages: ReadonlySet<Page>): void => {
+  try {
+    feeds.update(replica)
+  } catch (error) {
+    for (const page of pages) page.abandon()
+    reportBug(error)
+  }
 }
 
 const outvoted = 'The state of this server differs from that of the majority: ask another one.'

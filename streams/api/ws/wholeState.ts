@@ -1,5 +1,6 @@
 import { patched } from '../../store/page/patched.js'
 import type { StoreParts } from '../../store/parts.js'
+import type { Replica } from '../../store/replica.js'
 import { Feed, type Feeds } from './feed.js'
 import type { TunedServeStore } from './options.js'
 
@@ -18,18 +19,28 @@ export const wholeState = ({ replica$ }: StoreParts, { maxRingBytes, scheduler }
     },
     leave: (page) => void feed.pages.delete(page),
     confirm: () => undefined,
-    update: ({ changes, state }) => {
-      let end = 0
-      while (end < changes.length) {
-        const begin = end
-        const { index, term, command, session, serial } = changes[begin]!
-        while (changes[end]?.index === index) end++
-        const patches = changes.slice(begin, end).flatMap((change) => change.patches)
-        const next = end === changes.length ? state : patched(feed.state, patches)
-        if (command === null) feed.restart(next)
-        else feed.advance(next, { index, term: term! }, [{ session: session!, serial: serial! }])
+    update: (replica) => {
+      try {
+        advance(feed, replica)
+      } catch (error) {
+        // The ring lacks a change, so no page may go on in it.
+        feed.restart(replica.state)
+        throw error
       }
-      if (changes.length > 0) feed.pump()
+      if (replica.changes.length > 0) feed.pump()
     },
+  }
+}
+
+const advance = (feed: Feed, { changes, state }: Replica): void => {
+  let end = 0
+  while (end < changes.length) {
+    const begin = end
+    const { index, term, command, session, serial } = changes[begin]!
+    while (changes[end]?.index === index) end++
+    const patches = changes.slice(begin, end).flatMap((change) => change.patches)
+    const next = end === changes.length ? state : patched(feed.state, patches)
+    if (command === null) feed.restart(next)
+    else feed.advance(next, { index, term: term! }, [{ session: session!, serial: serial! }])
   }
 }

@@ -1,9 +1,14 @@
 /* Base64 on every platform. */
 
+/** A multiple of three, so that only the last piece is padded. It fits the arguments of one call. */
+const pieceBytes = 3 << 12
+
+/** It works in pieces: a text that grows by one character at a time takes dozens of bytes of heap for each. */
 export const base64Of = (bytes: Uint8Array): string => {
-  let text = ''
-  for (const byte of bytes) text += String.fromCharCode(byte)
-  return btoa(text)
+  const pieces: string[] = []
+  for (let at = 0; at < bytes.length; at += pieceBytes)
+    pieces.push(btoa(Reflect.apply(String.fromCharCode, null, bytes.subarray(at, at + pieceBytes)) as string))
+  return pieces.join('')
 }
 
 /** Throws if the text is no base64. */

@@ -47,13 +47,13 @@ export class UserViews implements Feeds<User | null> {
     const known = [...(this.byId.get(user?.id ?? null) ?? [])].find((viewer) => hasSameRights(viewer.user, user))
     const viewer = known ?? this.open(user)
     viewer.user = user
-    const seen = this.run(viewer)
-    if (seen === null) return null
-    const { feed } = viewer
-    if (known === undefined) feed.state = seen
-    else if (feed.advance(seen, placeOf(this.replica), [])) feed.pump()
-    feed.pages.add(page)
-    return feed
+    return this.guarded(viewer, (feed) => {
+      const seen = this.run(viewer)
+      if (known === undefined) feed.state = seen
+      else if (feed.advance(seen, placeOf(this.replica), [])) feed.pump()
+      feed.pages.add(page)
+      return feed
+    })
   }
 
   leave(page: Follower, feed: Feed): void {
@@ -70,19 +70,19 @@ export class UserViews implements Feeds<User | null> {
 
   update(replica: Replica): void {
     const isReplaced = replica.changes.some(({ command }) => command === null)
-    const concerned = isReplaced ? new Set(this.byFeed.values()) : this.readers.concerned(this.replica.state, replica.state)
+    const { state: before } = this.replica
+    this.replica = replica
+    const concerned = isReplaced ? new Set(this.byFeed.values()) : this.readers.concerned(before, replica.state)
     const batches = this.batchesIn(replica)
     const write = sharing(sliceText)
     let inVain = 0
-    this.replica = replica
-    for (const viewer of new Set([...concerned, ...batches.keys()])) {
-      const { feed } = viewer
-      const seen = concerned.has(viewer) ? this.run(viewer) : feed.state
-      if (seen === null) continue
-      if (isReplaced) feed.restart(seen)
-      if (isReplaced || feed.advance(seen, placeOf(replica), batches.get(viewer) ?? [], write)) feed.pump()
-      else inVain++
-    }
+    for (const viewer of new Set([...concerned, ...batches.keys()]))
+      this.guarded(viewer, (feed) => {
+        const seen = concerned.has(viewer) ? this.run(viewer) : feed.state
+        if (isReplaced) feed.restart(seen)
+        if (isReplaced || feed.advance(seen, placeOf(replica), batches.get(viewer) ?? [], write)) feed.pump()
+        else inVain++
+      })
     if (inVain >= manyViews && !this.hasWarned) this.warn(inVain)
   }
 
@@ -98,13 +98,17 @@ export class UserViews implements Feeds<User | null> {
     return batches
   }
 
-  /** Null if the view has failed. Then its pages are sent away. */
-  private run(viewer: Viewer): State | null {
+  private run(viewer: Viewer): State {
+    const { seen, reads } = runView((state) => this.options.view!(state, viewer.user), this.replica.state)
+    this.setReads(viewer, reads)
+    if (!this.hasWarnedOfSlice) this.checkSlices(seen)
+    return seen
+  }
+
+  /** Null if the view has failed, or its result cannot be written. Then its pages are sent away. */
+  private guarded<T>(viewer: Viewer, work: (feed: Feed) => T): T | null {
     try {
-      const { seen, reads } = runView((state) => this.options.view!(state, viewer.user), this.replica.state)
-      this.setReads(viewer, reads)
-      if (!this.hasWarnedOfSlice) this.checkSlices(seen)
-      return seen
+      return work(viewer.feed)
     } catch (error) {
       this.close(viewer)
       for (const page of viewer.feed.pages) page.abandon()
