@@ -1,7 +1,7 @@
 import { either } from 'fp-ts'
 import { changeMembers, listMembers } from '../client/members.js'
 import type { Command } from '../command.js'
-import { asMember, type Peer, peer, peerNotation } from '../config/peer.js'
+import { asMember, type Peer, peer, peerNotation, readPeer } from '../config/peer.js'
 import { NodeId } from '../../src/raft/ids.js'
 import type { Membership } from '../../streams/raft/server/membershipRequest.js'
 import { type Outcome, usage } from '../outcome.js'
@@ -38,13 +38,10 @@ const changeOf = (
 }
 
 const peersIn = (action: 'add' | 'move', servers: ReadonlyArray<string>): either.Either<Outcome, ReadonlyArray<Peer>> => {
-  const peers = servers.map(peer)
-  const unfit = servers.find((_, i) => peers[i] === null)
-  return servers.length === 0 || unfit !== undefined
-    ? either.left(
-        usage('Usage', `member ${action} takes servers as ${peerNotation}${unfit === undefined ? '' : `, not ${JSON.stringify(unfit)}`}`),
-      )
-    : either.right(peers.filter((one) => one !== null))
+  const wrong = (why: string): Outcome => usage('Usage', `member ${action} takes servers as ${peerNotation}${why}`)
+  const read = (text: string): either.Either<Outcome, Peer> =>
+    either.mapLeft((why: string) => wrong(`, not ${JSON.stringify(text)}: ${why}`))(readPeer(text))
+  return servers.length === 0 ? either.left(wrong('')) : either.traverseArray(read)(servers)
 }
 
 const newcomer = (one: Peer, learner: boolean) => ({ ...asMember(one), learner })

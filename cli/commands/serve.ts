@@ -1,5 +1,5 @@
 import { either } from 'fp-ts'
-import { isLoopback } from '../../streams/api/replica/peers.js'
+import { isLoopback } from '../../streams/base/net/interfaces.js'
 import type { Command } from '../command.js'
 import { inUrl } from '../config/peer.js'
 import { placeOf } from '../server/autopilot.js'

@@ -125,10 +125,10 @@ const decodeAll = (given: ReadonlyArray<Given>): Layer => {
 }
 
 /** `rxraft.config.json: peers/1 is "n2", not NAME=HOST:PEER-PORT/HTTP-PORT`. */
-const sentence = (source: string, { value, context }: t.ValidationError): string => {
+const sentence = (source: string, { value, context, message }: t.ValidationError): string => {
   const path = context.slice(1).map(({ key }) => key)
   const expected = context[context.length - 1]?.type.name ?? 'a setting'
-  return `${[source, ...path].join('/')} is ${shown(value)}, not ${expected}`
+  return `${[source, ...path].join('/')} is ${shown(value)}, not ${expected}${message === undefined ? '' : `: ${message}`}`
 }
 
 const shown = (value: unknown): string => {

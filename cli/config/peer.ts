@@ -1,6 +1,7 @@
-import { NodeId } from '../../src/raft/ids.js'
-import { type Address, Host, Port } from '../../src/raft/state/address.js'
-import { hostName } from './hostName.js'
+import { either } from 'fp-ts'
+import type { NodeId } from '../../src/raft/ids.js'
+import type { Address } from '../../src/raft/state/address.js'
+import { type WrittenAddress, writtenAddress, writtenPeer } from '../../streams/api/replica/notation.js'
 
 /** A server of the cluster and its addresses. */
 export interface Peer {
@@ -14,28 +15,27 @@ export interface Peer {
 
 export const peerNotation = 'NAME=HOST:PEER-PORT/HTTP-PORT'
 
-// An IPv6 address needs brackets.
-const notation = /^([^=]+)=(\[[0-9a-fA-F:.%]+\]|[^:/[\]\s]+):(\d{1,5})\/(\d{1,5})$/
+/** The command has no default ports: a single one could be meant for servers or for clients. */
+const withPorts = <A extends WrittenAddress>(read: either.Either<string, A>): either.Either<string, A & Omit<Peer, 'id'>> => {
+  if (either.isLeft(read)) return read
+  const { peerPort, httpPort } = read.right
+  if (peerPort !== undefined && httpPort !== undefined) return either.right({ ...read.right, peerPort, httpPort })
+  return either.left('write the port for servers and the one for clients, as in 10.0.0.1:7501/7401')
+}
+
+/** Reads `n1=10.0.0.1:7501/7401`. Left: what is wrong with it. */
+export const readPeer = (text: string): either.Either<string, Peer> => withPorts(writtenPeer(text))
+
+/** Reads `10.0.0.4:7501/7401`. Left: what is wrong with it. */
+export const ownAddress = (text: string): either.Either<string, Omit<Peer, 'id'>> => withPorts(writtenAddress(text))
 
 /**
- * Reads `n1=10.0.0.1:7501/7401`; null for any other text.
+ * The same as `readPeer`, and null for any other text.
  *
  * @example
  * peer('n1=[::1]:7501/7401') // { id: 'n1', host: '::1', peerPort: 7501, httpPort: 7401 }
  */
-export const peer = (text: string): Peer | null => {
-  const [, id, bracketed, peerPort, httpPort] = notation.exec(text) ?? []
-  if (id === undefined || bracketed === undefined || !NodeId.is(id)) return null
-  const host = hostName(bracketed.replace(/^\[|\]$/g, ''))
-  const [raft, http] = [Number(peerPort), Number(httpPort)]
-  return Host.is(host) && Port.is(raft) && Port.is(http) ? { id, host, peerPort: raft, httpPort: http } : null
-}
-
-/** Reads `10.0.0.4:7501/7401`; null for any other text. */
-export const ownAddress = (text: string): Omit<Peer, 'id'> | null => {
-  const read = peer(`self=${text}`)
-  return read && { host: read.host, peerPort: read.peerPort, httpPort: read.httpPort }
-}
+export const peer = (text: string): Peer | null => either.getOrElseW(() => null)(readPeer(text))
 
 /** Its addresses as they stand in the configuration. */
 export const addressesOf = ({ host, peerPort, httpPort }: Peer): { readonly peerAddress: Address; readonly clientAddress: Address } => ({

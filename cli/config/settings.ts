@@ -2,9 +2,10 @@ import { either } from 'fp-ts'
 import * as t from 'io-ts'
 import { NodeId } from '../../src/raft/ids.js'
 import { maxPrefixBytes } from '../../src/shards/checks.js'
-import { hostName } from './hostName.js'
+import { entriesOf } from '../../streams/api/replica/notation.js'
+import { hostName } from '../../streams/base/net/hostName.js'
 import type { SettingName } from './names.js'
-import { ownAddress, peer, peerNotation } from './peer.js'
+import { ownAddress, peerNotation, readPeer } from './peer.js'
 
 /*
  * Each setting once, as a codec whose name ends the sentence "… is X, not …". Files hold these values as JSON.
@@ -16,16 +17,20 @@ const whole = (name: string, min: number, max: number): t.Type<number> =>
 
 const duration = whole('a whole number of milliseconds from 1 to 3,600,000', 1, 3_600_000)
 
-const parsed = <A>(name: string, parse: (text: string) => A | null): t.Type<A> =>
+/** Left: the cause, which follows that sentence. */
+const explained = <A>(name: string, read: (text: string) => either.Either<string | undefined, A>): t.Type<A> =>
   new t.Type<A>(
     name,
     (_u): _u is A => false,
     (u, context) => {
-      const value = typeof u === 'string' ? parse(u) : null
-      return value === null ? t.failure(u, context) : t.success(value)
+      const value = typeof u === 'string' ? read(u) : either.left(undefined)
+      return either.isLeft(value) ? t.failure(u, context, value.left) : value
     },
     t.identity,
   )
+
+const parsed = <A>(name: string, parse: (text: string) => A | null): t.Type<A> =>
+  explained<A>(name, (text) => either.fromNullable(undefined)(parse(text)))
 
 const oneOf = <A extends string>(name: string, words: ReadonlyArray<A>): t.Type<A> =>
   parsed(name, (text) => words.find((word) => word === text) ?? null)
@@ -60,7 +65,7 @@ const origin = (text: string): string | null => {
 }
 
 const peers = t.refinement(
-  t.readonlyArray(parsed(peerNotation, peer)),
+  t.readonlyArray(explained(peerNotation, readPeer)),
   (list) => list.length > 0 && new Set(list.map((one) => one.id)).size === list.length,
   'a list of servers in which each has a name of its own',
 )
@@ -92,7 +97,7 @@ export const codecs = {
   autopilot: t.boolean,
   mayFound: t.boolean,
   heal: t.boolean,
-  address: parsed('HOST:PEER-PORT/HTTP-PORT', ownAddress),
+  address: explained('HOST:PEER-PORT/HTTP-PORT', ownAddress),
   secretFile: file,
   data: path,
   listen: host,
@@ -156,7 +161,7 @@ const range = (text: string): unknown => {
 }
 
 const shapes: Partial<Record<SettingName, (text: string) => unknown>> = {
-  peers: list,
+  peers: entriesOf,
   hostNames: list,
   endpoints: list,
   lost: list,

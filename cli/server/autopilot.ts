@@ -1,6 +1,6 @@
 import { either } from 'fp-ts'
 import { existsSync } from 'node:fs'
-import { isLoopback } from '../../streams/api/replica/peers.js'
+import { allInterfaces, isLoopback } from '../../streams/base/net/interfaces.js'
 import type { ReplicaOptions } from '../../streams/api/replica/options.js'
 import { belongingFile, groupsDirectory } from '../../streams/raft/storage/disk/layout.js'
 import { type Peer, peerNotation } from '../config/peer.js'
@@ -45,5 +45,6 @@ const wrong = (message: string): either.Either<Outcome, never> => either.left(us
 const likeFounders = (id: Peer['id'], peers: ReadonlyArray<Peer>): Peer | null => {
   const first = peers[0]!
   if (peers.some(({ peerPort, httpPort }) => peerPort !== first.peerPort || httpPort !== first.httpPort)) return null
-  return { ...first, id, host: peers.every(({ host }) => isLoopback(host)) ? '127.0.0.1' : first.host.includes(':') ? '::' : '0.0.0.0' }
+  const hosts = peers.map(({ host }) => host)
+  return { ...first, id, host: hosts.every(isLoopback) ? '127.0.0.1' : allInterfaces(hosts) }
 }

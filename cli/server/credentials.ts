@@ -1,5 +1,5 @@
 import { either, function as F } from 'fp-ts'
-import { isLoopback } from '../../streams/api/replica/peers.js'
+import { isLoopback } from '../../streams/base/net/interfaces.js'
 import type { HttpCredentials } from '../../streams/base/http/credentials.js'
 import type { Credentials } from '../../streams/base/tls/credentials.js'
 import type { Settings } from '../config/settings.js'

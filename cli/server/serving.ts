@@ -63,7 +63,7 @@ export interface Setup extends Partial<TlsFiles> {
   /** Without it, the operator makes the directory and changes the members. */
   readonly autopilot?: AutopilotSetup | undefined
   /** In place of `peerTls`. */
-  readonly secret?: ReadonlyArray<string> | undefined
+  readonly secret?: string | undefined
   /** The name or address to listen on, if it differs from the one that others use. */
   readonly listen?: string | undefined
   /** More host names under which clients reach this server. */

@@ -69,6 +69,14 @@ describe('openStore over TCP and real disks', () => {
     expect(await again[0]!.read()).toEqual({ counter: 3 })
   }, 90_000)
 
+  it('lets replicas meet whose secret has two lines, is the bytes of these, or is one of them', async () => {
+    const [peers, lines] = [peersAt(await freePorts(3)), `${secret}\n${'z'.repeat(32)}\n`]
+    const all = [await open('n1', { peers, secret: lines }), await open('n2', { peers, secret: Buffer.from(lines) })]
+    all.push(await open('n3', { peers, secret }))
+    await Promise.all(all.map((one) => one.dispatch(counter.added(1)).result()))
+    expect(await all[2]!.read()).toEqual({ counter: 3 })
+  }, 30_000)
+
   it('lets no replica with another secret in, and says why', async () => {
     const peers = peersAt(await freePorts(3))
     const n1 = await open('n1', { peers, secret })

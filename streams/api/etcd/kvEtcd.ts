@@ -40,6 +40,7 @@ import { failure } from './status.js'
 import { bugReporter } from '../../base/http/bugs.js'
 import type { Handle } from '../../base/http/pipelining.js'
 import { scoped } from '../../base/http/requestScope.js'
+import { listenHost } from '../../base/net/interfaces.js'
 
 /**
  * A server of etcd's API that listens.
@@ -136,7 +137,9 @@ const listen = (
     return closed$
   }
   const { port, host } = options
-  server.listen(port, host, () => subscriber.next({ host, port: (server.address() as AddressInfo).port, close, ...disposing(close) }))
+  server.listen(port, listenHost(host), () =>
+    subscriber.next({ host, port: (server.address() as AddressInfo).port, close, ...disposing(close) }),
+  )
   return () => {
     lifetime.unsubscribe()
     server.close()

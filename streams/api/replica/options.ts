@@ -3,14 +3,16 @@ import { defaultHealing, type Healing } from '../../../src/raft/autopilot/healin
 import { isNodeId, type NodeId } from '../../../src/raft/ids.js'
 import type { Address } from '../../../src/raft/state/address.js'
 import type { WaitOptions } from '../../base/abort.js'
+import { allInterfaces, isLoopback, isUnspecified } from '../../base/net/interfaces.js'
 import { check, flag, fn, optional, orNull, record, whole } from '../../base/options/checks.js'
 import { withDefaults } from '../../base/options/given.js'
 import { InvalidOption } from '../../base/options/invalidOption.js'
 import { checkSpelling } from '../../base/options/misspelt.js'
 import type { Credentials, Renewable } from '../../base/tls/credentials.js'
+import type { Secret } from '../../base/tls/secret.js'
 import type { ReplicaEvent } from '../../raft/autopilot/events.js'
 import { name } from '../../raft/storage/disk/bootstrap.js'
-import { addressIn, defaultPort, foundersIn, isLoopback, type Peers } from './peers.js'
+import { addressIn, defaultPort, foundersIn, type Peers, unreachable } from './peers.js'
 
 /**
  * The options that make a server a replica on a real machine. All but `id` are the same on every replica. A value of
@@ -27,10 +29,10 @@ export interface ReplicaOptions extends WaitOptions {
   /** The data directory of this replica. It is made if it is missing. */
   readonly data: string | undefined
   /**
-   * A random text of at least 32 characters. Its holder may join, and gets all data. Of a list, the first is shown and
-   * all are accepted. Without it or `tls`, all addresses must be on this machine.
+   * A random text of at least 32 characters. Its holder may join, and gets all data. Of a list or of several lines,
+   * the first is shown and all are accepted. Without it or `tls`, all addresses must be on this machine.
    */
-  readonly secret?: string | ReadonlyArray<string> | undefined
+  readonly secret?: Secret | undefined
   /** In place of `secret`: a certificate that names this replica, as for `tcpNetwork`. */
   readonly tls?: Renewable<Credentials> | undefined
   /** The name of the cluster. Replicas with another one are refused. Default `rxraft`. */
@@ -119,6 +121,8 @@ const placeIn = (id: NodeId, options: ReplicaOptions): Place => {
   const [port = defaultPort] = peers.has(id) ? [peers.get(id)!.port] : ports
   const given = options.listen === undefined ? undefined : addressIn('listen', options.listen, port)
   const address = options.address === undefined ? peers.get(id) : addressIn('address', options.address, port)
+  if (address !== undefined && isUnspecified(address.host) && address.host !== peers.get(id)?.host)
+    throw unreachable('address', address.host)
   const hosts = [...peers.values(), ...(address === undefined ? [] : [address])].map(({ host }) => host)
   const isNear = hosts.every(isLoopback)
   if (address === undefined && given === undefined && ports.size > 1)
@@ -126,14 +130,13 @@ const placeIn = (id: NodeId, options: ReplicaOptions): Place => {
       'id',
       `${id} is not in \`peers\` (${[...peers.keys()].join(', ')}): correct it, or give this further replica an \`address\``,
     )
-  const all = hosts.some((host) => host.includes(':')) ? '::' : '0.0.0.0'
-  const listen = given ?? { host: isNear ? (address?.host ?? local.host) : all, port: address?.port ?? port }
+  const listen = given ?? { host: isNear ? (address?.host ?? local.host) : allInterfaces(hosts), port: address?.port ?? port }
   const far = [...hosts, listen.host].find((host) => !isLoopback(host))
   if (options.secret === undefined && options.tls === undefined && far !== undefined)
     throw new InvalidOption(
       'secret',
       `is not set, and ${far} is no loopback address. A replica that joins gets all data: give all replicas the same secret (\`openssl rand -hex 32\`), or \`tls\``,
     )
-  const isSpecific = given !== undefined && given.host !== '0.0.0.0' && given.host !== '::'
+  const isSpecific = given !== undefined && !isUnspecified(given.host)
   return { peers, own: address ?? { host: isSpecific ? given.host : null, port: listen.port }, listen }
 }

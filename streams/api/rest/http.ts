@@ -34,6 +34,7 @@ import type { ShardedServer } from '../../shards/shardedServer.js'
 import { type GroupHandler, groupsHandler } from './groups.js'
 import { bugReporter } from '../../base/http/bugs.js'
 import { scoped } from '../../base/http/requestScope.js'
+import { listenHost } from '../../base/net/interfaces.js'
 import { stall$ } from '../../recorder/eventLoop.js'
 
 /**
@@ -107,7 +108,7 @@ const listen = (ends: Ends<Server>, options: TunedHttp, subscriber: Subscriber<K
     return closed$
   }
   failUnlessListening(server, options, (error) => subscriber.error(error))
-  server.listen(options.port, options.host, () => {
+  server.listen(options.port, listenHost(options.host), () => {
     const { host } = options
     const { port } = server.address() as AddressInfo
     subscriber.next({ host, port, url: urlAt({ host, port, isSecure: options.tls !== null }), close, ...disposing(close) })

@@ -8,6 +8,7 @@ import {
 } from 'node:http'
 import { Agent as SecureAgent, request as httpsRequest } from 'node:https'
 import { createSecureContext, type SecureContext } from 'node:tls'
+import { lookup } from '../net/lookups.js'
 import type { Credentials } from '../tls/credentials.js'
 
 /** The address at which a server answers HTTP. */
@@ -84,6 +85,7 @@ export class Connector {
       path: path + (asked.path ?? '/'),
       host,
       port,
+      lookup,
       headers: { ...(token !== null && { authorization: `Bearer ${token}` }), ...headers },
     }
     if (!isSecure) return httpRequest({ agent, ...all })

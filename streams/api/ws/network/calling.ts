@@ -3,6 +3,7 @@ import { WebSocket } from 'ws'
 import { nodeId, type NodeId } from '../../../../src/raft/ids.js'
 import { Backoff } from '../../../raft/network/tcp/backoff.js'
 import { refusalBy } from '../../../raft/network/tcp/refusal.js'
+import { lookup } from '../../../base/net/lookups.js'
 import { eachEntry } from '../../../base/rx/eachEntry.js'
 import { repeatAfter } from '../../../base/rx/repeating.js'
 import type { Connections } from './connections.js'
@@ -39,6 +40,7 @@ const call = (peer: NodeId, url: string, connections: Connections, backoff: Back
       headers: greetingHeaders(peer, settings),
       maxPayload: maxHeadBytes + maxFrameBytes,
       perMessageDeflate: false,
+      lookup,
       ...(ca === null ? {} : { ca }),
     })
     let openedAt: number | null = null

@@ -1,6 +1,7 @@
 import { createServer, type Socket } from 'node:net'
 import { mergeMap, Observable, of } from 'rxjs'
 import type { Address } from '../../../../src/raft/state/address.js'
+import { listenHost } from '../../../base/net/interfaces.js'
 import type { NetworkError, NetworkEvent, Rejected } from '../network.js'
 import { Connections } from './connections.js'
 import { converse } from './conversation.js'
@@ -25,7 +26,7 @@ const accepted = (session: TcpSession, bound: (address: Address) => void): Obser
       session.counts.reject('limit')
       subscriber.next({ _tag: 'Rejected', from: null, kind: 'limit', reason: `a connection could not be accepted (${error.message})` })
     })
-    server.listen({ ...listen, exclusive: true }, () => {
+    server.listen({ host: listenHost(listen.host), port: listen.port, exclusive: true }, () => {
       // `close` does not stop the lookup of a host name.
       if (subscriber.closed) return void server.close()
       const address = server.address()

@@ -10,7 +10,7 @@ import type { Address } from '../../../../src/raft/state/address.js'
 import { InvalidOption } from '../../../base/options/invalidOption.js'
 import type { NetworkError, NetworkUser } from '../network.js'
 import { checkPeerName } from '../port/options.js'
-import { checkSecret } from '../../../base/tls/secret.js'
+import { checkSecret, type Secret } from '../../../base/tls/secret.js'
 
 /** The settings that must be the same on every server of a cluster, by name. */
 export type Constants = Readonly<Record<string, number | string | boolean>>
@@ -51,10 +51,10 @@ export interface TcpNetworkOptions {
    */
   readonly tls?: Renewable<Credentials> | null
   /**
-   * In place of `tls`: TLS 1.3 with a key that all servers share. It has at least 32 characters. Of a list, the first
-   * is shown and all are accepted, so a secret can be replaced without a stop. Default null.
+   * In place of `tls`: TLS 1.3 with a key that all servers share. It has at least 32 characters. Of a list or of
+   * several lines, the first is shown and all are accepted, so a secret can be replaced without a stop. Default null.
    */
-  readonly secret?: string | ReadonlyArray<string> | null
+  readonly secret?: Secret | null
   /** Settings that both ends compare in the handshake, as they do with `maxFrameBytes`. Default none. */
   readonly constants?: Constants
   /**

@@ -2,6 +2,7 @@ import { connect, type Socket } from 'node:net'
 import { type Observable, of } from 'rxjs'
 import type { Address } from '../../../../src/raft/state/address.js'
 import type { NodeId } from '../../../../src/raft/ids.js'
+import { lookup } from '../../../base/net/lookups.js'
 import type { HandshakeRejection } from './greeting.js'
 
 /** How the connections of a network are made, and what proves which server is at the other end. */
@@ -17,7 +18,7 @@ export interface Sockets {
 
 /** Plain TCP. It believes what a greeting says. */
 export const plainSockets: Sockets = {
-  connect: ({ host, port }) => connect({ host, port, noDelay: true }),
+  connect: ({ host, port }) => connect({ host, port, lookup, noDelay: true }),
   ready: 'connect',
   accept: (accepted) => of(accepted),
   rejection: () => null,

@@ -4,7 +4,9 @@ import { connect, createSecureContext, type SecureContext, TLSSocket } from 'nod
 import { catchError, defer, EMPTY, mergeMap, type Observable, of, throwError } from 'rxjs'
 import type { Address } from '../../../../src/raft/state/address.js'
 import type { NodeId } from '../../../../src/raft/ids.js'
+import { lookup } from '../../../base/net/lookups.js'
 import { type Credentials, renewals } from '../../../base/tls/credentials.js'
+import { secretsIn } from '../../../base/tls/secret.js'
 import type { NetworkError } from '../network.js'
 import type { HandshakeRejection } from './greeting.js'
 import type { TcpSettings } from './options.js'
@@ -17,7 +19,7 @@ import { minVersion, TlsAcceptor } from './tlsAcceptor.js'
  * with a `NetworkError` if credentials cannot be used.
  */
 export const socketsOf = ({ id, tls, secret }: Pick<TcpSettings, 'id' | 'tls' | 'secret'>): Observable<Sockets> => {
-  if (secret !== null) return defer(() => of(secretSockets([secret].flat())))
+  if (secret !== null) return defer(() => of(secretSockets(secretsIn('secret', secret))))
   if (tls === null) return of(plainSockets)
   let sockets: TlsSockets | null = null
   return renewals(tls).pipe(
@@ -62,7 +64,7 @@ class TlsSockets implements Sockets {
     const { context: secureContext } = this
     // The certificate names the server and not its host. `rejection` compares the name.
     const checkServerIdentity = (): undefined => undefined
-    return connect({ host, port, secureContext, minVersion, rejectUnauthorized: false, checkServerIdentity }).setNoDelay(true)
+    return connect({ host, port, lookup, secureContext, minVersion, rejectUnauthorized: false, checkServerIdentity }).setNoDelay(true)
   }
 
   accept(accepted: Socket): Observable<Socket> {
