@@ -152,7 +152,7 @@ describe('the modules behind an entry', () => {
   const packages = (entry: string): ReadonlyArray<string> =>
     behind(entry).flatMap((source) => importsOf(source).flatMap((i) => (isOurs(i) ? [] : [i.target])))
 
-  const needNoTree = ['src/kv/order.ts', 'src/kv/hashCheck/hashCheck.ts', 'src/kv/hashCheck/verdict.ts']
+  const needNoTree = ['src/kv/order.ts', 'src/kv/timeSlices.ts', 'src/kv/hashCheck/hashCheck.ts', 'src/kv/hashCheck/verdict.ts']
 
   it.each(['index', 'core', 'lab', 'sinks', 'testing'])('streams/%s.ts reaches neither the store nor its tree', (entry) => {
     const paths = behind(`streams/${entry}.ts`).map(({ path }) => path)

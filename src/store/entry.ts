@@ -16,10 +16,13 @@ export interface LoggedCommand extends StoreCommand {
 }
 
 /**
- * The newest format of a store's log. Format 2 brought users, answers and jobs. It comes in force with the entry that
- * begins the state or raises its version: only then is it known that all servers have new code.
+ * The newest format of a store's log. An entry is reduced by the rules of the format that was in force at its index.
+ *
+ *  - Format 2 brought users, answers and jobs. It comes in force with `Begin` or `Raise`.
+ *  - Format 3 brought tables, the limit of size, objects without a prototype, and the full check of depth. It comes in
+ *    force with `Begin` or `Format`, once the cluster's version says that all members know it.
  */
-export const newestLogFormat = 2
+export const newestLogFormat = 3
 
 /** A reducer's answer, or the reason for which it declined. */
 export const Reply = t.intersection([t.type({ isDeclined: t.boolean }), t.partial({ value: t.unknown })])
@@ -48,8 +51,15 @@ const LoggedReduce = t.intersection([
 ])
 export type LoggedReduce = t.TypeOf<typeof LoggedReduce>
 
-/** Older releases write no `logFormat`, and ignore it. */
-const versioned = t.intersection([t.type({ version: t.number, initial: t.UnknownRecord }), t.partial({ logFormat: t.number })])
+/**
+ * Older releases write no `logFormat`, and ignore it. `tables` are the paths of the records in `initial` that are
+ * tables.
+ */
+const Versioned = t.intersection([
+  t.type({ version: t.number, initial: t.UnknownRecord }),
+  t.partial({ logFormat: t.number, tables: t.readonlyArray(t.readonlyArray(t.string)), maxStateBytes: t.number }),
+])
+export type Versioned = t.TypeOf<typeof Versioned>
 
 export const Voters = t.readonlyArray(t.readonlyArray(t.string))
 export const replicaName = { id: t.string, incarnation: t.union([t.string, t.null]) }
@@ -89,9 +99,13 @@ export const StoreEntry = t.union([
     t.partial({ hashCheck: Hashing, pagesKey: t.string }),
   ]),
   /** Begins the state: later servers may have other initial values. The first one counts. */
-  t.intersection([t.type({ _tag: t.literal('Begin') }), versioned]),
+  t.intersection([t.type({ _tag: t.literal('Begin') }), Versioned]),
   /** Raises the version. `initial` has the slices that came since. */
-  t.intersection([t.type({ _tag: t.literal('Raise') }), versioned]),
+  t.intersection([t.type({ _tag: t.literal('Raise') }), Versioned]),
+  /** Raises the format. The first limit of size is this one, or twice the size of the state if that is more. */
+  t.type({ _tag: t.literal('Format'), logFormat: t.number, maxStateBytes: t.number }),
+  /** Sets the limit of size. */
+  t.type({ _tag: t.literal('Limit'), maxStateBytes: t.number }),
   /** The key with which servers sign the sessions of pages. The first one counts. */
   t.type({ _tag: t.literal('PagesKey'), key: t.string }),
   JobEntry,

@@ -5,48 +5,73 @@ export interface Flaw {
 }
 
 /** A deeper value may contain itself. JSON would never end. */
-const maxDepth = 100
+export const maxDepth = 100
+
+export const tooDeep = `nested deeper than ${maxDepth} levels, or contains itself`
+export const misplacedTable = 'a table, which can only be a slice, or a field of one, in `initial` or after a migration'
+
+export const sentenceOf = ({ path, what }: Flaw): string => `${path} is ${what}: only JSON values and Uint8Arrays can be replicated`
 
 /**
  * The first part of `value` that is neither JSON nor a `Uint8Array`; null if there is none. A copy of such a part would
  * be another value, so a restored server would differ from the others.
- *
- * @param sound objects that are known to be plain
  */
-export const flawOf = (value: unknown, path: string, sound: WeakSet<object> = new WeakSet(), depth = 0): Flaw | null => {
-  if (value === null || typeof value === 'string' || typeof value === 'boolean') return null
-  if (typeof value === 'number') return flawOfNumber(value, path)
-  if (typeof value !== 'object') return { path, what: typeof value === 'undefined' ? 'undefined' : `a ${typeof value}` }
-  if (isBytes(value) || sound.has(value)) return null
-  if (depth === maxDepth) return { path, what: `nested deeper than ${maxDepth} levels, or contains itself` }
-  return Array.isArray(value) ? flawOfArray(value, path, sound, depth) : flawOfObject(value, path, sound, depth)
+export const flawOf = (value: unknown, path: string, depth = 0): Flaw | null => {
+  const flaw = flawBelow(value, depth)
+  return flaw && { ...flaw, path: path + flaw.path }
 }
+
+/** The path is made on the way back, since most values have no flaw. */
+const flawBelow = (value: unknown, depth: number): Flaw | null => {
+  const what = whatIsUnfit(value, depth)
+  if (what !== null) return { path: '', what }
+  if (typeof value !== 'object' || value === null || isBytes(value)) return null
+  for (const key of Array.isArray(value) ? value.keys() : Reflect.ownKeys(value)) {
+    const unfit = whatIsUnfitKey(key)
+    if (unfit !== null) return { path: '', what: unfit }
+    const flaw = flawBelow(Reflect.get(value, key), depth + 1)
+    if (flaw !== null) return { ...flaw, path: stepOf(key as string | number) + flaw.path }
+  }
+  return Array.isArray(value) && hasNames(value) ? { path: '', what: arrayWithNames } : null
+}
+
+/** What a value is, if it cannot be replicated whatever its parts are. Else null. */
+export const whatIsUnfit = (value: unknown, depth: number): string | null => {
+  if (value === null || typeof value === 'string' || typeof value === 'boolean') return null
+  if (typeof value === 'number') return Object.is(value, -0) ? '-0' : Number.isFinite(value) ? null : String(value)
+  if (typeof value !== 'object') return typeof value === 'undefined' ? 'undefined' : `a ${typeof value}`
+  if (isBytes(value)) return null
+  if (depth >= maxDepth) return tooDeep
+  const prototype = Object.getPrototypeOf(value) as object | null
+  if (Array.isArray(value) || prototype === null || Object.getPrototypeOf(prototype) === null) return null
+  const tag: unknown = Reflect.get(value, Symbol.toStringTag)
+  if (tag === 'Table') return misplacedTable
+  return tag === 'Selection' ? 'a selection of rows, and no list of them' : `an object of the class ${prototype.constructor.name}`
+}
+
+/** The same for an object that has this key. */
+export const whatIsUnfitKey = (key: PropertyKey): string | null =>
+  typeof key === 'symbol' ? 'an object with a symbol as a key' : key === '__proto__' ? 'an object with the key __proto__' : null
+
+export const arrayWithNames = 'an array that has names'
+
+/** For an array without holes. */
+export const hasNames = (array: ReadonlyArray<unknown>): boolean => Object.values(array).length !== array.length
+
+export const stepOf = (key: string | number): string => (typeof key === 'number' ? `[${key}]` : `.${key}`)
 
 /** True for a `Uint8Array`, also one of another window or process. */
-export const isBytes = (value: unknown): value is Uint8Array => Object.prototype.toString.call(value) === '[object Uint8Array]'
+export const isBytes = (value: unknown): value is Uint8Array =>
+  ArrayBuffer.isView(value) && Object.prototype.toString.call(value) === '[object Uint8Array]'
 
-const flawOfNumber = (value: number, path: string): Flaw | null =>
-  Object.is(value, -0) ? { path, what: '-0' } : Number.isFinite(value) ? null : { path, what: String(value) }
-
-const flawOfArray = (value: ReadonlyArray<unknown>, path: string, sound: WeakSet<object>, depth: number): Flaw | null => {
-  for (let i = 0; i < value.length; i++) {
-    const flaw = flawOf(value[i], `${path}[${i}]`, sound, depth + 1)
-    if (flaw !== null) return flaw
+/** The fewest characters that the JSON of a value without a flaw has. It stops counting beyond `enough`. */
+export const leastLengthOf = (value: unknown, enough: number): number => {
+  if (typeof value === 'string' || isBytes(value)) return value.length
+  if (typeof value !== 'object' || value === null) return 1
+  let length = 0
+  for (const key of Array.isArray(value) ? value.keys() : Object.keys(value)) {
+    length += 1 + (typeof key === 'string' ? key.length : 0) + leastLengthOf(Reflect.get(value, key), enough - length)
+    if (length > enough) break
   }
-  return Object.keys(value).length === value.length ? null : { path, what: 'an array that has names' }
-}
-
-const flawOfObject = (value: object, path: string, sound: WeakSet<object>, depth: number): Flaw | null => {
-  const prototype = Object.getPrototypeOf(value) as object | null
-  if (prototype !== null && Object.getPrototypeOf(prototype) !== null) {
-    const { constructor } = prototype
-    return { path, what: `an object of the class ${constructor.name}` }
-  }
-  for (const key of Reflect.ownKeys(value)) {
-    if (typeof key === 'symbol') return { path, what: 'an object with a symbol as a key' }
-    if (key === '__proto__') return { path, what: 'an object with the key __proto__' }
-    const flaw = flawOf((value as Readonly<Record<string, unknown>>)[key], `${path}.${key}`, sound, depth + 1)
-    if (flaw !== null) return flaw
-  }
-  return null
+  return length
 }

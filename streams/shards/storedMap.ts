@@ -1,11 +1,12 @@
 import { catchError, from, map, mergeMap, type Observable, of } from 'rxjs'
+import { atOnce } from '../../src/kv/timeSlices.js'
 import { after } from '../../src/raft/ids.js'
 import type { ShardMap } from '../../src/shards/map.js'
 import type { ApplyMsg } from '../raft/stateMachine/stateMachine.js'
 import type { OpenStorage } from '../raft/storage/storage.js'
 import { Reducing } from '../store/reducing.js'
 import { applyEntries, emptyReplica, type Rules } from '../store/replica.js'
-import { replicaOf } from '../store/snapshots.js'
+import { restoring } from '../store/snapshots.js'
 import { mapStore } from './mapSlice.js'
 
 /* The map in the storage of a machine that does not run. It says which of the replicas beside it count. */
@@ -22,7 +23,8 @@ export const storedMap = ({
   )
   return data$.pipe(
     mergeMap((data) =>
-      (data === null ? of(emptyReplica(rules.reducing)) : replicaOf({ index: log.base.index, data }, rules)).pipe(
+      of(data).pipe(
+        map((data) => (data === null ? emptyReplica(rules.reducing) : atOnce(restoring({ index: log.base.index, data }, rules)))),
         map((replica) => applyEntries(rules, replica, commands).store.state['shards'] as Partial<ShardMap> | undefined),
         map((shards) => ((shards?.epoch ?? 0) > 0 && Array.isArray(shards?.groups) ? (shards as ShardMap) : null)),
         // A program may keep anything in group 1 of its host.

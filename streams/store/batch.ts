@@ -13,7 +13,7 @@ export const checkUser = (name: string, user: unknown): void => {
 export const whyNoUsers = ({ version, logFormat = 1 }: { readonly version: number; readonly logFormat?: number }): string | null =>
   logFormat >= 2
     ? null
-    : `An older release of rxraft began this store, so its commands have no users yet: give every server \`version: ${version + 1}\`.`
+    : `An older release of rxraft began this store, so its commands have no users yet: upgrade every server, or give each \`version: ${version + 1}\`.`
 
 /** The JSON of a command, with its user. */
 export const withUser = (command: string, user: string): string => `${command.slice(0, -1)},"user":${JSON.stringify(user)}}`

@@ -1,5 +1,5 @@
 import type { Patch } from 'immer'
-import type { BehaviorSubject, SchedulerLike } from 'rxjs'
+import { type BehaviorSubject, pairwise, type SchedulerLike } from 'rxjs'
 import type { StoreCommand } from '../../src/store/entry.js'
 import { aborted, type Signal } from '../base/abort.js'
 import { type Cursor, CursorObservable, type Step } from '../base/rx/cursor.js'
@@ -7,10 +7,11 @@ import { present } from '../base/rx/present.js'
 import { type Change, ChangesError, type ChangesOptions, changesOptions, type ReplayOptions } from '../raft/server/changes.js'
 import { isAfter, type Position, positionIn } from '../raft/server/position.js'
 import type { Raft } from '../raft/server/raftServer.js'
-import type { Snapshot } from '../raft/stateMachine/stateMachine.js'
-import type { Reduced, State } from './reducing.js'
-import { applyEntries, emptyReplica, type Replica, type Rules, type StoreChange } from './replica.js'
-import { replicaOf } from './snapshots.js'
+import type { AppliedAll } from '../raft/stateMachine/timeSlicedMachine.js'
+import { applyPatches } from './patched.js'
+import { declined, type State } from './reducing.js'
+import { applyingEntries, emptyReplica, type Replica, type Rules } from './replica.js'
+import { restoring } from './snapshots.js'
 
 /**
  * A value of `changes`: a command, or a whole state that replaces all that came before. `state` is the state after it.
@@ -28,7 +29,7 @@ export type StateChange<S> = { readonly position: string; readonly index: number
       readonly user: string | null
       /** Only `Reduced` can change the state. */
       readonly outcome: 'Reduced' | 'Declined' | 'Threw'
-      /** Immer's patches: applied to the state before, they give `state`. */
+      /** Immer's patches: with `applyPatches` on the state before, they give `state`. */
       readonly patches: ReadonlyArray<Patch>
     }
 )
@@ -36,51 +37,73 @@ export type StateChange<S> = { readonly position: string; readonly index: number
 interface Parts {
   readonly raft: Pick<Raft, 'changes' | 'stopped$'>
   readonly rules: Rules
+  readonly store$: BehaviorSubject<Replica>
   /** True while this server must not serve its state. */
   readonly isStopped$: BehaviorSubject<boolean>
   readonly scheduler: SchedulerLike
 }
 
 /**
- * The changes of a store after a position. The log has only commands. So each reader reduces them again, from the last
- * snapshot on, with a replica of its own. Its sessions drop the batches that were retried.
+ * The changes of a store after a position. The log has only commands. So a reader that is behind reduces them again,
+ * from the last snapshot on, with a replica of its own. One that has caught up takes the server's replica and its
+ * changes.
  */
 export const stateChanges = (parts: Parts, options?: ChangesOptions): CursorObservable<StateChange<State>> => {
   const { after, signal } = changesOptions(options)
   const replay: ReplayOptions = { after: options?.after, signal, isReplay: true }
-  // eslint-disable-next-line @typescript-eslint/no-unsafe-class-instance-assignment -- `createRaft` makes one, and its type hides that
+  // eslint-disable-next-line @typescript-eslint/no-unsafe-class-instance-assignment -- `createRaft` makes one, and its
+  // type hides that
   const { cursor } = parts.raft.changes(replay) as CursorObservable<Change>
-  return new CursorObservable(whileServed(replaying(cursor, parts.rules, after), parts, signal), parts.scheduler)
+  return new CursorObservable(whileServed(replaying(cursor, parts, after), parts, signal), parts.scheduler)
+}
+
+/** The server's latest replicas that are kept for a reader. Each may have a copy of a large record. */
+const maxRecent = 16
+
+/** A replica, and the index up to which the one before it had the log. Its changes lead from there to it. */
+interface Recent {
+  readonly since: number
+  readonly replica: Replica
 }
 
 const replaying =
-  (entries: Cursor<Change>, rules: Rules, after: Position | null): Cursor<StateChange<State>> =>
+  (entries: Cursor<Change>, { rules, store$ }: Parts, after: Position | null): Cursor<StateChange<State>> =>
   (reader) => {
     const step = entries(reader)
     const { initial } = rules.reducing
+    const recent: Recent[] = []
     let replica = emptyReplica(rules.reducing)
-    /** The changes of one entry that the reader has not taken, the next one last. */
-    let waiting: StateChange<State>[] = []
+    let work: Iterator<StateChange<State> | undefined, void> | null = null
     let kept = after
 
-    const replay = (entry: Change): StateChange<State>[] => {
+    reader.lifetime.add(
+      store$.pipe(pairwise()).subscribe(([{ appliedIndex: since }, next]) => {
+        // The term is null where a snapshot has replaced the state.
+        if (next.changes[0]?.term !== null && recent.push({ since, replica: next }) > maxRecent) recent.shift()
+      }),
+    )
+    function* replay(entry: Change): Generator<StateChange<State> | undefined, void> {
+      const { index, position } = entry
+      if (index <= replica.appliedIndex) return
       if (entry._tag === 'State') {
-        replica = restored(entry, rules)
-        return [{ _tag: 'State', position: entry.position, index: entry.index, state: replica.state }]
+        replica = yield* restoring(entry, rules) as Generator<undefined, Replica>
+        return yield { _tag: 'State', position, index, state: replica.state }
       }
-      const made: StateChange<State>[] = []
-      replica = applyEntries({ ...rules, onChange: (change, end) => made.push(stateChange(change, end)) }, replica, [entry]).store
-      return made
+      while (recent.length > 0 && recent[0]!.replica.appliedIndex < index) recent.shift()
+      const { state } = replica
+      const isRecent = recent.length > 0 && recent[0]!.since < index
+      replica = isRecent ? recent[0]!.replica : (yield* applyingEntries(rules, replica, [entry]) as Generator<undefined, Applied>).store
+      yield* changesIn(replica, state, index)
     }
     return (): Step<StateChange<State>> => {
-      const change = waiting.pop()
-      if (change === undefined) {
+      if (work === null) {
         const entry = step()
         if (typeof entry === 'string') return entry
-        waiting = replay(entry.value).reverse()
-        return 'skipped'
+        work = replay(entry.value)
       }
-      if (kept !== null && !isAfter(positionIn(change.position), kept)) return 'skipped'
+      const { done, value: change } = work.next()
+      if (done === true) work = null
+      if (change === undefined || (kept !== null && !isAfter(positionIn(change.position), kept))) return 'skipped'
       kept = null
       // The code may have a slice that the log gets only with the next version.
       const isWhole = Object.keys(initial).every((name) => Object.hasOwn(change.state, name))
@@ -88,22 +111,22 @@ const replaying =
     }
   }
 
-const stateChange = (
-  { position, index, command, patches, problem }: StoreChange,
-  { state, reply }: Pick<Reduced, 'state' | 'reply'>,
-): StateChange<State> => {
-  if (command === null) return { _tag: 'State', position, index, state }
-  const { user = null, ...dispatched } = command
-  const outcome = problem === null ? 'Reduced' : reply?.isDeclined === true ? 'Declined' : 'Threw'
-  return { _tag: 'Command', position, index, command: dispatched, user, outcome, patches, state }
-}
+type Applied = AppliedAll<Replica, unknown>
 
-/** `replicaOf` answers at once. */
-const restored = (snapshot: Snapshot, rules: Rules): Replica => {
-  let result: { readonly replica: Replica } | { readonly error: unknown } | undefined
-  replicaOf(snapshot, rules).subscribe({ next: (replica) => (result = { replica }), error: (error: unknown) => (result = { error }) })
-  if ('error' in result!) throw result.error
-  return result!.replica
+/** The changes of a replica from an index on. `before` is the state there. Each state is made when it is asked for. */
+function* changesIn({ changes, state: last }: Replica, before: State, from: number): Generator<StateChange<State>, void> {
+  let state = before
+  for (const change of changes) {
+    const { position, index, command, patches, problem } = change
+    if (index < from) continue
+    state = change === changes.at(-1) ? last : applyPatches(state, patches)
+    if (command === null) yield { _tag: 'State', position, index, state }
+    else {
+      const { user = null, ...dispatched } = command
+      const outcome = problem === null ? 'Reduced' : problem === declined ? 'Declined' : 'Threw'
+      yield { _tag: 'Command', position, index, command: dispatched, user, outcome, patches, state }
+    }
+  }
 }
 
 /** The stream stands still while the state of the server does. The signal ends it then too, and within a batch. */

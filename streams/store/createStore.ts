@@ -4,8 +4,6 @@ import { disposing, type Disposing } from '../base/dispose.js'
 import { optional } from '../base/options/checks.js'
 import type { HashAlarm } from '../kv/hashCheck/alarm.js'
 import { withholdingSnapshots } from '../kv/hashCheck/outvoted.js'
-import { type TimeSlicedMachine, timeSlicedMachine } from '../raft/stateMachine/timeSlicedMachine.js'
-import { byTime } from '../raft/stateMachine/timeSlices.js'
 import { shrinking } from '../kv/server/shrinking.js'
 import type { IterableObservable } from '../base/rx/iterable.js'
 import type { ChangesOptions } from '../raft/server/changes.js'
@@ -19,16 +17,18 @@ import { type StateChange, stateChanges } from './changes.js'
 import { Dispatched, type DispatchOptions } from './dispatch.js'
 import { jobsOf, type StoreJobs } from './jobs/jobs.js'
 import { type LinearizableReads, linearizableReads } from './linearizableReads.js'
+import { machineOf } from './machine.js'
 import { type StoreOptions, tunedStore } from './options.js'
 import { Outbox } from './outbox.js'
 import { withParts } from './parts.js'
 import { Reducing } from './reducing.js'
-import { applyingEntries, emptyReplica, isReduced, type Replica, type Rules, type StoreResult } from './replica.js'
+import { isReduced, type StoreResult } from './replica.js'
 import type { AnySlice, Command, CommandTypeOf, StateOf } from './slice.js'
-import { replicaOf, snapshotOf } from './snapshots.js'
+import { streamedSnapshotOf } from './snapshots.js'
 import { type StateChecks, stateChecks } from './stateChecks.js'
 import { upkeep } from './upkeep.js'
 import { type Views, viewsOf } from './views.js'
+import { firstLimitOf, sizeWarnings, timed } from './warnings.js'
 
 /* eslint-disable @typescript-eslint/unified-signatures -- a callback has only the last signature */
 
@@ -53,6 +53,8 @@ export interface Store<S, Type extends string = string> extends Views<S>, Linear
    * last. Without a subscriber, an alarm is shown on the console.
    */
   readonly hashAlarm$: IterableObservable<HashAlarm | null>
+  /** The size of the state at this server, and its limit. That is null until every member knows limits. */
+  size(): { readonly bytes: number; readonly maxBytes: number | null }
   /** Opens the storage and joins the cluster. */
   start(): void
   /** Stops its jobs, hands over if it leads, finishes the write in flight, and closes the storage. */
@@ -97,27 +99,18 @@ const warnOfStart = ({ id, stopped$ }: Pick<Raft, 'id' | 'stopped$'>, scheduler:
     .pipe(takeUntil(stopped$))
     .subscribe(() => warn(`A command waits at ${id}, and that store was never started: call \`start()\`.`))
 
-const machineOf = (rules: Rules, scheduler: SchedulerLike): TimeSlicedMachine<Replica, StoreResult> =>
-  timeSlicedMachine({
-    initial: emptyReplica(rules.reducing),
-    applying: (replica, msgs) => byTime(scheduler, applyingEntries(rules, replica, msgs)),
-    write: (replica) => snapshotOf(replica, scheduler),
-    read: (snapshot) => replicaOf(snapshot, rules),
-    scheduler,
-    maxAppliesPerSlice: 256,
-  })
-
 /** The same over a Raft server that `makeRaft` makes, such as one whose state machine is slow. */
 export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
   makeRaft: typeof createRaft<Uint8Array, StoreResult>,
   options: StoreOptions<Slices>,
 ): Store<StateOf<Slices>> => {
   const tuned = tunedStore(options)
-  const { slices, version, migrations, scheduler, snapshots, maxPending, maxHistory, sessionTtlMs } = tuned
+  const { slices, version, migrations, scheduler, snapshots, maxPending, maxHistory, onTrouble, heapBytes } = tuned
   const { maxCommandBytes = defaultTuning.maxCommandBytes, maxReads = defaultTuning.maxReads } = tuned
   const reducing = new Reducing(slices)
   const rules = { reducing, version, migrations }
-  const { stateMachine, store$, take, check, isRestoring } = machineOf(rules, scheduler)
+  const machine = machineOf({ ...rules, reduce: timed(reducing, scheduler, onTrouble) }, scheduler)
+  const { stateMachine, store$, take, check, isRestoring } = machine
   const raft = makeRaft({
     ...tuned,
     network: withholdingSnapshots(tuned.network, () => checks.withholds()),
@@ -126,7 +119,7 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
     stateMachine,
     snapshots: { ...snapshots, take, check },
   })
-  const takeSnapshot = (): Observable<unknown> => shrinking(raft, () => snapshotOf(store$.value, scheduler))
+  const takeSnapshot = (): Observable<unknown> => shrinking(raft, () => streamedSnapshotOf(store$.value, scheduler))
   const checks: StateChecks = stateChecks({ ...tuned, raft, store$, isRestoring, takeSnapshot })
   const { served$, isStopped$ } = checks
   const execute = executor((bytes) => raft.propose(bytes), scheduler)
@@ -146,6 +139,7 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
   })
   raft.stopped$.subscribe((reason) => outbox.stop('message' in reason ? reason.message : undefined))
   const views = viewsOf({ store$: served$, stopped$: raft.stopped$, outbox, reducing, maxHistory }) as Views<StateOf<Slices>>
+  const upkeep$ = upkeep({ ...tuned, raft, replica: () => store$.value, reducing, maxCommandBytes, firstLimit: firstLimitOf(heapBytes) })
   let keeping: Subscription | undefined
   let warning: Subscription | undefined
   const store: Store<StateOf<Slices>> = {
@@ -156,9 +150,11 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
     start: () => {
       warning?.unsubscribe()
       raft.start()
-      const work = upkeep({ raft, replica: () => store$.value, reducing, version, scheduler, sessionTtlMs })
-      keeping ??= merge(outbox.run$, work, checks.run$).pipe(takeUntil(raft.stopped$)).subscribe()
+      keeping ??= merge(outbox.run$, upkeep$, checks.run$, machine.boundReplay(raft), sizeWarnings(store$, heapBytes, scheduler))
+        .pipe(takeUntil(raft.stopped$))
+        .subscribe(onTrouble)
     },
+    size: () => ({ bytes: store$.value.stateBytes, maxBytes: store$.value.maxStateBytes }),
     close,
     kill: () => raft.kill(),
     dispatch: <V, E>(command: Command, how?: DispatchOptions) => {
@@ -166,9 +162,9 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
       optional(checkUser)('user', how?.user)
       if (keeping === undefined) warning ??= warnOfStart(raft, scheduler)
       if (isStopped$.value) return new Dispatched<V, E>().end({ _tag: 'Stopped', message: checks.alarm()!.message })
-      return outbox.add(reducing.checked(command), signal, how?.user) as Dispatched<V, E>
+      return outbox.add(reducing.checked(command, maxCommandBytes), signal, how?.user) as Dispatched<V, E>
     },
-    changes: (how) => stateChanges({ raft, rules, isStopped$, scheduler }, how) as IterableObservable<StateChange<StateOf<Slices>>>,
+    changes: (how) => stateChanges({ raft, rules, store$, isStopped$, scheduler }, how) as IterableObservable<StateChange<StateOf<Slices>>>,
     ...views,
     ...linearizableReads({ raft, state: () => (isStopped$.value ? null : views.getState()), scheduler, maxReads }),
     ...jobs,

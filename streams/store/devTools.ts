@@ -1,4 +1,4 @@
-import { applyPatches, freeze } from 'immer'
+import { freeze } from 'immer'
 import {
   BehaviorSubject,
   combineLatest,
@@ -17,7 +17,10 @@ import { withDefaults } from '../base/options/given.js'
 import type { IterableObservable } from '../base/rx/iterable.js'
 import type { Store } from './createStore.js'
 import type { ConnectedStore } from './page/connectStore.js'
+import { applyPatches } from './patched.js'
 import { untilStopped } from './reading.js'
+import type { State } from './reducing.js'
+import { tablesIn, withTables } from './table/inside.js'
 import { textOf, valueOf } from './text.js'
 
 /**
@@ -128,8 +131,8 @@ export const devTools = <S extends object>(store: Store<S> | ConnectedStore<S>, 
 
   /** With the last state in the list, the view follows the store again. */
   const travel = (text: string): void => {
-    const chosen = valueOf(text) as S
-    past$.next(textOf(chosen) === textOf(latest) ? null : freeze(chosen, true))
+    const chosen = withTables(freeze(valueOf(text) as State, true), tablesIn(store.getInitialState() as State)) as S
+    past$.next(textOf(chosen) === textOf(latest) ? null : chosen)
   }
   const beginAnew = (): void => {
     connection.init(shown(latest))

@@ -1,4 +1,5 @@
 import { AsyncSubject, Observable, takeUntil } from 'rxjs'
+import { stateIsFull } from '../../src/store/size.js'
 import { type Aborted, signalIn, type WaitOptions, whenAborted } from '../base/abort.js'
 import { warnOfAwait } from '../base/awaited.js'
 import { type Stopped, stoppedSentence } from '../raft/sinks/stopped.js'
@@ -9,7 +10,7 @@ import { type Stopped, stoppedSentence } from '../raft/sinks/stopped.js'
  *  - `Reduced`: it is committed, and the state of this server has it. `index` is its index in the log;
  *  - `Declined`: it is committed, and its reducer returned `decline(reason)`. The state is as it was;
  *  - `Threw`: it is committed, and its reducer threw the same on every server. The state is as it was;
- *  - `Overloaded`, `NotInForce`, `Refused`, `Stopped`, `Aborted`: it was not proposed;
+ *  - `Overloaded`, `NotInForce`, `Refused`, `Stopped`, `Aborted`: it was not proposed, or the state had no room for it;
  *  - `Indeterminate`: its session was lost, this server or page stopped, or its signal was aborted, before the end was
  *    known. It may be reduced.
  *
@@ -38,7 +39,7 @@ export interface DispatchOptions extends WaitOptions {
 export type DispatchFailure<E = unknown> =
   | Declined<E>
   | { readonly _tag: 'Threw'; readonly index: number; readonly message: string }
-  | { readonly _tag: 'Overloaded'; readonly limit: 'maxPending' | 'maxCommandBytes' }
+  | { readonly _tag: 'Overloaded'; readonly limit: 'maxPending' | 'maxCommandBytes' | 'maxStateBytes' }
   /** The reducer came with version `since`, and some servers run older code still. */
   | { readonly _tag: 'NotInForce'; readonly since: number }
   /** The server does not take this command: it does not fit the server's code, or its user may not dispatch it. */
@@ -80,6 +81,7 @@ const sentence = (reason: DispatchFailure): string => {
     case 'Threw':
       return `The reducer threw, and the state is as it was: ${reason.message}`
     case 'Overloaded':
+      if (reason.limit === 'maxStateBytes') return `Overloaded, and the state is as it was. ${stateIsFull}`
       return `Overloaded: ${reason.limit} is reached. Nothing was proposed.`
     case 'NotInForce':
       return `This command came with version ${reason.since} of the store, and some servers run older code. Nothing was proposed.`

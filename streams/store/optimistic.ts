@@ -1,11 +1,13 @@
 import type { Pending } from './outbox.js'
-import type { Reducing, State } from './reducing.js'
+import { newestTerms, type Reducing, type State } from './reducing.js'
 
 /** The committed state, and the context in which commands are reduced on it. */
 interface Base {
   readonly state: State
   readonly version: number
   readonly user: string | null
+  /** A page does not know it, and takes the newest. */
+  readonly logFormat?: number | undefined
 }
 
 /**
@@ -15,7 +17,8 @@ interface Base {
 export const optimisticOf = (reducing: Reducing): ((base: Base, pending: (skipped: number) => ReadonlyArray<Pending>) => State) => {
   let known: { readonly base: Base; readonly state: State; readonly count: number; readonly last: Pending | undefined } | undefined
   return (base, pending) => {
-    const { version, user } = base
+    const { version, user, logFormat = newestTerms.logFormat } = base
+    const terms = { ...newestTerms, logFormat }
     const isSameBase = known?.base.state === base.state && known.base.version === version && known.base.user === user
     // Commands keep their order. So if the last one is where it was, none before it has gone.
     const isValid = isSameBase && (known!.count === 0 || pending(known!.count - 1)[0] === known!.last)
@@ -23,7 +26,7 @@ export const optimisticOf = (reducing: Reducing): ((base: Base, pending: (skippe
     const added = pending(from.count)
     const state = added.reduce(
       (on, { command }) =>
-        command === null ? on : reducing.reduce(on, user === null ? command : { ...command, user }, Math.max(1, version)).state,
+        command === null ? on : reducing.reduce(on, user === null ? command : { ...command, user }, Math.max(1, version), terms).state,
       from.state,
     )
     known = { base, state, count: from.count + added.length, last: added.at(-1) ?? from.last }

@@ -1,5 +1,5 @@
 import { defaultHashCheckMs } from '../kv/hashCheck/checking.js'
-import { check, type Check, flag, orNull, record, whole } from '../base/options/checks.js'
+import { check, type Check, flag, fn, optional, orNull, record, whole } from '../base/options/checks.js'
 import { checkedStep } from '../../src/raft/invariants.js'
 import { withDefaults } from '../base/options/given.js'
 import { InvalidOption } from '../base/options/invalidOption.js'
@@ -7,7 +7,9 @@ import { checkSpelling } from '../base/options/misspelt.js'
 import { defaultClock, withClock } from '../base/time/defaultClock.js'
 import type { RaftOptions } from '../raft/server/options.js'
 import type { SnapshotOptions } from '../raft/sinks/snapshotPolicy.js'
-import type { Migration, StoreResult } from './replica.js'
+import { warn } from '../base/warn.js'
+import type { Migration } from './migration.js'
+import type { StoreResult } from './replica.js'
 import type { AnySlice } from './slice.js'
 
 /**
@@ -56,7 +58,20 @@ export interface StoreOptions<Slices extends Readonly<Record<string, AnySlice>>>
    * commands end as `Stopped`, and pages go to other servers. It still votes. Default false: there is only the alarm.
    */
   readonly stopIfOutvoted?: boolean
-  /** The growth of the log after which a snapshot replaces it (§7). Default: 100,000 entries or 64 MiB of commands. */
+  /**
+   * The limit of the state's size. Beyond it a command that grows the state is `Overloaded`, and all others pass. The
+   * leader writes it into the log, so it is the same on every server (docs/tables.md). Default: the limit that the log
+   * has, and at first 512 MiB, or a sixth of the heap if that is less.
+   */
+  readonly maxStateBytes?: number
+  /** Gets warnings, such as that of a slow reducer or of a state that is nearly full. Default: the console. */
+  readonly onTrouble?: (warning: string) => void
+  /** @internal The most memory that the engine gives to objects. */
+  readonly heapBytes?: number
+  /**
+   * The growth of the log after which a snapshot replaces it (§7). Default: 100,000 entries or 64 MiB of commands. One
+   * is also taken when the log would take some seconds to replay.
+   */
   readonly snapshots?: Pick<SnapshotOptions, 'everyEntries' | 'everyBytes'>
 }
 
@@ -80,18 +95,22 @@ export const tunedStore = <Slices extends Readonly<Record<string, AnySlice>>>(op
     sessionTtlMs: 600_000,
     hashCheckMs: defaultHashCheckMs,
     stopIfOutvoted: false,
+    onTrouble: warn,
+    heapBytes: Infinity,
     snapshots: {},
     scheduler: defaultClock,
     step: checkedStep,
   }
   const tuned = withClock(withDefaults(defaults, options))
-  checkSpelling(options, ['slices'])
+  checkSpelling(options, ['slices', 'maxStateBytes'])
   const { slices, version, migrations, maxPending, maxHistory, sessionTtlMs, snapshots } = tuned
   check(
     { slices, version, maxPending, maxHistory, sessionTtlMs, snapshots },
     { slices: record, version: whole(), maxPending: whole(), maxHistory: whole(0), sessionTtlMs: whole(), snapshots: record },
   )
   orNull(whole())('hashCheckMs', tuned.hashCheckMs)
+  optional(whole())('maxStateBytes', tuned.maxStateBytes)
+  fn('onTrouble', tuned.onTrouble)
   flag('stopIfOutvoted', tuned.stopIfOutvoted)
   migrationsOf(version)('migrations', migrations)
   return tuned

@@ -20,6 +20,7 @@ import {
 } from 'rxjs'
 import { serial, type SessionId } from '../../src/kv/ids.js'
 import type { LoggedCommand } from '../../src/store/entry.js'
+import { stateIsFull } from '../../src/store/size.js'
 import { aborted, type Signal } from '../base/abort.js'
 import { Session } from '../kv/client/session.js'
 import { stopped } from '../raft/sinks/stopped.js'
@@ -111,6 +112,8 @@ interface Batch {
 /** The bytes that a batch needs beside its commands. */
 const envelopeBytes = 128
 
+const tooLong: DispatchFailure = { _tag: 'Overloaded', limit: 'maxCommandBytes' }
+
 /**
  * The commands that were dispatched here and have not ended. It sends them in order, one batch at a time, under a
  * session (§8). A batch is sent again until it is answered, and every server reduces it once.
@@ -144,7 +147,9 @@ export class Outbox<R extends { readonly version: number; readonly logFormat?: n
 
   add(checked: Checked, signal?: Signal, user?: string): Dispatched {
     const { reducing, replica$, maxPending } = this.options
-    const { text, command } = user === undefined ? checked : { text: withUser(checked.text, user), command: { ...checked.command, user } }
+    if (checked.text === null) return new Dispatched().end(this.over ?? tooLong)
+    const [text, command] =
+      user === undefined ? [checked.text, checked.command] : [withUser(checked.text, user), { ...checked.command, user }]
     const { since } = reducing.reducerOf(command.type)!
     const bytes = utf8.encode(text).length
     const dispatched = new Dispatched(() => this.withdraw(item))
@@ -250,7 +255,7 @@ export class Outbox<R extends { readonly version: number; readonly logFormat?: n
   /** Why a command cannot go out; null if it can. Before the state has begun, its version is not known. */
   private whyUnfit({ bytes, since, command }: Pending, replica: R): DispatchFailure | null {
     const { version } = replica
-    if (bytes + envelopeBytes > this.options.maxCommandBytes()) return { _tag: 'Overloaded', limit: 'maxCommandBytes' }
+    if (bytes + envelopeBytes > this.options.maxCommandBytes()) return tooLong
     if (version === 0) return null
     if (since > version) return { _tag: 'NotInForce', since }
     const message = command?.user === undefined ? null : whyNoUsers(replica)
@@ -347,5 +352,6 @@ const endOf = (result: StoreResult | Refused, i: number): DispatchEvent => {
   if (reply !== null)
     return reply.isDeclined ? { _tag: 'Declined', index, reason: reply.value } : { _tag: 'Reduced', index, answer: reply.value }
   const message = problems[i] ?? null
+  if (message === stateIsFull) return { _tag: 'Overloaded', limit: 'maxStateBytes' }
   return message === null ? { _tag: 'Reduced', index } : { _tag: 'Threw', index, message }
 }

@@ -1,4 +1,15 @@
-import { type BehaviorSubject, distinctUntilChanged, map, merge, type Observable, skip, takeUntil } from 'rxjs'
+import {
+  type BehaviorSubject,
+  distinctUntilChanged,
+  map,
+  merge,
+  mergeMap,
+  type MonoTypeOperatorFunction,
+  type Observable,
+  scan,
+  skip,
+  takeUntil,
+} from 'rxjs'
 import { fn } from '../base/options/checks.js'
 import { IterableObservable } from '../base/rx/iterable.js'
 import { optimisticOf } from './optimistic.js'
@@ -58,6 +69,7 @@ export interface ReadingOptions<R> {
 interface VersionedState {
   readonly version: number
   readonly state: State
+  readonly logFormat?: number
   /** At a page: the user of all its commands. */
   readonly user?: string | null | undefined
 }
@@ -73,20 +85,33 @@ export const readingOf = <R extends VersionedState>({ store$, stopped$, outbox, 
   const getOptimistic = (): State => {
     const replica = store$.value
     const { state, version, user = null } = replica
-    return predict({ state: complete(state), version, user }, (skipped) => outbox.unsettled(replica, skipped))
+    const logFormat = version > 0 ? replica.logFormat : undefined
+    return predict({ state: complete(state), version, user, logFormat }, (skipped) => outbox.unsettled(replica, skipped))
   }
   const optimistic$ = merge(store$, outbox.changed$).pipe(map(getOptimistic), distinctUntilChanged())
   return {
     state$: untilStopped(state$, stopped$),
     select: (part, isEqual = shallow) => {
       fn('select', part)
-      return untilStopped(state$.pipe(map(part), distinctUntilChanged(isEqual)), stopped$)
+      return untilStopped(state$.pipe(map(part), isEqual === shallow ? withoutRepeats() : distinctUntilChanged(isEqual)), stopped$)
     },
     ...externalStore(state$, () => complete(store$.value.state), initial),
     optimistic: externalStore(optimistic$, getOptimistic, initial),
     optimistic$: untilStopped(optimistic$, stopped$),
   }
 }
+
+/**
+ * `distinctUntilChanged(shallow)`, but it compares each value with the one before, and not with the last that it has
+ * emitted. An old selection would keep all of its table in the memory, and would share less and less with the new one.
+ */
+const withoutRepeats =
+  <T>(): MonoTypeOperatorFunction<T> =>
+  (value$) =>
+    value$.pipe(
+      scan((last: { value: T; isNew: boolean } | null, value) => ({ value, isNew: last === null || !shallow(last.value, value) }), null),
+      mergeMap((last) => (last!.isNew ? [last!.value] : [])),
+    )
 
 /** The stream, until the server or the page has stopped. */
 export const untilStopped = <T>(stream$: Observable<T>, stopped$: Observable<unknown>): IterableObservable<T> =>

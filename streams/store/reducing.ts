@@ -1,9 +1,13 @@
 import { enablePatches, freeze, Immer, type Patch } from 'immer'
 import * as either from '../../src/either.js'
-import type { LoggedCommand, Reply, StoreCommand } from '../../src/store/entry.js'
-import { type Flaw, flawOf, isBytes } from '../../src/store/plain.js'
-import { asRestored, exactPatches, trust } from './alike.js'
-import { textOf, valueOf } from './text.js'
+import { type LoggedCommand, newestLogFormat, type Reply, type StoreCommand } from '../../src/store/entry.js'
+import { flawOf, isBytes, leastLengthOf, sentenceOf } from '../../src/store/plain.js'
+import { stateIsFull } from '../../src/store/size.js'
+import { trust } from './measure.js'
+import { withoutPollution } from './pollution.js'
+import { settle } from './settle.js'
+import { type AnyTable, inside, type PlacedTable, tablesIn, tablesOfSlice, withPartAt } from './table/inside.js'
+import { piecesOf, stateTextOf, textOf, valueOf } from './text.js'
 import { unawaited } from './unawaited.js'
 import { InvalidOption } from '../base/options/invalidOption.js'
 import { explain } from '../base/options/explain.js'
@@ -22,12 +26,29 @@ export interface Reduced {
   readonly problem: string | null
   /** Absent unless the reducer answered or declined. */
   readonly reply?: Reply
+  /** By how many bytes the state is larger than before. Absent if it is the same. */
+  readonly growth?: number
 }
+
+/** The rules of the log under which a command is reduced, and the size of the state before it. */
+export interface Terms {
+  /** The format of the log that is in force: see `newestLogFormat`. */
+  readonly logFormat: number
+  readonly stateBytes: number
+  /** Null before format 3. */
+  readonly maxStateBytes: number | null
+}
+
+export const newestTerms: Terms = { logFormat: newestLogFormat, stateBytes: 0, maxStateBytes: null }
+
+/** The problem of a command that its reducer has declined. */
+export const declined = 'The reducer declined the command.'
 
 /** A command that may be dispatched: as a reducer gets it, and as the text that is sent. */
 export interface Checked {
   readonly command: StoreCommand
-  readonly text: string
+  /** Null: it is too long, so neither the text nor the payload was made. */
+  readonly text: string | null
 }
 
 /**
@@ -63,15 +84,17 @@ const maxReply = 1 << 16
 /** The slices of a store as one pure function. */
 export class Reducing {
   readonly initial: State
+  /** The tables of the initial state. A table of a later state has the indexes of the one at its place. */
+  readonly tables: ReadonlyArray<PlacedTable>
   private readonly slices: ReadonlyMap<string, SliceDefinition<unknown>>
-  /** The parts of the state that were found plain. A command changes few parts, so only those are looked at. */
-  private readonly sound = new WeakSet<object>()
 
   constructor(slices: Readonly<Record<string, AnySlice>>) {
     enablePatches()
     const definitions = Object.entries(slices).map(([name, slice]) => [name, definitionIn(name, slice)] as const)
     this.slices = new Map(definitions)
-    this.initial = Object.freeze(Object.fromEntries(definitions.map(([name, { initial }]) => [name, frozen(initial)])))
+    const given = Object.fromEntries(definitions.map(([name, { initial }]) => [name, initial]))
+    this.tables = tablesIn(given)
+    this.initial = this.tables.reduce((state, { path, table }) => withPartAt(state, path, table), frozen<State>(given, stateTextOf))
   }
 
   /** The reducer of a command; undefined if this code does not know it. */
@@ -84,9 +107,9 @@ export class Reducing {
 
   /**
    * A command that a program dispatches, checked. It is a copy, so the caller may change its own. Throws
-   * `InvalidCommand`.
+   * `InvalidCommand`. A command of more than `maxBytes` may be refused before it is copied.
    */
-  checked(given: StoreCommand): Checked {
+  checked(given: StoreCommand, maxBytes = Infinity): Checked {
     if (typeof given === 'function')
       throw new InvalidCommand('a function', 'thunks cannot be replicated: call it yourself, and dispatch its result')
     if (typeof (given as Partial<StoreCommand> | null | undefined)?.type !== 'string')
@@ -96,17 +119,18 @@ export class Reducing {
     if (known === undefined) throw new InvalidCommand(type, 'no slice of this store has such a reducer')
     const logged = known.schema === undefined ? encoded(known.codec, payload) : validated(known.schema, payload, 'payload')
     if (either.isLeft(logged)) throw new InvalidCommand(type, logged.left)
-    const text = plainTextOf(type, logged.right)
-    return { text, command: valueOf(text) as StoreCommand }
+    const text = plainTextOf(type, logged.right, maxBytes)
+    return { text, command: text === null ? { type } : (valueOf(text) as StoreCommand) }
   }
 
   /** The same at a page. Its server runs the schema itself, so `text` has the payload as it was given. */
-  checkedAtPage(given: StoreCommand): Checked {
-    const checked = this.checked(given)
-    return this.reducerOf(given.type)!.schema === undefined ? checked : { ...checked, text: plainTextOf(given.type, given.payload) }
+  checkedAtPage(given: StoreCommand, maxBytes = Infinity): Checked {
+    const checked = this.checked(given, maxBytes)
+    const isAsChecked = checked.text === null || this.reducerOf(given.type)!.schema === undefined
+    return isAsChecked ? checked : { ...checked, text: plainTextOf(given.type, given.payload, maxBytes) }
   }
 
-  reduce(state: State, { type, payload, user }: LoggedCommand, version: number): Reduced {
+  readonly reduce = (state: State, { type, payload, user }: LoggedCommand, version: number, terms = newestTerms): Reduced => {
     const { codec, recipe } = this.reducerOf(type)!
     const name = type.slice(0, type.indexOf('/'))
     const failed = (problem: string): Reduced => ({ state, patches: [], problem: problem.slice(0, maxProblem) })
@@ -114,36 +138,59 @@ export class Reducing {
     try {
       const decoded = codec.decode(payload)
       if (decoded._tag === 'Left') return failed(explain(decoded.left))
-      const before = state[name]
       const reduced = (draft: unknown): unknown => {
-        const returned: unknown = unawaited(recipe(draft, decoded.right, { version, user: user ?? null }))
+        const run = (): unknown => unawaited(recipe(draft, decoded.right, { version, user: user ?? null }))
+        const returned = withoutPollution(run, terms.logFormat >= 3)
         if (!isReply(returned)) return returned
         replied = { reply: replyOf(returned) }
-        if (isDecline(returned)) throw new Error('The reducer declined the command.') // Immer then discards the draft.
+        if (isDecline(returned)) throw new Error(declined) // Immer then discards the draft.
         return returned.state
       }
-      const [next, made] = isBytes(before) ? bytesWithPatches(before, reduced) : immer.produceWithPatches(before, reduced)
-      const flaw = this.flawOf(next, name, before)
-      if (flaw !== null) return failed(sentenceOf(flaw))
-      if (next === before) return { state, patches: [], problem: null, ...replied }
-      const patches = exactPatches(before, next, made, this.sound).map((patch) => ({ ...patch, path: [name, ...patch.path] }))
-      return { state: Object.freeze({ ...state, [name]: asRestored(next, this.sound) }), patches, problem: null, ...replied }
+      return { ...changed(state, name, reduced, terms), problem: null, ...replied }
     } catch (error) {
       return { ...failed(problemOf(error)), ...(replied.reply?.isDeclined === true && replied) }
     }
   }
+}
 
-  /** The state after patches. */
-  patched(state: State, patches: ReadonlyArray<Patch>): State {
-    return immer.applyPatches(state, patches)
-  }
-
-  /** Finds a value that cannot be replicated in a state, or in a part of it, that was made from `before`. */
-  flawOf(state: unknown, path: string, before: unknown): Flaw | null {
-    trust(before, this.sound)
-    return flawOf(state, path, this.sound)
+/** The state after a recipe has changed one slice. Throws if it must stay as it was. */
+const changed = (state: State, name: string, recipe: (draft: unknown) => unknown, terms: Terms): Omit<Reduced, 'problem'> => {
+  const { logFormat, stateBytes } = terms
+  const [before, limit] = [state[name], terms.maxStateBytes ?? Infinity]
+  const table = tableIn(before)
+  const [next, made] =
+    table !== undefined
+      ? [table[inside].produce(before, { immer, name, recipe, maxGrowth: limit }), []]
+      : isBytes(before)
+        ? bytesWithPatches(before, recipe)
+        : immer.produceWithPatches(before, recipe)
+  if (Object.is(next, before) && before !== undefined) return { state, patches: [] }
+  const settled = settle(before, next, { name, logFormat })
+  if ('what' in settled) throw new Error(sentenceOf(settled))
+  const { value, growth, reorderings } = settled
+  if (growth > 0 && stateBytes + growth > limit) throw new Error(stateIsFull)
+  if (table === undefined && typeof value === 'object' && value !== null) withoutTables.add(value)
+  const patches = table?.[inside].patches(before, value) ?? exact([...made, ...reorderings], value)
+  return {
+    state: Object.freeze({ ...state, [name]: value }),
+    patches: patches.map((patch) => ({ ...patch, path: [name, ...patch.path] })),
+    growth,
   }
 }
+
+/** Slices that have no table. No reducer adds one, so a large record is searched only once. */
+const withoutTables = new WeakSet<object>()
+
+const tableIn = (slice: unknown): AnyTable | undefined => {
+  if (typeof slice !== 'object' || slice === null || withoutTables.has(slice)) return undefined
+  const table = tablesOfSlice('', slice)[0]?.table
+  if (table === undefined) withoutTables.add(slice)
+  return table
+}
+
+/** Immer refuses a path that leads through the key `constructor`. */
+const exact = (patches: ReadonlyArray<Patch>, value: unknown): ReadonlyArray<Patch> =>
+  patches.some(({ path }) => path.slice(0, -1).includes('constructor')) ? [{ op: 'replace', path: [], value }] : patches
 
 /** A command of a page as the log will hold it. Left: why no server may reduce it. `version` is the one in force. */
 export const admitted = (reducing: Reducing, { type, payload }: StoreCommand, version: number): either.Either<string, StoreCommand> => {
@@ -181,10 +228,10 @@ const flawIn = (value: unknown, path: string): string | null => {
   return flaw === null ? null : sentenceOf(flaw)
 }
 
-const plainTextOf = (type: string, payload: unknown): string => {
+const plainTextOf = (type: string, payload: unknown, maxBytes: number): string | null => {
   const flaw = flawIn(payload, 'payload')
   if (flaw !== null) throw new InvalidCommand(type, flaw)
-  return textOf(commandOf(type, payload))
+  return leastLengthOf(payload, maxBytes) > maxBytes ? null : textOf(commandOf(type, payload))
 }
 
 /** A copy, because the value may have parts of the draft, which end with the recipe. Throws if it cannot be kept. */
@@ -204,8 +251,12 @@ const bytesWithPatches = (before: Uint8Array, reduced: (bytes: Uint8Array) => un
   return [next, [{ op: 'replace', path: [], value: next }]]
 }
 
-/** A frozen copy, as it would come out of the log. */
-export const frozen = <T>(value: T): T => freeze(valueOf(textOf(value)) as T, true)
+/** A frozen copy, as it would come out of the log. A table becomes a record. */
+export const frozen = <T>(value: T, write = textOf): T => {
+  const copy = valueOf([...piecesOf(value, 0, write)].join(''))
+  trust(copy)
+  return copy as T
+}
 
 const definitionIn = (name: string, slice: AnySlice): SliceDefinition<unknown> => {
   const found = (slice as Partial<AnySlice> | null)?.[definition]
@@ -213,5 +264,3 @@ const definitionIn = (name: string, slice: AnySlice): SliceDefinition<unknown> =
   if (found.name !== name) throw new InvalidOption(`slices.${name}`, `has the name ${found.name}: give it the same name here`)
   return found as SliceDefinition<unknown>
 }
-
-const sentenceOf = ({ path, what }: Flaw): string => `${path} is ${what}: only JSON values and Uint8Arrays can be replicated`

@@ -17,15 +17,18 @@ import {
   sealClients,
 } from '../../src/kv/sessions.js'
 import { atOnce, type TimeSliced } from '../../src/kv/timeSlices.js'
-import { type LoggedCommand, type LoggedReduce, type Reply, StoreEntry } from '../../src/store/entry.js'
+import { type LoggedCommand, type LoggedReduce, type Reply, StoreEntry, type Versioned } from '../../src/store/entry.js'
 import { applyJob, type JobResult, type Jobs, noJobs } from '../../src/store/jobs.js'
-import { textOf, valueOf } from './text.js'
-import type { ApplyMsg, StateMachineError } from '../raft/stateMachine/stateMachine.js'
+import { CannotApply, checkFormat, checkVersion, unknownEntry } from './cannotApply.js'
+import { measuring } from './measure.js'
+import { begun, type Code, migrating } from './migration.js'
+import { inside, tablesIn, withPartAt } from './table/inside.js'
+import { partsOf, textOf, valueOf, withoutBareMarks } from './text.js'
+import type { ApplyMsg } from '../raft/stateMachine/stateMachine.js'
 import { positionText, statePosition } from '../raft/server/position.js'
 import { utf8 } from '../raft/wire/codec.js'
-import { frozen, type Reduced, type Reducing, type State } from './reducing.js'
+import type { Reduced, Reducing, State, Terms } from './reducing.js'
 import type { AppliedAll } from '../raft/stateMachine/timeSlicedMachine.js'
-import { unawaited } from './unawaited.js'
 
 /**
  * The change that a command made to the state.
@@ -69,12 +72,10 @@ export type StoreResult =
   BatchAnswer | ClientRefusal | JobResult | { readonly _tag: 'Registered'; readonly session: SessionId } | { readonly _tag: 'Done' }
 
 /** The replicated state after the command at `appliedIndex`. It is the same on every server. */
-export interface Replica {
+export interface Replica extends Terms {
   readonly appliedIndex: number
   /** The version in force. 0: the first leader has not begun the state yet. */
   readonly version: number
-  /** The format of the log that is in force: see `newestLogFormat`. */
-  readonly logFormat: number
   readonly state: State
   readonly clients: Clients<BatchAnswer>
   /** Signs the sessions of pages; null before the first server has served pages. */
@@ -82,8 +83,13 @@ export interface Replica {
   readonly jobs: Jobs
   /** The last hash check. Null before the first, and after the snapshot of an older release. */
   readonly hashCheck: HashCheck | null
-  /** The state at that check. Null if this server does not have it: a snapshot holds only the present state. */
+  /**
+   * The `digestOf` the state at that check. Null if this server does not have it: a snapshot holds only the present
+   * state.
+   */
   readonly checkedState: State | null
+  /** True if the state has not changed since that check. */
+  readonly isChecked: boolean
   /** The changes since the previous replica. */
   readonly changes: ReadonlyArray<StoreChange>
 }
@@ -98,47 +104,26 @@ export const emptyReplica = ({ initial: state }: Pick<Reducing, 'initial'>): Rep
   appliedIndex: 0,
   version: 0,
   logFormat: 1,
+  stateBytes: 0,
+  maxStateBytes: null,
   state,
   clients: emptyClients(),
   pagesKey: null,
   jobs: noJobs,
   hashCheck: null,
   checkedState: null,
+  isChecked: false,
   changes: [],
 })
 
-/** Why this server cannot go on. It stops with this error: to skip an entry would make it differ from others. */
-export class CannotApply extends Error implements StateMachineError {
-  readonly _tag = 'StateMachineFailed'
-}
-
-/**
- * Makes a state of a version from one of the version before. The state is frozen, so it returns another one.
- *
- * @example
- * const migrations: Record<number, Migration> = { 2: (state) => ({ ...state, counter: Number(state['counter']) * 100 }) }
- */
-export type Migration = (state: State) => State
-
-export interface Rules {
-  readonly reducing: Reducing
-  /** The version of this server's code. */
-  readonly version: number
-  readonly migrations: Readonly<Record<number, Migration>>
+export interface Rules extends Code {
+  /** Runs a reducer in the place of `reducing`, so that it can be timed. */
+  readonly reduce?: Reducing['reduce']
   /** Gets each change, with the state after it and the reply of its reducer. */
   readonly onChange?: (change: StoreChange, end: Pick<Reduced, 'state' | 'reply'>) => void
 }
 
-interface Draft extends Omit<Replica, 'changes'> {
-  version: number
-  logFormat: number
-  state: State
-  pagesKey: string | null
-  jobs: Jobs
-  hashCheck: HashCheck | null
-  checkedState: State | null
-  changes: StoreChange[]
-}
+type Draft = { -readonly [Field in Exclude<keyof Replica, 'changes'>]: Replica[Field] } & { readonly changes: StoreChange[] }
 
 type Entry = Pick<ApplyMsg, 'index' | 'term'>
 
@@ -159,7 +144,9 @@ export function* applyingEntries(
   const results: StoreResult[] = []
   for (const msg of msgs) {
     const entry = entryIn(msg.index, msg.command)
-    results.push(isReduce(entry) ? yield* reducingOnce(rules, draft, msg, entry, crc32(msg.command)) : apply(rules, draft, msg, entry))
+    results.push(
+      isReduce(entry) ? yield* reducingOnce(rules, draft, msg, entry, crc32(msg.command)) : yield* applying(rules, draft, msg, entry),
+    )
   }
   sealClients(draft.clients)
   return { store: { ...draft, appliedIndex: msgs.at(-1)?.index ?? replica.appliedIndex }, results }
@@ -167,7 +154,7 @@ export function* applyingEntries(
 
 const isReduce = (entry: StoreEntry): entry is LoggedReduce => entry._tag === 'Reduce' || entry._tag === 'ReduceWithUsers'
 
-const apply = (rules: Rules, draft: Draft, msg: ApplyMsg, entry: Exclude<StoreEntry, LoggedReduce>): StoreResult => {
+function* applying(rules: Rules, draft: Draft, msg: ApplyMsg, entry: Exclude<StoreEntry, LoggedReduce>): TimeSliced<StoreResult> {
   const { index } = msg
   switch (entry._tag) {
     case 'Register':
@@ -178,10 +165,16 @@ const apply = (rules: Rules, draft: Draft, msg: ApplyMsg, entry: Exclude<StoreEn
       if (entry.hashCheck !== undefined) check(draft, index, entry.hashCheck)
       return { _tag: 'Done' }
     case 'Begin':
-      if (draft.version === 0) replace(rules, draft, msg, entry, begun(draft.state, entry.initial))
+      if (draft.version === 0) yield* beginning(rules, draft, msg, entry)
       return { _tag: 'Done' }
     case 'Raise':
-      if (entry.version > draft.version) replace(rules, draft, msg, entry, migrated(rules, draft, entry))
+      if (entry.version > draft.version) yield* raising(rules, draft, msg, entry)
+      return { _tag: 'Done' }
+    case 'Format':
+      if (entry.logFormat > draft.logFormat) yield* reformatting(draft, index, entry)
+      return { _tag: 'Done' }
+    case 'Limit':
+      draft.maxStateBytes = entry.maxStateBytes
       return { _tag: 'Done' }
     case 'PagesKey':
       draft.pagesKey ??= entry.key
@@ -196,15 +189,19 @@ const apply = (rules: Rules, draft: Draft, msg: ApplyMsg, entry: Exclude<StoreEn
   }
 }
 
+/** The state with the hash of each table in its place. A whole table would stay in the memory until the next check. */
+export const digestOf = (state: State): State =>
+  tablesIn(state).reduce((digest, { path, table }) => withPartAt(digest, path, [table.size, table[inside].contents.hash]), state)
+
 const check = (draft: Draft, index: number, command: HashCommand): void => {
-  if (command._tag === 'CheckHashes') draft.checkedState = draft.state
+  if (command._tag === 'CheckHashes') [draft.checkedState, draft.isChecked] = [digestOf(draft.state), true]
   draft.hashCheck = command._tag === 'CheckHashes' ? beginCheck(draft.hashCheck, index, command) : withReport(draft.hashCheck, command)
 }
 
 const entryIn = (index: number, bytes: Uint8Array): StoreEntry => {
   const decoded = StoreEntry.decode(valueOf(utf8.decode(bytes)))
   if (either.isRight(decoded)) return decoded.right
-  throw new CannotApply(`The entry ${index} is unknown here: it was written by a later release of rxraft. Install that one.`)
+  throw unknownEntry(index)
 }
 
 function* reducingOnce(
@@ -226,7 +223,7 @@ function* reducingOnce(
         `The code of this server has no reducer for ${command.type} (entry ${index}), and other servers have one. Install the same code here. A new reducer needs \`since\` and a new version of the store.`,
       )
     }
-    const reduced = rules.reducing.reduce(draft.state, command, draft.version)
+    const reduced = (rules.reduce ?? rules.reducing.reduce)(draft.state, command, draft.version, draft)
     const { patches, problem, reply = null } = reduced
     const position = positionText({ index, part: i === commands.length - 1 ? Infinity : i, term, checksum })
     change(rules, draft, { index, position, term, command, session, serial: first + i, patches, problem }, reduced)
@@ -248,37 +245,41 @@ const repliesIn = (ends: ReadonlyArray<{ readonly reply: Reply | null }>, { logF
   return { replies, replyBytes: logFormat < 2 ? 0 : textOf(replies).length }
 }
 
-/** The same value as before if the log has the initial values of this server's code: then nothing changes. */
-const begun = (present: State, initial: State): State => (textOf(present) === textOf(initial) ? present : frozen(initial))
-
-const migrated = (rules: Rules, { version, state }: Draft, raised: { version: number; initial: State }): State => {
-  checkVersion(rules, raised.version)
-  const migrate = (from: State, to: number): State => {
-    try {
-      const next: unknown = unawaited(rules.migrations[to]?.(from)) ?? from
-      // The parts of a promise or of an array are no slices: all of the state would be lost.
-      if (Object.prototype.toString.call(next) !== '[object Object]') throw new TypeError('A migration must return the next state.')
-      return next as State
-    } catch (cause) {
-      throw new CannotApply(`The migration to version ${to} failed: mend it, and start this server again. Nothing is lost.`, { cause })
-    }
-  }
-  const steps = Array.from({ length: raised.version - version }, (_, i) => version + 1 + i)
-  const next = { ...raised.initial, ...steps.reduce(migrate, state) }
-  const flaw = rules.reducing.flawOf(next, 'state', state)
-  if (flaw !== null) throw new CannotApply(`After the migration to version ${raised.version}, ${flaw.path} is ${flaw.what}: mend it.`)
-  return frozen(next)
+function* beginning(rules: Rules, draft: Draft, msg: ApplyMsg, entry: Versioned): TimeSliced<void> {
+  checkVersion(rules, entry.version)
+  checkFormat(msg.index, entry.logFormat)
+  draft.maxStateBytes = entry.maxStateBytes ?? null
+  yield* replacing(rules, draft, msg, entry, yield* begun(rules.reducing, entry))
 }
 
-const replace = (rules: Rules, draft: Draft, { index, term }: Entry, to: { version: number; logFormat?: number }, state: State): void => {
-  checkVersion(rules, to.version)
+function* raising(rules: Rules, draft: Draft, msg: ApplyMsg, entry: Versioned): TimeSliced<void> {
+  checkVersion(rules, entry.version)
+  checkFormat(msg.index, entry.logFormat)
+  yield* replacing(rules, draft, msg, entry, yield* migrating(rules, draft, entry))
+}
+
+function* replacing(rules: Rules, draft: Draft, { index, term }: Entry, to: Versioned, state: State): TimeSliced<void> {
   draft.version = to.version
   draft.logFormat = Math.max(draft.logFormat, to.logFormat ?? 1)
+  draft.stateBytes = (yield* measuring(state)).bytes
   change(rules, draft, replaced(index, term, state), { state })
 }
 
-const change = ({ onChange }: Rules, draft: Draft, made: StoreChange, end: Pick<Reduced, 'state' | 'reply'>): void => {
+/** In format 1, a server that was restored from a snapshot had lost prototypes that the others had. Now all do. */
+function* reformatting(draft: Draft, index: number, { logFormat, maxStateBytes }: Format): TimeSliced<void> {
+  checkFormat(index, logFormat)
+  if (draft.logFormat === 1) draft.state = valueOf(withoutBareMarks((yield* partsOf(draft.state, 4)).join(''))) as State
+  draft.logFormat = logFormat
+  draft.stateBytes = (yield* measuring(draft.state)).bytes
+  draft.maxStateBytes ??= Math.max(maxStateBytes, 2 * draft.stateBytes)
+}
+
+type Format = Extract<StoreEntry, { readonly _tag: 'Format' }>
+
+const change = ({ onChange }: Rules, draft: Draft, made: StoreChange, end: Pick<Reduced, 'state' | 'reply' | 'growth'>): void => {
+  draft.isChecked &&= end.state === draft.state
   draft.state = end.state
+  draft.stateBytes += end.growth ?? 0
   draft.changes.push(made)
   onChange?.(made, end)
 }
@@ -294,12 +295,6 @@ export const replaced = (index: number, term: number | null, state: State): Stor
   patches: [{ op: 'replace', path: [], value: state }],
   problem: null,
 })
-
-/** Throws a `StateMachineError` if this server's code is too old for the state. */
-export const checkVersion = ({ version: known }: Pick<Rules, 'version'>, version: number): void => {
-  if (version > known)
-    throw new CannotApply(`The store is at version ${version}, and the code of this server knows version ${known}: install the newer code.`)
-}
 
 /** True if this batch was reduced, and its session still knows. */
 export const isReduced = ({ clients }: Replica, session: SessionId, first: number): boolean =>

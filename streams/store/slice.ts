@@ -7,6 +7,8 @@ import { InvalidOption } from '../base/options/invalidOption.js'
 import { warn } from '../base/warn.js'
 import { type AnyReducer, checkedReducer, reducer, type ReducerFor } from './reducer.js'
 import type { AnswerOf, ReasonOf } from './reply.js'
+import { tablesOfSlice, withPartAt } from './table/inside.js'
+import type { HasTable, SliceDraft } from './table/types.js'
 
 /** The key of a slice's definition. Its other keys are the names of reducers. */
 export const definition: unique symbol = Symbol.for('rxraft.slice')
@@ -67,7 +69,7 @@ export type Slice<S, R, Name extends string = string> = {
 export interface SliceOptions<S, R, Name extends string = string> {
   /** The name that it has in the state, and in the log. It never changes. */
   readonly name: Name
-  /** The state before the first command: JSON values and `Uint8Array`s. */
+  /** The state before the first command: JSON values and `Uint8Array`s. It, or its fields, may be tables. */
   readonly initial: S
   readonly reducers: R
 }
@@ -91,10 +93,16 @@ export interface SliceOptions<S, R, Name extends string = string> {
  * createStore({ id: 'n1', network, storage, slices: { todos } })
  */
 export function slice<S, R extends Readonly<Record<string, object>>, Name extends string>(
+  options: SliceOptions<S, (reducer: ReducerFor<SliceDraft<S>>) => R, Name> & { readonly initial: HasTable<NoInfer<S>> },
+): Slice<S, R, Name>
+/** The same for a slice without tables. */
+export function slice<S, R extends Readonly<Record<string, object>>, Name extends string>(
   options: SliceOptions<S, (reducer: ReducerFor<Draft<S>>) => R, Name>,
 ): Slice<S, R, Name>
 /** The same with reducers that were made before, each with the type of its draft. Its store takes any command. */
 export function slice<S, R extends { readonly [Name in keyof R]: ReducerOf<Draft<S>> }>(options: SliceOptions<S, R>): Slice<S, R>
+/** The same for a slice with tables. The type of its draft is `SliceDraft`. */
+export function slice<S, R extends { readonly [Name in keyof R]: ReducerOf<SliceDraft<S>> }>(options: SliceOptions<S, R>): Slice<S, R>
 export function slice(options: SliceOptions<unknown, unknown>): AnySlice {
   record('options', options)
   const { name, initial, reducers: given } = options
@@ -106,7 +114,11 @@ export function slice(options: SliceOptions<unknown, unknown>): AnySlice {
   for (const [key, { recipe }] of reducers)
     if (isAsync(recipe)) warn(`The reducer ${name}/${key} is async, so its commands end as \`Threw\`: wait before \`dispatch\`.`)
   if (initial === undefined) throw new InvalidOption('initial', 'must be given: it is the state before the first command')
-  const flaw = flawOf(initial, 'initial')
+  const withoutTables = tablesOfSlice(name, initial).reduce<Readonly<Record<string, unknown>>>(
+    (state, { path }) => withPartAt(state, path, null),
+    { [name]: initial },
+  )
+  const flaw = flawOf(withoutTables[name], 'initial')
   if (flaw !== null) throw new InvalidOption('initial', `${flaw.path} is ${flaw.what}: a state has JSON values and Uint8Arrays`)
   const commands = reducers.map(([key, { prepare }]) => [key, commandsOf(`${name}/${key}`, prepare)] as const)
   return { ...Object.fromEntries(commands), [definition]: { name, initial, reducers: Object.fromEntries(reducers) } }

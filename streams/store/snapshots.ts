@@ -1,17 +1,24 @@
 import { freeze } from 'immer'
 import * as t from 'io-ts'
-import { defer, map, type Observable, of, type SchedulerLike } from 'rxjs'
+import type { Observable, SchedulerLike } from 'rxjs'
 import * as either from '../../src/either.js'
 import { serial, sessionId } from '../../src/kv/ids.js'
 import { sealClients } from '../../src/kv/sessions.js'
-import { logIndex } from '../../src/raft/ids.js'
+import type { TimeSliced } from '../../src/kv/timeSlices.js'
 import { Hash, replicaName, Reply, Voters } from '../../src/store/entry.js'
 import { Jobs, noJobs } from '../../src/store/jobs.js'
-import { partsOf, valueOf } from './text.js'
 import { inTimeSlices } from '../raft/stateMachine/inTimeSlices.js'
+import { type StateInPieces, streamedSnapshot, wholeSnapshot } from '../raft/stateMachine/snapshotInPieces.js'
+import { byTime } from '../raft/stateMachine/timeSlices.js'
 import type { Snapshot } from '../raft/stateMachine/stateMachine.js'
 import { utf8 } from '../raft/wire/codec.js'
-import { type BatchAnswer, CannotApply, checkVersion, emptyClients, type Replica, replaced, type Rules } from './replica.js'
+import { CannotApply, checkFormat, checkVersion } from './cannotApply.js'
+import { measuring } from './measure.js'
+import { withOwnIndexes } from './migration.js'
+import type { State } from './reducing.js'
+import { type BatchAnswer, digestOf, emptyClients, type Replica, replaced, type Rules } from './replica.js'
+import { linesOfState, readingState } from './stateLines.js'
+import { joined, piecesOf, valueOf, withoutBareMarks } from './text.js'
 
 const Answer = t.intersection([
   t.type({ serial: t.number, hash: t.number, index: t.number, problems: t.readonlyArray(t.union([t.string, t.null])) }),
@@ -22,13 +29,17 @@ const Standing = t.keyof({ Sound: null, Differing: null, Outvoted: null })
 const CheckedReplica = t.type({ ...replicaName, hasReported: t.boolean, hash: Hash, standing: Standing })
 const HashCheck = t.type({ index: t.number, voters: Voters, replicas: t.readonlyArray(CheckedReplica) })
 
-/** A snapshot as JSON. Older releases ignore the fields that they do not know. */
-const StoreSnapshot = t.type({
-  format: t.literal(1),
+/**
+ * The first line of a snapshot, as JSON. Older releases ignore the fields that they do not know. In format 1 it has the
+ * state too. Format 2 came with format 3 of the log, and the lines of the state follow (`stateLines.ts`).
+ */
+const Header = t.type({
+  format: t.union([t.literal(1), t.literal(2)]),
   appliedIndex: t.number,
   version: t.number,
-  /** Undefined for format 1. */
+  /** Undefined for format 1 of the log. */
   logFormat: t.union([t.number, t.undefined]),
+  maxStateBytes: t.union([t.number, t.undefined]),
   /** The longest unused first. */
   sessions: t.array(Session),
   /** Undefined in a snapshot of an older release. */
@@ -38,15 +49,37 @@ const StoreSnapshot = t.type({
   hashCheck: t.union([HashCheck, t.null, t.undefined]),
   /** True if the state has not changed since that check. */
   isChecked: t.union([t.boolean, t.undefined]),
-  state: t.UnknownRecord,
+  state: t.union([t.UnknownRecord, t.undefined]),
 })
+type Header = t.TypeOf<typeof Header>
 
 /** The replica as a snapshot, some of it a turn. It is an immutable value, so commands may be reduced meanwhile. */
-export const snapshotOf = (replica: Replica, scheduler: SchedulerLike): Observable<Snapshot> =>
-  inTimeSlices(scheduler, () => writing(replica)).pipe(map((text) => ({ index: logIndex(replica.appliedIndex), data: utf8.encode(text) })))
+export const snapshotOf = (replica: Replica, scheduler: SchedulerLike): Observable<Snapshot> => wholeSnapshot(inPieces(replica), scheduler)
 
-function* writing(replica: Replica): Generator<void, string> {
-  const { appliedIndex, version, logFormat, state, clients, pagesKey, jobs, hashCheck, checkedState } = replica
+/** The same for the storage of a server alone. */
+export const streamedSnapshotOf = (replica: Replica, scheduler: SchedulerLike): Observable<Snapshot> =>
+  streamedSnapshot(inPieces(replica), scheduler)
+
+/** The characters that are written in one turn. Most of them are only copied. */
+const charactersPerPiece = 1 << 18
+
+const inPieces = (replica: Replica): StateInPieces => ({
+  index: replica.appliedIndex,
+  bytes: replica.stateBytes,
+  *pieces() {
+    const header = headerOf(replica)
+    if (replica.logFormat < 3) {
+      for (const text of joined(piecesOf({ format: 1, ...header, state: replica.state }, 4))) yield utf8.encode(withoutBareMarks(text))
+      return
+    }
+    for (const text of joined(piecesOf({ format: 2, ...header }, 4))) yield utf8.encode(text)
+    yield utf8.encode('\n')
+    for (const text of joined(linesOfState(replica.state), charactersPerPiece)) yield utf8.encode(text)
+  },
+})
+
+const headerOf = (replica: Replica): Partial<Header> => {
+  const { appliedIndex, version, logFormat, maxStateBytes, clients, pagesKey, jobs, hashCheck, isChecked } = replica
   const sessions = [...clients.sessions.inOrderOfUse().entries].map(
     ([id, { usedAt, value: firstUnanswered }]): t.TypeOf<typeof Session> => {
       const answers: t.TypeOf<typeof Answer>[] = []
@@ -58,56 +91,85 @@ function* writing(replica: Replica): Generator<void, string> {
       return { id, usedAt, firstUnanswered, answers }
     },
   )
-  const check = hashCheck && { hashCheck, isChecked: checkedState === state }
-  const whole = {
-    format: 1,
+  return {
     appliedIndex,
     version,
     ...(logFormat > 1 && { logFormat }),
+    ...(maxStateBytes !== null && { maxStateBytes }),
     sessions,
     pagesKey,
     ...(jobs !== noJobs && { jobs }),
-    ...check,
-    state,
-  } satisfies Partial<t.TypeOf<typeof StoreSnapshot>>
-  return (yield* partsOf(whole, 4)).join('')
+    ...(hashCheck && { hashCheck, isChecked }),
+  }
 }
 
-/** The replica in a snapshot. Fails with a `StateMachineError` if this server cannot begin with it. */
-export const replicaOf = ({ index, data }: Snapshot, rules: Rules): Observable<Replica> =>
-  defer(() => {
-    const decoded = StoreSnapshot.decode(parsed(utf8.decode(data)))
-    if (either.isLeft(decoded) || decoded.right.appliedIndex > index)
-      throw new CannotApply(`The snapshot of index ${index} holds no store: take it from another server.`)
-    const { appliedIndex, version, logFormat = 1, sessions, pagesKey = null, jobs = noJobs, hashCheck = null, isChecked } = decoded.right
-    checkVersion(rules, version)
-    const state = freeze(decoded.right.state, true)
-    const clients = emptyClients()
-    for (const { id, usedAt, firstUnanswered, answers } of sessions) {
-      const session = sessionId(id)
-      let bytes = 0
-      for (const { serial: at, hash, ...answer } of answers) {
-        const result: BatchAnswer = freeze({ _tag: 'Reduced', ...answer }, true)
-        clients.answers.set({ session, serial: serial(at) }, { hash, result }, undefined)
-        bytes += clients.sizeOf(result)
-      }
-      clients.sessions.set(session, { usedAt, bytes, value: serial(firstUnanswered) })
+/**
+ * The replica in a snapshot, some of it a turn. Fails with a `StateMachineError` if this server cannot begin with it.
+ */
+export const replicaOf = (snapshot: Snapshot, rules: Rules, scheduler: SchedulerLike): Observable<Replica> =>
+  inTimeSlices(scheduler, () => byTime(scheduler, restoring(snapshot, rules)))
+
+/** Fails as `replicaOf` would. It builds no index. */
+export const checkSnapshot = (snapshot: Snapshot, rules: Rules, scheduler: SchedulerLike): Observable<unknown> =>
+  inTimeSlices(scheduler, () => byTime(scheduler, reading(snapshot, rules)))
+
+/** The work of `replicaOf`. */
+export function* restoring(snapshot: Snapshot, rules: Rules): TimeSliced<Replica> {
+  const [header, read] = yield* reading(snapshot, rules)
+  const { appliedIndex, version, logFormat = 1, maxStateBytes = null, pagesKey = null, jobs = noJobs, hashCheck = null } = header
+  const state = yield* withOwnIndexes(rules.reducing, read)
+  const isChecked = header.isChecked === true
+  return {
+    appliedIndex,
+    version,
+    logFormat,
+    state,
+    stateBytes: (yield* measuring(state)).bytes,
+    maxStateBytes,
+    clients: clientsOf(header),
+    pagesKey,
+    jobs,
+    hashCheck,
+    checkedState: isChecked ? digestOf(state) : null,
+    isChecked,
+    changes: [replaced(appliedIndex, null, state)],
+  }
+}
+
+const [format2, lineFeed] = ['{"format":2,', 0x0a]
+
+function* reading({ index, data }: Snapshot, rules: Rules): TimeSliced<readonly [Header, State]> {
+  const unfit = (cause?: unknown): CannotApply =>
+    new CannotApply(`The snapshot of index ${index} holds no store: take it from another server.`, { cause })
+  const hasLines = utf8.decode(data.subarray(0, format2.length)) === format2
+  const end = hasLines ? data.indexOf(lineFeed) + 1 : data.length
+  const decoded = Header.decode(parsed(utf8.decode(data.subarray(0, end))))
+  if (either.isLeft(decoded) || decoded.right.appliedIndex > index) throw unfit()
+  const header = decoded.right
+  checkVersion(rules, header.version)
+  checkFormat(index, header.logFormat)
+  try {
+    return [header, header.state ?? (yield* readingState(data.subarray(end)))]
+  } catch (cause) {
+    throw unfit(cause)
+  }
+}
+
+const clientsOf = ({ sessions }: Header): Replica['clients'] => {
+  const clients = emptyClients()
+  for (const { id, usedAt, firstUnanswered, answers } of sessions) {
+    const session = sessionId(id)
+    let bytes = 0
+    for (const { serial: at, hash, ...answer } of answers) {
+      const result: BatchAnswer = freeze({ _tag: 'Reduced', ...answer }, true)
+      clients.answers.set({ session, serial: serial(at) }, { hash, result }, undefined)
+      bytes += clients.sizeOf(result)
     }
-    sealClients(clients)
-    const checkedState = isChecked === true ? state : null
-    return of({
-      appliedIndex,
-      version,
-      logFormat,
-      state,
-      clients,
-      pagesKey,
-      jobs,
-      hashCheck,
-      checkedState,
-      changes: [replaced(appliedIndex, null, state)],
-    })
-  })
+    clients.sessions.set(session, { usedAt, bytes, value: serial(firstUnanswered) })
+  }
+  sealClients(clients)
+  return clients
+}
 
 const parsed = (text: string): unknown => {
   try {

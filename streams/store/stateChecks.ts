@@ -29,7 +29,7 @@ export const stateChecks = (options: StateChecksOptions): StateChecks => {
       undecided: (servers) => `The states of the store at ${servers} differ, and no majority agrees. ${advice} Then replace all but one.`,
     },
     mayCheck: () => store$.value.version > 0,
-    hasChanged: ({ state, checkedState }) => state !== checkedState,
+    hasChanged: ({ isChecked }) => !isChecked,
     hashing,
     encode: (command) => utf8.encode(textOf(hashEntry(command))),
   })

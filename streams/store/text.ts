@@ -1,14 +1,17 @@
 import { isBytes } from '../../src/store/plain.js'
 import { base64Of, bytesOfBase64 } from '../raft/wire/base64.js'
+import { formerKey, withPlainKeys } from './escapedKeys.js'
+import { inside, isTable } from './table/inside.js'
 
 /*
- * Values as JSON. A `Uint8Array` is `{ "$bytes": "AQI=" }`, in base64. A key of a user that begins with `$` gets one
- * more `$`, so that the two cannot be mixed up. Only a reducer can put a `Buffer` into a state. That one has
- * `"$buffer": true` too, which older releases ignore.
+ * Values as JSON. A `Uint8Array` is `{ "$bytes": "AQI=" }`, in base64, and a table is the record of its rows. A key of
+ * a user that begins with `$` gets one more `$`, so that it cannot be mixed up with these marks.
+ *
+ * The JSON of a state has two more marks. A `Buffer` has `"$buffer": true`, which older releases ignore. An object
+ * without a prototype has `"$bare": true`, which they must not get.
  */
 
-const bytesKey = '$bytes'
-const bufferKey = '$buffer'
+const [bytesKey, bufferKey, bareKey] = ['$bytes', '$buffer', '$bare']
 
 /** Browsers have none. */
 const NodeBuffer = Reflect.get(globalThis, 'Buffer') as { isBuffer(value: unknown): boolean; alloc(size: number): Uint8Array } | undefined
@@ -20,42 +23,69 @@ export const copyOfBytes = (bytes: Uint8Array, isBuffer = NodeBuffer?.isBuffer(b
   return copy
 }
 
-/** The JSON of a plain value. All bytes in it come back as a `Uint8Array`. */
+/** The JSON of a plain value. All bytes in it come back as a `Uint8Array`, and all objects with a prototype. */
 export const textOf = (value: unknown): string => JSON.stringify(value, replaceAll)
 
-/** The JSON of a state, or of a part of it. A `Buffer` in it comes back as one. */
+/** The JSON of a state, or of a part of it. It comes back as it is, but for its tables. */
 export const stateTextOf = (value: unknown): string => JSON.stringify(value, replaceInState)
 
+/** That JSON as an older release reads it. Inside of a JSON string each quote has a backslash, so no string matches. */
+export const withoutBareMarks = (json: string): string => json.replace(/,"\$bare":true|(?<=\{)"\$bare":true,?/g, '')
+
 /** The value in the JSON of `textOf` or `stateTextOf`. */
-export const valueOf = (text: string): unknown => JSON.parse(text, text.includes('"$') ? revive : undefined) as unknown
+export const valueOf = (text: string): unknown => {
+  const json = withPlainKeys(text)
+  return json.includes('"$') ? revived(JSON.parse(json)) : JSON.parse(json)
+}
+
+/** A value that is written in pieces, down to `depth` levels below it. */
+interface Part {
+  readonly value: unknown
+  readonly depth: number
+}
 
 /**
- * The same text as that of `write`, in short pieces: one for each part at most `depth` levels below. So a large value
- * can be written slowly.
+ * The same JSON as that of `write`, in short pieces: one for each row of a table, and for each part at most `depth`
+ * levels below. So a large value can be written slowly, and one of any depth at all.
  */
 export function* piecesOf(value: unknown, depth = 3, write = stateTextOf): Generator<string, void> {
-  if (depth === 0 || typeof value !== 'object' || value === null || isBytes(value)) {
-    yield write(value)
-    return
-  }
-  let separator = ''
-  if (Array.isArray(value)) {
-    yield '['
-    for (const item of value as ReadonlyArray<unknown>) {
-      yield separator
-      yield* piecesOf(item, depth - 1, write)
-      separator = ','
+  const open: Iterator<Part | string, void>[] = [[{ value, depth }].values()]
+  while (open.length > 0) {
+    const { done, value: next } = open.at(-1)!.next()
+    if (done === true) open.pop()
+    else if (typeof next === 'string') yield next
+    else if (typeof next.value !== 'object' || next.value === null || isBytes(next.value)) yield write(next.value)
+    else if (next.depth > 0 || isTable(next.value)) open.push(insideOf(next.value, next.depth - 1, write))
+    else {
+      const text = unlessTooLarge(next.value, write)
+      if (text === null) open.push(insideOf(next.value, Infinity, write))
+      else yield text
     }
-    yield ']'
-    return
   }
-  yield '{'
-  for (const [key, item] of Object.entries(value)) {
-    yield `${separator}${JSON.stringify(escaped(key))}:`
-    yield* piecesOf(item, depth - 1, write)
+}
+
+const unlessTooLarge = (value: unknown, write: typeof stateTextOf): string | null => {
+  try {
+    return write(value)
+  } catch {
+    return null // It is too deep for the stack, or too long for a string.
+  }
+}
+
+function* insideOf(value: object, depth: number, write: typeof stateTextOf): Generator<Part | string, void> {
+  const isArray = Array.isArray(value)
+  const empty = write(isArray ? [] : Object.getPrototypeOf(value) === null ? Object.create(null) : {})
+  let separator = empty.length > 2 ? ',' : ''
+  const before = (key?: string): string => {
+    const text = key === undefined ? separator : `${separator}${JSON.stringify(escaped(key))}:`
     separator = ','
+    return text
   }
-  yield '}'
+  yield empty.slice(0, -1)
+  if (isTable(value)) for (const [key, json] of value[inside].texts()) yield before(key) + json
+  else if (isArray) for (const item of value as ReadonlyArray<unknown>) yield* [before(), { value: item, depth }]
+  else for (const key of Object.keys(value)) yield* [before(key), { value: Reflect.get(value, key) as unknown, depth }]
+  yield empty.slice(-1)
 }
 
 /** The characters that are written before other work gets a turn. */
@@ -64,38 +94,58 @@ const charactersPerPart = 1 << 16
 /** The text of `stateTextOf` in parts. It yields after each part; so `inTimeSlices` can write a large value slowly. */
 export function* partsOf(value: unknown, depth: number): Generator<void, ReadonlyArray<string>> {
   const parts: string[] = []
+  for (const part of joined(piecesOf(value, depth))) if (parts.push(part) > 1) yield
+  return parts
+}
+
+/** Short texts as fewer and longer ones. Null ends the present one: it stands for much work. */
+export function* joined(pieces: Iterable<string | null>, characters = charactersPerPart): Generator<string, void> {
   let part = ''
-  for (const piece of piecesOf(value, depth)) {
-    part += piece
-    if (part.length < charactersPerPart) continue
-    parts.push(part)
+  for (const piece of pieces) {
+    if (piece !== null && (part += piece).length < characters) continue
+    yield part
     part = ''
-    yield
   }
-  return [...parts, part]
+  yield part
 }
 
 const escaped = (key: string): string => (key.startsWith('$') ? `$${key}` : key)
 
 /** JSON has asked the `toJSON` of a value already, which a `Buffer` has. So look at the value itself. */
-const replacer = (keepsBuffers: boolean) =>
+const replacer = (isState: boolean) =>
   function (this: Readonly<Record<string, unknown>>, key: string, given: unknown): unknown {
-    const value = this[key]
-    if (isBytes(value)) return { [bytesKey]: base64Of(value), ...(keepsBuffers && NodeBuffer?.isBuffer(value) && { [bufferKey]: true }) }
-    if (typeof value !== 'object' || value === null || Array.isArray(value)) return given
-    const keys = Object.keys(value)
-    return keys.some((name) => name.startsWith('$')) ? renamed(value, escaped) : value
+    const own = this[key]
+    if (typeof own !== 'object' || own === null || Array.isArray(own)) return given
+    if (isBytes(own)) return { [bytesKey]: base64Of(own), ...(isState && NodeBuffer?.isBuffer(own) && { [bufferKey]: true }) }
+    const value = isTable(own) ? (given as object) : own
+    const record = Object.keys(value).some((name) => name.startsWith('$')) ? renamed(value, escaped) : value
+    return isState && Object.getPrototypeOf(value) === null ? { [bareKey]: true, ...record } : record
   }
 const replaceAll = replacer(false)
 const replaceInState = replacer(true)
 
-const revive = (_: string, value: unknown): unknown => {
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) return value
+/** It changes what was parsed in place, and does not recurse. */
+const revived = (parsed: unknown): unknown => {
+  const root = { parsed }
+  const open: Record<string, unknown>[] = [root]
+  for (let parent = open.pop(); parent !== undefined; parent = open.pop())
+    for (const [key, part] of Object.entries(parent)) {
+      if (typeof part !== 'object' || part === null) continue
+      const value = (parent[key] = Array.isArray(part) ? part : unmarked(part))
+      if (!isBytes(value)) open.push(value as Record<string, unknown>)
+    }
+  return root.parsed
+}
+
+const unmarked = (value: object): object => {
   if (bytesKey in value) {
-    const bytes = bytesOfBase64(String(value[bytesKey]))
+    const bytes = bytesOfBase64(String(Reflect.get(value, bytesKey)))
     return bufferKey in value ? copyOfBytes(bytes, true) : bytes
   }
-  return Object.keys(value).some((name) => name.startsWith('$')) ? renamed(value, (key) => key.replace(/^\$/, '')) : value
+  if (!Object.keys(value).some((name) => name.startsWith('$'))) return value
+  const isBare = bareKey in value && Reflect.deleteProperty(value, bareKey)
+  const record = renamed(value, (key) => formerKey(key).replace(/^\$/, ''))
+  return isBare ? (Object.setPrototypeOf(record, null) as object) : record
 }
 
 const renamed = (value: object, rename: (key: string) => string): object =>

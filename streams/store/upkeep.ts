@@ -1,40 +1,122 @@
-import { defer, EMPTY, ignoreElements, merge, mergeMap, type Observable, type SchedulerLike, switchMap } from 'rxjs'
-import { newestLogFormat as logFormat, type StoreEntry } from '../../src/store/entry.js'
+import {
+  defer,
+  distinctUntilChanged,
+  EMPTY,
+  ignoreElements,
+  map,
+  merge,
+  mergeMap,
+  type Observable,
+  type SchedulerLike,
+  switchMap,
+  timer,
+} from 'rxjs'
+import { membersOf, stateMachineVersionOf, versionOf } from '../../src/raft/state/configuration.js'
+import { lastRunOf } from '../../src/raft/state/runs.js'
+import type { Server } from '../../src/raft/state/server.js'
+import { allows } from '../../src/raft/state/version.js'
+import { newestLogFormat, type StoreEntry } from '../../src/store/entry.js'
+import { present } from '../base/rx/present.js'
 import { repeatWhile } from '../base/rx/repeating.js'
-import { textOf } from './text.js'
 import { expiry } from '../kv/server/expiry.js'
 import { whileLeading } from '../kv/server/leaderWork.js'
 import type { Raft } from '../raft/server/raftServer.js'
 import { utf8 } from '../raft/wire/codec.js'
 import type { Replica, Rules, StoreResult } from './replica.js'
+import { stateTextOf, textOf } from './text.js'
 
 export interface UpkeepOptions extends Pick<Rules, 'reducing' | 'version'> {
-  readonly raft: Pick<Raft<Uint8Array, StoreResult>, 'role$' | 'propose' | 'stateMachineVersion$'>
+  readonly raft: Pick<Raft<Uint8Array, StoreResult>, 'role$' | 'propose' | 'state$'>
   readonly replica: () => Replica
   readonly scheduler: SchedulerLike
   readonly sessionTtlMs: number
+  readonly maxCommandBytes: number
+  /** The limit of size that the program asks for, if it does. */
+  readonly maxStateBytes?: number | undefined
+  /** The limit of a store that has none yet. */
+  readonly firstLimit: number
+  readonly onTrouble: (warning: string) => void
 }
+
+/** What the committed configuration says that every member knows. */
+interface Known {
+  readonly version: number
+  readonly hasFormat3: boolean
+}
+
+/** The next thing that the leader owes the state. */
+type Duty =
+  | { readonly _tag: 'Propose'; readonly entry: StoreEntry }
+  /** The code has tables, and the log cannot have them yet. */
+  | { readonly _tag: 'AwaitFormat' }
+  | { readonly _tag: 'None' }
 
 /** Between two tries. */
 const retryMs = 100
 
-/** The leader's background work: it begins the state, raises its version and ends unused sessions. Emits nothing. */
-export const upkeep = ({ raft, replica, reducing, version, scheduler, sessionTtlMs }: UpkeepOptions): Observable<never> => {
-  const { role$, stateMachineVersion$ } = raft
-  /** The entry with which the state reaches the version that every member knows; null if it is there. */
-  const missing = (known: number): StoreEntry | null => {
-    const { initial } = reducing
-    const inForce = replica().version
-    if (inForce === 0) return { _tag: 'Begin', version, initial, logFormat }
-    const next = Math.min(known, version)
-    return next > inForce ? { _tag: 'Raise', version: next, initial, logFormat } : null
-  }
-  const propose = (entry: StoreEntry | null): Observable<unknown> => (entry === null ? EMPTY : raft.propose(utf8.encode(textOf(entry))))
-  const versions$ = stateMachineVersion$.pipe(
-    switchMap((known) => defer(() => propose(missing(known))).pipe(repeatWhile(() => missing(known) !== null, retryMs, scheduler))),
+/** The versions rise a moment after all members have come. Only a longer wait is reported. */
+const patienceMs = 5_000
+
+/**
+ * The leader's background work. It begins the state, raises its format and its version, sets its limit, and ends unused
+ * sessions. Emits nothing.
+ */
+export const upkeep = (options: UpkeepOptions): Observable<never> => {
+  const { raft, replica, scheduler, sessionTtlMs, maxCommandBytes, onTrouble } = options
+  const known$ = raft.state$.pipe(
+    map(({ log, commitIndex }) => log.configurationAt(commitIndex)),
+    distinctUntilChanged(),
+    map((all): Known => ({ version: stateMachineVersionOf(all), hasFormat3: allows(versionOf(all), 'storeFormat3') })),
+    distinctUntilChanged((a, b) => a.version === b.version && a.hasFormat3 === b.hasFormat3),
   )
-  return merge(
-    whileLeading(role$, versions$),
-    expiry({ role$, store: replica, scheduler, ttlMs: sessionTtlMs }).pipe(mergeMap(propose)),
-  ).pipe(ignoreElements())
+  const perform = (duty: Duty): Observable<unknown> => {
+    if (duty._tag === 'None') return EMPTY
+    if (duty._tag === 'AwaitFormat') return reporting(() => awaitsFormat(present(raft.state$)!))
+    const { entry } = duty
+    const bytes = utf8.encode('tables' in entry ? stateTextOf(entry) : textOf(entry))
+    return bytes.length > maxCommandBytes ? reporting(() => tooLarge(bytes.length), 0) : raft.propose(bytes)
+  }
+  /** Says why the work stands still, at once or after some time, and again each minute. */
+  const reporting = (why: () => string, afterMs = patienceMs): Observable<unknown> =>
+    timer(afterMs, 60_000, scheduler).pipe(map(() => onTrouble(why())))
+  const duties$ = known$.pipe(
+    switchMap((known) => {
+      const duty = (): Duty => dutyOf(options, replica(), known)
+      return defer(() => perform(duty())).pipe(repeatWhile(() => duty()._tag !== 'None', retryMs, scheduler))
+    }),
+  )
+  const expired$ = expiry({ role$: raft.role$, store: replica, scheduler, ttlMs: sessionTtlMs })
+  return merge(whileLeading(raft.role$, duties$), expired$.pipe(mergeMap((entry) => perform({ _tag: 'Propose', entry })))).pipe(
+    ignoreElements(),
+  )
 }
+
+const dutyOf = ({ reducing, version, maxStateBytes, firstLimit }: UpkeepOptions, replica: Replica, known: Known): Duty => {
+  const propose = (entry: StoreEntry): Duty => ({ _tag: 'Propose', entry })
+  const { initial } = reducing
+  const isBegun = replica.version > 0
+  const limit = { maxStateBytes: maxStateBytes ?? firstLimit }
+  if (isBegun && known.hasFormat3 && replica.logFormat < 3) return propose({ _tag: 'Format', logFormat: newestLogFormat, ...limit })
+  const next = isBegun ? Math.min(known.version, version) : version
+  if (next > replica.version) {
+    const entry = { _tag: isBegun ? 'Raise' : 'Begin', version: next, initial } as const
+    const tables = reducing.tables.map(({ path }) => path as ReadonlyArray<string>)
+    if (known.hasFormat3) return propose({ ...entry, logFormat: newestLogFormat, tables, ...(!isBegun && limit) })
+    return tables.length > 0 ? { _tag: 'AwaitFormat' } : propose({ ...entry, logFormat: 2 })
+  }
+  const isOther = maxStateBytes !== undefined && replica.maxStateBytes !== null && replica.maxStateBytes !== maxStateBytes
+  return isOther ? propose({ _tag: 'Limit', maxStateBytes }) : { _tag: 'None' }
+}
+
+/** Names the members that have announced an older release, or none yet. */
+const awaitsFormat = ({ id, log, lastRuns }: Server): string => {
+  const older = membersOf(log.configuration).filter(
+    (member) => member.id !== id && !allows(lastRunOf(lastRuns, member.id, member.incarnation)?.version ?? 1, 'storeFormat3'),
+  )
+  const advice = older.length === 0 ? 'A change of members must end first.' : `Upgrade or start ${older.map((one) => one.id).join(', ')}.`
+  return `The store has tables, and waits until every member runs a release of rxraft that knows them. ${advice}`
+}
+
+const tooLarge = (bytes: number): string =>
+  `The store cannot begin or raise its version: \`initial\` takes ${bytes} bytes in the log, which is more than maxCommandBytes. ` +
+  'Raise that option on every server, or begin with less and fill the state by commands.'

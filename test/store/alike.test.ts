@@ -1,6 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import * as t from 'io-ts'
 import { Reducing, type State } from '../../streams/store/reducing.js'
+import { applyPatches } from '../../streams/store/patched.js'
 import { reducer } from '../../streams/store/reducer.js'
 import { slice } from '../../streams/store/slice.js'
 import { stateTextOf, textOf, valueOf } from '../../streams/store/text.js'
@@ -69,14 +70,14 @@ describe('after a snapshot', () => {
     expect(described(restarted(cluster).getState())).toEqual(described(before))
   })
 
-  it('a reducer may nest a value as deep as before', () => {
+  it('a reducer may nest a value no deeper than before', () => {
     const cluster = storeCluster({ box }, { snapshots: { everyEntries: 1 } })
     cluster.startAll()
     for (let i = 0; i < 120; i++) cluster.store('n2').dispatch(box.nested())
     cluster.run(3_000)
     const ended = record(restarted(cluster).dispatch(box.nested()))
     cluster.run(1_000)
-    expect(ended.values).toMatchObject([{ _tag: 'Reduced' }])
+    expect(ended.values).toMatchObject([{ _tag: 'Threw', message: expect.stringContaining('deeper than 100 levels') }])
     expect(textOf(cluster.store('n1').getState())).toBe(textOf(cluster.store('n2').getState()))
   })
 })
@@ -86,7 +87,7 @@ it.each([...Object.keys(values).map(box.made), box.used('a'), box.counted('const
   (command) => {
     const reducing = new Reducing({ box })
     const { state, patches, problem } = reducing.reduce(reducing.initial, command, 1)
-    const page: State = reducing.patched(reducing.initial, valueOf(stateTextOf(patches)) as typeof patches)
+    const page: State = applyPatches(reducing.initial, valueOf(stateTextOf(patches)) as typeof patches)
     expect(problem).toBeNull()
     expect(described(page)).toEqual(described(state))
   },

@@ -2,6 +2,7 @@ import { describe, expect, it } from '@jest/globals'
 import * as t from 'io-ts'
 import { partsOf, piecesOf, textOf, valueOf } from '../../streams/store/text.js'
 import { admitted, InvalidCommand, Reducing } from '../../streams/store/reducing.js'
+import { applyPatches } from '../../streams/store/patched.js'
 import { reducer } from '../../streams/store/reducer.js'
 import { slice } from '../../streams/store/slice.js'
 import { counter, todos } from './cluster.js'
@@ -77,7 +78,7 @@ describe('a payload', () => {
     const { text, command } = reducing.checked(anything.kept(payload))
     const copy = Buffer.isBuffer(payload) ? new Uint8Array(payload) : payload
     expect(command).toEqual({ type: 'any/kept', payload: copy })
-    expect(valueOf(text)).toEqual(command)
+    expect(valueOf(text!)).toEqual(command)
     expect([...piecesOf(command, 2)].join('')).toBe(textOf(command))
   })
 })
@@ -116,6 +117,14 @@ describe('a reducer', () => {
   })
 })
 
+it('reads a key with an escape as it was written, whatever was parsed before', () => {
+  const keys = ['\\', '\n', '\ud800', '"', '$\\', 'ab\\', 'ab"', '$#10']
+  for (const key of [...keys, ...keys]) {
+    const value = { first: '\\":', [key]: [key] }
+    expect(Object.entries(valueOf(textOf(value)) as object)).toEqual(Object.entries(value))
+  }
+})
+
 it('a slice may be bytes as a whole', () => {
   const picture = slice({
     name: 'picture',
@@ -127,7 +136,7 @@ it('a slice may be bytes as a whole', () => {
   const pictures = new Reducing({ picture })
   const { state, patches, problem } = pictures.reduce(pictures.initial, picture.drawn([2]), 1)
   expect({ state, problem }).toEqual({ state: { picture: Uint8Array.of(1, 2) }, problem: null })
-  expect(pictures.patched(pictures.initial, patches)).toEqual(state)
+  expect(applyPatches(pictures.initial, patches)).toEqual(state)
   expect(pictures.reduce(state, picture.drawn([]), 1)).toEqual({ state, patches: [], problem: null })
 })
 

@@ -1,12 +1,13 @@
 import { describe, expect, it } from '@jest/globals'
 import * as t from 'io-ts'
+import { atOnce } from '../../src/kv/timeSlices.js'
 import { logIndex, term } from '../../src/raft/ids.js'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 import { utf8 } from '../../streams/raft/wire/codec.js'
 import { answer, decline, slice } from '../../streams/store.js'
 import { Reducing } from '../../streams/store/reducing.js'
 import { applyEntries, emptyReplica, type Replica } from '../../streams/store/replica.js'
-import { replicaOf, snapshotOf } from '../../streams/store/snapshots.js'
+import { restoring, snapshotOf } from '../../streams/store/snapshots.js'
 import { record } from '../kvService/cluster.js'
 import { ids, storeCluster } from './cluster.js'
 
@@ -74,10 +75,10 @@ describe('a reducer replies', () => {
     const scheduler = new VirtualScheduler()
     const snapshot = record(snapshotOf(store, scheduler))
     scheduler.runUntil(10)
-    const [restored] = record(replicaOf(snapshot.values[0]!, rules)).values
+    const restored = atOnce(restoring(snapshot.values[0]!, rules))
     expect(results[2]).toMatchObject({ replies: [{ value: { a: { user: null } } }] })
-    expect(applied(restored!, booking).results).toEqual([results[2]])
-    expect([restored!.logFormat, restored!.clients.sessions.get(2 as never)]).toEqual([2, store.clients.sessions.get(2 as never)])
+    expect(applied(restored, booking).results).toEqual([results[2]])
+    expect([restored.logFormat, restored.clients.sessions.get(2 as never)]).toEqual([2, store.clients.sessions.get(2 as never)])
   })
 
   it('the same to a retry whose schema gave another payload', () => {
@@ -95,7 +96,7 @@ describe('a store that an older release began', () => {
     expect(bytesAfter({ ...begin, _tag: 'Raise', version: 2, logFormat: 2 })).toBeGreaterThan(80)
   })
 
-  it('takes users only under a new version', () => {
+  it('takes users once all members know them, under the same version', () => {
     const cluster = storeCluster({ slots })
     const stores = ids.map((id) => cluster.make(id))
     for (const store of stores) {
@@ -104,13 +105,6 @@ describe('a store that an older release began', () => {
       store.start()
     }
     cluster.run(1_000)
-    const before = record(cluster.leader().dispatch(slots.booked('a'), { user: 'ann' }))
-    expect(before.values).toEqual([{ _tag: 'Refused', message: expect.stringContaining('`version: 2`') }])
-    for (const { id } of stores) {
-      cluster.crash(id)
-      cluster.start(id, { version: 2 })
-    }
-    cluster.run(2_000)
     const after = record(cluster.leader().dispatch(slots.booked('a'), { user: 'ann' }))
     cluster.run(1_000)
     expect(after.values).toMatchObject([{ answer: { a: { user: 'ann' } } }])

@@ -57,7 +57,7 @@ describe('a payload with a Standard Schema', () => {
 
   it('is sent by a page as it was given, and its server runs the schema', () => {
     const { text, command } = reducing.checkedAtPage(names.zod({ name: ' a ' }))
-    expect([JSON.parse(text), command.payload]).toEqual([{ type: 'names/zod', payload: { name: ' a ' } }, { name: 'a' }])
+    expect([JSON.parse(text!), command.payload]).toEqual([{ type: 'names/zod', payload: { name: ' a ' } }, { name: 'a' }])
     expect(admitted(reducing, { type: 'names/zod', payload: { name: ' a ', more: 1 } }, 1)).toMatchObject({ right: command })
     expect(admitted(reducing, { type: 'names/zod', payload: 7 }, 1)).toMatchObject({
       left: expect.stringMatching(/^names\/zod: payload: /),

@@ -1,14 +1,17 @@
 import { describe, expect, it } from '@jest/globals'
-import { BehaviorSubject, EMPTY, from, NEVER } from 'rxjs'
+import { BehaviorSubject, combineLatest, EMPTY, from, NEVER } from 'rxjs'
 import { sessionId } from '../../src/kv/ids.js'
-import { logIndex } from '../../src/raft/ids.js'
+import { logIndex, nodeId } from '../../src/raft/ids.js'
+import { votersOnly } from '../../src/raft/state/configuration.js'
 import type { Role } from '../../src/raft/state/role.js'
 import type { Proposal, ProposalEvent } from '../../streams/raft/sinks/proposal.js'
 import { executor } from '../../streams/store/executor.js'
 import { Reducing } from '../../streams/store/reducing.js'
 import { emptyReplica, type Replica, type StoreResult } from '../../streams/store/replica.js'
+import { slice } from '../../streams/store/slice.js'
+import { table } from '../../streams/store/table/table.js'
 import { valueOf } from '../../streams/store/text.js'
-import { upkeep } from '../../streams/store/upkeep.js'
+import { upkeep, type UpkeepOptions } from '../../streams/store/upkeep.js'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 import { utf8 } from '../../streams/raft/wire/codec.js'
 import { record } from '../kvService/cluster.js'
@@ -18,22 +21,31 @@ const reducing = new Reducing({ counter })
 const { initial } = reducing
 
 /** The upkeep of a server whose code has version 3, and whose log takes nothing. `proposed` has what it was offered. */
-const raftWith = (version: number, members: number) => {
+const raftWith = (version: number, members: number, options: Partial<UpkeepOptions> = {}) => {
   const scheduler = new VirtualScheduler()
   const role$ = new BehaviorSubject<Role['_tag']>('Follower')
   const known$ = new BehaviorSubject(members)
-  const proposed: unknown[] = []
+  const cluster$ = new BehaviorSubject(2)
+  const [proposed, said] = [[] as unknown[], [] as string[]]
   const propose = (bytes: Uint8Array): Proposal<StoreResult> => {
     proposed.push({ at: scheduler.now(), entry: valueOf(utf8.decode(bytes)) })
     return EMPTY as never
   }
-  let replica: Replica = { ...emptyReplica(reducing), version }
-  const raft = { role$, propose, stateMachineVersion$: known$ } as never
-  upkeep({ raft, replica: () => replica, reducing, version: 3, scheduler, sessionTtlMs: 1_000_000 }).subscribe()
+  let replica: Replica = { ...emptyReplica(reducing), version, logFormat: version === 0 ? 1 : 2 }
+  const state$ = combineLatest([known$, cluster$], (stateMachineVersion, version) => {
+    const configuration = { ...votersOnly([nodeId('n1'), nodeId('n2')]), version, stateMachineVersion }
+    return { id: 'n1', lastRuns: [], commitIndex: 1, log: { configuration, configurationAt: () => configuration } }
+  })
+  const limits = { sessionTtlMs: 1_000_000, maxCommandBytes: 1_000, firstLimit: 5_000, onTrouble: (text: string) => said.push(text) }
+  const raft = { role$, propose, state$ } as never
+  upkeep({ raft, replica: () => replica, reducing, version: 3, scheduler, ...limits, ...options }).subscribe()
   return {
     role$,
     known$,
+    cluster$,
     proposed,
+    said,
+    become: (next: Partial<Replica>): void => void (replica = { ...replica, ...next }),
     runUntil: (ms: number): void => scheduler.runUntil(ms),
     reach: (next: number): void => void (replica = { ...replica, version: next }),
   }
@@ -71,6 +83,51 @@ describe('a leader', () => {
       { at: 500, entry: { _tag: 'Raise', version: 2, initial, logFormat: 2 } },
       { at: 1_000, entry: { _tag: 'Raise', version: 3, initial, logFormat: 2 } },
     ])
+  })
+
+  it('raises the format once every member knows it, and before the version', () => {
+    const { role$, known$, cluster$, proposed, runUntil, become } = raftWith(1, 1)
+    role$.next('Leader')
+    runUntil(500)
+    cluster$.next(3)
+    known$.next(2)
+    proposed.length = 1
+    become({ logFormat: 3, maxStateBytes: 5_000 })
+    runUntil(650)
+    expect(proposed).toEqual([
+      { at: 500, entry: { _tag: 'Format', logFormat: 3, maxStateBytes: 5_000 } },
+      { at: 600, entry: { _tag: 'Raise', version: 2, initial, logFormat: 3, tables: [] } },
+    ])
+  })
+
+  it.each([
+    [undefined, []],
+    [5_000, []],
+    [9_000, [{ at: 0, entry: { _tag: 'Limit', maxStateBytes: 9_000 } }]],
+  ])('changes the limit of the log only if its program names another one: %s', (maxStateBytes, entries) => {
+    const { role$, cluster$, proposed, become } = raftWith(3, 3, { maxStateBytes, firstLimit: 7_000 })
+    become({ logFormat: 3, maxStateBytes: 5_000 })
+    cluster$.next(3)
+    role$.next('Leader')
+    expect(proposed).toEqual(entries)
+  })
+
+  it('waits with tables for an older member, and names it', () => {
+    const rows = slice({ name: 'rows', initial: table<number>(), reducers: () => ({}) })
+    const { role$, cluster$, proposed, said, runUntil } = raftWith(0, 1, { reducing: new Reducing({ rows }) })
+    role$.next('Leader')
+    runUntil(6_000)
+    expect([proposed, said]).toEqual([[], [expect.stringContaining('Upgrade or start n2.')]])
+    cluster$.next(3)
+    expect(proposed).toMatchObject([{ entry: { _tag: 'Begin', logFormat: 3, initial: { rows: {} }, tables: [['rows']] } }])
+  })
+
+  it('says that the initial state is too large for an entry', () => {
+    const towns = slice({ name: 'towns', initial: 'x'.repeat(1_000), reducers: {} })
+    const { role$, proposed, said, runUntil } = raftWith(0, 1, { reducing: new Reducing({ towns }) })
+    role$.next('Leader')
+    runUntil(1_000)
+    expect([proposed, said]).toEqual([[], [expect.stringContaining('more than maxCommandBytes')]])
   })
 })
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import * as t from 'io-ts'
 import { produce } from 'immer'
-import { firstValueFrom } from 'rxjs'
+import { asyncScheduler, firstValueFrom } from 'rxjs'
 import { readFileSync } from 'node:fs'
 import { logIndex } from '../../src/raft/ids.js'
 import { Reducing } from '../../streams/store/reducing.js'
@@ -75,7 +75,7 @@ describe('the version of a store', () => {
   it('migrates the snapshot of version 1 that is checked in', async () => {
     const rules = { reducing: new Reducing(young), version: 2, migrations }
     const data = new Uint8Array(readFileSync(new URL('./golden/version1.json', import.meta.url)))
-    const replica = await firstValueFrom(replicaOf({ index: logIndex(9), data }, rules))
+    const replica = await firstValueFrom(replicaOf({ index: logIndex(9), data }, rules, asyncScheduler))
     expect(replica).toMatchObject({ appliedIndex: 7, version: 1, state: { people: ['Ada Lovelace', 'Alan Turing'] } })
     const command = utf8.encode(JSON.stringify({ _tag: 'Raise', version: 2, initial: rules.reducing.initial }))
     const { store } = applyEntries(rules, replica, [{ index: logIndex(10), term: 1 as never, command }])
@@ -95,15 +95,15 @@ describe('the version of a store', () => {
     const rules = { reducing: new Reducing(old), version: 1, migrations: {} }
     const tooNew = 'The store is at version 2, and the code of this server knows version 1: install the newer code.'
     const data = utf8.encode(JSON.stringify({ format: 1, appliedIndex: 7, version: 2, sessions: [], state: {} }))
-    await expect(firstValueFrom(replicaOf({ index: logIndex(9), data }, rules))).rejects.toThrow(tooNew)
+    await expect(firstValueFrom(replicaOf({ index: logIndex(9), data }, rules, asyncScheduler))).rejects.toThrow(tooNew)
     const session = { id: 3, usedAt: 4, firstUnanswered: 0, answers: [{ serial: 0 }] }
     for (const text of ['{', JSON.stringify({ format: 1, appliedIndex: 7, version: 1, sessions: [session], state: {} })]) {
-      const noStore = firstValueFrom(replicaOf({ index: logIndex(9), data: utf8.encode(text) }, rules))
+      const noStore = firstValueFrom(replicaOf({ index: logIndex(9), data: utf8.encode(text) }, rules, asyncScheduler))
       await expect(noStore).rejects.toThrow('The snapshot of index 9 holds no store: take it from another server.')
     }
 
     const golden = new Uint8Array(readFileSync(new URL('./golden/version1.json', import.meta.url)))
-    const replica = await firstValueFrom(replicaOf({ index: logIndex(9), data: golden }, rules))
+    const replica = await firstValueFrom(replicaOf({ index: logIndex(9), data: golden }, rules, asyncScheduler))
     const apply = (entry: object) => () =>
       applyEntries(rules, replica, [{ index: logIndex(10), term: 1 as never, command: utf8.encode(JSON.stringify(entry)) }])
     expect(apply({ _tag: 'Raise', version: 2, initial: {} })).toThrow(tooNew)

@@ -1,8 +1,8 @@
 import { expect, it } from '@jest/globals'
 import * as fc from 'fast-check'
-import { applyPatches, enablePatches, freeze, type Patch } from 'immer'
-import { diff } from '../../streams/api/ws/diff.js'
-import { patched } from '../../streams/store/page/patched.js'
+import { applyPatches as applyWithImmer, enablePatches, freeze, type Patch } from 'immer'
+import { diff } from '../../streams/store/diff.js'
+import { applyPatches } from '../../streams/store/patched.js'
 import { stateTextOf, valueOf } from '../../streams/store/text.js'
 
 enablePatches()
@@ -24,8 +24,8 @@ it('patches give exactly the next value, with the order of its keys, here and wi
     fc.property(fc.oneof(fc.tuple(value, value), sameItems), ([before, after]) => {
       const state = freeze({ slice: before }, true)
       const patches = valueOf(stateTextOf(diff(before, after, ['slice']))) as Patch[]
-      for (const apply of [patched, applyPatches]) expect(stateTextOf(apply(state, patches))).toBe(stateTextOf({ slice: after }))
-      expect(Object.isFrozen(patched(state, patches))).toBe(true)
+      for (const apply of [applyPatches, applyWithImmer]) expect(stateTextOf(apply(state, patches))).toBe(stateTextOf({ slice: after }))
+      expect(Object.isFrozen(applyPatches(state, patches))).toBe(true)
     }),
     { numRuns: 1_000 },
   )
@@ -46,5 +46,5 @@ it.each([
 ])('the patches are few if %s', (_, before, after, count) => {
   const patches = diff(before, after, ['slice'])
   expect(patches).toHaveLength(count)
-  expect(JSON.stringify(patched({ slice: before }, patches))).toBe(JSON.stringify({ slice: after }))
+  expect(JSON.stringify(applyPatches({ slice: before }, patches))).toBe(JSON.stringify({ slice: after }))
 })

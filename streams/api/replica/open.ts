@@ -1,9 +1,11 @@
+import { getHeapStatistics } from 'node:v8'
 import { createRaft, type Raft } from '../../raft/server/createRaft.js'
 import type { RaftOptions } from '../../raft/server/options.js'
 import { createStore, type Store } from '../../store/createStore.js'
 import type { StoreOptions } from '../../store/options.js'
 import type { AnySlice, CommandTypeOf, StateOf } from '../../store/slice.js'
 import { othersIn, type ReplicaOptions } from './options.js'
+import { sizeFamilies } from './probes.js'
 import { openReplica, type Replica } from './replica.js'
 import { raftContents, storeContents } from './backup/contents.js'
 
@@ -24,9 +26,9 @@ type Own = 'id' | 'network' | 'storage' | 'scheduler' | 'lost' | 'group'
 export const openStore = <Slices extends Readonly<Record<string, AnySlice>>>(
   options: ReplicaOptions & Omit<StoreOptions<Slices>, Own>,
 ): Promise<Store<StateOf<Slices>, CommandTypeOf<Slices>> & Replica> =>
-  openReplica(options, (parts) => {
-    const server = createStore({ ...othersIn(options), ...parts })
-    return { server, raft: server.raft, contents: (how) => storeContents(server, how) }
+  openReplica(options, (parts, onTrouble) => {
+    const server = createStore({ onTrouble, heapBytes: getHeapStatistics().heap_size_limit, ...othersIn(options), ...parts })
+    return { server, raft: server.raft, contents: (how) => storeContents(server, how), families: () => sizeFamilies(server.size()) }
   })
 
 /**

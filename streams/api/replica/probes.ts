@@ -1,5 +1,5 @@
 import { firstValueFrom, takeUntil } from 'rxjs'
-import { gauge, raftFamilies, toleranceFamily } from '../../raft/server/metricFamilies.js'
+import { gauge, type MetricFamily, raftFamilies, toleranceFamily } from '../../raft/server/metricFamilies.js'
 import { prometheusText, prometheusType } from '../../raft/server/prometheusText.js'
 import { stall$ } from '../../recorder/eventLoop.js'
 import { processText } from '../../recorder/processMetrics.js'
@@ -28,7 +28,23 @@ export interface Probes {
   readonly handle: (request: Request, response: Response, next?: () => void) => boolean
 }
 
-export const probesOf = (health: () => ReplicaHealth, raft: Pick<Raft, 'metrics$' | 'stopped$'>): Probes => {
+/** The metrics of a store's size. */
+export const sizeFamilies = ({
+  bytes,
+  maxBytes,
+}: {
+  readonly bytes: number
+  readonly maxBytes: number | null
+}): ReadonlyArray<MetricFamily> => [
+  gauge('state_bytes', 'The size of the state, as it counts for maxStateBytes.', bytes),
+  ...(maxBytes === null ? [] : [gauge('state_max_bytes', 'The limit of that size.', maxBytes)]),
+]
+
+export const probesOf = (
+  health: () => ReplicaHealth,
+  raft: Pick<Raft, 'metrics$' | 'stopped$'>,
+  families: () => ReadonlyArray<MetricFamily> = () => [],
+): Probes => {
   stall$.pipe(takeUntil(raft.stopped$)).subscribe()
   const metrics = async (): Promise<string> => {
     const ofRaft = await firstValueFrom(raft.metrics$, { defaultValue: null })
@@ -38,6 +54,7 @@ export const probesOf = (health: () => ReplicaHealth, raft: Pick<Raft, 'metrics$
       gauge('ready', '1 while this replica serves a read promptly, and does not wait for its vote.', Number(isReady)),
       gauge('voters', 'Members that vote.', voters.length),
       toleranceFamily(failureTolerance),
+      ...families(),
     ])
   }
   const handle: Probes['handle'] = ({ method, url = '' }, response, next) => {

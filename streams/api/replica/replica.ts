@@ -9,6 +9,7 @@ import type { Autopilot } from '../../raft/autopilot/autopilot.js'
 import type { ReplicaEvent } from '../../raft/autopilot/events.js'
 import type { Network } from '../../raft/network/network.js'
 import type { Raft, StopReason } from '../../raft/server/createRaft.js'
+import type { MetricFamily } from '../../raft/server/metricFamilies.js'
 import type { Storage } from '../../raft/storage/storage.js'
 import { flightRecorder } from '../../recorder/flightRecorder.js'
 import { rejectionText, rewordRejections } from './advice.js'
@@ -63,17 +64,20 @@ interface Made<S> {
   readonly server: S
   readonly raft: AnyRaft
   readonly contents: (options: WaitOptions) => Promise<Contents>
+  /** The metrics of its state machine. */
+  readonly families?: () => ReadonlyArray<MetricFamily>
 }
 
 /** Makes a server with an autopilot, and starts it. Resolves when its disk is read and its port is open. */
 export const openReplica = async <S extends { start(): void }>(
   options: ReplicaOptions,
-  make: (parts: Parts) => Made<S>,
+  make: (parts: Parts, onTrouble: (warning: string) => void) => Made<S>,
 ): Promise<S & Replica> => {
   const tuned = tunedReplica(options)
   const signal = signalIn({ signal: tuned.signal })
   const { autopilot, listening$ } = machineOf(tuned)
-  const { server, raft, contents } = make({ id: tuned.id, network: autopilot.network, storage: autopilot.storage })
+  const notice = (message: string): void => autopilot.events.report({ _tag: 'Notice', level: 'warn', message })
+  const { server, raft, contents, families } = make({ id: tuned.id, network: autopilot.network, storage: autopilot.storage }, notice)
   autopilot.steer(raft)
   report(tuned, autopilot, raft)
   const opened = firstValueFrom(
@@ -100,7 +104,12 @@ export const openReplica = async <S extends { start(): void }>(
   })
   const health = (): ReplicaHealth => healthOf(autopilot, raft)
   const backup = (how?: WaitOptions): Readable => backupStream(tuned.cluster, contents, signalIn(how))
-  return Object.assign(server, { event$: new IterableObservable(autopilot.events.event$), health, backup, ...probesOf(health, raft) })
+  return Object.assign(server, {
+    event$: new IterableObservable(autopilot.events.event$),
+    health,
+    backup,
+    ...probesOf(health, raft, families),
+  })
 }
 
 /** Sends all that an operator should know to the events, and these to the log. */

@@ -1,9 +1,9 @@
 import type { SchedulerLike } from 'rxjs'
+import { diff } from '../../store/diff.js'
 import type { BatchName, LogPosition } from '../../store/page/messages.js'
 import type { State } from '../../store/reducing.js'
 import type { Replica } from '../../store/replica.js'
 import { stateTextOf } from '../../store/text.js'
-import { diff } from './diff.js'
 import { Ring } from './ring.js'
 import { StateTexts } from './stateTexts.js'
 
@@ -12,6 +12,8 @@ export interface SliceText {
   readonly name: string
   readonly text: string
   readonly count: number
+  /** True if the key of a row in a path is `__proto__`. */
+  readonly hasProtoKey: boolean
 }
 
 /** A change as the ring keeps it. Each page takes the slices that it has named. */
@@ -98,7 +100,12 @@ const noBatch: BatchName = { session: 0, serial: 0 }
 
 export const sliceText = (name: string, before: unknown, after: unknown): SliceText => {
   const patches = diff(before, after, [name])
-  return { name, text: stateTextOf(patches).slice(1, -1), count: patches.length }
+  return {
+    name,
+    text: stateTextOf(patches).slice(1, -1),
+    count: patches.length,
+    hasProtoKey: patches.some(({ path }) => path.includes('__proto__')),
+  }
 }
 
 /** The JSON of a change, with the patches of the slices that have these names. Null: of all slices. */

@@ -1,4 +1,5 @@
 import type { Server as HttpServer } from 'node:http'
+import type { TableOf } from '../../store/table/types.js'
 import type { Server as HttpsServer } from 'node:https'
 import type { SchedulerLike } from 'rxjs'
 import type { StoreCommand } from '../../../src/store/entry.js'
@@ -31,11 +32,13 @@ export type PartOf<S> = unknown extends S
   ? any // eslint-disable-line @typescript-eslint/no-explicit-any -- options without a state type fit every store
   : S extends Uint8Array
     ? S
-    : S extends ReadonlyArray<infer Item>
-      ? ReadonlyArray<PartOf<Item>>
-      : S extends object
-        ? { readonly [Key in keyof S]?: PartOf<S[Key]> | undefined }
-        : S
+    : S extends TableOf<infer Row, unknown>
+      ? TableOf<PartOf<Row>, unknown>
+      : S extends ReadonlyArray<infer Item>
+        ? ReadonlyArray<PartOf<Item>>
+        : S extends object
+          ? { readonly [Key in keyof S]?: PartOf<S[Key]> | undefined }
+          : S
 
 /**
  * The options of `serveStore`: a port of its own, or a server of yours.

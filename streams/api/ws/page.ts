@@ -2,11 +2,12 @@ import { concatMap, filter, interval, map, type Observable, of, race, Subscripti
 import type { RawData, WebSocket } from 'ws'
 import { isAlarmed } from '../../../src/kv/hashCheck/hashCheck.js'
 import { sessionId } from '../../../src/kv/ids.js'
+import { stateIsFull } from '../../../src/store/size.js'
 import type { ReportBug } from '../../base/http/bugs.js'
 import { type BatchName, closeCodes, messageIn, PageMessage, type ServerMessage } from '../../store/page/messages.js'
 import type { StoreParts } from '../../store/parts.js'
 import { type BatchAnswer, isReduced, type Replica, type StoreResult } from '../../store/replica.js'
-import { textOf } from '../../store/text.js'
+import { textOf, withoutBareMarks } from '../../store/text.js'
 import type { Access, Verdict } from './access.js'
 import { type ChangeText, changeText, type Feed, type Feeds, type Follower } from './feed.js'
 import type { TunedServeStore, User } from './options.js'
@@ -68,6 +69,8 @@ export class Page implements Follower {
   /** The text of the state: it is being written, and then `sending`. */
   private taking: Subscription | null = null
   private sending: Iterator<string> | null = null
+  /** True for a page of a release before tables. It reads no mark of a bare object, and no path with `__proto__`. */
+  private isFormer = true
   private session: number | null = null
   private isGreeted = false
   private isAsking = false
@@ -96,7 +99,7 @@ export class Page implements Follower {
         this.isFull = socket.bufferedAmount >= context.options.maxBufferedBytes
         const text = this.isFull ? null : this.next()
         if (text === null) return
-        socket.send(text, this.sent)
+        socket.send(this.isFormer ? withoutBareMarks(text) : text, this.sent)
       }
     })
 
@@ -120,7 +123,8 @@ export class Page implements Follower {
     if (feed === null || this.taking !== null) return null
     if (!feed.ring.has(this.position)) return this.takeSnapshot(feed, !feed.hasPast)
     const changes = feed.ring.from(this.position, messageBytes)
-    if (slices === null && changes.some(hasManyPatches)) return this.takeSnapshot(feed, true)
+    if ((slices === null && changes.some(hasManyPatches)) || (this.isFormer && changes.some(hasProtoKey)))
+      return this.takeSnapshot(feed, true)
     this.position += changes.length
     return changes.length === 0 ? null : `{"_tag":"Changes","changes":[${changes.map((change) => changeText(change, slices)).join()}]}`
   }
@@ -191,6 +195,7 @@ export class Page implements Follower {
 
   private greet(hello: Hello): void {
     this.isGreeted = true
+    this.isFormer = (hello.logFormat ?? 2) < 3
     this.slices = hello.slices === undefined ? null : new Set(hello.slices)
     this.lifetime.add(this.subscribe(this.context.access.verdicts(hello.token), (verdict) => this.judge(verdict, hello)))
   }
@@ -317,10 +322,14 @@ export class Page implements Follower {
 
 const hasManyPatches = ({ slices }: ChangeText): boolean => slices.some(({ count }) => count > manyPatches)
 
+const hasProtoKey = ({ slices }: ChangeText): boolean => slices.some((slice) => slice.hasProtoKey)
+
 /** The message of an error may quote any part of the state. */
 const withheld = ({ problems }: BatchAnswer): BatchAnswer['problems'] =>
   problems.map((problem) =>
-    problem === null ? null : 'The server keeps the message to itself. A reducer gives a page a reason with `decline`.',
+    problem === null || problem === stateIsFull
+      ? problem
+      : 'The server keeps the message to itself. A reducer gives a page a reason with `decline`.',
   )
 
 const headerOf = ({ replica, place, parts }: StateText, session: number | null): ServerMessage => ({

@@ -1,5 +1,5 @@
-import { patched } from '../../store/page/patched.js'
 import type { StoreParts } from '../../store/parts.js'
+import { applyPatches } from '../../store/patched.js'
 import type { Replica } from '../../store/replica.js'
 import { Feed, type Feeds } from './feed.js'
 import type { TunedServeStore } from './options.js'
@@ -39,7 +39,7 @@ const advance = (feed: Feed, { changes, state }: Replica): void => {
     const { index, term, command, session, serial } = changes[begin]!
     while (changes[end]?.index === index) end++
     const patches = changes.slice(begin, end).flatMap((change) => change.patches)
-    const next = end === changes.length ? state : patched(feed.state, patches)
+    const next = end === changes.length ? state : applyPatches(feed.state, patches)
     if (command === null) feed.restart(next)
     else feed.advance(next, { index, term: term! }, [{ session: session!, serial: serial! }])
   }

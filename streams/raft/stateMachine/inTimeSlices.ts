@@ -7,7 +7,7 @@ import { Observable, type SchedulerLike, type Subscription } from 'rxjs'
  *   turns  --s--s--s--
  *   result --------(r|)
  */
-export const inTimeSlices = <T>(scheduler: SchedulerLike, work: () => Generator<unknown, T>): Observable<T> =>
+export const inTimeSlices = <T>(scheduler: SchedulerLike, work: () => Iterator<unknown, T>): Observable<T> =>
   new Observable((subscriber) => {
     const steps = work()
     let turn: Subscription | undefined

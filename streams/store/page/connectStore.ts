@@ -112,7 +112,7 @@ export const connectStore = <Slices extends Readonly<Record<string, AnySlice>>>(
     status: status.store,
     restored$: untilStopped(visit?.restored$ ?? EMPTY, stopped$),
     dispatch: (command: Command, how?: WaitOptions) =>
-      outbox.add(reducing.checkedAtPage(command), signalAtPage(how)) as Dispatched<never, never>,
+      outbox.add(reducing.checkedAtPage(command, maxCommandBytes()), signalAtPage(how)) as Dispatched<never, never>,
     close: () => void close(),
     ...disposing(close),
   }

@@ -1,5 +1,6 @@
 import { BehaviorSubject, catchError, concatMap, defer, EMPTY, filter, map, type Observable, of, Subject, switchMap, take } from 'rxjs'
 import { sessionId } from '../../../src/kv/ids.js'
+import { newestLogFormat } from '../../../src/store/entry.js'
 import { repeatAfter } from '../../base/rx/repeating.js'
 import { Backoff } from '../../raft/network/tcp/backoff.js'
 import type { Executed } from '../executor.js'
@@ -171,18 +172,18 @@ export class PageConnection {
     const { history, place } = followed$.value
     const has = history === null || place === null ? null : { history, place }
     const { id: session = null, proof = null } = this.session ?? {}
-    return { _tag: 'Hello', format: 1, token, session, has, proof, slices: Object.keys(reducing.initial) }
+    return { _tag: 'Hello', format: 1, token, session, has, proof, slices: Object.keys(reducing.initial), logFormat: newestLogFormat }
   }
 
   /** True if the message has brought the state. */
   private hear(message: ServerUpdate, answer$: Subject<Answer>): boolean {
-    const { followed$ } = this.options
+    const { followed$, reducing } = this.options
     this.backoff.reset()
     const { history } = followed$.value
     if (message._tag === 'Snapshot' && history !== null && history !== message.history) this.formerProof = this.session?.proof
     const session = this.session === null || this.session.proof === this.formerProof ? null : this.session.id
-    if (message._tag === 'Snapshot') followed$.next(received(followed$.value, message, message.text))
-    if (message._tag === 'Changes') followed$.next(changed(followed$.value, message.changes, session))
+    if (message._tag === 'Snapshot') followed$.next(received(followed$.value, message, message.text, reducing.tables))
+    if (message._tag === 'Changes') followed$.next(changed(followed$.value, message.changes, session, reducing.tables))
     if (message._tag === 'Answer') answer$.next(message)
     return message._tag === 'Snapshot'
   }

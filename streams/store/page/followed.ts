@@ -1,9 +1,10 @@
 import { freeze } from 'immer'
 import type { SessionId } from '../../../src/kv/ids.js'
+import { applyPatches } from '../patched.js'
 import type { State } from '../reducing.js'
+import { type PlacedTable, withTables } from '../table/inside.js'
 import { valueOf } from '../text.js'
 import type { BatchName, Change, LogPosition, ServerMessage } from './messages.js'
-import { patched } from './patched.js'
 
 /** The state as a page knows it. */
 export interface Followed {
@@ -38,18 +39,25 @@ export const received = (
   { user }: Followed,
   { history, appliedIndex, version, place, reduced }: Extract<ServerMessage, { readonly _tag: 'Snapshot' }>,
   text: string,
-): Followed => ({ phase: 'Received', user, history, appliedIndex, version, place, reduced, state: freeze(valueOf(text), true) as State })
+  tables: ReadonlyArray<PlacedTable> = [],
+): Followed => {
+  const state = withTables(freeze(valueOf(text) as State, true), tables)
+  return { phase: 'Received', user, history, appliedIndex, version, place, reduced, state }
+}
 
 /** After some changes, which become one new state. */
-export const changed = (before: Followed, changes: ReadonlyArray<Change>, session: number | null): Followed => {
+export const changed = (
+  before: Followed,
+  changes: ReadonlyArray<Change>,
+  session: number | null,
+  tables: ReadonlyArray<PlacedTable> = [],
+): Followed => {
   const place = changes.at(-1)?.place ?? before.place
+  const patches = changes.flatMap((change) => change.patches)
   const own = changes.findLast(({ batch }) => batch.session === session)
   return {
     ...before,
-    state: patched(
-      before.state,
-      changes.flatMap(({ patches }) => patches),
-    ),
+    state: withTables(applyPatches(before.state, patches), tables),
     place,
     appliedIndex: Math.max(before.appliedIndex, place?.index ?? 0),
     reduced: own?.batch ?? before.reduced,

@@ -28,8 +28,11 @@ export const PageMessage = t.union([
       /** The history and the log position that the page already has. */
       has: t.union([t.type({ history: t.string, place: LogPosition }), t.null]),
     }),
-    /** The slices that the page wants, and the proof of its session. Older releases send neither, and ignore both. */
-    t.partial({ slices: t.array(t.string), proof: t.union([t.string, t.null]) }),
+    /**
+     * The slices that the page wants, the proof of its session, and the newest format whose states it can read. Older
+     * releases do not send them, and ignore them.
+     */
+    t.partial({ slices: t.array(t.string), proof: t.union([t.string, t.null]), logFormat: t.number }),
   ]),
   /** Proposes an entry. The proof shows that the session is the page's own. */
   t.type({ _tag: t.literal('Propose'), entry: t.union([Register, Reduce]), proof: t.union([t.string, t.null]) }),

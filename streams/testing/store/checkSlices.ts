@@ -5,6 +5,7 @@ import { whole } from '../../base/options/checks.js'
 import { stateTextOf, valueOf } from '../../store/text.js'
 import { type Reduced, Reducing, type State } from '../../store/reducing.js'
 import type { AnySlice } from '../../store/slice.js'
+import { withTables } from '../../store/table/inside.js'
 import { realClock } from '../../base/time/clock.js'
 
 /** A command after which two servers of a store would differ, and why. */
@@ -43,7 +44,7 @@ export const checkSlices = (
   const steps: { readonly before: State; readonly after: string; readonly idle: string | null }[] = []
   let state = reducing.initial
   checked.forEach((command, at) => {
-    const before = freeze(valueOf(stateTextOf(state)) as State, true)
+    const before = withTables(freeze(valueOf(stateTextOf(state)) as State, true), reducing.tables)
     const reduced = reducing.reduce(state, command, version)
     if (stateTextOf(state) !== stateTextOf(before))
       found.push({ at, command, message: 'changes the state before it: copy a Uint8Array, and change the copy' })

@@ -1,6 +1,6 @@
 import * as t from 'io-ts'
 import { crc32 } from '../../../src/crc32.js'
-import type { Migration } from '../../store/replica.js'
+import type { Migration } from '../../store/migration.js'
 import { type Answer, answer, decline } from '../../store/reply.js'
 import { reducer, type ReducerContext } from '../../store/reducer.js'
 import { type Command, slice } from '../../store/slice.js'

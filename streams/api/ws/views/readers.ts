@@ -1,8 +1,10 @@
+import { type Parts, shapeOf } from '../../../store/diff.js'
+import { gapsBetween } from '../../../store/gaps.js'
 import { shallow } from '../../../store/shallow.js'
-import { shapeOf, type Parts } from '../diff.js'
-import { gapsBetween } from '../gaps.js'
+import { sharedChangesBetween } from '../../../store/table/changes.js'
+import { type AnyTable, inside, isTable } from '../../../store/table/inside.js'
+import { valuesAt } from '../../../store/table/picked.js'
 import { marks, type Read } from './reads.js'
-import { valuesAt } from './where.js'
 
 /** Who has read which part of the state, as a tree with the shape of the state. */
 export class Readers<Reader> {
@@ -28,13 +30,23 @@ export class Readers<Reader> {
   concerned(before: unknown, after: unknown, found = new Set<Reader>()): Set<Reader> {
     if (before === after) return found
     if (shapeOf(before) !== shapeOf(after) || shapeOf(after) === 'leaf') return this.all(found)
-    const [former, next] = [before as Parts, after as Parts]
     for (const reader of this.readers) found.add(reader)
+    if (isTable(after)) return this.concernedByRows(before as AnyTable, after, found)
+    const [former, next] = [before as Parts, after as Parts]
     for (const [key, part] of this.below) {
       if (typeof key === 'string') part.concerned(own(former, key), own(next, key), found)
       else if (key === marks.keys && !shallow(Object.keys(former), Object.keys(next))) part.all(found)
       else if (key === marks.lookup) part.finding(changedItems(former, next), found)
     }
+    return found
+  }
+
+  private concernedByRows(before: AnyTable, after: AnyTable, found: Set<Reader>): Set<Reader> {
+    const changes = sharedChangesBetween(before[inside].contents, after[inside].contents)
+    if (changes === null) return this.all(found)
+    for (const { key } of changes.rows) this.below.get(key)?.all(found)
+    const rows = changes.rows.flatMap((change) => [change.before, change.after])
+    this.below.get(marks.lookup)?.finding(rows, found)
     return found
   }
 

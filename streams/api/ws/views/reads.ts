@@ -1,7 +1,9 @@
 import { flawOf } from '../../../../src/store/plain.js'
+import { type Parts, shapeOf } from '../../../store/diff.js'
 import type { State } from '../../../store/reducing.js'
+import { type AnyTable, inside, isTable, partAt, type PlacedTable } from '../../../store/table/inside.js'
+import { type Lookup, picked } from '../../../store/table/picked.js'
 import { unawaited } from '../../../store/unawaited.js'
-import { shapeOf, type Parts } from '../diff.js'
 
 /**
  * A thing that a view has read: the keys that lead to a value, which it depends on as a whole. A mark behind the keys
@@ -10,6 +12,8 @@ import { shapeOf, type Parts } from '../diff.js'
  *  - `kind`: only whether the value is an object or an array;
  *  - `keys`: only the keys of the object;
  *  - `lookup`, a field and a value: only the items of the collection that have this value in this field.
+ *
+ * Behind a table, a key is that of a row.
  */
 export type Read = ReadonlyArray<unknown>
 
@@ -23,6 +27,30 @@ export interface Tracked {
   readonly value: Parts
   /** Records a read of this part. */
   readonly record: (...marked: Read) => void
+  /** For a table: its rows that a lookup finds. */
+  readonly pick?: (lookup: Lookup) => AnyTable
+}
+
+/** The tables that `where` has made in a run, by the place of their source and by their lookup. */
+export type Picks = ReadonlyMap<string, AnyTable>
+
+/** The last run of a view, and a state for which it is still right. */
+export interface EarlierRun {
+  readonly state: State
+  readonly picks: Picks
+}
+
+export interface ViewRun {
+  readonly seen: State
+  readonly reads: ReadonlyArray<Read>
+  readonly picks: Picks
+}
+
+/** A run that has not ended. */
+interface Running {
+  readonly reads: Read[]
+  readonly picks: Map<string, AnyTable>
+  readonly earlier: EarlierRun | null
 }
 
 const proxies = new WeakMap<object, Tracked>()
@@ -31,19 +59,20 @@ const proxies = new WeakMap<object, Tracked>()
 export const trackedBy = (value: unknown): Tracked | undefined => proxies.get(value as object)
 
 /** Runs a view. The result stays the same until one of `reads` changes. Throws if it is no state. */
-export const runView = (view: (state: State) => unknown, state: State): { readonly seen: State; readonly reads: ReadonlyArray<Read> } => {
-  const reads: Read[] = []
-  const result = unawaited(view(proxyOf(state, [], reads)))
+export const runView = (view: (state: State) => unknown, state: State, earlier: EarlierRun | null = null): ViewRun => {
+  const run: Running = { reads: [], picks: new Map(), earlier }
+  const result = unawaited(view(proxyOf(state, [], run)))
   if (shapeOf(result) !== 'object')
     throw new TypeError(`A view must return an object with slices, not ${Array.isArray(result) ? 'an array' : typeof result}.`)
-  return { seen: plain(result) as State, reads }
+  return { seen: plain(result) as State, reads: run.reads, picks: run.picks }
 }
 
 /**
  * The items of an array are not tracked: a view that touches the array depends on all of it, and runs at full speed.
  */
-const proxyOf = (value: Parts, path: Read, reads: Read[]): Parts => {
-  const record = (...marked: Read): void => void reads.push([...path, ...marked])
+const proxyOf = (value: Parts, path: Read, run: Running): Parts => {
+  if (isTable(value)) return proxyOfTable(value, path as PlacedTable['path'], run)
+  const record = (...marked: Read): void => void run.reads.push([...path, ...marked])
   const isArray = Array.isArray(value)
   const parts = new Map<string, unknown>()
   let isWhole = false
@@ -59,7 +88,7 @@ const proxyOf = (value: Parts, path: Read, reads: Read[]): Parts => {
     if (parts.has(key) || isWhole) return parts.get(key) ?? part
     const isLeaf = shapeOf(part) === 'leaf' || !Object.hasOwn(value, key)
     if (isLeaf) record(key)
-    parts.set(key, isLeaf ? part : proxyOf(part as Parts, [...path, key], reads))
+    parts.set(key, isLeaf ? part : proxyOf(part as Parts, [...path, key], run))
     return parts.get(key)
   }
   // The state is frozen, and a proxy of a frozen object may not return other parts. So the target is an empty one.
@@ -85,6 +114,34 @@ const proxyOf = (value: Parts, path: Read, reads: Read[]): Parts => {
   return proxy
 }
 
+/** `get`, `has` and `by` depend on the rows that they could find. Any other read depends on all of the table. */
+const proxyOfTable = (table: AnyTable & Parts, path: PlacedTable['path'], { reads, picks, earlier }: Running): Parts => {
+  const record = (...marked: Read): void => void reads.push([...path, ...marked])
+  const narrowed = (method: string | symbol, [first, second]: ReadonlyArray<unknown>): Read => {
+    if (method === 'get' || method === 'has') return [first]
+    const index = method === 'by' ? table[inside].contents.indexes.find(({ name }) => name === first) : undefined
+    return index === undefined ? [] : [marks.lookup, index.fields[0], [second].flat()[0]]
+  }
+  const proxy = new Proxy(table, {
+    get: (_, key) => {
+      const part: unknown = Reflect.get(table, key)
+      if (typeof part === 'function' && key !== 'constructor')
+        return (...args: ReadonlyArray<unknown>): unknown => (record(...narrowed(key, args)), Reflect.apply(part, table, args))
+      if (part !== undefined) record()
+      return part
+    },
+  })
+  const pick = (lookup: Lookup): AnyTable => {
+    const name = JSON.stringify([path, lookup])
+    const [from, rows] = [partAt(earlier?.state, path), earlier?.picks.get(name)]
+    picks.set(name, picked(table, lookup, isTable(from) && rows !== undefined ? { from, rows } : undefined))
+    return picks.get(name)!
+  }
+  record(marks.kind)
+  proxies.set(proxy, { value: table, record, pick })
+  return proxy
+}
+
 const isFrozen = (): never => {
   throw new TypeError('A view cannot change the state: return a new object.')
 }
@@ -92,13 +149,17 @@ const isFrozen = (): never => {
 /** Frozen parts that have no proxy and no flaw in them. */
 const sound = new WeakSet<object>()
 
+/** What a record gives for the id of a user such as `constructor`, if it has no such key. It counts as undefined. */
+const inherited = new Set(Object.getOwnPropertyNames(Object.prototype).map((key): unknown => Reflect.get({}, key)))
+
 /** The value without proxies, and without keys whose value is undefined. Throws if it cannot be sent to a page. */
 const plain = (value: unknown): unknown => {
   const tracked = trackedBy(value)
   tracked?.record()
   if (tracked !== undefined) return tracked.value
   if (value === 0) return 0 // Arithmetic gives -0, which JSON lacks.
-  if (sound.has(value as object)) return value
+  // A table of `mapRows` is made now, so that its failure is that of the view.
+  if (sound.has(value as object) || (isTable(value) && value.size >= 0)) return value
   const kind = shapeOf(value)
   if (kind === 'leaf' || (kind === 'object' && !isOrdinary(value as Parts))) {
     const flaw = flawOf(value, 'a part of the view')
@@ -109,7 +170,7 @@ const plain = (value: unknown): unknown => {
   const copy =
     kind === 'array'
       ? Array.from(value as unknown[], plain)
-      : Object.fromEntries(given.flatMap(([key, part]) => (part === undefined ? [] : [[key, plain(part)]])))
+      : Object.fromEntries(given.flatMap(([key, part]) => (part === undefined || inherited.has(part) ? [] : [[key, plain(part)]])))
   if (!Object.isFrozen(value) || !given.every(([key, part]) => isSound(part) && (copy as Parts)[key] === part)) return copy
   sound.add(value as object)
   return value

@@ -7,13 +7,14 @@ import type { ReportError } from '../access.js'
 import { Feed, type Feeds, type Follower, sliceText, type SliceText } from '../feed.js'
 import type { TunedServeStore, User } from '../options.js'
 import { Readers } from './readers.js'
-import { isOrdinary, type Read, runView } from './reads.js'
+import { isOrdinary, type Picks, type Read, runView } from './reads.js'
 
 /** The pages of one user with the same rights. */
 interface Viewer {
   user: User | null
   readonly feed: Feed
   reads: ReadonlyArray<Read>
+  picks: Picks
 }
 
 /** A change that runs so many views in vain causes a warning. */
@@ -48,7 +49,7 @@ export class UserViews implements Feeds<User | null> {
     const viewer = known ?? this.open(user)
     viewer.user = user
     return this.guarded(viewer, (feed) => {
-      const seen = this.run(viewer)
+      const seen = this.run(viewer, this.replica.state)
       if (known === undefined) feed.state = seen
       else if (feed.advance(seen, placeOf(this.replica), [])) feed.pump()
       feed.pages.add(page)
@@ -78,7 +79,7 @@ export class UserViews implements Feeds<User | null> {
     let inVain = 0
     for (const viewer of new Set([...concerned, ...batches.keys()]))
       this.guarded(viewer, (feed) => {
-        const seen = concerned.has(viewer) ? this.run(viewer) : feed.state
+        const seen = concerned.has(viewer) ? this.run(viewer, isReplaced ? null : before) : feed.state
         if (isReplaced) feed.restart(seen)
         if (isReplaced || feed.advance(seen, placeOf(replica), batches.get(viewer) ?? [], write)) feed.pump()
         else inVain++
@@ -98,9 +99,12 @@ export class UserViews implements Feeds<User | null> {
     return batches
   }
 
-  private run(viewer: Viewer): State {
-    const { seen, reads } = runView((state) => this.options.view!(state, viewer.user), this.replica.state)
+  /** The last run of the view is right for the state `before`, if there is one. */
+  private run(viewer: Viewer, before: State | null): State {
+    const earlier = before && { state: before, picks: viewer.picks }
+    const { seen, reads, picks } = runView((state) => this.options.view!(state, viewer.user), this.replica.state, earlier)
     this.setReads(viewer, reads)
+    viewer.picks = picks
     if (!this.hasWarnedOfSlice) this.checkSlices(seen)
     return seen
   }
@@ -137,7 +141,7 @@ export class UserViews implements Feeds<User | null> {
     const { scheduler, maxBufferedBytes } = this.options
     const maxRingBytes = Math.min(this.options.maxRingBytes, maxBufferedBytes)
     const feed = new Feed({ state: {}, place: placeOf(this.replica), replica: () => this.replica, maxRingBytes, hasPast: false, scheduler })
-    const viewer = { user, feed, reads: [] }
+    const viewer = { user, feed, reads: [], picks: new Map() }
     const id = user?.id ?? null
     this.byId.set(id, (this.byId.get(id) ?? new Set<Viewer>()).add(viewer))
     this.byFeed.set(feed, viewer)

@@ -1,4 +1,7 @@
-import { shapeOf, type Parts } from '../diff.js'
+import { type Parts, shapeOf } from '../../../store/diff.js'
+import { isTable } from '../../../store/table/inside.js'
+import { picked, valuesAt } from '../../../store/table/picked.js'
+import type { Table } from '../../../store/table/types.js'
 import { marks, trackedBy } from './reads.js'
 
 /** A value by which items are found, such as the id of a user or of a team. */
@@ -19,6 +22,12 @@ type FieldOf<Item> = Item extends unknown ? keyof Item & string : never
  * console.log(where(todos, ['owner', 'sharedWith'], 'ben').map(({ text }) => text)) // ['write']
  */
 export function where<Item>(list: ReadonlyArray<Item>, field: OneOrSome<FieldOf<Item>>, value: OneOrSome<LookupValue>): Item[]
+/** The same for a table, which needs an index of each field. It gives a table, and null finds no row. */
+export function where<Row, Indexes>(
+  table: Table<Row, Indexes>,
+  field: OneOrSome<FieldOf<Row> & keyof Indexes>,
+  value: OneOrSome<LookupValue>,
+): Table<Row, Indexes>
 /** The same for an object that has its items by their ids. */
 export function where<Item>(
   map: Readonly<Record<string, Item>>,
@@ -30,26 +39,17 @@ export function where(collection: object, field: OneOrSome<string>, value: OneOr
   const items = tracked?.value ?? (collection as Parts)
   const [fields, values] = [[field].flat(), [value].flat()]
   if (shapeOf(items) === 'leaf' || !fields.every((name) => typeof name === 'string') || !values.every(isLookupValue))
-    throw new TypeError('`where` takes a list or a map, the name of a field, and a text, a number, a boolean or null.')
+    throw new TypeError('`where` takes a list, a map or a table, the name of a field, and a text, a number, a boolean or null.')
+  for (const name of fields) for (const one of values) tracked?.record(marks.lookup, name, one)
+  if (isTable(items)) return tracked?.pick?.({ fields, values }) ?? picked(items, { fields, values })
   const index = indexOf(items)
-  const found = new Set<number>()
-  for (const name of fields)
-    for (const one of values) {
-      tracked?.record(marks.lookup, name, one)
-      for (const position of index.positions(name, one)) found.add(position)
-    }
+  const found = new Set(fields.flatMap((name) => values.flatMap((one) => index.positions(name, one))))
   const positions = [...found].sort((a, b) => a - b)
   if (Array.isArray(items)) return positions.map((i) => index.items[i])
   return Object.fromEntries(positions.map((i) => [index.keys[i]!, index.items[i]] as const))
 }
 
 const isLookupValue = (value: unknown): boolean => value === null || ['string', 'number', 'boolean'].includes(typeof value)
-
-/** The values under which an item is found. */
-export const valuesAt = (item: unknown, field: string): ReadonlyArray<unknown> => {
-  const value = (item as Parts | null)?.[field]
-  return Array.isArray(value) ? value : [value]
-}
 
 /** The positions of the items of one collection, by the values of their fields. */
 class Index {

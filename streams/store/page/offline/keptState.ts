@@ -1,31 +1,100 @@
 import { freeze } from 'immer'
-import { firstValueFrom } from 'rxjs'
-import type { Records } from '../../../raft/storage/records/records.js'
+import { concatMap, defer, firstValueFrom, map, retry, type SchedulerLike, timer } from 'rxjs'
+import { locked } from '../../../base/browser/locks.js'
+import { type Change, type Records, remove } from '../../../raft/storage/records/records.js'
+import type { Reducing, State } from '../../reducing.js'
+import { inside, isTable, partAt, type PlacedTable, tablesIn, withPartAt, withTables } from '../../table/inside.js'
 import type { Followed } from '../followed.js'
-import { put, StoredPosition, StoredState, valueIn, write } from './database.js'
+import { put, removeKey, rowKey, rowsOf, StoredPosition, StoredRow, StoredState, valueIn, write } from './database.js'
 
-/**
- * The page with the stored state, as far as it has the slices. Null if none is stored for this `shape`. No server goes
- * on from term 0, so the first connection brings a snapshot: the page may have other slices by now.
- */
-export const restoreState = async (records: Records, page: Followed, shape: number): Promise<Followed | null> => {
-  const [record] = await firstValueFrom(records.get(['state']))
-  const stored = valueIn(StoredState, record)
-  if (record !== undefined && stored === null) throw new Error('It is damaged, or a later release has written it.')
-  if (stored?.shape !== shape) return null
-  const { history, appliedIndex, version, reduced } = stored
-  const state = freeze(Object.fromEntries(Object.entries(stored.state).filter(([name]) => Object.hasOwn(page.state, name))), true)
-  return { ...page, phase: 'Restored', history, appliedIndex, version, reduced, state, place: { index: appliedIndex, term: 0 } }
+export interface KeptStateOptions {
+  /** The name of the database. */
+  readonly name: string
+  readonly tab: string
+  /** The option `version` of the page. */
+  readonly shape: number
+  readonly reducing: Pick<Reducing, 'tables'>
+  readonly scheduler: SchedulerLike
 }
 
-/** Stores the state, unless another tab has stored a later one. */
-export const storeState = async (
-  records: Records,
-  { history, appliedIndex, version, reduced, state }: Followed,
-  shape: number,
-): Promise<void> => {
-  const other = valueIn(StoredPosition, (await firstValueFrom(records.get(['position'])))[0])
-  if (other?.history === history && other.appliedIndex > appliedIndex) return
-  const position = { history, appliedIndex }
-  await write(records, [put('position', position), put('state', { ...position, shape, version, reduced, state })])
+/** The wait for another tab that reads or writes the state. */
+const [lockRetryMs, maxLockRetries] = [20, 250]
+
+/** The state in the database. Each row of a table is a record, so a change writes only its rows. */
+export class KeptState {
+  /** The state that this tab has stored last. */
+  private stored: State | null = null
+
+  constructor(private readonly options: KeptStateOptions) {}
+
+  /**
+   * The page with the stored state, as far as it has the slices. Null if none is stored for its `shape`. No server goes
+   * on from term 0, so the first connection brings a snapshot: the page may have other slices by now.
+   */
+  restore(records: Records, page: Followed): Promise<Followed | null> {
+    return this.alone(async () => {
+      const [record] = await firstValueFrom(records.get(['state']))
+      const stored = valueIn(StoredState, record)
+      if (record !== undefined && stored === null) damaged()
+      if (stored?.shape !== this.options.shape) return null
+      const { history, appliedIndex, version, reduced, tables = [] } = stored
+      let state: State = freeze(Object.fromEntries(Object.entries(stored.state).filter(([name]) => Object.hasOwn(page.state, name))), true)
+      for (const path of tables as ReadonlyArray<PlacedTable['path']>) {
+        if (!Object.hasOwn(state, path[0])) continue
+        const rows = (await firstValueFrom(records.within(rowsOf(path)))).map((row) => valueIn(StoredRow, row) ?? damaged())
+        state = withPartAt(state, path, freeze(Object.fromEntries(rows), true))
+      }
+      state = withTables(state, this.options.reducing.tables)
+      return { ...page, phase: 'Restored', history, appliedIndex, version, reduced, state, place: { index: appliedIndex, term: 0 } }
+    })
+  }
+
+  /** Stores the state, unless another tab has stored a later one. */
+  async store(records: Records, { history, appliedIndex, version, reduced, state }: Followed): Promise<void> {
+    if (state === this.stored) return
+    const { tab, shape } = this.options
+    await this.alone(async () => {
+      const other = valueIn(StoredPosition, (await firstValueFrom(records.get(['position'])))[0])
+      if (other?.history === history && other.appliedIndex > appliedIndex) return
+      const before = other?.tab === tab ? this.stored : null
+      const tables = tablesIn(state)
+      const rest = tables.reduce((parts, { path }) => withPartAt(parts, path, {}), state)
+      const position = { history, appliedIndex }
+      await write(records, [
+        ...(before === null ? [remove(rowsOf())] : []),
+        ...tables.flatMap((placed) => changedRows(placed, before)),
+        put('position', { ...position, tab }),
+        put('state', { ...position, shape, version, reduced, state: rest, tables: tables.map(({ path }) => path) }),
+      ])
+      this.stored = state
+    })
+  }
+
+  /** A state with tables takes several requests. No other tab may write between them. */
+  private alone<T>(work: () => Promise<T>): Promise<T> {
+    const { name, reducing, scheduler } = this.options
+    if (reducing.tables.length === 0) return work()
+    const held$ = defer(() => locked(`${name} state`)).pipe(
+      map((lock) => {
+        if (lock === 'taken') throw new Error('Another tab does not finish its work on the state.')
+      }),
+      retry({ count: maxLockRetries, delay: () => timer(lockRetryMs, scheduler) }),
+    )
+    return firstValueFrom(held$.pipe(concatMap(work)))
+  }
+}
+
+/** The writes that bring the rows of a table from the state `before`, or from none. */
+const changedRows = ({ path, table }: PlacedTable, before: State | null): ReadonlyArray<Change> => {
+  const former = partAt(before, path)
+  const changes = isTable(former) ? table[inside].changesSince(former, Infinity)! : null
+  const rows =
+    changes?.map(({ key, after }) => [key, after] as const) ??
+    [...table[inside].texts()].map(([key]) => [key, table[inside].rowAt(key)] as const)
+  const writes = rows.map(([key, row]) => (row === undefined ? removeKey(rowKey(path, key)) : put(rowKey(path, key), [key, row])))
+  return changes === null ? [remove(rowsOf(path)), ...writes] : writes
+}
+
+const damaged = (): never => {
+  throw new Error('It is damaged, or a later release has written it.')
 }

@@ -26,12 +26,12 @@ import type { Records } from '../../../raft/storage/records/records.js'
 import { utf8 } from '../../../raft/wire/codec.js'
 import { Dispatched, DispatchError, type DispatchEvent } from '../../dispatch.js'
 import type { Pending } from '../../outbox.js'
-import { admitted, type State } from '../../reducing.js'
+import { admitted } from '../../reducing.js'
 import { valueOf } from '../../text.js'
 import { messageIn } from '../messages.js'
 import { StoredCommand, tabs, valueIn } from './database.js'
 import { KeptCommands } from './keptCommands.js'
-import { restoreState, storeState } from './keptState.js'
+import { KeptState } from './keptState.js'
 import type { RestoredCommand, Visit, VisitingPage } from './visit.js'
 
 export interface TabVisitOptions {
@@ -61,13 +61,13 @@ export class TabVisit implements Visit {
   private readonly tab = (globalThis as unknown as { crypto: { randomUUID?(): string } }).crypto.randomUUID?.() ?? ''
   private readonly lifetime = new Subscription()
   private readonly commands: KeptCommands
+  private readonly state: KeptState
   /** The pending commands that were dispatched in this page. */
   private readonly own = new Set<Pending>()
   private readonly reported = new Set<string>()
   /** Null until the database is open, and for ever if that fails. */
   private records: Records | null = null
   private hasFailed = false
-  private storedState: State | null = null
   /** The work on the database, one piece after another. It never rejects. */
   private queue: Promise<unknown>
   private nextSave: Promise<unknown> | null = null
@@ -78,6 +78,7 @@ export class TabVisit implements Visit {
     private readonly options: TabVisitOptions,
   ) {
     this.commands = new KeptCommands(options.name, this.tab)
+    this.state = new KeptState({ ...page, name: options.name, tab: this.tab, shape: options.version })
     this.restored$ = new ReplaySubject(2 * page.maxPending)
     this.queue = this.open()
   }
@@ -149,9 +150,9 @@ export class TabVisit implements Visit {
       this.report('Nothing is stored, so pending commands are lost if the page is closed', error)
       return
     }
-    const restored = await restoreState(this.records, followed$.value, this.options.version).catch((error: unknown) =>
-      this.report('The stored state cannot be read, so the page waits for a server', error),
-    )
+    const restored = await this.state
+      .restore(this.records, followed$.value)
+      .catch((error: unknown) => this.report('The stored state cannot be read, so the page waits for a server', error))
     if (restored !== null && restored !== undefined) followed$.next(restored)
     await this.adopt(this.records, true)
   }
@@ -187,9 +188,7 @@ export class TabVisit implements Visit {
 
   private async saveState(records: Records): Promise<void> {
     const followed = this.page.followed$.value
-    if (followed.phase !== 'Received' || followed.state === this.storedState) return
-    await storeState(records, followed, this.options.version)
-    this.storedState = followed.state
+    if (followed.phase === 'Received') await this.state.store(records, followed)
   }
 
   /** Takes the commands of closed tabs, while there is room for more. */

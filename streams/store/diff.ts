@@ -1,12 +1,16 @@
 import type { Patch } from 'immer'
-import { isBytes } from '../../../src/store/plain.js'
-import { stateTextOf } from '../../store/text.js'
+import { isBytes } from '../../src/store/plain.js'
 import { gapsBetween } from './gaps.js'
+import { isInteger } from './settle.js'
+import { type AnyTable, inside, isTable } from './table/inside.js'
+import { stateTextOf } from './text.js'
 
 export type Parts = Readonly<Record<string, unknown>>
 
-export const shapeOf = (value: unknown): 'array' | 'object' | 'leaf' =>
-  Array.isArray(value) ? 'array' : typeof value === 'object' && value !== null && !isBytes(value) ? 'object' : 'leaf'
+export const shapeOf = (value: unknown): 'array' | 'object' | 'table' | 'leaf' => {
+  if (typeof value !== 'object' || value === null || isBytes(value)) return 'leaf'
+  return Array.isArray(value) ? 'array' : isTable(value) ? 'table' : 'object'
+}
 
 /** So many patches never replace their array or object. More do, if they outnumber its parts. */
 const fewPatches = 8
@@ -22,14 +26,22 @@ export const diff = (before: unknown, after: unknown, path: Patch['path']): Read
   if (before === undefined) return [{ op: 'add', path, value: after }]
   const replaced: ReadonlyArray<Patch> = [{ op: 'replace', path, value: after }]
   const kind = shapeOf(after)
-  if (kind !== shapeOf(before)) return replaced
-  // Immer refuses a path that leads through the key `constructor`.
-  if (kind === 'leaf' || path.at(-1) === 'constructor') return stateTextOf(before) === stateTextOf(after) ? [] : replaced
+  if (kind !== shapeOf(before) || (kind === 'leaf' && typeof after !== 'object')) return replaced
+  if (kind === 'table') return ofTable(before as AnyTable, after as AnyTable, path) ?? replaced
+  if (kind === 'object' && (Object.getPrototypeOf(before) === null) !== (Object.getPrototypeOf(after) === null)) return replaced
+  // Immer refuses a path that leads through one of these keys.
+  if (kind === 'leaf' || path.at(-1) === 'constructor' || path.at(-1) === '__proto__')
+    return stateTextOf(before) === stateTextOf(after) ? [] : replaced
   const patches =
     kind === 'array' ? ofArray(before as unknown[], after as unknown[], path) : ofObject(before as Parts, after as Parts, path)
   const isShorter = patches.length <= fewPatches || patches.filter((patch) => patch.path.length === path.length + 1).length <= sizeOf(after)
   return isShorter ? patches : replaced
 }
+
+/** Null if the table is shorter than its changes. A changed row is in one leaf of each table. */
+const ofTable = (before: AnyTable, after: AnyTable, path: Patch['path']): ReadonlyArray<Patch> | null =>
+  after[inside].changesSince(before, 4 * (after.size + fewPatches))?.flatMap((row) => diff(row.before, row.after, [...path, row.key])) ??
+  null
 
 const sizeOf = (parts: unknown): number => (Array.isArray(parts) ? parts : Object.keys(parts as Parts)).length
 
@@ -58,6 +70,3 @@ const ofObject = (before: Parts, after: Parts, path: Patch['path']): ReadonlyArr
   })
   return [...removed, ...changed]
 }
-
-/** An object sorts such keys by itself. */
-const isInteger = (key: string): boolean => /^(0|[1-9]\d{0,8})$/.test(key)

@@ -1,0 +1,19 @@
+/*
+ * The size of a state, in bytes. It follows the memory that the state takes, but it is the same on every server: a
+ * command is refused by it, so these numbers are part of the log's format.
+ */
+
+/** An object or an array without its parts. */
+export const containerBytes = 32
+
+/** A number, a boolean or null. */
+export const scalarBytes = 8
+
+/** One character outside of Latin-1 makes an engine keep all characters of a text in two bytes. */
+export const bytesOfText = (text: string): number => 24 + text.length * (/[\u0100-\uffff]/.test(text) ? 2 : 1)
+
+/** A `Uint8Array` is two objects beside its bytes. */
+export const bytesOfBytes = ({ length }: Uint8Array): number => 128 + length
+
+/** The problem of a command that would take the state beyond its limit. */
+export const stateIsFull = 'The state has reached maxStateBytes: delete something, or raise that option.'

@@ -1,0 +1,142 @@
+import type { TimeSliced } from '../../kv/timeSlices.js'
+import { bytesOfText } from '../size.js'
+import { building, lineAt, type Lines, linesIn, noLines, withLine } from './lines.js'
+import { headOfLine, headOfValue, isIndexValue } from './order.js'
+import { sorting } from './sorting.js'
+
+/*
+ * A table as lines of text. With `→` for a tab:
+ *
+ *   a row      b17→{"owner":"ann","seat":4}
+ *   an entry   tann→b17→                        in the index of `owner`
+ */
+
+/** The rows of a table, and what follows from them. */
+export interface Contents {
+  readonly rows: Lines
+  /** The size that counts for the limit of a store. Indexes do not count, since servers may have different ones. */
+  readonly bytes: number
+  /** The sum of the hashes of the rows. So it follows each change, and does not depend on the shape of the tree. */
+  readonly hash: number
+  readonly indexes: ReadonlyArray<Index>
+}
+
+export interface IndexDefinition {
+  readonly name: string
+  readonly fields: ReadonlyArray<string>
+}
+
+export interface Index extends IndexDefinition {
+  /** Null until the index is built. */
+  readonly entries: Lines | null
+}
+
+export const noContents: Contents = { rows: noLines, bytes: 0, hash: 0, indexes: [] }
+
+export const jsonOfLine = (line: string): string => line.slice(line.indexOf('\t') + 1, -1)
+
+/** The head of the row that an entry of an index names. */
+export const headOfEntry = (entry: string): string => entry.slice(entry.lastIndexOf('\t', entry.length - 3) + 1, -1)
+
+/** The contents with this JSON as the row of this head, or without that row. The same if nothing changes. */
+export const withRow = (contents: Contents, head: string, json: string | undefined): Contents => {
+  const [before, after] = [lineAt(contents.rows, head), json === undefined ? undefined : `${head}${json}\n`]
+  if (before === after) return contents
+  const isIndexed = contents.indexes.some(({ entries }) => entries !== null)
+  const [former, next] = [before, after].map((line) => (isIndexed && line !== undefined ? parsed(line) : undefined))
+  return {
+    rows: withLine(contents.rows, head, after),
+    bytes: contents.bytes - bytesOfLine(before) + bytesOfLine(after),
+    hash: (contents.hash - hashOfLine(before) + hashOfLine(after)) >>> 0,
+    indexes: contents.indexes.map((index) => reindexed(index, head, former, next)),
+  }
+}
+
+/** The contents with these sorted rows, and without indexes. Null stands for work that gave no row. */
+export function* filling(sorted: Iterable<string | null>): TimeSliced<Contents> {
+  let [bytes, hash] = [0, 0]
+  function* counted(): Generator<string | null, void> {
+    for (const line of sorted) {
+      bytes += bytesOfLine(line ?? undefined)
+      hash = (hash + hashOfLine(line ?? undefined)) >>> 0
+      yield line
+    }
+  }
+  const rows = yield* building(counted())
+  return { rows, bytes, hash, indexes: [] }
+}
+
+/** The same rows with these indexes. One that the contents have already stays built. */
+export const withIndexes = (contents: Contents, definitions: ReadonlyArray<IndexDefinition>): Contents => {
+  const indexes = definitions.map(
+    ({ name, fields }) => contents.indexes.find((index) => isSameIndex(index, { name, fields })) ?? { name, fields, entries: null },
+  )
+  const isSame = indexes.length === contents.indexes.length && indexes.every((index, i) => index === contents.indexes[i])
+  return isSame ? contents : { ...contents, indexes }
+}
+
+export const isSameIndex = (a: IndexDefinition, b: IndexDefinition): boolean =>
+  a.name === b.name && a.fields.length === b.fields.length && a.fields.every((field, i) => field === b.fields[i])
+
+/** The contents with this index built, by default with all. */
+export function* indexing(contents: Contents, name?: string): TimeSliced<Contents> {
+  const indexes: Index[] = []
+  for (const index of contents.indexes) {
+    if (index.entries !== null || (name ?? index.name) !== index.name) indexes.push(index)
+    else indexes.push({ ...index, entries: yield* sorting(linesIn(contents.rows), (line) => entriesOfLine(index, line)) })
+  }
+  return indexes.every((index, i) => index === contents.indexes[i]) ? contents : { ...contents, indexes }
+}
+
+/** The entries that an index has for a row. */
+export const entriesOfLine = (index: IndexDefinition, line: string): ReadonlyArray<string> =>
+  entriesOf(index, headOfLine(line), parsed(line))
+
+const parsed = (line: string): unknown => JSON.parse(jsonOfLine(line))
+
+const reindexed = (index: Index, head: string, former: unknown, next: unknown): Index => {
+  if (index.entries === null || index.fields.every((field) => valueAt(former, field) === valueAt(next, field))) return index
+  const [before, after] = [new Set(entriesOf(index, head, former)), new Set(entriesOf(index, head, next))]
+  let { entries } = index
+  for (const entry of before) if (!after.has(entry)) entries = withLine(entries, entry.slice(0, -1))
+  for (const entry of after) if (!before.has(entry)) entries = withLine(entries, entry.slice(0, -1), entry)
+  return entries === index.entries ? index : { ...index, entries }
+}
+
+/**
+ * A row without a value in a field has no entry. An array counts for each of its items. Only the first array does, or
+ * the entries of one row could fill the memory.
+ */
+const entriesOf = ({ fields }: IndexDefinition, head: string, row: unknown): ReadonlyArray<string> => {
+  let [starts, hasArray] = [[''], false]
+  for (const field of fields) {
+    const value = valueAt(row, field)
+    if (isIndexValue(value)) {
+      const part = headOfValue(value)
+      starts = starts.map((start) => start + part)
+    } else if (Array.isArray(value) && !hasArray) {
+      const [start] = starts
+      starts = [...new Set(value.filter(isIndexValue))].map((item) => start! + headOfValue(item))
+      hasArray = true
+    } else return []
+  }
+  return starts.map((start) => `${start}${head}\n`)
+}
+
+/** In the JSON of a store, a key that begins with `$` has one more. */
+const valueAt = (row: unknown, field: string): unknown => {
+  const key = field.startsWith('$') ? `$${field}` : field
+  return typeof row === 'object' && row !== null && Object.hasOwn(row, key) ? (row as Readonly<Record<string, unknown>>)[key] : undefined
+}
+
+const bytesOfLine = (line: string | undefined): number => (line === undefined ? 0 : bytesOfText(line))
+
+/** FNV-1a, and then the last steps of MurmurHash3. Without those, the changes of two rows would often cancel out. */
+const hashOfLine = (line: string | undefined): number => {
+  if (line === undefined) return 0
+  let hash = 0x811c9dc5
+  for (let i = 0; i < line.length; i++) hash = Math.imul(hash ^ line.charCodeAt(i), 0x01000193)
+  hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b)
+  hash = Math.imul(hash ^ (hash >>> 13), 0xc2b2ae35)
+  return hash ^ (hash >>> 16)
+}

@@ -1,0 +1,175 @@
+import type { TimeSliced } from '../../kv/timeSlices.js'
+
+/**
+ * Sorted lines of text, as an immutable B+ tree. Tables keep their rows and their indexes in it.
+ *
+ * A leaf has all its lines in one string. So a million rows are some 100,000 objects that point to nothing, and the
+ * garbage collector does not pause a leader for them. A string also compares as its first line does, so the tree needs
+ * no keys of its own.
+ *
+ * A line begins with its head, which ends with a tab, and ends with a line feed. No two lines have the same head.
+ */
+export interface Lines {
+  /** The lines of a leaf. A branch has the text of its first leaf. */
+  readonly text: string
+  /** The number of lines. */
+  readonly size: number
+  /** Null for a leaf. */
+  readonly children: ReadonlyArray<Lines> | null
+}
+
+export const noLines: Lines = { text: '', size: 0, children: null }
+
+/** A change copies one leaf and the branches above it. Smaller ones are more objects. */
+const maxLeafLength = 1_536
+const maxChildren = 32
+
+/** The lines that long work handles between two pauses. */
+export const linesPerStep = 256
+
+/** The first text after all lines that begin with this head. */
+export const above = (head: string): string => `${head.slice(0, -1)}\n`
+
+/** The line with this head. */
+export const lineAt = (tree: Lines, head: string): string | undefined => {
+  const bound = above(head)
+  let node = tree
+  while (node.children !== null) node = node.children[childBelow(node.children, bound)]!
+  const start = offsetOf(node.text, head)
+  return node.text.startsWith(head, start) ? node.text.slice(start, endOf(node.text, start)) : undefined
+}
+
+/** The tree with this line in the place of the one with this head. Without a line, that one is removed. */
+export const withLine = (tree: Lines, head: string, line = ''): Lines => {
+  const nodes = replaced(tree, head, above(head), line)
+  return nodes.length > 1 ? branchOf(nodes) : (nodes[0] ?? noLines)
+}
+
+/** The number of lines below a text. */
+export const rankOf = ({ text, children }: Lines, bound: string): number => {
+  if (children === null) return linesOf(text.slice(0, offsetOf(text, bound))).length
+  const at = childBelow(children, bound)
+  return sizeOf(children.slice(0, at)) + rankOf(children[at]!, bound)
+}
+
+/** The lines from the rank `start` on, and before the rank `end`. */
+export function* linesIn(tree: Lines, start = 0, end = tree.size, isReversed = false): Generator<string, void> {
+  for (let [from, to] = [start, end]; from < to;) {
+    const [leaf, first] = leafAt(tree, isReversed ? to - 1 : from)
+    const lines = linesOf(leaf.text).slice(Math.max(0, from - first), to - first)
+    yield* isReversed ? lines.reverse() : lines
+    if (isReversed) to = first
+    else from = first + leaf.size
+  }
+}
+
+/** All lines, some at a time. */
+export function* textsIn({ text, children }: Lines): Generator<string, void> {
+  if (children === null) yield text
+  else for (const child of children) yield* textsIn(child)
+}
+
+/** The tree of lines that are sorted already. Null stands for work that gave no line. The nodes have room to grow. */
+export function* building(sorted: Iterable<string | null>): TimeSliced<Lines> {
+  let level: Lines[] = []
+  let [lines, length, count] = [[] as string[], 0, 0]
+  const endLeaf = (): void => {
+    if (lines.length > 0) level.push(leafOf(lines))
+    ;[lines, length] = [[], 0]
+  }
+  for (const line of sorted) {
+    if (++count % linesPerStep === 0) yield
+    if (line === null) continue
+    if (length + line.length > maxLeafLength * fill) endLeaf()
+    lines.push(line)
+    length += line.length
+  }
+  endLeaf()
+  const width = maxChildren * fill
+  while (level.length > 1) {
+    const below = level
+    level = Array.from({ length: Math.ceil(below.length / width) }, (_, i) => branchOf(below.slice(i * width, (i + 1) * width)))
+  }
+  return level[0] ?? noLines
+}
+
+const fill = 3 / 4
+
+/** The lines of a text, each with its line feed. */
+export const linesOf = (text: string): string[] => {
+  const lines: string[] = []
+  for (let start = 0; start < text.length;) lines.push(text.slice(start, (start = endOf(text, start))))
+  return lines
+}
+
+const endOf = (text: string, start: number): number => text.indexOf('\n', start) + 1
+
+/** The start of the first line that is not below `bound`. */
+const offsetOf = (text: string, bound: string): number => {
+  let [low, high] = [0, text.length]
+  while (low < high) {
+    const next = endOf(text, (low + high) >> 1)
+    const start = next < high ? next : low
+    if (text.slice(start) < bound) low = endOf(text, start)
+    else high = start
+  }
+  return low
+}
+
+/** The last child that begins below `bound`, or else the first. */
+const childBelow = (children: ReadonlyArray<Lines>, bound: string): number => {
+  let [low, high] = [0, children.length - 1]
+  while (low < high) {
+    const middle = (low + high + 1) >> 1
+    if (children[middle]!.text < bound) low = middle
+    else high = middle - 1
+  }
+  return low
+}
+
+/** The leaf that has the line of this rank, and the rank of its first line. */
+const leafAt = (tree: Lines, rank: number): readonly [leaf: Lines, first: number] => {
+  let [node, first] = [tree, 0]
+  while (node.children !== null) {
+    let at = 0
+    while (first + node.children[at]!.size <= rank) first += node.children[at++]!.size
+    node = node.children[at]!
+  }
+  return [node, first]
+}
+
+/** The nodes that take the place of one: two if it has grown too large, and none if it is empty. */
+const replaced = (node: Lines, head: string, bound: string, line: string): ReadonlyArray<Lines> => {
+  if (node.children === null) return replacedInLeaf(node, head, line)
+  const at = childBelow(node.children, bound)
+  const nodes = replaced(node.children[at]!, head, bound, line)
+  const children = node.children.slice()
+  if (nodes.length === 1) children[at] = nodes[0]!
+  else children.splice(at, 1, ...nodes)
+  if (children.length > maxChildren) return halves(children).map(branchOf)
+  if (children.length === 0) return []
+  return [{ text: children[0]!.text, size: node.size - node.children[at]!.size + sizeOf(nodes), children }]
+}
+
+const replacedInLeaf = (leaf: Lines, head: string, line: string): ReadonlyArray<Lines> => {
+  const start = offsetOf(leaf.text, head)
+  const end = leaf.text.startsWith(head, start) ? endOf(leaf.text, start) : start
+  const text = flat([leaf.text.slice(0, start), line, leaf.text.slice(end)])
+  const size = leaf.size + Number(line !== '') - Number(end > start)
+  if (size > 1 && text.length > maxLeafLength) return halves(linesOf(text)).map(leafOf)
+  return size === 0 ? [] : [{ text, size, children: null }]
+}
+
+/**
+ * One string with memory of its own. A slice of a string keeps all of that one alive, and so does a sum of slices.
+ * `join` copies, unless only one part has characters.
+ */
+const flat = (parts: ReadonlyArray<string>): string => {
+  const text = parts.join('')
+  return parts.some(({ length }) => length === text.length) ? [text.slice(0, 1), text.slice(1)].join('') : text
+}
+
+const leafOf = (lines: ReadonlyArray<string>): Lines => ({ text: flat(lines), size: lines.length, children: null })
+const branchOf = (children: ReadonlyArray<Lines>): Lines => ({ text: children[0]!.text, size: sizeOf(children), children })
+const sizeOf = (nodes: ReadonlyArray<Lines>): number => nodes.reduce((sum, { size }) => sum + size, 0)
+const halves = <T>(all: ReadonlyArray<T>): ReadonlyArray<ReadonlyArray<T>> => [all.slice(0, all.length >> 1), all.slice(all.length >> 1)]

@@ -1,0 +1,21 @@
+import { newestLogFormat } from '../../src/store/entry.js'
+import type { StateMachineError } from '../raft/stateMachine/stateMachine.js'
+
+/** Why this server cannot go on. It stops with this error: to skip an entry would make it differ from others. */
+export class CannotApply extends Error implements StateMachineError {
+  readonly _tag = 'StateMachineFailed'
+}
+
+export const unknownEntry = (index: number): CannotApply =>
+  new CannotApply(`The entry ${index} is unknown here: it was written by a later release of rxraft. Install that one.`)
+
+/** Throws if this release does not know the rules of a format. */
+export const checkFormat = (index: number, logFormat = 1): void => {
+  if (logFormat > newestLogFormat) throw unknownEntry(index)
+}
+
+/** Throws if this server's code is too old for the state. */
+export const checkVersion = ({ version: known }: { readonly version: number }, version: number): void => {
+  if (version > known)
+    throw new CannotApply(`The store is at version ${version}, and the code of this server knows version ${known}: install the newer code.`)
+}

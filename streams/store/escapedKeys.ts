@@ -1,0 +1,29 @@
+/*
+ * `JSON.parse` of Node 24 may return the wrong key if the key has an escape: after `{"\\":1}` it reads `{"\n":1}` as
+ * the same. That depends on what a process has parsed before, so replicas would differ. Therefore such a key is spelt
+ * with numbers before it is parsed.
+ */
+
+/** No key of a store's JSON begins so: a `$` of a user is doubled. */
+const mark = '$#'
+
+/** The same JSON, in which no key has an escape. */
+export const withPlainKeys = (json: string): string => {
+  let [result, copied] = ['', 0]
+  for (let escape = json.indexOf('\\'); escape >= 0;) {
+    let end = escape
+    while (end < json.length && json[end] !== '"') end += json[end] === '\\' ? 2 : 1
+    if (json[++end] === ':') {
+      const start = json.lastIndexOf('"', escape)
+      const units = (JSON.parse(json.slice(start, end)) as string).split('').map((unit) => unit.charCodeAt(0))
+      result += `${json.slice(copied, start)}"${mark}${units.join()}"`
+      copied = end
+    }
+    escape = json.indexOf('\\', end)
+  }
+  return copied === 0 ? json : result + json.slice(copied)
+}
+
+/** The key as it was before `withPlainKeys`. */
+export const formerKey = (key: string): string =>
+  key.startsWith(mark) ? key.slice(mark.length).replace(/\d+,?/g, (unit) => String.fromCharCode(parseInt(unit))) : key

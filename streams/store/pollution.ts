@@ -1,0 +1,25 @@
+/*
+ * A reducer that looks up a user's id in a record gets `Object.prototype` for the id `__proto__`, and `Object` for the
+ * id `constructor`. What it then writes would change every object of the process.
+ */
+
+const shared: ReadonlyArray<object> = [Object.prototype, Array.prototype, Object, Array]
+
+/** Runs a reducer, and takes back the properties that it has added to these objects. Then it throws, if `mayThrow`. */
+export const withoutPollution = <T>(reduce: () => T, mayThrow: boolean): T => {
+  const before = shared.map((object) => Object.keys(object))
+  const cleanUp = (): number =>
+    shared.flatMap((object, i) => Object.keys(object).filter((key) => !before[i]!.includes(key) && Reflect.deleteProperty(object, key)))
+      .length
+  let result: T
+  try {
+    result = reduce()
+  } catch (error) {
+    cleanUp()
+    throw error
+  }
+  if (cleanUp() > 0 && mayThrow) throw new Error(polluted)
+  return result
+}
+
+const polluted = 'The reducer wrote to a prototype, through an id such as __proto__. Keep ids that users choose in a table.'

@@ -1,0 +1,113 @@
+import type { TimeSliced } from '../../src/kv/timeSlices.js'
+import { maxDepth } from '../../src/store/plain.js'
+import { filling, jsonOfLine } from '../../src/store/table/contents.js'
+import { linesOf, linesPerStep, textsIn } from '../../src/store/table/lines.js'
+import { headOfKey, headOfLine, keyOfHead } from '../../src/store/table/order.js'
+import { utf8 } from '../raft/wire/codec.js'
+import { measureOf, measuring } from './measure.js'
+import type { State } from './reducing.js'
+import { inside, isTable } from './table/inside.js'
+import { tableOf } from './table/table.js'
+import { stateTextOf, valueOf } from './text.js'
+
+/*
+ * A state as short lines, so that a snapshot is written and read in pieces. A line has a key, a tab, and the JSON of
+ * its part. A large part has the name of its kind instead, then a line for each of its own parts, and then an empty
+ * line. The lines of a table are those that it keeps in the memory.
+ *
+ *   box→object
+ *   sold→1
+ *   bookings→table
+ *   b17→{"owner":"ann","seat":4}
+ *   (three empty lines: they end the table, the slice and the state)
+ */
+
+const maxInlineBytes = 1 << 16
+
+/** The lines of a state, some at a time. Null stands for work that gave no line. */
+export function* linesOfState(state: State): Generator<string | null, void> {
+  for (const _ of measuring(state)) yield null
+  const open = [partsIn(state)]
+  while (open.length > 0) {
+    const { done, value: next } = open.at(-1)!.next()
+    if (done === true) {
+      open.pop()
+      yield '\n'
+      continue
+    }
+    const [head, part] = next
+    const { bytes, height, hasTable } = measureOf(part)
+    if (isTable(part)) {
+      yield `${head}table\n`
+      yield* textsIn(part[inside].contents.rows)
+      yield '\n'
+    } else if (height === 0 || (bytes <= maxInlineBytes && height <= maxDepth && !hasTable)) yield `${head}${stateTextOf(part)}\n`
+    else {
+      yield `${head}${Array.isArray(part) ? 'array' : Object.getPrototypeOf(part) === null ? 'bare' : 'object'}\n`
+      open.push(partsIn(part as State))
+    }
+  }
+}
+
+function* partsIn(parent: State | ReadonlyArray<unknown>): Generator<readonly [head: string, part: unknown], void> {
+  if (Array.isArray(parent)) for (const item of parent) yield ['\t', item]
+  else for (const key of Object.keys(parent)) yield [headOfKey(key), (parent as State)[key]]
+}
+
+type Parent = Record<string, unknown> | unknown[]
+
+const emptyOf = new Map<string, () => Parent>([
+  ['object', () => ({})],
+  ['bare', () => Object.create(null) as Parent],
+  ['array', () => []],
+])
+
+/** The state in these lines. Its tables have no indexes. Throws if the lines are damaged. */
+export function* readingState(data: Uint8Array): TimeSliced<State> {
+  const lines = linesOfBytes(data)
+  const state = {}
+  const open: Parent[] = [state]
+  for (let count = 1; open.length > 0; count++) {
+    const [line, parent] = [nextOf(lines), open.at(-1)!]
+    if (line === '\n') open.pop()
+    else {
+      const [key, json] = [keyOfHead(headOfLine(line)), jsonOfLine(line)]
+      const empty = emptyOf.get(json)?.()
+      const part = empty ?? (json === 'table' ? tableOf(yield* filling(rowsIn(lines))) : valueOf(json))
+      if (Array.isArray(parent)) parent.push(part)
+      else parent[key] = part
+      if (empty !== undefined) open.push(empty)
+    }
+    if (count % linesPerStep === 0 || line.length > blockBytes) yield
+  }
+  if (lines.next().done !== true) throw new Error('It has lines after its end.')
+  return state
+}
+
+function* rowsIn(lines: Iterator<string, void>): Generator<string, void> {
+  for (let [last, line] = ['', nextOf(lines)]; line !== '\n'; line = nextOf(lines)) {
+    const head = headOfLine(line)
+    if (head <= last) throw new Error('The rows of a table are out of order.')
+    last = head
+    yield line
+  }
+}
+
+const nextOf = (lines: Iterator<string, void>): string => {
+  const next = lines.next()
+  if (next.done === true) throw new Error('It ends too early.')
+  return next.value
+}
+
+/** One character outside of Latin-1 doubles the memory of all lines that are decoded with it. So blocks are short. */
+const blockBytes = 4_096
+const lineFeed = 0x0a
+
+function* linesOfBytes(data: Uint8Array): Generator<string, void> {
+  if (data.at(-1) !== lineFeed) return
+  for (let start = 0; start < data.length;) {
+    const end = data.indexOf(lineFeed, Math.min(start + blockBytes, data.length - 1)) + 1
+    yield* linesOf(utf8.decode(data.subarray(start, end)))
+    start = end
+  }
+}

@@ -1,0 +1,129 @@
+import { current, freeze, isDraftable } from 'immer'
+import { atOnce } from '../../../src/kv/timeSlices.js'
+import { stateIsFull } from '../../../src/store/size.js'
+import { type Contents, indexing, noContents, withIndexes, withRow } from '../../../src/store/table/contents.js'
+import { lineAt } from '../../../src/store/table/lines.js'
+import { headOfLine, keyOfHead } from '../../../src/store/table/order.js'
+import type { TableRun } from './inside.js'
+import { Searchable } from './reads.js'
+import { headOf, jsonOfRow, rowOfLine } from './rowText.js'
+
+/** The most rows of a table that one command may read or write. It is part of the log's format. */
+export const maxRowsPerCommand = 100_000
+
+/** A row that a reducer has in its hands. */
+type OpenRow =
+  /** `row` is the draft, behind a proxy that notes each use. */
+  | { readonly _tag: 'Drafted'; readonly row: unknown; readonly draft: object; readonly base: object }
+  /** The reducer has set it, or it is a value that has no draft. */
+  | { readonly _tag: 'Given'; readonly row: unknown }
+  | { readonly _tag: 'Deleted'; readonly row?: undefined }
+
+/**
+ * A table while one reducer runs. The reducer changes its open rows as it likes. They are written before each search,
+ * as far as it has used them since the last one, and all once more at its end.
+ */
+export class DraftedTable extends Searchable {
+  #contents: Contents
+  readonly #bytesBefore: number
+  readonly #path: string
+  readonly #run: TableRun
+  /** By their heads. */
+  readonly #open = new Map<string, OpenRow>()
+  readonly #used = new Set<string>()
+
+  constructor(contents: Contents, path: string, run: TableRun) {
+    super()
+    this.#contents = contents
+    this.#bytesBefore = contents.bytes
+    this.#path = path
+    this.#run = run
+  }
+
+  has(key: string): boolean {
+    const head = headOf(key)
+    const open = this.#open.get(head)
+    return open === undefined ? lineAt(this.#contents.rows, head) !== undefined : open._tag !== 'Deleted'
+  }
+
+  get(key: string): unknown {
+    return this.#rowOf(headOf(key))
+  }
+
+  set(key: string, row: unknown): void {
+    const head = headOf(key)
+    // A frozen row is written at once. So `get` makes a draft of it, which the reducer can change.
+    if (!Object.isFrozen(row)) return void this.#hold(head, { _tag: 'Given', row })
+    this.#open.delete(head)
+    this.#write(head, row)
+  }
+
+  delete(key: string): boolean {
+    const had = this.has(key)
+    if (had) this.#hold(headOf(key), { _tag: 'Deleted' })
+    return had
+  }
+
+  clear(): void {
+    this.#open.clear()
+    this.#used.clear()
+    this.#contents = atOnce(indexing(withIndexes(noContents, this.#contents.indexes)))
+  }
+
+  /** The contents at the end of the reducer. A row that it has set is frozen, as immer would. */
+  static finish(table: DraftedTable): Contents {
+    for (const [head, open] of table.#open) table.#writeOpen(head, open)
+    for (const open of table.#open.values()) if (open._tag === 'Given') freeze(open.row, true)
+    return table.#contents
+  }
+
+  protected contentsWith(index?: string): Contents {
+    for (const head of [...this.#used]) this.#writeOpen(head, this.#open.get(head))
+    this.#used.clear()
+    if (index !== undefined) this.#contents = atOnce(indexing(this.#contents, index))
+    return this.#contents
+  }
+
+  protected rowAt(line: string): unknown {
+    return this.#rowOf(headOfLine(line))
+  }
+
+  #rowOf(head: string): unknown {
+    const open = this.#open.get(head)
+    if (open !== undefined) return this.#hold(head, open).row
+    const line = lineAt(this.#contents.rows, head)
+    if (line === undefined) return undefined
+    const base = rowOfLine(line)
+    if (!isDraftable(base)) return base
+    const draft = this.#run.immer.createDraft(base as object)
+    const row = noting(draft, () => this.#used.add(head))
+    return this.#hold(head, { _tag: 'Drafted', row, draft, base: base as object }).row
+  }
+
+  #hold(head: string, open: OpenRow): OpenRow {
+    this.#open.set(head, open)
+    this.#used.add(head)
+    if (this.#open.size <= maxRowsPerCommand) return open
+    throw new Error(`A command may use ${maxRowsPerCommand} rows of ${this.#path}: find them with an index, or dispatch several commands.`)
+  }
+
+  #writeOpen(head: string, open: OpenRow | undefined): void {
+    if (open === undefined) return
+    if (open._tag === 'Deleted') return void (this.#contents = withRow(this.#contents, head, undefined))
+    const row = open._tag === 'Given' ? open.row : current(open.draft)
+    if (open._tag === 'Given' || row !== open.base) this.#write(head, row)
+  }
+
+  #write(head: string, row: unknown): void {
+    this.#contents = withRow(this.#contents, head, jsonOfRow(this.#path, keyOfHead(head), row))
+    if (this.#contents.bytes - this.#bytesBefore > this.#run.maxGrowth) throw new Error(stateIsFull)
+  }
+}
+
+/** The same draft. It calls `note` at each use, because immer does not tell when a draft changes. */
+const noting = (draft: object, note: () => void): object =>
+  new Proxy(draft, {
+    get: (_, key): unknown => (note(), Reflect.get(draft, key)),
+    set: (_, key, value) => (note(), Reflect.set(draft, key, value)),
+    deleteProperty: (_, key) => (note(), Reflect.deleteProperty(draft, key)),
+  })

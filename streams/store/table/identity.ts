@@ -1,0 +1,29 @@
+import { frozenRowOfLine } from './rowText.js'
+
+/*
+ * A table keeps its rows as text. React and `select` take a new object for a change, so a row that was read stays the
+ * same object for as long as a program holds it.
+ */
+
+const held = new Map<string, WeakRef<object>>()
+
+/** Goes round, and forgets the rows that the garbage collector has taken. */
+let sweeping = held.entries()
+
+/** The row of a line. Unless `isKept`, a row that no program holds yet may be another object the next time. */
+export const sharedRowOfLine = (line: string, isKept: boolean): unknown => {
+  const known = held.get(line)?.deref()
+  if (known !== undefined) return known
+  const row = frozenRowOfLine(line)
+  if (!isKept || typeof row !== 'object' || row === null) return row
+  held.set(line, new WeakRef(row))
+  sweep()
+  sweep()
+  return row
+}
+
+const sweep = (): void => {
+  const next = sweeping.next()
+  if (next.done === true) sweeping = held.entries()
+  else if (next.value[1].deref() === undefined) held.delete(next.value[0])
+}

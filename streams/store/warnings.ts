@@ -1,0 +1,68 @@
+import { filter, map, merge, type Observable, type SchedulerLike, throttleTime } from 'rxjs'
+import { stateIsFull } from '../../src/store/size.js'
+import { wallNowOf } from '../base/time/clock.js'
+import type { Reducing } from './reducing.js'
+import type { Replica } from './replica.js'
+
+/* The warnings of a store about its own size and speed. */
+
+/** A state may take twice its size, or more with many indexes. While a snapshot replaces it, there are two. */
+const heapPerByte = 6
+
+/** The limit of a store whose program names none. */
+export const firstLimitOf = (heapBytes: number): number => Math.min(512 << 20, Math.floor(heapBytes / heapPerByte))
+
+const nearlyFull = 0.8
+const repeatMs = 600_000
+
+/** Emits a warning before the state reaches its limit or fills the heap, and when commands are refused. */
+export const sizeWarnings = (replica$: Observable<Replica>, heapBytes: number, scheduler: SchedulerLike): Observable<string> => {
+  const when = (isSo: (replica: Replica) => boolean, say: (replica: Replica) => string): Observable<string> =>
+    replica$.pipe(filter(isSo), throttleTime(repeatMs, scheduler), map(say))
+  return merge(
+    when(
+      ({ stateBytes, maxStateBytes }) => stateBytes >= nearlyFull * (maxStateBytes ?? Infinity),
+      ({ stateBytes, maxStateBytes }) =>
+        `The state has ${inMiB(stateBytes)}, and maxStateBytes is ${inMiB(maxStateBytes!)}: delete something, or raise that option.`,
+    ),
+    when(
+      ({ changes }) => changes.some(({ problem }) => problem === stateIsFull),
+      () => `Commands are refused. ${stateIsFull}`,
+    ),
+    when(
+      ({ stateBytes }) => stateBytes * heapPerByte > heapBytes,
+      ({ stateBytes }) =>
+        `The state has ${inMiB(stateBytes)}, and this process has a heap of ${inMiB(heapBytes)}. ` +
+        `Give it ${heapPerByte} times maxStateBytes, with Node's --max-old-space-size.`,
+    ),
+  )
+}
+
+const inMiB = (bytes: number): string => `${Number((bytes / 2 ** 20).toPrecision(3))} MiB`
+
+/** A reducer is slow if each of its last runs took `slowMs`, and together they took an election timeout. */
+const [slowMs, slowTogetherMs] = [15, 300]
+
+/** `reducing.reduce`, with a warning for each reducer that is slow. */
+export const timed = ({ reduce }: Reducing, scheduler: SchedulerLike, onTrouble: (warning: string) => void): Reducing['reduce'] => {
+  const now = wallNowOf(scheduler)
+  /** By the type of the command. Infinity: it was reported. */
+  const slowRunsMs = new Map<string, number>()
+  return (state, command, ...terms) => {
+    const begunAt = now()
+    const reduced = reduce(state, command, ...terms)
+    const [ms, before] = [now() - begunAt, slowRunsMs.get(command.type) ?? 0]
+    if (before === Infinity) return reduced
+    const together = ms < slowMs ? 0 : before + ms
+    // One run alone may have waited for a processor.
+    const isSlow = before > 0 && together >= slowTogetherMs
+    slowRunsMs.set(command.type, isSlow ? Infinity : together)
+    if (isSlow) onTrouble(slowReducer(command.type, ms))
+    return reduced
+  }
+}
+
+const slowReducer = (type: string, ms: number): string =>
+  `The reducer ${type} takes ${Math.round(ms)} ms, and its server does nothing else meanwhile. A command costs as much as the records ` +
+  'and lists that it changes are long, and as many rows as it uses. Keep a large collection in a table, and find its rows with an index ' +
+  '(docs/tables.md).'
