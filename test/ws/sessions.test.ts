@@ -58,6 +58,27 @@ it('a session that is lost while the outcome is unknown ends the command as `Ind
   expect(store.getState().counter).toBe(100)
 })
 
+it('a page does not take the commands of another history for its own, although their session has its name', async () => {
+  const old = clusterOf(['n1'])
+  const n1 = await old.start('n1')
+  const port = Number(new URL(n1.url).port)
+  const { webSocket, said$ } = recordedSockets()
+  const page = old.connect({ webSocket, reconnectMs: { min: 1_000, max: 1_000 } })
+  await page.dispatch(counter.added(1)).result()
+  n1.kill()
+
+  const anew = clusterOf(['n1'])
+  await anew.start('n1', port)
+  const other = anew.connect()
+  for (let n = 0; n < 3; n++) await other.dispatch(counter.added(2)).result()
+  await until(page.state$, (state) => state.counter === 6)
+  await other.dispatch(counter.added(2)).result()
+  await until(page.state$, (state) => state.counter === 8)
+  const shown = until(said$, (text) => text.includes('"payload":100')).then(() => page.optimistic.getState().counter)
+  await page.dispatch(counter.added(100)).result()
+  expect(await shown).toBe(108)
+})
+
 it('a page that closes says what it knows', async () => {
   const cluster = clusterOf(['n1', 'n2'])
   await cluster.start('n1')
