@@ -1,0 +1,76 @@
+import type { IncomingMessage, ServerResponse } from 'node:http'
+import { DispatchError, InvalidCommand } from 'rxraft/store'
+import { z, ZodError } from 'zod'
+
+const maxBodyBytes = 256 * 1024
+export const timeLimitMs = 5_000
+
+export interface Call {
+  /** What the group in the route's path has matched. */
+  readonly id: string
+  readonly query: Readonly<Record<string, string>>
+  readonly token: string | null
+  readonly body: unknown
+  /** Aborts at the time limit. */
+  readonly signal: AbortSignal
+}
+
+export type Route = readonly [methodAndPath: RegExp, answer: (call: Call) => Promise<unknown>]
+
+export class HttpError extends Error {
+  constructor(
+    readonly status: number,
+    readonly reason: string,
+    message: string,
+  ) {
+    super(message)
+  }
+}
+
+const bodyOf = async (request: IncomingMessage): Promise<unknown> => {
+  let text = ''
+  for await (const chunk of request.setEncoding('utf8').iterator({ destroyOnReturn: false })) {
+    text += String(chunk)
+    if (Buffer.byteLength(text) > maxBodyBytes) throw new HttpError(413, 'too-large', `Send at most ${maxBodyBytes} bytes.`)
+  }
+  try {
+    return text === '' ? undefined : JSON.parse(text)
+  } catch {
+    throw new HttpError(400, 'invalid', 'Send the body as JSON.')
+  }
+}
+
+const answerOf = async (routes: ReadonlyArray<Route>, request: IncomingMessage, signal: AbortSignal): Promise<unknown> => {
+  const [path = '', search] = (request.url ?? '').split('?')
+  const line = `${request.method ?? ''} ${path}`
+  const route = routes.find(([pattern]) => pattern.test(line))
+  if (route === undefined) throw new HttpError(404, 'no-route', `There is no ${line}. The README lists the routes.`)
+  const [pattern, answer] = route
+  const token = /^Bearer (.+)$/i.exec(request.headers.authorization ?? '')?.[1] ?? null
+  const query = Object.fromEntries(new URLSearchParams(search))
+  return answer({ id: pattern.exec(line)?.[1] ?? '', query, token, body: await bodyOf(request), signal })
+}
+
+const httpErrorOf = (error: unknown, signal: AbortSignal): HttpError => {
+  if (error instanceof HttpError) return error
+  if (error instanceof ZodError) return new HttpError(400, 'invalid', z.prettifyError(error))
+  if (error instanceof InvalidCommand) return new HttpError(400, 'invalid', error.message)
+  if (error instanceof DispatchError && error.mayBeApplied)
+    return new HttpError(503, 'unknown', 'This may still take effect. Send the same request again, to any replica.')
+  if (error instanceof DispatchError && error.reason._tag !== 'Threw') return new HttpError(503, 'unavailable', error.message)
+  if (signal.aborted) return new HttpError(503, 'unavailable', 'The cluster did not answer in time. Try again, at any replica.')
+  console.error(error)
+  return new HttpError(500, 'failed', 'The request failed. The log of the server says why.')
+}
+
+/** Answers a request with the JSON of its route, or with `{ reason, message }`. */
+export const respond = async (routes: ReadonlyArray<Route>, request: IncomingMessage, response: ServerResponse): Promise<void> => {
+  const signal = AbortSignal.timeout(timeLimitMs)
+  response.setHeader('content-type', 'application/json; charset=utf-8')
+  try {
+    response.end(`${JSON.stringify(await answerOf(routes, request, signal))}\n`)
+  } catch (error) {
+    const { status, reason, message } = httpErrorOf(error, signal)
+    response.writeHead(status).end(`${JSON.stringify({ reason, message })}\n`)
+  }
+}

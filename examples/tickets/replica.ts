@@ -1,0 +1,51 @@
+import { once } from 'node:events'
+import { createServer } from 'node:http'
+import { openStore } from 'rxraft/node'
+import { serveStore } from 'rxraft/ws'
+import { mayDispatch, view } from './access.js'
+import { app } from './app.js'
+import { pageFiles } from './files.js'
+import { respond, timeLimitMs } from './http.js'
+import { routesOf } from './routes.js'
+import type { Settings } from './settings.js'
+import { userOf } from './users.js'
+
+/** One replica: the store, and one port for the probes, the API, the page and its WebSocket. */
+export const runReplica = async ({ ID, PEERS, SECRET, DATA, MAY_FOUND, HOST, PORT, ORIGINS, ADMIN_TOKEN }: Settings): Promise<void> => {
+  const files = await pageFiles(ORIGINS)
+  const store = await openStore({ ...app, id: ID, peers: PEERS, secret: SECRET, data: DATA, mayFound: MAY_FOUND })
+  const routes = routesOf(store, ADMIN_TOKEN)
+
+  // A replica also stops by itself, for example when its disk fails. It logs why, and the platform starts it again.
+  store.stopped$.subscribe(({ _tag }) => process.exit(_tag === 'Closed' ? 0 : 1))
+
+  const server = createServer({ requestTimeout: timeLimitMs, connectionsCheckingInterval: 1_000 }, (request, response) => {
+    if (!server.listening) response.setHeader('connection', 'close')
+    if (store.handle(request, response)) return // /livez, /readyz and /metrics
+    const file = files.get(request.url?.split('?')[0] ?? '')
+    if (file === undefined) void respond(routes, request, response)
+    else response.setHeader('content-type', `${file.type}; charset=utf-8`).end(file.text)
+  })
+  await once(server.listen(PORT, HOST), 'listening')
+
+  const hostNames = ORIGINS.map((origin) => new URL(origin).hostname)
+  const pages = serveStore(store, {
+    server,
+    path: '/store',
+    corsOrigins: ORIGINS,
+    hostNames,
+    authenticate: userOf,
+    view,
+    mayDispatch,
+  }).subscribe()
+
+  // Pages go on at another replica, and the requests in flight get their answers. Then a leader hands over.
+  const stop = (): void => {
+    if (!server.listening) return
+    pages.unsubscribe()
+    server.close(() => store.close())
+    setTimeout(() => server.closeAllConnections(), timeLimitMs + 1_000)
+  }
+  process.on('SIGTERM', stop).on('SIGINT', stop)
+  console.log(`${ID} listens on port ${PORT}, in process ${process.pid}`)
+}
