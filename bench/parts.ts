@@ -16,22 +16,22 @@ import { simulation } from './simulate.js'
 import { emptied, grown, type SizeRow } from './size.js'
 import { appendNs, stepNs } from './step.js'
 import { killsUnderLoad, steadyLoad } from './steady.js'
+import { type StoreBenchOptions, storeSpeed } from './store/store.js'
 import { type Servers, type StoreName, titleOf, withServers } from './stores.js'
 import { tls } from './tls.js'
 
 /** A benchmark: it prints its figures beside another measurement of the same run, and returns them. */
 type Part = (options: PartOptions) => unknown
 
-export interface PartOptions extends EtcdOptions {
+export interface PartOptions extends EtcdOptions, StoreBenchOptions {
   readonly kills: number
-  readonly minutes: number
-  readonly keys: number
   readonly stores: ReadonlyArray<StoreName>
 }
 
 const inEnglish = (value: number | undefined): string => (value ?? Number.NaN).toLocaleString('en')
 
 export const parts = {
+  store: storeSpeed,
   step: () => {
     const figures = stepNs()
     table('step: one event', figures, 'ns')

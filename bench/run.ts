@@ -19,6 +19,7 @@ const unasked: ReadonlyArray<string> = [
   'kills',
   'jobs',
   'size',
+  'store',
   'shards',
   'machines',
 ]
@@ -26,10 +27,11 @@ const unasked: ReadonlyArray<string> = [
 const program = tool('bench', 'Benchmarks.')
   .addArgument(new Argument('[part...]', `default: all but ${unasked.join(', ')}`).choices(names))
   .option('--kills <N>', 'how often failover, silence, kills and jobs kill a leader', count, 50)
-  .option('--minutes <N>', 'how long the part steady lasts for each store', amount, 10)
+  .option('--minutes <N>', 'how long the steady load of the parts steady and store lasts', amount, 10)
   .option('--etcd <PATH>', 'the program etcd, for the parts that compare with it; etcd, steady and peers also need Go', 'etcd')
+  .option('--postgres <FOLDER>', 'the folder of the programs of PostgreSQL, for the part store; default: the path', '')
   .option('--seconds <N>', 'how long each measurement of the part etcd lasts', amount, 3)
-  .option('--keys <N>', 'the largest store of the part size: 100000, 1000000 or 10000000', count, 1_000_000)
+  .option('--keys <N>', 'the largest store of the parts size and store: 100000, 1000000 or 10000000', count, 1_000_000)
   .addOption(
     new Option('--stores <NAME...>', 'what failover, silence, steady, kills and size measure').choices(storeNames).default(storeNames),
   )

@@ -1,0 +1,25 @@
+import * as t from 'io-ts'
+import { answer, slice, type Store, table } from '../../streams/store.js'
+import { accountOf, owners } from './front.js'
+
+export const accounts = slice({
+  name: 'accounts',
+  initial: table<ReturnType<typeof accountOf>>().index('owner').index('balance'),
+  reducers: (reducer) => ({
+    filled: reducer(t.type({ from: t.number, to: t.number, owners: t.number }), (draft, { from, to, owners }) => {
+      for (let id = from; id < to; id++) draft.set(String(id), accountOf(id, owners))
+    }),
+    added: reducer(t.string, (draft, id) => answer(++draft.get(id)!.balance)),
+  }),
+})
+
+const rowsPerCommand = 200
+const commandsPerBatch = 10
+
+export const fill = async (store: Pick<Store<unknown>, 'dispatch'>, rows: number, ofOwners = owners): Promise<void> => {
+  for (let first = 0; first < rows; first += rowsPerCommand * commandsPerBatch) {
+    const starts = Array.from({ length: commandsPerBatch }, (_, i) => first + i * rowsPerCommand).filter((from) => from < rows)
+    const commands = starts.map((from) => accounts.filled({ from, to: Math.min(rows, from + rowsPerCommand), owners: ofOwners }))
+    await Promise.all(commands.map((command) => store.dispatch(command).result()))
+  }
+}

@@ -1,0 +1,34 @@
+import { createServer } from 'node:http'
+
+/** An account of about 100 bytes as JSON. Its owner and its balance have an index. */
+export const accountOf = (id: number, owners: number): { owner: string; balance: number; note: string } => ({
+  owner: `owner-${id % owners}`,
+  balance: 0,
+  note: 'a note that makes the row a hundred bytes long'.padEnd(56, '.'),
+})
+
+export const owners = 50_000
+
+/** The operations of a service. Each gets the number at the end of its path. */
+export type Operations = Readonly<Record<string, (argument: number) => Promise<unknown>>>
+
+/** The same HTTP server in front of each system: `POST /add/7` runs `add(7)`, and answers with its JSON. */
+export const serve = (port: number, operations: Operations): void => {
+  const server = createServer(({ url = '' }, response) => {
+    const [, name = '', argument] = url.split('/')
+    operations[name]!(Number(argument)).then(
+      (result) => response.end(JSON.stringify(result ?? null)),
+      (error: unknown) => response.writeHead(500, { 'content-length': 0 }).end(void console.error(String(error))),
+    )
+  })
+  server.keepAliveTimeout = 0
+  server.listen({ port, host: '127.0.0.1', backlog: 4_096 })
+  process.on('disconnect', () => process.exit())
+}
+
+/** Runs an operation of the service at a port. Rejects if it fails, or if the service does not listen yet. */
+export const ask = async <T>(port: number, name: string, argument = 0): Promise<T> => {
+  const response = await fetch(`http://127.0.0.1:${port}/${name}/${argument}`, { method: 'POST', signal: AbortSignal.timeout(300_000) })
+  if (!response.ok) throw new Error(`${name} has failed at port ${port}`)
+  return (await response.json()) as T
+}
