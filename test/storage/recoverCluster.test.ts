@@ -133,6 +133,14 @@ describe('a cluster that is recovered from one directory', () => {
     for (const [path, bytes] of Object.entries(stores)) expect(readFileSync(join(directory, path, storeFile)).equals(bytes)).toBe(true)
   })
 
+  it('gets no command of a key/value store if another state machine keeps its files in state/', async () => {
+    const old = await holding([aLog])
+    const without = plain(await found((await madeFrom(old)).directory))
+    mkdirSync(join(old, 'state'))
+    writeFileSync(join(old, 'state', 'accounts.db'), 'rows')
+    expect(plain(await found((await madeFrom(old)).directory))).toEqual(without)
+  })
+
   it('holds its log in a much later term, without its vote and with no-ops in place of configurations', async () => {
     const old = await holding([aLog])
     const before = plain(await found(old))

@@ -40,14 +40,16 @@ export const fileOf = (directory: string, number: number): string => join(direct
 const statesAmong = (names: ReadonlyArray<string>): ReadonlyArray<number> =>
   names.flatMap((name) => (/^\d{10}\.state$/.test(name) ? [Number.parseInt(name, 10)] : [])).sort((a, b) => b - a)
 
+/** The databases in a directory that may be missing. Another state machine may have other files there. */
+export const statesIn = (directory: string): ReadonlyArray<number> => (existsSync(directory) ? statesAmong(readdirSync(directory)) : [])
+
 /**
  * Reads and checks all of the state in a directory that no server has open. Null if there is none. Damage does not end
  * the process, as it could with the engine.
  */
 export const checkState = (directory: string, onChecked?: OnChecked): either.Either<StorageError, StateHoldings | null> => {
   try {
-    const numbers = existsSync(directory) ? statesAmong(readdirSync(directory)) : []
-    for (const number of numbers) {
+    for (const number of statesIn(directory)) {
       const holdings = checkFile(fileOf(directory, number), onChecked)
       if (holdings !== null) return either.right(holdings)
     }

@@ -1,10 +1,10 @@
-import { existsSync } from 'node:fs'
 import { from, map, mergeMap, type Observable, of } from 'rxjs'
 import { Reader } from '../../../src/kv/bytes.js'
 import { decodeRequest } from '../../../src/kv/requestCodec.js'
 import { readVersion } from '../../../src/kv/snapshot.js'
 import type { Log } from '../../../src/raft/state/log.js'
 import { StoreEntry } from '../../../src/store/entry.js'
+import { statesIn } from '../../kv/disk/stateFiles.js'
 import type { DiskStorage, OpenDisk } from '../../raft/storage/disk/diskStorage.js'
 import { lastly } from '../../raft/storage/disk/lastly.js'
 import { stateDirectory } from '../../raft/storage/disk/layout.js'
@@ -19,7 +19,7 @@ export const kindOfLog = (storage: DiskStorage): Observable<LogKind> =>
 
 /** The same for a directory that is open. */
 export const kindIn = ({ path, snapshots, recovered: { snapshot, log } }: OpenDisk): Observable<LogKind> => {
-  if (existsSync(stateDirectory(path))) return of('KeyValue')
+  if (statesIn(stateDirectory(path)).length > 0) return of('KeyValue')
   if (snapshot === null) return of(kindOfCommands(log))
   return from(snapshots.read(snapshot.ref, 0, 64)).pipe(map(kindOfSnapshot))
 }
