@@ -34,7 +34,7 @@ groups:
         expr: rxraft_ready == 0
         for: 5m
         annotations:
-          summary: '{{ $labels.instance }} is no member, hears no leader, or has not caught up. Its /readyz says which.'
+          summary: '{{ $labels.instance }} serves no read promptly, or waits for its vote. Its /readyz says which.'
       - alert: ServerUnreachable
         expr: rxraft_follower_silent_seconds > 30
         for: 1m
