@@ -13,7 +13,7 @@ x-replica: &replica
 x-environment: &environment
   RXRAFT_AUTOPILOT: 'true'
   RXRAFT_PEERS: n1=n1:7501/7401,n2=n2:7501/7401,n3=n3:7501/7401
-  RXRAFT_LISTEN: 0.0.0.0
+  RXRAFT_LISTEN: '::' # IPv6 and IPv4, or IPv4 alone where IPv6 is off
   RXRAFT_HOST_NAMES: localhost
   RXRAFT_ETCD_PORT: '2379'
   RXRAFT_DATA: /var/lib/rxraft/data

@@ -72,7 +72,7 @@ spec:
             - --id=$(POD_NAME)
             - --peers=rxraft-0=rxraft-0.rxraft-peers:7501/7401,rxraft-1=rxraft-1.rxraft-peers:7501/7401,rxraft-2=rxraft-2.rxraft-peers:7501/7401
             - --address=$(POD_NAME).rxraft-peers:7501/7401
-            - --listen=0.0.0.0
+            - '--listen=::' # IPv6 and IPv4, or IPv4 alone where IPv6 is off
             - --host-names=rxraft # add the other names that clients use, here and to the certificate
             - --etcd-port=2379
             - --data=/var/lib/rxraft/data
