@@ -6,7 +6,7 @@ import { inDirectory } from '../processes.js'
 import { end, until } from './children.js'
 import { ask } from './front.js'
 
-/** PostgreSQL does not run as root. This is the user `nobody` of Linux. */
+/** PostgreSQL does not run as root. This is the user of Linux that owns no files. */
 const user = process.getuid?.() === 0 ? { uid: 65_534, gid: 65_534 } : {}
 
 /**
