@@ -75,17 +75,17 @@ const unlessTooLarge = (value: unknown, write: typeof stateTextOf): string | nul
 function* insideOf(value: object, depth: number, write: typeof stateTextOf): Generator<Part | string, void> {
   const isArray = Array.isArray(value)
   const empty = write(isArray ? [] : Object.getPrototypeOf(value) === null ? Object.create(null) : {})
-  let separator = empty.length > 2 ? ',' : ''
+  // No piece ends between a mark and its comma, so `withoutBareMarks` can take each piece by itself.
+  let opening = empty.slice(0, -1)
   const before = (key?: string): string => {
-    const text = key === undefined ? separator : `${separator}${JSON.stringify(escaped(key))}:`
-    separator = ','
-    return text
+    const start = opening.length === 1 ? opening : `${opening},`
+    opening = ''
+    return key === undefined ? start : `${start}${JSON.stringify(escaped(key))}:`
   }
-  yield empty.slice(0, -1)
   if (isTable(value)) for (const [key, json] of value[inside].texts()) yield before(key) + json
   else if (isArray) for (const item of value as ReadonlyArray<unknown>) yield* [before(), { value: item, depth }]
   else for (const key of Object.keys(value)) yield* [before(key), { value: Reflect.get(value, key) as unknown, depth }]
-  yield empty.slice(-1)
+  yield opening + empty.slice(-1)
 }
 
 /** The characters that are written before other work gets a turn. */
