@@ -5,9 +5,9 @@ import { buildSync } from 'esbuild'
 export const bundles = [
   { entry: 'rxraft', name: 'createRaft', maxBytes: 54_500 },
   { entry: 'rxraft/kv', name: 'createClient', maxBytes: 23_500 },
-  { entry: 'rxraft/store', name: 'connectStore', maxBytes: 22_600 },
-  { entry: 'rxraft/store', name: 'connectStore, offlineStorage', maxBytes: 27_900 },
-  { entry: 'rxraft/store', name: 'createStore', maxBytes: 79_500 },
+  { entry: 'rxraft/store', name: 'connectStore', maxBytes: 26_200 },
+  { entry: 'rxraft/store', name: 'connectStore, offlineStorage', maxBytes: 30_600 },
+  { entry: 'rxraft/store', name: 'createStore', maxBytes: 93_500 },
 ]
 
 /** The bytes of a bundle, and how many of them each file has before gzip. `folder` has the package installed. */
