@@ -18,7 +18,10 @@ export const serve = (port: number, operations: Operations): void => {
     const [, name = '', argument] = url.split('/')
     operations[name]!(Number(argument)).then(
       (result) => response.end(JSON.stringify(result ?? null)),
-      (error: unknown) => response.writeHead(500, { 'content-length': 0 }).end(void console.error(String(error))),
+      (error: unknown) => {
+        console.error(String(error))
+        response.writeHead(500, { 'content-length': 0 }).end()
+      },
     )
   })
   server.keepAliveTimeout = 0

@@ -51,8 +51,9 @@ interface Parts {
 export const stateChanges = (parts: Parts, options?: ChangesOptions): CursorObservable<StateChange<State>> => {
   const { after, signal } = changesOptions(options)
   const replay: ReplayOptions = { after: options?.after, signal, isReplay: true }
-  // eslint-disable-next-line @typescript-eslint/no-unsafe-class-instance-assignment -- `createRaft` makes one, and its
+
   // type hides that
+  // eslint-disable-next-line @typescript-eslint/no-unsafe-class-instance-assignment -- `createRaft` makes one, and its type hides that
   const { cursor } = parts.raft.changes(replay) as CursorObservable<Change>
   return new CursorObservable(whileServed(replaying(cursor, parts, after), parts, signal), parts.scheduler)
 }
@@ -87,7 +88,8 @@ const replaying =
       if (index <= replica.appliedIndex) return
       if (entry._tag === 'State') {
         replica = yield* restoring(entry, rules) as Generator<undefined, Replica>
-        return yield { _tag: 'State', position, index, state: replica.state }
+        yield { _tag: 'State', position, index, state: replica.state }
+        return
       }
       while (recent.length > 0 && recent[0]!.replica.appliedIndex < index) recent.shift()
       const { state } = replica

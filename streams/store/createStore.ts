@@ -105,7 +105,7 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
   options: StoreOptions<Slices>,
 ): Store<StateOf<Slices>> => {
   const tuned = tunedStore(options)
-  const { slices, version, migrations, scheduler, snapshots, maxPending, maxHistory, onTrouble, heapBytes } = tuned
+  const { slices, version, migrations, scheduler, snapshots, maxHistory, onTrouble, heapBytes } = tuned
   const { maxCommandBytes = defaultTuning.maxCommandBytes, maxReads = defaultTuning.maxReads } = tuned
   const reducing = new Reducing(slices)
   const rules = { reducing, version, migrations }
@@ -128,15 +128,8 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
     resign()
     return raft.close()
   }
-  const outbox = new Outbox({
-    execute,
-    replica$: store$,
-    isReduced,
-    reducing,
-    scheduler,
-    maxPending,
-    maxCommandBytes: () => maxCommandBytes,
-  })
+  const limits = { maxPending: tuned.maxPending, maxCommandBytes: () => maxCommandBytes }
+  const outbox = new Outbox({ ...limits, execute, replica$: store$, isReduced, reducing, scheduler })
   raft.stopped$.subscribe((reason) => outbox.stop('message' in reason ? reason.message : undefined))
   const views = viewsOf({ store$: served$, stopped$: raft.stopped$, outbox, reducing, maxHistory }) as Views<StateOf<Slices>>
   const upkeep$ = upkeep({ ...tuned, raft, replica: () => store$.value, reducing, maxCommandBytes, firstLimit: firstLimitOf(heapBytes) })

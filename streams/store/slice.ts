@@ -97,6 +97,7 @@ export function slice<S, R extends Readonly<Record<string, object>>, Name extend
 ): Slice<S, R, Name>
 /** The same for a slice without tables. */
 export function slice<S, R extends Readonly<Record<string, object>>, Name extends string>(
+  // eslint-disable-next-line @typescript-eslint/unified-signatures -- a union would leave the draft without a type
   options: SliceOptions<S, (reducer: ReducerFor<Draft<S>>) => R, Name>,
 ): Slice<S, R, Name>
 /** The same with reducers that were made before, each with the type of its draft. Its store takes any command. */

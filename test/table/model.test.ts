@@ -132,7 +132,8 @@ it('a table is a map with filters, at a server, after a snapshot, after its patc
           const next = (model = { sold: model.sold, rows: payload.isCleared ? new Map<string, Booking>() : structuredClone(model.rows) })
           const idsOf = (name: string): string[] => [...next.rows].filter(([, one]) => one.owner === name).map(([id]) => id)
           for (const one of payload.steps) perform(next, next.rows, one, { set: (id, added) => next.rows.set(id, added), idsOf })
-        } else expect(replica.state).toBe(before.state)
+        }
+        expect(payload.end === 'keep' || replica.state === before.state).toBe(true)
 
         const ofAnn = (rows: Map<string, Booking>): string => JSON.stringify(sorted(rows).filter(([, one]) => one.owner === 'ann'))
         const [was, is] = [before, replica].map(({ state }) => stateOf(state).bookings.by('owner', 'ann'))
@@ -141,12 +142,12 @@ it('a table is a map with filters, at a server, after a snapshot, after its patc
         copy = applyPatches(copy, replica.changes[0]!.patches)
         const patches = valueOf(`[${sliceText('box', before.state['box'], replica.state['box']).text}]`) as never
         page = changed(page, [{ place: { index: i, term: 1 }, batch: { session: 0, serial: 0 }, patches }], null, reducing.tables)
+        const kept = replica
         if (payload.isRestored) {
-          const kept = replica
           replica = restored(rules, kept)
-          expect([replica.stateBytes, digestOf(replica.state)]).toEqual([kept.stateBytes, digestOf(kept.state)])
           page = pageOf(replica.state)
         }
+        expect([replica.stateBytes, digestOf(replica.state)]).toEqual([kept.stateBytes, digestOf(kept.state)])
         for (const state of [replica.state, copy, page.state]) expectRows(stateOf(state), model.rows)
         expect(stateOf(page.state).sold).toBe(model.sold)
       })
