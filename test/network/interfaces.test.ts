@@ -22,7 +22,10 @@ it('a server that listens at :: starts on a machine without IPv6', async () => {
   const network = tcpNetwork({ ...names, listen: { host: '::', port: 0 }, peers: {}, secret: 'x'.repeat(32) })
   const { port } = await new Promise<{ port: number }>((resolve, reject) => {
     const running = from(network(NEVER)).subscribe({ error: reject })
-    void firstValueFrom(network.listening$).then((address) => (running.unsubscribe(), resolve(address)), reject)
+    void firstValueFrom(network.listening$).then((address) => {
+      running.unsubscribe()
+      resolve(address)
+    }, reject)
   })
   expect(port).toBeGreaterThan(0)
 })

@@ -5,9 +5,13 @@ import type { IndexValue } from '../../../src/store/table/order.js'
 export interface Rows<Row> extends Iterable<[key: string, row: Row]> {
   /** The number of rows. No row is read for it. */
   readonly size: number
+  /** The keys. No row is read for them. */
   keys(): IterableIterator<string>
+  /** The rows without their keys. */
   values(): IterableIterator<Row>
+  /** Pairs of a key and its row, as `for … of` gives them. */
   entries(): IterableIterator<[key: string, row: Row]>
+  /** Calls a function for each row. */
   forEach(visit: (row: Row, key: string) => void): void
   /** The rows as a record. An object puts keys that are integers first, so send `[...rows]` where the order counts. */
   toJSON(): Record<string, Row>
@@ -39,7 +43,9 @@ export interface RangeOptions<Value> extends PageOptions {
 
 /** The reads of a table. `Indexes` has the values that each index takes, by its name. */
 export interface TableReads<Row, Indexes> extends Rows<Row> {
+  /** True if a row has this key. */
   has(key: string): boolean
+  /** The row with this key. Throws if the key is no text. */
   get(key: string): Row | undefined
   /**
    * The rows that have this value in an index. An index of several fields takes a list with the values of the first
@@ -71,6 +77,7 @@ export interface TableDraft<Row, Indexes = unknown> extends TableReads<Draft<Row
   set(key: string, row: Row | Draft<Row>): void
   /** Returns false if there was no such row. */
   delete(key: string): boolean
+  /** Deletes all rows. */
   clear(): void
 }
 
