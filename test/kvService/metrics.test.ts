@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
 import { readdirSync, readFileSync } from 'node:fs'
-import { probesOf } from '../../streams/api/replica/probes.js'
+import { probesOf, sizeFamilies } from '../../streams/api/replica/probes.js'
 import { httpCluster, type HttpCluster } from './httpCluster.js'
 
 let cluster: HttpCluster
@@ -10,7 +10,7 @@ beforeAll(async () => {
   cluster = await httpCluster({}, { keepsLeader: true })
   const { text } = await cluster.ask(await cluster.leader(), { path: '/metrics' })
   const health = () => ({ isReady: true, voters: [], failureTolerance: 0 }) as never
-  const ofReplica = await probesOf(health, cluster.servers.get('n1')!.raft).metrics()
+  const ofReplica = await probesOf(health, cluster.servers.get('n1')!.raft, () => sizeFamilies({ bytes: 0, maxBytes: 1 })).metrics()
   reported = new Map([...(text + ofReplica).matchAll(/^# HELP (\S+) (.+)$/gm)].map(([, name, help]) => [name!, help!]))
 })
 afterAll(() => cluster.close())

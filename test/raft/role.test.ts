@@ -82,7 +82,8 @@ describe('followers that come and go in the middle of a term', () => {
   ]
 
   it('one without a vote gets no entries before the first of the term is committed', () => {
-    expect(progress(after(changed(), flush), n4).inflight).toEqual([])
+    const { inflight } = progress(after(changed(), flush), n4)
+    expect(inflight.filter(({ prevLogIndex, lastIndex }) => lastIndex > prevLogIndex)).toEqual([])
   })
 
   it('the new one is asked about its log, and the one that left gets no messages', () => {

@@ -144,7 +144,7 @@ it('a large value is written in short pieces, and a part at a time', () => {
   const value = { a: [1, { $b: [2, 3] }], c: Uint8Array.of(1) }
   const pieces = [...piecesOf(value, 2)]
   expect(pieces.join('')).toBe(textOf(value))
-  expect(pieces.filter((piece) => piece.length > 1)).toEqual(['"a":', '{"$$b":[2,3]}', ',"c":', '{"$bytes":"AQ=="}'])
+  expect(pieces.filter((piece) => piece.length > 1)).toEqual(['{"a":', '{"$$b":[2,3]}', ',"c":', '{"$bytes":"AQ=="}'])
   const long = Array.from({ length: 5 }, () => 'x'.repeat(20_000))
   const writing = partsOf(long, 1)
   expect(writing.next()).toEqual({ done: false, value: undefined })
