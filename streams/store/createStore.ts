@@ -122,6 +122,7 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
   const takeSnapshot = (): Observable<unknown> => shrinking(raft, () => streamedSnapshotOf(store$.value, scheduler))
   const checks: StateChecks = stateChecks({ ...tuned, raft, store$, isRestoring, takeSnapshot })
   const { served$, isStopped$ } = checks
+  const readIndex = machine.readIndexOf(raft)
   const execute = executor((bytes) => raft.propose(bytes), scheduler)
   const { jobs, resign } = jobsOf({ ...tuned, raft, execute, store$, isStopped$ })
   const close = (): Observable<StopReason> => {
@@ -159,9 +160,18 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
     },
     changes: (how) => stateChanges({ raft, rules, store$, isStopped$, scheduler }, how) as IterableObservable<StateChange<StateOf<Slices>>>,
     ...views,
-    ...linearizableReads({ raft, state: () => (isStopped$.value ? null : views.getState()), scheduler, maxReads }),
+    ...linearizableReads({ raft: { readIndex }, state: () => (isStopped$.value ? null : views.getState()), scheduler, maxReads }),
     ...jobs,
     ...disposing(close),
   }
-  return withParts(store, { replica$: served$, reducing, execute, maxCommandBytes, scheduler, stopped$: raft.stopped$, isStopped$ })
+  return withParts(store, {
+    replica$: served$,
+    reducing,
+    execute,
+    readIndex,
+    maxCommandBytes,
+    scheduler,
+    stopped$: raft.stopped$,
+    isStopped$,
+  })
 }

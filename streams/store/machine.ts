@@ -1,15 +1,24 @@
 import { exhaustMap, filter, ignoreElements, type Observable, type SchedulerLike } from 'rxjs'
+import type { LogIndex } from '../../src/raft/ids.js'
 import { members } from '../../src/raft/state/configuration.js'
 import { present } from '../base/rx/present.js'
 import { wallNowOf } from '../base/time/clock.js'
 import { shrinking } from '../kv/server/shrinking.js'
 import type { Raft } from '../raft/server/raftServer.js'
+import type { ReadEvent } from '../raft/sinks/reading.js'
 import { type TimeSlicedMachine, timeSlicedMachine } from '../raft/stateMachine/timeSlicedMachine.js'
 import { byTime } from '../raft/stateMachine/timeSlices.js'
 import { applyingEntries, emptyReplica, type Replica, type Rules, type StoreResult } from './replica.js'
 import { checkSnapshot, replicaOf, streamedSnapshotOf } from './snapshots.js'
 
+export type ReadIndex = () => Observable<ReadEvent<LogIndex>>
+
 export interface StoreMachine extends TimeSlicedMachine<Replica, StoreResult> {
+  /**
+   * `raft.readIndex`, without an answer while a snapshot is being read. The log counts that snapshot as applied, and
+   * the state is still an older one.
+   */
+  readonly readIndexOf: (raft: Pick<Raft, 'readIndex'>) => ReadIndex
   /** Takes a snapshot whenever a restart would replay the log for too long. Emits nothing. */
   readonly boundReplay: (raft: Pick<Raft, 'id' | 'state$' | 'snapshot'>) => Observable<never>
 }
@@ -58,5 +67,7 @@ export const machineOf = (rules: Rules, scheduler: SchedulerLike): StoreMachine 
       ignoreElements(),
     )
   }
-  return { ...machine, check: (snapshot) => checkSnapshot(snapshot, rules, scheduler), boundReplay }
+  const readIndexOf: StoreMachine['readIndexOf'] = (raft) => () =>
+    raft.readIndex().pipe(filter(({ _tag }) => _tag !== 'Read' || !machine.isRestoring()))
+  return { ...machine, readIndexOf, check: (snapshot) => checkSnapshot(snapshot, rules, scheduler), boundReplay }
 }

@@ -1,6 +1,7 @@
 import type { BehaviorSubject, Observable, SchedulerLike } from 'rxjs'
 import { InvalidOption } from '../base/options/invalidOption.js'
 import type { Execute } from './executor.js'
+import type { ReadIndex } from './machine.js'
 import type { Reducing } from './reducing.js'
 import type { Replica } from './replica.js'
 
@@ -9,6 +10,7 @@ export interface StoreParts {
   readonly replica$: BehaviorSubject<Replica>
   readonly reducing: Reducing
   readonly execute: Execute
+  readonly readIndex: ReadIndex
   readonly maxCommandBytes: number
   readonly scheduler: SchedulerLike
   readonly stopped$: Observable<unknown>

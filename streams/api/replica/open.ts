@@ -3,6 +3,7 @@ import { createRaft, type Raft } from '../../raft/server/createRaft.js'
 import type { RaftOptions } from '../../raft/server/options.js'
 import { createStore, type Store } from '../../store/createStore.js'
 import type { StoreOptions } from '../../store/options.js'
+import { partsOfStore } from '../../store/parts.js'
 import type { AnySlice, CommandTypeOf, StateOf } from '../../store/slice.js'
 import { othersIn, type ReplicaOptions } from './options.js'
 import { sizeFamilies } from './probes.js'
@@ -28,7 +29,13 @@ export const openStore = <Slices extends Readonly<Record<string, AnySlice>>>(
 ): Promise<Store<StateOf<Slices>, CommandTypeOf<Slices>> & Replica> =>
   openReplica(options, (parts, onTrouble) => {
     const server = createStore({ onTrouble, heapBytes: getHeapStatistics().heap_size_limit, ...othersIn(options), ...parts })
-    return { server, raft: server.raft, contents: (how) => storeContents(server, how), families: () => sizeFamilies(server.size()) }
+    return {
+      server,
+      raft: server.raft,
+      readIndex: partsOfStore(server).readIndex,
+      contents: (how) => storeContents(server, how),
+      families: () => sizeFamilies(server.size()),
+    }
   })
 
 /**

@@ -7,6 +7,7 @@ import { IterableObservable } from '../../base/rx/iterable.js'
 import { warn } from '../../base/warn.js'
 import type { Autopilot } from '../../raft/autopilot/autopilot.js'
 import type { ReplicaEvent } from '../../raft/autopilot/events.js'
+import type { Piloted } from '../../raft/autopilot/healer.js'
 import type { Network } from '../../raft/network/network.js'
 import type { Raft, StopReason } from '../../raft/server/createRaft.js'
 import type { MetricFamily } from '../../raft/server/metricFamilies.js'
@@ -64,6 +65,8 @@ interface Made<S> {
   readonly server: S
   readonly raft: AnyRaft
   readonly contents: (options: WaitOptions) => Promise<Contents>
+  /** The read that shows its readiness, if that of `raft` is answered too early. */
+  readonly readIndex?: Piloted['readIndex']
   /** The metrics of its state machine. */
   readonly families?: () => ReadonlyArray<MetricFamily>
 }
@@ -77,8 +80,14 @@ export const openReplica = async <S extends { start(): void }>(
   const signal = signalIn({ signal: tuned.signal })
   const { autopilot, listening$ } = machineOf(tuned)
   const notice = (message: string): void => autopilot.events.report({ _tag: 'Notice', level: 'warn', message })
-  const { server, raft, contents, families } = make({ id: tuned.id, network: autopilot.network, storage: autopilot.storage }, notice)
-  autopilot.steer(raft)
+  const {
+    server,
+    raft,
+    contents,
+    families,
+    readIndex = () => raft.readIndex(),
+  } = make({ id: tuned.id, network: autopilot.network, storage: autopilot.storage }, notice)
+  autopilot.steer({ ...raft, readIndex })
   report(tuned, autopilot, raft)
   const opened = firstValueFrom(
     merge(

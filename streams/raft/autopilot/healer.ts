@@ -6,10 +6,13 @@ import { tooEarly } from '../../../src/raft/rules/membership.js'
 import { type Configuration, incarnationOf, membersOf, type Simple } from '../../../src/raft/state/configuration.js'
 import type { MembershipChange } from '../../../src/raft/state/membershipChange.js'
 import { leads, type Server } from '../../../src/raft/state/server.js'
+import type { ReadEvent } from '../sinks/reading.js'
 import type { Raft } from '../server/raftServer.js'
 
 /** The server that the autopilot steers. */
-export type Piloted = Pick<Raft<never>, 'state$' | 'stopped$' | 'changeMembership' | 'readIndex'>
+export type Piloted = Pick<Raft<never>, 'state$' | 'stopped$' | 'changeMembership'> & {
+  readonly readIndex: () => Observable<ReadEvent<unknown>>
+}
 
 /** The leader's half of the autopilot: it asks the policy, and makes one change at a time. */
 export class Healer {

@@ -1,7 +1,7 @@
 import { defer, EMPTY, exhaustMap, ignoreElements, type Observable, type SchedulerLike, tap } from 'rxjs'
 import { isReadDue, nextVote, notDue, type Outlook, served, slow, whyNotServing } from '../../../src/raft/autopilot/readiness.js'
 import type { Server } from '../../../src/raft/state/server.js'
-import type { Raft } from '../server/raftServer.js'
+import type { Piloted } from './healer.js'
 
 /** Tries a read now and then, and follows the replica's wait for its vote. */
 export class Readiness {
@@ -14,7 +14,7 @@ export class Readiness {
   ) {}
 
   /** Reads at a tick if a read is due, one at a time. Emits nothing. */
-  reading(raft: Pick<Raft<never>, 'readIndex'>, tick$: Observable<unknown>): Observable<never> {
+  reading(raft: Pick<Piloted, 'readIndex'>, tick$: Observable<unknown>): Observable<never> {
     const { scheduler } = this
     const read$ = defer(() => {
       const askedAt = scheduler.now()
