@@ -3,13 +3,13 @@
  *
  * @module rxraft/node
  */
-export { openRaft, openStore } from './api/replica/open.js'
-export type { ReplicaOptions } from './api/replica/options.js'
-export type { Peers } from './api/replica/peers.js'
-export { OpenError, type Replica } from './api/replica/replica.js'
-export type { ReplicaHealth } from './api/replica/health.js'
-export { BackupError, type BackupSummary } from './api/replica/backup/format.js'
-export { type RestoreOptions, restoreReplica } from './api/replica/backup/restore.js'
+export { openRaft, openStore } from './open/open.js'
+export type { ReplicaOptions } from './open/options.js'
+export type { Peers } from './open/peers.js'
+export { OpenError, type Replica } from './open/replica.js'
+export type { ReplicaHealth } from './open/health.js'
+export { BackupError, type BackupSummary } from './open/backup/format.js'
+export { type RestoreOptions, restoreReplica } from './open/backup/restore.js'
 export type { Healing } from '../src/raft/autopilot/healing.js'
 export type { ReplicaEvent } from './raft/autopilot/events.js'
 export type { KvUser, Right } from './kv/auth/access.js'

@@ -7,7 +7,7 @@
 export type { LoggedCommand, StoreCommand } from '../src/store/entry.js'
 export type { Signal, WaitOptions } from './base/abort.js'
 export type { StandardSchema } from './base/options/standardSchema.js'
-export type { HashAlarm } from './kv/hashCheck/alarm.js'
+export type { HashAlarm } from './service/hashCheck/alarm.js'
 export { ChangesError, type ChangesOptions } from './raft/server/changes.js'
 export type { StateChange } from './store/changes.js'
 export { createStore, type Store } from './store/createStore.js'

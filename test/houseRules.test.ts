@@ -4,7 +4,7 @@ import { execFileSync } from 'node:child_process'
 const violations = [
   ['src/raft/step.ts', 'const drawn = Math.random()', 'src is pure'],
   ['src/raft/step.ts', 'const wait = async () => 1', 'src is pure'],
-  ['src/kv/order.ts', "'a'.localeCompare('b')", 'differs between machines'],
+  ['src/service/order.ts', "'a'.localeCompare('b')", 'differs between machines'],
   ['src/raft/step.ts', "import { of } from 'rxjs'", 'may import only'],
   ['src/raft/step.ts', "import { produce } from 'immer'", 'drafts in one place'],
   ['streams/raft/sinks/heartbeat.ts', 'const at = Date.now()', 'clock.ts only'],

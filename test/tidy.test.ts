@@ -26,18 +26,21 @@ const room = (folder: string, ...below: ReadonlyArray<string>): void => {
   rooms[folder] = [...new Set(below.flatMap((other) => [other, ...rooms[other]!]))]
 }
 room('src/raft')
-room('src/kv', 'src/raft')
-room('src/store', 'src/kv')
-room('src/shards', 'src/store')
-room('streams/base', 'src/kv')
+room('src/service', 'src/raft')
+room('src/kv', 'src/service')
+room('src/store', 'src/service')
+room('src/shards', 'src/kv')
+room('streams/base', 'src/service')
 room('streams/raft', 'streams/base')
 room('streams/lab', 'streams/raft', 'src/shards')
-room('streams/kv', 'streams/raft', 'src/shards')
-room('streams/store', 'streams/kv')
-room('streams/shards', 'streams/store')
-room('streams/recorder', 'streams/shards')
-room('streams/api', 'streams/recorder')
-room('streams/testing', 'streams/recorder')
+room('streams/service', 'streams/raft')
+room('streams/kv', 'streams/service', 'src/shards')
+room('streams/store', 'streams/service', 'src/store')
+room('streams/shards', 'streams/kv')
+room('streams/recorder', 'streams/shards', 'streams/store')
+room('streams/open', 'streams/recorder')
+room('streams/api', 'streams/open')
+room('streams/testing', 'streams/open')
 
 describe('imports go one way', () => {
   const isShared = (path: string): boolean => /^src\/\w+\.ts$/.test(path)
@@ -59,6 +62,10 @@ describe('imports go one way', () => {
     ['streams/raft/loop/raft.ts', '../../kv/text.js'],
     ['streams/kv/text.ts', '../shards/moving.js'],
     ['streams/api/ws/page.ts', '../../testing/cluster.js'],
+    ['streams/store/slice.ts', '../kv/text.js'],
+    ['streams/store/slice.ts', '../../src/kv/store.js'],
+    ['streams/kv/text.ts', '../store/slice.js'],
+    ['src/kv/store.ts', '../store/entry.js'],
     ['streams/base/warn.ts', '../index.js'],
     ['src/raft/step.ts', '../kv/store.js'],
     ['src/kv/store.ts', '../../streams/base/warn.js'],
@@ -152,12 +159,10 @@ describe('the modules behind an entry', () => {
   const packages = (entry: string): ReadonlyArray<string> =>
     behind(entry).flatMap((source) => importsOf(source).flatMap((i) => (isOurs(i) ? [] : [i.target])))
 
-  const needNoTree = ['src/kv/order.ts', 'src/kv/timeSlices.ts', 'src/kv/hashCheck/hashCheck.ts', 'src/kv/hashCheck/verdict.ts']
-
   it.each(['index', 'core', 'lab', 'sinks', 'testing'])('streams/%s.ts reaches neither the store nor its tree', (entry) => {
     const paths = behind(`streams/${entry}.ts`).map(({ path }) => path)
     const store = paths.filter((path) => isIn(path, 'src/kv', 'streams/kv', 'streams/kv.ts'))
-    expect(store.filter((path) => !needNoTree.includes(path))).toEqual([])
+    expect(store).toEqual([])
     expect(packages(`streams/${entry}.ts`)).not.toContain('sorted-btree')
   })
 

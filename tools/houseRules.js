@@ -52,7 +52,7 @@ const importRules = [
   imports(['streams'], onlyPackages(...reactive), noSchedulers),
   // Node's modules are used only where bytes leave the process.
   imports(
-    ['streams/base/{http,net,tls}', 'streams/base/text/file.ts', 'streams/raft/{network,storage}', 'streams/{kv,api,recorder}'],
+    ['streams/base/{http,net,tls}', 'streams/base/text/file.ts', 'streams/raft/{network,storage}', 'streams/{kv,open,api,recorder}'],
     onlyPackages(...node),
     noSchedulers,
   ),

@@ -1,6 +1,6 @@
 import { leftBehind } from '../../src/kv/division/state.js'
 import type { Store } from '../../src/kv/store.js'
-import { atOnce } from '../../src/kv/timeSlices.js'
+import { atOnce } from '../../src/service/timeSlices.js'
 import { countingIn } from '../../src/kv/tree.js'
 import { textOfKey } from '../../streams/kv/text.js'
 import type { Details } from '../outcome.js'

@@ -5,7 +5,7 @@ import { checkStates, type StateBesideLog } from '../../streams/kv/disk/checkBes
 import { diskStorage } from '../../streams/raft/storage/disk/diskStorage.js'
 import { readHoldings, readOtherGroups } from '../../streams/raft/storage/disk/holdings.js'
 import { checkBackup, openBackup } from '../client/backupFile.js'
-import { isReplicaBackup } from '../../streams/api/replica/backup/format.js'
+import { isReplicaBackup } from '../../streams/open/backup/format.js'
 import { clusterOf } from '../server/clusterOf.js'
 import { verifyReplicaBackup } from '../server/replicaBackup.js'
 import { backupDetails, backupText } from '../client/backupText.js'

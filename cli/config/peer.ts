@@ -1,7 +1,7 @@
 import { either } from 'fp-ts'
 import type { NodeId } from '../../src/raft/ids.js'
 import type { Address } from '../../src/raft/state/address.js'
-import { type WrittenAddress, writtenAddress, writtenPeer } from '../../streams/api/replica/notation.js'
+import { type WrittenAddress, writtenAddress, writtenPeer } from '../../streams/open/notation.js'
 
 /** A server of the cluster and its addresses. */
 export interface Peer {

@@ -1,7 +1,7 @@
 import { either } from 'fp-ts'
 import { existsSync } from 'node:fs'
 import { allInterfaces, isLoopback } from '../../streams/base/net/interfaces.js'
-import type { ReplicaOptions } from '../../streams/api/replica/options.js'
+import type { ReplicaOptions } from '../../streams/open/options.js'
 import { belongingFile, groupsDirectory } from '../../streams/raft/storage/disk/layout.js'
 import { type Peer, peerNotation } from '../config/peer.js'
 import type { Settings } from '../config/settings.js'

@@ -1,6 +1,6 @@
 import { defer, filter, map, type Observable, repeat, take } from 'rxjs'
 import { anonymous } from '../../src/kv/command.js'
-import { key } from '../../src/kv/key.js'
+import { key } from '../../src/service/key.js'
 import { isAnswer, type KvResult } from '../../src/kv/result.js'
 import type { KvServer } from '../../streams/kv/server/kvServer.js'
 

@@ -2,7 +2,7 @@ import { defer, EMPTY, filter, last, map, merge, mergeMap, type Observable, of, 
 import { members } from '../../src/raft/state/configuration.js'
 import { mapGroup } from '../../src/shards/map.js'
 import type { ShardStep } from '../../src/shards/steps.js'
-import { rewordRejections } from '../../streams/api/replica/advice.js'
+import { rewordRejections } from '../../streams/open/advice.js'
 import type { Autopilot } from '../../streams/raft/autopilot/autopilot.js'
 import { createHost, type Group, type HostOptions } from '../../streams/raft/host/host.js'
 import { createKvServer, type KvServer } from '../../streams/kv/server/kvServer.js'

@@ -1,5 +1,5 @@
-import { BackupError, type BackupSummary, contentsIn, summaryOf } from '../../streams/api/replica/backup/format.js'
-import { restoreFrom } from '../../streams/api/replica/backup/restore.js'
+import { BackupError, type BackupSummary, contentsIn, summaryOf } from '../../streams/open/backup/format.js'
+import { restoreFrom } from '../../streams/open/backup/restore.js'
 import type { LargeBytes } from '../../streams/raft/storage/disk/largeBytes.js'
 import type { Settings } from '../config/settings.js'
 import { done, type Outcome, refused } from '../outcome.js'

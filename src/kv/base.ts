@@ -1,8 +1,8 @@
 import type { Revision } from './ids.js'
-import type { Key, KeyRange } from './key.js'
+import type { Key, KeyRange } from '../service/key.js'
 import type { Change, KeyValue, Write } from './keyValue.js'
-import type { Pages } from './timeSlices.js'
-import type { SortedMap } from './tree.js'
+import type { Pages } from '../service/timeSlices.js'
+import type { SortedMap } from '../service/sortedMap.js'
 
 /**
  * The keys of every revision up to `revision`, kept outside of the store, such as on a disk. It answers at once.

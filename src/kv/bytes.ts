@@ -1,5 +1,5 @@
 import * as either from '../either.js'
-import { type Key, key, keyOfBytes } from './key.js'
+import { type Key, key, keyOfBytes } from '../service/key.js'
 
 /** Bytes that cannot be read. */
 export interface BadBytes {

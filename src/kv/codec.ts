@@ -1,6 +1,6 @@
 import type { Reader, Writer } from './bytes.js'
 import { type HistoryId, isHistoryId, isLeaseId, type LeaseId } from './ids.js'
-import type { Key } from './key.js'
+import type { Key } from '../service/key.js'
 
 /**
  * Writes a type as bytes, and reads it back. Reading never throws: at a fault, the reader keeps the fault and returns

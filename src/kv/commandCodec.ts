@@ -18,7 +18,8 @@ import {
   type Variants,
   yes,
 } from './codec.js'
-import type { Caller, KvCommand, TxnOp } from './command.js'
+import type { KvCommand, TxnOp } from './command.js'
+import type { Caller } from '../service/caller.js'
 import type { Compare, Relation } from './compare.js'
 import { divisionVariants } from './division/commands.js'
 import { keyRangeCodec } from './keyCodec.js'

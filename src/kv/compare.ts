@@ -1,5 +1,5 @@
 import type { LeaseId } from './ids.js'
-import type { KeyRange } from './key.js'
+import type { KeyRange } from '../service/key.js'
 
 /**
  * The relation between a key's field and the operand. Bytes are compared one by one, as in etcd.

@@ -1,8 +1,8 @@
 import type { Revision } from './ids.js'
-import { contains, everything, type KeyRange, overlap } from './key.js'
+import { contains, everything, type KeyRange, overlap } from '../service/key.js'
 import { type Change, deleteAt, pastSizeOf } from './keyValue.js'
 import type { Layer } from './layer.js'
-import { mapPages, type Pages } from './timeSlices.js'
+import { mapPages, type Pages } from '../service/timeSlices.js'
 import { pagesOf } from './tree.js'
 
 /**

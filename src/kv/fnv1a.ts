@@ -1,4 +1,4 @@
-import type { Key } from './key.js'
+import type { Key } from '../service/key.js'
 
 /** A quick hash of a key, for caches and filters. It is never stored. */
 export const fnv1a = (key: Key): number => {

@@ -1,9 +1,9 @@
 import type { GiveUp } from './shardCommands.js'
-import { type Key, withPrefix } from './key.js'
+import { type Key, withPrefix } from '../service/key.js'
 import type { Part } from './part.js'
 import type { KvResult } from './result.js'
 import { isWhole, partOf } from './shard.js'
-import type { TimeSliced } from './timeSlices.js'
+import type { TimeSliced } from '../service/timeSlices.js'
 import type { Draft, Store } from './store.js'
 import { scanning } from './tree.js'
 

@@ -5,9 +5,9 @@ import { type HistoryId, type Revision, revision } from './ids.js'
 import { Layer } from './layer.js'
 import { allKeys, type Shard } from './part.js'
 import { sizeOfResult } from './result.js'
-import { noClients } from './sessions.js'
+import { noClients } from '../service/sessions.js'
 import { addRevision, callOff, type Draft, fork, seal, type Store, sweeping } from './store.js'
-import { atOnce } from './timeSlices.js'
+import { atOnce } from '../service/timeSlices.js'
 import { emptyTree } from './tree.js'
 
 /**

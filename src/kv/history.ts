@@ -1,9 +1,9 @@
 import type { Base, Writes } from './base.js'
 import { changesOf, countOf, type Edit, pastSizeOfAll } from './edit.js'
 import { nextRevision, type Revision, revision } from './ids.js'
-import { everything, type KeyRange } from './key.js'
+import { everything, type KeyRange } from '../service/key.js'
 import type { Change } from './keyValue.js'
-import type { Pages } from './timeSlices.js'
+import type { Pages } from '../service/timeSlices.js'
 
 type Edits = ReadonlyArray<Edit>
 

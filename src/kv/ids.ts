@@ -1,10 +1,10 @@
 import * as t from 'io-ts'
+import { natural } from '../service/ids.js'
 
 /*
  * Each kind of number in the store has a type of its own. Only this file casts to these types.
  */
 
-const natural = <Brand>(n: number): n is t.Branded<number, Brand> => Number.isSafeInteger(n) && n >= 0
 const isHexId = <Brand>(text: string): text is t.Branded<string, Brand> => /^[0-9a-f]{16}$/.test(text)
 
 interface RevisionBrand {
@@ -20,34 +20,6 @@ interface RevisionBrand {
  */
 export const Revision = t.brand(t.number, natural<RevisionBrand>, 'Revision')
 export type Revision = t.TypeOf<typeof Revision>
-
-interface SessionIdBrand {
-  readonly SessionId: unique symbol
-}
-/**
- * A client session, named by the log index of the command that registered it. So the name is unique in the cluster
- * (thesis §6.3).
- *
- * @example
- * SessionId.is(17) // true
- * SessionId.is('17') // false: a session is a whole number, at least 0
- */
-export const SessionId = t.brand(t.number, natural<SessionIdBrand>, 'SessionId')
-export type SessionId = t.TypeOf<typeof SessionId>
-
-interface SerialBrand {
-  readonly Serial: unique symbol
-}
-/**
- * "The solution is for clients to assign unique serial numbers to every command" (§8): each client counts them for each
- * session.
- *
- * @example
- * Serial.is(0) // true
- * Serial.is(0.5) // false: a serial is a whole number, at least 0
- */
-export const Serial = t.brand(t.number, natural<SerialBrand>, 'Serial')
-export type Serial = t.TypeOf<typeof Serial>
 
 interface HistoryIdBrand {
   readonly HistoryId: unique symbol
@@ -90,21 +62,6 @@ export const isLeaseId = isHexId<LeaseIdBrand>
  * get(kvServer.store(), key('a'), { revision: revision(2) }) // the value that it had at revision 2
  */
 export const revision = (n: number): Revision => n as Revision
-/**
- * `n` as a session's id. Nothing is checked: the caller must know.
- *
- * @example
- * const caller: Caller = { _tag: 'Session', session: sessionId(17), serial: serial(0), firstUnanswered: serial(0) }
- */
-export const sessionId = (n: number): SessionId => n as SessionId
-/**
- * `n` as a serial number. Nothing is checked: the caller must know.
- *
- * @example
- * const next = (last: Serial) => serial(last + 1)
- */
-export const serial = (n: number): Serial => n as Serial
-
 /**
  * `hex` as the id of a history. For callers that know: nothing is checked.
  *

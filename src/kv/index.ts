@@ -1,4 +1,4 @@
-export type { CheckHashes, ReportHash } from './hashCheck/hashCheck.js'
+export type { CheckHashes, ReportHash } from '../service/hashCheck/hashCheck.js'
 export type { Decline, SetAlarm } from './alarmCommands.js'
 export { apply, applyAll, type CommandEntry, type KvApplied } from './apply.js'
 export type { AuthChange, AuthRefusal, ChangeAuth, Permission, RequestUser } from './auth/commands.js'
@@ -8,11 +8,9 @@ export {
   anonymous,
   type Append,
   type BeginHistory,
-  type Caller,
   type Compact,
   type CompareAndSet,
   type Delete,
-  type Expire,
   type Get,
   isRead,
   type KvCommand,
@@ -23,10 +21,24 @@ export {
   type Txn,
   type TxnOp,
 } from './command.js'
+export type { Caller, Expire } from '../service/caller.js'
 export type { Compare, CompareLease, CompareNumber, CompareValue, Relation } from './compare.js'
 export { endHistory } from './histories.js'
-export { HistoryId, historyId, LeaseId, leaseId, Revision, revision, Serial, serial, SessionId, sessionId } from './ids.js'
-export { between, bytesOfKey, contains, everything, from, type Key, key, keyOfBytes, type KeyRange, single, withPrefix } from './key.js'
+export { HistoryId, historyId, LeaseId, leaseId, Revision, revision } from './ids.js'
+export { Serial, serial, SessionId, sessionId } from '../service/ids.js'
+export {
+  between,
+  bytesOfKey,
+  contains,
+  everything,
+  from,
+  type Key,
+  key,
+  keyOfBytes,
+  type KeyRange,
+  single,
+  withPrefix,
+} from '../service/key.js'
 export type { Change, KeyValue } from './keyValue.js'
 export type { GrantLease, NoteLeases, RenewLease, RevokeLease, ShowLease } from './leaseCommands.js'
 export { leaseOf, type LeaseState } from './leases.js'

@@ -1,6 +1,6 @@
 import { type Codec, leaseIdCodec } from './codec.js'
 import { revision } from './ids.js'
-import { between, from, isSingle, type Key, type KeyRange, single } from './key.js'
+import { between, from, isSingle, type Key, type KeyRange, single } from '../service/key.js'
 import type { KeyValue } from './keyValue.js'
 
 const codes = { Single: 0, Between: 1, From: 2 } as const

@@ -1,5 +1,5 @@
 import type { LeaseId, Revision } from './ids.js'
-import type { Key } from './key.js'
+import type { Key } from '../service/key.js'
 
 /**
  * A version of a key, in etcd's words. Immutable: do not write into `value`.

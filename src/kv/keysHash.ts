@@ -1,7 +1,7 @@
 import { Writer } from './bytes.js'
 import { crc32 } from '../crc32.js'
 import type { Revision } from './ids.js'
-import { everything } from './key.js'
+import { everything } from '../service/key.js'
 import { keyValueCodec } from './keyCodec.js'
 import { stateAt } from './past.js'
 import type { Store } from './store.js'

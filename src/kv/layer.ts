@@ -1,20 +1,9 @@
-import { contains, from, type Key, type KeyRange } from './key.js'
+import { contains, from, type Key, type KeyRange } from '../service/key.js'
 import type { KeyValue } from './keyValue.js'
-import { byString } from './order.js'
-import { type TimeSliced, valuesIn } from './timeSlices.js'
-import {
-  afterEveryKey,
-  type Break,
-  counting,
-  emptyTree,
-  pagesOf,
-  type Rest,
-  TimeSlicedMap,
-  type SortedMap,
-  type SortedTree,
-  type Visit,
-  walk,
-} from './tree.js'
+import { byString } from '../service/order.js'
+import { type TimeSliced, valuesIn } from '../service/timeSlices.js'
+import { afterEveryKey, counting, emptyTree, pagesOf, TimeSlicedMap, walk } from './tree.js'
+import type { Break, Rest, SortedMap, SortedTree, Visit } from '../service/sortedMap.js'
 
 /** A layer's entry for a key. */
 interface Changed {

@@ -1,10 +1,10 @@
 import type { LeaseId } from './ids.js'
-import type { Key } from './key.js'
+import type { Key } from '../service/key.js'
 import type { KeyValue } from './keyValue.js'
-import { PersistentTree } from './persistentTree.js'
-import { byString } from './order.js'
+import { PersistentTree } from '../service/persistentTree.js'
+import { byString } from '../service/order.js'
 import { afterEveryKey, emptyTree } from './tree.js'
-import { UsedTable } from './usedTable.js'
+import { UsedTable } from '../service/usedTable.js'
 
 /** A lease, as the log made it. The clock of the leader decides when it ends. */
 export interface Lease {

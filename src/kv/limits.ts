@@ -1,3 +1,5 @@
+import { type ClientLimits, defaultClientLimits } from '../service/limits.js'
+
 /**
  * The limits of the store. They decide what a command does, so every server of a cluster must have the same. Change
  * them with `SetLimits`, or when all servers are down. Once the log has set limits, those given to a server do not
@@ -7,7 +9,7 @@
  * const limits: Partial<KvLimits> = { maxKeyBytes: 1_024, maxValueBytes: 1 << 16 }
  * createKvServer({ id: 'n1', network, storage, limits })
  */
-export interface KvLimits {
+export interface KvLimits extends ClientLimits {
   readonly maxKeyBytes: number
   /** The same limit applies to the result of `Append`. */
   readonly maxValueBytes: number
@@ -27,28 +29,11 @@ export interface KvLimits {
    * way.
    */
   readonly maxHistoryBytes: number
-  /** The most sessions. The next one ends the session that was unused for longest. */
-  readonly maxSessions: number
-  /**
-   * The most serials of one session, from its `firstUnanswered` on. A higher one is refused with `TooManyUnanswered`.
-   */
-  readonly maxUnanswered: number
-  /** The most idempotency keys. The next one replaces the key that was unused for longest. */
-  readonly maxIdempotencyKeys: number
-  readonly maxIdempotencyKeyBytes: number
-  /**
-   * The most bytes of remembered answers of all sessions, and as many again for idempotency keys. Beyond it the longest
-   * unused are dropped.
-   */
-  readonly maxAnswerBytes: number
   /** The most leases. One more is refused with `TooManyLeases`. */
   readonly maxLeases: number
 }
 
 const MiB = 1 << 20
-
-/** A client keeps to this, because it does not know the limits of its store. */
-export const defaultMaxUnanswered = 1024
 
 /**
  * For a limit that never applies.
@@ -71,11 +56,7 @@ export const defaultLimits: KvLimits = {
   maxLiveBytes: 1024 * MiB,
   maxHistoryRevisions: 100_000,
   maxHistoryBytes: 64 * MiB,
-  maxSessions: 10_000,
-  maxUnanswered: defaultMaxUnanswered,
-  maxIdempotencyKeys: 100_000,
-  maxIdempotencyKeyBytes: 128,
-  maxAnswerBytes: 64 * MiB,
+  ...defaultClientLimits,
   maxLeases: 1_000_000,
 }
 

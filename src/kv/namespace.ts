@@ -1,6 +1,6 @@
 import type { KvCommand, TxnOp } from './command.js'
 import type { Compare } from './compare.js'
-import { type Key, key, type KeyRange, withPrefix } from './key.js'
+import { type Key, key, type KeyRange, withPrefix } from '../service/key.js'
 import type { KeyValue } from './keyValue.js'
 import type { KvAnswer } from './result.js'
 

@@ -1,4 +1,4 @@
-import { type Key, key } from './key.js'
+import { type Key, key } from '../service/key.js'
 
 /**
  * The keys that a store holds: all that begin with `prefix`, without the parts that it gave to other groups.

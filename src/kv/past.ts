@@ -1,12 +1,12 @@
 import type { Edit } from './edit.js'
 import { editsAt, type History } from './history.js'
 import { type Revision, revision } from './ids.js'
-import { contains, type Key, type KeyRange } from './key.js'
+import { contains, type Key, type KeyRange } from '../service/key.js'
 import type { KeyValue } from './keyValue.js'
 import type { Compacted, FutureRevision } from './result.js'
 import { Layer } from './layer.js'
-import type { PersistentTree } from './persistentTree.js'
-import type { SortedTree } from './tree.js'
+import type { PersistentTree } from '../service/persistentTree.js'
+import type { SortedTree } from '../service/sortedMap.js'
 
 /** All keys as they were right after a revision: a tree that shares most of its nodes with the present one. */
 export interface Checkpoint {

@@ -3,14 +3,15 @@ import type { Get, Range } from './command.js'
 import { type Divisions, leftBehind, noDivisions, visibleIn } from './division/state.js'
 import { changesAt } from './history.js'
 import { nextRevision, type Revision } from './ids.js'
-import { everything, type Key, type KeyRange, single } from './key.js'
+import { everything, type Key, type KeyRange, single } from '../service/key.js'
 import type { Change, KeyValue } from './keyValue.js'
 import { Layer } from './layer.js'
 import { stateAt, unreadable, type Versions } from './past.js'
 import type { Compacted, FutureRevision, KvAnswer } from './result.js'
 import { selecting } from './selection.js'
-import { atOnce, type TimeSliced } from './timeSlices.js'
-import { countingIn, type SortedMap } from './tree.js'
+import { atOnce, type TimeSliced } from '../service/timeSlices.js'
+import { countingIn } from './tree.js'
+import type { SortedMap } from '../service/sortedMap.js'
 
 type Unreadable = Compacted | FutureRevision
 type Got = Extract<KvAnswer, { readonly _tag: 'Got' }>

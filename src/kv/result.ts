@@ -1,7 +1,9 @@
+import type { ClientRefusal } from '../service/sessions.js'
 import { absurd } from '../absurd.js'
 import type { AuthRefusal } from './auth/commands.js'
-import type { HistoryId, LeaseId, Revision, Serial, SessionId } from './ids.js'
-import type { Key } from './key.js'
+import type { HistoryId, LeaseId, Revision } from './ids.js'
+import type { SessionId } from '../service/ids.js'
+import type { Key } from '../service/key.js'
 import { type KeyValue, sizeOf } from './keyValue.js'
 import type { KvLimits } from './limits.js'
 import type { Part } from './part.js'
@@ -72,11 +74,7 @@ export type KvRefusal =
   | { readonly _tag: 'ValueTooLarge'; readonly maxValueBytes: number }
   | { readonly _tag: 'TxnTooLarge'; readonly maxTxnOps: number }
   | { readonly _tag: 'StoreFull'; readonly maxLiveBytes: number }
-  | { readonly _tag: 'UnknownSession'; readonly session: SessionId }
-  | { readonly _tag: 'SerialAnswered'; readonly firstUnanswered: Serial }
-  | { readonly _tag: 'TooManyUnanswered'; readonly maxUnanswered: number }
-  | { readonly _tag: 'DifferentCommand' }
-  | { readonly _tag: 'IdempotencyKeyUnfit'; readonly maxIdempotencyKeyBytes: number }
+  | ClientRefusal
   /** The request names a history, and the store has another. */
   | { readonly _tag: 'OtherHistory' }
   /** The disks of these servers are nearly full, and the command needs more space. */

@@ -1,9 +1,10 @@
 import type { Revision } from './ids.js'
-import type { Key, KeyRange } from './key.js'
+import type { Key, KeyRange } from '../service/key.js'
 import { type KeyValue, sizeOf } from './keyValue.js'
-import { byBytes, byNumber, byString } from './order.js'
-import type { TimeSliced } from './timeSlices.js'
-import { scanning, type SortedMap } from './tree.js'
+import { byBytes, byNumber, byString } from '../service/order.js'
+import type { TimeSliced } from '../service/timeSlices.js'
+import { scanning } from './tree.js'
+import type { SortedMap } from '../service/sortedMap.js'
 
 /** The field by which a range is sorted. Ties are sorted by key. */
 export type SortBy = 'key' | 'version' | 'createRevision' | 'modRevision' | 'value'

@@ -1,7 +1,7 @@
 import type { KvCommand, KvRequest, Range, TxnOp } from './command.js'
 import type { Compare } from './compare.js'
 import type { LeaseId } from './ids.js'
-import { contains, type KeyRange, single, withPrefix } from './key.js'
+import { contains, type KeyRange, single, withPrefix } from '../service/key.js'
 import { isDivided, type Part, root, type Shard } from './part.js'
 import type { KvResult } from './result.js'
 

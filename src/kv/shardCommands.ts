@@ -1,5 +1,5 @@
 import type { Auth } from './auth/state.js'
-import type { Key } from './key.js'
+import type { Key } from '../service/key.js'
 
 /* The commands of a sharded store. Leaders give them, and no client. */
 

@@ -1,14 +1,16 @@
+import type { KvResult } from './result.js'
 import type { Reader } from './bytes.js'
 import { leaseIdCodec, usedAtCodec } from './codec.js'
 import type { Divisions } from './division/state.js'
-import { type Revision, revision, serial, sessionId } from './ids.js'
+import { type Revision, revision } from './ids.js'
+import { serial, sessionId } from '../service/ids.js'
 import { keyValueCodec } from './keyCodec.js'
 import { type KeyValue, sizeOf } from './keyValue.js'
 import { everyKeyHasLease, moveKey } from './leaseTable.js'
 import type { KvLimits } from './limits.js'
 import { sizeOfResult } from './result.js'
 import { resultCodec } from './resultCodec.js'
-import type { RememberedAnswer } from './sessions.js'
+import type { RememberedAnswer } from '../service/sessions.js'
 import { changeCodes, leftCodec } from './snapshotWriting.js'
 import { addRevision, change, type Draft, emptyDraft } from './store.js'
 import { deleteOf, putOf } from './write.js'
@@ -98,7 +100,7 @@ const isVersionBefore = (first: Revision, { createRevision, modRevision, version
 
 function* readClients(reader: Reader, { appliedIndex, clients }: Draft): Generator<void, void> {
   const { sessions, idempotencyKeys } = clients
-  const readAnswer = (): RememberedAnswer => ({ hash: reader.word(), result: resultCodec.read(reader) })
+  const readAnswer = (): RememberedAnswer<KvResult> => ({ hash: reader.word(), result: resultCodec.read(reader) })
   const checkUse = (usedAt: number, former: number) => {
     if (usedAt <= former || usedAt > appliedIndex) reader.fail('a last use does not fit to those before it')
   }

@@ -1,16 +1,18 @@
+import type { KvResult } from './result.js'
 import { isUsed } from './auth/state.js'
 import { Writer } from './bytes.js'
 import { leaseIdCodec, naturalOrNull, usedAtCodec } from './codec.js'
 import { writesAt } from './history.js'
-import { nextRevision, revision, serial } from './ids.js'
-import { everything } from './key.js'
+import { nextRevision, revision } from './ids.js'
+import { serial } from '../service/ids.js'
+import { everything } from '../service/key.js'
 import { keyValueCodec } from './keyCodec.js'
 import type { Write } from './keyValue.js'
 import type { LeaseTable } from './leaseTable.js'
 import { isDivided } from './part.js'
 import { stateAt } from './past.js'
 import { resultCodec } from './resultCodec.js'
-import type { Clients, RememberedAnswer } from './sessions.js'
+import type { Clients, RememberedAnswer } from '../service/sessions.js'
 import type { Store } from './store.js'
 import { pagesOf } from './tree.js'
 
@@ -98,7 +100,7 @@ function* writeLeases(writer: PieceWriter, leases: ReturnType<LeaseTable['leases
   }
 }
 
-const clientsInOrder = ({ sessions, answers, idempotencyKeys }: Clients) => ({
+const clientsInOrder = ({ sessions, answers, idempotencyKeys }: Clients<KvResult>) => ({
   sessions: sessions.inOrderOfUse(),
   answers: answers.copy(),
   idempotencyKeys: idempotencyKeys.inOrderOfUse(),
@@ -106,7 +108,7 @@ const clientsInOrder = ({ sessions, answers, idempotencyKeys }: Clients) => ({
 
 function* writeClients(writer: PieceWriter, clients: ReturnType<typeof clientsInOrder>): Generator<Uint8Array, void> {
   const { sessions, answers, idempotencyKeys } = clients
-  const writeAnswer = ({ hash, result }: RememberedAnswer): void => {
+  const writeAnswer = ({ hash, result }: RememberedAnswer<KvResult>): void => {
     writer.word(hash)
     resultCodec.write(writer, result)
   }

@@ -1,21 +1,22 @@
+import type { KvResult } from './result.js'
 import { type Auth, noAuth } from './auth/state.js'
 import { calledOff, type CallOffReason, type Divisions, noDivisions } from './division/state.js'
 import { type Edit, pastSizeOfAll, type Sweep } from './edit.js'
-import type { KeysCheck } from './hashCheck/commands.js'
+import type { KeysCheck } from './keysCheck.js'
 import { append, dropBelow, emptyHistory, firstThatFits, type History } from './history.js'
 import { type HistoryId, nextRevision, type Revision, revision } from './ids.js'
-import type { Key, KeyRange } from './key.js'
+import type { Key, KeyRange } from '../service/key.js'
 import { type Change, type KeyValue, overheadBytes, sizeOf } from './keyValue.js'
 import type { Layer } from './layer.js'
 import { forkLeases, type LeaseTable, moveKey, noLeases, sealLeases } from './leaseTable.js'
 import { type KvLimits, limitsFrom } from './limits.js'
 import { type Checkpoint, checkpointChanges, type Versions } from './past.js'
-import { PersistentTree } from './persistentTree.js'
+import { PersistentTree } from '../service/persistentTree.js'
 import { sizeOfResult } from './result.js'
-import { type Clients, forkClients, noClients, sealClients } from './sessions.js'
-import { byString } from './order.js'
+import { type Clients, forkClients, noClients, sealClients } from '../service/sessions.js'
+import { byString } from '../service/order.js'
 import { allKeys, type Shard } from './part.js'
-import type { TimeSliced } from './timeSlices.js'
+import type { TimeSliced } from '../service/timeSlices.js'
 import { emptyTree, pagesOf, pairsPerTimeSlice } from './tree.js'
 
 /**
@@ -41,7 +42,7 @@ export interface Store extends Versions {
   /** An estimate of the memory for the current versions. */
   readonly liveBytes: number
   readonly changesSinceCheckpoint: number
-  readonly clients: Clients
+  readonly clients: Clients<KvResult>
   readonly leases: LeaseTable
   /** The users and roles, as etcd has them. */
   readonly auth: Auth
@@ -65,7 +66,7 @@ export interface Draft extends Versions {
   history: History
   checkpoints: ReadonlyArray<Checkpoint>
   changesSinceCheckpoint: number
-  clients: Clients
+  clients: Clients<KvResult>
   readonly leases: LeaseTable
   auth: Auth
   shard: Shard

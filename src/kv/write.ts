@@ -1,11 +1,11 @@
 import type { Append, Delete, Put } from './command.js'
 import { type LeaseId, nextRevision } from './ids.js'
-import type { Key, KeyRange } from './key.js'
+import type { Key, KeyRange } from '../service/key.js'
 import { type Change, deleteAt, type KeyValue, sizeOf } from './keyValue.js'
 import { Layer } from './layer.js'
 import { headRevision } from './query.js'
 import { answerTooLarge, type KvResult } from './result.js'
-import type { TimeSliced } from './timeSlices.js'
+import type { TimeSliced } from '../service/timeSlices.js'
 import { change, changing, type Draft, growthOf, sweeping } from './store.js'
 import { scanning } from './tree.js'
 

@@ -1,5 +1,5 @@
 import * as either from '../either.js'
-import type { Key } from '../kv/key.js'
+import type { Key } from '../service/key.js'
 import { rootGroup } from '../kv/part.js'
 import { answers, groupIn, type Machine, type NewMachine, type ShardGroup, type ShardMap, votersOf, withGroup } from './map.js'
 import { preferring, spread, spreadLeaders } from './spread.js'

@@ -1,4 +1,4 @@
-import type { Key } from '../kv/key.js'
+import type { Key } from '../service/key.js'
 import { isNodeId } from '../raft/ids.js'
 import { isAddress } from '../raft/state/address.js'
 import { type Acted, available, leave } from './actions.js'

@@ -1,5 +1,5 @@
 import type { CallOffReason } from '../kv/division/state.js'
-import type { Key } from '../kv/key.js'
+import type { Key } from '../service/key.js'
 import type { Part } from '../kv/part.js'
 import type { Address } from '../raft/state/address.js'
 

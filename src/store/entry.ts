@@ -1,5 +1,5 @@
 import * as t from 'io-ts'
-import type { HashCommand } from '../kv/hashCheck/hashCheck.js'
+import type { HashCommand } from '../service/hashCheck/hashCheck.js'
 import { JobEntry } from './jobs.js'
 
 /** A command of a store, as a value: `slice` makes functions that make them. */

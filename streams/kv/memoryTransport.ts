@@ -1,6 +1,6 @@
 import { concat, defer, map, type Observable, of, type SchedulerLike, subscribeOn, throwError } from 'rxjs'
 import { switchedAt } from '../../src/kv/division/state.js'
-import { type Key, type KeyRange, withPrefix } from '../../src/kv/key.js'
+import { type Key, type KeyRange, withPrefix } from '../../src/service/key.js'
 import type { Revision } from '../../src/kv/ids.js'
 import type { Change } from '../../src/kv/keyValue.js'
 import { partsIn } from '../../src/kv/shard.js'

@@ -1,5 +1,5 @@
 import * as either from '../../src/either.js'
-import { type Key, keyOfBytes } from '../../src/kv/key.js'
+import { type Key, keyOfBytes } from '../../src/service/key.js'
 import { isBinary } from '../../src/shards/checks.js'
 import { isText, keyOfText, textOfKey } from './text.js'
 

@@ -1,6 +1,6 @@
 import type { Range } from '../../src/kv/command.js'
 import { type Revision, revision } from '../../src/kv/ids.js'
-import type { KeyRange } from '../../src/kv/key.js'
+import type { KeyRange } from '../../src/service/key.js'
 import type { Selection, SortBy } from '../../src/kv/selection.js'
 import { flag, oneOf, optional, whole } from '../base/options/checks.js'
 

@@ -1,5 +1,5 @@
 import * as either from '../../src/either.js'
-import { type Key, key, keyOfBytes, bytesOfKey } from '../../src/kv/key.js'
+import { type Key, key, keyOfBytes, bytesOfKey } from '../../src/service/key.js'
 
 const encoder = new TextEncoder()
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true })

@@ -1,6 +1,6 @@
 import type { ObservableInput } from 'rxjs'
 import type { HistoryId, Revision } from '../../src/kv/ids.js'
-import type { Key } from '../../src/kv/key.js'
+import type { Key } from '../../src/service/key.js'
 import type { KeyValue } from '../../src/kv/keyValue.js'
 import type { Part } from '../../src/kv/part.js'
 import type { ReadOptions } from '../raft/sinks/reads.js'

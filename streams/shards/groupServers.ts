@@ -1,6 +1,6 @@
 import { combineLatest, concat, defer, first, mergeMap, NEVER, type Observable } from 'rxjs'
 import { editionOf } from '../../src/kv/auth/state.js'
-import type { Key } from '../../src/kv/key.js'
+import type { Key } from '../../src/service/key.js'
 import { areUsersTaken } from '../../src/shards/duties.js'
 import { groupIn, type ShardMap } from '../../src/shards/map.js'
 import { type KvServer, type KvServerOptions, kvServerOver } from '../kv/server/kvServer.js'

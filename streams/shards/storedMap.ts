@@ -1,5 +1,5 @@
 import { catchError, from, map, mergeMap, type Observable, of } from 'rxjs'
-import { atOnce } from '../../src/kv/timeSlices.js'
+import { atOnce } from '../../src/service/timeSlices.js'
 import { after } from '../../src/raft/ids.js'
 import type { ShardMap } from '../../src/shards/map.js'
 import type { ApplyMsg } from '../raft/stateMachine/stateMachine.js'

@@ -2,9 +2,9 @@ import { merge, type Observable, type SchedulerLike, type Subscription, takeUnti
 import { signalIn } from '../base/abort.js'
 import { disposing, type Disposing } from '../base/dispose.js'
 import { optional } from '../base/options/checks.js'
-import type { HashAlarm } from '../kv/hashCheck/alarm.js'
-import { withholdingSnapshots } from '../kv/hashCheck/outvoted.js'
-import { shrinking } from '../kv/server/shrinking.js'
+import type { HashAlarm } from '../service/hashCheck/alarm.js'
+import { withholdingSnapshots } from '../service/hashCheck/outvoted.js'
+import { shrinking } from '../service/shrinking.js'
 import type { IterableObservable } from '../base/rx/iterable.js'
 import type { ChangesOptions } from '../raft/server/changes.js'
 import { createRaft } from '../raft/server/createRaft.js'
@@ -119,6 +119,7 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
     stateMachine,
     snapshots: { ...snapshots, take, check },
   })
+  const { stopped$ } = raft
   const takeSnapshot = (): Observable<unknown> => shrinking(raft, () => streamedSnapshotOf(store$.value, scheduler))
   const checks: StateChecks = stateChecks({ ...tuned, raft, store$, isRestoring, takeSnapshot })
   const { served$, isStopped$ } = checks
@@ -131,21 +132,21 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
   }
   const limits = { maxPending: tuned.maxPending, maxCommandBytes: () => maxCommandBytes }
   const outbox = new Outbox({ ...limits, execute, replica$: store$, isReduced, reducing, scheduler })
-  raft.stopped$.subscribe((reason) => outbox.stop('message' in reason ? reason.message : undefined))
-  const views = viewsOf({ store$: served$, stopped$: raft.stopped$, outbox, reducing, maxHistory }) as Views<StateOf<Slices>>
+  stopped$.subscribe((reason) => outbox.stop('message' in reason ? reason.message : undefined))
+  const views = viewsOf({ store$: served$, stopped$, outbox, reducing, maxHistory }) as Views<StateOf<Slices>>
   const upkeep$ = upkeep({ ...tuned, raft, replica: () => store$.value, reducing, maxCommandBytes, firstLimit: firstLimitOf(heapBytes) })
   let keeping: Subscription | undefined
   let warning: Subscription | undefined
   const store: Store<StateOf<Slices>> = {
     id: raft.id,
     raft,
-    stopped$: raft.stopped$,
+    stopped$,
     hashAlarm$: checks.alarm$,
     start: () => {
       warning?.unsubscribe()
       raft.start()
       keeping ??= merge(outbox.run$, upkeep$, checks.run$, machine.boundReplay(raft), sizeWarnings(store$, heapBytes, scheduler))
-        .pipe(takeUntil(raft.stopped$))
+        .pipe(takeUntil(stopped$))
         .subscribe(onTrouble)
     },
     size: () => ({ bytes: store$.value.stateBytes, maxBytes: store$.value.maxStateBytes }),
@@ -164,14 +165,5 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
     ...jobs,
     ...disposing(close),
   }
-  return withParts(store, {
-    replica$: served$,
-    reducing,
-    execute,
-    readIndex,
-    maxCommandBytes,
-    scheduler,
-    stopped$: raft.stopped$,
-    isStopped$,
-  })
+  return withParts(store, { replica$: served$, reducing, execute, readIndex, maxCommandBytes, scheduler, stopped$, isStopped$ })
 }

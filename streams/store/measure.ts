@@ -1,4 +1,4 @@
-import { atOnce, type TimeSliced } from '../../src/kv/timeSlices.js'
+import { atOnce, type TimeSliced } from '../../src/service/timeSlices.js'
 import { isBytes } from '../../src/store/plain.js'
 import { bytesOfBytes, bytesOfText, containerBytes, scalarBytes } from '../../src/store/size.js'
 import { inside, isTable } from './table/inside.js'

@@ -1,4 +1,4 @@
-import type { TimeSliced } from '../../src/kv/timeSlices.js'
+import type { TimeSliced } from '../../src/service/timeSlices.js'
 import type { Versioned } from '../../src/store/entry.js'
 import { indexing, withIndexes } from '../../src/store/table/contents.js'
 import { CannotApply } from './cannotApply.js'

@@ -1,4 +1,4 @@
-import { defaultHashCheckMs } from '../kv/hashCheck/checking.js'
+import { defaultHashCheckMs } from '../service/hashCheck/checking.js'
 import { check, type Check, flag, fn, optional, orNull, record, whole } from '../base/options/checks.js'
 import { checkedStep } from '../../src/raft/invariants.js'
 import { withDefaults } from '../base/options/given.js'

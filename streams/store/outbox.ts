@@ -18,11 +18,11 @@ import {
   takeUntil,
   tap,
 } from 'rxjs'
-import { serial, type SessionId } from '../../src/kv/ids.js'
+import { serial, type SessionId } from '../../src/service/ids.js'
 import type { LoggedCommand } from '../../src/store/entry.js'
 import { stateIsFull } from '../../src/store/size.js'
 import { aborted, type Signal } from '../base/abort.js'
-import { Session } from '../kv/client/session.js'
+import { Session } from '../service/session.js'
 import { stopped } from '../raft/sinks/stopped.js'
 import { utf8 } from '../raft/wire/codec.js'
 import { batchText, whyNoUsers, withUser } from './batch.js'

@@ -1,10 +1,10 @@
 import type { Patch } from 'immer'
 import * as either from '../../src/either.js'
 import { crc32 } from '../../src/crc32.js'
-import { beginCheck, type HashCheck, type HashCommand, withReport } from '../../src/kv/hashCheck/hashCheck.js'
-import { serial, type SessionId, sessionId } from '../../src/kv/ids.js'
-import { defaultLimits } from '../../src/kv/limits.js'
-import { emptyList } from '../../src/kv/sortedList.js'
+import { beginCheck, type HashCheck, type HashCommand, withReport } from '../../src/service/hashCheck/hashCheck.js'
+import { serial, type SessionId, sessionId } from '../../src/service/ids.js'
+import { defaultClientLimits } from '../../src/service/limits.js'
+import { emptyList } from '../../src/service/sortedList.js'
 import {
   admit,
   type ClientRefusal,
@@ -15,8 +15,8 @@ import {
   register,
   remember,
   sealClients,
-} from '../../src/kv/sessions.js'
-import { atOnce, type TimeSliced } from '../../src/kv/timeSlices.js'
+} from '../../src/service/sessions.js'
+import { atOnce, type TimeSliced } from '../../src/service/timeSlices.js'
 import { type LoggedCommand, type LoggedReduce, type Reply, StoreEntry, type Versioned } from '../../src/store/entry.js'
 import { applyJob, type JobResult, type Jobs, noJobs } from '../../src/store/jobs.js'
 import { CannotApply, checkFormat, checkVersion, unknownEntry } from './cannotApply.js'
@@ -158,7 +158,7 @@ function* applying(rules: Rules, draft: Draft, msg: ApplyMsg, entry: Exclude<Sto
   const { index } = msg
   switch (entry._tag) {
     case 'Register':
-      return { _tag: 'Registered', session: register(draft.clients, defaultLimits, index) }
+      return { _tag: 'Registered', session: register(draft.clients, defaultClientLimits, index) }
     case 'Expire':
       expire(draft.clients, entry)
       draft.pagesKey = entry.pagesKey ?? draft.pagesKey
@@ -214,7 +214,7 @@ function* reducingOnce(
   const hash = entry.hash ?? checksum
   const { clients } = draft
   const caller = { _tag: 'Session', session: sessionId(session), serial: serial(first), firstUnanswered: serial(first) } as const
-  const known = admit(clients, defaultLimits, index, caller, hash)
+  const known = admit(clients, defaultClientLimits, index, caller, hash)
   if (known !== null) return known
   const ends: { readonly problem: string | null; readonly reply: Reply | null }[] = []
   for (const [i, command] of commands.entries()) {
@@ -231,7 +231,7 @@ function* reducingOnce(
     yield
   }
   const answer: BatchAnswer = { _tag: 'Reduced', index, problems: ends.map(({ problem }) => problem), ...repliesIn(ends, draft) }
-  remember(clients, defaultLimits, index, caller, { hash, result: answer })
+  remember(clients, defaultClientLimits, index, caller, { hash, result: answer })
   return answer
 }
 

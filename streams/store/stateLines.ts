@@ -1,4 +1,4 @@
-import type { TimeSliced } from '../../src/kv/timeSlices.js'
+import type { TimeSliced } from '../../src/service/timeSlices.js'
 import { maxDepth } from '../../src/store/plain.js'
 import { filling, jsonOfLine } from '../../src/store/table/contents.js'
 import { linesOf, linesPerStep, textsIn } from '../../src/store/table/lines.js'

@@ -4,7 +4,7 @@ import { logIndex, nodeId, term } from '../../src/raft/ids.js'
 import { logFrom } from '../../src/raft/state/chunkedLog.js'
 import { votersOnly } from '../../src/raft/state/configuration.js'
 import { commandEntry, noopEntry } from '../../src/raft/state/entry.js'
-import { raftContents } from '../../streams/api/replica/backup/contents.js'
+import { raftContents } from '../../streams/open/backup/contents.js'
 
 const entries = [noopEntry(term(1)), commandEntry(term(1), Uint8Array.of(7))]
 const log = logFrom({ index: logIndex(0), term: term(0), configuration: votersOnly([nodeId('n1')]) }, entries)

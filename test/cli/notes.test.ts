@@ -4,7 +4,7 @@ import { disablingAuth } from '../../cli/server/disablingAuth.js'
 import { removal } from '../../cli/server/removal.js'
 import { anonymous } from '../../src/kv/command.js'
 import type { AuthChange } from '../../src/kv/auth/commands.js'
-import { key } from '../../src/kv/key.js'
+import { key } from '../../src/service/key.js'
 import { httpCluster } from '../kvService/httpCluster.js'
 
 it('a server without a leader says that it is no member, and one that is a member says nothing', async () => {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import { leaseId } from '../../src/kv/ids.js'
-import { key, single } from '../../src/kv/key.js'
+import { key, single } from '../../src/service/key.js'
 import { commandOfPut, commandOfTxn } from '../../streams/api/etcd/commands.js'
 import { type PutRequest, rangeRequest } from '../../streams/api/etcd/messages/kv.js'
 import { compare, type Compare, type RequestOp, type TxnRequest } from '../../streams/api/etcd/messages/txn.js'

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
 import { either } from 'fp-ts'
 import { filter, firstValueFrom, map, ReplaySubject, take, toArray } from 'rxjs'
-import { key, withPrefix } from '../../src/kv/key.js'
+import { key, withPrefix } from '../../src/service/key.js'
 import { range } from '../../src/kv/query.js'
 import type { Store } from '../../src/kv/store.js'
 import { leaseGrantRequest, leaseGrantResponse } from '../../streams/api/etcd/messages/lease.js'

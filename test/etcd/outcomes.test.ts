@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import { either } from 'fp-ts'
 import { BehaviorSubject, concat, from, identity, map, NEVER, type Observable, of } from 'rxjs'
-import { key } from '../../src/kv/key.js'
+import { key } from '../../src/service/key.js'
 import { allKeys } from '../../src/kv/part.js'
 import { logIndex, nodeId } from '../../src/raft/ids.js'
 import { type Configuration, votersOnly } from '../../src/raft/state/configuration.js'

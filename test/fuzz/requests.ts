@@ -1,7 +1,7 @@
 import { request } from 'node:http'
 import { lastValueFrom, of, takeUntil, timer } from 'rxjs'
 import { anonymous, type KvCommand } from '../../src/kv/command.js'
-import { key, withPrefix } from '../../src/kv/key.js'
+import { key, withPrefix } from '../../src/service/key.js'
 import { encodeRequest } from '../../src/kv/requestCodec.js'
 import { byPath } from '../../streams/api/etcd/routes.js'
 import { encodeRequests } from '../../streams/kv/batchCodec.js'

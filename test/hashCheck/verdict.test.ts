@@ -1,7 +1,7 @@
 import { expect, it } from '@jest/globals'
 import fc from 'fast-check'
-import { beginCheck, type CheckHashes, type HashCheck, isOutvoted, withReport } from '../../src/kv/hashCheck/hashCheck.js'
-import { type Standing, verdict } from '../../src/kv/hashCheck/verdict.js'
+import { beginCheck, type CheckHashes, type HashCheck, isOutvoted, withReport } from '../../src/service/hashCheck/hashCheck.js'
+import { type Standing, verdict } from '../../src/service/hashCheck/verdict.js'
 
 const standings: Readonly<Record<string, Standing>> = { '.': 'Sound', d: 'Differing', O: 'Outvoted' }
 

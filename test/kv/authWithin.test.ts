@@ -6,7 +6,7 @@ import { refusalToRead } from '../../src/kv/auth/rights.js'
 import { type Auth, editionOf, noAuth, root } from '../../src/kv/auth/state.js'
 import { within } from '../../src/kv/auth/within.js'
 import { anonymous } from '../../src/kv/command.js'
-import { key, single, withPrefix } from '../../src/kv/key.js'
+import { key, single, withPrefix } from '../../src/service/key.js'
 import { encodeRequest } from '../../src/kv/requestCodec.js'
 
 const names = ['a', 'bb', 'c'.repeat(40), root].map(key)

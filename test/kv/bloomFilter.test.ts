@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals'
-import { key } from '../../src/kv/key.js'
+import { key } from '../../src/service/key.js'
 import { BloomFilter, filterFor } from '../../streams/kv/disk/bloomFilter.js'
 
 const keys = (prefix: string) => Array.from({ length: 5_000 }, (_, i) => key(`${prefix}/${i}`))

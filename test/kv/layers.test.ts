@@ -33,7 +33,7 @@ import { right } from './right.js'
 import { leaseId } from '../../src/kv/ids.js'
 import { PackedStore } from '../../src/kv/packed/packedStore.js'
 import { needsPacking, packing } from '../../src/kv/packed/packing.js'
-import { atOnce } from '../../src/kv/timeSlices.js'
+import { atOnce } from '../../src/service/timeSlices.js'
 
 const aCaller: fc.Arbitrary<Caller> = fc.oneof(
   { weight: 3, arbitrary: fc.constant(anonymous) },

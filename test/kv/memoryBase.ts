@@ -1,8 +1,9 @@
 import type { Base } from '../../src/kv/base.js'
 import { contains, type Key, type Revision } from '../../src/kv/index.js'
 import { type Change, type KeyValue, pastSizeOf } from '../../src/kv/keyValue.js'
-import { byString } from '../../src/kv/order.js'
-import { emptyTree, type Rest, type Visit } from '../../src/kv/tree.js'
+import { byString } from '../../src/service/order.js'
+import { emptyTree } from '../../src/kv/tree.js'
+import type { Rest, Visit } from '../../src/service/sortedMap.js'
 
 /**
  * A base that makes each answer from all changes that there ever were. It treats a few keys as a disk treats millions:

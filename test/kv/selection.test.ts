@@ -1,8 +1,8 @@
 import { describe, expect, it } from '@jest/globals'
 import { everything, type Key, key, type KeyValue, revision } from '../../src/kv/index.js'
 import { selecting, type Selection, type SortBy } from '../../src/kv/selection.js'
-import { atOnce } from '../../src/kv/timeSlices.js'
-import { byString } from '../../src/kv/order.js'
+import { atOnce } from '../../src/service/timeSlices.js'
+import { byString } from '../../src/service/order.js'
 import { emptyTree } from '../../src/kv/tree.js'
 
 const noBounds = { minModRevision: null, maxModRevision: null, minCreateRevision: null, maxCreateRevision: null }

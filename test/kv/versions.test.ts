@@ -2,7 +2,7 @@ import { expect, it } from '@jest/globals'
 import { noAuth } from '../../src/kv/auth/state.js'
 import { anonymous, type KvCommand, type TxnOp } from '../../src/kv/command.js'
 import { historyId, leaseId, revision } from '../../src/kv/ids.js'
-import { everything, key } from '../../src/kv/key.js'
+import { everything, key } from '../../src/service/key.js'
 import { commandVersion, versionOf, versionOfRequest } from '../../src/kv/versions.js'
 
 const put: KvCommand & TxnOp = { _tag: 'Put', key: key('a'), value: new Uint8Array(0), prevKv: false }

@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
 import { either } from 'fp-ts'
-import { serial, sessionId } from '../../src/kv/ids.js'
+import { serial, sessionId } from '../../src/service/ids.js'
 import { decodeReplies, decodeRequests, encodeReplies, encodeRequests } from '../../streams/kv/batchCodec.js'
 import { isFailure, type KvReply, replyMessage } from '../../streams/kv/reply.js'
 import { sseReader } from '../../streams/base/http/sse.js'

@@ -5,7 +5,7 @@ import { applyAll } from '../../src/kv/apply.js'
 import { anonymous } from '../../src/kv/command.js'
 import { encodeRequest } from '../../src/kv/requestCodec.js'
 import { emptyStore } from '../../src/kv/store.js'
-import { expiry } from '../../streams/kv/server/expiry.js'
+import { expiry } from '../../streams/service/expiry.js'
 
 it('a leader ends a session when a whole time to live has passed since it first saw it unused, and not at 7/8 of it', () => {
   const register = encodeRequest({ caller: anonymous, command: { _tag: 'Register' } })

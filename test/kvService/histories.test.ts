@@ -1,7 +1,7 @@
 import { expect, it } from '@jest/globals'
 import { anonymous, type KvCommand } from '../../src/kv/command.js'
 import { historyId } from '../../src/kv/ids.js'
-import { key } from '../../src/kv/key.js'
+import { key } from '../../src/service/key.js'
 import type { Transport } from '../../streams/kv/transport.js'
 import { bytes, record, virtualCluster } from './cluster.js'
 import { lossy } from './lossy.js'

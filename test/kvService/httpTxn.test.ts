@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
 import { readFileSync } from 'node:fs'
-import { key } from '../../src/kv/key.js'
+import { key } from '../../src/service/key.js'
 import { type Answer, errorOf, httpCluster, type HttpCluster } from './httpCluster.js'
 
 let cluster: HttpCluster

@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import { of, throwError } from 'rxjs'
 import { leaseId, revision } from '../../src/kv/ids.js'
-import { key } from '../../src/kv/key.js'
+import { key } from '../../src/service/key.js'
 import { headOf } from '../../streams/kv/client/waitQueue.js'
 import { WatchError } from '../../streams/kv/watchError.js'
 import { bytes, record, text, virtualCluster } from './cluster.js'

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
 import { readdirSync, readFileSync } from 'node:fs'
-import { probesOf, sizeFamilies } from '../../streams/api/replica/probes.js'
+import { probesOf, sizeFamilies } from '../../streams/open/probes.js'
 import { httpCluster, type HttpCluster } from './httpCluster.js'
 
 let cluster: HttpCluster

@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import { firstValueFrom, NEVER, type Observable } from 'rxjs'
 import type { Auth } from '../../src/kv/auth/state.js'
-import { key } from '../../src/kv/key.js'
+import { key } from '../../src/service/key.js'
 import { emptyStore } from '../../src/kv/store.js'
 import { logIndex, nodeId, term } from '../../src/raft/ids.js'
 import { votersOnly } from '../../src/raft/state/configuration.js'

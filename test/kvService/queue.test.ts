@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import { asyncScheduler } from 'rxjs'
-import { key } from '../../src/kv/key.js'
+import { key } from '../../src/service/key.js'
 import { Operation } from '../../streams/kv/client/operation.js'
 import { Queue } from '../../streams/kv/client/queue.js'
 import { closed } from '../../streams/kv/client/outcome.js'

@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import { defer, delay, map, NEVER, of, timer } from 'rxjs'
 import { revision } from '../../src/kv/ids.js'
-import { key } from '../../src/kv/key.js'
+import { key } from '../../src/service/key.js'
 import { createClient } from '../../streams/kv/client/createClient.js'
 import { memoryTransport } from '../../streams/kv/memoryTransport.js'
 import type { Delivery, Transport } from '../../streams/kv/transport.js'

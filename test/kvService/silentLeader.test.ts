@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import { delay, from, NEVER, of } from 'rxjs'
 import type { KvCommand } from '../../src/kv/command.js'
-import { key } from '../../src/kv/key.js'
+import { key } from '../../src/service/key.js'
 import type { Delivery, Transport } from '../../streams/kv/transport.js'
 import { bytes, ids, last, record, text, virtualCluster } from './cluster.js'
 

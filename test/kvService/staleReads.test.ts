@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
 import { from, tap } from 'rxjs'
 import type { KvCommand } from '../../src/kv/command.js'
-import { key } from '../../src/kv/key.js'
+import { key } from '../../src/service/key.js'
 import { createClient } from '../../streams/kv.js'
 import type { Transport } from '../../streams/kv/transport.js'
 import { httpTransport } from '../../streams/node.js'

@@ -1,7 +1,7 @@
 import { afterAll, describe, expect, it } from '@jest/globals'
 import { BehaviorSubject, filter, firstValueFrom, NEVER, type Observable, of, Subscription, VirtualTimeScheduler } from 'rxjs'
 import { noAuth } from '../../src/kv/auth/state.js'
-import { key } from '../../src/kv/key.js'
+import { key } from '../../src/service/key.js'
 import { createClient } from '../../streams/kv/client/createClient.js'
 import { memoryTransport } from '../../streams/kv/memoryTransport.js'
 import { createKvServer, type KvServer } from '../../streams/kv/server/kvServer.js'

@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import { either } from 'fp-ts'
-import { key, keyOfBytes } from '../../src/kv/key.js'
+import { key, keyOfBytes } from '../../src/service/key.js'
 import { decodePiece, encodePiece } from '../../streams/base/http/path.js'
 import { isText, keyOfText, textOfKey } from '../../streams/kv/text.js'
 

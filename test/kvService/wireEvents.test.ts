@@ -1,6 +1,6 @@
 import { expect, it } from '@jest/globals'
 import { leaseId, revision } from '../../src/kv/ids.js'
-import { key, keyOfBytes } from '../../src/kv/key.js'
+import { key, keyOfBytes } from '../../src/service/key.js'
 import type { Change } from '../../src/kv/keyValue.js'
 import { messageIn } from '../../streams/kv/json/events.js'
 import { jsonOfChange } from '../../streams/kv/json/items.js'

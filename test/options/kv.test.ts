@@ -1,6 +1,6 @@
 import { afterAll, describe, expect, it } from '@jest/globals'
 import { EMPTY, of } from 'rxjs'
-import { key, withPrefix } from '../../src/kv/key.js'
+import { key, withPrefix } from '../../src/service/key.js'
 import { defaultLimits, limitsFrom } from '../../src/kv/limits.js'
 import { revision } from '../../src/kv/ids.js'
 import { emptyStore } from '../../src/kv/store.js'

@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import { root } from '../../src/kv/auth/state.js'
-import { key } from '../../src/kv/key.js'
+import { key } from '../../src/service/key.js'
 import { defaultTuning } from '../../streams/raft/server/options.js'
 import { last, record } from '../kvService/cluster.js'
 import { coldKeys, keysIn, prefix, runDivide, victims, withKeys } from './division.js'

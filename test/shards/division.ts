@@ -1,5 +1,5 @@
 import type { Observable } from 'rxjs'
-import { bytesOfKey, type Key, keyOfBytes, withPrefix } from '../../src/kv/key.js'
+import { bytesOfKey, type Key, keyOfBytes, withPrefix } from '../../src/service/key.js'
 import type { Store } from '../../src/kv/store.js'
 import type { ShardStep } from '../../src/shards/steps.js'
 import { createClient } from '../../streams/kv/client/createClient.js'

@@ -1,5 +1,5 @@
 import type { Observable } from 'rxjs'
-import { key, type Key } from '../../src/kv/key.js'
+import { key, type Key } from '../../src/service/key.js'
 import { isComplete } from '../../src/shards/duties.js'
 import type { ShardMap } from '../../src/shards/map.js'
 import type { Client } from '../../streams/kv/client/client.js'

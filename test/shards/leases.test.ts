@@ -3,7 +3,7 @@ import { lastValueFrom } from 'rxjs'
 import { root } from '../../src/kv/auth/state.js'
 import { anonymous, type KvCommand } from '../../src/kv/command.js'
 import { leaseId } from '../../src/kv/ids.js'
-import { key } from '../../src/kv/key.js'
+import { key } from '../../src/service/key.js'
 import { clientsOf, keysOf } from './clients.js'
 import { ann, enabling, withShards } from './storeUsers.js'
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import type { Observable } from 'rxjs'
-import { key } from '../../src/kv/key.js'
+import { key } from '../../src/service/key.js'
 import { isComplete } from '../../src/shards/duties.js'
 import { groupIn, type ShardMap, votersOf } from '../../src/shards/map.js'
 import type { ShardStep } from '../../src/shards/steps.js'

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { either } from 'fp-ts'
-import { key } from '../../src/kv/key.js'
+import { key } from '../../src/service/key.js'
 import { type Acted, begin, divide, drain, join, leave, lose, move, regain } from '../../src/shards/actions.js'
 import { givenBy, isComplete, keptBy, membersChange } from '../../src/shards/duties.js'
 import { groupIn, noMap, type ShardMap } from '../../src/shards/map.js'

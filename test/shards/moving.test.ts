@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import type { SchedulerLike } from 'rxjs'
 import { anonymous } from '../../src/kv/command.js'
-import { key } from '../../src/kv/key.js'
+import { key } from '../../src/service/key.js'
 import { last, record } from '../kvService/cluster.js'
 import { machinesOf } from './cluster.js'
 

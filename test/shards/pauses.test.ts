@@ -1,6 +1,6 @@
 import { expect, it } from '@jest/globals'
 import { distinct, mergeMap } from 'rxjs'
-import { key } from '../../src/kv/key.js'
+import { key } from '../../src/service/key.js'
 import { createClient } from '../../streams/kv/client/createClient.js'
 import { defaultTuning } from '../../streams/raft/server/options.js'
 import type { ShardedServer } from '../../streams/shards/shardedServer.js'

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import { key } from '../../src/kv/key.js'
+import { key } from '../../src/service/key.js'
 import { nodeId } from '../../src/raft/ids.js'
 import { members, votersOnly } from '../../src/raft/state/configuration.js'
 import { keyOfName } from '../../streams/kv/text.js'

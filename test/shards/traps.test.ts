@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import { anonymous, type KvCommand } from '../../src/kv/command.js'
-import { key } from '../../src/kv/key.js'
+import { key } from '../../src/service/key.js'
 import { isComplete } from '../../src/shards/duties.js'
 import type { ShardGroup, ShardMap } from '../../src/shards/map.js'
 import type { KvReply } from '../../streams/kv/reply.js'

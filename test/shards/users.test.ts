@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import { root } from '../../src/kv/auth/state.js'
 import type { KvCommand } from '../../src/kv/command.js'
-import { key } from '../../src/kv/key.js'
+import { key } from '../../src/service/key.js'
 import { ann, enabling, five, largeRight, put, reader, withShards } from './storeUsers.js'
 
 /* One set of users for all groups: who may do nothing in group 0 may do nothing in a shard. */

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import { sessionId } from '../../src/kv/ids.js'
+import { sessionId } from '../../src/service/ids.js'
 import { changed, hasBatch, notYet } from '../../streams/store/page/followed.js'
 import { Reducing } from '../../streams/store/reducing.js'
 import { counter } from './cluster.js'

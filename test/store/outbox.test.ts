@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import * as t from 'io-ts'
 import { BehaviorSubject, defer, Subject, take } from 'rxjs'
-import { sessionId } from '../../src/kv/ids.js'
+import { sessionId } from '../../src/service/ids.js'
 import type { StoreEntry } from '../../src/store/entry.js'
 import type { Executed } from '../../streams/store/executor.js'
 import { Outbox, type Refused } from '../../streams/store/outbox.js'

@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import { BehaviorSubject, combineLatest, EMPTY, from, NEVER } from 'rxjs'
-import { sessionId } from '../../src/kv/ids.js'
+import { sessionId } from '../../src/service/ids.js'
 import { logIndex, nodeId } from '../../src/raft/ids.js'
 import { votersOnly } from '../../src/raft/state/configuration.js'
 import type { Role } from '../../src/raft/state/role.js'

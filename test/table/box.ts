@@ -1,5 +1,5 @@
 import * as t from 'io-ts'
-import { atOnce } from '../../src/kv/timeSlices.js'
+import { atOnce } from '../../src/service/timeSlices.js'
 import { logIndex, term } from '../../src/raft/ids.js'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 import { utf8 } from '../../streams/raft/wire/codec.js'

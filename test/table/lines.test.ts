@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
-import { atOnce } from '../../src/kv/timeSlices.js'
+import { atOnce } from '../../src/service/timeSlices.js'
 import { difference } from '../../src/store/table/difference.js'
 import { building, lineAt, type Lines, linesIn, noLines, rankOf, withLine } from '../../src/store/table/lines.js'
 import { headOfKey, headOfValue, keyOfHead } from '../../src/store/table/order.js'

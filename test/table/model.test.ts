@@ -7,7 +7,7 @@ import { type Followed, changed, notYet, received } from '../../streams/store/pa
 import { Reducing, type State } from '../../streams/store/reducing.js'
 import { digestOf, emptyReplica } from '../../streams/store/replica.js'
 import { partsOf, valueOf } from '../../streams/store/text.js'
-import { atOnce } from '../../src/kv/timeSlices.js'
+import { atOnce } from '../../src/service/timeSlices.js'
 import { after, type Booking, box, restored } from './box.js'
 
 /* A table beside a plain `Map` and `filter`: through reducers, declined commands, snapshots, and patches at a page. */

@@ -1,6 +1,6 @@
 import { absurd } from '../../absurd.js'
-import type { Key, KeyRange } from '../key.js'
-import { byString } from '../order.js'
+import type { Key, KeyRange } from '../../service/key.js'
+import { byString } from '../../service/order.js'
 import type { AuthChange, AuthRefusal, Permission } from './commands.js'
 import { type Auth, type AuthUser, entriesOf, maxAuthEntries, root } from './state.js'
 

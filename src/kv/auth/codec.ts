@@ -1,6 +1,6 @@
 import type { Reader, Writer } from '../bytes.js'
 import { array, bytes, type Codec, flag, keyCodec, natural, nullable, oneOf, struct, tagged } from '../codec.js'
-import type { Key } from '../key.js'
+import type { Key } from '../../service/key.js'
 import { keyRangeCodec } from '../keyCodec.js'
 import { byRange } from './changes.js'
 import type { AuthChange, AuthRefusal, Permission, RequestUser } from './commands.js'

@@ -1,4 +1,4 @@
-import type { Key, KeyRange } from '../key.js'
+import type { Key, KeyRange } from '../../service/key.js'
 
 /**
  * A role's permission for a range of keys.

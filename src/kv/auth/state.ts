@@ -1,4 +1,4 @@
-import { type Key, key } from '../key.js'
+import { type Key, key } from '../../service/key.js'
 import type { Permission } from './commands.js'
 
 /** The users and roles of a store, as a value. */

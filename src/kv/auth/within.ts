@@ -1,4 +1,4 @@
-import type { Key } from '../key.js'
+import type { Key } from '../../service/key.js'
 import type { Permission } from './commands.js'
 import { type Auth, type AuthUser, root } from './state.js'
 

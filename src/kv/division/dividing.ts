@@ -1,7 +1,7 @@
 import type { Edit } from '../edit.js'
 import type { KvResult } from '../result.js'
 import { commit, type Draft } from '../store.js'
-import type { TimeSliced } from '../timeSlices.js'
+import type { TimeSliced } from '../../service/timeSlices.js'
 import type { DivisionCommand } from './commands.js'
 import { giving } from './giving.js'
 import { taking } from './taking.js'

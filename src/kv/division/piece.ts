@@ -1,16 +1,17 @@
+import type { KvResult } from '../result.js'
 import type * as either from '../../either.js'
 import { crc32 } from '../../crc32.js'
 import { type BadBytes, Reader, Writer } from '../bytes.js'
 import { array, bytes, historyIdCodec, keyCodec, leaseIdCodec, natural, nullable, struct, usedAtCodec } from '../codec.js'
 import type { HistoryId, LeaseId, Revision } from '../ids.js'
-import type { Key } from '../key.js'
+import type { Key } from '../../service/key.js'
 import { keyValueCodec } from '../keyCodec.js'
 import type { KeyValue } from '../keyValue.js'
 import type { KvLimits } from '../limits.js'
 import { limitsCodec } from '../limitsCodec.js'
 import type { Part } from '../part.js'
 import { resultCodec } from '../resultCodec.js'
-import type { RememberedAnswer } from '../sessions.js'
+import type { RememberedAnswer } from '../../service/sessions.js'
 import type { TakeCopy } from './commands.js'
 import { type Position, positionCodec } from './state.js'
 
@@ -44,7 +45,7 @@ export interface CopiedWrite {
   readonly lease: LeaseId | null
 }
 
-export interface CopiedAnswer extends RememberedAnswer {
+export interface CopiedAnswer extends RememberedAnswer<KvResult> {
   readonly name: Key
   readonly usedAt: number
 }

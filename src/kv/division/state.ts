@@ -1,6 +1,6 @@
 import { array, bytes, type Codec, keyCodec, natural, naturalOrNull, nullable, oneOf, struct, tagged, usedAtCodec } from '../codec.js'
 import { type Revision, revision } from '../ids.js'
-import { type Key, type KeyRange, withPrefix } from '../key.js'
+import { type Key, type KeyRange, withPrefix } from '../../service/key.js'
 import type { Change } from '../keyValue.js'
 import type { Part } from '../part.js'
 

@@ -1,7 +1,7 @@
 import { Reader, type Writer } from '../bytes.js'
 import { leaseIdCodec } from '../codec.js'
 import { revision } from '../ids.js'
-import type { Key } from '../key.js'
+import type { Key } from '../../service/key.js'
 import type { Change, KeyValue } from '../keyValue.js'
 
 /**

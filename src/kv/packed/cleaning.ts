@@ -1,4 +1,4 @@
-import type { TimeSliced } from '../timeSlices.js'
+import type { TimeSliced } from '../../service/timeSlices.js'
 import { blockOf, recordsPerBlock } from './block.js'
 import { type Records, RecordsDraft } from './records.js'
 

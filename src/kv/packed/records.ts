@@ -1,6 +1,6 @@
 import { Writer } from '../bytes.js'
 import { fnv1a } from '../fnv1a.js'
-import type { Key } from '../key.js'
+import type { Key } from '../../service/key.js'
 import { type Block, blockOf, byKey, packBlock, positionOf, RecordReader, recordsPerBlock, type Versions } from './block.js'
 
 /**

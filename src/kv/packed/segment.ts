@@ -1,8 +1,8 @@
 import { changesOf, countOf, type Edit, isChange } from '../edit.js'
 import { type Revision, revision } from '../ids.js'
-import type { Key } from '../key.js'
+import type { Key } from '../../service/key.js'
 import { type Change, pastSizeOf } from '../keyValue.js'
-import { type TimeSliced, valuesIn } from '../timeSlices.js'
+import { type TimeSliced, valuesIn } from '../../service/timeSlices.js'
 import { recordsPerBlock } from './block.js'
 import type { RecordsDraft } from './records.js'
 

@@ -1,4 +1,4 @@
-import type { TimeSliced } from '../../kv/timeSlices.js'
+import type { TimeSliced } from '../../service/timeSlices.js'
 import { bytesOfText } from '../size.js'
 import { building, lineAt, type Lines, linesIn, noLines, withLine } from './lines.js'
 import { headOfLine, headOfValue, isIndexValue } from './order.js'

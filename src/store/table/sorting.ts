@@ -1,4 +1,4 @@
-import type { TimeSliced } from '../../kv/timeSlices.js'
+import type { TimeSliced } from '../../service/timeSlices.js'
 import { building, type Lines, linesIn, linesPerStep } from './lines.js'
 
 /** The lines that are sorted at once, in a few milliseconds. */

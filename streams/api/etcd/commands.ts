@@ -1,7 +1,7 @@
 import type { Delete, Put, Txn, TxnOp } from '../../../src/kv/command.js'
 import type { Compare, Relation } from '../../../src/kv/compare.js'
 import { leaseId, type LeaseId } from '../../../src/kv/ids.js'
-import { keyOfBytes } from '../../../src/kv/key.js'
+import { keyOfBytes } from '../../../src/service/key.js'
 import { sizeOfTxn } from '../../../src/kv/txn.js'
 import { writesOf } from './duplicates.js'
 import type { DeleteRangeRequest, PutRequest } from './messages/kv.js'

@@ -1,4 +1,4 @@
-import { between, contains, type Key, keyOfBytes, type KeyRange, single } from '../../../src/kv/key.js'
+import { between, contains, type Key, keyOfBytes, type KeyRange, single } from '../../../src/service/key.js'
 import type { DeleteRangeRequest } from './messages/kv.js'
 import type { RequestOp } from './messages/txn.js'
 import { failure } from './status.js'

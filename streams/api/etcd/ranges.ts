@@ -1,6 +1,6 @@
 import type { Range } from '../../../src/kv/command.js'
 import { type Revision, revision } from '../../../src/kv/ids.js'
-import { between, bytesOfKey, from, type KeyRange, keyOfBytes, single } from '../../../src/kv/key.js'
+import { between, bytesOfKey, from, type KeyRange, keyOfBytes, single } from '../../../src/service/key.js'
 import type { KeyValue } from '../../../src/kv/keyValue.js'
 import { type Selection, type SortBy, sorted } from '../../../src/kv/selection.js'
 import type { RangeRequest, RangeResponse } from './messages/kv.js'

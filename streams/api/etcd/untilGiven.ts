@@ -1,5 +1,5 @@
 import { concatWith, defer, EMPTY, type MonoTypeOperatorFunction, takeWhile, throwError } from 'rxjs'
-import { type KeyRange, withPrefix } from '../../../src/kv/key.js'
+import { type KeyRange, withPrefix } from '../../../src/service/key.js'
 import { isWithin } from '../../../src/kv/shard.js'
 import { partsAt } from '../../kv/memoryTransport.js'
 import { Refused } from '../../kv/router/groups.js'

@@ -1,6 +1,6 @@
 import { last, map, mergeMap, type Observable, of, scan, takeWhile } from 'rxjs'
 import type { Range } from '../../../src/kv/command.js'
-import { isSingle } from '../../../src/kv/key.js'
+import { isSingle } from '../../../src/service/key.js'
 import type { KeyValue } from '../../../src/kv/keyValue.js'
 import { selectAmong } from '../../../src/kv/selection.js'
 import { type Answer, allPages } from '../../kv/client/asking.js'

@@ -1,5 +1,5 @@
 import { distinctUntilChanged, map, merge, mergeMap, type Observable, type SchedulerLike, skipWhile, takeUntil } from 'rxjs'
-import type { HashAlarm } from '../../kv/hashCheck/alarm.js'
+import type { HashAlarm } from '../../service/hashCheck/alarm.js'
 import { eachServer } from '../../shards/health.js'
 import type { ShardedServer } from '../../shards/shardedServer.js'
 import type { KvServer } from '../../kv/server/kvServer.js'

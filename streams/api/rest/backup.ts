@@ -6,7 +6,7 @@ import { answerOfOther } from './outcome.js'
 import { reply } from '../../base/http/send.js'
 import type { Route } from './route.js'
 import { subscribeFor } from '../../base/http/requestScope.js'
-import { readingSlowly } from '../../kv/server/shrinking.js'
+import { readingSlowly } from '../../kv/server/defragmenting.js'
 
 /**
  * Sends the store as it is at one revision, with every write that was acknowledged before. Writes go on meanwhile: the

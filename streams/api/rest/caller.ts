@@ -1,8 +1,10 @@
 import type { IncomingHttpHeaders } from 'node:http'
 import { either } from 'fp-ts'
-import { anonymous, type Caller, type KvRequest } from '../../../src/kv/command.js'
-import { HistoryId, serial, sessionId } from '../../../src/kv/ids.js'
-import { key } from '../../../src/kv/key.js'
+import { anonymous, type KvRequest } from '../../../src/kv/command.js'
+import type { Caller } from '../../../src/service/caller.js'
+import { HistoryId } from '../../../src/kv/ids.js'
+import { serial, sessionId } from '../../../src/service/ids.js'
+import { key } from '../../../src/service/key.js'
 import { type BadText, naturalIn } from '../../base/http/path.js'
 
 /**

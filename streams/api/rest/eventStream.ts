@@ -1,7 +1,7 @@
 import type { ServerResponse } from 'node:http'
 import { BehaviorSubject } from 'rxjs'
 import type { Revision } from '../../../src/kv/ids.js'
-import type { KeyRange } from '../../../src/kv/key.js'
+import type { KeyRange } from '../../../src/service/key.js'
 import { sizeOf, type Write } from '../../../src/kv/keyValue.js'
 import { type Compacted, refusalMessage } from '../../../src/kv/result.js'
 import { partsAt } from '../../kv/memoryTransport.js'

@@ -1,5 +1,5 @@
 import { mapGroup } from '../../../src/shards/map.js'
-import type { HashAlarm } from '../../kv/hashCheck/alarm.js'
+import type { HashAlarm } from '../../service/hashCheck/alarm.js'
 import { type HttpAnswer, problem, soon } from '../../base/http/answer.js'
 import { present } from '../../base/rx/present.js'
 import type { KvServer } from '../../kv/server/kvServer.js'

@@ -1,6 +1,6 @@
 import { either } from 'fp-ts'
 import type { Range } from '../../../src/kv/command.js'
-import { key, type KeyRange, withPrefix } from '../../../src/kv/key.js'
+import { key, type KeyRange, withPrefix } from '../../../src/service/key.js'
 import { bounds, rangeCommand, type RangeOptions, sortables } from '../../kv/rangeOptions.js'
 import { type BadText, naturalIn, parameters } from '../../base/http/path.js'
 

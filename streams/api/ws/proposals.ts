@@ -1,6 +1,6 @@
 import { crc32 } from '../../../src/crc32.js'
-import { Serial, sessionId } from '../../../src/kv/ids.js'
-import { defaultLimits } from '../../../src/kv/limits.js'
+import { Serial, sessionId } from '../../../src/service/ids.js'
+import { defaultClientLimits } from '../../../src/service/limits.js'
 import { batchText, whyNoUsers, withUser } from '../../store/batch.js'
 import type { Refused } from '../../store/outbox.js'
 import type { PageMessage } from '../../store/page/messages.js'
@@ -19,7 +19,7 @@ export type Proposal = { readonly _tag: 'Entry'; readonly text: string } | Refus
  * The batch of a page as an entry of the log: with the outputs of its schemas, and with the user that the server knows.
  */
 export const proposalOf = ({ session, serial, commands }: Batch, user: User | null, store: StoreParts, access: Access): Proposal => {
-  if (!Serial.is(serial) || commands.length > defaultLimits.maxUnanswered) return { _tag: 'Unfit' }
+  if (!Serial.is(serial) || commands.length > defaultClientLimits.maxUnanswered) return { _tag: 'Unfit' }
   const { reducing, replica$, maxCommandBytes } = store
   const replica = replica$.value
   const noUsers = user === null ? null : whyNoUsers(replica)

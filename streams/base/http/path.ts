@@ -1,5 +1,5 @@
 import { either } from 'fp-ts'
-import { type Key, key, keyOfBytes } from '../../../src/kv/key.js'
+import { type Key, key, keyOfBytes } from '../../../src/service/key.js'
 
 /** A sentence that says why a part of a URL is wrong. */
 export type BadText = string

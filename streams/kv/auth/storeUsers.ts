@@ -21,7 +21,7 @@ import {
 import type { RequestUser } from '../../../src/kv/auth/commands.js'
 import { type RefusalOfRange, refusalToRead } from '../../../src/kv/auth/rights.js'
 import { type Auth, editionOf } from '../../../src/kv/auth/state.js'
-import type { KeyRange } from '../../../src/kv/key.js'
+import type { KeyRange } from '../../../src/service/key.js'
 import { refusalMessage } from '../../../src/kv/result.js'
 import type { Store } from '../../../src/kv/store.js'
 import { wallNowOf } from '../../base/time/clock.js'

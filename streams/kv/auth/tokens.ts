@@ -1,7 +1,7 @@
 import { createHmac, timingSafeEqual } from 'node:crypto'
 import type { RequestUser } from '../../../src/kv/auth/commands.js'
 import { type Auth, editionOf } from '../../../src/kv/auth/state.js'
-import { bytesOfKey, type Key, keyOfBytes } from '../../../src/kv/key.js'
+import { bytesOfKey, type Key, keyOfBytes } from '../../../src/service/key.js'
 import type { Store } from '../../../src/kv/store.js'
 
 /*

@@ -2,7 +2,7 @@ import { defer, EMPTY, expand, lastValueFrom, map, mergeMap, type MonoTypeOperat
 import * as either from '../../../src/either.js'
 import type { KvCommand } from '../../../src/kv/command.js'
 import type { Revision } from '../../../src/kv/ids.js'
-import { key as asKey, type KeyRange, withPrefix } from '../../../src/kv/key.js'
+import { key as asKey, type KeyRange, withPrefix } from '../../../src/service/key.js'
 import type { KvAnswer } from '../../../src/kv/result.js'
 import { type Signal, signalIn, type WaitOptions, whenAborted } from '../../base/abort.js'
 import { oneOf, optional, record, whole } from '../../base/options/checks.js'

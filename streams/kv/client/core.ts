@@ -1,7 +1,7 @@
 import type { Observable } from 'rxjs'
 import type { KvCommand } from '../../../src/kv/command.js'
 import type { Revision } from '../../../src/kv/ids.js'
-import type { Key } from '../../../src/kv/key.js'
+import type { Key } from '../../../src/service/key.js'
 import type { Signal } from '../../base/abort.js'
 import type { WatchMessage } from '../transport.js'
 import type { Outcome } from './outcome.js'

@@ -1,7 +1,7 @@
 import { AsyncSubject, defer, lastValueFrom, map, mergeMap, type Observable, takeUntil } from 'rxjs'
 import { isQuery } from '../../../src/kv/command.js'
 import { revision } from '../../../src/kv/ids.js'
-import type { KeyRange } from '../../../src/kv/key.js'
+import type { KeyRange } from '../../../src/service/key.js'
 import { disposing } from '../../base/dispose.js'
 import { IterableObservable } from '../../base/rx/iterable.js'
 import { optional, whole } from '../../base/options/checks.js'

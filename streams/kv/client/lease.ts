@@ -17,7 +17,7 @@ import {
 import type { KvCommand } from '../../../src/kv/command.js'
 import { type LeaseId, leaseId } from '../../../src/kv/ids.js'
 import { type LeaseNotFound, refusalMessage } from '../../../src/kv/result.js'
-import { randomId } from '../randomId.js'
+import { randomId } from '../../service/randomId.js'
 import type { OnRevoke } from './holding.js'
 import { ClientError, type Outcome } from './outcome.js'
 

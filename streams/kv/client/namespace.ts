@@ -1,6 +1,6 @@
 import { map } from 'rxjs'
 import * as either from '../../../src/either.js'
-import { type Key, key } from '../../../src/kv/key.js'
+import { type Key, key } from '../../../src/service/key.js'
 import { answerWithout, commandUnder, keyWithout, kvWithout } from '../../../src/kv/namespace.js'
 import { InvalidOption } from '../../base/options/invalidOption.js'
 import type { WatchEvent } from '../transport.js'

@@ -1,6 +1,6 @@
 import * as either from '../../../src/either.js'
 import type { KvCommand, TxnOp } from '../../../src/kv/command.js'
-import { type Key, withPrefix } from '../../../src/kv/key.js'
+import { type Key, withPrefix } from '../../../src/service/key.js'
 import type { KvAnswer } from '../../../src/kv/result.js'
 import { checkRange, rangeCommand, type RangeOptions } from '../rangeOptions.js'
 import { type Answer, expecting, type Question } from './asking.js'

@@ -6,7 +6,7 @@ import { encodeRequest } from '../../../src/kv/requestCodec.js'
 import type { Signal } from '../../base/abort.js'
 import type { ClientTuning } from './options.js'
 import { abortedWith, type ClientFailure, closed, indeterminate, malformed, type Outcome, unavailable } from './outcome.js'
-import type { Ticket } from './session.js'
+import type { Ticket } from '../../service/session.js'
 
 /** An operation from its call to its outcome. */
 export class Operation {

@@ -12,7 +12,7 @@ import type { ClientOptions, ClientTuning } from './options.js'
 import { closed, historyEnded, indeterminate, type Outcome, overloaded, refused } from './outcome.js'
 import { Queue } from './queue.js'
 import { ServerChoice } from './serverChoice.js'
-import { Session } from './session.js'
+import { Session } from '../../service/session.js'
 import { judge, type Verdict } from './verdict.js'
 
 /** One timer checks all operations at this interval, so a deadline may be late by as much. */

@@ -1,5 +1,5 @@
 import type { SchedulerLike } from 'rxjs'
-import { defaultMaxUnanswered } from '../../../src/kv/limits.js'
+import { defaultMaxUnanswered } from '../../../src/service/limits.js'
 import { check, flag, fn, having, list, scheduler, span, text, whole } from '../../base/options/checks.js'
 import { withDefaults } from '../../base/options/given.js'
 import { InvalidOption } from '../../base/options/invalidOption.js'

@@ -20,7 +20,7 @@ import {
 } from 'rxjs'
 import type { KvCommand, Range } from '../../../src/kv/command.js'
 import type { Revision } from '../../../src/kv/ids.js'
-import { type Key, withPrefix } from '../../../src/kv/key.js'
+import { type Key, withPrefix } from '../../../src/service/key.js'
 import { rootGroup } from '../../../src/kv/part.js'
 import type { KvResult } from '../../../src/kv/result.js'
 import type { Signal } from '../../base/abort.js'

@@ -20,7 +20,7 @@ import {
 } from 'rxjs'
 import type { Txn } from '../../../src/kv/command.js'
 import { leaseId, nextRevision, type Revision } from '../../../src/kv/ids.js'
-import { type Key, key, single } from '../../../src/kv/key.js'
+import { type Key, key, single } from '../../../src/service/key.js'
 import type { KeyValue } from '../../../src/kv/keyValue.js'
 import type { KvAnswer } from '../../../src/kv/result.js'
 import { WatchError } from '../watchError.js'

@@ -1,6 +1,6 @@
 import { from, Observable, of, retry, Subscription, throwError, timer } from 'rxjs'
 import { type HistoryId, nextRevision, type Revision, revision } from '../../../src/kv/ids.js'
-import type { Key } from '../../../src/kv/key.js'
+import type { Key } from '../../../src/service/key.js'
 import type { WatchMessage } from '../transport.js'
 import type { ClientOptions, ClientTuning } from './options.js'
 import { WatchError } from '../watchError.js'

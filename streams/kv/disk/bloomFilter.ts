@@ -1,5 +1,5 @@
 import { fnv1a } from '../../../src/kv/fnv1a.js'
-import type { Key } from '../../../src/kv/key.js'
+import type { Key } from '../../../src/service/key.js'
 
 /** A set of keys that may say yes for a key that it lacks, and never says no for one that it has. */
 export class BloomFilter {

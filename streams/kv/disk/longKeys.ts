@@ -1,6 +1,7 @@
-import type { Key } from '../../../src/kv/key.js'
-import { byString } from '../../../src/kv/order.js'
-import { emptyTree, type SortedTree } from '../../../src/kv/tree.js'
+import type { Key } from '../../../src/service/key.js'
+import { byString } from '../../../src/service/order.js'
+import { emptyTree } from '../../../src/kv/tree.js'
+import type { SortedTree } from '../../../src/service/sortedMap.js'
 import { endOfGroup, lowestOfGroup } from './rowKeys.js'
 
 /** Long keys that begin alike. Their rows are in no order, so all are read before the first is visited. */

@@ -1,5 +1,5 @@
 import { Reader, Writer } from '../../../src/kv/bytes.js'
-import type { Key } from '../../../src/kv/key.js'
+import type { Key } from '../../../src/service/key.js'
 import { keyValueCodec } from '../../../src/kv/keyCodec.js'
 import type { KeyValue, Write } from '../../../src/kv/keyValue.js'
 import { rowOf } from './rowKeys.js'

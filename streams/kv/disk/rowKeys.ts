@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import type { Revision } from '../../../src/kv/ids.js'
-import type { Key } from '../../../src/kv/key.js'
+import type { Key } from '../../../src/service/key.js'
 import { afterEveryKey } from '../../../src/kv/tree.js'
 
 /*

@@ -1,6 +1,6 @@
 import { either } from 'fp-ts'
 import { from, map, type Observable, of } from 'rxjs'
-import { isOutvoted } from '../../../src/kv/hashCheck/hashCheck.js'
+import { isOutvoted } from '../../../src/service/hashCheck/hashCheck.js'
 import { hashCheckIn } from '../../../src/kv/snapshot.js'
 import type { Identity } from '../../raft/storage/disk/identity.js'
 import type { OpenStorage } from '../../raft/storage/storage.js'

@@ -1,15 +1,16 @@
+import type { KvResult } from '../../../src/kv/result.js'
 import { BTreeEx } from 'sorted-btree/extended/index.js'
 import { Writer } from '../../../src/kv/bytes.js'
 import { ascii, type Codec, keyCodec, leaseIdCodec, natural, struct, usedAtCodec } from '../../../src/kv/codec.js'
-import type { Serial, SessionId } from '../../../src/kv/ids.js'
-import { keyOfBytes } from '../../../src/kv/key.js'
+import type { Serial, SessionId } from '../../../src/service/ids.js'
+import { keyOfBytes } from '../../../src/service/key.js'
 import type { Lease } from '../../../src/kv/leaseTable.js'
 import { resultCodec } from '../../../src/kv/resultCodec.js'
-import type { RememberedAnswer, SessionCall } from '../../../src/kv/sessions.js'
+import type { RememberedAnswer, SessionCall } from '../../../src/service/sessions.js'
 import { leftCodec } from '../../../src/kv/snapshotWriting.js'
 import type { Draft, Store } from '../../../src/kv/store.js'
-import type { SortedTree } from '../../../src/kv/tree.js'
-import type { Used } from '../../../src/kv/usedTable.js'
+import type { SortedTree } from '../../../src/service/sortedMap.js'
+import type { Used } from '../../../src/service/usedTable.js'
 import { Damage } from './damage.js'
 import type { Database } from './database.js'
 import type { Row } from './pages.js'
@@ -31,7 +32,7 @@ const table = <K, V>(of: MemoryTable<K, V>): MemoryTable<unknown, unknown> => of
 
 const used = <V>(value: Codec<V>): Codec<Used<V>> => struct<Used<V>>({ usedAt: usedAtCodec, bytes: natural(), value } as never)
 const word: Codec<number> = { write: (writer, n) => writer.word(n), read: (reader) => reader.word() }
-const answerCodec = struct<RememberedAnswer>({ hash: word, result: resultCodec })
+const answerCodec = struct<RememberedAnswer<KvResult>>({ hash: word, result: resultCodec })
 
 const tables: ReadonlyArray<MemoryTable<unknown, unknown>> = [
   table({

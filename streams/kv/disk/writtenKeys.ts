@@ -1,6 +1,6 @@
 import { fnv1a } from '../../../src/kv/fnv1a.js'
 import { type Revision, revision } from '../../../src/kv/ids.js'
-import type { Key } from '../../../src/kv/key.js'
+import type { Key } from '../../../src/service/key.js'
 import type { BloomFilter } from './bloomFilter.js'
 import { numberIn, positionOf, revisionIn } from './rowKeys.js'
 

@@ -1,5 +1,5 @@
-import type { Caller } from '../../../src/kv/command.js'
-import { serial, type SessionId } from '../../../src/kv/ids.js'
+import type { Caller } from '../../../src/service/caller.js'
+import { serial, type SessionId } from '../../../src/service/ids.js'
 import type { KvResult } from '../../../src/kv/result.js'
 import type { Store } from '../../../src/kv/store.js'
 

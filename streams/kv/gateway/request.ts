@@ -1,6 +1,6 @@
 import type { RequestUser } from '../../../src/kv/auth/commands.js'
 import type { KvCommand, KvRequest } from '../../../src/kv/command.js'
-import { everything } from '../../../src/kv/key.js'
+import { everything } from '../../../src/service/key.js'
 import type { ReadOptions } from '../../raft/sinks/reads.js'
 
 /** A request that needs a leader. */

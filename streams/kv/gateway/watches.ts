@@ -1,7 +1,7 @@
 import { either } from 'fp-ts'
 import { defer, finalize, type Observable } from 'rxjs'
 import type { Revision } from '../../../src/kv/ids.js'
-import type { KeyRange } from '../../../src/kv/key.js'
+import type { KeyRange } from '../../../src/service/key.js'
 import type { Compacted } from '../../../src/kv/result.js'
 import type { KvServer } from '../server/kvServer.js'
 import type { Changes, WatchOptions } from '../server/watch.js'

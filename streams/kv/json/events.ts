@@ -1,7 +1,7 @@
 import { either, function as F } from 'fp-ts'
 import * as t from 'io-ts'
 import { LeaseId, Revision } from '../../../src/kv/ids.js'
-import { type Key, keyOfBytes } from '../../../src/kv/key.js'
+import { type Key, keyOfBytes } from '../../../src/service/key.js'
 import { decodePiece, encodePiece } from '../../base/http/path.js'
 import { bytesOfBase64 } from '../../raft/wire/base64.js'
 import { keyOfText } from '../text.js'

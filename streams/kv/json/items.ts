@@ -1,4 +1,4 @@
-import { bytesOfKey, type Key } from '../../../src/kv/key.js'
+import { bytesOfKey, type Key } from '../../../src/service/key.js'
 import type { KeyValue, Write } from '../../../src/kv/keyValue.js'
 import type { KvAnswer } from '../../../src/kv/result.js'
 import { jsonOfParts } from './events.js'

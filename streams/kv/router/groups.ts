@@ -1,7 +1,7 @@
 import type { Observable } from 'rxjs'
 import type { KvCommand, Range } from '../../../src/kv/command.js'
 import type { Revision } from '../../../src/kv/ids.js'
-import { type Key, withPrefix } from '../../../src/kv/key.js'
+import { type Key, withPrefix } from '../../../src/service/key.js'
 import { type Part, root, rootGroup } from '../../../src/kv/part.js'
 import { type KvRefusal, type KvResult, refusalMessage } from '../../../src/kv/result.js'
 import { isWithin, rangesOf } from '../../../src/kv/shard.js'

@@ -16,7 +16,7 @@ import {
 } from 'rxjs'
 import type { Range } from '../../../src/kv/command.js'
 import { nextRevision, type Revision, revision } from '../../../src/kv/ids.js'
-import { type Key, withPrefix } from '../../../src/kv/key.js'
+import { type Key, withPrefix } from '../../../src/service/key.js'
 import { rootGroup } from '../../../src/kv/part.js'
 import type { WatchedPart, WatchMessage } from '../transport.js'
 import { WatchError } from '../watchError.js'

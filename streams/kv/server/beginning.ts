@@ -1,7 +1,7 @@
 import { defer, filter, ignoreElements, merge, mergeMap, type Observable, of, switchMap, take } from 'rxjs'
 import { anonymous, type KvCommand } from '../../../src/kv/command.js'
 import { historyId } from '../../../src/kv/ids.js'
-import type { Key } from '../../../src/kv/key.js'
+import type { Key } from '../../../src/service/key.js'
 import type { KvLimits } from '../../../src/kv/limits.js'
 import { encodeRequest } from '../../../src/kv/requestCodec.js'
 import type { KvResult } from '../../../src/kv/result.js'
@@ -9,9 +9,10 @@ import type { Store } from '../../../src/kv/store.js'
 import { versionOf } from '../../../src/kv/versions.js'
 import { repeatWhile } from '../../base/rx/repeating.js'
 import type { Proposal } from '../../raft/sinks/proposal.js'
-import { randomId } from '../randomId.js'
+import { randomId } from '../../service/randomId.js'
 import type { ReadEvent } from '../../raft/sinks/reading.js'
-import { type LeaderWork, whileLeading } from './leaderWork.js'
+import type { LeaderWork } from './leaderWork.js'
+import { whileLeading } from '../../service/whileLeading.js'
 
 export interface BeginningOptions extends LeaderWork {
   readonly readIndex: () => Observable<ReadEvent<unknown>>

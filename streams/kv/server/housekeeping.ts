@@ -4,8 +4,9 @@ import { revision } from '../../../src/kv/ids.js'
 import { encodeRequest } from '../../../src/kv/requestCodec.js'
 import type { KvResult } from '../../../src/kv/result.js'
 import type { Proposal, ProposalEvent } from '../../raft/sinks/proposal.js'
-import { expiry } from './expiry.js'
-import { type LeaderWork, whileLeading } from './leaderWork.js'
+import { expiry } from '../../service/expiry.js'
+import type { LeaderWork } from './leaderWork.js'
+import { whileLeading } from '../../service/whileLeading.js'
 import { present } from '../../base/rx/present.js'
 
 /**

@@ -1,4 +1,4 @@
-import { distinctUntilChanged, EMPTY, map, type Observable, type SchedulerLike, switchMap } from 'rxjs'
+import type { Observable, SchedulerLike } from 'rxjs'
 import { root } from '../../../src/kv/auth/state.js'
 import { anonymous, type KvCommand, type KvRequest } from '../../../src/kv/command.js'
 import type { Store } from '../../../src/kv/store.js'
@@ -17,11 +17,3 @@ export const asRoot = ({ auth: { isEnabled, revision } }: Pick<Store, 'auth'>, c
   caller: anonymous,
   command,
 })
-
-/** Subscribes to `work$` whenever this server begins to lead, and unsubscribes when it does not lead any more. */
-export const whileLeading = <T>(role$: Observable<Role['_tag']>, work$: Observable<T>): Observable<T> =>
-  role$.pipe(
-    map((role) => role === 'Leader'),
-    distinctUntilChanged(),
-    switchMap((leads) => (leads ? work$ : EMPTY)),
-  )

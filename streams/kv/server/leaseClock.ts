@@ -7,7 +7,8 @@ import { encodeRequest } from '../../../src/kv/requestCodec.js'
 import type { KvResult } from '../../../src/kv/result.js'
 import type { Store } from '../../../src/kv/store.js'
 import type { Proposal } from '../../raft/sinks/proposal.js'
-import { asRoot, type LeaderWork, whileLeading } from './leaderWork.js'
+import { asRoot, type LeaderWork } from './leaderWork.js'
+import { whileLeading } from '../../service/whileLeading.js'
 import { LeaseTimes } from './leaseTimes.js'
 
 export interface LeaseClockOptions extends LeaderWork {

@@ -3,7 +3,7 @@ import { defer, EMPTY, filter, map, type Observable, of, Subject, take } from 'r
 import type { AuthRefusal, RequestUser } from '../../../src/kv/auth/commands.js'
 import { refusalForRoot, userNow } from '../../../src/kv/auth/rights.js'
 import type { Store } from '../../../src/kv/store.js'
-import type { HashAlarm } from '../hashCheck/alarm.js'
+import type { HashAlarm } from '../../service/hashCheck/alarm.js'
 import type { Raft } from '../../raft/server/raftServer.js'
 import { isNewsOf, type MembershipStory } from '../../raft/sinks/membershipProgress.js'
 import { encodeReplies } from '../batchCodec.js'

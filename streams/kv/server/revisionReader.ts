@@ -1,6 +1,6 @@
 import { changesAt, type History } from '../../../src/kv/history.js'
 import type { Revision } from '../../../src/kv/ids.js'
-import type { KeyRange } from '../../../src/kv/key.js'
+import type { KeyRange } from '../../../src/service/key.js'
 import { type Change, sizeOfChange } from '../../../src/kv/keyValue.js'
 
 /** The most bytes that a watch reads of one revision, as an estimate of the memory. */

@@ -1,7 +1,7 @@
 import { EMPTY, interval, map, Observable, of, type SchedulerLike, type Subscriber, type Subscription, take } from 'rxjs'
 import { visibleIn } from '../../../src/kv/division/state.js'
 import { nextRevision, type Revision, revision } from '../../../src/kv/ids.js'
-import type { KeyRange } from '../../../src/kv/key.js'
+import type { KeyRange } from '../../../src/service/key.js'
 import { type Change, sizeOfChange } from '../../../src/kv/keyValue.js'
 import type { Store } from '../../../src/kv/store.js'
 import { check, having, optional, record, whole } from '../../base/options/checks.js'

@@ -1,5 +1,5 @@
 import { BehaviorSubject, catchError, concatMap, defer, EMPTY, filter, map, type Observable, of, Subject, switchMap, take } from 'rxjs'
-import { sessionId } from '../../../src/kv/ids.js'
+import { sessionId } from '../../../src/service/ids.js'
 import { newestLogFormat } from '../../../src/store/entry.js'
 import { repeatAfter } from '../../base/rx/repeating.js'
 import { Backoff } from '../../raft/network/tcp/backoff.js'

@@ -1,5 +1,5 @@
 import { freeze } from 'immer'
-import type { SessionId } from '../../../src/kv/ids.js'
+import type { SessionId } from '../../../src/service/ids.js'
 import { applyPatches } from '../patched.js'
 import type { State } from '../reducing.js'
 import { type PlacedTable, withTables } from '../table/inside.js'

@@ -1,4 +1,4 @@
-import type { TimeSliced } from '../../../src/kv/timeSlices.js'
+import type { TimeSliced } from '../../../src/service/timeSlices.js'
 import { type Contents, filling } from '../../../src/store/table/contents.js'
 import { linesIn } from '../../../src/store/table/lines.js'
 import { headOfLine, keyOfHead } from '../../../src/store/table/order.js'

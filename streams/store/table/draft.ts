@@ -1,5 +1,5 @@
 import { current, freeze, isDraftable } from 'immer'
-import { atOnce } from '../../../src/kv/timeSlices.js'
+import { atOnce } from '../../../src/service/timeSlices.js'
 import { stateIsFull } from '../../../src/store/size.js'
 import { type Contents, indexing, noContents, withIndexes, withRow } from '../../../src/store/table/contents.js'
 import { lineAt } from '../../../src/store/table/lines.js'

@@ -1,5 +1,5 @@
 import type { Immer, Patch } from 'immer'
-import type { TimeSliced } from '../../../src/kv/timeSlices.js'
+import type { TimeSliced } from '../../../src/service/timeSlices.js'
 import type { Contents } from '../../../src/store/table/contents.js'
 
 /*

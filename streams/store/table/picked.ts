@@ -1,4 +1,4 @@
-import { atOnce } from '../../../src/kv/timeSlices.js'
+import { atOnce } from '../../../src/service/timeSlices.js'
 import { filling } from '../../../src/store/table/contents.js'
 import { above } from '../../../src/store/table/lines.js'
 import { headOfValue, type IndexValue, isIndexValue } from '../../../src/store/table/order.js'

@@ -1,4 +1,4 @@
-import { atOnce } from '../../../src/kv/timeSlices.js'
+import { atOnce } from '../../../src/service/timeSlices.js'
 import { type Contents, indexing, withIndexes } from '../../../src/store/table/contents.js'
 import { DraftedTable } from './draft.js'
 import { type AnyTable, inside, isTable, partAt, type TableRun, tablesOfSlice, withPartAt } from './inside.js'

@@ -1,5 +1,5 @@
 import type { Patch } from 'immer'
-import { atOnce, type TimeSliced } from '../../../src/kv/timeSlices.js'
+import { atOnce, type TimeSliced } from '../../../src/service/timeSlices.js'
 import {
   type Contents,
   filling,

@@ -1,5 +1,5 @@
 import type { KvCommand, Txn } from '../../../src/kv/command.js'
-import type { Key } from '../../../src/kv/key.js'
+import type { Key } from '../../../src/service/key.js'
 import type { KeyValue } from '../../../src/kv/keyValue.js'
 import type { KvAnswer } from '../../../src/kv/result.js'
 import { HeardOf } from '../checkers/heardOf.js'

@@ -1,6 +1,6 @@
 import type { Observable } from 'rxjs'
-import { isAlarmed } from '../../../src/kv/hashCheck/hashCheck.js'
-import type { HashChecked } from '../../kv/hashCheck/checking.js'
+import { isAlarmed } from '../../../src/service/hashCheck/hashCheck.js'
+import type { HashChecked } from '../../service/hashCheck/checking.js'
 import type { SimulationContext } from '../simulate/context.js'
 
 /** No fault of a simulation makes replicas differ. So the run fails if any store ever says so, however briefly. */

@@ -1,7 +1,7 @@
 import type { KvCommand, Txn, TxnOp } from '../../../src/kv/command.js'
 import type { Compare } from '../../../src/kv/compare.js'
 import { type Revision, revision } from '../../../src/kv/ids.js'
-import { contains, type Key, key, type KeyRange, single, withPrefix } from '../../../src/kv/key.js'
+import { contains, type Key, key, type KeyRange, single, withPrefix } from '../../../src/service/key.js'
 import type { KeyValue } from '../../../src/kv/keyValue.js'
 import type { KeyValueInput } from '../linearizability/keyValueModel.js'
 import { oneOf } from '../simulate/random.js'

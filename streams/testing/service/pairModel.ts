@@ -1,4 +1,4 @@
-import type { Key } from '../../../src/kv/key.js'
+import type { Key } from '../../../src/service/key.js'
 import { type KeyValueInput, keyValueModel, type KeyValueOutput } from '../linearizability/keyValueModel.js'
 import type { Model } from '../linearizability/model.js'
 import type { Operation } from '../linearizability/operation.js'

@@ -1,4 +1,4 @@
-import type { Key } from '../../../src/kv/key.js'
+import type { Key } from '../../../src/service/key.js'
 import type { KeyValue } from '../../../src/kv/keyValue.js'
 import type { KvAnswer, KvRefusal } from '../../../src/kv/result.js'
 import type { Outcome } from '../../kv/client/outcome.js'

@@ -1,6 +1,6 @@
 import { catchError, map, type Observable, of, take, throwError, timeout } from 'rxjs'
 import { either } from 'fp-ts'
-import { type Key, withPrefix } from '../../../src/kv/key.js'
+import { type Key, withPrefix } from '../../../src/service/key.js'
 import type { Revision } from '../../../src/kv/ids.js'
 import type { BatchOutcome } from '../../kv/gateway/gateway.js'
 import { deliveryOf, messageOf } from '../../kv/memoryTransport.js'

@@ -1,5 +1,5 @@
 import { apply } from '../../../src/kv/apply.js'
-import { type Key, key, withPrefix } from '../../../src/kv/key.js'
+import { type Key, key, withPrefix } from '../../../src/service/key.js'
 import type { Change, KeyValue } from '../../../src/kv/keyValue.js'
 import type { KvResult } from '../../../src/kv/result.js'
 import { emptyStore } from '../../../src/kv/store.js'

@@ -1,6 +1,6 @@
 import { catchError, defer, EMPTY, exhaustMap, interval, merge, NEVER, type Observable, switchMap, take, takeUntil, tap, timer } from 'rxjs'
 import { filter, finalize } from 'rxjs'
-import { key, single } from '../../../src/kv/key.js'
+import { key, single } from '../../../src/service/key.js'
 import { repeatAfter } from '../../base/rx/repeating.js'
 import type { Client } from '../../kv/client/client.js'
 import { createClient } from '../../kv/client/createClient.js'

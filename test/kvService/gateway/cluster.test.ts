@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import { delayWhen, timer } from 'rxjs'
 import { anonymous } from '../../../src/kv/command.js'
-import { key } from '../../../src/kv/key.js'
+import { key } from '../../../src/service/key.js'
 import { readKey } from '../../../src/kv/query.js'
 import type { KvState } from '../../../streams/kv/server/state.js'
 import { kvStateMachine } from '../../../streams/kv/server/stateMachine.js'

@@ -1,5 +1,6 @@
-import { anonymous, type Caller, type KvRequest } from '../../../src/kv/command.js'
-import { key } from '../../../src/kv/key.js'
+import { anonymous, type KvRequest } from '../../../src/kv/command.js'
+import type { Caller } from '../../../src/service/caller.js'
+import { key } from '../../../src/service/key.js'
 import { type Gateway, gateway } from '../../../streams/kv/gateway/gateway.js'
 import { peersOf } from '../../../streams/kv/gateway/peers.js'
 import { rebuilding } from '../../../streams/kv/gateway/rebuilding.js'

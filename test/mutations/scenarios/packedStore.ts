@@ -11,7 +11,7 @@ import {
   type Store,
 } from '../../../src/kv/index.js'
 import { packing } from '../../../src/kv/packed/packing.js'
-import { atOnce } from '../../../src/kv/timeSlices.js'
+import { atOnce } from '../../../src/service/timeSlices.js'
 import { seeded } from '../../../streams/testing/random.js'
 import { findings, type Scenario, spread } from './scenario.js'
 

@@ -1,6 +1,6 @@
 import type { KvCommand } from '../../../src/kv/command.js'
 import { leaseId, revision } from '../../../src/kv/ids.js'
-import { key } from '../../../src/kv/key.js'
+import { key } from '../../../src/service/key.js'
 import { record } from '../../kvService/cluster.js'
 import { clientsOf } from '../../shards/clients.js'
 import { findings, type Scenario } from './scenario.js'

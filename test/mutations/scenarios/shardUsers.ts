@@ -1,4 +1,4 @@
-import { key } from '../../../src/kv/key.js'
+import { key } from '../../../src/service/key.js'
 import { ann, enabling, largeRight, put, withShards } from '../../shards/storeUsers.js'
 import { findings, type Scenario } from './scenario.js'
 

@@ -16,7 +16,7 @@ import {
 import { refusalToRead, refusalToWrite } from '../../../../src/kv/auth/rights.js'
 import type { Txn, TxnOp } from '../../../../src/kv/command.js'
 import type { LeaseId } from '../../../../src/kv/ids.js'
-import { bytesOfKey, type Key, keyOfBytes, single, withPrefix } from '../../../../src/kv/key.js'
+import { bytesOfKey, type Key, keyOfBytes, single, withPrefix } from '../../../../src/service/key.js'
 import type { KeyValue } from '../../../../src/kv/keyValue.js'
 import { type Answer, allPages } from '../../../kv/client/asking.js'
 import { headOf, type WaitQueueOptions, type Waiter, waiterKey, waitInQueue } from '../../../kv/client/waitQueue.js'

@@ -19,7 +19,7 @@ import {
 import type { RequestUser } from '../../../../src/kv/auth/commands.js'
 import { refusalToRead } from '../../../../src/kv/auth/rights.js'
 import { revision } from '../../../../src/kv/ids.js'
-import { bytesOfKey } from '../../../../src/kv/key.js'
+import { bytesOfKey } from '../../../../src/service/key.js'
 import { type Change, type KeyValue, pastSizeOf, sizeOf } from '../../../../src/kv/keyValue.js'
 import type { Compacted } from '../../../../src/kv/result.js'
 import type { WatchRequest as GatewayWatch } from '../../../kv/gateway/watches.js'

@@ -13,7 +13,7 @@ import { failure } from '../status.js'
 import { allowedHere } from '../users.js'
 import { apiVersion } from '../version.js'
 import { whileTaken } from '../whileTaken.js'
-import { readingSlowly } from '../../../kv/server/shrinking.js'
+import { readingSlowly } from '../../../kv/server/defragmenting.js'
 
 /** The methods of Maintenance that read all of this server's store. */
 export const wholeStore = (context: EtcdContext): Readonly<Record<string, Method>> => {

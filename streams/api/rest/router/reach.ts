@@ -3,7 +3,7 @@ import { defer, first, forkJoin, map, mergeMap, type Observable, of, throwError,
 import { refusalToRead } from '../../../../src/kv/auth/rights.js'
 import { isRead } from '../../../../src/kv/command.js'
 import type { Revision } from '../../../../src/kv/ids.js'
-import { type Key, withPrefix } from '../../../../src/kv/key.js'
+import { type Key, withPrefix } from '../../../../src/service/key.js'
 import { encodeRequest } from '../../../../src/kv/requestCodec.js'
 import { type KvResult, refusalMessage } from '../../../../src/kv/result.js'
 import { originOf } from '../../../base/http/connector.js'

@@ -1,6 +1,6 @@
 import { concatMap, filter, first, map, takeUntil } from 'rxjs'
 import { type Revision, revision } from '../../../../src/kv/ids.js'
-import type { Key } from '../../../../src/kv/key.js'
+import type { Key } from '../../../../src/service/key.js'
 import { type HttpAnswer, overloaded, problem } from '../../../base/http/answer.js'
 import { eventHeaders } from '../../../base/http/live.js'
 import { naturalIn } from '../../../base/http/path.js'

@@ -1,7 +1,7 @@
 import type { IncomingMessage } from 'node:http'
 import { EMPTY, Observable } from 'rxjs'
 import type { Revision } from '../../../../src/kv/ids.js'
-import type { Key } from '../../../../src/kv/key.js'
+import type { Key } from '../../../../src/service/key.js'
 import type { WatchMessage } from '../../transport.js'
 import type { Connector, Origin } from '../../../base/http/connector.js'
 import { acceptsOneGroup, disconnected, maxProblemLength, refusedWatch, watchPath, watchReader } from './watchReader.js'

@@ -1,5 +1,5 @@
 import { HistoryId, type Revision, revision } from '../../../../src/kv/ids.js'
-import type { Key } from '../../../../src/kv/key.js'
+import type { Key } from '../../../../src/service/key.js'
 import { WatchError } from '../../watchError.js'
 import type { WatchMessage } from '../../transport.js'
 import { denialIn } from '../../json/problem.js'

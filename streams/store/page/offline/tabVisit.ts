@@ -19,7 +19,7 @@ import {
   timer,
 } from 'rxjs'
 import type { StoreCommand } from '../../../../src/store/entry.js'
-import { sessionId } from '../../../../src/kv/ids.js'
+import { sessionId } from '../../../../src/service/ids.js'
 import { locked, released } from '../../../base/browser/locks.js'
 import { connected } from '../../../raft/storage/indexedDb/browser.js'
 import type { Records } from '../../../raft/storage/records/records.js'

@@ -1,0 +1,71 @@
+import { defaultIfEmpty, filter, firstValueFrom, map, mergeMap, type Observable, of, take, type SchedulerLike } from 'rxjs'
+import { after, type LogIndex } from '../../../src/raft/ids.js'
+import { stateMachineVersionOf } from '../../../src/raft/state/configuration.js'
+import type { Log } from '../../../src/raft/state/log.js'
+import type { WaitOptions } from '../../base/abort.js'
+import { present } from '../../base/rx/present.js'
+import { defaultClock } from '../../base/time/defaultClock.js'
+import { defaultTuning } from '../../raft/server/options.js'
+import type { Raft } from '../../raft/server/raftServer.js'
+import type { Snapshot } from '../../raft/stateMachine/stateMachine.js'
+import type { Store } from '../../store/createStore.js'
+import { linearizableReads } from '../../store/linearizableReads.js'
+import { partsOfStore } from '../../store/parts.js'
+import { emptyClients } from '../../store/replica.js'
+import { snapshotOf } from '../../store/snapshots.js'
+import { BackupError, type Contents } from './format.js'
+import type { ReadEvent } from '../../raft/sinks/reading.js'
+import { stopped } from '../../raft/sinks/stopped.js'
+
+/**
+ * The present state of a store. Sessions are named by indexes, which a restored cluster uses again. So the backup has
+ * none, and not the key that signs those of pages.
+ */
+export const storeContents = async (store: Pick<Store<unknown>, 'read' | 'raft'>, options: WaitOptions): Promise<Contents> => {
+  const { replica$, scheduler } = partsOfStore(store)
+  const [replica, { log }] = await store.read(() => [replica$.value, present(store.raft.state$)!] as const, options)
+  const kept = { ...replica, clients: emptyClients(), pagesKey: null, hashCheck: null }
+  const snapshot = await firstValueFrom(snapshotOf(kept, scheduler))
+  return contentsOf(log, snapshot, snapshot.index)
+}
+
+/** The state may be replaced by a newer one while it is read. */
+const maxAttempts = 5
+
+/** The last snapshot of a server, and the entries that it has applied since. */
+export const raftContents = <C>(
+  raft: Pick<Raft<C>, 'readIndex' | 'state$' | 'changes'>,
+  scheduler: SchedulerLike = defaultClock,
+): ((options: WaitOptions) => Promise<Contents>) => {
+  // A read is answered when the state machine has its commands. `lastApplied` may say so only a step later.
+  const shown = (event: ReadEvent<LogIndex>): Observable<ReadEvent<LogIndex>> =>
+    event._tag !== 'Read'
+      ? of(event)
+      : raft.state$.pipe(
+          filter(({ lastApplied }) => lastApplied >= event.index),
+          take(1),
+          map(() => event),
+          defaultIfEmpty(stopped),
+        )
+  const readIndex = (): Observable<ReadEvent<LogIndex>> => raft.readIndex().pipe(mergeMap(shown))
+  const servers = linearizableReads({ raft: { readIndex }, state: () => present(raft.state$), scheduler, maxReads: defaultTuning.maxReads })
+  return async (options) => {
+    for (let attempt = 0; attempt < maxAttempts; attempt++) {
+      const before = await servers.read(undefined, options)
+      if (before.log.base.index === 0) return contentsOf(before.log, { index: before.log.base.index, data: none }, before.lastApplied)
+      const first = await firstValueFrom(raft.changes(options), { defaultValue: null })
+      const { log, lastApplied } = await servers.read(undefined, options)
+      if (first?._tag === 'State' && first.index >= log.base.index) return contentsOf(log, first, lastApplied)
+    }
+    throw new BackupError('Snapshots follow each other faster than one can be read. Raise `snapshots.everyEntries`, or try later.')
+  }
+}
+
+const none = new Uint8Array(0)
+
+const contentsOf = (log: Log, { index, data }: Snapshot, last: LogIndex): Contents => ({
+  base: { index, term: log.termAt(index) ?? log.base.term },
+  snapshot: index === 0 ? none : data,
+  entries: last > index ? log.from(after(index), { maxEntries: last - index, maxBytes: Infinity }) : [],
+  stateMachineVersion: stateMachineVersionOf(log.configurationAt(last > log.base.index ? last : log.base.index)),
+})

@@ -1,0 +1,130 @@
+import * as t from 'io-ts'
+import { createHash } from 'node:crypto'
+import { Readable } from 'node:stream'
+import { LogIndex, Term, term } from '../../../src/raft/ids.js'
+import { commandEntry, type Entry, noopEntry } from '../../../src/raft/state/entry.js'
+import type { Signal, WaitOptions } from '../../base/abort.js'
+import { inMemory, inPieces, type LargeBytes, rangeOf } from '../../raft/storage/disk/largeBytes.js'
+
+/*
+ * The backup of a replica is a snapshot and the committed entries after it. So it fits any state machine.
+ *
+ *   "rxraft replica backup 1\n" | the header, as one line of JSON | the snapshot
+ *   for each entry: its term, 8 bytes | the length of its command, 4 bytes, or -1 without one | the command
+ *   the SHA-256 of all that
+ */
+
+const kind = 'rxraft replica backup '
+const magic = Buffer.from(`${kind}1\n`)
+const [frameBytes, hashBytes, maxHeaderBytes] = [12, 32, 1_024]
+
+/** A backup is read into the memory. */
+export const maxBackupBytes = 2 ** 32 - 1
+
+export interface Contents {
+  /** The last entry that the snapshot includes. Index 0: there is no snapshot. */
+  readonly base: { readonly index: LogIndex; readonly term: Term }
+  readonly snapshot: Uint8Array
+  readonly entries: ReadonlyArray<Entry>
+  readonly stateMachineVersion: number
+}
+
+const Header = t.type({ cluster: t.string, index: LogIndex, term: Term, snapshotBytes: t.number, stateMachineVersion: t.number })
+
+/** The facts about a backup. */
+export interface BackupSummary {
+  /** The option `cluster` of the replica that made it. */
+  readonly cluster: string
+  /** It has the log up to this index. */
+  readonly index: number
+}
+
+export const summaryOf = ({ cluster, base, entries }: Contents & { readonly cluster: string }): BackupSummary => ({
+  cluster,
+  index: base.index + entries.length,
+})
+
+/**
+ * Why a backup cannot be made or restored.
+ *
+ * @example
+ * await restoreReplica('monday.backup', { id: 'n1', data: '/data' }).catch((error) => error instanceof BackupError && alarm(error.message))
+ */
+export class BackupError extends Error {
+  override readonly name = 'BackupError'
+}
+
+export const tooLarge = (): BackupError => new BackupError('A backup has less than 4 GiB. Copy the directory of a stopped replica instead.')
+
+/** The contents are asked for when the stream is first read. */
+export const backupStream = (
+  cluster: string,
+  contents: (options: WaitOptions) => Promise<Contents>,
+  signal: Signal | undefined,
+): Readable => {
+  async function* pieces(): AsyncGenerator<Uint8Array, void> {
+    const hash = createHash('sha256')
+    let size = hashBytes
+    for (const piece of piecesOf(cluster, await contents({ signal }))) {
+      if (signal?.aborted === true) throw new BackupError('Aborted: the backup is not complete.', { cause: signal.reason })
+      if ((size += piece.length) > maxBackupBytes) throw tooLarge()
+      hash.update(piece)
+      yield piece
+    }
+    yield hash.digest()
+  }
+  return Readable.from(pieces(), { objectMode: false })
+}
+
+const entriesPerPiece = 256
+
+function* piecesOf(cluster: string, { base, snapshot, entries, stateMachineVersion }: Contents): Generator<Uint8Array, void> {
+  const header = { cluster, index: base.index, term: base.term, snapshotBytes: snapshot.length, stateMachineVersion }
+  yield Buffer.concat([magic, Buffer.from(`${JSON.stringify(header)}\n`)])
+  yield* inPieces(inMemory(snapshot))
+  for (let i = 0; i < entries.length; i += entriesPerPiece) yield Buffer.concat(entries.slice(i, i + entriesPerPiece).flatMap(framed))
+}
+
+const framed = (entry: Entry): ReadonlyArray<Uint8Array> => {
+  const frame = Buffer.alloc(frameBytes)
+  frame.writeDoubleBE(entry.term)
+  frame.writeInt32BE(entry.kind === 'command' ? entry.command.length : -1, 8)
+  return entry.kind === 'command' ? [frame, entry.command] : [frame]
+}
+
+/** True if these bytes begin as the backup of a replica does, in any format. */
+export const isReplicaBackup = (file: LargeBytes): boolean => file.size >= kind.length && file.read(0, kind.length).toString() === kind
+
+/** Checks and reads a backup. Throws `BackupError`. */
+export const contentsIn = (file: LargeBytes): Contents & { readonly cluster: string } => {
+  if (!isReplicaBackup(file)) throw new BackupError('This is no backup of a replica: give the bytes of `backup()`.')
+  const end = file.size - hashBytes
+  if (end < magic.length || !hashOf(rangeOf(file, 0, end)).equals(file.read(end, file.size))) throw damaged()
+  if (!file.read(0, magic.length).equals(magic))
+    throw new BackupError('A later release of rxraft made this backup: restore it with that one.')
+  const line = file.read(magic.length, Math.min(end, maxHeaderBytes))
+  const header: unknown = JSON.parse(line.subarray(0, line.indexOf('\n')).toString())
+  if (!Header.is(header)) throw damaged()
+  const { cluster, snapshotBytes, stateMachineVersion, ...base } = header
+  let at = magic.length + line.indexOf('\n') + 1
+  const take = (bytes: number): Buffer => {
+    if (at + bytes > end) throw damaged()
+    return file.read(at, (at += bytes))
+  }
+  const snapshot = take(snapshotBytes)
+  const entries: Entry[] = []
+  while (at < end) {
+    const frame = take(frameBytes)
+    const [itsTerm, length] = [term(frame.readDoubleBE()), frame.readInt32BE(8)]
+    entries.push(length < 0 ? noopEntry(itsTerm) : commandEntry(itsTerm, take(length)))
+  }
+  return { cluster, base, snapshot, entries, stateMachineVersion }
+}
+
+const hashOf = (bytes: LargeBytes): Buffer => {
+  const hash = createHash('sha256')
+  for (const piece of inPieces(bytes)) hash.update(piece)
+  return hash.digest()
+}
+
+const damaged = (): BackupError => new BackupError('The backup is damaged or not complete: its checksum does not fit. Take another one.')

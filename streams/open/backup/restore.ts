@@ -1,0 +1,83 @@
+import { randomBytes } from 'node:crypto'
+import { createReadStream } from 'node:fs'
+import { concat, lastValueFrom, type Observable, of } from 'rxjs'
+import { snapshotRef } from '../../../src/raft/ids.js'
+import { votersOnly } from '../../../src/raft/state/configuration.js'
+import { logFrom } from '../../../src/raft/state/chunkedLog.js'
+import { isBytes } from '../../../src/store/plain.js'
+import { InvalidOption } from '../../base/options/invalidOption.js'
+import { record } from '../../base/options/checks.js'
+import { writeBelonging } from '../../raft/storage/disk/belongingFile.js'
+import { copyInto, type CopySource } from '../../raft/storage/copyInto.js'
+import { termOfNewHistory } from '../../raft/storage/recoveredTerm.js'
+import type { OpenDisk } from '../../raft/storage/disk/diskStorage.js'
+import { messageOf } from '../../raft/storage/disk/errors.js'
+import { nodeFileSystem } from '../../raft/storage/disk/fileSystem.js'
+import { newIdentity } from '../../raft/storage/disk/bootstrap.js'
+import { inMemory, type LargeBytes } from '../../raft/storage/disk/largeBytes.js'
+import { makeFilled } from '../../raft/storage/disk/makeFilled.js'
+import { directoryIn, type ReplicaOptions } from '../options.js'
+import { BackupError, type BackupSummary, contentsIn, maxBackupBytes, summaryOf, tooLarge } from './format.js'
+
+/** The replica that gets a backup, and its directory, which must be missing or empty. */
+export type RestoreOptions = Pick<ReplicaOptions, 'id' | 'data'>
+
+/**
+ * Makes the directory of one replica from a backup: a path, bytes or a stream. It is the only founder of a new cluster,
+ * which never mixes with the old one. Open it as always, and the other replicas with empty directories: they join. Call
+ * it once, for one replica, and never at each start. Rejects with `BackupError` or `InvalidOption`.
+ *
+ * @example
+ * await restoreReplica('monday.backup', { id: 'n1', data: '/data' })
+ */
+export const restoreReplica = async (
+  backup: string | Uint8Array | AsyncIterable<Uint8Array>,
+  options: RestoreOptions,
+): Promise<BackupSummary> => {
+  record('options', options)
+  directoryIn(options)
+  return restoreFrom(inMemory(await bytesOf(backup)), options)
+}
+
+/** The same for a backup that is open. */
+export const restoreFrom = async (file: LargeBytes, options: RestoreOptions): Promise<BackupSummary> => {
+  const { id, data } = directoryIn(options)
+  const contents = contentsIn(file)
+  const { cluster, base, snapshot, entries, stateMachineVersion } = contents
+  const identity = newIdentity({ id, clusterId: cluster })
+  const configuration = { ...votersOnly([id]), ...(stateMachineVersion > 1 && { stateMachineVersion }) }
+  const log = logFrom({ ...base, configuration }, entries)
+  const source: CopySource = {
+    recovered: { log, commitIndex: log.lastIndex, snapshot: base.index === 0 ? null : { ref: snapshotRef(1), size: snapshot.length } },
+    snapshots: { read: (_ref, offset, maxBytes) => of(snapshot.subarray(offset, offset + maxBytes)) },
+  }
+  const founding = { clusterId: `${cluster}-${randomBytes(16).toString('hex')}`, founders: [{ id, incarnation: identity.incarnation }] }
+  const fill = (disk: OpenDisk): Observable<never> =>
+    concat(
+      copyInto(disk, source, configuration, [], termOfNewHistory(log.lastTerm, founding.clusterId)),
+      writeBelonging(data, { founding, expelled: [] }),
+    )
+  await lastValueFrom(makeFilled(data, identity, configuration, fill, nodeFileSystem)).catch((cause: unknown) => {
+    throw new BackupError(`The backup was not restored. ${messageOf(cause)}`, { cause })
+  })
+  return summaryOf(contents)
+}
+
+const bytesOf = async (backup: unknown): Promise<Uint8Array> => {
+  if (ArrayBuffer.isView(backup)) return new Uint8Array(backup.buffer, backup.byteOffset, backup.byteLength)
+  const stream: unknown = typeof backup === 'string' ? createReadStream(backup) : backup
+  if (typeof stream !== 'object' || stream === null || !(Symbol.asyncIterator in stream))
+    throw new InvalidOption('backup', 'must be a path, bytes, or a stream of bytes')
+  const pieces: Uint8Array[] = []
+  let size = 0
+  try {
+    for await (const piece of stream as AsyncIterable<unknown>) {
+      if (!isBytes(piece)) throw new TypeError('its stream gives no bytes. Open it without an encoding.')
+      if ((size += piece.length) > maxBackupBytes) throw tooLarge()
+      pieces.push(piece)
+    }
+    return Buffer.concat(pieces)
+  } catch (cause) {
+    throw new BackupError(`The backup cannot be read: ${messageOf(cause)}`, { cause })
+  }
+}

@@ -1,0 +1,47 @@
+import type { NodeId } from '../../src/raft/ids.js'
+import { members, voterSets } from '../../src/raft/state/configuration.js'
+import type { Role } from '../../src/raft/state/role.js'
+import { leaderOf } from '../../src/raft/state/server.js'
+import { present } from '../base/rx/present.js'
+import type { Autopilot } from '../raft/autopilot/autopilot.js'
+import type { Raft } from '../raft/server/raftServer.js'
+
+/** The condition of a replica, for probes and people. */
+export interface ReplicaHealth {
+  /** False once it has stopped. A replica without a leader is live: a restart would not help it. */
+  readonly isLive: boolean
+  /** True while it serves a read promptly, and does not wait for its vote. */
+  readonly isReady: boolean
+  /** Why it is not ready; null if it is. */
+  readonly reason: string | null
+  readonly role: Role['_tag'] | null
+  readonly leader: NodeId | null
+  readonly voters: ReadonlyArray<NodeId>
+  readonly learners: ReadonlyArray<NodeId>
+  /** The number of voters that may still fail. At a follower it is up to two seconds old. */
+  readonly failureTolerance: number
+}
+
+export const healthOf = (autopilot: Autopilot, raft: Pick<Raft, 'id' | 'state$' | 'stopped$'>): ReplicaHealth => {
+  const stopped = present(raft.stopped$)
+  const server = present(raft.state$)
+  if (stopped !== null || server === null) {
+    const reason = stopped !== null && 'message' in stopped ? stopped.message : `${raft.id} has stopped.`
+    return { isLive: false, isReady: false, reason, role: null, leader: null, voters: [], learners: [], failureTolerance: 0 }
+  }
+  const reason = autopilot.whyNotReady()
+  const all = members(server.log.configuration)
+  const voters = all.filter((id) => voterSets(server.log.configuration).flat().includes(id))
+  const learners = all.filter((id) => !voters.includes(id))
+  const failureTolerance = autopilot.failureTolerance()
+  return {
+    isLive: true,
+    isReady: reason === null,
+    reason,
+    role: server.role._tag,
+    leader: leaderOf(server),
+    voters,
+    learners,
+    failureTolerance,
+  }
+}

@@ -1,0 +1,57 @@
+import { getHeapStatistics } from 'node:v8'
+import { createRaft, type Raft } from '../raft/server/createRaft.js'
+import type { RaftOptions } from '../raft/server/options.js'
+import { createStore, type Store } from '../store/createStore.js'
+import type { StoreOptions } from '../store/options.js'
+import { partsOfStore } from '../store/parts.js'
+import type { AnySlice, CommandTypeOf, StateOf } from '../store/slice.js'
+import { othersIn, type ReplicaOptions } from './options.js'
+import { sizeFamilies } from './probes.js'
+import { openReplica, type Replica } from './replica.js'
+import { raftContents, storeContents } from './backup/contents.js'
+
+/** The options that a replica sets by itself. */
+type Own = 'id' | 'network' | 'storage' | 'scheduler' | 'lost' | 'group'
+
+/**
+ * Opens a replica of a store on this machine, with its data on the disk. It is the same call on every replica and at
+ * every start: the replica founds the cluster or joins it, and the cluster heals by itself (docs/replicas.md). It
+ * resolves without waiting for a leader, and commands and reads wait for one. Rejects with `InvalidOption` or
+ * `OpenError`.
+ *
+ * @example
+ * const { HOSTNAME, PEERS, SECRET } = process.env
+ * const store = await openStore({ id: HOSTNAME, peers: PEERS, secret: SECRET, data: '/data', slices: { counter } })
+ * await store.dispatch(counter.added(1)).result() // on the disks of a majority
+ */
+export const openStore = <Slices extends Readonly<Record<string, AnySlice>>>(
+  options: ReplicaOptions & Omit<StoreOptions<Slices>, Own>,
+): Promise<Store<StateOf<Slices>, CommandTypeOf<Slices>> & Replica> =>
+  openReplica(options, (parts, onTrouble) => {
+    const server = createStore({ onTrouble, heapBytes: getHeapStatistics().heap_size_limit, ...othersIn(options), ...parts })
+    return {
+      server,
+      raft: server.raft,
+      readIndex: partsOfStore(server).readIndex,
+      contents: (how) => storeContents(server, how),
+      families: () => sizeFamilies(server.size()),
+    }
+  })
+
+/**
+ * The same for a Raft server with a state machine of your own. Followers forward proposals, unless `forwardProposals`
+ * is false.
+ *
+ * @example
+ * import { utf8 } from 'rxraft'
+ *
+ * const server = await openRaft({ id: 'n1', peers: 'local', data: './data', codec: utf8 })
+ * server.changes().subscribe((change) => console.log(change))
+ */
+export const openRaft = <C = Uint8Array, R = undefined>(
+  options: ReplicaOptions & Omit<RaftOptions<C, R>, Own>,
+): Promise<Raft<C, R> & Replica> =>
+  openReplica(options, (parts) => {
+    const server = createRaft<C, R>({ forwardProposals: true, ...othersIn(options), ...parts })
+    return { server, raft: server, contents: raftContents(server, options.scheduler) }
+  })

@@ -1,0 +1,142 @@
+import type { SchedulerLike } from 'rxjs'
+import { defaultHealing, type Healing } from '../../src/raft/autopilot/healing.js'
+import { isNodeId, type NodeId } from '../../src/raft/ids.js'
+import type { Address } from '../../src/raft/state/address.js'
+import type { WaitOptions } from '../base/abort.js'
+import { allInterfaces, isLoopback, isUnspecified } from '../base/net/interfaces.js'
+import { check, flag, fn, optional, orNull, record, whole } from '../base/options/checks.js'
+import { withDefaults } from '../base/options/given.js'
+import { InvalidOption } from '../base/options/invalidOption.js'
+import { checkSpelling } from '../base/options/misspelt.js'
+import type { Credentials, Renewable } from '../base/tls/credentials.js'
+import type { Secret } from '../base/tls/secret.js'
+import type { ReplicaEvent } from '../raft/autopilot/events.js'
+import { name } from '../raft/storage/disk/bootstrap.js'
+import { addressIn, defaultPort, foundersIn, type Peers, unreachable } from './peers.js'
+
+/**
+ * The options that make a server a replica on a real machine. All but `id` are the same on every replica. A value of
+ * `process.env` fits as it is: one that is needed and not set is refused in a sentence.
+ */
+export interface ReplicaOptions extends WaitOptions {
+  /** The name of this replica: `[a-z0-9][a-z0-9._-]{0,63}`. */
+  readonly id: string | undefined
+  /**
+   * The founders, usually three. Further replicas need not be named. An entry without a name takes the first label of
+   * its host, and one without a port has 7501. `'local'` is one replica without a port, for development.
+   */
+  readonly peers: Peers | undefined
+  /** The data directory of this replica. It is made if it is missing. */
+  readonly data: string | undefined
+  /**
+   * A random text of at least 32 characters. Its holder may join, and gets all data. Of a list or of several lines,
+   * the first is shown and all are accepted. Without it or `tls`, all addresses must be on this machine.
+   */
+  readonly secret?: Secret | undefined
+  /** In place of `secret`: a certificate that names this replica, as for `tcpNetwork`. */
+  readonly tls?: Renewable<Credentials> | undefined
+  /** The name of the cluster. Replicas with another one are refused. Default `rxraft`. */
+  readonly cluster?: string | undefined
+  /**
+   * Where the others reach this replica. Default: its entry in `peers`. Without one: the address from which it reaches
+   * the founders, and their port.
+   */
+  readonly address?: string | Address | undefined
+  /** Where it listens. Default: the port of `address`, on all interfaces unless that address is loopback. */
+  readonly listen?: string | Address | undefined
+  /**
+   * False forbids founding. Set it after the first deployment: then the loss of all volumes is no first day. Default
+   * true.
+   */
+  readonly mayFound?: boolean | undefined
+  /**
+   * Whether the leader changes the members by itself, or the limits with which it does. Default: true for a cluster
+   * that has founded itself, false for one of `rxraft init` or `bootstrap`.
+   */
+  readonly heal?: boolean | Partial<Healing> | undefined
+  /** Gets each value of `event$`. Null: nothing is logged. Default: a line on the console's standard error. */
+  readonly log?: ((event: ReplicaEvent) => void) | null | undefined
+  /** The disk space for the last steps, which `rxraft incident` reads. 0: none are recorded. Default 64 MiB. */
+  readonly recorderBytes?: number | undefined
+  readonly scheduler?: SchedulerLike
+}
+
+const names = ['id', 'peers', 'data', 'secret', 'tls', 'cluster', 'address', 'listen', 'mayFound', 'heal', 'log', 'recorderBytes', 'signal']
+
+/** The options of the server itself. */
+export const othersIn = <O extends object>(options: O): Omit<O, Exclude<keyof ReplicaOptions, 'scheduler'>> =>
+  Object.fromEntries(Object.entries(options).filter(([key]) => !names.includes(key))) as O
+
+/** The place of a replica among the others. */
+export interface Place {
+  readonly peers: ReadonlyMap<NodeId, Address>
+  /** Without a host, the replica finds it out. */
+  readonly own: { readonly host: string | null; readonly port: number }
+  /** Null: it has no port. */
+  readonly listen: Address | null
+}
+
+/** Fills in the defaults and checks the options. `tcpSettings` checks `secret` and `tls`. Throws `InvalidOption`. */
+export const tunedReplica = (options: ReplicaOptions) => {
+  record('options', options)
+  checkSpelling(options, names)
+  for (const own of ['network', 'storage'])
+    if (own in options) throw new InvalidOption(own, 'is made from `peers` and `data`: leave it out, or use createStore or createRaft')
+  const { cluster = 'rxraft', mayFound = true, heal, log, recorderBytes = 64 << 20 } = options
+  const { id, data } = directoryIn(options)
+  check(
+    { cluster, mayFound, log, recorderBytes },
+    { cluster: name, mayFound: flag, log: optional(orNull(fn)), recorderBytes: whole(recorderBytes === 0 ? 0 : 1 << 20) },
+  )
+  return { ...options, id, data, cluster, mayFound, recorderBytes, ...healingIn(heal), ...placeIn(id, options) }
+}
+
+/** The name of a replica, and its directory. Throws `InvalidOption`. */
+export const directoryIn = ({ id, data }: Pick<ReplicaOptions, 'id' | 'data'>): { readonly id: NodeId; readonly data: string } => {
+  if (id === undefined || id === '') throw new InvalidOption('id', 'is not set: give each replica a name of its own, such as its host name')
+  if (!isNodeId(id)) throw new InvalidOption('id', `must match [a-z0-9][a-z0-9._-]{0,63}, not ${JSON.stringify(id)}`)
+  if (typeof data !== 'string' || data.trim() === '')
+    throw new InvalidOption('data', 'is not set: name the directory for the data of this replica')
+  return { id, data }
+}
+
+export type TunedReplica = ReturnType<typeof tunedReplica>
+
+const healingIn = (heal: ReplicaOptions['heal']): { readonly heals: boolean | null; readonly healing: Healing } => {
+  if (heal === undefined || typeof heal === 'boolean') return { heals: heal ?? null, healing: defaultHealing }
+  record('heal', heal)
+  const unknown = Object.keys(heal).find((key) => !Object.hasOwn(defaultHealing, key))
+  if (unknown !== undefined) throw new InvalidOption(`heal.${unknown}`, `is no option: there are ${Object.keys(defaultHealing).join(', ')}`)
+  const healing = withDefaults(defaultHealing, heal)
+  for (const [key, value] of Object.entries(healing)) whole(key === 'maxVoters' ? 3 : 1)(`heal.${key}`, value)
+  if (healing.maxVoters % 2 === 0) throw new InvalidOption('heal.maxVoters', 'must be odd: one voter more survives no further failure')
+  return { heals: true, healing }
+}
+
+const placeIn = (id: NodeId, options: ReplicaOptions): Place => {
+  const local = { host: '127.0.0.1', port: defaultPort }
+  if (options.peers === 'local') return { peers: new Map([[id, local]]), own: local, listen: null }
+  const peers = foundersIn(options.peers)
+  const ports = new Set([...peers.values()].map(({ port }) => port))
+  const [port = defaultPort] = peers.has(id) ? [peers.get(id)!.port] : ports
+  const given = options.listen === undefined ? undefined : addressIn('listen', options.listen, port)
+  const address = options.address === undefined ? peers.get(id) : addressIn('address', options.address, port)
+  if (address !== undefined && isUnspecified(address.host) && address.host !== peers.get(id)?.host)
+    throw unreachable('address', address.host)
+  const hosts = [...peers.values(), ...(address === undefined ? [] : [address])].map(({ host }) => host)
+  const isNear = hosts.every(isLoopback)
+  if (address === undefined && given === undefined && ports.size > 1)
+    throw new InvalidOption(
+      'id',
+      `${id} is not in \`peers\` (${[...peers.keys()].join(', ')}): correct it, or give this further replica an \`address\``,
+    )
+  const listen = given ?? { host: isNear ? (address?.host ?? local.host) : allInterfaces(hosts), port: address?.port ?? port }
+  const far = [...hosts, listen.host].find((host) => !isLoopback(host))
+  if (options.secret === undefined && options.tls === undefined && far !== undefined)
+    throw new InvalidOption(
+      'secret',
+      `is not set, and ${far} is no loopback address. A replica that joins gets all data: give all replicas the same secret (\`openssl rand -hex 32\`), or \`tls\``,
+    )
+  const isSpecific = given !== undefined && !isUnspecified(given.host)
+  return { peers, own: address ?? { host: isSpecific ? given.host : null, port: listen.port }, listen }
+}

@@ -1,0 +1,78 @@
+import { firstValueFrom, takeUntil } from 'rxjs'
+import { gauge, type MetricFamily, raftFamilies, toleranceFamily } from '../raft/server/metricFamilies.js'
+import { prometheusText, prometheusType } from '../raft/server/prometheusText.js'
+import { stall$ } from '../recorder/eventLoop.js'
+import { processText } from '../recorder/processMetrics.js'
+import type { Raft } from '../raft/server/raftServer.js'
+import type { ReplicaHealth } from './health.js'
+
+/** A request and a response of `node:http` or `node:http2`, by their structure. */
+interface Request {
+  readonly method?: string | undefined
+  readonly url?: string | undefined
+}
+interface Response {
+  readonly headersSent: boolean
+  writeHead(status: number, headers: Record<string, string>): unknown
+  end(body: string): unknown
+}
+
+/** Probes and metrics for the HTTP server of the application. */
+export interface Probes {
+  /** Its metrics in Prometheus' text format (docs/metrics.md), without those of the process. */
+  metrics(): Promise<string>
+  /**
+   * Answers `GET /livez`, `/readyz` and `/metrics`, and returns true. For any other request it calls `next`, and
+   * returns false. So it is a middleware for Express too.
+   */
+  readonly handle: (request: Request, response: Response, next?: () => void) => boolean
+}
+
+/** The metrics of a store's size. */
+export const sizeFamilies = ({
+  bytes,
+  maxBytes,
+}: {
+  readonly bytes: number
+  readonly maxBytes: number | null
+}): ReadonlyArray<MetricFamily> => [
+  gauge('state_bytes', 'The size of the state, as it counts for maxStateBytes.', bytes),
+  ...(maxBytes === null ? [] : [gauge('state_max_bytes', 'The limit of that size.', maxBytes)]),
+]
+
+export const probesOf = (
+  health: () => ReplicaHealth,
+  raft: Pick<Raft, 'metrics$' | 'stopped$'>,
+  families: () => ReadonlyArray<MetricFamily> = () => [],
+): Probes => {
+  stall$.pipe(takeUntil(raft.stopped$)).subscribe()
+  const metrics = async (): Promise<string> => {
+    const ofRaft = await firstValueFrom(raft.metrics$, { defaultValue: null })
+    const { isReady, voters, failureTolerance } = health()
+    return prometheusText([
+      ...(ofRaft === null ? [] : raftFamilies(ofRaft)),
+      gauge('ready', '1 while this replica serves a read promptly, and does not wait for its vote.', Number(isReady)),
+      gauge('voters', 'Members that vote.', voters.length),
+      toleranceFamily(failureTolerance),
+      ...families(),
+    ])
+  }
+  const handle: Probes['handle'] = ({ method, url = '' }, response, next) => {
+    const send = (status: number, type: string, body: string): void => {
+      if (response.headersSent) return
+      response.writeHead(status, { 'content-type': type, 'cache-control': 'no-store' })
+      response.end(body)
+    }
+    const path = method === 'GET' || method === 'HEAD' ? url.split('?', 1)[0] : null
+    if (path === '/metrics') void metrics().then((text) => send(200, prometheusType, text + processText()))
+    else if (path === '/livez' || path === '/readyz') {
+      const now = health()
+      send((path === '/livez' ? now.isLive : now.isReady) ? 200 : 503, 'application/json', `${JSON.stringify(now)}\n`)
+    } else {
+      next?.()
+      return false
+    }
+    return true
+  }
+  return { metrics, handle }
+}

@@ -1,0 +1,134 @@
+import type { Readable } from 'node:stream'
+import { join } from 'node:path'
+import { concatMap, firstValueFrom, map, merge, take } from 'rxjs'
+import type { NodeId } from '../../src/raft/ids.js'
+import { signalIn, type WaitOptions, whenAborted } from '../base/abort.js'
+import { IterableObservable } from '../base/rx/iterable.js'
+import { warn } from '../base/warn.js'
+import type { Autopilot } from '../raft/autopilot/autopilot.js'
+import type { ReplicaEvent } from '../raft/autopilot/events.js'
+import type { Piloted } from '../raft/autopilot/healer.js'
+import type { Network } from '../raft/network/network.js'
+import type { Raft, StopReason } from '../raft/server/createRaft.js'
+import type { MetricFamily } from '../raft/server/metricFamilies.js'
+import type { Storage } from '../raft/storage/storage.js'
+import { flightRecorder } from '../recorder/flightRecorder.js'
+import { rejectionText, rewordRejections } from './advice.js'
+import { machineOf } from './machine.js'
+import { type ReplicaOptions, type TunedReplica, tunedReplica } from './options.js'
+import { backupStream, type Contents } from './backup/format.js'
+import { healthOf, type ReplicaHealth } from './health.js'
+import { type Probes, probesOf } from './probes.js'
+
+/** The members that `openStore` and `openRaft` add to their server. */
+export interface Replica extends Probes {
+  /** The things that it does and notices by itself, each with its reason. Replays the last 64. */
+  readonly event$: IterableObservable<ReplicaEvent>
+  /** Its condition at this moment. */
+  health(): ReplicaHealth
+  /**
+   * A backup as a stream of bytes, for `restoreReplica`. It has all that any replica had acknowledged when it began. It
+   * waits for a leader, and the cluster serves meanwhile. If the stream fails, there is no backup.
+   */
+  backup(options?: WaitOptions): Readable
+}
+
+/**
+ * Why a replica could not be opened. `reason` is that of its `stopped$`.
+ *
+ * @example
+ * await openStore({ id: 'n1', peers: 'local', data: './data', slices: { counter } }).catch((error) => {
+ *   if (error instanceof OpenError && error.reason._tag === 'Locked') alarm('it runs already')
+ * })
+ */
+export class OpenError extends Error {
+  override readonly name = 'OpenError'
+  constructor(
+    readonly reason: StopReason,
+    options?: { readonly cause?: unknown },
+  ) {
+    super('message' in reason ? reason.message : 'Aborted: the replica was not opened.', options)
+  }
+}
+
+/** The parts from which a server is made. */
+interface Parts {
+  readonly id: NodeId
+  readonly network: Network
+  readonly storage: Storage
+}
+
+type AnyRaft = Omit<Raft<never>, 'apply$' | 'applyFrom' | 'changes'>
+
+/** A server that is not started yet. */
+interface Made<S> {
+  readonly server: S
+  readonly raft: AnyRaft
+  readonly contents: (options: WaitOptions) => Promise<Contents>
+  /** The read that shows its readiness, if that of `raft` is answered too early. */
+  readonly readIndex?: Piloted['readIndex']
+  /** The metrics of its state machine. */
+  readonly families?: () => ReadonlyArray<MetricFamily>
+}
+
+/** Makes a server with an autopilot, and starts it. Resolves when its disk is read and its port is open. */
+export const openReplica = async <S extends { start(): void }>(
+  options: ReplicaOptions,
+  make: (parts: Parts, onTrouble: (warning: string) => void) => Made<S>,
+): Promise<S & Replica> => {
+  const tuned = tunedReplica(options)
+  const signal = signalIn({ signal: tuned.signal })
+  const { autopilot, listening$ } = machineOf(tuned)
+  const notice = (message: string): void => autopilot.events.report({ _tag: 'Notice', level: 'warn', message })
+  const {
+    server,
+    raft,
+    contents,
+    families,
+    readIndex = () => raft.readIndex(),
+  } = make({ id: tuned.id, network: autopilot.network, storage: autopilot.storage }, notice)
+  autopilot.steer({ ...raft, readIndex })
+  report(tuned, autopilot, raft)
+  const opened = firstValueFrom(
+    merge(
+      raft.state$.pipe(
+        take(1),
+        concatMap(() => listening$),
+        map(() => null),
+      ),
+      raft.stopped$.pipe(map((reason) => new OpenError(reason))),
+      whenAborted(signal).pipe(map((cause) => new OpenError({ _tag: 'Killed' }, { cause }))),
+    ),
+  )
+  if (signal?.aborted !== true) server.start()
+  const error = await opened
+  if (error !== null) {
+    raft.kill()
+    throw error
+  }
+  raft.stopped$.subscribe((reason) => {
+    if ('message' in reason)
+      autopilot.events.report({ _tag: 'Stopped', level: 'error', message: `${tuned.id} has stopped. ${reason.message}` })
+    autopilot.events.event$.complete()
+  })
+  const health = (): ReplicaHealth => healthOf(autopilot, raft)
+  const backup = (how?: WaitOptions): Readable => backupStream(tuned.cluster, contents, signalIn(how))
+  return Object.assign(server, {
+    event$: new IterableObservable(autopilot.events.event$),
+    health,
+    backup,
+    ...probesOf(health, raft, families),
+  })
+}
+
+/** Sends all that an operator should know to the events, and these to the log. */
+const report = ({ id, data, recorderBytes: maxBytes, log }: TunedReplica, autopilot: Autopilot, raft: AnyRaft): void => {
+  const { events } = autopilot
+  if (log !== null) events.event$.subscribe(log ?? (({ level, message }) => warn(`${id} ${level}: ${message}`)))
+  rewordRejections(raft, autopilot)
+  raft.rejected$.subscribe((rejected) => events.holds({ _tag: 'Rejected', level: 'warn', message: rejectionText(rejected) }, 0))
+  if (maxBytes > 0)
+    flightRecorder(raft, { directory: join(data, 'steps'), maxBytes }).subscribe((message) =>
+      events.report({ _tag: 'Notice', level: 'warn', message }),
+    )
+}

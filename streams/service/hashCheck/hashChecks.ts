@@ -1,0 +1,101 @@
+import {
+  auditTime,
+  BehaviorSubject,
+  combineLatest,
+  distinctUntilChanged,
+  EMPTY,
+  filter,
+  ignoreElements,
+  map,
+  merge,
+  type Observable,
+  skip,
+  switchMap,
+  takeUntil,
+  tap,
+} from 'rxjs'
+import { isOutvoted } from '../../../src/service/hashCheck/hashCheck.js'
+import { membersOf } from '../../../src/raft/state/configuration.js'
+import { IterableObservable } from '../../base/rx/iterable.js'
+import { present } from '../../base/rx/present.js'
+import type { Raft } from '../../raft/server/raftServer.js'
+import { warn } from '../../base/warn.js'
+import { type Advice, alarmOf, type HashAlarm } from './alarm.js'
+import { checking, type CheckingOptions, type HashChecked } from './checking.js'
+import { handingOver } from './outvoted.js'
+
+export interface HashChecksOptions<S extends HashChecked> extends CheckingOptions<S> {
+  readonly raft: Raft
+  readonly advice: Advice
+  /** True if a replica stops serving while it is outvoted. */
+  readonly stopIfOutvoted: boolean
+  /** Replaces the log by a snapshot of the present store. */
+  readonly takeSnapshot: () => Observable<unknown>
+}
+
+export interface HashChecks {
+  /** The alarm as this server knows it now. */
+  readonly alarm: () => HashAlarm | null
+  /** The same for people, a second late. Replays the last. */
+  readonly alarm$: IterableObservable<HashAlarm | null>
+  /** True while this replica must not serve. It changes before any other subscriber sees the store that says so. */
+  readonly isStopped$: BehaviorSubject<boolean>
+  /** True while no snapshot may leave this server. */
+  readonly withholds: () => boolean
+  /** Does the work. Emits nothing. */
+  readonly run$: Observable<never>
+}
+
+/** An alarm is not announced if it ends within this time, as one does in a log that is replayed. */
+const settleMs = 1_000
+
+/** The hash checks of a server, for the key/value store and for `rxraft/store` (docs/hash-checks.md). */
+export const hashChecks = <S extends HashChecked>(options: HashChecksOptions<S>): HashChecks => {
+  const { raft, store$, advice, stopIfOutvoted, takeSnapshot, scheduler } = options
+  const check = () => store$.value.hashCheck
+  const check$ = store$.pipe(map(check), distinctUntilChanged())
+  const change$ = combineLatest([check$, raft.configuration$])
+  const self = () => ({ id: raft.id, incarnation: present(raft.state$)?.incarnation ?? null })
+
+  const isStopped$ = new BehaviorSubject(false)
+  change$
+    .pipe(
+      map(() => stopIfOutvoted && isOutvoted(check(), self())),
+      filter((isStopped) => isStopped !== isStopped$.value),
+    )
+    .subscribe((isStopped) => isStopped$.next(isStopped))
+
+  const alarm = (): HashAlarm | null => {
+    const configuration = present(raft.state$)?.log.configuration
+    const others = configuration === undefined ? [] : membersOf(configuration).filter(({ id }) => id !== raft.id)
+    return alarmOf(check(), [self(), ...others], advice)
+  }
+  const alarm$ = new BehaviorSubject<HashAlarm | null>(null)
+  const isNews = (): boolean => alarm()?.message !== alarm$.value?.message
+  const announcing$ = change$.pipe(
+    filter(isNews),
+    auditTime(settleMs, scheduler),
+    filter(isNews),
+    map(alarm),
+    tap((found) => {
+      if (found !== null && !alarm$.observed) warn(found.message)
+      alarm$.next(found)
+    }),
+  )
+  // With the verdict in its snapshot, a replica is stopped from its next start on, before it has heard any leader.
+  const keeping$ = isStopped$.pipe(
+    skip(1),
+    auditTime(0, scheduler),
+    filter(() => store$.value.appliedIndex > (present(raft.state$)?.log.base.index ?? Infinity)),
+    switchMap(takeSnapshot),
+  )
+  const handingOver$ = isStopped$.pipe(switchMap((isStopped) => (isStopped ? handingOver(raft, check, scheduler) : EMPTY)))
+  return {
+    alarm,
+    alarm$: new IterableObservable(alarm$.pipe(takeUntil(raft.stopped$))),
+    isStopped$,
+    // A server that has not read its own snapshot yet does not know its standing.
+    withholds: () => isStopped$.value || (stopIfOutvoted && store$.value.appliedIndex === 0),
+    run$: merge(announcing$, keeping$, handingOver$, checking(options)).pipe(ignoreElements()),
+  }
+}
