@@ -1,0 +1,36 @@
+import { Observable, type OperatorFunction } from 'rxjs'
+import type { Transition } from '../../../src/transition.js'
+
+/**
+ * A `scan` for a pure step with effects. It emits each transition, and runs to completion: an event that a subscriber
+ * causes while it performs the effects waits until all of them are performed. So does the end of the events.
+ */
+export const transitions =
+  <State, Event, Effect>(
+    step: (state: State, event: Event) => Transition<State, Effect>,
+    initial: State,
+  ): OperatorFunction<Event, Transition<State, Effect>> =>
+  (event$) =>
+    new Observable((subscriber) => {
+      let state = initial
+      const queue: Array<() => void> = []
+      const inTurn = (task: () => void): void => {
+        if (queue.push(task) > 1) return
+        try {
+          for (const next of queue) if (!subscriber.closed) next()
+        } catch (error) {
+          subscriber.error(error)
+        }
+        queue.length = 0
+      }
+      const take = (event: Event): void => {
+        const transition = step(state, event)
+        state = transition[0]
+        subscriber.next(transition)
+      }
+      return event$.subscribe({
+        next: (event) => inTurn(() => take(event)),
+        error: (error: unknown) => inTurn(() => subscriber.error(error)),
+        complete: () => inTurn(() => subscriber.complete()),
+      })
+    })
