@@ -79,14 +79,3 @@ export interface Call<Event, Result> extends Observable<Event> {
   /** Resolves with the result. A signal ends only this wait, and the call goes on. */
   result(options?: WaitOptions): Promise<Result>
 }
-
-/** `call.result()`. If the signal is aborted first, it rejects with the error that `errorOf` makes. */
-export const resultUnlessAborted = <Result>(
-  call: Call<unknown, Result>,
-  options: WaitOptions,
-  errorOf: (options: { readonly cause: unknown }) => Error,
-): Promise<Result> =>
-  new Promise((resolve, reject) => {
-    abortedBefore(call, signalIn(options)).subscribe((cause) => reject(errorOf({ cause })))
-    call.result().then(resolve, reject)
-  })

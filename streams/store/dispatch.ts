@@ -1,7 +1,8 @@
-import { AsyncSubject, Observable, takeUntil } from 'rxjs'
+import { AsyncSubject, type Observable, takeUntil } from 'rxjs'
+import { type Either, left, right } from '../../src/either.js'
 import { stateIsFull } from '../../src/store/size.js'
-import { type Aborted, signalIn, type WaitOptions, whenAborted } from '../base/abort.js'
-import { warnOfAwait } from '../base/awaited.js'
+import { type Aborted, type WaitOptions, whenAborted } from '../base/abort.js'
+import { CallHandle, type CallKind } from '../base/callHandle.js'
 import { type Stopped, stoppedSentence } from '../raft/sinks/stopped.js'
 
 /**
@@ -96,18 +97,20 @@ const sentence = (reason: DispatchFailure): string => {
   }
 }
 
+const dispatchKind: CallKind<DispatchFailure> = { name: 'store.dispatch(…)', Error: DispatchError }
+
 /**
  * A command that was dispatched: an Observable that emits how it ended, and completes. It replays that to late
  * subscribers. The call dispatches once; subscribing and unsubscribing only watch. It is no promise: await its
- * `result()` or its `outcome()`.
+ * `outcome()`, or its `result()`, which resolves with the command's index in the log and rejects with a `DispatchError`
+ * if it was not reduced. A `signal` there acts as one at `dispatch`.
  *
  * @example
  * const dispatched: Dispatched = store.dispatch(counter.added(1))
  * await dispatched.result() // committed, and reduced here
  */
-export class Dispatched<V = unknown, E = unknown> extends Observable<DispatchEvent<V, E>> {
+export class Dispatched<V = unknown, E = unknown> extends CallHandle<DispatchEvent<V, E>, number, DispatchFailure> {
   private readonly end$ = new AsyncSubject<DispatchEvent>()
-  private aborted: { readonly cause: unknown } | undefined
 
   /** @internal `withdraw` ends the command as `Aborted`, or as `Indeterminate` if it is too late for that. */
   constructor(private readonly withdraw: () => void = () => undefined) {
@@ -115,30 +118,37 @@ export class Dispatched<V = unknown, E = unknown> extends Observable<DispatchEve
   }
 
   /**
-   * Resolves with the command's index in the log. Rejects with a `DispatchError` if it was not reduced. A `signal` here
-   * acts as one at `dispatch`.
-   */
-  result(options?: WaitOptions): Promise<number> {
-    return this.settled(options, (event) => (event._tag === 'Reduced' ? event.index : null))
-  }
-
-  /**
    * Resolves with the reducer's verdict: `Reduced` with its `answer`, or `Declined` with its `reason`. Rejects with a
    * `DispatchError` at any other ending.
    */
   outcome(options?: WaitOptions): Promise<DispatchOutcome<V, E>> {
-    return this.settled(options, (event) =>
-      event._tag === 'Reduced' || event._tag === 'Declined' ? (event as DispatchOutcome<V, E>) : null,
+    return this.settled(options, (event: DispatchEvent) =>
+      event._tag === 'Reduced' || event._tag === 'Declined' ? right(event as DispatchOutcome<V, E>) : left(event),
     )
   }
 
   /** @internal */
-  abortWith(signal: WaitOptions['signal']): this {
+  protected get kind(): CallKind<DispatchFailure> {
+    return dispatchKind
+  }
+
+  /** @internal */
+  endOf(event: DispatchEvent): Either<DispatchFailure, number> | null {
+    return event._tag === 'Reduced' ? right(event.index) : left(event)
+  }
+
+  /** @internal */
+  interrupted(): DispatchFailure {
+    return { _tag: 'Indeterminate' }
+  }
+
+  /** @internal A signal withdraws the command. */
+  override abortWith(signal: WaitOptions['signal']): this {
     if (signal === undefined) return this
     whenAborted(signal)
       .pipe(takeUntil(this.end$))
       .subscribe((cause) => {
-        this.aborted = { cause }
+        this.abortion = { cause }
         this.withdraw()
       })
     return this
@@ -149,20 +159,5 @@ export class Dispatched<V = unknown, E = unknown> extends Observable<DispatchEve
     this.end$.next(event)
     this.end$.complete()
     return this
-  }
-
-  private get then(): undefined {
-    warnOfAwait('store.dispatch(…)')
-    return undefined
-  }
-
-  private settled<T>(options: WaitOptions | undefined, valueOf: (event: DispatchEvent) => T | null): Promise<T> {
-    return new Promise((resolve, reject) => {
-      this.abortWith(signalIn(options)).end$.subscribe((event) => {
-        const value = valueOf(event)
-        if (value === null) reject(new DispatchError(event as DispatchFailure, this.aborted))
-        else resolve(value)
-      })
-    })
   }
 }

@@ -1,16 +1,16 @@
 import type { LogIndex } from '../../../src/raft/ids.js'
-import { aborted, signalIn, type WaitOptions } from '../../base/abort.js'
+import { signalIn, type WaitOptions } from '../../base/abort.js'
 import { fn, oneOf, optional } from '../../base/options/checks.js'
 import type { MembershipSink } from '../sinks/membership.js'
-import { MembershipError, type MembershipFailure, MembershipStory } from '../sinks/membershipProgress.js'
-import { LeadershipTransfer, TransferError, type TransferFailure } from '../sinks/leadershipTransfer.js'
-import { Proposal, ProposalError, type ProposalFailure } from '../sinks/proposal.js'
+import { membershipKind, MembershipStory } from '../sinks/membershipProgress.js'
+import { LeadershipTransfer, transferKind } from '../sinks/leadershipTransfer.js'
+import { Proposal, proposalKind } from '../sinks/proposal.js'
 import type { ProposalsSink } from '../sinks/proposals.js'
-import { ReadError, Reading } from '../sinks/reading.js'
+import { Reading, readKind } from '../sinks/reading.js'
 import type { ReadOptions, ReadsSink } from '../sinks/reads.js'
 import { stopped } from '../sinks/stopped.js'
 import type { TransfersSink } from '../sinks/transfer.js'
-import { abortable } from './abortable.js'
+import { Abortable } from './abortable.js'
 import { type Membership, membershipRequest } from './membershipRequest.js'
 import { checkedId } from './options.js'
 import type { Raft } from './raftServer.js'
@@ -42,7 +42,7 @@ export const asking = <R, Input>(options: AskingOptions<R, Input>): Calls<R, Inp
     fn('read', read)
     aConsistency('consistency', how?.consistency)
     if (signal === undefined) return beginRead(read, how)
-    return abortable(signal, reads, () => beginRead((index) => (signal.aborted ? undefined : read(index)), how))
+    return new Abortable(signal, readKind, () => beginRead((index) => (signal.aborted ? undefined : read(index)), how))
   }
   // Only a call with a signal can end as `Aborted`. The overloads of `Raft` say so.
   /* eslint-disable @typescript-eslint/no-unsafe-class-instance-assignment -- the overloads give another type */
@@ -50,7 +50,7 @@ export const asking = <R, Input>(options: AskingOptions<R, Input>): Calls<R, Inp
     propose: (command: Input, how?: WaitOptions) => {
       const signal = signalIn(how)
       const bytes = encode(command)
-      return signal === undefined ? propose(bytes) : abortable(signal, proposals, propose.bind(null, bytes))
+      return signal === undefined ? propose(bytes) : new Abortable(signal, proposalKind, propose.bind(null, bytes))
     },
     read$,
     readIndex: (how?: ReadOptions & WaitOptions) => read$((index) => index, how),
@@ -58,13 +58,13 @@ export const asking = <R, Input>(options: AskingOptions<R, Input>): Calls<R, Inp
       const signal = signalIn(how)
       const request = membershipRequest(change)
       const begin = (): MembershipStory => (hasStopped() ? asStopped(new MembershipStory()) : members.changeMembership(request))
-      return signal === undefined ? begin() : abortable(signal, changes, begin)
+      return signal === undefined ? begin() : new Abortable(signal, membershipKind, begin)
     },
     transferLeadership: (to?: string, how?: WaitOptions) => {
       const signal = signalIn(how)
       const id = to === undefined ? null : checkedId(to, 'to')
       const begin = (): LeadershipTransfer => (hasStopped() ? asStopped(new LeadershipTransfer()) : operators.transfer(id))
-      return signal === undefined ? begin() : abortable(signal, transfers, begin)
+      return signal === undefined ? begin() : new Abortable(signal, transferKind, begin)
     },
   } as Calls<R, Input>
 }
@@ -72,12 +72,6 @@ export const asking = <R, Input>(options: AskingOptions<R, Input>): Calls<R, Inp
 export type Calls<R, Input> = Pick<Raft<never, R, Input>, 'propose' | 'read$' | 'readIndex' | 'changeMembership' | 'transferLeadership'>
 
 const aConsistency = optional(oneOf('linearizable', 'lease', 'stale'))
-
-const failureOf = <Failure>(call: { indeterminate(): Failure }): Failure => call.indeterminate()
-const proposals = { name: 'server.propose(…)', failureOf: failureOf<ProposalFailure>, Error: ProposalError }
-const reads = { name: 'server.readIndex()` or `await server.read$(…)', failureOf: () => aborted, Error: ReadError }
-const changes = { name: 'server.changeMembership(…)', failureOf: failureOf<MembershipFailure>, Error: MembershipError }
-const transfers = { name: 'server.transferLeadership(…)', failureOf: failureOf<TransferFailure>, Error: TransferError }
 
 const ended = <R>(proposal: Proposal<R>): Proposal<R> => {
   proposal.end(stopped)

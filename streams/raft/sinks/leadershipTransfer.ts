@@ -1,8 +1,9 @@
-import { Observable, ReplaySubject } from 'rxjs'
+import { ReplaySubject } from 'rxjs'
+import { type Either, left, right } from '../../../src/either.js'
 import type { TransferRefusal } from '../../../src/raft/error.js'
 import type { NodeId, Term } from '../../../src/raft/ids.js'
-import { type Aborted, resultUnlessAborted, type WaitOptions } from '../../base/abort.js'
-import { warnOfAwait } from '../../base/awaited.js'
+import type { Aborted } from '../../base/abort.js'
+import { CallHandle, type CallKind } from '../../base/callHandle.js'
 import { type Stopped, stoppedSentence } from './stopped.js'
 
 /**
@@ -95,15 +96,18 @@ export const transferSentence = (reason: TransferFailure): string => {
   }
 }
 
+export const transferKind: CallKind<TransferFailure> = { name: 'server.transferLeadership(…)', Error: TransferError }
+
 /**
  * A transfer of leadership: an Observable of its progress. It replays to late subscribers and completes with its last
  * event. The call starts the transfer once; subscribing and unsubscribing only watch it.
+ * `result()` resolves with the new leader, or rejects with a `TransferError`.
  *
  * @example
  * server.transferLeadership('n2').subscribe((event) => console.log(event._tag)) // Started, Transferred
  * const { leader } = await server.transferLeadership().result()
  */
-export class LeadershipTransfer extends Observable<TransferEvent> {
+export class LeadershipTransfer extends CallHandle<TransferEvent, NewLeader, TransferFailure> {
   /** It holds at most two events. */
   private readonly event$ = new ReplaySubject<TransferEvent>(2)
 
@@ -112,27 +116,19 @@ export class LeadershipTransfer extends Observable<TransferEvent> {
     super((subscriber) => this.event$.subscribe(subscriber))
   }
 
-  /**
-   * Resolves with the new leader. Rejects with a `TransferError` if the transfer fails, or if the signal is aborted
-   * first.
-   */
-  result(options?: WaitOptions): Promise<NewLeader> {
-    if (options !== undefined) return resultUnlessAborted<NewLeader>(this, options, (how) => new TransferError(this.indeterminate(), how))
-    return new Promise((resolve, reject) => {
-      this.subscribe((event) => {
-        if (event._tag === 'Transferred') resolve({ leader: event.leader, term: event.term })
-        else if (event._tag !== 'Started') reject(new TransferError(event))
-      })
-    })
-  }
-
-  private get then(): undefined {
-    warnOfAwait('server.transferLeadership(…)')
-    return undefined
+  /** @internal */
+  protected get kind(): CallKind<TransferFailure> {
+    return transferKind
   }
 
   /** @internal */
-  indeterminate(): TransferFailure {
+  endOf(event: TransferEvent): Either<TransferFailure, NewLeader> | null {
+    if (event._tag === 'Started') return null
+    return event._tag === 'Transferred' ? right({ leader: event.leader, term: event.term }) : left(event)
+  }
+
+  /** @internal */
+  interrupted(): TransferFailure {
     return { _tag: 'Indeterminate' }
   }
 

@@ -1,9 +1,10 @@
-import { Observable, type Subscriber } from 'rxjs'
+import type { Subscriber } from 'rxjs'
+import { type Either, left, right } from '../../../src/either.js'
 import type { LogIndex, NodeId } from '../../../src/raft/ids.js'
 import { type MembershipRefusal, membershipSentence } from '../../../src/raft/membershipRefusal.js'
 import type { Configuration } from '../../../src/raft/state/configuration.js'
-import { type Aborted, resultUnlessAborted, type WaitOptions } from '../../base/abort.js'
-import { warnOfAwait } from '../../base/awaited.js'
+import type { Aborted } from '../../base/abort.js'
+import { CallHandle, type CallKind } from '../../base/callHandle.js'
 import { type Stopped, stoppedSentence } from './stopped.js'
 
 /**
@@ -74,15 +75,18 @@ export const membershipFailure = (reason: MembershipFailure): string => {
     : membershipSentence(reason)
 }
 
+export const membershipKind: CallKind<MembershipFailure> = { name: 'server.changeMembership(…)', Error: MembershipError }
+
 /**
  * A change of members: an Observable of its progress. The call starts the change once; subscribing and unsubscribing
  * only watch it. A late subscriber gets the stages from the beginning, with only the last `CatchingUp` of each server.
+ * `result()` resolves with the last committed configuration, or rejects with a `MembershipError`.
  *
  * @example
  * server.changeMembership({ add: [{ id: 'n4' }] }).subscribe((stage) => console.log(stage._tag)) // Added, CatchingUp, …
  * console.log(await server.changeMembership({ remove: ['n3'] }).result()) // the configuration
  */
-export class MembershipStory extends Observable<MembershipStage> {
+export class MembershipStory extends CallHandle<MembershipStage, Configuration, MembershipFailure> {
   /** It holds at most one `CatchingUp` for each server, and one of each other stage. */
   private stages: ReadonlyArray<MembershipStage> = []
   private ended = false
@@ -97,28 +101,19 @@ export class MembershipStory extends Observable<MembershipStage> {
     })
   }
 
-  /**
-   * Resolves with the last committed configuration. Rejects with a `MembershipError` if the change fails, or if the
-   * signal is aborted first.
-   */
-  result(options?: WaitOptions): Promise<Configuration> {
-    if (options !== undefined)
-      return resultUnlessAborted<Configuration>(this, options, (how) => new MembershipError(this.indeterminate(), how))
-    return new Promise((resolve, reject) => {
-      this.subscribe((stage) => {
-        if (stage._tag === 'Committed') resolve(stage.configuration)
-        else if (!isInFlight(stage)) reject(new MembershipError(stage))
-      })
-    })
-  }
-
-  private get then(): undefined {
-    warnOfAwait('server.changeMembership(…)')
-    return undefined
+  /** @internal */
+  protected get kind(): CallKind<MembershipFailure> {
+    return membershipKind
   }
 
   /** @internal */
-  indeterminate(): MembershipFailure {
+  endOf(event: MembershipStage): Either<MembershipFailure, Configuration> | null {
+    if (isInFlight(event)) return null
+    return event._tag === 'Committed' ? right(event.configuration) : left(event)
+  }
+
+  /** @internal */
+  interrupted(): MembershipFailure {
     return { _tag: 'Indeterminate', index: null }
   }
 

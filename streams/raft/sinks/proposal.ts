@@ -1,8 +1,9 @@
-import { Observable, type Observer, type Subscriber, type Subscription } from 'rxjs'
+import type { Observable, Observer, Subscriber, Subscription } from 'rxjs'
+import { type Either, left, right } from '../../../src/either.js'
 import type { Refusal } from '../../../src/raft/error.js'
 import { type LogIndex, logIndex, term, type Term } from '../../../src/raft/ids.js'
-import { type Aborted, resultUnlessAborted, type WaitOptions } from '../../base/abort.js'
-import { warnOfAwait } from '../../base/awaited.js'
+import type { Aborted } from '../../base/abort.js'
+import { CallHandle, type CallKind } from '../../base/callHandle.js'
 import { type Listener, Watcher } from '../../base/rx/watcher.js'
 import { type Stopped, stoppedSentence } from './stopped.js'
 
@@ -83,15 +84,18 @@ function watch<R>(this: Proposal<R>, subscriber: Subscriber<ProposalEvent<R>>): 
   this.watch(subscriber)
 }
 
+export const proposalKind: CallKind<ProposalErrorReason> = { name: 'server.propose(…)', Error: ProposalError }
+
 /**
  * A command that was proposed: an Observable of its progress. It replays to late subscribers and completes with its
  * last event. `propose` makes the proposal once; subscribing and unsubscribing only watch it.
+ * `result()` resolves with the state machine's result, or rejects with a `ProposalError`.
  *
  * @example
  * server.propose(1).subscribe((event) => console.log(event._tag)) // Appended, Committed, Applied: or one refusal
  * console.log(await server.propose(1).result())
  */
-export class Proposal<R = unknown> extends Observable<ProposalEvent<R>> {
+export class Proposal<R = unknown> extends CallHandle<ProposalEvent<R>, R, ProposalErrorReason> {
   // There may be a million proposals a second. So a proposal keeps its progress as a few fields, and makes the events
   // from them again.
   /** @internal */
@@ -137,37 +141,19 @@ export class Proposal<R = unknown> extends Observable<ProposalEvent<R>> {
     else this.others = [...this.others, listener]
   }
 
-  /**
-   * Resolves with the state machine's result. Rejects with a `ProposalError` if there is none, or if the signal is
-   * aborted first.
-   */
-  result(options?: WaitOptions): Promise<R> {
-    if (options !== undefined) return resultUnlessAborted<R>(this, options, (how) => new ProposalError(this.indeterminate(), how))
-    return new Promise((resolve, reject) => {
-      this.subscribe((event) => {
-        switch (event._tag) {
-          case 'Applied':
-            return resolve(event.result)
-          case 'NotLeader':
-          case 'Overloaded':
-          case 'Transferring':
-          case 'Stopped':
-          case 'Indeterminate':
-            return reject(new ProposalError(event))
-          case 'Appended':
-          case 'Committed':
-        }
-      })
-    })
-  }
-
-  private get then(): undefined {
-    warnOfAwait('server.propose(…)')
-    return undefined
+  /** @internal */
+  protected get kind(): CallKind<ProposalErrorReason> {
+    return proposalKind
   }
 
   /** @internal */
-  indeterminate(): ProposalFailure {
+  endOf(event: ProposalEvent<R>): Either<ProposalErrorReason, R> | null {
+    if (event._tag === 'Appended' || event._tag === 'Committed') return null
+    return event._tag === 'Applied' ? right(event.result) : left(event)
+  }
+
+  /** @internal */
+  interrupted(): ProposalErrorReason {
     return { _tag: 'Indeterminate', index: this.index > 0 ? this.index : null }
   }
 

@@ -1,8 +1,9 @@
-import { AsyncSubject, Observable } from 'rxjs'
+import { AsyncSubject } from 'rxjs'
+import { type Either, left, right } from '../../../src/either.js'
 import type { ReadRefusal } from '../../../src/raft/error.js'
 import type { LogIndex } from '../../../src/raft/ids.js'
-import { type Aborted, aborted, resultUnlessAborted, type WaitOptions } from '../../base/abort.js'
-import { warnOfAwait } from '../../base/awaited.js'
+import { type Aborted, aborted } from '../../base/abort.js'
+import { CallHandle, type CallKind } from '../../base/callHandle.js'
 import { type Stopped, stoppedSentence } from './stopped.js'
 
 /**
@@ -45,14 +46,17 @@ const sentence = (reason: ReadError['reason']): string => {
     : `The leader changed before the read was confirmed, and is ${reason.leader} now. Nothing was read; try again.`
 }
 
+export const readKind: CallKind<ReadError['reason']> = { name: 'server.readIndex()` or `await server.read$(…)', Error: ReadError }
+
 /**
  * A read: an Observable that emits how it ended, and completes. It replays that to late subscribers. The call starts
  * the read once; subscribing and unsubscribing only watch it.
+ * `result()` resolves with the value, or rejects with a `ReadError`.
  *
  * @example
  * console.log(await server.readIndex().result()) // an index: the state machine has applied everything up to it
  */
-export class Reading<A> extends Observable<ReadEvent<A>> {
+export class Reading<A> extends CallHandle<ReadEvent<A>, A, ReadError['reason']> {
   private readonly end$ = new AsyncSubject<ReadEvent<A>>()
 
   /** @internal */
@@ -60,20 +64,19 @@ export class Reading<A> extends Observable<ReadEvent<A>> {
     super((subscriber) => this.end$.subscribe(subscriber))
   }
 
-  /** Resolves with the value. Rejects with a `ReadError` if nothing was read, or if the signal is aborted first. */
-  result(options?: WaitOptions): Promise<A> {
-    if (options !== undefined) return resultUnlessAborted<A>(this, options, (how) => new ReadError(aborted, how))
-    return new Promise((resolve, reject) => {
-      this.subscribe({
-        next: (event) => (event._tag === 'Read' ? resolve(event.value) : reject(new ReadError(event))),
-        error: reject,
-      })
-    })
+  /** @internal */
+  protected get kind(): CallKind<ReadError['reason']> {
+    return readKind
   }
 
-  private get then(): undefined {
-    warnOfAwait('server.readIndex()` or `await server.read$(…)')
-    return undefined
+  /** @internal */
+  endOf(event: ReadEvent<A>): Either<ReadError['reason'], A> | null {
+    return event._tag === 'Read' ? right(event.value) : left(event)
+  }
+
+  /** @internal */
+  interrupted(): ReadError['reason'] {
+    return aborted
   }
 
   /** @internal */
