@@ -31,7 +31,7 @@ export const unit = {
   testPathIgnorePatterns: ['/node_modules/', '<rootDir>/test/e2e/'],
 }
 
-/** The files of `npm test`. `npm run test:measure` writes this list. */
+/** The files of `npm test`. `npm run harness -- quick-tests` writes this list. */
 const quick = readFileSync(new URL('test/quick.txt', import.meta.url), 'utf8')
   .split(/\s+/)
   .filter((path) => path !== '')

@@ -44,7 +44,7 @@ const warmUp = [
   { operation: 'put', clients: 1, seconds: 8 },
   { operation: 'get', clients: 1, seconds: 4 },
 ] as const
-const source = fileURLToPath(new URL('../../../bench/etcdClient', import.meta.url))
+const source = fileURLToPath(new URL('../bench/etcdClient', import.meta.url))
 const run = promisify(execFile)
 
 const endpointsAt = (ports: ReadonlyArray<number>): string => ports.map((port) => `127.0.0.1:${port}`).join()

@@ -6,7 +6,7 @@ import { figuresOf, tableOf } from './figure16/table.js'
 import { count, tool } from './tool.js'
 
 /*
- * `npm run figure16`: "the time to detect and replace a crashed
+ * `npm run harness -- figure16`: "the time to detect and replace a crashed
  * leader", Figure 16 of the extended paper, from the real streams in virtual time. Prints the table beside the paper's
  * figures, and draws three charts into docs/inside/. One of them has pre-vote, which the paper does not have. With
  * another delay it only prints.

@@ -9,7 +9,7 @@ import { checkedStep } from '../streams/core.js'
 /** Commits per second, by how many commands are in flight: `c1`, `c16` and so on. */
 type Rates = Readonly<Record<string, number>>
 
-const source = fileURLToPath(new URL('../../../bench/peers', import.meta.url))
+const source = fileURLToPath(new URL('../bench/peers', import.meta.url))
 const run = promisify(execFile)
 
 /**

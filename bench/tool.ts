@@ -2,7 +2,7 @@ import { Command, InvalidArgumentError } from 'commander'
 
 /** A command for developers. It prints its help, and exits with 2 if its arguments make no sense. */
 export const tool = (name: string, description: string): Command =>
-  new Command(`npm run ${name} --`).description(description).exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : 2))
+  new Command(`npm run harness -- ${name}`).description(description).exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : 2))
 
 /** Reads a whole number from 1 on. */
 export const count = (text: string): number => {

@@ -4,7 +4,7 @@ import { tool } from '../bench/tool.js'
 import { playFiles } from './files.js'
 import { documents } from './page.js'
 
-/* `npm run marbles` plays the scenarios. marbles/vocabulary.md says how to read and write one. */
+/* `npm run harness -- marbles` plays the scenarios. marbles/vocabulary.md says how to read and write one. */
 
 const program = tool('marbles', 'Plays the scenarios in marbles/ and compares their rows. Exits with 1 if a row differs.')
   .argument('[part...]', 'only files whose names have one of these parts; `draw` alone: all, and draws docs/raft-in-marbles.md')

@@ -29,7 +29,7 @@ in virtual time, and is drawn from a test. The text below a picture is the test 
 - **A letter from above** is a command of a client, and \`?\` is a read. A letter in a circle is a command that the state
   machine applies.
 
-The [vocabulary](../marbles/vocabulary.md) explains the rows of the text. \`npm run marbles -- draw\` creates this page.
+The [vocabulary](../marbles/vocabulary.md) explains the rows of the text. \`npm run harness -- marbles draw\` creates this page.
 `
 
 const tail = `## In your own tests

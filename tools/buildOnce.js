@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
 const root = fileURLToPath(new URL('..', import.meta.url))
-const madeOf = ['src', 'streams', 'cli', 'web', 'bench', 'package.json', 'tsconfig.json', 'tsconfig.esm.json', 'tsconfig.cjs.json']
+const madeOf = ['src', 'streams', 'cli', 'web', 'package.json', 'tsconfig.json', 'tsconfig.cjs.json']
 
 /** The time of a file, or the newest time in a folder. The folder's own time shows deleted files. */
 const changedAtMs = (path) => {

@@ -7,9 +7,9 @@ import { execFile } from 'node:child_process'
 import { copyFileSync, cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
-import { fileURLToPath } from 'node:url'
+import { fileURLToPath, pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
-import { freePortBase } from '../dist/esm/test/e2e/processes.js'
+import { buildSync } from 'esbuild'
 import { frameworks } from './frameworks.js'
 import { chromium, inChromium } from './inChromium.js'
 import { brokenLinks, lostSources } from './packedFiles.js'
@@ -20,6 +20,8 @@ import { typeMatrix } from './typeMatrix.js'
 const root = fileURLToPath(new URL('..', import.meta.url))
 const consumer = mkdtempSync(join(tmpdir(), 'rxraft-package-'))
 const runtimes = [process.execPath, ...process.argv.slice(2)]
+buildSync({ entryPoints: [join(root, 'test/e2e/processes.ts')], bundle: true, platform: 'node', outfile: join(consumer, 'processes.cjs') })
+const { freePortBase } = (await import(pathToFileURL(join(consumer, 'processes.cjs')).href)).default
 /** No worker of jest and no other tool takes its ports from this lane. */
 const freeBase = () => freePortBase(3, 10)
 const entries = {

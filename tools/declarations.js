@@ -1,6 +1,9 @@
-/** Keeps only the declarations that a user's compiler can reach through `exports` of package.json. */
-import { readdirSync, readFileSync, rmSync } from 'node:fs'
+/** Writes the declarations that a user's compiler can reach through `exports` of package.json. */
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { entries } from './library.js'
 
 const imported = /(?:from |import\()["'](\.{1,2}\/[^"']+)\.js["']/g
 
@@ -16,11 +19,20 @@ const reachedFrom = (paths) => {
 }
 
 /** Removes from `folder` every declaration, and its map, that the declarations in `folder/streams` do not import. */
-export const keepReachable = (folder) => {
-  const entries = readdirSync(join(folder, 'streams')).filter((name) => name.endsWith('.d.ts'))
-  const reached = reachedFrom(entries.map((name) => join(folder, 'streams', name)))
+const keepReachable = (folder) => {
+  const reached = reachedFrom(entries().map((name) => join(folder, 'streams', `${name}.d.ts`)))
   for (const name of readdirSync(folder, { recursive: true, encoding: 'utf8' })) {
     const path = join(folder, name)
     if (/\.d\.ts(\.map)?$/.test(name) && !reached.has(path.replace(/\.map$/, ''))) rmSync(path)
   }
+}
+
+/** They stand in `folder/cjs`. An ES module can import those of CommonJS, so the entries in `folder/esm` lead there. */
+export const writeDeclarations = async (folder) => {
+  const options = ['-p', 'tsconfig.cjs.json', '--outDir', `${folder}/cjs`]
+  const [code] = await once(spawn(process.execPath, ['node_modules/@typescript/native/bin/tsc', ...options], { stdio: 'inherit' }), 'exit')
+  if (code !== 0) throw new Error('The library does not compile.')
+  keepReachable(`${folder}/cjs`)
+  mkdirSync(`${folder}/esm/streams`, { recursive: true })
+  for (const name of entries()) writeFileSync(`${folder}/esm/streams/${name}.d.ts`, `export * from '../../cjs/streams/${name}.js'\n`)
 }

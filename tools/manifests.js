@@ -1,5 +1,5 @@
 /*
- * `npm run manifests`: a real kube-apiserver checks the manifests of examples/, and `docker-compose config` the Compose
+ * `npm run harness -- manifests`: a real kube-apiserver checks the manifests of examples/, and `docker-compose config` the Compose
  * files. It needs etcd, kube-apiserver, kubectl and docker-compose on the PATH. Nothing runs a container.
  */
 import { execFileSync, spawn } from 'node:child_process'

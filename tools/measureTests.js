@@ -1,5 +1,5 @@
 /**
- * `npm run test:measure`: runs all tests that need no build, and writes the list of the quick ones. Those are the
+ * `npm run harness -- quick-tests`: runs all tests that need no build, and writes the list of the quick ones. Those are the
  * files that it must cover, and the cheapest others that use no real clock, socket or process. The processor time of
  * the others is a fixed share of that of all files, so the list hardly depends on the machine.
  */

@@ -1,4 +1,4 @@
-/** The environment of `npm run test:measure`. It adds a line for each test file to the file that `MEASURED` names. */
+/** The environment of `npm run harness -- quick-tests`. It adds a line for each test file to the file that `MEASURED` names. */
 import { createHook } from 'node:async_hooks'
 import { appendFileSync } from 'node:fs'
 import { relative } from 'node:path'

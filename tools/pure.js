@@ -3,29 +3,36 @@
  * page does not use, such as the codecs, and io-ts with them. `sideEffects: false` in package.json makes the same
  * promise for whole modules.
  */
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
 import ts from 'typescript'
 
-/** Where calls begin that run when the module is loaded, the last one first. */
-const callsIn = (text) => {
-  const places = new Set()
-  const visit = (node) => {
-    if (ts.isFunctionLike(node) || ts.isClassLike(node)) return
-    if (ts.isCallExpression(node) || ts.isNewExpression(node)) places.add(node.getStart())
-    ts.forEachChild(node, visit)
-  }
-  const { statements } = ts.createSourceFile('module.js', text, ts.ScriptTarget.Latest, true)
-  statements.filter(ts.isVariableStatement).forEach(visit)
-  return [...places].sort((a, b) => b - a)
+/** True if a bundler must assume that this runs code when the module is loaded: a call, or a getter. */
+const mayRunCode = (node) => {
+  if (ts.isFunctionLike(node) || ts.isClassLike(node) || ts.isTypeNode(node)) return false
+  const isCall = ts.isCallExpression(node) || ts.isNewExpression(node) || ts.isTemplateExpression(node)
+  const isRead = ts.isPropertyAccessExpression(node) || ts.isElementAccessExpression(node)
+  return isCall || isRead || ts.isSpreadElement(node) || ts.isSpreadAssignment(node) || ts.forEachChild(node, mayRunCode) === true
 }
 
-const marked = (text) => callsIn(text).reduce((rest, place) => `${rest.slice(0, place)}/* @__PURE__ */ ${rest.slice(place)}`, text)
+const isMadeAtLoad = (member) =>
+  (member.name !== undefined && ts.isComputedPropertyName(member.name)) ||
+  (ts.isPropertyDeclaration(member) && (ts.getCombinedModifierFlags(member) & ts.ModifierFlags.Static) !== 0)
 
-/** Marks them in every module of `folder`. */
-export const markPure = (folder) => {
-  for (const name of readdirSync(folder, { recursive: true, encoding: 'utf8' })) {
-    const path = join(folder, name)
-    if (name.endsWith('.js')) writeFileSync(path, marked(readFileSync(path, 'utf8')))
+const pureCall = (body) => `/* @__PURE__ */ (() => ${body})()`
+
+/** The parts of a statement that need a mark, each with its new text. */
+const marksIn = (statement) => {
+  if (ts.isClassDeclaration(statement) && statement.members.some(isMadeAtLoad)) {
+    const [, exported = '', declaration] = /^(export )?(.*)$/s.exec(statement.getText())
+    const name = statement.name.text
+    return [{ node: statement, marked: `${exported}const ${name} = ${pureCall(`{ ${declaration} return ${name} }`)};` }]
   }
+  const values = ts.isVariableStatement(statement) ? statement.declarationList.declarations.flatMap((one) => one.initializer ?? []) : []
+  return values.filter(mayRunCode).map((node) => ({ node, marked: pureCall(`(${node.getText()})`) }))
 }
+
+/** The same module, in which each such constant or class is made by one marked call. All code stays on its line. */
+export const markPure = (text) =>
+  ts
+    .createSourceFile('module.ts', text, ts.ScriptTarget.Latest, true)
+    .statements.flatMap(marksIn)
+    .reduceRight((rest, { node, marked }) => rest.slice(0, node.getStart()) + marked + rest.slice(node.end), text)

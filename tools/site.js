@@ -1,5 +1,5 @@
 /**
- * `npm run site` builds site/: every page of the documentation, the API reference in site/api, and the playground, if
+ * `npm run harness -- site` builds site/: every page of the documentation, the API reference in site/api, and the playground, if
  * there is one in dist/web. Then it checks each link between them. `--pages FOLDER` builds only the pages, there.
  */
 import { execFileSync } from 'node:child_process'

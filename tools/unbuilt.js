@@ -1,13 +1,6 @@
-/** `node tools/unbuilt.js test/mutations/main.ts`: bundles a command for developers, which needs no build, and runs it. */
-import { execFileSync } from 'node:child_process'
-import { rmSync } from 'node:fs'
+/** `node tools/unbuilt.js examples/chat/main.ts` runs a program in TypeScript. */
 import { fileURLToPath } from 'node:url'
+import { runTypeScript } from './runTypeScript.js'
 
 process.chdir(fileURLToPath(new URL('..', import.meta.url)))
-
-const [command] = process.argv.splice(2, 1)
-const folder = `dist-unbuilt-${process.pid}`
-const options = ['--bundle', '--platform=node', '--format=esm', '--packages=external', '--log-level=error', `--outfile=${folder}/main.mjs`]
-process.once('exit', () => rmSync(folder, { recursive: true, force: true }))
-execFileSync('node_modules/.bin/esbuild', [command, ...options], { stdio: 'inherit' })
-await import(new URL(`../${folder}/main.mjs`, import.meta.url).href)
+await runTypeScript(process.argv.splice(2, 1)[0])

@@ -85,47 +85,65 @@ export {
   /** @deprecated Import it from `rxraft/core`. */ writeSeq,
   /** @deprecated Import it from `rxraft/core`. */ type WriteSeqBrand,
 } from '../core.js'
-export {
-  /** @deprecated Import it from `rxraft/kv`. */ type CallOptions,
-  /** @deprecated Import it from `rxraft/kv`. */ type Changes,
-  /** @deprecated Import it from `rxraft/kv`. */ type Client,
-  /** @deprecated Import it from `rxraft/kv`. */ ClientError,
-  /** @deprecated Import it from `rxraft/kv`. */ type ClientFailure,
-  /** @deprecated Import it from `rxraft/kv`. */ type ClientOptions,
-  /** @deprecated Import it from `rxraft/kv`. */ type ClientTuning,
-  /** @deprecated Import it from `rxraft/kv`. */ type CompactionPolicy,
-  /** @deprecated Import it from `rxraft/kv`. */ createClient,
-  /** @deprecated Import it from `rxraft/kv`. */ createKvServer,
-  /** @deprecated Import it from `rxraft/kv`. */ type Delivery,
-  /** @deprecated Import it from `rxraft/kv`. */ isDone,
-  /** @deprecated Import it from `rxraft/kv`. */ kv,
-  /** @deprecated Import it from `rxraft/kv`. */ type KvChanges,
-  /** @deprecated Import it from `rxraft/kv`. */ type KvEntry,
-  /** @deprecated Import it from `rxraft/kv`. */ type KvEvent,
-  /** @deprecated Import it from `rxraft/kv`. */ type KvFailure,
-  /** @deprecated Import it from `rxraft/kv`. */ type KvItem,
-  /** @deprecated Import it from `rxraft/kv`. */ type KvPage,
-  /** @deprecated Import it from `rxraft/kv`. */ type KvReply,
-  /** @deprecated Import it from `rxraft/kv`. */ type KvServer,
-  /** @deprecated Import it from `rxraft/kv`. */ type KvServerOptions,
-  /** @deprecated Import it from `rxraft/kv`. */ kvStateMachine,
-  /** @deprecated Import it from `rxraft/kv`. */ type KvStateMachine,
-  /** @deprecated Import it from `rxraft/kv`. */ type KvStateMachineOptions,
-  /** @deprecated Import it from `rxraft/kv`. */ type KvWritten,
-  /** @deprecated Import it from `rxraft/kv`. */ type LoadOptions,
-  /** @deprecated Import it from `rxraft/kv`. */ type LoadProgress,
-  /** @deprecated Import it from `rxraft/kv`. */ memoryTransport,
-  /** @deprecated Import it from `rxraft/kv`. */ type MemoryTransportOptions,
-  /** @deprecated Import it from `rxraft/kv`. */ type Outcome,
-  /** @deprecated Import it from `rxraft/kv`. */ replyMessage,
-  /** @deprecated Import it from `rxraft/kv`. */ type Transport,
-  /** @deprecated Import it from `rxraft/kv`. */ type WatchEnd,
-  /** @deprecated Import it from `rxraft/kv`. */ WatchError,
-  /** @deprecated Import it from `rxraft/kv`. */ type WatchEvent,
-  /** @deprecated Import it from `rxraft/kv`. */ type WatchMessage,
-  /** @deprecated Import it from `rxraft/kv`. */ type WatchOptions,
-  /** @deprecated Import it from `rxraft/kv`. */ watchStore,
+export type {
+  /** @deprecated Import it from `rxraft/kv`. */ CallOptions,
+  /** @deprecated Import it from `rxraft/kv`. */ Changes,
+  /** @deprecated Import it from `rxraft/kv`. */ Client,
+  /** @deprecated Import it from `rxraft/kv`. */ ClientFailure,
+  /** @deprecated Import it from `rxraft/kv`. */ ClientOptions,
+  /** @deprecated Import it from `rxraft/kv`. */ ClientTuning,
+  /** @deprecated Import it from `rxraft/kv`. */ CompactionPolicy,
+  /** @deprecated Import it from `rxraft/kv`. */ Delivery,
+  /** @deprecated Import it from `rxraft/kv`. */ KvChanges,
+  /** @deprecated Import it from `rxraft/kv`. */ KvEntry,
+  /** @deprecated Import it from `rxraft/kv`. */ KvEvent,
+  /** @deprecated Import it from `rxraft/kv`. */ KvFailure,
+  /** @deprecated Import it from `rxraft/kv`. */ KvItem,
+  /** @deprecated Import it from `rxraft/kv`. */ KvPage,
+  /** @deprecated Import it from `rxraft/kv`. */ KvReply,
+  /** @deprecated Import it from `rxraft/kv`. */ KvServer,
+  /** @deprecated Import it from `rxraft/kv`. */ KvServerOptions,
+  /** @deprecated Import it from `rxraft/kv`. */ KvStateMachine,
+  /** @deprecated Import it from `rxraft/kv`. */ KvStateMachineOptions,
+  /** @deprecated Import it from `rxraft/kv`. */ KvWritten,
+  /** @deprecated Import it from `rxraft/kv`. */ LoadOptions,
+  /** @deprecated Import it from `rxraft/kv`. */ LoadProgress,
+  /** @deprecated Import it from `rxraft/kv`. */ MemoryTransportOptions,
+  /** @deprecated Import it from `rxraft/kv`. */ Outcome,
+  /** @deprecated Import it from `rxraft/kv`. */ Transport,
+  /** @deprecated Import it from `rxraft/kv`. */ WatchEnd,
+  /** @deprecated Import it from `rxraft/kv`. */ WatchEvent,
+  /** @deprecated Import it from `rxraft/kv`. */ WatchMessage,
+  /** @deprecated Import it from `rxraft/kv`. */ WatchOptions,
 } from '../kv.js'
+// These come from their own files, so that the root entry does not load all of `rxraft/kv`.
+export {
+  /** @deprecated Import it from `rxraft/kv`. */ ClientError,
+} from '../kv/client/outcome.js'
+export {
+  /** @deprecated Import it from `rxraft/kv`. */ createClient,
+} from '../kv/client/createClient.js'
+export {
+  /** @deprecated Import it from `rxraft/kv`. */ createKvServer,
+} from '../kv/server/kvServer.js'
+export {
+  /** @deprecated Import it from `rxraft/kv`. */ isDone,
+  /** @deprecated Import it from `rxraft/kv`. */ replyMessage,
+} from '../kv/reply.js'
+export {
+  /** @deprecated Import it from `rxraft/kv`. */ kvStateMachine,
+} from '../kv/server/stateMachine.js'
+export {
+  /** @deprecated Import it from `rxraft/kv`. */ memoryTransport,
+} from '../kv/memoryTransport.js'
+export {
+  /** @deprecated Import it from `rxraft/kv`. */ WatchError,
+} from '../kv/watchError.js'
+export {
+  /** @deprecated Import it from `rxraft/kv`. */ watchStore,
+} from '../kv/server/watch.js'
+/** @deprecated Import it from `rxraft/kv`. */
+export * as kv from '../../src/kv/index.js'
 export {
   /** @deprecated Import it from `rxraft/sinks`. */ electionTimer,
   /** @deprecated Import it from `rxraft/sinks`. */ type ElectionTimerOptions,

@@ -1,5 +1,5 @@
 /**
- * `npm run record-alerts [-- OUTAGE…]`: causes outages of real servers, and records their metrics as tests of
+ * `npm run harness -- record-alerts [-- OUTAGE…]`: causes outages of real servers, and records their metrics as tests of
  * examples/service/alerts.yml. `promtool test rules test/alerts/recorded/*.yml` runs those.
  */
 import { readFileSync, writeFileSync } from 'node:fs'

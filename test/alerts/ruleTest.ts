@@ -22,7 +22,7 @@ export const ruleTest = (recorded: Recorded, rules: string, { fires, afterSecond
     `        exp_samples: [${alerts.map((name) => `{ labels: '{alertname="${name}"}', value: 1 }`).join(', ')}]`,
   ]
   return [
-    '# Recorded from real servers by `npm run record-alerts`. outages.ts says what happened to them.',
+    '# Recorded from real servers by `npm run harness -- record-alerts`. outages.ts says what happened to them.',
     'rule_files: [../../../examples/service/alerts.yml]',
     'evaluation_interval: 30s',
     'tests:',

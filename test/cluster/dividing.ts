@@ -18,7 +18,7 @@ import { Servers } from './servers.js'
 import { asked, idleMs, killSome, settled } from './sharded.js'
 
 /*
- * Prefixes that have keys become shards of real processes, while clients work: `npm run cluster -- --grow` and
+ * Prefixes that have keys become shards of real processes, while clients work: `npm run harness -- cluster --grow` and
  * `--divide`.
  */
 

@@ -9,7 +9,7 @@ const root = fileURLToPath(new URL('../..', import.meta.url))
 const folder = mkdtempSync(join(tmpdir(), 'rxraft-site-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
-describe('npm run site', () => {
+describe('npm run harness -- site', () => {
   it('makes pages whose links lead somewhere', () => {
     const told = execFileSync(process.execPath, ['tools/site.js', '--pages', folder], { cwd: root, encoding: 'utf8' })
     expect(told).toMatch(/^\d+ pages in .*, 0 broken links\n$/)

@@ -1,7 +1,7 @@
 import { expect, it } from '@jest/globals'
 import { runCluster } from '../cluster/run.js'
 
-/* The short variants of `npm run cluster`. */
+/* The short variants of `npm run harness -- cluster`. */
 
 it.each([
   ['a cluster grows, gets a new disk and a new machine, and shrinks', 'http', 2],

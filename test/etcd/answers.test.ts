@@ -5,7 +5,7 @@ import { Target } from './differential/target.js'
 import { startOurs, type Started } from './differential/servers.js'
 import { noWatch } from './differential/watches.js'
 
-/* Answers that a real etcd gave, for what `npm run etcd-compare` once found. */
+/* Answers that a real etcd gave, for what `npm run harness -- etcd-compare` once found. */
 
 let server: Started
 let target: Target

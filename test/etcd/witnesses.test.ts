@@ -5,7 +5,7 @@ import { watchResponse } from '../../streams/api/etcd/messages/watch.js'
 import type { EtcdPorts } from '../cluster/etcd/ports.js'
 import { Watcher } from '../cluster/etcd/watcher.js'
 
-/* What `npm run cluster -- --protocol etcd` notices. */
+/* What `npm run harness -- cluster --protocol etcd` notices. */
 
 const toldAt = (modRevision: number) => ({ ...event.absent, kv: { ...keyValue.absent, key: Buffer.from('a'), modRevision } })
 

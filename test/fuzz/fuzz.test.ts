@@ -2,7 +2,7 @@ import { describe, expect, it } from '@jest/globals'
 import { codecs } from './codecs.js'
 import { fuzz } from './fuzz.js'
 
-/** A clock that stands still: only `npm run fuzz` looks for what takes too long. */
+/** A clock that stands still: only `npm run harness -- fuzz` looks for what takes too long. */
 const still = (): number => 0
 
 describe('bytes that another process wrote', () => {

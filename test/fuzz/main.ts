@@ -8,7 +8,7 @@ import { attackPort } from './etcdPort.js'
 import { fuzz } from './fuzz.js'
 
 /*
- * `npm run fuzz`: hostile bytes for every codec and for the port of etcd's clients, and hostile messages for a server
+ * `npm run harness -- fuzz`: hostile bytes for every codec and for the port of etcd's clients, and hostile messages for a server
  * (docs/reliability.md).
  */
 

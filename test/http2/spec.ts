@@ -8,7 +8,7 @@ import { say } from '../../bench/report.js'
 import { echoing } from './dialogue.js'
 
 /*
- * `npm run http2-spec` holds the server's HTTP/2 against h2spec, the tests of the protocol that other servers use too.
+ * `npm run harness -- http2-spec` holds the server's HTTP/2 against h2spec, the tests of the protocol that other servers use too.
  * It needs Go.
  */
 

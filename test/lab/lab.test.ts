@@ -4,7 +4,7 @@ import { raftBehaviours } from '../../cli/lab/raft/behaviours.js'
 import { runVirtually } from '../../cli/lab/run.js'
 import { ours } from '../../cli/lab/load.js'
 
-// `npm run lab -- --test NAME --seed N` repeats one of these runs.
+// `npx rxraft lab --test NAME --seed N` repeats one of these runs.
 const seed = Number(process.env['SEED'] ?? 1)
 
 /** The handout's limits that a run exceeded, as `rpcs 18 > 16`. */

@@ -6,7 +6,7 @@ import type { Subject } from '../../cli/lab/subject.js'
 import * as wrong from './shardMistakes.js'
 import { shardStorm } from './shardStorm.js'
 
-// `npm run lab -- --shards --test NAME --seed N` repeats one of these runs.
+// `npx rxraft lab --shards --test NAME --seed N` repeats one of these runs.
 const seed = Number(process.env['SEED'] ?? 1)
 
 describe('the behaviours of a sharded service', () => {

@@ -11,7 +11,7 @@ import { instrument, type Mutant } from './instrumented.js'
 import { missedBy, tried } from './judge.js'
 
 /*
- * `npm run mutation-score`: how many small changes of the source the tests notice. For each mutant, the unit tests that
+ * `npm run harness -- mutation-score`: how many small changes of the source the tests notice. For each mutant, the unit tests that
  * cover its source best run first. It survives if they notice nothing in 30 seconds of processor time. An endless loop
  * counts as noticed. The targets are 90 % in src, and 85 % elsewhere.
  */

@@ -3,7 +3,7 @@ import { amount, count, tool } from '../../bench/tool.js'
 import { killAll } from '../e2e/processes.js'
 import { soak } from './run.js'
 
-/* `npm run soak`: see run.ts. Progress goes to stderr, and the report to stdout. */
+/* `npm run harness -- soak`: see run.ts. Progress goes to stderr, and the report to stdout. */
 
 interface Asked {
   readonly minutes: number

@@ -7,7 +7,7 @@ import { bin, killAll } from '../e2e/processes.js'
 import { buildOf } from './builds.js'
 import { runUpgrade } from './run.js'
 
-/* `npm run upgrade`: see run.ts. Progress goes to stderr, and the report to stdout. */
+/* `npm run harness -- upgrade`: see run.ts. Progress goes to stderr, and the report to stdout. */
 
 interface Asked {
   readonly from: string

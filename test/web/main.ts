@@ -14,7 +14,7 @@ import type { Check, Site } from './site.js'
 import { speedOf } from './speed.js'
 import { todos } from './todos.js'
 
-/* `npm run web` builds the pages, opens them in Chromium, and does what a reader does. */
+/* `npm run harness -- web` builds the pages, opens them in Chromium, and does what a reader does. */
 
 const sites: ReadonlyArray<Site> = [playground, dashboard, chat, todos]
 

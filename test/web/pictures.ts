@@ -6,7 +6,7 @@ import { run } from '../e2e/processes.js'
 import { leaderOn, serving, shardsSettled, verdictOn } from './dashboard.js'
 import { laptop } from './looks.js'
 
-/* `npm run web -- --pictures` makes the pictures of the pages in docs/, from real servers. */
+/* `npm run harness -- web --pictures` makes the pictures of the pages in docs/, from real servers. */
 
 const shoot = (page: Page, name: string) => page.screenshot({ path: join('docs', `${name}.png`) })
 

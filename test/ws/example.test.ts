@@ -6,7 +6,7 @@ import { tokens } from '../../examples/todos-page/users.js'
 import { connectStore } from '../../streams/store.js'
 import { until } from './cluster.js'
 
-/* `npm run web` drives the page itself. */
+/* `npm run harness -- web` drives the page itself. */
 
 const servers = await startServers([0, 0, 0])
 const pageOf = (user: string, at: number) =>

@@ -1,7 +1,7 @@
 import { expect, it } from '@jest/globals'
 import { prove } from './proof.js'
 
-it('pages have the same state, and each command once, while leaders are killed (`npm run pages` has more)', async () => {
+it('pages have the same state, and each command once, while leaders are killed (`npm run harness -- pages` has more)', async () => {
   const { ends, killed, states } = await prove({ pages: 4, commands: 300, kills: 2 })
   expect(killed).toHaveLength(2)
   expect(ends).toEqual({ Reduced: 1_200 })

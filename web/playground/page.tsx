@@ -7,7 +7,7 @@ interface PageProps {
 }
 
 /**
- * A link to a page of the documentation. `npm run site` names that about the playground in `index.html`, and the others
+ * A link to a page of the documentation. `npm run harness -- site` names that about the playground in `index.html`, and the others
  * are beside it. Elsewhere there are no such pages, and so there is no link.
  */
 export const Page = ({ name, children }: PageProps) => {

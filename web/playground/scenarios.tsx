@@ -15,7 +15,7 @@ export const scenariosOf = (text: string): either.Either<string, ReadonlyArray<S
   const long = scenarios.find(({ rows }) => rulerIn(rows).lengthMs > maxRunMs)
   return long === undefined
     ? either.right(scenarios)
-    : either.left(`${long.title}: in this page a scenario has at most ${maxRunMs} ms, so run it with npm run marbles`)
+    : either.left(`${long.title}: in this page a scenario has at most ${maxRunMs} ms, so run it with npm run harness -- marbles`)
 }
 
 /** The scenarios of a file in marbles, played in this page. */

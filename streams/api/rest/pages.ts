@@ -78,7 +78,7 @@ export const folderAbove = (folder: string): string | null => {
 
 let pages: ReturnType<typeof pagesOf> | undefined
 
-/** The answer with a file of the dashboard. `tools/build.js` gives this ES module a `__dirname` too. */
+/** The answer with a file of the dashboard. `tools/library.js` gives this ES module a `__dirname` too. */
 export const pageAnswer: ReturnType<typeof pagesOf> = (file, req) => {
   pages ??= pagesOf(typeof __dirname === 'string' ? folderAbove(__dirname) : null)
   return pages(file, req)

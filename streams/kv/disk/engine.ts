@@ -8,8 +8,8 @@ export interface Bundled {
   readonly load: () => unknown
 }
 
-/** By its name, which a program's bundle finds too; or by its path, if rxraft is installed under another name. */
-const placesOfBundled: ReadonlyArray<string> = ['rxraft/internal/lmdb', '../../../../lmdb/index.cjs']
+/** By its name, which a program's bundle finds too; or by its path from an entry or a chunk, for another name. */
+const placesOfBundled: ReadonlyArray<string> = ['rxraft/internal/lmdb', '../../lmdb/index.cjs', '../../../lmdb/index.cjs']
 
 /** No bundler follows a name that is a variable, so only a program that opens a state needs the engine. */
 const importByName = (name: string): Promise<unknown> => import(name)

@@ -1,4 +1,4 @@
-import { AsyncSubject, concat, NEVER, takeUntil } from 'rxjs'
+import { AsyncSubject, concat, NEVER, type Observable, takeUntil } from 'rxjs'
 import { type Either, left } from '../../../src/either.js'
 import { type Aborted, aborted, abortedBefore, type Signal } from '../../base/abort.js'
 import { CallHandle, type CallKind } from '../../base/callHandle.js'
@@ -20,7 +20,7 @@ export class Abortable<Failure> extends CallHandle<unknown, unknown, Failure | A
     begin: () => CallHandle<unknown, unknown, Failure>,
   ) {
     const call = signal.aborted ? null : begin()
-    const progress$ = call ?? NEVER
+    const progress$: Observable<unknown> = call ?? NEVER
     const failure$ = new AsyncSubject<Failure | Aborted>()
     super((subscriber) => concat(progress$.pipe(takeUntil(failure$)), failure$).subscribe(subscriber))
     this.call = call

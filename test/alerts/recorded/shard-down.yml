@@ -1,4 +1,4 @@
-# Recorded from real servers by `npm run record-alerts`. outages.ts says what happened to them.
+# Recorded from real servers by `npm run harness -- record-alerts`. outages.ts says what happened to them.
 rule_files: [../../../examples/service/alerts.yml]
 evaluation_interval: 30s
 tests:

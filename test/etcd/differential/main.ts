@@ -6,7 +6,7 @@ import { compareAnswers } from './run.js'
 import { isOldAt, startEtcd, startOurs } from './servers.js'
 import { userCommands } from './userCommands.js'
 
-/* `npm run etcd-compare`: see run.ts. */
+/* `npm run harness -- etcd-compare`: see run.ts. */
 
 interface Asked {
   readonly etcd?: string
@@ -44,7 +44,7 @@ try {
   request ${difference.operation}
   etcd    ${difference.etcd}
   here    ${difference.ours}
-It comes again with: npm run etcd-compare -- --etcd ${etcd} --seed ${seed} --operations ${difference.after + 1}`)
+It comes again with: npm run harness -- etcd-compare --etcd ${etcd} --seed ${seed} --operations ${difference.after + 1}`)
     process.exitCode = 1
   }
   if (etcdctl !== undefined) {

@@ -1,0 +1,47 @@
+/** `npm run harness -- NAME …` starts a harness or a tool. Without a name it lists them. */
+import { fileURLToPath } from 'node:url'
+import buildIfStale from './buildOnce.js'
+import { runTypeScript } from './runTypeScript.js'
+
+const needsBuild = true
+
+const harnesses = {
+  bench: { file: 'bench/run.ts', needsBuild, does: 'measures speed and memory' },
+  bundles: { file: 'tools/bundleParts.js', needsBuild, does: 'lists the contents of the bundles for web pages' },
+  cluster: { file: 'test/cluster/main.ts', needsBuild, does: 'runs real processes under load and faults' },
+  'disk-faults': { file: 'test/storage/main.ts', needsBuild, does: 'crashes and damages disks' },
+  'etcd-compare': { file: 'test/etcd/differential/main.ts', does: 'compares the etcd API with a real etcd' },
+  figure16: { file: 'bench/figure16.ts', does: 'measures elections as Figure 16 of the paper does' },
+  fuzz: { file: 'test/fuzz/main.ts', needsBuild, does: 'sends invalid bytes, messages, requests and command lines' },
+  'http2-spec': { file: 'test/http2/spec.ts', does: 'checks our HTTP/2 with h2spec' },
+  incidents: { file: 'test/web/incidents.ts', needsBuild, does: 'records incidents, and replays them in the playground' },
+  installs: { file: 'tools/checkInstalls.js', needsBuild, does: 'installs the package with npm, pnpm and yarn' },
+  manifests: { file: 'tools/manifests.js', does: 'checks the manifests of the examples' },
+  marbles: { file: 'marbles/main.ts', does: 'plays and draws the scenarios in marbles/' },
+  'mutation-score': { file: 'test/mutationScore/main.ts', does: 'counts the small changes of the source that tests detect' },
+  mutations: { file: 'test/mutations/main.ts', does: 'puts known mistakes back, and reports which check sees each' },
+  package: { file: 'tools/checkPackage.js', needsBuild, does: 'uses the packed package in every supported way' },
+  pages: { file: 'test/ws/main.ts', does: 'runs pages over real sockets' },
+  'quick-tests': { file: 'tools/measureTests.js', does: 'measures all tests, and writes test/quick.txt anew' },
+  'record-alerts': { file: 'test/alerts/main.ts', needsBuild, does: 'records outages for the tests of the alert rules' },
+  replicas: { file: 'test/autopilot/main.ts', does: 'simulates replicas that bootstrap and heal their cluster' },
+  search: { file: 'bench/search.ts', does: 'searches the states of a small cluster' },
+  'shards-compare': { file: 'test/shards/compare/main.ts', does: 'compares a store with shards and one without' },
+  site: { file: 'tools/site.js', does: 'builds the manual, the API reference and the playground into site/' },
+  soak: { file: 'test/soak/main.ts', needsBuild, does: 'checks that the memory and disks of real processes stop growing' },
+  upgrade: { file: 'test/upgrade/main.ts', needsBuild, does: 'upgrades real processes one by one' },
+  web: { file: 'test/web/main.ts', does: 'tests the web pages in Chromium' },
+}
+
+process.chdir(fileURLToPath(new URL('..', import.meta.url)))
+
+const [name = '--help'] = process.argv.splice(2, 1)
+if (Object.hasOwn(harnesses, name)) {
+  const harness = harnesses[name]
+  if (harness.needsBuild) buildIfStale()
+  await (harness.file.endsWith('.ts') ? runTypeScript(harness.file) : import(`../${harness.file}`))
+} else {
+  console.log(name === '--help' ? 'Usage: npm run harness -- NAME …\n' : `There is no harness ${name}. Name one of these:\n`)
+  for (const [known, { does }] of Object.entries(harnesses)) console.log(`  ${known.padEnd(16)}${does}`)
+  process.exitCode = name === '--help' ? 0 : 2
+}

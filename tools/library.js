@@ -1,0 +1,76 @@
+/**
+ * Bundles the library: a file for each entry, and chunks with the code that entries share. Each module is in one chunk,
+ * so a class is the same object through every entry.
+ */
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { build } from 'esbuild'
+import { writeLicences } from './licences.js'
+import { markPure } from './pure.js'
+
+/** The names of the entries, which are the files beside the rooms of streams/. */
+export const entries = () => readdirSync('streams').flatMap((file) => /^(.*)\.ts$/.exec(file)?.[1] ?? [])
+
+const modulesOfFpTs = { either: 'Either', option: 'Option', function: 'function' }
+
+/** Node loads all of fp-ts for its bare name. With the modules by their paths, the bundle gets the few functions in use. */
+const withModulesOfFpTs = (text) =>
+  text.replace(/^import \{ (.*) \} from 'fp-ts'$/m, (_, names) =>
+    names
+      .split(', ')
+      .map((imported) => imported.split(' as '))
+      .map(([name, local = name]) => `import * as ${local} from 'fp-ts/es6/${modulesOfFpTs[name]}.js';`)
+      .join(' '),
+  )
+
+/** The sources of fp-ts are not in the package, so no map may name them. */
+const emptyMap = `\n//# sourceMappingURL=data:application/json;base64,${btoa('{"version":3,"sources":[],"mappings":""}')}`
+
+const namespace = { in: './src/kv/index.ts', out: 'kvNamespace' }
+
+const sources = {
+  name: 'sources',
+  setup: ({ onLoad, onResolve }) => {
+    onResolve({ filter: /^[^./]/ }, ({ path }) => (path.startsWith('fp-ts/') ? null : { external: true, sideEffects: false }))
+    // Only entries import it. In a chunk it would be an object, which keeps all its members in a page's bundle.
+    onResolve({ filter: /\/src\/kv\/index\.js$/ }, () => ({ path: `./${namespace.out}.js`, external: true, sideEffects: false }))
+    onLoad({ filter: /\.ts$/ }, ({ path }) => ({ contents: markPure(withModulesOfFpTs(readFileSync(path, 'utf8'))), loader: 'ts' }))
+    onLoad({ filter: /\.js$/ }, ({ path }) => ({ contents: readFileSync(path, 'utf8') + emptyMap }))
+  },
+}
+
+/** No module has a side effect, so these would load chunks in vain. Their lines stay, because the source map counts them. */
+const withoutBareImports = (text) => text.replace(/^import "\..*";$/gm, '')
+
+const shared = { platform: 'node', target: 'es2022', charset: 'utf8', logLevel: 'warning' }
+
+/** Writes `esm/` and `cjs/` into `folder`. Only ES modules can be split, so CommonJS is made from them, file by file. */
+export const bundleLibrary = async (folder) => {
+  const { metafile } = await build({
+    ...shared,
+    entryPoints: [...entries().map((name) => ({ in: `./streams/${name}.ts`, out: name })), namespace],
+    outdir: `${folder}/esm/streams`,
+    chunkNames: 'chunks/[hash]',
+    bundle: true,
+    splitting: true,
+    format: 'esm',
+    // The HTTP server looks for the dashboard above itself.
+    define: { __dirname: 'import.meta.dirname' },
+    sourcemap: true,
+    sourcesContent: false,
+    metafile: true,
+    plugins: [sources],
+  })
+  writeLicences(`${folder}/esm`, metafile)
+  const files = Object.keys(metafile.outputs).filter((path) => path.endsWith('.js'))
+  for (const file of files) writeFileSync(file, withoutBareImports(readFileSync(file, 'utf8')))
+  await build({
+    ...shared,
+    entryPoints: files,
+    outdir: `${folder}/cjs/streams`,
+    format: 'cjs',
+    define: { 'import.meta.dirname': '__dirname' },
+    // Jest runs CommonJS without `import()`.
+    supported: { 'dynamic-import': false },
+  })
+  writeFileSync(`${folder}/cjs/package.json`, '{ "type": "commonjs" }\n')
+}
