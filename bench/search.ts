@@ -3,7 +3,8 @@ import { type SearchBounds, searching, type SearchProgress } from '../streams/te
 import { amount, tool } from './tool.js'
 
 /*
- * `npm run harness -- search --servers 3 --terms 1 --entries 2`: looks at every state within the bounds (docs/simulation.md).
+ * `npm run harness -- search --servers 3 --terms 1 --entries 2`: looks at every state within the bounds
+ * (docs/simulation.md).
  */
 
 interface Asked extends SearchBounds {

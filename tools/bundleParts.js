@@ -7,7 +7,12 @@ const root = fileURLToPath(new URL('..', import.meta.url))
 const inKb = (bytes) => (bytes / 1_000).toFixed(1).padStart(6)
 
 /** A chunk has a comment before the code of each source. It is named after its last one, which imports the others. */
-const roomOf = (path) => (existsSync(path) ? readFileSync(path, 'utf8').match(/(?<=^\/\/ )\S+(?=\/[^/]+\.ts$)/gm)?.at(-1) : undefined) ?? path
+const roomOf = (path) =>
+  (existsSync(path)
+    ? readFileSync(path, 'utf8')
+        .match(/(?<=^\/\/ )\S+(?=\/[^/]+\.ts$)/gm)
+        ?.at(-1)
+    : undefined) ?? path
 
 /** `src/raft/rules` or `immer`. */
 const partOf = (path) => /node_modules\/([^/]+)/.exec(path)?.[1] ?? roomOf(path)

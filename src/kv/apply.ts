@@ -27,12 +27,7 @@ import { atOnce, type TimeSliced, valuesIn } from '../service/timeSlices.js'
 import { commit, type Draft, fork, rollingBack, seal, type Store } from './store.js'
 import { comparingAndSetting, perform, performing } from './txn.js'
 
-/**
- * A committed log entry that holds a command.
- *
- * @example
- * const entry: CommandEntry = { index: 1, command: encodeRequest({ caller: anonymous, command: { _tag: 'Register' } }) }
- */
+/** A committed log entry that holds a command. */
 export interface CommandEntry {
   /** The index of the log entry. Indexes rise, with gaps for no-ops and configurations. */
   readonly index: number
@@ -40,12 +35,7 @@ export interface CommandEntry {
   readonly command: Uint8Array
 }
 
-/**
- * The effect of one command.
- *
- * @example
- * const show = ({ index, result }: KvApplied) => `entry ${index}: ${isAnswer(result) ? 'done' : refusalMessage(result)}`
- */
+/** The effect of one command. */
 export interface KvApplied {
   readonly index: number
   readonly result: KvResult

@@ -62,12 +62,7 @@ export interface Put {
   readonly ignoreLease?: true
 }
 
-/**
- * Writes the old value followed by `value`. An absent key has an empty old value.
- *
- * @example
- * const command: Append = { _tag: 'Append', key: key('log'), value: new TextEncoder().encode('one line more'), prevKv: false }
- */
+/** Writes the old value followed by `value`. An absent key has an empty old value. */
 export interface Append {
   readonly _tag: 'Append'
   readonly key: Key
@@ -214,12 +209,7 @@ export interface KvRequest {
   readonly command: KvCommand
 }
 
-/**
- * A caller that never retries, or whose commands may be applied twice.
- *
- * @example
- * const request: KvRequest = { caller: anonymous, command: { _tag: 'Get', key: key('a'), revision: null } }
- */
+/** A caller that never retries, or whose commands may be applied twice. */
 export const anonymous: Caller = { _tag: 'Anonymous' }
 
 /** The commands that the leader answers from the clock of its leases. The store refuses them. */

@@ -21,12 +21,7 @@ export type Relation = '=' | '!=' | '<' | '>'
 export type Compare =
   CompareNumber<'CreateRevision'> | CompareNumber<'ModRevision'> | CompareNumber<'Version'> | CompareValue | CompareLease
 
-/**
- * A comparison of one of a key's three numbers.
- *
- * @example
- * const isNew: CompareNumber<'Version'> = { _tag: 'Version', range: single(key('a')), relation: '=', operand: 1 }
- */
+/** A comparison of one of a key's three numbers. */
 export interface CompareNumber<Tag extends string> {
   readonly _tag: Tag
   readonly range: KeyRange
@@ -34,13 +29,7 @@ export interface CompareNumber<Tag extends string> {
   readonly operand: number
 }
 
-/**
- * A comparison of a key's bytes.
- *
- * @example
- * const operand = new TextEncoder().encode('open')
- * const isOpen: CompareValue = { _tag: 'Value', range: single(key('gate')), relation: '=', operand }
- */
+/** A comparison of a key's bytes. */
 export interface CompareValue {
   readonly _tag: 'Value'
   readonly range: KeyRange
@@ -48,13 +37,7 @@ export interface CompareValue {
   readonly operand: Uint8Array
 }
 
-/**
- * A comparison of the lease that a key names. A key without one counts as `leaseId('0000000000000000')`.
- *
- * @example
- * const mine = leaseId('694d77aa9e38260f')
- * const isMine: CompareLease = { _tag: 'Lease', range: single(key('lock')), relation: '=', operand: mine }
- */
+/** A comparison of the lease that a key names. A key without one counts as `leaseId('0000000000000000')`. */
 export interface CompareLease {
   readonly _tag: 'Lease'
   readonly range: KeyRange

@@ -13,10 +13,6 @@ interface RevisionBrand {
 /**
  * The store's own clock. Each command that changes something adds 1. An empty store is at revision 1, as in etcd. So 0
  * can mean "there is no such key" as an expected mod revision.
- *
- * @example
- * Revision.is(7) // true
- * Revision.is(-1) // false: a revision is a whole number, at least 0
  */
 export const Revision = t.brand(t.number, natural<RevisionBrand>, 'Revision')
 export type Revision = t.TypeOf<typeof Revision>
@@ -62,20 +58,10 @@ export const isLeaseId = isHexId<LeaseIdBrand>
  * get(kvServer.store(), key('a'), { revision: revision(2) }) // the value that it had at revision 2
  */
 export const revision = (n: number): Revision => n as Revision
-/**
- * `hex` as the id of a history. For callers that know: nothing is checked.
- *
- * @example
- * const request: KvRequest = { history: historyId('9f86d081884c7d65'), caller: anonymous, command: { _tag: 'Register' } }
- */
+/** `hex` as the id of a history. For callers that know: nothing is checked. */
 export const historyId = (hex: string): HistoryId => hex as HistoryId
 
-/**
- * `hex` as the id of a lease. For callers that know: nothing is checked.
- *
- * @example
- * const command: RevokeLease = { _tag: 'RevokeLease', id: leaseId('694d77aa9e38260f') }
- */
+/** `hex` as the id of a lease. For callers that know: nothing is checked. */
 export const leaseId = (hex: string): LeaseId => hex as LeaseId
 
 /** The id that stands for no lease, where one must be named. */

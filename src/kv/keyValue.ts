@@ -1,12 +1,7 @@
 import type { LeaseId, Revision } from './ids.js'
 import type { Key } from '../service/key.js'
 
-/**
- * A version of a key, in etcd's words. Immutable: do not write into `value`.
- *
- * @example
- * const text = ({ value }: KeyValue) => new TextDecoder().decode(value)
- */
+/** A version of a key, in etcd's words. Immutable: do not write into `value`. */
 export interface KeyValue {
   readonly key: Key
   readonly value: Uint8Array

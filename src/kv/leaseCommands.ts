@@ -7,9 +7,6 @@ import type { LeaseId } from './ids.js'
  * No time enters the log. The leader watches the leases on its own monotonic clock, and proposes `RevokeLease` for one
  * that has run out. A new leader gives every lease its time again, so a change of leader makes lifetimes longer, never
  * shorter.
- *
- * @example
- * const command: GrantLease = { _tag: 'GrantLease', id: leaseId('694d77aa9e38260f'), ttlMs: 10_000 }
  */
 export interface GrantLease {
   readonly _tag: 'GrantLease'
@@ -18,12 +15,7 @@ export interface GrantLease {
   readonly ttlMs: number
 }
 
-/**
- * Ends a lease and deletes its keys, in one revision. Refused: `LeaseNotFound`.
- *
- * @example
- * const command: RevokeLease = { _tag: 'RevokeLease', id: leaseId('694d77aa9e38260f') }
- */
+/** Ends a lease and deletes its keys, in one revision. Refused: `LeaseNotFound`. */
 export interface RevokeLease {
   readonly _tag: 'RevokeLease'
   readonly id: LeaseId
@@ -41,21 +33,13 @@ export interface NoteLeases {
 /**
  * Gives a lease all of its time again. The leader answers from its clock, and mostly writes nothing to the log.
  * Refused: `LeaseNotFound`.
- *
- * @example
- * const command: RenewLease = { _tag: 'RenewLease', id: leaseId('694d77aa9e38260f') }
  */
 export interface RenewLease {
   readonly _tag: 'RenewLease'
   readonly id: LeaseId
 }
 
-/**
- * Asks how much time a lease has left. The leader answers from its clock. Refused: `LeaseNotFound`.
- *
- * @example
- * const command: ShowLease = { _tag: 'ShowLease', id: leaseId('694d77aa9e38260f'), keys: true }
- */
+/** Asks how much time a lease has left. The leader answers from its clock. Refused: `LeaseNotFound`. */
 export interface ShowLease {
   readonly _tag: 'ShowLease'
   readonly id: LeaseId

@@ -3,9 +3,6 @@ import type { KvLimits } from './limits.js'
 /**
  * Changes limits of the store while the cluster runs. From then on the log alone decides all of them, and snapshots
  * hold them. Those that are left out stay as they are; without any, the answer reports what is in force.
- *
- * @example
- * const command: SetLimits = { _tag: 'SetLimits', limits: { maxValueBytes: 2 << 20 } }
  */
 export interface SetLimits {
   readonly _tag: 'SetLimits'

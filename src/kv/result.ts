@@ -59,12 +59,7 @@ export type KvAnswer =
   /** `limits` are those in force now. */
   | { readonly _tag: 'LimitsSet'; readonly revision: Revision; readonly limits: KvLimits }
 
-/**
- * Why nothing was done.
- *
- * @example
- * const show = (refusal: KvRefusal) => alarm(refusalMessage(refusal))
- */
+/** Why nothing was done. */
 export type KvRefusal =
   | { readonly _tag: 'Malformed'; readonly reason: string }
   | Compacted
@@ -118,12 +113,7 @@ export interface FutureRevision {
   readonly revision: Revision
 }
 
-/**
- * The result of a command. The reducer and the session table both use it, and snapshots hold it.
- *
- * @example
- * const revisionOf = (result: KvResult) => (isAnswer(result) ? result.revision : null)
- */
+/** The result of a command. The reducer and the session table both use it, and snapshots hold it. */
 export type KvResult = KvAnswer | KvRefusal
 
 const answers: Readonly<Record<KvAnswer['_tag'], true>> = {

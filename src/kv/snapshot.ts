@@ -58,12 +58,7 @@ export const shardCodec = struct<Shard>({ prefix: keyCodec, given: array(struct<
 export const allLimits = limitsCodec<KvLimits>()
 const bytesPerTimeSlice = 64 * 1024
 
-/**
- * Why this version cannot restore a snapshot from these bytes.
- *
- * @example
- * const show = (error: SnapshotError) => alarm(snapshotErrorMessage(error))
- */
+/** Why this version cannot restore a snapshot from these bytes. */
 export type SnapshotError =
   | { readonly _tag: 'NoSnapshot' }
   | { readonly _tag: 'UnknownSnapshotVersion'; readonly version: number }
@@ -90,9 +85,6 @@ export const snapshotErrorMessage = (error: SnapshotError): string => {
 /**
  * The whole state as bytes: equal stores give equal bytes, on every server. A large store takes long; see
  * `snapshotPieces`.
- *
- * @example
- * const bytes = encodeSnapshot(kvServer.store())
  */
 export const encodeSnapshot = (store: Store): Uint8Array => {
   const pieces = [...snapshotPieces(store)]

@@ -8,24 +8,12 @@ import { Bytes } from './messageFields.js'
  * around it, and share its connections. So servers need no second way to reach each other.
  */
 
-/**
- * A server asks another something. `data` belongs to the software that runs there.
- *
- * @example
- * const question: Ask = { _tag: 'Ask', from: nodeId('n2'), to: nodeId('n1'), seq: messageSeq(1), term: term(1), data: Uint8Array.of(7) }
- * printMessage(question) // 'n2→n1 Ask 1 byte'
- */
+/** A server asks another something. `data` belongs to the software that runs there. */
 export const Ask = t.readonly(t.type({ _tag: t.literal('Ask'), ...request, term: Term, data: Bytes }), 'Ask')
 /** A message that `Ask` has checked. */
 export interface Ask extends t.TypeOf<typeof Ask> {}
 
-/**
- * The answer to `Ask`.
- *
- * @example
- * const answer: Answer = { _tag: 'Answer', from: nodeId('n1'), to: nodeId('n2'), re: messageSeq(1), term: term(1), data: Uint8Array.of(8) }
- * printMessage(answer) // 'n1→n2 Answer 1 byte'
- */
+/** The answer to `Ask`. */
 export const Answer = t.readonly(t.type({ _tag: t.literal('Answer'), ...reply, term: Term, data: Bytes }), 'Answer')
 /** A message that `Answer` has checked. */
 export interface Answer extends t.TypeOf<typeof Answer> {}

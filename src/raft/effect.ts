@@ -41,13 +41,7 @@ export interface HardState {
   readonly votedFor: NodeId | null
 }
 
-/**
- * Work for the streams around the core. The effects of one step are performed in their order.
- *
- * @example
- * const messagesIn = (effects: ReadonlyArray<Effect>): ReadonlyArray<Message> =>
- *   effects.flatMap((effect) => (effect._tag === 'Send' ? [effect.message] : []))
- */
+/** Work for the streams around the core. The effects of one step are performed in their order. */
 export type Effect =
   /** For the storage sink; answered by `Persisted`. Writes are performed in the order of `seq`. */
   | { readonly _tag: 'Persist'; readonly seq: WriteSeq; readonly write: Write }
@@ -128,12 +122,7 @@ export type Effect =
   /** To the operator: no other server took over in time. This server still leads, and takes proposals again. */
   | { readonly _tag: 'TransferTimedOut'; readonly request: RequestId; readonly to: NodeId }
 
-/**
- * The effect of one kind: `EffectOf<'Persist'>`.
- *
- * @example
- * const timeout = ({ generation }: EffectOf<'ArmElectionTimer'>): RaftEvent => ({ _tag: 'ElectionTimedOut', generation })
- */
+/** The effect of one kind: `EffectOf<'Persist'>`. */
 export type EffectOf<Tag extends Effect['_tag']> = Extract<Effect, { readonly _tag: Tag }>
 /**
  * A write to the disk.
@@ -143,42 +132,15 @@ export type EffectOf<Tag extends Effect['_tag']> = Extract<Effect, { readonly _t
  * const answerTo = ({ seq }: Persist): RaftEvent => ({ _tag: 'Persisted', seq })
  */
 export type Persist = EffectOf<'Persist'>
-/**
- * A message for another server, once the write `after` is on the disk.
- *
- * @example
- * const mayGo = ({ after }: Send, lastWriteOnDisk: number): boolean => after === null || after <= lastWriteOnDisk
- */
+/** A message for another server, once the write `after` is on the disk. */
 export type Send = EffectOf<'Send'>
-/**
- * Committed entries for the state machine.
- *
- * @example
- * const answerTo = ({ firstIndex, entries }: Apply): RaftEvent => ({ _tag: 'Applied', index: logIndex(firstIndex + entries.length - 1) })
- */
+/** Committed entries for the state machine. */
 export type Apply = EffectOf<'Apply'>
-/**
- * The state machine must begin with a snapshot.
- *
- * @example
- * const answerTo = ({ base }: Restore): RaftEvent => ({ _tag: 'Applied', index: base.index })
- */
+/** The state machine must begin with a snapshot. */
 export type Restore = EffectOf<'Restore'>
-/**
- * A piece of a snapshot to store.
- *
- * @example
- * const answerTo = ({ ref, offset, data, last }: StoreSnapshot): RaftEvent =>
- *   last ? { _tag: 'SnapshotStored', ref, size: offset + data.length } : { _tag: 'ChunkStored', ref, offset: offset + data.length }
- */
+/** A piece of a snapshot to store. */
 export type StoreSnapshot = EffectOf<'StoreSnapshot'>
-/**
- * A piece of a snapshot to read for a follower.
- *
- * @example
- * const answerTo = ({ peer, ref, offset, maxBytes }: ReadChunk, snapshot: Uint8Array): RaftEvent =>
- *   ({ _tag: 'ChunkRead', peer, ref, offset, data: snapshot.subarray(offset, offset + maxBytes) })
- */
+/** A piece of a snapshot to read for a follower. */
 export type ReadChunk = EffectOf<'ReadChunk'>
 /** Snapshots that are no longer needed. */
 export type DiscardSnapshots = EffectOf<'DiscardSnapshots'>

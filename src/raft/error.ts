@@ -71,9 +71,6 @@ export type LimitName =
 /**
  * A property that the protocol guarantees does not hold: there is a bug, or a disk lied. The server that finds it
  * stops.
- *
- * @example
- * server.state$.subscribe({ error: (error) => error instanceof InvariantViolation && alarm(error.message) })
  */
 export class InvariantViolation extends Error {
   override readonly name = 'InvariantViolation'

@@ -9,12 +9,7 @@ import type { LastRun, Run } from './state/runs.js'
  */
 export type RequestId = number
 
-/**
- * An event of one server. The same events in the same order give the same states and effects.
- *
- * @example
- * const untilCandidate: ReadonlyArray<RaftEvent> = [{ _tag: 'Started' }, { _tag: 'ElectionTimedOut', generation: 1 }]
- */
+/** An event of one server. The same events in the same order give the same states and effects. */
 export type RaftEvent =
   /** The server was started or restarted from its disk. This event comes first, and once. */
   | { readonly _tag: 'Started' }

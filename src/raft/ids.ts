@@ -7,13 +7,7 @@ import * as t from 'io-ts'
 
 const natural = (n: number): boolean => Number.isSafeInteger(n) && n >= 0
 
-/**
- * Marks a `Term`, so that no other number passes for a term.
- *
- * @example
- * import type { Branded } from 'io-ts'
- * const value: Branded<number, TermBrand> = term(1) // the same as `const value: Term`
- */
+/** Marks a `Term`, so that no other number passes for a term. */
 export interface TermBrand {
   readonly Term: unique symbol
 }
@@ -42,13 +36,7 @@ export const maxTermLead = 2 ** 32
 export const Term = t.brand(t.number, (n): n is t.Branded<number, TermBrand> => natural(n) && n <= maxTerm, 'Term')
 export type Term = t.TypeOf<typeof Term>
 
-/**
- * Marks a `LogIndex`, so that no other number passes for an index.
- *
- * @example
- * import type { Branded } from 'io-ts'
- * const value: Branded<number, LogIndexBrand> = logIndex(1) // the same as `const value: LogIndex`
- */
+/** Marks a `LogIndex`, so that no other number passes for an index. */
 export interface LogIndexBrand {
   readonly LogIndex: unique symbol
 }
@@ -68,13 +56,7 @@ export type LogIndex = t.TypeOf<typeof LogIndex>
  */
 export const maxIncludedIndex = 2 ** 47
 
-/**
- * Marks a `NodeId`, so that no other text passes for a server's name.
- *
- * @example
- * import type { Branded } from 'io-ts'
- * const value: Branded<string, NodeIdBrand> = nodeId('n1') // the same as `const value: NodeId`
- */
+/** Marks a `NodeId`, so that no other text passes for a server's name. */
 export interface NodeIdBrand {
   readonly NodeId: unique symbol
 }
@@ -91,13 +73,7 @@ export const isNodeId = (u: unknown): u is t.Branded<string, NodeIdBrand> => typ
 export const NodeId = t.brand(t.string, isNodeId, 'NodeId')
 export type NodeId = t.TypeOf<typeof NodeId>
 
-/**
- * Marks an `Incarnation`, so that no other text passes for a directory's name.
- *
- * @example
- * import type { Branded } from 'io-ts'
- * const digitsOf = (incarnation: Branded<string, IncarnationBrand>): string => incarnation // the same as `(incarnation: Incarnation)`
- */
+/** Marks an `Incarnation`, so that no other text passes for a directory's name. */
 export interface IncarnationBrand {
   readonly Incarnation: unique symbol
 }
@@ -115,117 +91,50 @@ export const isIncarnation = (u: unknown): u is t.Branded<string, IncarnationBra
 export const Incarnation = t.brand(t.string, isIncarnation, 'Incarnation')
 export type Incarnation = t.TypeOf<typeof Incarnation>
 
-/**
- * Marks a `WriteSeq`, so that no other number passes for a write.
- *
- * @example
- * import type { Branded } from 'io-ts'
- * const value: Branded<number, WriteSeqBrand> = writeSeq(1) // the same as `const value: WriteSeq`
- */
+/** Marks a `WriteSeq`, so that no other number passes for a write. */
 export interface WriteSeqBrand {
   readonly WriteSeq: unique symbol
 }
-/**
- * The number of a write to stable storage, from 1 in each run; 0 means "nothing was written yet".
- *
- * @example
- * WriteSeq.is(0) // true
- * WriteSeq.is(-1) // false
- */
+/** The number of a write to stable storage, from 1 in each run; 0 means "nothing was written yet". */
 export const WriteSeq = t.brand(t.number, (n): n is t.Branded<number, WriteSeqBrand> => natural(n), 'WriteSeq')
 export type WriteSeq = t.TypeOf<typeof WriteSeq>
 
-/**
- * Marks a `MessageSeq`, so that no other number passes for a request.
- *
- * @example
- * import type { Branded } from 'io-ts'
- * const value: Branded<number, MessageSeqBrand> = messageSeq(1) // the same as `const value: MessageSeq`
- */
+/** Marks a `MessageSeq`, so that no other number passes for a request. */
 export interface MessageSeqBrand {
   readonly MessageSeq: unique symbol
 }
 /**
  * The number of a request among all that its sender made; its one reply repeats it as `re`. Each run draws its first
  * number below `maxFirstMessage`. So a late answer to an earlier run does not match a request of this one.
- *
- * @example
- * MessageSeq.is(1) // true
- * MessageSeq.is('1') // false
  */
 export const MessageSeq = t.brand(t.number, (n): n is t.Branded<number, MessageSeqBrand> => natural(n), 'MessageSeq')
 export type MessageSeq = t.TypeOf<typeof MessageSeq>
 
-/**
- * The first number of a run's messages is below this. That leaves numbers for as many messages as a run can send.
- *
- * @example
- * const firstMessage = Math.floor(random() * maxFirstMessage)
- */
+/** The first number of a run's messages is below this. That leaves numbers for as many messages as a run can send. */
 export const maxFirstMessage = 2 ** 48
 
-/**
- * Marks a `SnapshotRef`, so that no other number passes for a snapshot.
- *
- * @example
- * import type { Branded } from 'io-ts'
- * const value: Branded<number, SnapshotRefBrand> = snapshotRef(1) // the same as `const value: SnapshotRef`
- */
+/** Marks a `SnapshotRef`, so that no other number passes for a snapshot. */
 export interface SnapshotRefBrand {
   readonly SnapshotRef: unique symbol
 }
 /**
  * The number of a snapshot in its server's storage, from 1. No other snapshot gets the number while it is in use. It
  * names the bytes, which the core never holds.
- *
- * @example
- * SnapshotRef.is(1) // true
- * SnapshotRef.is(1.5) // false
  */
 export const SnapshotRef = t.brand(t.number, (n): n is t.Branded<number, SnapshotRefBrand> => natural(n), 'SnapshotRef')
 export type SnapshotRef = t.TypeOf<typeof SnapshotRef>
 
-/**
- * `n` as a term. Nothing is checked: the caller must know.
- *
- * @example
- * const first: Term = term(1)
- */
+/** `n` as a term. Nothing is checked: the caller must know. */
 export const term = (n: number): Term => n as Term
-/**
- * `n` as a log index. Nothing is checked: the caller must know.
- *
- * @example
- * const beginning: LogIndex = logIndex(0)
- */
+/** `n` as a log index. Nothing is checked: the caller must know. */
 export const logIndex = (n: number): LogIndex => n as LogIndex
-/**
- * `s` as a server's name. Nothing is checked: the caller must know.
- *
- * @example
- * const id: NodeId = nodeId('n1')
- */
+/** `s` as a server's name. Nothing is checked: the caller must know. */
 export const nodeId = (s: string): NodeId => s as NodeId
-/**
- * `n` as the number of a write. Nothing is checked: the caller must know.
- *
- * @example
- * const first: WriteSeq = writeSeq(1)
- */
+/** `n` as the number of a write. Nothing is checked: the caller must know. */
 export const writeSeq = (n: number): WriteSeq => n as WriteSeq
-/**
- * `n` as the number of a request. Nothing is checked: the caller must know.
- *
- * @example
- * const first: MessageSeq = messageSeq(1)
- */
+/** `n` as the number of a request. Nothing is checked: the caller must know. */
 export const messageSeq = (n: number): MessageSeq => n as MessageSeq
-/**
- * `n` as the number of a snapshot. Nothing is checked: the caller must know.
- *
- * @example
- * const first: SnapshotRef = snapshotRef(1)
- */
+/** `n` as the number of a snapshot. Nothing is checked: the caller must know. */
 export const snapshotRef = (n: number): SnapshotRef => n as SnapshotRef
 
 export const nextTerm = (t: Term): Term => term(t + 1)

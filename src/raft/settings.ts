@@ -76,12 +76,7 @@ export interface Leases {
   readonly maxClockDrift: number
 }
 
-/**
- * The default of every setting.
- *
- * @example
- * const settings: Settings = { ...defaultSettings, leaderNoop: false }
- */
+/** The default of every setting. */
 export const defaultSettings: Settings = {
   electionTimeoutMs: { min: 300, max: 600 },
   preVote: true,

@@ -31,13 +31,7 @@ import { isSameFollower } from './state/role.js'
 import { withRun } from './state/runs.js'
 import { draftOf, isUnchanged, leads, type Server, type ServerDraft } from './state/server.js'
 
-/**
- * The result of one event: the next state of the server, and the effects to perform.
- *
- * @example
- * const messagesOf = ({ effects }: Step): ReadonlyArray<Message> =>
- *   effects.flatMap((effect) => (effect._tag === 'Send' ? [effect.message] : []))
- */
+/** The result of one event: the next state of the server, and the effects to perform. */
 export interface Step {
   readonly server: Server
   readonly effects: ReadonlyArray<Effect>

@@ -8,10 +8,6 @@ interface SessionIdBrand {
 /**
  * A client session, named by the log index of the command that registered it. So the name is unique in the cluster
  * (thesis §6.3).
- *
- * @example
- * SessionId.is(17) // true
- * SessionId.is('17') // false: a session is a whole number, at least 0
  */
 export const SessionId = t.brand(t.number, natural<SessionIdBrand>, 'SessionId')
 export type SessionId = t.TypeOf<typeof SessionId>
@@ -22,25 +18,11 @@ interface SerialBrand {
 /**
  * "The solution is for clients to assign unique serial numbers to every command" (§8): each client counts them for each
  * session.
- *
- * @example
- * Serial.is(0) // true
- * Serial.is(0.5) // false: a serial is a whole number, at least 0
  */
 export const Serial = t.brand(t.number, natural<SerialBrand>, 'Serial')
 export type Serial = t.TypeOf<typeof Serial>
 
-/**
- * `n` as a session's id. Nothing is checked: the caller must know.
- *
- * @example
- * const caller: Caller = { _tag: 'Session', session: sessionId(17), serial: serial(0), firstUnanswered: serial(0) }
- */
+/** `n` as a session's id. Nothing is checked: the caller must know. */
 export const sessionId = (n: number): SessionId => n as SessionId
-/**
- * `n` as a serial number. Nothing is checked: the caller must know.
- *
- * @example
- * const next = (last: Serial) => serial(last + 1)
- */
+/** `n` as a serial number. Nothing is checked: the caller must know. */
 export const serial = (n: number): Serial => n as Serial

@@ -117,31 +117,17 @@ export type {
   /** @deprecated Import it from `rxraft/kv`. */ WatchOptions,
 } from '../kv.js'
 // These come from their own files, so that the root entry does not load all of `rxraft/kv`.
-export {
-  /** @deprecated Import it from `rxraft/kv`. */ ClientError,
-} from '../kv/client/outcome.js'
-export {
-  /** @deprecated Import it from `rxraft/kv`. */ createClient,
-} from '../kv/client/createClient.js'
-export {
-  /** @deprecated Import it from `rxraft/kv`. */ createKvServer,
-} from '../kv/server/kvServer.js'
+export { /** @deprecated Import it from `rxraft/kv`. */ ClientError } from '../kv/client/outcome.js'
+export { /** @deprecated Import it from `rxraft/kv`. */ createClient } from '../kv/client/createClient.js'
+export { /** @deprecated Import it from `rxraft/kv`. */ createKvServer } from '../kv/server/kvServer.js'
 export {
   /** @deprecated Import it from `rxraft/kv`. */ isDone,
   /** @deprecated Import it from `rxraft/kv`. */ replyMessage,
 } from '../kv/reply.js'
-export {
-  /** @deprecated Import it from `rxraft/kv`. */ kvStateMachine,
-} from '../kv/server/stateMachine.js'
-export {
-  /** @deprecated Import it from `rxraft/kv`. */ memoryTransport,
-} from '../kv/memoryTransport.js'
-export {
-  /** @deprecated Import it from `rxraft/kv`. */ WatchError,
-} from '../kv/watchError.js'
-export {
-  /** @deprecated Import it from `rxraft/kv`. */ watchStore,
-} from '../kv/server/watch.js'
+export { /** @deprecated Import it from `rxraft/kv`. */ kvStateMachine } from '../kv/server/stateMachine.js'
+export { /** @deprecated Import it from `rxraft/kv`. */ memoryTransport } from '../kv/memoryTransport.js'
+export { /** @deprecated Import it from `rxraft/kv`. */ WatchError } from '../kv/watchError.js'
+export { /** @deprecated Import it from `rxraft/kv`. */ watchStore } from '../kv/server/watch.js'
 /** @deprecated Import it from `rxraft/kv`. */
 export * as kv from '../../src/kv/index.js'
 export {

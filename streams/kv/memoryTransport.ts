@@ -18,12 +18,7 @@ import type { Delivery, Transport, WatchEvent, WatchMessage } from './transport.
 import type { Changes } from './server/watch.js'
 import { WatchError } from './watchError.js'
 
-/**
- * The options of `memoryTransport`.
- *
- * @example
- * memoryTransport([kvServer], { scheduler, progressMs: 1_000 })
- */
+/** The options of `memoryTransport`. */
 export interface MemoryTransportOptions {
   /** Default `defaultClock`. */
   readonly scheduler?: SchedulerLike

@@ -30,12 +30,7 @@ const failures: Readonly<Record<KvFailure['_tag'], true>> = { NotLeader: true, O
 
 export const isFailure = (reply: KvReply): reply is KvFailure => reply._tag in failures
 
-/**
- * True if the store executed the command.
- *
- * @example
- * const show = (reply: KvReply) => console.log(isDone(reply) ? 'done' : replyMessage(reply))
- */
+/** True if the store executed the command. */
 export const isDone = (reply: KvReply): reply is KvAnswer => !isFailure(reply) && isAnswer(reply)
 
 /**
@@ -68,12 +63,7 @@ const carriesValues = (reply: KvReply): boolean => {
   }
 }
 
-/**
- * A refusal or failure as a sentence that says what to do.
- *
- * @example
- * const show = (reply: KvFailure) => console.log(replyMessage(reply))
- */
+/** A refusal or failure as a sentence that says what to do. */
 export const replyMessage = (reply: KvRefusal | KvFailure): string => {
   if (!isFailure(reply)) return refusalMessage(reply)
   switch (reply._tag) {

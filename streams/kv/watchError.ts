@@ -1,12 +1,7 @@
 import type { Revision } from '../../src/kv/ids.js'
 import { type Compacted, type KvRefusal, refusalMessage } from '../../src/kv/result.js'
 
-/**
- * Why a watch ended.
- *
- * @example
- * const resumeFrom = (end: WatchEnd) => (end._tag === 'TooSlow' ? end.nextRevision : null)
- */
+/** Why a watch ended. */
 export type WatchEnd =
   /**
    * The store forgot revisions that the watch had not read yet, or one of them is too large for the memory. Read the

@@ -1,20 +1,10 @@
 /**
  * A message to a service through `applyCh`: the next committed command, or a snapshot that replaces all commands up to
  * and including `snapshotIndex`.
- *
- * @example
- * const shown = (msg: ApplyMsg<string>) =>
- *   msg.commandValid ? `command ${msg.commandIndex}: ${msg.command}` : `snapshot of all up to ${msg.snapshotIndex}`
  */
 export type ApplyMsg<C = unknown> = CommandMsg<C> | SnapshotMsg
 
-/**
- * A committed command.
- *
- * @example
- * const log: string[] = []
- * const take = ({ commandIndex, command }: CommandMsg<string>) => (log[commandIndex] = command)
- */
+/** A committed command. */
 export interface CommandMsg<C = unknown> {
   readonly commandValid: true
   readonly snapshotValid: false

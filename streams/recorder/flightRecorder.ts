@@ -16,13 +16,7 @@ import { blockHeaderBytes, type OpenFile, Ring } from './ring.js'
 import { StepWriter } from './stepWriter.js'
 import { type Stall, stall$ } from './eventLoop.js'
 
-/**
- * The options of `flightRecorder`.
- *
- * @example
- * const options: FlightRecorderOptions = { directory: './data/n1/steps', build: '1.4.0', maxBytes: 16 << 20, scheduler }
- * flightRecorder(server, options).subscribe((warning) => alarm(warning))
- */
+/** The options of `flightRecorder`. */
 export interface FlightRecorderOptions {
   /** Its own directory. It is made if it is missing. */
   readonly directory: string

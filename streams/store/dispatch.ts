@@ -14,9 +14,6 @@ import { type Stopped, stoppedSentence } from '../raft/sinks/stopped.js'
  *  - `Overloaded`, `NotInForce`, `Refused`, `Stopped`, `Aborted`: it was not proposed, or the state had no room for it;
  *  - `Indeterminate`: its session was lost, this server or page stopped, or its signal was aborted, before the end was
  *    known. It may be reduced.
- *
- * @example
- * store.dispatch(counter.added(1)).subscribe((event: DispatchEvent) => console.log(event._tag))
  */
 export type DispatchEvent<V = unknown, E = unknown> = Reduced<V> | DispatchFailure<E>
 
@@ -53,12 +50,7 @@ export type DispatchFailure<E = unknown> =
   /** `message` says why, unless a server was stopped on purpose. */
   | (Stopped & { readonly message?: string })
 
-/**
- * The error that `result()` rejects with; `reason` says which ending it was.
- *
- * @example
- * store.dispatch(counter.added(1)).result().catch((error) => error instanceof DispatchError && alarm(error.message))
- */
+/** The error that `result()` rejects with; `reason` says which ending it was. */
 export class DispatchError extends Error {
   override readonly name = 'DispatchError'
   /** True if the command was applied, or can still be. False: it has changed nothing, and never will. */

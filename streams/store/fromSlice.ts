@@ -27,12 +27,7 @@ export interface ReduxSlice<S, Actions> {
   readonly actions: Actions
 }
 
-/**
- * The options of `fromSlice`.
- *
- * @example
- * const options: FromSliceOptions = { codecs: { added: t.number } }
- */
+/** The options of `fromSlice`. */
 export interface FromSliceOptions {
   /**
    * The Standard Schemas or io-ts codecs of payloads, by the names of their reducers. Other payloads may be any JSON.

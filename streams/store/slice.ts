@@ -139,13 +139,7 @@ const isAsync = (recipe: unknown): boolean => Object.prototype.toString.call(rec
 // eslint-disable-next-line @typescript-eslint/no-explicit-any -- slices of any state, side by side
 export type AnySlice = { readonly [definition]: SliceDefinition<any> }
 
-/**
- * The state of a store with these slices.
- *
- * @example
- * const counter = slice({ name: 'counter', initial: 0, reducers: {} })
- * const state: StateOf<{ counter: typeof counter }> = { counter: 7 }
- */
+/** The state of a store with these slices. */
 export type StateOf<Slices extends Readonly<Record<string, AnySlice>>> = {
   readonly [Name in keyof Slices]: Slices[Name][typeof definition]['initial']
 }

@@ -2,13 +2,7 @@ import { type RunHelpers, TestScheduler } from 'rxjs/testing'
 import { type Frames, rowsOf } from './marbleText.js'
 import { synchronous } from './synchronous.js'
 
-/**
- * The helpers of a marble test: those of RxJS, and `scheduler`, for every option of that name.
- *
- * @example
- * const passes = ({ cold, expectObservable }: MarbleHelpers): void => expectObservable(cold('--a|')).toBe('--a|')
- * inVirtualTime(passes)
- */
+/** The helpers of a marble test: those of RxJS, and `scheduler`, for every option of that name. */
 export interface MarbleHelpers extends RunHelpers {
   /** Virtual time: one character of a row is one millisecond. Promises do not resolve in it. */
   readonly scheduler: TestScheduler

@@ -30,13 +30,7 @@ export interface SearchOptions extends Partial<SearchBounds> {
   readonly longTurns?: boolean
 }
 
-/**
- * The result of a search.
- *
- * @example
- * const { exhausted, counterexample }: SearchResult = search({ servers: 3, terms: 1, entries: 0 })
- * if (counterexample !== null) alarm(counterexample.transcript)
- */
+/** The result of a search. */
 export interface SearchResult extends SearchProgress {
   /** True if every state within the bounds was looked at. */
   readonly exhausted: boolean

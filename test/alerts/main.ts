@@ -1,6 +1,6 @@
 /**
- * `npm run harness -- record-alerts [-- OUTAGE…]`: causes outages of real servers, and records their metrics as tests of
- * examples/service/alerts.yml. `promtool test rules test/alerts/recorded/*.yml` runs those.
+ * `npm run harness -- record-alerts [-- OUTAGE…]`: causes outages of real servers, and records their metrics as tests
+ * of examples/service/alerts.yml. `promtool test rules test/alerts/recorded/*.yml` runs those.
  */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'

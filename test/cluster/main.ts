@@ -7,8 +7,8 @@ import { runCluster } from './run.js'
 import { runSharded } from './sharded.js'
 
 /*
- * `npm run harness -- cluster`: see run.ts, sharded.ts for `--shards`, and dividing.ts for `--grow` and `--divide`. Progress goes
- * to stderr, and the report to stdout.
+ * `npm run harness -- cluster`: see run.ts, sharded.ts for `--shards`, and dividing.ts for `--grow` and `--divide`.
+ * Progress goes to stderr, and the report to stdout.
  */
 
 interface Asked {

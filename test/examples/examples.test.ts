@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import * as rxjs from 'rxjs'
-import { type Example, examples, fileOf, withoutExample } from './examples.js'
+import { type Example, examples, fileOf, undocumented } from './examples.js'
 import { entries, importedAs, typeErrors } from './typeErrors.js'
 
 /** The names that a program can import. This test loads the CommonJS build of rxjs, which has two more. */
@@ -22,8 +22,10 @@ describe('the examples in doc comments of exported names', () => {
     expect(examples.map(({ entry, name }) => `${entry} ${name}`)).toContain('index createRaft')
     expect(errors.filter(isOfWrong)).toHaveLength(1)
   })
+})
 
+describe('doc comments', () => {
   it('exist for every function, class and constant', () => {
-    expect(entries.flatMap((entry) => withoutExample(entry).map((name) => `${importedAs(entry)} ${name}`))).toEqual([])
+    expect(entries.flatMap((entry) => undocumented(entry).map((name) => `${importedAs(entry)} ${name}`))).toEqual([])
   })
 })

@@ -54,10 +54,10 @@ const examplesOfEntry = (entry: Entry): ReadonlyArray<Example> =>
 
 export const examples: ReadonlyArray<Example> = entries.flatMap(examplesOfEntry)
 
-/** The functions, classes and constants of an entry that have no example. A type needs none. */
-export const withoutExample = (entry: Entry): ReadonlyArray<string> =>
+/** The functions, classes and constants of an entry that have no doc comment. */
+export const undocumented = (entry: Entry): ReadonlyArray<string> =>
   exportsOfEntry(entry)
-    .filter(({ symbol }) => Boolean(symbol.flags & ts.SymbolFlags.Value) && examplesIn(symbol).length === 0)
+    .filter(({ symbol }) => Boolean(symbol.flags & ts.SymbolFlags.Value) && symbol.getDocumentationComment(checker).length === 0)
     .map(({ name }) => name)
 
 const importsIn = (code: string): ReadonlyArray<string> => code.match(/^import .*$/gm) ?? []

@@ -8,8 +8,8 @@ import { attackPort } from './etcdPort.js'
 import { fuzz } from './fuzz.js'
 
 /*
- * `npm run harness -- fuzz`: hostile bytes for every codec and for the port of etcd's clients, and hostile messages for a server
- * (docs/reliability.md).
+ * `npm run harness -- fuzz`: hostile bytes for every codec and for the port of etcd's clients, and hostile messages for
+ * a server (docs/reliability.md).
  */
 
 interface Asked {

@@ -14,7 +14,10 @@ import type { Stream } from '../../streams/api/etcd/http2/stream.js'
 import { headersOf, preface, resetOf } from '../fuzz/http2Frames.js'
 import { echo, echoing, HandClient, ok, trailers } from './dialogue.js'
 
-/* The rules of a connection (RFC 9113), with frames written by hand. `npm run harness -- http2-spec` has many more of them. */
+/*
+ * The rules of a connection (RFC 9113), with frames written by hand. `npm run harness -- http2-spec` has many more of
+ * them.
+ */
 
 const { endStream, endHeaders, padded, priority } = flags
 const whole = endStream | endHeaders

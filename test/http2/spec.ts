@@ -8,8 +8,8 @@ import { say } from '../../bench/report.js'
 import { echoing } from './dialogue.js'
 
 /*
- * `npm run harness -- http2-spec` holds the server's HTTP/2 against h2spec, the tests of the protocol that other servers use too.
- * It needs Go.
+ * `npm run harness -- http2-spec` holds the server's HTTP/2 against h2spec, the tests of the protocol that other
+ * servers use too. It needs Go.
  */
 
 const h2spec = 'github.com/summerwind/h2spec/cmd/h2spec@v2.2.1+incompatible'

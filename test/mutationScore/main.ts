@@ -11,9 +11,9 @@ import { instrument, type Mutant } from './instrumented.js'
 import { missedBy, tried } from './judge.js'
 
 /*
- * `npm run harness -- mutation-score`: how many small changes of the source the tests notice. For each mutant, the unit tests that
- * cover its source best run first. It survives if they notice nothing in 30 seconds of processor time. An endless loop
- * counts as noticed. The targets are 90 % in src, and 85 % elsewhere.
+ * `npm run harness -- mutation-score`: how many small changes of the source the tests notice. For each mutant, the unit
+ * tests that cover its source best run first. It survives if they notice nothing in 30 seconds of processor time. An
+ * endless loop counts as noticed. The targets are 90 % in src, and 85 % elsewhere.
  */
 
 const rooms = readdirSync('streams', { withFileTypes: true }).flatMap((entry) => (entry.isDirectory() ? [`streams/${entry.name}`] : []))

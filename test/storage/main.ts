@@ -8,7 +8,10 @@ import { aScript } from './scripts.js'
 import { faultAtEveryCall } from './state/everyCall.js'
 import { hasStrace } from './state/traced.js'
 
-/* `npm run harness -- disk-faults`: everything that may happen to a data directory, at every place (docs/reliability.md). */
+/*
+ * `npm run harness -- disk-faults`: everything that may happen to a data directory, at every place
+ * (docs/reliability.md).
+ */
 
 const endings = {
   kill: 'is killed',

@@ -15,8 +15,8 @@ import { run } from '../e2e/processes.js'
 import { Machines } from './machines.js'
 
 /*
- * `npm run harness -- incidents`: things go wrong at real servers, and each incident is repeated from what the flight recorders
- * have: here in Node, and in the playground in Chromium. Progress goes to stderr, and the report to stdout.
+ * `npm run harness -- incidents`: things go wrong at real servers, and each incident is repeated from what the flight
+ * recorders have: here in Node, and in the playground in Chromium. Progress goes to stderr, and the report to stdout.
  */
 
 const { incidents, seed, shards } = tool(

@@ -1,6 +1,7 @@
 /**
- * `npm run harness -- pages`: ten pages dispatch ten thousand commands each over real sockets, and the leader is killed five times
- * meanwhile. Each command must count once. `npm run harness -- pages PAGES COMMANDS KILLS` takes other numbers.
+ * `npm run harness -- pages`: ten pages dispatch ten thousand commands each over real sockets, and the leader is killed
+ * five times meanwhile. Each command must count once. `npm run harness -- pages PAGES COMMANDS KILLS` takes other
+ * numbers.
  */
 import { isDeepStrictEqual } from 'node:util'
 import { prove } from './proof.js'

@@ -7,8 +7,8 @@ interface PageProps {
 }
 
 /**
- * A link to a page of the documentation. `npm run harness -- site` names that about the playground in `index.html`, and the others
- * are beside it. Elsewhere there are no such pages, and so there is no link.
+ * A link to a page of the documentation. `npm run harness -- site` names that about the playground in `index.html`, and
+ * the others are beside it. Elsewhere there are no such pages, and so there is no link.
  */
 export const Page = ({ name, children }: PageProps) => {
   const help = document.querySelector<HTMLLinkElement>('link[rel=help]')

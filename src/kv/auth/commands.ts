@@ -1,11 +1,6 @@
 import type { Key, KeyRange } from '../../service/key.js'
 
-/**
- * A role's permission for a range of keys.
- *
- * @example
- * const permission: Permission = { range: withPrefix(key('users/')), may: 'READ' }
- */
+/** A role's permission for a range of keys. */
 export interface Permission {
   readonly range: KeyRange
   readonly may: 'READ' | 'WRITE' | 'READWRITE'
@@ -39,12 +34,7 @@ export type AuthChange =
   | { readonly _tag: 'GrantPermission'; readonly role: Key; readonly permission: Permission }
   | { readonly _tag: 'RevokePermission'; readonly role: Key; readonly range: KeyRange }
 
-/**
- * Changes the users and roles. Refused with `AuthRefused`. If users are enabled, only one with the role `root` may.
- *
- * @example
- * const command: ChangeAuth = { _tag: 'ChangeAuth', change: { _tag: 'AddRole', name: key('reader') } }
- */
+/** Changes the users and roles. Refused with `AuthRefused`. If users are enabled, only one with the role `root` may. */
 export interface ChangeAuth {
   readonly _tag: 'ChangeAuth'
   readonly change: AuthChange
@@ -57,12 +47,7 @@ export interface RequestUser {
   readonly authRevision: number
 }
 
-/**
- * Why the users and roles forbid a request, in the names that etcd has for it.
- *
- * @example
- * const isForbidden = (refusal: KvRefusal) => refusal._tag === 'AuthRefused' && refusal.reason === 'PermissionDenied'
- */
+/** Why the users and roles forbid a request, in the names that etcd has for it. */
 export type AuthRefusal =
   | 'UserEmpty'
   | 'PermissionDenied'

@@ -12,9 +12,6 @@ import { ClusterVersion, clusterVersion, KnownVersion, newestVersion } from './v
  * A member of the cluster. `incarnation` names its data directory; null until a leader has learned it. The same name
  * with another incarnation is another server: its votes do not count. The addresses say where other servers and where
  * clients reach it. A network of one process needs none.
- *
- * @example
- * const member: Member = { id: nodeId('n1'), incarnation: null, peerAddress: { host: '10.0.0.1', port: 7501 } }
  */
 export const Member = t.readonly(
   t.exact(

@@ -13,13 +13,7 @@ export interface LogBase {
   readonly configuration: Configuration
 }
 
-/**
- * How much of a log to read at once. The first entry is always given, so that a large one cannot block the log.
- *
- * @example
- * const limit: ReadLimit = { maxEntries: 100, maxBytes: 1 << 16 }
- * const page = (log: Log, first: LogIndex): ReadonlyArray<Entry> => log.from(first, limit)
- */
+/** How much of a log to read at once. The first entry is always given, so that a large one cannot block the log. */
 export interface ReadLimit {
   readonly maxEntries: number
   readonly maxBytes: number
@@ -34,10 +28,6 @@ export interface ReadLimit {
  *  3. two logs of one server that hold the same term at one index are equal up to it (Log Matching, §5.3);
  *  4. appending, truncating, compacting and reading cost the same whatever the length;
  *  5. entries that `compactTo` dropped can be collected as soon as no older value of the log is held.
- *
- * @example
- * const termsOf = (log: Log): ReadonlyArray<Term> => [...log].map(({ term }) => term)
- * const lastEntryOf = (log: Log): Entry | undefined => log.at(log.lastIndex)
  */
 export interface Log extends Iterable<Entry> {
   readonly base: LogBase

@@ -18,9 +18,6 @@ import { allows } from './version.js'
 /**
  * A server that is to be added: its name, and where it is reached. Its `incarnation` may be left out. The leader then
  * learns it from the first answer.
- *
- * @example
- * const newcomer: NewMember = { id: nodeId('n4'), peerAddress: { host: '10.0.0.4', port: 7501 } }
  */
 export const NewMember = t.readonly(
   t.exact(
@@ -49,9 +46,6 @@ const names = t.readonlyArray(NodeId)
  *  - `move`: these members have new addresses;
  *  - `mayReturn`: the data directories in `remove` are not recorded as `expelled`;
  *  - `force`: make the change even if no majority answers after it.
- *
- * @example
- * const change: MembershipChange = { promote: [nodeId('n4')], remove: [nodeId('n1')] }
  */
 export const MembershipChange = t.readonly(
   t.exact(

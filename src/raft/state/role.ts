@@ -10,12 +10,7 @@ import type { Transfer } from './transfer.js'
 /** The three states of §5.1, and the one before an election (thesis §9.6). Each has its own variables. */
 export type Role = Follower | PreCandidate | Candidate | Leader
 
-/**
- * A server that answers requests and sends none (§5.1).
- *
- * @example
- * new Follower(nodeId('n2')).leader // 'n2'
- */
+/** A server that answers requests and sends none (§5.1). */
 export class Follower {
   static readonly [immerable] = true
   readonly _tag = 'Follower'

@@ -6,20 +6,10 @@ import * as t from 'io-ts'
  * apply rule that came with a version is used only once the cluster has reached it (docs/inside/design.md).
  */
 
-/**
- * The newest cluster version that this build knows.
- *
- * @example
- * console.log(newestVersion)
- */
+/** The newest cluster version that this build knows. */
 export const newestVersion = 3
 
-/**
- * The version of a cluster, from 1. A configuration that was written before there were versions is of version 1.
- *
- * @example
- * ClusterVersion.is(1) // true
- */
+/** The version of a cluster, from 1. A configuration that was written before there were versions is of version 1. */
 export const ClusterVersion = new t.Type<number, number>(
   'ClusterVersion',
   (u): u is number => isVersion(u),
@@ -51,18 +41,12 @@ export type Feature = keyof typeof cameWith
 /**
  * True if a cluster of `version` may use `feature`, because every member knows it. A leader checks this before it
  * appends such an entry.
- *
- * @example
- * allows(1, 'configuration') // true
  */
 export const allows = (version: ClusterVersion, feature: Feature): boolean => version >= cameWith[feature]
 
 /**
  * The version of a cluster whose members know these versions: the lowest of them. Without members it is this build's
  * version.
- *
- * @example
- * clusterVersion([1, 1, 1]) // 1
  */
 export const clusterVersion = (supported: ReadonlyArray<ClusterVersion>): ClusterVersion =>
   supported.length === 0 ? newestVersion : Math.min(...supported)

@@ -1,12 +1,6 @@
 import type { Server } from 'node:net'
 
-/**
- * Why the HTTP server cannot run, with a sentence that says what to do. The stream fails with it.
- *
- * @example
- * const onError = ({ _tag, message }: KvHttpError) => alarm(`${_tag}: ${message}`)
- * kvHttp({ server: kvServer, port: 7401 }).subscribe({ error: onError })
- */
+/** Why the HTTP server cannot run, with a sentence that says what to do. The stream fails with it. */
 export interface KvHttpError {
   readonly _tag: 'AddressInUse' | 'ListenFailed'
   readonly message: string

@@ -1,12 +1,7 @@
 import { Observable, type SchedulerLike, type Subscriber } from 'rxjs'
 import type { RaftEvent } from '../../../src/raft/event.js'
 
-/**
- * The options of `pauseGuard`.
- *
- * @example
- * const guard = pauseGuard({ scheduler, wallNow: () => scheduler.now(), everyMs: 100, maxLateMs: 150, maxUnnoticedMs: 30 })
- */
+/** The options of `pauseGuard`. */
 export interface PauseGuardOptions {
   readonly scheduler: SchedulerLike
   /** Milliseconds of the wall clock. It goes on while the machine is suspended; the scheduler does not. */

@@ -7,13 +7,7 @@ import { realClock } from '../time/clock.js'
 import { type Credentials, credentialsProblem } from './credentials.js'
 import { rereading } from './rereading.js'
 
-/**
- * The options of `credentialFiles`.
- *
- * @example
- * const options: CredentialFilesOptions = { everyMs: 60_000, onTrouble: (message) => alarm(message), scheduler }
- * credentialFiles({ ca: 'ca.pem', cert: 'n1.pem', key: 'n1.key' }, options)
- */
+/** The options of `credentialFiles`. */
 export interface CredentialFilesOptions {
   /** The time between two looks at the files. Default 10,000. */
   readonly everyMs?: number

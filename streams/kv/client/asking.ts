@@ -11,12 +11,7 @@ import * as commands from './commands.js'
 import type { Consistency, Core } from './core.js'
 import { abortedWith, ClientError, type Outcome } from './outcome.js'
 
-/**
- * The options of one call.
- *
- * @example
- * await client.get('greeting', { timeoutMs: 500 })
- */
+/** The options of one call. */
 export interface CallOptions extends WaitOptions {
   /** Default: the client's. */
   readonly timeoutMs?: number

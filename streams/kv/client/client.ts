@@ -12,12 +12,7 @@ import type { LoadProgress } from './load.js'
 import type { Outcome } from './outcome.js'
 import type { KvTxn } from './txn.js'
 
-/**
- * The options of `load`.
- *
- * @example
- * client.load([{ key: 'a', value: '1' }], { maxInFlight: 64, timeoutMs: 60_000 }).subscribe()
- */
+/** The options of `load`. */
 export interface LoadOptions extends CallOptions {
   /** The most puts in flight. Default: the client's `maxInFlight`. */
   readonly maxInFlight?: number
@@ -116,12 +111,7 @@ export interface Client extends Disposing {
   close(): void
 }
 
-/**
- * The options of `lock` and `campaign`.
- *
- * @example
- * client.lock('backup', { ttlMs: 30_000 }).subscribe()
- */
+/** The options of `lock` and `campaign`. */
 export interface LockOptions extends CallOptions {
   /** How long the lock outlives a client that is gone. Default 10,000. */
   readonly ttlMs?: number

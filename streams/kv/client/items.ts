@@ -3,13 +3,7 @@ import { textOfKey } from '../text.js'
 import type { WatchMessage } from '../transport.js'
 import type { Answer } from './asking.js'
 
-/**
- * A version of a key, as users see it.
- *
- * @example
- * const item: KvItem | null = await client.get('greeting')
- * const text = item === null ? 'no greeting' : new TextDecoder().decode(item.value)
- */
+/** A version of a key, as users see it. */
 export interface KvItem<Value = Uint8Array> {
   readonly key: string
   readonly value: Value
@@ -34,35 +28,19 @@ export interface KvWritten {
   readonly revision: number
 }
 
-/**
- * The result of a delete: the number of keys that it deleted. If there was none, the revision did not change.
- *
- * @example
- * const { deleted }: KvDeleted = await client.deleteRange('users/')
- */
+/** The result of a delete: the number of keys that it deleted. If there was none, the revision did not change. */
 export interface KvDeleted {
   readonly revision: number
   readonly deleted: number
 }
 
-/**
- * The key did not stand at the expected revision, so nothing was done. `item` is the present one, or null.
- *
- * @example
- * const answer = await client.compareAndSet('greeting', 'hi', { revision: 5 })
- * const conflict: KvConflict | null = answer._tag === 'Conflict' ? answer : null
- */
+/** The key did not stand at the expected revision, so nothing was done. `item` is the present one, or null. */
 export interface KvConflict<Value = Uint8Array> {
   readonly _tag: 'Conflict'
   readonly item: KvItem<Value> | null
 }
 
-/**
- * A part of a range.
- *
- * @example
- * const { items, more }: KvPage = await client.range('users/', { limit: 100 })
- */
+/** A part of a range. */
 export interface KvPage<Value = Uint8Array> {
   readonly revision: number
   readonly items: ReadonlyArray<KvItem<Value>>
@@ -72,23 +50,13 @@ export interface KvPage<Value = Uint8Array> {
   readonly count?: number
 }
 
-/**
- * The changes of one revision to the keys that are watched.
- *
- * @example
- * client.watch('users/').subscribe(({ revision, events }: KvChanges) => console.log(revision, events.length))
- */
+/** The changes of one revision to the keys that are watched. */
 export interface KvChanges<Value = Uint8Array> {
   readonly revision: number
   readonly events: ReadonlyArray<KvEvent<Value>>
 }
 
-/**
- * A change of one key, as a watch emits it.
- *
- * @example
- * const keyOf = (event: KvEvent) => (event._tag === 'Put' ? event.item.key : event.key)
- */
+/** A change of one key, as a watch emits it. */
 export type KvEvent<Value = Uint8Array> =
   { readonly _tag: 'Put'; readonly item: KvItem<Value> } | { readonly _tag: 'Delete'; readonly key: string }
 

@@ -1,13 +1,7 @@
 import { Observable, type SchedulerLike, type Subscription } from 'rxjs'
 import { ClientError, type Outcome } from './outcome.js'
 
-/**
- * The progress of a load.
- *
- * @example
- * const entries = [{ key: 'a', value: '1' }, { key: 'b', value: '2' }]
- * client.load(entries).subscribe(({ done, retries }: LoadProgress) => console.log(`${done} put, ${retries} retries`))
- */
+/** The progress of a load. */
 export interface LoadProgress {
   readonly done: number
   /** Retries of all operations of this client since the load began. */

@@ -7,12 +7,7 @@ import { type Answer, expecting, type Question } from './asking.js'
 import * as commands from './commands.js'
 import { itemOrNull, type KvConflict, type KvDeleted, type KvItem, type KvPage, type KvWritten, pageOf } from './items.js'
 
-/**
- * An operation of a transaction, and the type of its answer. `op` makes them.
- *
- * @example
- * const take: KvOperation<KvWritten> = op.put('lock', 'mine')
- */
+/** An operation of a transaction, and the type of its answer. `op` makes them. */
 export type KvOperation<A> = Question<A, TxnOp>
 
 const question = <A, C extends KvCommand, Tag extends KvAnswer['_tag']>(

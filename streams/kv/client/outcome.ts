@@ -26,12 +26,7 @@ export type ClientFailure =
  */
 export type Outcome<A = KvAnswer> = { readonly _tag: 'Done'; readonly answer: A } | ClientFailure
 
-/**
- * The error that the promises of a client reject with: `reason` distinguishes "not done" from "unknown".
- *
- * @example
- * client.put('a', '1').catch((error) => error instanceof ClientError && alarm(error.message))
- */
+/** The error that the promises of a client reject with: `reason` distinguishes "not done" from "unknown". */
 export class ClientError extends Error {
   override readonly name = 'ClientError'
   /** True if the operation was done, or can still be. False: it has changed nothing, and never will. */

@@ -84,10 +84,6 @@ export class UnreadableValue extends Error {
 /**
  * A client whose values have the type `A`. Its methods are those of `Client` with these names. They fail with
  * `UnreadableValue` if the store has other bytes.
- *
- * @example
- * const counters: Values<number> = valuesOf(namespace(client, 'counters/'), json(t.number))
- * const { items } = await counters.range('', { sortBy: 'modRevision', descending: true, limit: 1 })
  */
 export interface Values<A, Input = A> {
   /** Writes a value. */

@@ -6,12 +6,7 @@ import { oneOf, whole } from '../../base/options/checks.js'
 import { keyIn, leaseIn, valueIn } from './commands.js'
 import type { ClientFailure } from './outcome.js'
 
-/**
- * A condition of a transaction. `when` makes them.
- *
- * @example
- * const isFree: KvCondition = when.missing('lock')
- */
+/** A condition of a transaction. `when` makes them. */
 export interface KvCondition {
   /** Left if it cannot be sent. */
   readonly compare: either.Either<ClientFailure, Compare>

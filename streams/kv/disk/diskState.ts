@@ -13,13 +13,7 @@ import { untilSpaceIn } from './fullDisk.js'
 import { OpenState } from './openState.js'
 import { progressTo } from './progress.js'
 
-/**
- * The options of `diskState`.
- *
- * @example
- * const options: DiskStateOptions = { notify: ({ message }) => alarm(message) }
- * diskState('./data/n1/state', options)
- */
+/** The options of `diskState`. */
 export interface DiskStateOptions {
   /** Called when the disk lacks space, and with the progress of long work. Default: it is ignored. */
   readonly notify?: (notice: DiskNotice) => void

@@ -13,12 +13,7 @@ import { timeSlicedMachine } from '../../raft/stateMachine/timeSlicedMachine.js'
 import type { KvState } from './state.js'
 import { snapshotOf, storeOf, streamedSnapshotOf } from './storeSnapshots.js'
 
-/**
- * The options of `kvStateMachine`.
- *
- * @example
- * kvStateMachine({ scheduler, limits: { maxKeyBytes: 1_024 }, maxAppliesPerSlice: 256 })
- */
+/** The options of `kvStateMachine`. */
 export interface KvStateMachineOptions {
   /** Limits that differ from `defaultLimits`. They must be the same on every server of the cluster. */
   readonly limits?: Partial<KvLimits>

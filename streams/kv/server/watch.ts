@@ -9,12 +9,7 @@ import { withDefaults } from '../../base/options/given.js'
 import { type WatchEnd, WatchError } from '../watchError.js'
 import { RevisionReader } from './revisionReader.js'
 
-/**
- * All that one revision changed within the range of a watch; with `joinBytes`, perhaps several.
- *
- * @example
- * kvServer.watch({ range: kv.everything }).subscribe(({ revision, changes }: Changes) => console.log(revision, changes.length))
- */
+/** All that one revision changed within the range of a watch; with `joinBytes`, perhaps several. */
 export interface Changes {
   /** All changes up to and including this revision have been sent. */
   readonly revision: Revision

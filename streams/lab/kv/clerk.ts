@@ -10,9 +10,6 @@ import type { KvRequest } from './state.js'
 /**
  * A client of the lab's key/value service. Each call begins when it is subscribed to, asks until a server answers, and
  * emits once. A clerk does one thing at a time: a second call meanwhile fails with an `Error`.
- *
- * @example
- * const greet = (clerk: Clerk) => concat(clerk.put('greeting', 'hello'), clerk.append('greeting', ' you'), clerk.get('greeting'))
  */
 export interface Clerk {
   /** The value of the key; an empty text if there is none. */

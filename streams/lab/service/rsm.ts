@@ -11,12 +11,7 @@ import type { LabRaft, MakeRaft } from '../rf.js'
 import type { Machine } from './machine.js'
 import { encodeReply, fromCaller, isFrom, jsonOf, refused, type Reply, withoutCaller } from './messages.js'
 
-/**
- * A server of a service of the lab: it answers clerks and the other servers.
- *
- * @example
- * const serve = (me: number, server: LabKvServer) => labNetwork({ servers: 3 }).serve(me, (request) => server.receive(request))
- */
+/** A server of a service of the lab: it answers clerks and the other servers. */
 export interface LabKvServer {
   /** Handles a request of a clerk or of another server. */
   receive(request: Uint8Array): ObservableInput<Uint8Array>

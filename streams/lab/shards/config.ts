@@ -9,12 +9,7 @@ const encoder = new TextEncoder()
 /** `key2shard` of the lab: the first byte of the key, modulo the number of shards. */
 export const shardOf = (key: string): number => (encoder.encode(key)[0] ?? 0) % shardCount
 
-/**
- * Which group has which shard. Groups have numbers from 1 on; a shard of group 0 has none.
- *
- * @example
- * const serversOf = ({ shards, groups }: ShardConfig, shard: number) => groups[shards[shard]] ?? []
- */
+/** Which group has which shard. Groups have numbers from 1 on; a shard of group 0 has none. */
 export interface ShardConfig {
   /** Each change makes the next number. Configuration 0 has no groups. */
   readonly num: number

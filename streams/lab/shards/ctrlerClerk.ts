@@ -11,9 +11,6 @@ import type { CtrlerCommand } from './ctrler.js'
 /**
  * A client of the shard controller. Each call begins when it is subscribed to, and asks until a server answers. A clerk
  * makes one change at a time: a second one meanwhile fails with an `Error`.
- *
- * @example
- * const replace = (ctrler: ShardCtrlerClerk) => concat(ctrler.join({ 101: ['d', 'e', 'f'] }), ctrler.leave([100]))
  */
 export interface ShardCtrlerClerk {
   /** Adds groups, and gives them their part of the shards. Emits the configuration that has them. */

@@ -24,13 +24,7 @@ import { type KvServerOptions, type LabKvServer, Rsm, serverOptions } from '../s
 import { lookEveryMs, makeShardCtrlerClerk, type ShardCtrlerClerk } from './ctrlerClerk.js'
 import { type Departed, departed, forgetOf, type GroupCommand, groupMachine, type GroupState, installOf } from './group.js'
 
-/**
- * Gives the way to a server by its name in a configuration, `make_end` of the lab.
- *
- * @example
- * const ends = labNetwork({ servers: 2 }).ends(1)
- * const makeEnd: MakeEnd = (name) => ends[['a', 'b'].indexOf(name)]
- */
+/** Gives the way to a server by its name in a configuration, `make_end` of the lab. */
 export type MakeEnd = (name: string) => PeerEnd
 
 type Group = Rsm<GroupState, GroupCommand, string>

@@ -9,12 +9,7 @@ import { checkSpelling } from '../../base/options/misspelt.js'
 import type { Fill, Founders, HostStorage } from '../storage/hostStorage.js'
 import type { Storage } from '../storage/storage.js'
 
-/**
- * The parts that all groups of a machine share.
- *
- * @example
- * const options: HostOptions = { id: 'n1', network: memoryNetwork().host('n1'), storage: memoryStorage(['n1']) }
- */
+/** The parts that all groups of a machine share. */
 export interface HostOptions {
   /** This machine. Its servers have the same name in every group. */
   readonly id: string
@@ -22,12 +17,7 @@ export interface HostOptions {
   readonly storage: HostStorage
 }
 
-/**
- * The options for the server of one group: `createRaft`, `createKvServer` and `createStore` take them.
- *
- * @example
- * const raft = ({ id, network, storage }: Group) => createRaft({ id, network, storage })
- */
+/** The options for the server of one group: `createRaft`, `createKvServer` and `createStore` take them. */
 export interface Group {
   readonly id: NodeId
   readonly network: Network
@@ -36,13 +26,7 @@ export interface Group {
   readonly group: number
 }
 
-/**
- * A machine that runs servers of several groups, each with its own log, term and members.
- *
- * @example
- * const idle = (host: Host, running: ReadonlySet<number>): Observable<ReadonlyArray<number>> =>
- *   host.groups().pipe(map((groups) => groups.filter((group) => !running.has(group))))
- */
+/** A machine that runs servers of several groups, each with its own log, term and members. */
 export interface Host {
   readonly id: NodeId
   /**

@@ -17,12 +17,7 @@ import { decodeMessage } from '../wire/message.js'
  */
 export type Received = Extract<RaftEvent, { readonly _tag: 'Received' }>
 
-/**
- * The known identities at the two ends of a link; null where one is not known.
- *
- * @example
- * const links = (from: NodeId, to: NodeId, incarnation: Incarnation) => inbound({ from, to, incarnation })
- */
+/** The known identities at the two ends of a link; null where one is not known. */
 export interface LinkEnds {
   readonly from: NodeId | null
   readonly to: NodeId | null

@@ -9,9 +9,6 @@ import { filterMap } from '../../base/rx/hotInternals.js'
  *
  *   effects   m-w-p--m--
  *   messages  M------M--     w waits for a write
- *
- * @example
- * const toSend$ = (effect$: Observable<Effect>): Observable<Message> => effect$.pipe(outbound())
  */
 export const outbound = (): OperatorFunction<Effect, Message> =>
   filterMap((effect) => (effect._tag === 'Send' && effect.after === null ? effect.message : null))

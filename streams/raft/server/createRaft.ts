@@ -62,12 +62,7 @@ export function createRaft<C = Uint8Array, R = undefined, Input = C>(
 export function createRaft<C = Uint8Array, R = undefined>(
   options: RaftOptions<C, R> & { readonly codec?: undefined },
 ): [C] extends [Uint8Array] ? Raft<C, R> : Uint8Array extends C ? Raft<C, R> : NeedsCodec
-/**
- * Makes a Raft server (§5) of options whose type does not say if they have a codec. `propose` checks each command.
- *
- * @example
- * const make = <C, R>(options: RaftOptions<C, R>): Raft<C, R> => createRaft(options)
- */
+/** Makes a Raft server (§5) of options whose type does not say if they have a codec. `propose` checks each command. */
 export function createRaft<C = Uint8Array, R = undefined>(options: RaftOptions<C, R>): Raft<C, R>
 export function createRaft<C, R>(options: RaftOptions<C, R>): Raft<C, R> | NeedsCodec {
   checkNames(options)

@@ -1,10 +1,6 @@
 /**
  * How long something took, counted by length. `atMost` says for each bound how many took at most so long. The next
  * bound counts them too, as Prometheus expects it.
- *
- * @example
- * const slow = ({ count, atMost }: Durations): number => count - (atMost.find(({ ms }) => ms === 100)?.count ?? 0)
- * server.metrics$.subscribe(({ commit }) => console.log(`${slow(commit)} commits took more than 100 ms`))
  */
 export interface Durations {
   readonly count: number

@@ -44,13 +44,7 @@ export interface Metrics extends Counts, Timings {
   readonly followers: ReadonlyArray<FollowerMetrics>
 }
 
-/**
- * A leader knows this of each other server.
- *
- * @example
- * const furthestBehind = (followers: ReadonlyArray<FollowerMetrics>): number => Math.max(0, ...followers.map(({ behind }) => behind))
- * server.metrics$.subscribe(({ followers }) => console.log(`${furthestBehind(followers)} entries`))
- */
+/** A leader knows this of each other server. */
 export interface FollowerMetrics {
   readonly id: NodeId
   /** Entries of the leader's log that are not known to be on its disk. */
@@ -59,13 +53,7 @@ export interface FollowerMetrics {
   readonly silentMs: number
 }
 
-/**
- * Counted since the start.
- *
- * @example
- * const notWon = ({ electionsStarted, electionsWon }: Counts) => electionsStarted - electionsWon
- * server.metrics$.subscribe((metrics) => notWon(metrics) > 10 && alarm('Many elections end without a leader.'))
- */
+/** Counted since the start. */
 export interface Counts {
   readonly steps: number
   readonly electionsStarted: number

@@ -33,12 +33,7 @@ export interface MeterInstrument {
   removeCallback(callback: MeterCallback): void
 }
 
-/**
- * Reports the values of an instrument.
- *
- * @example
- * const freeSpace: MeterCallback = (result) => result.observe(12, { disk: 'data' })
- */
+/** Reports the values of an instrument. */
 export type MeterCallback = (result: { observe(value: number, attributes?: Record<string, string>): void }) => void
 
 /**

@@ -3,13 +3,7 @@ import type { StateMachineError } from '../stateMachine/stateMachine.js'
 import type { NetworkError } from '../network/network.js'
 import type { StorageError } from '../storage/storage.js'
 
-/**
- * Why a server no longer runs.
- *
- * @example
- * const isIntended = ({ _tag }: StopReason) => _tag === 'Closed' || _tag === 'Killed'
- * server.stopped$.subscribe((reason) => isIntended(reason) || alarm(reason._tag))
- */
+/** Why a server no longer runs. */
 export type StopReason =
   | { readonly _tag: 'Closed' }
   | { readonly _tag: 'Killed' }

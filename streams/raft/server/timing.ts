@@ -2,13 +2,7 @@ import type { Server } from '../../../src/raft/state/server.js'
 import type { Inspection } from '../loop/run.js'
 import { type Durations, Histogram, IndexWaits } from './durations.js'
 
-/**
- * How long the parts of a command's way take on one server, since its start.
- *
- * @example
- * const meanMs = ({ count, sumMs }: Durations): number => (count === 0 ? 0 : sumMs / count)
- * server.metrics$.subscribe(({ commit, apply, write }: Timings) => console.log([commit, apply, write].map(meanMs)))
- */
+/** How long the parts of a command's way take on one server, since its start. */
 export interface Timings {
   /** For each entry that this server appended as the leader: until it was committed. */
   readonly commit: Durations

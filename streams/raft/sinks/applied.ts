@@ -61,12 +61,7 @@ export type Result<R> =
   | { readonly _tag: 'Applied'; readonly index: LogIndex; readonly term: Term; readonly result: R }
   | { readonly _tag: 'Restored'; readonly index: LogIndex }
 
-/**
- * The state machine as a sink, and its streams for users. All streams are hot.
- *
- * @example
- * const watch = (machine: AppliedSink<string, number>) => machine.apply$.subscribe(({ command }) => console.log(command))
- */
+/** The state machine as a sink, and its streams for users. All streams are hot. */
 export interface AppliedSink<C, R> {
   readonly sink: Sink
   /** Each command, just before the state machine gets it. */

@@ -4,12 +4,7 @@ import type { RaftEvent } from '../../../src/raft/event.js'
 import { type Sink, sinkOf } from '../loop/sink.js'
 import { deadline } from './deadlineInternals.js'
 
-/**
- * The sources of time and chance for an election timer.
- *
- * @example
- * const timer: Sink = electionTimer({ timeoutMs: { min: 300, max: 600 }, priority: 50, random: Math.random, scheduler })
- */
+/** The sources of time and chance for an election timer. */
 export interface ElectionTimerOptions {
   /** Both ends included. */
   readonly timeoutMs: { readonly min: number; readonly max: number }
@@ -26,9 +21,6 @@ export interface ElectionTimerOptions {
  *
  *   effects  --a--b---------     a and b arm it, with a timeout of 5 ms
  *   events   ----------B----
- *
- * @example
- * const sinks = [electionTimer({ timeoutMs: { min: 300, max: 600 }, random, scheduler })]
  */
 export const electionTimer = ({ timeoutMs: { min, max }, priority = 100, random, scheduler }: ElectionTimerOptions): Sink => {
   const longerMs = Math.ceil((max * (100 - priority)) / 100)

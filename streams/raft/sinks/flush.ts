@@ -3,12 +3,7 @@ import type { RaftEvent } from '../../../src/raft/event.js'
 import type { Server } from '../../../src/raft/state/server.js'
 import { type Sink, sinkOf } from '../loop/sink.js'
 
-/**
- * The options of `flush`.
- *
- * @example
- * const sink = flush({ scheduler, commitNoticeMs: 10 })
- */
+/** The options of `flush`. */
 export interface FlushOptions {
   readonly scheduler: SchedulerLike
   /** How long a commit may wait for another message to carry it, in milliseconds. Default 0: it is sent at once. */

@@ -10,9 +10,6 @@ import { deadline } from './deadlineInternals.js'
  *
  *   effects  --a------a-----     a arms it, and it is due after 4 ms
  *   events   ------A------A-
- *
- * @example
- * const beat: Sink = heartbeat({ heartbeatMs: 100, scheduler })
  */
 export const heartbeat = ({
   heartbeatMs,

@@ -25,10 +25,6 @@ export type TransferEvent =
  *  - `TimedOut`: it did not take over in time. The old leader goes on, and accepts proposals again;
  *  - `OtherLeader`: another server was elected;
  *  - `Indeterminate`: the old leader no longer leads, or has stopped, and heard of no new leader in time.
- *
- * @example
- * const mayAskAgain = ({ _tag }: TransferFailure) => _tag === 'TimedOut' || _tag === 'NoAnswer'
- * server.transferLeadership().result().catch((error) => error instanceof TransferError && mayAskAgain(error.reason))
  */
 export type TransferFailure =
   | TransferRefusal
@@ -38,12 +34,7 @@ export type TransferFailure =
   | { readonly _tag: 'OtherLeader'; readonly leader: NodeId; readonly term: Term }
   | { readonly _tag: 'Indeterminate' }
 
-/**
- * The error that `result()` rejects with; `reason` says which ending it was.
- *
- * @example
- * server.transferLeadership('n2').result().catch((error) => error instanceof TransferError && alarm(error.message))
- */
+/** The error that `result()` rejects with; `reason` says which ending it was. */
 export class TransferError extends Error {
   override readonly name = 'TransferError'
   /** True if the chosen server was asked to take over, and may still do so. */

@@ -44,12 +44,7 @@ export type MembershipStage =
  */
 export type MembershipFailure = MembershipRefusal | Stopped | Aborted | { readonly _tag: 'Indeterminate'; readonly index: LogIndex | null }
 
-/**
- * The error that `result()` rejects with. `reason` says how the change ended.
- *
- * @example
- * server.changeMembership({ remove: ['n3'] }).result().catch((error) => error instanceof MembershipError && alarm(error.message))
- */
+/** The error that `result()` rejects with. `reason` says how the change ended. */
 export class MembershipError extends Error {
   override readonly name = 'MembershipError'
   /** True if the change was committed, or can still be. */

@@ -28,22 +28,13 @@ export type ProposalEvent<R = unknown> =
 /**
  * Why a proposal has no result: it was refused, its signal was `Aborted` before, or it is `Indeterminate` and may have
  * been done.
- *
- * @example
- * const mayOfferAgain = ({ _tag }: ProposalFailure) => _tag !== 'Indeterminate'
- * server.propose(1).result().catch((error) => error instanceof ProposalError && mayOfferAgain(error.reason))
  */
 export type ProposalErrorReason = ProposalFailure | Aborted
 
 /** The early ends of a proposal that has begun. */
 export type ProposalFailure = Refusal | Stopped | { readonly _tag: 'Indeterminate'; readonly index: LogIndex | null }
 
-/**
- * The error that `result()` rejects with; `reason` says which ending it was.
- *
- * @example
- * server.propose(1).result().catch((error) => error instanceof ProposalError && alarm(error.message))
- */
+/** The error that `result()` rejects with; `reason` says which ending it was. */
 export class ProposalError extends Error {
   override readonly name = 'ProposalError'
   /** True if the command was applied, or can still be. False: no log has it, and none ever will. */

@@ -18,12 +18,7 @@ import { type Stopped, stoppedSentence } from './stopped.js'
  */
 export type ReadEvent<A> = { readonly _tag: 'Read'; readonly index: LogIndex; readonly value: A } | ReadRefusal | Stopped
 
-/**
- * The error that `result()` rejects with. `reason` says why nothing was read.
- *
- * @example
- * server.readIndex().result().catch((error) => error instanceof ReadError && alarm(error.message))
- */
+/** The error that `result()` rejects with. `reason` says why nothing was read. */
 export class ReadError extends Error {
   override readonly name = 'ReadError'
   /** A read changes nothing. */

@@ -9,12 +9,7 @@ import { type Sink, sinkOf } from '../loop/sink.js'
 import { Reading } from './reading.js'
 import { type Stopped, stopped } from './stopped.js'
 
-/**
- * The bound on reads that have not ended.
- *
- * @example
- * const readers = reads({ scheduler, maxReads: 1_000, checkPause: () => false })
- */
+/** The bound on reads that have not ended. */
 export interface ReadsOptions {
   readonly scheduler: SchedulerLike
   /** The most reads that have not ended; the next one is `Overloaded` at once. */

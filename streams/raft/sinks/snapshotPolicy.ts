@@ -52,13 +52,7 @@ export interface SnapshotOptions {
   readonly everyBytes?: number
 }
 
-/**
- * The answer to an offered snapshot. Only `Taking` stores it.
- *
- * @example
- * const answer: SnapshotAnswer = server.snapshot(1_000, Uint8Array.of(1))
- * if (answer._tag === 'Busy') console.log('Another snapshot is being stored.')
- */
+/** The answer to an offered snapshot. Only `Taking` stores it. */
 export type SnapshotAnswer =
   | { readonly _tag: 'Taking' }
   /** The log already begins after that index, or later. */
@@ -68,12 +62,7 @@ export type SnapshotAnswer =
   /** The state machine has not received the command at that index yet, or the server does not run. */
   | { readonly _tag: 'NotGiven' }
 
-/**
- * `SnapshotOptions`, and the options that `createRaft` adds.
- *
- * @example
- * snapshotPolicy({ scheduler, maxEveryBytes: 64 << 20, everyEntries: 10_000, isTrailing: true })
- */
+/** `SnapshotOptions`, and the options that `createRaft` adds. */
 export interface SnapshotPolicyOptions extends SnapshotOptions {
   readonly scheduler: SchedulerLike
   /** The bound on `everyBytes`. */

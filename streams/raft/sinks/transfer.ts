@@ -7,12 +7,7 @@ import { type Sink, sinkOf } from '../loop/sink.js'
 import { Following } from '../../base/rx/following.js'
 import { LeadershipTransfer, type TransferEvent } from './leadershipTransfer.js'
 
-/**
- * How long a former leader waits for news of the new leader.
- *
- * @example
- * const operators = transfers({ scheduler, newLeaderWithinMs: 600 })
- */
+/** How long a former leader waits for news of the new leader. */
 export interface TransfersOptions {
   readonly scheduler: SchedulerLike
   /** After this time the outcome is `Indeterminate`. */

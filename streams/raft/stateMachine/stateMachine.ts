@@ -1,12 +1,7 @@
 import type { Observable, ObservableInput } from 'rxjs'
 import type { LogIndex, Term } from '../../../src/raft/ids.js'
 
-/**
- * A committed command, for the state machine: in log order, each index once per run (§5.3).
- *
- * @example
- * server.apply$.subscribe(({ index, term, command }: ApplyMsg<number>) => console.log(index, term, command))
- */
+/** A committed command, for the state machine: in log order, each index once per run (§5.3). */
 export interface ApplyMsg<C = Uint8Array> {
   readonly index: LogIndex
   readonly term: Term
@@ -22,12 +17,7 @@ export interface Applied<R = unknown> {
   readonly result: R
 }
 
-/**
- * The state of a state machine after the command at `index`, as bytes in a format of your choice (§7).
- *
- * @example
- * const ofSum = (index: LogIndex, sum: number): Snapshot => ({ index, data: json<number>().encode(sum) })
- */
+/** The state of a state machine after the command at `index`, as bytes in a format of your choice (§7). */
 export interface Snapshot {
   readonly index: LogIndex
   readonly data: Uint8Array

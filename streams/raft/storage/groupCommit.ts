@@ -4,13 +4,7 @@ import type { RaftEvent } from '../../../src/raft/event.js'
 import type { WriteSeq } from '../../../src/raft/ids.js'
 import type { OpenStorage } from './storage.js'
 
-/**
- * The acknowledgement of writes, for the core.
- *
- * @example
- * const written$ = server.inspect$.pipe(map(({ event }) => event), ofTag('Persisted'))
- * written$.subscribe(({ seq }: Persisted) => console.log(`the disk holds every write up to ${seq}`))
- */
+/** The acknowledgement of writes, for the core. */
 export type Persisted = Extract<RaftEvent, { readonly _tag: 'Persisted' }>
 
 /** The disk of `groupCommit`, and the bound on what waits for it. */

@@ -12,10 +12,6 @@ export type Founders = ReadonlyArray<string> | Configuration
 /**
  * A storage with a separate storage for each group of a host. `memoryStorage` is one; what it is by itself is the
  * storage of group 0.
- *
- * @example
- * const disk: HostStorage = memoryStorage(['n1', 'n2', 'n3'])
- * createRaft({ id: 'n1', network, storage: disk.group(7, ['n1', 'n2', 'n3']) })
  */
 export interface HostStorage {
   /**

@@ -21,13 +21,7 @@ import type { SnapshotStorage, StorageError } from './storage.js'
 import type { SnapshotRef } from '../../../src/raft/ids.js'
 import { type StreamedSnapshot, takeStream } from './streamedSnapshot.js'
 
-/**
- * The effects that concern the snapshots of a storage.
- *
- * @example
- * const bytesIn = (effect: SnapshotEffect) => (effect._tag === 'StoreSnapshot' ? effect.data.length : 0)
- * server.inspect$.pipe(mergeMap(({ effects }) => effects), ofTag('StoreSnapshot', 'ReadChunk', 'DiscardSnapshots'), map(bytesIn))
- */
+/** The effects that concern the snapshots of a storage. */
 export type SnapshotEffect = StoreSnapshot | ReadChunk | DiscardSnapshots
 
 /**

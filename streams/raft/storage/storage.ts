@@ -59,10 +59,6 @@ export interface OpenStorage {
  * The storage of snapshots (§7), each under its ref. There is one `store` or `discard` at a time, beside the calls of
  * `write`. A stored snapshot may be read at any time. The next `open` removes incomplete snapshots, and those that no
  * write points to.
- *
- * @example
- * const textOf = (snapshots: SnapshotStorage, { snapshot }: Recovered) =>
- *   snapshot === null ? EMPTY : from(snapshots.read(snapshot.ref, 0, snapshot.size)).pipe(map(utf8.decode))
  */
 export interface SnapshotStorage {
   /**

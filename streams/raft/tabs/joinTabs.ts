@@ -26,12 +26,7 @@ import { leading, type TabRaft } from './leading.js'
 import { announced, lookMs, tabs$ } from './presence.js'
 import { founder, names, type Site, siteOf } from './site.js'
 
-/**
- * The options that `joinTabs` has for the server of this tab. Give all of them to `createRaft` or `createStore`.
- *
- * @example
- * const make = (tab: TabOptions) => createRaft({ ...tab, codec: utf8 })
- */
+/** The options that `joinTabs` has for the server of this tab. Give all of them to `createRaft` or `createStore`. */
 export type TabOptions = Pick<RaftOptions, 'id' | 'network' | 'storage'> &
   Required<Pick<RaftOptions, 'scheduler' | 'heartbeatMs' | 'electionTimeoutMs' | 'catchUpTimeoutMs'>>
 

@@ -1,11 +1,6 @@
 import { type HashCheck, isSameReplica, type ReplicaName } from '../../../src/service/hashCheck/hashCheck.js'
 
-/**
- * Replicas that have applied the same log have different states (docs/hash-checks.md).
- *
- * @example
- * kvServer.hashAlarm$.subscribe((found: HashAlarm | null) => found && alarm(found.message))
- */
+/** Replicas that have applied the same log have different states (docs/hash-checks.md). */
 export interface HashAlarm {
   /** The servers whose states may be wrong. */
   readonly servers: ReadonlyArray<string>

@@ -4,13 +4,7 @@ import { InvalidOption } from '../../base/options/invalidOption.js'
 import { movedBy } from './moved.js'
 import { ClusterRecord } from './record.js'
 
-/**
- * A property that does not hold. `at` is the time of the step that broke it; `message` describes it.
- *
- * @example
- * const describe = ({ name, at, message }: Violation): string => `${at} ms: ${name}\n${message}`
- * server.inspect$.pipe(checked(), map(describe)).subscribe(alarm)
- */
+/** A property that does not hold. `at` is the time of the step that broke it; `message` describes it. */
 export interface Violation {
   readonly name: string
   readonly at: number

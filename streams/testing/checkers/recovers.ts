@@ -5,13 +5,7 @@ import type { Server } from '../../../src/raft/state/server.js'
 import { isMajority, isSameMember, takesPartIn } from './majority.js'
 import type { SeenCheckOf } from './seen.js'
 
-/**
- * The time limits for recovery after healing.
- *
- * @example
- * const recovery: Recovery = { leaderMs: 5_000, appliedMs: 20_000, servedMs: null }
- * outside$.pipe(observed({ recovery })).subscribe(({ message }) => alarm(message))
- */
+/** The time limits for recovery after healing. */
 export interface Recovery {
   /** For a leader that a majority follows. Default: ten of the longest election timeouts. */
   readonly leaderMs?: number

@@ -5,13 +5,7 @@ import type { Model } from './model.js'
 import type { Operation } from './operation.js'
 import type { SearchLimits } from './search.js'
 
-/**
- * The options of `linearizable`.
- *
- * @example
- * const options: LinearizableOptions = { maxOperations: 100_000, maxStates: 500_000 }
- * from<Operation<KeyValueInput, KeyValueOutput>[]>([]).pipe(linearizable(keyValueModel, options))
- */
+/** The options of `linearizable`. */
 export interface LinearizableOptions extends Partial<SearchLimits> {
   /**
    * The most operations that are kept until the history ends. Beyond it the verdict is `Unknown`, at once. Default

@@ -4,13 +4,7 @@ import { Remaining } from './remaining.js'
 import { Seen } from './seen.js'
 import { States } from './states.js'
 
-/**
- * The limits of a search, for each partition. Beyond a limit the verdict is `Unknown`.
- *
- * @example
- * const limits: Partial<SearchLimits> = { maxStates: 500_000, maxSteps: 5_000_000 }
- * checkLinearizability([], keyValueModel, limits)
- */
+/** The limits of a search, for each partition. Beyond a limit the verdict is `Unknown`. */
 export interface SearchLimits {
   /** The most different pairs of done operations and state. They take the memory, some hundred bytes each. */
   readonly maxStates: number

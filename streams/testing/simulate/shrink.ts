@@ -1,13 +1,7 @@
 import type { Simulated, SimulateOptions } from './options.js'
 import type { PlannedFault, PlannedRound } from './plan.js'
 
-/**
- * A failing run after shrinking.
- *
- * @example
- * const shrunk: Shrunk | null = shrink(29, { servers: 3 })
- * if (shrunk !== null) console.log(`after ${shrunk.runs} runs`, shrunk.options.plan)
- */
+/** A failing run after shrinking. */
 export interface Shrunk {
   readonly options: SimulateOptions
   readonly result: Simulated

@@ -95,12 +95,7 @@ const TraceMessage = t.union([
     ),
   }),
 ])
-/**
- * A message, with the fields of the paper's boxes.
- *
- * @example
- * const messages: ReadonlyArray<TraceMessage> = lines.flatMap(({ send }) => send.map(({ message }) => message))
- */
+/** A message, with the fields of the paper's boxes. */
 export type TraceMessage = t.TypeOf<typeof TraceMessage>
 /** The message of one kind. */
 export type TraceMessageOf<Tag extends TraceMessage['_tag']> = Extract<TraceMessage, { readonly _tag: Tag }>
@@ -119,9 +114,6 @@ const TraceRecovered = t.intersection([
 /**
  * The state that a server found on its disk when it started. `incarnation` names the disk, if it has a name; `lastRuns`
  * has the last known runs of the other servers.
- *
- * @example
- * const found: ReadonlyArray<TraceRecovered> = lines.flatMap(({ event }) => (event._tag === 'Started' ? [event.recovered] : []))
  */
 export type TraceRecovered = t.TypeOf<typeof TraceRecovered>
 
@@ -158,13 +150,7 @@ const TraceEvent = t.union([
  * middle of a run: it has the whole state, the version of the program that ran, and the time of the wall clock.
  */
 export type TraceEvent = t.TypeOf<typeof TraceEvent>
-/**
- * The event of one kind.
- *
- * @example
- * const isStart = (event: TraceEvent): event is TraceEventOf<'Started'> => event._tag === 'Started'
- * const starts = lines.map(({ event }) => event).filter(isStart)
- */
+/** The event of one kind. */
 export type TraceEventOf<Tag extends TraceEvent['_tag']> = Extract<TraceEvent, { readonly _tag: Tag }>
 
 const position = t.type({ index, term: index })
@@ -183,10 +169,6 @@ const TraceState = t.type({
 /**
  * The state after the step, in short. It has only the beginning and the end of the log. `followers` is the leader's
  * knowledge about them.
- *
- * @example
- * const last: TraceState | undefined = lines.at(-1)?.after
- * last?.commitIndex
  */
 export type TraceState = t.TypeOf<typeof TraceState>
 
@@ -194,9 +176,6 @@ const TraceSnapshot = t.type({ ref: index, index, term: index, offset: index, da
 /**
  * A piece of a snapshot on its way to the disk: the snapshot (`ref`), its last entry (`index`, `term`), and the offset
  * of the piece.
- *
- * @example
- * const pieces: ReadonlyArray<TraceSnapshot> = lines.flatMap(({ store }) => store)
  */
 export type TraceSnapshot = t.TypeOf<typeof TraceSnapshot>
 

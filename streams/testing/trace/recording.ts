@@ -17,13 +17,7 @@ import { lineOf, lineWithLengths } from './lineOf.js'
  */
 export type Recording = ReadonlyArray<TraceLine>
 
-/**
- * The options of `record`.
- *
- * @example
- * const options: RecordOptions = { maxSteps: 1_000 }
- * server.inspect$.pipe(record(options)).subscribe((recording) => found.push(recording))
- */
+/** The options of `record`. */
 export interface RecordOptions {
   /** The most steps to keep, from the first on. Then the recording is complete. Default 100,000. */
   readonly maxSteps?: number
@@ -41,13 +35,7 @@ export interface ReplayOptions {
   readonly step?: typeof checkedStep
 }
 
-/**
- * Every step had the recorded result.
- *
- * @example
- * const again: Replayed | ReplayDiffers = replay(recording)
- * if (again._tag === 'Same') console.log(again.steps.at(-1)?.after.role)
- */
+/** Every step had the recorded result. */
 export interface Replayed {
   readonly _tag: 'Same'
   readonly steps: ReadonlyArray<Inspection>

@@ -1,7 +1,10 @@
 import { anonymous, apply, emptyStore, encodeRequest, key, type KvCommand, type Store, withPrefix } from '../../../src/kv/index.js'
 import { revision } from '../../../src/kv/ids.js'
 
-/* What a store on the disk does in `npm run harness -- disk-faults state`. The command at index `i` is `commands[i - 1]`. */
+/*
+ * What a store on the disk does in `npm run harness -- disk-faults state`. The command at index `i` is `commands[i -
+ * 1]`.
+ */
 
 const put = (name: string, bytes: number): KvCommand => ({
   _tag: 'Put',

@@ -9,12 +9,7 @@ import type { Delivery, Transport, WatchMessage } from '../../transport.js'
 import { batchPath, deliveryIn, partsOfBody } from './deliveryIn.js'
 import { acceptsOneGroup, disconnected, maxProblemLength, partsPath, refusedWatch, watchPath, watchReader } from './watchReader.js'
 
-/**
- * The options of `fetchTransport`.
- *
- * @example
- * fetchTransport({ token: 'f1a7c1e0b9d24d6e', maxAnswerBytes: 16 << 20 })
- */
+/** The options of `fetchTransport`. */
 export interface FetchTransportOptions {
   /** The token of this client's user, if the servers have users. Default null. */
   readonly token?: string | null

@@ -37,12 +37,7 @@ export interface HttpUsersOptions {
   readonly timeoutMs?: number
 }
 
-/**
- * The users and roles of a store. All methods reject with a `ClientError`.
- *
- * @example
- * const rolesOf = async (users: HttpUsers, name: string) => (await users.users()).find((user) => user.name === name)?.roles
- */
+/** The users and roles of a store. All methods reject with a `ClientError`. */
 export interface HttpUsers {
   /** Changes users or roles, once. `revision` rises with each change. */
   change(change: UserChange, options?: WaitOptions): Promise<t.TypeOf<typeof AuthChanged>>

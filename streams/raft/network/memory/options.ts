@@ -4,12 +4,7 @@ import { withDefaults } from '../../../base/options/given.js'
 import { defaultClock, withClock } from '../../../base/time/defaultClock.js'
 import { type Faults, noFaults } from './faults.js'
 
-/**
- * The first faults, and the sources of time and chance.
- *
- * @example
- * memoryNetwork({ scheduler, random, maxInFlight: 100, tellsEnds: true, loss: 0.1 })
- */
+/** The first faults, and the sources of time and chance. */
 export interface MemoryNetworkOptions extends Partial<Faults> {
   /** Default `defaultClock`. */
   readonly scheduler?: SchedulerLike

@@ -18,12 +18,7 @@ export interface MessagePortLike {
   start?(): void
 }
 
-/**
- * The ports to the other servers, by their names.
- *
- * @example
- * const ports: Ports = { n2: new MessageChannel().port1, n3: new MessageChannel().port1 }
- */
+/** The ports to the other servers, by their names. */
 export type Ports = Readonly<Record<string, MessagePortLike>>
 
 /**

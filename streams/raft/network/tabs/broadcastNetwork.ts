@@ -8,13 +8,7 @@ import { messagePortNetwork } from '../port/messagePortNetwork.js'
 import type { MessagePortLike, MessagePortNetworkOptions } from '../port/options.js'
 import { insecure } from './freeName.js'
 
-/**
- * The options of `broadcastNetwork`.
- *
- * @example
- * const bounds = { maxInFlight: 1_000, maxInFlightBytes: 8 << 20, answerTimeoutMs: 3_000 }
- * const options: BroadcastNetworkOptions = { id: 'n1', site: 'shop', peers: ['n2', 'n3'], ...bounds, random, scheduler }
- */
+/** The options of `broadcastNetwork`. */
 export interface BroadcastNetworkOptions extends Omit<MessagePortNetworkOptions, 'peers'> {
   /** The name of the cluster. All its tabs have the same. */
   readonly site: string

@@ -1,12 +1,7 @@
 import type { NodeId } from '../../../../src/raft/ids.js'
 import type { Rejected } from '../network.js'
 
-/**
- * The state of a server's links, and counts since the network was made.
- *
- * @example
- * const warnings = ({ peers }: TcpMetrics) => peers.flatMap(({ peer, trouble }) => (trouble === null ? [] : [`${peer}: ${trouble}`]))
- */
+/** The state of a server's links, and counts since the network was made. */
 export interface TcpMetrics {
   /** Connections accepted and open. */
   readonly connections: number

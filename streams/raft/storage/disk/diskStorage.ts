@@ -9,13 +9,7 @@ import type { DiskOptions, OpenDisk } from './openDirectory.js'
 
 export type { DiskOptions, OpenDisk } from './openDirectory.js'
 
-/**
- * A storage in a directory.
- *
- * @example
- * const disk: DiskStorage = diskStorage('./data/n1')
- * createRaft({ id: 'n1', network, storage: disk })
- */
+/** A storage in a directory. */
 export interface DiskStorage extends Storage {
   /** Reads the data. Fails if it is damaged or in use. */
   open(): Observable<OpenDisk>

@@ -7,9 +7,6 @@
  *  - `Full`: the disk has no space. The server waits for it, and goes on by itself. If it leads, let another one lead;
  *  - `NoFileLeft`: the process may open no more files. The disk waits until others are closed;
  *  - `Progress`: a store on the disk is being copied or built, and that takes longer than a second.
- *
- * @example
- * diskStorage('./data/n1', { notify: ({ message }: DiskNotice) => alarm(message) })
  */
 export interface DiskNotice {
   readonly _tag: 'NotRemoved' | 'IdentityDamaged' | 'Full' | 'NoFileLeft' | 'Progress'

@@ -18,13 +18,7 @@ import { refuse } from '../refuse.js'
 import type { OpenStorage, Storage, StorageError } from '../storage.js'
 import { afterWrite, inOneAppend, lastIndexAfter, recordsOf } from './writes.js'
 
-/**
- * The faults of a disk in memory. Without options it is instant and never fails.
- *
- * @example
- * const incarnation = '0123456789abcdef0123456789abcdef'
- * memoryStorage(['n1'], { writeMs: 5, scheduler, failAtWrite: 3, maxBytes: 1 << 20, onAbandon: 'torn', random, incarnation })
- */
+/** The faults of a disk in memory. Without options it is instant and never fails. */
 export interface MemoryStorageOptions {
   /** A slow disk: every write takes this long on `scheduler`. Default 0: it answers within the call. */
   readonly writeMs?: number

@@ -9,13 +9,7 @@ import { confirms } from './reads.js'
 import { happen, restarted } from './rules.js'
 import { maySend } from './sends.js'
 
-/**
- * Figure 2 allows every line.
- *
- * @example
- * const verdict: TraceAccepted | TraceRejected = acceptsTrace(lines)
- * if (verdict._tag === 'Accepted') console.log(`Figure 2 allows all ${verdict.lines} lines`)
- */
+/** Figure 2 allows every line. */
 export interface TraceAccepted {
   readonly _tag: 'Accepted'
   readonly lines: number
