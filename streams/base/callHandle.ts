@@ -27,7 +27,7 @@ export abstract class CallHandle<Event, Result, Failure> extends Observable<Even
   abstract endOf(event: Event): Either<Failure, Result> | null
 
   /** @internal What a caller knows who stops waiting now. */
-  abstract interrupted(): Failure
+  abstract indeterminate(): Failure
 
   /** Resolves with the result. Rejects if there is none, or if the signal is aborted first: `reason` says why. */
   result(options?: WaitOptions): Promise<Result> {
@@ -52,7 +52,7 @@ export abstract class CallHandle<Event, Result, Failure> extends Observable<Even
 
   /** @internal A signal ends only the wait, and the call goes on. */
   protected abortWith(signal: Signal, reject: (error: Error) => void): void {
-    abortedBefore(this, signal).subscribe((cause) => reject(new this.kind.Error(this.interrupted(), { cause })))
+    abortedBefore(this, signal).subscribe((cause) => reject(new this.kind.Error(this.indeterminate(), { cause })))
   }
 
   /**

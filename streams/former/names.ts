@@ -2,6 +2,8 @@
  * The names that the root entry had in the first release, for programs that import them there. Each stands in the entry
  * that its note names. New names never come here.
  */
+import * as kv from '../../src/kv/index.js'
+
 export {
   /** @deprecated Import it from `rxraft/core`. */ AppendEntries,
   /** @deprecated Import it from `rxraft/core`. */ AppendEntriesReply,
@@ -128,8 +130,7 @@ export { /** @deprecated Import it from `rxraft/kv`. */ kvStateMachine } from '.
 export { /** @deprecated Import it from `rxraft/kv`. */ memoryTransport } from '../kv/memoryTransport.js'
 export { /** @deprecated Import it from `rxraft/kv`. */ WatchError } from '../kv/watchError.js'
 export { /** @deprecated Import it from `rxraft/kv`. */ watchStore } from '../kv/server/watch.js'
-/** @deprecated Import it from `rxraft/kv`. */
-export * as kv from '../../src/kv/index.js'
+export { /** @deprecated Import it from `rxraft/kv`. */ kv }
 export {
   /** @deprecated Import it from `rxraft/sinks`. */ electionTimer,
   /** @deprecated Import it from `rxraft/sinks`. */ type ElectionTimerOptions,

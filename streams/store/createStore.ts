@@ -3,8 +3,7 @@ import { signalIn } from '../base/abort.js'
 import { disposing, type Disposing } from '../base/dispose.js'
 import { optional } from '../base/options/checks.js'
 import type { HashAlarm } from '../service/hashCheck/alarm.js'
-import { withholdingSnapshots } from '../service/hashCheck/outvoted.js'
-import { shrinking } from '../service/shrinking.js'
+import { replicatedService } from '../service/replicatedService.js'
 import type { IterableObservable } from '../base/rx/iterable.js'
 import type { ChangesOptions } from '../raft/server/changes.js'
 import { createRaft } from '../raft/server/createRaft.js'
@@ -25,7 +24,7 @@ import { Reducing } from './reducing.js'
 import { isReduced, type StoreResult } from './replica.js'
 import type { AnySlice, Command, CommandTypeOf, StateOf } from './slice.js'
 import { streamedSnapshotOf } from './snapshots.js'
-import { type StateChecks, stateChecks } from './stateChecks.js'
+import { stateChecks } from './stateChecks.js'
 import { upkeep } from './upkeep.js'
 import { type Views, viewsOf } from './views.js'
 import { firstLimitOf, sizeWarnings, timed } from './warnings.js'
@@ -111,17 +110,15 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
   const rules = { reducing, version, migrations }
   const machine = machineOf({ ...rules, reduce: timed(reducing, scheduler, onTrouble) }, scheduler)
   const { stateMachine, store$, take, check, isRestoring } = machine
-  const raft = makeRaft({
-    ...tuned,
-    network: withholdingSnapshots(tuned.network, () => checks.withholds()),
-    forwardProposals: true,
-    stateMachineVersion: version,
-    stateMachine,
-    snapshots: { ...snapshots, take, check },
-  })
+  const { raft, checks } = replicatedService(
+    { ...tuned, stateMachineVersion: version, stateMachine, snapshots: { ...snapshots, take, check } },
+    {
+      makeRaft,
+      snapshot: () => streamedSnapshotOf(store$.value, scheduler),
+      checksOf: (service) => stateChecks({ ...tuned, ...service, store$, isRestoring }),
+    },
+  )
   const { stopped$ } = raft
-  const takeSnapshot = (): Observable<unknown> => shrinking(raft, () => streamedSnapshotOf(store$.value, scheduler))
-  const checks: StateChecks = stateChecks({ ...tuned, raft, store$, isRestoring, takeSnapshot })
   const { served$, isStopped$ } = checks
   const readIndex = machine.readIndexOf(raft)
   const execute = executor((bytes) => raft.propose(bytes), scheduler)

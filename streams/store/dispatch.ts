@@ -130,7 +130,7 @@ export class Dispatched<V = unknown, E = unknown> extends CallHandle<DispatchEve
   }
 
   /** @internal */
-  interrupted(): DispatchFailure {
+  indeterminate(): DispatchFailure {
     return { _tag: 'Indeterminate' }
   }
 

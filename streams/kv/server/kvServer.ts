@@ -26,7 +26,6 @@ import type { ReadEvent } from '../../raft/sinks/reading.js'
 import type { ReadOptions } from '../../raft/sinks/reads.js'
 import type { HashAlarm } from '../../service/hashCheck/alarm.js'
 import type { HashChecks } from '../../service/hashCheck/hashChecks.js'
-import { withholdingSnapshots } from '../../service/hashCheck/outvoted.js'
 import { disposing, type Disposing } from '../../base/dispose.js'
 import { IterableObservable } from '../../base/rx/iterable.js'
 import { beginning } from './beginning.js'
@@ -42,7 +41,7 @@ import { reads } from './reads.js'
 import { type KvFailure, type KvReply, noHistoryYet, sizeOfReply, overBudget } from '../reply.js'
 import { endingCopies, type OtherGroups, withLeasesOfRoot, withLeasesOfShard } from './shardLeases.js'
 import { defragmenting } from './defragmenting.js'
-import { shrinking } from '../../service/shrinking.js'
+import { replicatedService } from '../../service/replicatedService.js'
 import { snapshotOf } from './storeSnapshots.js'
 import type { KvStateParts } from './state.js'
 import type { Changes, WatchOptions } from './watch.js'
@@ -153,20 +152,22 @@ export const kvServerOver = (
   const { state, limits, scheduler, snapshots, maxBatchReplyBytes } = tuned
   const parts: KvStateParts = state({ limits, scheduler })
   const { stateMachine, store$, isRestoring, closed = () => of(null), snapshot = () => snapshotOf(store(), scheduler), take, check } = parts
-  // A follower forwards its own disk alarm and hash, and the writes of etcd's clients (`SubmitOptions`).
-  const raft = makeRaft({
-    ...tuned,
-    network: withholdingSnapshots(tuned.network, () => checks.withholds()),
-    forwardProposals: true,
-    // Other servers ask for their clients (gateway/peers.ts).
-    answer: (question) => answerPeers(question),
-    stateMachineVersion: commandVersion,
-    stateMachine,
-    snapshots: { ...snapshots, ...(take && { take }), ...(check && { check }) },
-  })
+  const {
+    raft,
+    checks,
+    takeSnapshot: shrink,
+  } = replicatedService<KvResult, HashChecks>(
+    {
+      ...tuned,
+      // Other servers ask for their clients (gateway/peers.ts).
+      answer: (question) => answerPeers(question),
+      stateMachineVersion: commandVersion,
+      stateMachine,
+      snapshots: { ...snapshots, ...(take && { take }), ...(check && { check }) },
+    },
+    { makeRaft, snapshot, checksOf: (service) => keyChecks({ ...tuned, ...service, store$, isRestoring }) },
+  )
   const store = (): Store => store$.value
-  const shrink = (): Observable<unknown> => shrinking(raft, snapshot)
-  const checks: HashChecks = keyChecks({ ...tuned, raft, store$, isRestoring, takeSnapshot: shrink })
   const { requests, watches, clock, readIndex } = serving(tuned, raft, parts, checks, usersTaken, others)
   const hasMap = (prefix$ ?? usersTaken) !== undefined
   const answerPeers = peerAnswers({ raft, store, requests, hasMap, watches: watches.open, hashAlarm: checks.alarm })

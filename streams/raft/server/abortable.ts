@@ -11,7 +11,7 @@ import { CallHandle, type CallKind } from '../../base/callHandle.js'
  *   abortable  --a-(i|)         i: Indeterminate, or Aborted for a read
  */
 export class Abortable<Failure> extends CallHandle<unknown, unknown, Failure | Aborted> {
-  private readonly call: Pick<CallHandle<unknown, unknown, Failure>, 'endOf' | 'interrupted'> | null
+  private readonly call: Pick<CallHandle<unknown, unknown, Failure>, 'endOf' | 'indeterminate'> | null
   private failure: Failure | Aborted | null = null
 
   constructor(
@@ -27,7 +27,7 @@ export class Abortable<Failure> extends CallHandle<unknown, unknown, Failure | A
     abortedBefore(progress$, signal).subscribe({
       next: (cause) => {
         this.abortion = { cause }
-        this.failure = this.interrupted()
+        this.failure = this.indeterminate()
         failure$.next(this.failure)
       },
       complete: () => failure$.complete(),
@@ -38,7 +38,7 @@ export class Abortable<Failure> extends CallHandle<unknown, unknown, Failure | A
     return this.failure === null ? this.call!.endOf(event) : left(this.failure)
   }
 
-  interrupted(): Failure | Aborted {
-    return this.call?.interrupted() ?? aborted
+  indeterminate(): Failure | Aborted {
+    return this.call?.indeterminate() ?? aborted
   }
 }

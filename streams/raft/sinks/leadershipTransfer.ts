@@ -119,7 +119,7 @@ export class LeadershipTransfer extends CallHandle<TransferEvent, NewLeader, Tra
   }
 
   /** @internal */
-  interrupted(): TransferFailure {
+  indeterminate(): TransferFailure {
     return { _tag: 'Indeterminate' }
   }
 

@@ -108,7 +108,7 @@ export class MembershipStory extends CallHandle<MembershipStage, Configuration, 
   }
 
   /** @internal */
-  interrupted(): MembershipFailure {
+  indeterminate(): MembershipFailure {
     return { _tag: 'Indeterminate', index: null }
   }
 

@@ -144,7 +144,7 @@ export class Proposal<R = unknown> extends CallHandle<ProposalEvent<R>, R, Propo
   }
 
   /** @internal */
-  interrupted(): ProposalErrorReason {
+  indeterminate(): ProposalErrorReason {
     return { _tag: 'Indeterminate', index: this.index > 0 ? this.index : null }
   }
 

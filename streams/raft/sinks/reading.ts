@@ -70,7 +70,7 @@ export class Reading<A> extends CallHandle<ReadEvent<A>, A, ReadError['reason']>
   }
 
   /** @internal */
-  interrupted(): ReadError['reason'] {
+  indeterminate(): ReadError['reason'] {
     return aborted
   }
 

@@ -1,0 +1,35 @@
+import type { Observable } from 'rxjs'
+import type { createRaft, Raft } from '../raft/server/createRaft.js'
+import type { RaftOptions } from '../raft/server/options.js'
+import type { HashChecks } from './hashCheck/hashChecks.js'
+import { withholdingSnapshots } from './hashCheck/outvoted.js'
+import { shrinking } from './shrinking.js'
+
+/** The Raft server of a service, and the checks that compare its state with those of the other servers. */
+export interface ReplicatedService<Result, Checks = HashChecks> {
+  readonly raft: Raft<Uint8Array, Result>
+  /** Replaces the log by a snapshot of the present state. Emits once when that is done. */
+  readonly takeSnapshot: () => Observable<unknown>
+  readonly checks: Checks
+}
+
+/** The parts in which the store and the key/value service differ. */
+export interface ServiceParts<Result, Checks> {
+  readonly makeRaft: typeof createRaft<Uint8Array, Result>
+  readonly snapshot: Parameters<typeof shrinking>[1]
+  readonly checksOf: (service: Omit<ReplicatedService<Result>, 'checks'>) => Checks
+}
+
+/**
+ * Wires a service to Raft. A follower forwards proposals, such as its hash. A server whose state was outvoted sends no
+ * snapshot.
+ */
+export const replicatedService = <Result, Checks extends HashChecks>(
+  options: RaftOptions<Uint8Array, Result>,
+  { makeRaft, snapshot, checksOf }: ServiceParts<Result, Checks>,
+): ReplicatedService<Result, Checks> => {
+  const raft = makeRaft({ ...options, network: withholdingSnapshots(options.network, () => checks.withholds()), forwardProposals: true })
+  const takeSnapshot = (): Observable<unknown> => shrinking(raft, snapshot)
+  const checks: Checks = checksOf({ raft, takeSnapshot })
+  return { raft, takeSnapshot, checks }
+}
