@@ -60,8 +60,26 @@ export const snapshotOf = (replica: Replica, scheduler: SchedulerLike): Observab
 export const streamedSnapshotOf = (replica: Replica, scheduler: SchedulerLike): Observable<Snapshot> =>
   streamedSnapshot(inPieces(replica), scheduler)
 
-/** The characters that are written in one turn. Most of them are only copied. */
-const charactersPerPiece = 1 << 18
+/** The bytes that are written in one turn. Most of them are only copied. */
+const bytesPerPiece = 1 << 18
+
+const encoder = new TextEncoder()
+
+/** Many short texts as pieces of UTF-8, without joining them first. Null ends a piece: it stands for much work. */
+function* encoded(texts: Iterable<string | null>): Generator<Uint8Array, void> {
+  let [free, length] = [new Uint8Array(0), 0]
+  for (const text of texts) {
+    const maxBytes = 3 * (text?.length ?? 0)
+    const isFull = length + maxBytes > free.length
+    if (text === null || isFull) {
+      yield free.subarray(0, length)
+      free = isFull ? new Uint8Array(Math.max(maxBytes, Math.min(2 * free.length, bytesPerPiece))) : free.subarray(length)
+      length = 0
+    }
+    if (text !== null) length += encoder.encodeInto(text, free.subarray(length)).written
+  }
+  yield free.subarray(0, length)
+}
 
 const inPieces = (replica: Replica): StateInPieces => ({
   index: replica.appliedIndex,
@@ -74,7 +92,7 @@ const inPieces = (replica: Replica): StateInPieces => ({
     }
     for (const text of joined(piecesOf({ format: 2, ...header }, 4))) yield utf8.encode(text)
     yield utf8.encode('\n')
-    for (const text of joined(linesOfState(replica.state), charactersPerPiece)) yield utf8.encode(text)
+    yield* encoded(linesOfState(replica.state))
   },
 })
 

@@ -35,7 +35,8 @@ export const withoutBareMarks = (json: string): string => json.replace(/,"\$bare
 /** The value in the JSON of `textOf` or `stateTextOf`. */
 export const valueOf = (text: string): unknown => {
   const json = withPlainKeys(text)
-  return json.includes('"$') ? revived(JSON.parse(json)) : JSON.parse(json)
+  // JSON is full of quotes, so the search for the rare character comes first.
+  return json.includes('$') && json.includes('"$') ? revived(JSON.parse(json)) : JSON.parse(json)
 }
 
 /** A value that is written in pieces, down to `depth` levels below it. */
