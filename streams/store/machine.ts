@@ -24,10 +24,10 @@ export interface StoreMachine extends TimeSlicedMachine<Replica, StoreResult> {
 }
 
 /** The replay that a restart may take. */
-const replayMs = 4_000
+const replayMs = 6_000
 
 /** A larger state waits longer, so that its snapshots cost a fixed part of the work. */
-const bytesPerReplayMs = 64_000
+const bytesPerReplayMs = 32_000
 
 /** The state machine of a store. */
 export const machineOf = (rules: Rules, scheduler: SchedulerLike): StoreMachine => {

@@ -9,6 +9,7 @@ import { settle } from './settle.js'
 import { type AnyTable, inside, type PlacedTable, tablesIn, tablesOfSlice, withPartAt } from './table/inside.js'
 import { piecesOf, stateTextOf, textOf, valueOf } from './text.js'
 import { unawaited } from './unawaited.js'
+import { lazy } from '../base/lazy.js'
 import { InvalidOption } from '../base/options/invalidOption.js'
 import { explain } from '../base/options/explain.js'
 import { validated } from '../base/options/standardSchema.js'
@@ -22,7 +23,8 @@ export type State = Readonly<Record<string, unknown>>
 /** The end of one command. A reducer that throws leaves the state as it was; then `problem` says why. */
 export interface Reduced {
   readonly state: State
-  readonly patches: ReadonlyArray<Patch>
+  /** The patches of tables cost a fifth of a command, and most servers have no reader for them. */
+  readonly patches: () => ReadonlyArray<Patch>
   readonly problem: string | null
   /** Absent unless the reducer answered or declined. */
   readonly reply?: Reply
@@ -133,7 +135,7 @@ export class Reducing {
   readonly reduce = (state: State, { type, payload, user }: LoggedCommand, version: number, terms = newestTerms): Reduced => {
     const { codec, recipe } = this.reducerOf(type)!
     const name = type.slice(0, type.indexOf('/'))
-    const failed = (problem: string): Reduced => ({ state, patches: [], problem: problem.slice(0, maxProblem) })
+    const failed = (problem: string): Reduced => ({ state, patches: noPatches, problem: problem.slice(0, maxProblem) })
     let replied: Pick<Reduced, 'reply'> = {}
     try {
       const decoded = codec.decode(payload)
@@ -164,19 +166,24 @@ const changed = (state: State, name: string, recipe: (draft: unknown) => unknown
       : isBytes(before)
         ? bytesWithPatches(before, recipe)
         : immer.produceWithPatches(before, recipe)
-  if (Object.is(next, before) && before !== undefined) return { state, patches: [] }
+  if (Object.is(next, before) && before !== undefined) return { state, patches: noPatches }
   const settled = settle(before, next, { name, logFormat })
   if ('what' in settled) throw new Error(sentenceOf(settled))
   const { value, growth, reorderings } = settled
   if (growth > 0 && stateBytes + growth > limit) throw new Error(stateIsFull)
   if (table === undefined && typeof value === 'object' && value !== null) withoutTables.add(value)
-  const patches = table?.[inside].patches(before, value) ?? exact([...made, ...reorderings], value)
-  return {
-    state: Object.freeze({ ...state, [name]: value }),
-    patches: patches.map((patch) => ({ ...patch, path: [name, ...patch.path] })),
-    growth,
-  }
+  const patches =
+    table === undefined ? patchesOfImmer(name, exact([...made, ...reorderings], value)) : patchesOfTables(name, table, before, value)
+  return { state: Object.freeze({ ...state, [name]: value }), patches, growth }
 }
+
+const noPatches: Reduced['patches'] = () => []
+
+const patchesOfImmer = (name: string, patches: ReadonlyArray<Patch>): Reduced['patches'] =>
+  lazy(() => patches.map((patch) => ({ ...patch, path: [name, ...patch.path] })))
+
+const patchesOfTables = (name: string, table: AnyTable, before: unknown, after: unknown): Reduced['patches'] =>
+  lazy(() => table[inside].patches(name, before, after))
 
 /** Slices that have no table. No reducer adds one, so a large record is searched only once. */
 const withoutTables = new WeakSet<object>()

@@ -56,6 +56,9 @@ export interface StoreChange {
   readonly problem: string | null
 }
 
+/** The same inside of a server, which makes the patches only for a reader. */
+export type ReplicaChange = Omit<StoreChange, 'patches'> & Pick<Reduced, 'patches'>
+
 /** The answer to a batch: the problem of each command, or null. */
 export interface BatchAnswer {
   readonly _tag: 'Reduced'
@@ -91,7 +94,7 @@ export interface Replica extends Terms {
   /** True if the state has not changed since that check. */
   readonly isChecked: boolean
   /** The changes since the previous replica. */
-  readonly changes: ReadonlyArray<StoreChange>
+  readonly changes: ReadonlyArray<ReplicaChange>
 }
 
 /** Problems are not counted: two engines may say the same in different words, and must end the same sessions. */
@@ -120,10 +123,10 @@ export interface Rules extends Code {
   /** Runs a reducer in the place of `reducing`, so that it can be timed. */
   readonly reduce?: Reducing['reduce']
   /** Gets each change, with the state after it and the reply of its reducer. */
-  readonly onChange?: (change: StoreChange, end: Pick<Reduced, 'state' | 'reply'>) => void
+  readonly onChange?: (change: ReplicaChange, end: Pick<Reduced, 'state' | 'reply'>) => void
 }
 
-type Draft = { -readonly [Field in Exclude<keyof Replica, 'changes'>]: Replica[Field] } & { readonly changes: StoreChange[] }
+type Draft = { -readonly [Field in Exclude<keyof Replica, 'changes'>]: Replica[Field] } & { readonly changes: ReplicaChange[] }
 
 type Entry = Pick<ApplyMsg, 'index' | 'term'>
 
@@ -276,7 +279,7 @@ function* reformatting(draft: Draft, index: number, { logFormat, maxStateBytes }
 
 type Format = Extract<StoreEntry, { readonly _tag: 'Format' }>
 
-const change = ({ onChange }: Rules, draft: Draft, made: StoreChange, end: Pick<Reduced, 'state' | 'reply' | 'growth'>): void => {
+const change = ({ onChange }: Rules, draft: Draft, made: ReplicaChange, end: Pick<Reduced, 'state' | 'reply' | 'growth'>): void => {
   draft.isChecked &&= end.state === draft.state
   draft.state = end.state
   draft.stateBytes += end.growth ?? 0
@@ -285,14 +288,14 @@ const change = ({ onChange }: Rules, draft: Draft, made: StoreChange, end: Pick<
 }
 
 /** The change by which the whole state became another. */
-export const replaced = (index: number, term: number | null, state: State): StoreChange => ({
+export const replaced = (index: number, term: number | null, state: State): ReplicaChange => ({
   index,
   position: statePosition(index, term),
   term,
   command: null,
   session: null,
   serial: null,
-  patches: [{ op: 'replace', path: [], value: state }],
+  patches: () => [{ op: 'replace', path: [], value: state }],
   problem: null,
 })
 

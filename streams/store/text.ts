@@ -99,11 +99,11 @@ export function* partsOf(value: unknown, depth: number): Generator<void, Readonl
   return parts
 }
 
-/** Short texts as fewer and longer ones. Null ends the present one: it stands for much work. */
-export function* joined(pieces: Iterable<string | null>, characters = charactersPerPart): Generator<string, void> {
+/** Short texts as fewer and longer ones. */
+export function* joined(pieces: Iterable<string>): Generator<string, void> {
   let part = ''
   for (const piece of pieces) {
-    if (piece !== null && (part += piece).length < characters) continue
+    if ((part += piece).length < charactersPerPart) continue
     yield part
     part = ''
   }

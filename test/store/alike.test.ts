@@ -87,7 +87,7 @@ it.each([...Object.keys(values).map(box.made), box.used('a'), box.counted('const
   (command) => {
     const reducing = new Reducing({ box })
     const { state, patches, problem } = reducing.reduce(reducing.initial, command, 1)
-    const page: State = applyPatches(reducing.initial, valueOf(stateTextOf(patches)) as typeof patches)
+    const page: State = applyPatches(reducing.initial, valueOf(stateTextOf(patches())) as ReturnType<typeof patches>)
     expect(problem).toBeNull()
     expect(described(page)).toEqual(described(state))
   },

@@ -67,7 +67,11 @@ describe('a reducer replies', () => {
     [true, 'A reply has at most 65536 characters'],
   ])('but not with a value that no server could keep: %s', (isLong, problem) => {
     const reduced = reducing.reduce(reducing.initial, slots.unfit(isLong), 1)
-    expect(reduced).toEqual({ state: reducing.initial, patches: [], problem: expect.stringContaining(problem) })
+    expect({ ...reduced, patches: reduced.patches() }).toEqual({
+      state: reducing.initial,
+      patches: [],
+      problem: expect.stringContaining(problem),
+    })
   })
 
   it('the same to a retry, also at a server that began with a snapshot', () => {

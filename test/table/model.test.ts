@@ -139,7 +139,7 @@ it('a table is a map with filters, at a server, after a snapshot, after its patc
         const [was, is] = [before, replica].map(({ state }) => stateOf(state).bookings.by('owner', 'ann'))
         expect(shallow(was, is)).toBe(ofAnn(rowsBefore) === ofAnn(model.rows))
 
-        copy = applyPatches(copy, replica.changes[0]!.patches)
+        copy = applyPatches(copy, replica.changes[0]!.patches())
         const patches = valueOf(`[${sliceText('box', before.state['box'], replica.state['box']).text}]`) as never
         page = changed(page, [{ place: { index: i, term: 1 }, batch: { session: 0, serial: 0 }, patches }], null, reducing.tables)
         const kept = replica

@@ -38,7 +38,7 @@ const advance = (feed: Feed, { changes, state }: Replica): void => {
     const begin = end
     const { index, term, command, session, serial } = changes[begin]!
     while (changes[end]?.index === index) end++
-    const patches = changes.slice(begin, end).flatMap((change) => change.patches)
+    const patches = changes.slice(begin, end).flatMap((change) => change.patches())
     const next = end === changes.length ? state : applyPatches(feed.state, patches)
     if (command === null) feed.restart(next)
     else feed.advance(next, { index, term: term! }, [{ session: session!, serial: serial! }])

@@ -55,7 +55,7 @@ export interface TableInside {
   /** The slice that has this table, after a reducer. */
   produce(slice: unknown, run: TableRun): unknown
   /** The patches from one slice with tables to another. Immer has made none for the rows. */
-  patches(before: unknown, after: unknown): ReadonlyArray<Patch>
+  patches(name: string, before: unknown, after: unknown): ReadonlyArray<Patch>
 }
 
 export const isTable = (value: unknown): value is AnyTable => typeof value === 'object' && value !== null && inside in value

@@ -155,7 +155,7 @@ class Inside implements TableInside {
     return produceWithTables(slice, run)
   }
 
-  patches(before: unknown, after: unknown): ReadonlyArray<Patch> {
-    return diff(before, after, [])
+  patches(name: string, before: unknown, after: unknown): ReadonlyArray<Patch> {
+    return diff(before, after, [name])
   }
 }
