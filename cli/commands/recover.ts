@@ -9,7 +9,7 @@ import { membersOf } from '../../src/raft/state/configuration.js'
 import { checkStates } from '../../streams/kv/disk/checkBeside.js'
 import { diskStorage } from '../../streams/raft/storage/disk/diskStorage.js'
 import { type Holdings, readHoldings } from '../../streams/raft/storage/disk/holdings.js'
-import { belongingFile } from '../../streams/raft/storage/disk/layout.js'
+import { clusterFile } from '../../streams/raft/storage/disk/layout.js'
 import { kindOfLog, type LogKind } from '../../streams/shards/recovery/logKind.js'
 import { recoverCluster, type RecoveredCluster } from '../../streams/shards/recovery/recoverCluster.js'
 import { usableGroups } from '../../streams/shards/recovery/usableGroups.js'
@@ -143,7 +143,7 @@ const summaryOf = (from: string, directory: string, recovered: RecoveredCluster,
     '',
     `${directory} is ${id} of the new cluster ${clusterId}, and its only member. Next:`,
     ...nextSteps(directory, recovered, circumstances),
-    `Never start a server from a directory of ${existsSync(belongingFile(from)) ? 'the old cluster' : former.clusterId} again: a majority of them would serve your clients too.`,
+    `Never start a server from a directory of ${existsSync(clusterFile(from)) ? 'the old cluster' : former.clusterId} again: a majority of them would serve your clients too.`,
     '',
   ].join('\n')
 }
@@ -154,7 +154,7 @@ const nextSteps = (
   { id, clusterId, groups }: RecoveredCluster,
   { configuration, machines, moved, kind }: Circumstances,
 ): ReadonlyArray<string> => {
-  if (existsSync(belongingFile(directory)))
+  if (existsSync(clusterFile(directory)))
     return [
       `  Start ${id} as before, with ${directory} as its data directory.`,
       '  Start the others as before, each with an empty directory. They join by themselves.',

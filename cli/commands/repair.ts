@@ -6,13 +6,13 @@ import { resolve } from 'node:path'
 import { concat, from, lastValueFrom, type Observable } from 'rxjs'
 import { mapGroup } from '../../src/shards/map.js'
 import { checkStates, type StateBesideLog } from '../../streams/kv/disk/checkBeside.js'
-import { type Belonging, belongsNowhere } from '../../streams/raft/autopilot/belonging.js'
-import { ensureDirectory, readBelonging, writeBelonging } from '../../streams/raft/storage/disk/belongingFile.js'
+import { type ClusterRecord, noCluster } from '../../streams/raft/autopilot/clusterRecord.js'
+import { ensureDirectory, readClusterRecord, writeClusterRecord } from '../../streams/raft/storage/disk/clusterFile.js'
 import { bootstrapToJoin } from '../../streams/raft/storage/disk/bootstrapToJoin.js'
 import { diskStorage } from '../../streams/raft/storage/disk/diskStorage.js'
 import { groupOnDisk, type Holdings, readHoldings } from '../../streams/raft/storage/disk/holdings.js'
 import { type Identity, readIdentity } from '../../streams/raft/storage/disk/identity.js'
-import { belongingFile, dataDirectoryOf, groupsDirectory, stateDirectory } from '../../streams/raft/storage/disk/layout.js'
+import { clusterFile, dataDirectoryOf, groupsDirectory, stateDirectory } from '../../streams/raft/storage/disk/layout.js'
 import { ownerOf, repairIdentity } from '../../streams/raft/storage/disk/repairIdentity.js'
 import type { HostStorage } from '../../streams/raft/storage/hostStorage.js'
 import { messageOf } from '../client/backupFile.js'
@@ -40,8 +40,8 @@ export const repair: Command = async (call) => {
   if (either.isRight(owner) && damaged.length > 0) return replaceReplicas(call, directory, owner.right, damaged)
   const found = await attempt(readHoldings(storage))
   if (either.isRight(found)) {
-    const belonging = await attempt(readBelonging(directory))
-    if (either.isLeft(belonging)) return withoutFounding(call, directory, found.right, belonging.left)
+    const record = await attempt(readClusterRecord(directory))
+    if (either.isLeft(record)) return withoutFounding(call, directory, found.right, record.left)
     for (const state of await lastValueFrom(checkStates(storage, checkingStore(call.io)))) {
       if (either.isLeft(state.found)) return repairState(call, directory, found.right, state, state.found.left)
       // Its snapshot may have the wrong keys too. So it needs the others.
@@ -166,12 +166,12 @@ const replaceDirectory = async (
   { id, clusterId, incarnation: former }: Identity,
   damage: CommandError,
 ): Promise<Outcome> => {
-  const belonging = await belongingOf(directory)
+  const record = await recordOf(directory)
   let kept: string
   try {
     kept = await setAside(directory, directory, `damaged-${former.slice(0, 8)}`)
   } catch (error) {
-    const next = belonging === null ? byHand(id, clusterId) : `start ${id} as before.`
+    const next = record === null ? byHand(id, clusterId) : `start ${id} as before.`
     return refused(
       'NotMoved',
       `${firstSentence(damage)} The files of ${directory} cannot be moved (${messageOf(error)}). Move them, then: ${next}`,
@@ -181,11 +181,11 @@ const replaceDirectory = async (
   const keepState = async (): Promise<void> => {
     if (stateIn(kept, undefined, () => undefined) !== undefined) await mkdir(stateDirectory(directory), { mode: 0o700 })
   }
-  if (belonging !== null) {
+  if (record !== null) {
     // A directory that knows its founding, and is none of the founders, never founds another cluster.
-    await lastValueFrom(concat(ensureDirectory(directory, { id, clusterId }), writeBelonging(directory, belonging)), { defaultValue: null })
+    await lastValueFrom(concat(ensureDirectory(directory, { id, clusterId }), writeClusterRecord(directory, record)), { defaultValue: null })
     await keepState()
-    return done({ directory, damaged: true, kept }, `${firstSentence(damage)}\n${keptText(directory, kept, id)}${byItself(belonging)}`)
+    return done({ directory, damaged: true, kept }, `${firstSentence(damage)}\n${keptText(directory, kept, id)}${byItself(record)}`)
   }
   const made = await attempt(bootstrapToJoin(directory, { id, clusterId }))
   if (either.isLeft(made)) return refusedBy(made.left)
@@ -197,13 +197,13 @@ const replaceDirectory = async (
 }
 
 /** Null for a directory without an autopilot. */
-const belongingOf = async (directory: string): Promise<Belonging | null> => {
-  if (!existsSync(belongingFile(directory))) return null
-  const read = await attempt(readBelonging(directory))
-  return either.isRight(read) ? read.right : belongsNowhere
+const recordOf = async (directory: string): Promise<ClusterRecord | null> => {
+  if (!existsSync(clusterFile(directory))) return null
+  const read = await attempt(readClusterRecord(directory))
+  return either.isRight(read) ? read.right : noCluster
 }
 
-const byItself = ({ founding }: Belonging): string =>
+const byItself = ({ founding }: ClusterRecord): string =>
   `The leader admits it by itself${founding?.founders.length === 0 ? ', if the servers have the option `heal`' : ''}. That needs a majority without it. ` +
   'If there is none, recover from the whole directory of another server (`rxraft recover`), or restore a backup.\n'
 

@@ -2,7 +2,7 @@ import { either } from 'fp-ts'
 import { existsSync } from 'node:fs'
 import { allInterfaces, isLoopback } from '../../streams/base/net/interfaces.js'
 import type { ReplicaOptions } from '../../streams/open/options.js'
-import { belongingFile, groupsDirectory } from '../../streams/raft/storage/disk/layout.js'
+import { clusterFile, groupsDirectory } from '../../streams/raft/storage/disk/layout.js'
 import { type Peer, peerNotation } from '../config/peer.js'
 import type { Settings } from '../config/settings.js'
 import { type Outcome, usage } from '../outcome.js'
@@ -22,7 +22,7 @@ export const placeOf = (settings: Settings): either.Either<Outcome, Membership &
   if (id === undefined || peers === undefined) return membershipOf(settings)
   const directory = directoryOf(id, settings.data)
   const mayBeEmpty = settings.autopilot === true
-  if (!mayBeEmpty && heal !== true && !existsSync(belongingFile(directory)))
+  if (!mayBeEmpty && heal !== true && !existsSync(clusterFile(directory)))
     return address === undefined ? membershipOf(settings) : wrong('--address needs --autopilot. Without it, name this server in --peers.')
   if (settings.shards !== undefined || settings.etcdShards !== undefined || existsSync(groupsDirectory(directory)))
     return wrong(

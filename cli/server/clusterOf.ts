@@ -1,7 +1,7 @@
 import { lastValueFrom } from 'rxjs'
-import { readBelonging } from '../../streams/raft/storage/disk/belongingFile.js'
+import { readClusterRecord } from '../../streams/raft/storage/disk/clusterFile.js'
 import type { Identity } from '../../streams/raft/storage/disk/identity.js'
 
 /** The cluster of a data directory. With an autopilot, the founding says which one this is. Its name alone does not. */
 export const clusterOf = async (directory: string, { clusterId }: Identity): Promise<string> =>
-  (await lastValueFrom(readBelonging(directory)))?.founding?.clusterId ?? clusterId
+  (await lastValueFrom(readClusterRecord(directory)))?.founding?.clusterId ?? clusterId

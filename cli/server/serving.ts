@@ -33,7 +33,7 @@ import { flightRecorder } from '../../streams/recorder/flightRecorder.js'
 import { defaultTuning } from '../../streams/raft/server/options.js'
 import { type DiskOptions, diskStorage } from '../../streams/raft/storage/disk/diskStorage.js'
 import { type Identity, readIdentity } from '../../streams/raft/storage/disk/identity.js'
-import { belongingFile } from '../../streams/raft/storage/disk/layout.js'
+import { clusterFile } from '../../streams/raft/storage/disk/layout.js'
 import type { DiskNotice } from '../../streams/raft/storage/disk/notice.js'
 import { credentialFiles } from '../../streams/base/tls/credentialFiles.js'
 import { refuse } from '../commandError.js'
@@ -144,7 +144,7 @@ const byAutopilot =
       tls: tls ?? undefined,
     })
     // A directory of `init` has the name of its cluster in its identity.
-    const named = cluster === undefined || existsSync(belongingFile(data)) ? {} : { clusterId: cluster }
+    const named = cluster === undefined || existsSync(clusterFile(data)) ? {} : { clusterId: cluster }
     const { autopilot, port } = machineOf(options, { clientPort: self.httpPort, tcp, disk: { ...disk, ...named } })
     return { machine$: of(machineWith(autopilot, parts)), network$: port!.network$ }
   }

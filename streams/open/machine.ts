@@ -1,13 +1,13 @@
 import { concat, defer, map, NEVER, type Observable, of, switchMap, take, tap, throwError } from 'rxjs'
-import { isFounder } from '../../src/raft/autopilot/founding.js'
+import { isFounder } from '../../src/raft/autopilot/bootstrap.js'
 import type { Address } from '../../src/raft/state/address.js'
 import { members } from '../../src/raft/state/configuration.js'
 import { Autopilot, type AutopilotOptions } from '../raft/autopilot/autopilot.js'
-import { belongsNowhere } from '../raft/autopilot/belonging.js'
+import { noCluster } from '../raft/autopilot/clusterRecord.js'
 import type { PeerPort } from '../raft/autopilot/peerPort.js'
 import { type TcpNetworkOptions, tcpSettings } from '../raft/network/tcp/options.js'
 import { defaultClock } from '../raft/server/options.js'
-import { belongingOnDisk, ensureDirectory } from '../raft/storage/disk/belongingFile.js'
+import { clusterRecordOnDisk, ensureDirectory } from '../raft/storage/disk/clusterFile.js'
 import { type DiskOptions, diskStorage } from '../raft/storage/disk/diskStorage.js'
 import type { OpenStorage, Storage } from '../raft/storage/storage.js'
 import type { TunedReplica } from './options.js'
@@ -59,18 +59,18 @@ export const machineOf = (options: TunedReplica, { clientPort, tcp, disk }: Mach
 }
 
 /** The log and the founding in a data directory. Only both together show whether it is that of a founder. */
-const directoryOf = ({ id, cluster: clusterId, data }: TunedReplica, files: Storage): Pick<AutopilotOptions, 'storage' | 'belonging'> => {
-  const file = belongingOnDisk(data)
-  let belonging = belongsNowhere
+const directoryOf = ({ id, cluster: clusterId, data }: TunedReplica, files: Storage): Pick<AutopilotOptions, 'storage' | 'record'> => {
+  const file = clusterRecordOnDisk(data)
+  let record = noCluster
   const founds = ({ recovered: { log, incarnation } }: OpenStorage): boolean =>
     members(log.configuration).length > 0 ||
-    (belonging.founding !== null && isFounder({ id, incarnation: incarnation! }, belonging.founding))
+    (record.founding !== null && isFounder({ id, incarnation: incarnation! }, record.founding))
   const opened$ = defer(() => files.open()).pipe(map((opened) => ({ ...opened, isFounder: () => founds(opened) })))
   return {
     storage: { open: () => concat(ensureDirectory(data, { id, clusterId }), opened$) },
-    belonging: {
-      read: () => file.read().pipe(tap((found) => (belonging = found))),
-      write: (next) => file.write((belonging = next)),
+    record: {
+      read: () => file.read().pipe(tap((found) => (record = found))),
+      write: (next) => file.write((record = next)),
     },
   }
 }

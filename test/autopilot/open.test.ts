@@ -145,10 +145,10 @@ describe('openStore over TCP and real disks', () => {
   }, 30_000)
 
   it('finishes a directory that a crash left half made, and removes nothing else', async () => {
-    const fill = (id: string, belonging: object | null): void => {
+    const fill = (id: string, record: object | null): void => {
       mkdirSync(join(root, id, 'lost+found'), { recursive: true })
       writeFileSync(join(root, id, 'vote'), 'half')
-      if (belonging !== null) writeFileSync(join(root, id, 'cluster.json'), JSON.stringify({ ...belonging, expelled: [] }))
+      if (record !== null) writeFileSync(join(root, id, 'cluster.json'), JSON.stringify({ ...record, expelled: [] }))
     }
     fill('half', { founding: null })
     expect((await open('half', {})).health().isLive).toBe(true)

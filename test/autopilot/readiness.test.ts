@@ -6,7 +6,7 @@ import { noMembers } from '../../src/raft/state/configuration.js'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 import { createRaft, type StateMachine } from '../../streams/index.js'
 import { Autopilot } from '../../streams/raft/autopilot/autopilot.js'
-import { type Belonging, belongsNowhere } from '../../streams/raft/autopilot/belonging.js'
+import { type ClusterRecord, noCluster } from '../../streams/raft/autopilot/clusterRecord.js'
 import { memoryStorage } from '../../streams/raft/storage/memory/memoryStorage.js'
 import { peersOf } from './world.js'
 
@@ -14,7 +14,7 @@ import { peersOf } from './world.js'
 const replica = (leaderNoop = true) => {
   const scheduler = new VirtualScheduler()
   const disk = memoryStorage(noMembers, { incarnation: '1'.repeat(32) })
-  let belonging: Belonging = belongsNowhere
+  let record: ClusterRecord = noCluster
   const start = () => {
     const autopilot = new Autopilot({
       id: nodeId('n1'),
@@ -25,7 +25,7 @@ const replica = (leaderNoop = true) => {
       healing: defaultHealing,
       port: { address: () => ({ host: 'n1.example', port: 7501 }), network: () => () => NEVER, probe: () => NEVER },
       storage: disk,
-      belonging: { read: () => of(belonging), write: (next) => of((belonging = next)) },
+      record: { read: () => of(record), write: (next) => of((record = next)) },
       scheduler,
     })
     let applied = 0

@@ -65,7 +65,7 @@ const madeByHand = (world: World, version: number, options: Partial<AutopilotOpt
   const machines = founders.map((id) => world.add(id, options))
   for (const machine of machines) {
     machine.disk = world.newDisk({ ...votersOnly(founders.map(nodeId)), version })
-    machine.disk.belonging = { founding: { clusterId: 'made-by-hand', founders: [] }, expelled: [] }
+    machine.disk.record = { founding: { clusterId: 'made-by-hand', founders: [] }, expelled: [] }
     world.start(machine)
   }
   expectVoters(world, founders)
@@ -336,7 +336,7 @@ export const rules: Readonly<Record<string, (world: World) => void>> = {
       stage$.subscribe(({ _tag }) => _tag === 'Committed' && (world.isCut = (from, to) => from === leader || to === leader))
       ok(world.until(() => present(stage$)?._tag === 'Committed') !== null)
       world.crash(leader)
-      leader.disk.belonging = { ...leader.disk.belonging, expelled: [] } // The crash may come before that write.
+      leader.disk.record = { ...leader.disk.record, expelled: [] } // The crash may come before that write.
       world.isCut = () => false
       world.start(leader)
       world.run(8_000)

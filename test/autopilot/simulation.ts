@@ -40,7 +40,7 @@ export const simulateReplicas = (seed: number): Report => {
   const nemesis = new Nemesis(world, count, promises)
   const acknowledged = new Map<string, string>()
   const leaders = new Map<string, string>()
-  const clusterOf = ({ disk }: Machine): string => disk.belonging.founding?.clusterId ?? 'none'
+  const clusterOf = ({ disk }: Machine): string => disk.record.founding?.clusterId ?? 'none'
 
   world.onEvent = ({ _tag }, machine) => {
     count(_tag)

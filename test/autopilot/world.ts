@@ -11,7 +11,7 @@ import { newestVersion } from '../../src/raft/state/version.js'
 import { present } from '../../streams/base/rx/present.js'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 import { Autopilot, type AutopilotOptions } from '../../streams/raft/autopilot/autopilot.js'
-import { type Belonging, belongsNowhere } from '../../streams/raft/autopilot/belonging.js'
+import { type ClusterRecord, noCluster } from '../../streams/raft/autopilot/clusterRecord.js'
 import type { ReplicaEvent } from '../../streams/raft/autopilot/events.js'
 import type { PeerAddresses, PeerPort } from '../../streams/raft/autopilot/peerPort.js'
 import { addressMap } from '../../streams/raft/network/addressMap.js'
@@ -32,7 +32,7 @@ export const writes = slice({
 export interface Disk {
   readonly incarnation: Incarnation
   readonly storage: MemoryStorage
-  belonging: Belonging
+  record: ClusterRecord
   /** A write of its log that begins before this time ends only then. */
   hangsUntil: number
 }
@@ -123,7 +123,7 @@ export class World {
     const disk: Disk = {
       incarnation,
       hangsUntil: 0,
-      belonging: belongsNowhere,
+      record: noCluster,
       storage: memoryStorage(members, { incarnation, scheduler, random, onAbandon, writeMs: this.whole(1, 20) }),
     }
     return disk
@@ -150,10 +150,10 @@ export class World {
     if (machine.store !== null) return machine
     const { scheduler, random } = this
     const { id, disk } = machine
-    const write = (belonging: Belonging) =>
+    const write = (record: ClusterRecord) =>
       defer(() => {
-        if (random() < 0.5) disk.belonging = belonging // A crash may come before or after the rename.
-        return timer(this.whole(1, 30), scheduler).pipe(tap(() => (disk.belonging = belonging)))
+        if (random() < 0.5) disk.record = record // A crash may come before or after the rename.
+        return timer(this.whole(1, 30), scheduler).pipe(tap(() => (disk.record = record)))
       })
     const autopilot = new Autopilot({
       id: nodeId(id),
@@ -164,7 +164,7 @@ export class World {
       healing: defaultHealing,
       port: this.portOf(machine),
       storage: disk.storage,
-      belonging: { read: () => defer(() => [disk.belonging]), write },
+      record: { read: () => defer(() => [disk.record]), write },
       scheduler,
       ...machine.options,
     })

@@ -7,7 +7,7 @@ import { logFrom } from '../../../src/raft/state/chunkedLog.js'
 import { isBytes } from '../../../src/store/plain.js'
 import { InvalidOption } from '../../base/options/invalidOption.js'
 import { record } from '../../base/options/checks.js'
-import { writeBelonging } from '../../raft/storage/disk/belongingFile.js'
+import { writeClusterRecord } from '../../raft/storage/disk/clusterFile.js'
 import { copyInto, type CopySource } from '../../raft/storage/copyInto.js'
 import { termOfNewHistory } from '../../raft/storage/recoveredTerm.js'
 import type { OpenDisk } from '../../raft/storage/disk/diskStorage.js'
@@ -55,7 +55,7 @@ export const restoreFrom = async (file: LargeBytes, options: RestoreOptions): Pr
   const fill = (disk: OpenDisk): Observable<never> =>
     concat(
       copyInto(disk, source, configuration, [], termOfNewHistory(log.lastTerm, founding.clusterId)),
-      writeBelonging(data, { founding, expelled: [] }),
+      writeClusterRecord(data, { founding, expelled: [] }),
     )
   await lastValueFrom(makeFilled(data, identity, configuration, fill, nodeFileSystem)).catch((cause: unknown) => {
     throw new BackupError(`The backup was not restored. ${messageOf(cause)}`, { cause })

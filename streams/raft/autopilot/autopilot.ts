@@ -25,7 +25,7 @@ import {
 } from 'rxjs'
 import { toleranceAt } from '../../../src/raft/autopilot/contacts.js'
 import { expelledAt, recordsRemovals, unrecordedText } from '../../../src/raft/autopilot/expulsion.js'
-import { decideFounding, isFounder } from '../../../src/raft/autopilot/founding.js'
+import { decideBootstrap, isFounder } from '../../../src/raft/autopilot/bootstrap.js'
 import { type Healing, type Prospect, prospectOf } from '../../../src/raft/autopilot/healing.js'
 import { type Directory, type Founding, isOfCopy, namesText, type Status } from '../../../src/raft/autopilot/status.js'
 import { byCodeUnit, type NodeId } from '../../../src/raft/ids.js'
@@ -46,7 +46,7 @@ import {
 import { leaderOf, leads, type Server } from '../../../src/raft/state/server.js'
 import { carryingAsk, type Network, type NetworkError, type NetworkUser } from '../network/network.js'
 import type { OpenStorage, Storage } from '../storage/storage.js'
-import { type Belonging, Belongings, type BelongingStorage } from './belonging.js'
+import { type ClusterRecord, Belongings, type ClusterRecordStorage } from './clusterRecord.js'
 import { Events } from './events.js'
 import { Healer, type Piloted } from './healer.js'
 import type { PeerAddresses, PeerPort } from './peerPort.js'
@@ -68,7 +68,7 @@ export interface AutopilotOptions {
   readonly port: PeerPort
   /** It has an incarnation. A new one has no members. */
   readonly storage: Storage
-  readonly belonging: BelongingStorage
+  readonly record: ClusterRecordStorage
   readonly scheduler: SchedulerLike
 }
 
@@ -83,7 +83,7 @@ const graceMs = 1.5 * probeMs.patient
  * Lets a Raft server found its cluster, join it and heal it (docs/replicas.md). It stands between the server and its
  * sinks: give the server `network` and `storage`, and call `steer` before it starts.
  *
- *   statuses ──▶ decideFounding ──▶ the founding on the disk ──▶ the network of that cluster
+ *   statuses ──▶ decideBootstrap ──▶ the founding on the disk ──▶ the network of that cluster
  *       └──────▶ nextRemedy, at the leader ──▶ changeMembership
  */
 export class Autopilot {
@@ -108,7 +108,7 @@ export class Autopilot {
   constructor(private readonly options: AutopilotOptions) {
     const { scheduler, port } = options
     this.events = new Events(scheduler)
-    this.belongings = new Belongings(options.belonging)
+    this.belongings = new Belongings(options.record)
     this.statuses = new Statuses(scheduler)
     this.probing = new Probing(port, () => this.status(), scheduler)
     this.healer = new Healer(options.healing)
@@ -119,7 +119,7 @@ export class Autopilot {
   readonly storage: Storage = {
     open: () =>
       defer(() => this.options.storage.open()).pipe(
-        concatMap((opened) => this.options.belonging.read().pipe(mergeMap((belonging) => this.begin(opened, belonging)))),
+        concatMap((opened) => this.options.record.read().pipe(mergeMap((record) => this.begin(opened, record)))),
       ),
   }
 
@@ -189,8 +189,8 @@ export class Autopilot {
   }
 
   /** An empty founder gets the founders as its first configuration. It is not stored, so `peers` may still change. */
-  private begin(opened: OpenStorage, stored: Belonging): Observable<OpenStorage> {
-    const { id, peers, mayFound, belonging: storage } = this.options
+  private begin(opened: OpenStorage, stored: ClusterRecord): Observable<OpenStorage> {
+    const { id, peers, mayFound, record: storage } = this.options
     const { log, incarnation } = opened.recovered
     this.self = { id, incarnation: incarnation! }
     this.startedAt = this.settledAt = this.now
@@ -204,11 +204,11 @@ export class Autopilot {
     const configuration = votersOnly([...peers].map(([name, peerAddress]) => ({ id: name, peerAddress })))
     const ready = { ...opened, recovered: { ...opened.recovered, log: logFrom({ ...log.base, configuration }) } }
     const isSameList = founding?.founders.map((founder) => founder.id).join() === this.names.join()
-    const belonging = { ...stored, founding: isSameList ? founding : null }
+    const record = { ...stored, founding: isSameList ? founding : null }
     // One founder elects itself without the network. So its founding is durable before it starts.
-    const alone = peers.size === 1 ? decideFounding({ ...this.facts(), founding: null }, [], true) : null
+    const alone = peers.size === 1 ? decideBootstrap({ ...this.facts(), founding: null }, [], true) : null
     if (alone?._tag !== 'Found') {
-      this.belongings.begin(belonging)
+      this.belongings.begin(record)
       return of(ready)
     }
     this.reportFounding(alone.founding)
@@ -333,7 +333,7 @@ export class Autopilot {
 
   /** Why an empty replica waits; null if nothing is missing. */
   private whyWaiting(): string | null {
-    const decision = decideFounding(this.status(), this.statuses.within(recentMs), this.options.mayFound)
+    const decision = decideBootstrap(this.status(), this.statuses.within(recentMs), this.options.mayFound)
     if (decision._tag !== 'Wait') return null
     const { id, peers } = this.options
     return `${id} is empty, and waits: ${decision.why}.${[...peers].map(([name, address]) => this.failureOf(name, address)).join('')}`
@@ -352,7 +352,7 @@ export class Autopilot {
 
   private foundOrJoin(): void {
     const { id, mayFound } = this.options
-    const decision = decideFounding(this.status(), this.statuses.within(recentMs), mayFound)
+    const decision = decideBootstrap(this.status(), this.statuses.within(recentMs), mayFound)
     if (decision._tag === 'Stay' || (decision._tag === 'Found' && this.now - this.startedAt < graceMs)) return
     if (decision._tag === 'Wait') return this.events.holds({ _tag: 'Waiting', level: 'warn', message: this.whyWaiting()! })
     const { founding } = decision

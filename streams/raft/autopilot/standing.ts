@@ -1,4 +1,4 @@
-import { isFounder } from '../../../src/raft/autopilot/founding.js'
+import { isFounder } from '../../../src/raft/autopilot/bootstrap.js'
 import type { Directory, Founding, Status } from '../../../src/raft/autopilot/status.js'
 import { byCodeUnit, type NodeId } from '../../../src/raft/ids.js'
 import type { Message } from '../../../src/raft/messages.js'

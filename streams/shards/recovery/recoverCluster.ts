@@ -7,8 +7,8 @@ import { groupIn, mapGroup, type ShardMap } from '../../../src/shards/map.js'
 import { type Check, check, flag, having, list, optional } from '../../base/options/checks.js'
 import { InvalidOption } from '../../base/options/invalidOption.js'
 import { refuse } from '../../raft/storage/refuse.js'
-import { belongsNowhere } from '../../raft/autopilot/belonging.js'
-import { readBelonging, writeBelonging } from '../../raft/storage/disk/belongingFile.js'
+import { noCluster } from '../../raft/autopilot/clusterRecord.js'
+import { readClusterRecord, writeClusterRecord } from '../../raft/storage/disk/clusterFile.js'
 import { incarnationName, name, newIdentity } from '../../raft/storage/disk/bootstrap.js'
 import { copyFiles } from '../../raft/storage/disk/copyFiles.js'
 import { copyInto } from '../../raft/storage/copyInto.js'
@@ -158,12 +158,12 @@ const firstTerm = ({ recovered: { log } }: OpenDisk, identity: Identity, kind: L
  * cluster: that one heals only if it is asked to. The old founding is of no use, so it may be damaged.
  */
 const foundAnew = (old: string, directory: string, { id, clusterId, incarnation }: Identity, fileSystem: FileSystem): Observable<never> =>
-  readBelonging(old, fileSystem).pipe(
-    catchError(() => of(belongsNowhere)),
+  readClusterRecord(old, fileSystem).pipe(
+    catchError(() => of(noCluster)),
     mergeMap((former) => {
       if (former === null) return EMPTY
       const founders = former.founding?.founders.length === 0 ? [] : [{ id, incarnation }]
-      return writeBelonging(directory, { founding: { clusterId, founders }, expelled: [] }, fileSystem)
+      return writeClusterRecord(directory, { founding: { clusterId, founders }, expelled: [] }, fileSystem)
     }),
   )
 

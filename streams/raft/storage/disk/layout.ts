@@ -24,7 +24,7 @@ export const identityFile = (directory: string): string => join(directory, 'iden
 /** It is written completely before it gets the name of `identityFile`. */
 export const newIdentityFile = (directory: string): string => `${identityFile(directory)}.new`
 export const identityCopy = (directory: string): string => join(directory, 'identity')
-export const belongingFile = (directory: string): string => join(directory, 'cluster.json')
+export const clusterFile = (directory: string): string => join(directory, 'cluster.json')
 export const lockPath = (directory: string): string => join(directory, 'lock')
 export const voteFile = (directory: string): string => join(directory, 'vote')
 export const runsFile = (directory: string): string => join(directory, 'runs')

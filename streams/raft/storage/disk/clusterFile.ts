@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import { catchError, concat, concatMap, defer, EMPTY, from, ignoreElements, map, mergeMap, type Observable, of, throwError } from 'rxjs'
 import { noMembers } from '../../../../src/raft/state/configuration.js'
-import { Belonging, type BelongingStorage, belongsNowhere } from '../../autopilot/belonging.js'
+import { ClusterRecord, type ClusterRecordStorage, noCluster } from '../../autopilot/clusterRecord.js'
 import { refuse } from '../refuse.js'
 import { newIdentity } from './bootstrap.js'
 import { DirectoryLock } from './directoryLock.js'
@@ -10,7 +10,7 @@ import { type FileSystem, nodeFileSystem } from './fileSystem.js'
 import { type Handles, handlesOn, readWhole } from './handles.js'
 import { identityIn } from './identity.js'
 import { lastly } from './lastly.js'
-import { belongingFile, isBesideData } from './layout.js'
+import { clusterFile, isBesideData } from './layout.js'
 import { begin, makeParents, vouch } from './newDirectory.js'
 import { replaceFile } from './replaceFile.js'
 
@@ -23,36 +23,36 @@ const using = <A>(fileSystem: FileSystem, work: (handles: Handles) => Observable
   })
 
 /** Null if the directory has no such file: an operator has made it. */
-export const readBelonging = (directory: string, fileSystem: FileSystem = nodeFileSystem): Observable<Belonging | null> =>
-  using(fileSystem, (handles) => belongingIn(handles, directory))
+export const readClusterRecord = (directory: string, fileSystem: FileSystem = nodeFileSystem): Observable<ClusterRecord | null> =>
+  using(fileSystem, (handles) => recordIn(handles, directory))
 
-export const writeBelonging = (directory: string, belonging: Belonging, fileSystem: FileSystem = nodeFileSystem): Observable<never> =>
-  using(fileSystem, (handles) => write(handles, directory, belonging))
+export const writeClusterRecord = (directory: string, record: ClusterRecord, fileSystem: FileSystem = nodeFileSystem): Observable<never> =>
+  using(fileSystem, (handles) => write(handles, directory, record))
 
 /** A directory of an operator belongs to the cluster that its identity names. */
-export const belongingOnDisk = (directory: string, fileSystem: FileSystem = nodeFileSystem): BelongingStorage => ({
+export const clusterRecordOnDisk = (directory: string, fileSystem: FileSystem = nodeFileSystem): ClusterRecordStorage => ({
   read: () =>
     using(fileSystem, (handles) =>
-      belongingIn(handles, directory).pipe(
-        mergeMap((belonging) =>
-          belonging === null
+      recordIn(handles, directory).pipe(
+        mergeMap((record) =>
+          record === null
             ? identityIn(handles, directory).pipe(map(({ clusterId }) => ({ founding: { clusterId, founders: [] }, expelled: [] })))
-            : of(belonging),
+            : of(record),
         ),
       ),
     ),
-  write: (belonging) => writeBelonging(directory, belonging, fileSystem),
+  write: (record) => writeClusterRecord(directory, record, fileSystem),
 })
 
-const write = (handles: Handles, directory: string, belonging: Belonging): Observable<never> =>
-  replaceFile(handles, belongingFile(directory), Buffer.from(`${JSON.stringify(belonging, null, 2)}\n`))
+const write = (handles: Handles, directory: string, record: ClusterRecord): Observable<never> =>
+  replaceFile(handles, clusterFile(directory), Buffer.from(`${JSON.stringify(record, null, 2)}\n`))
 
-const belongingIn = (handles: Handles, directory: string): Observable<Belonging | null> => {
-  const path = belongingFile(directory)
-  const decode = (bytes: Buffer): Observable<Belonging> => {
+const recordIn = (handles: Handles, directory: string): Observable<ClusterRecord | null> => {
+  const path = clusterFile(directory)
+  const decode = (bytes: Buffer): Observable<ClusterRecord> => {
     try {
-      const belonging: unknown = JSON.parse(bytes.toString())
-      if (Belonging.is(belonging)) return of(belonging)
+      const record: unknown = JSON.parse(bytes.toString())
+      if (ClusterRecord.is(record)) return of(record)
     } catch {
       // The same damage.
     }
@@ -83,21 +83,21 @@ export const ensureDirectory = (
     const list$ = handles.call<string[]>((fs, done) => fs.readdir(directory, done)).pipe(whileReading(directory))
     const unlessMade = (work: (found: ReadonlyArray<string>) => Observable<never>): Observable<never> =>
       list$.pipe(mergeMap((found) => (found.includes('identity.json') || found.includes('identity') ? EMPTY : work(found))))
-    const make = (found: ReadonlyArray<string>, belonging: Belonging | null): Observable<never> => {
-      const left = belonging?.founding === null ? found.filter((name) => unfinished.test(name)) : []
+    const make = (found: ReadonlyArray<string>, record: ClusterRecord | null): Observable<never> => {
+      const left = record?.founding === null ? found.filter((name) => unfinished.test(name)) : []
       const foreign = found.filter((name) => !isBesideData(name) && !harmless.test(name) && !left.includes(name))
       if (foreign.length > 0) return refuse(notEmpty(directory, foreign))
       const identity = newIdentity(names)
       const remove = (name: string): Observable<unknown> => handles.call((fs, done) => fs.unlink(join(directory, name), done))
       return concat(
         from(left).pipe(concatMap(remove), ignoreElements(), whileReading(directory)),
-        write(handles, directory, belongsNowhere),
+        write(handles, directory, noCluster),
         begin(handles, directory, identity, noMembers),
         vouch(handles, directory, identity),
       )
     }
     const lock$ = fileSystem.isShared === false ? EMPTY : new DirectoryLock(directory).take(handles)
-    const make$ = unlessMade((found) => belongingIn(handles, directory).pipe(mergeMap((belonging) => make(found, belonging))))
+    const make$ = unlessMade((found) => recordIn(handles, directory).pipe(mergeMap((record) => make(found, record))))
     return concat(
       makeParents(handles, directory),
       unlessMade(() => concat(lock$, make$)),

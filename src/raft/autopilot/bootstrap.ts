@@ -7,7 +7,7 @@ import { type Directory, type Founding, namesText, type Status } from './status.
  * outdated statuses costs time, and nothing else.
  */
 
-export type FoundingDecision =
+export type BootstrapDecision =
   /** The directory keeps its founding. */
   | { readonly _tag: 'Stay' }
   /** `through` has the data of that cluster. */
@@ -15,13 +15,13 @@ export type FoundingDecision =
   | { readonly _tag: 'Found'; readonly founding: Founding }
   | { readonly _tag: 'Wait'; readonly why: string }
 
-const stay: FoundingDecision = { _tag: 'Stay' }
-const wait = (why: string): FoundingDecision => ({ _tag: 'Wait', why })
+const stay: BootstrapDecision = { _tag: 'Stay' }
+const wait = (why: string): BootstrapDecision => ({ _tag: 'Wait', why })
 
 /**
  * The decision of the replica `self`, from the recent statuses of the others. `mayFound` is the operator's permission.
  */
-export const decideFounding = (self: Status, heard: ReadonlyArray<Status>, mayFound: boolean): FoundingDecision => {
+export const decideBootstrap = (self: Status, heard: ReadonlyArray<Status>, mayFound: boolean): BootstrapDecision => {
   // A directory with data never founds, and never joins another cluster.
   if (self.hasData) return stay
   const holders = heard.filter((other) => other.hasData && other.founding !== null && mayFollow(self, other))
@@ -60,7 +60,7 @@ const mayFollow = (self: Status, holder: Status): boolean =>
   !isFounder(self, holder.founding!) ||
   isFounder(holder, self.founding)
 
-const join = (self: Status, holders: ReadonlyArray<Status>): FoundingDecision => {
+const join = (self: Status, holders: ReadonlyArray<Status>): BootstrapDecision => {
   const clusterIds = new Set(holders.map(({ founding }) => founding!.clusterId))
   if (self.founding !== null && clusterIds.has(self.founding.clusterId)) return stay
   if (clusterIds.size === 1) return { _tag: 'Join', founding: holders[0]!.founding!, through: holders[0]!.id }
@@ -69,7 +69,7 @@ const join = (self: Status, holders: ReadonlyArray<Status>): FoundingDecision =>
 }
 
 /** Every founder must have answered that it is empty, and has the same list. Silence never means "no cluster". */
-const found = (self: Status, heard: ReadonlyArray<Status>): FoundingDecision => {
+const found = (self: Status, heard: ReadonlyArray<Status>): BootstrapDecision => {
   const answers = answersTo(self, heard)
   const silent = self.peers.filter((_, i) => answers[i] === undefined)
   if (silent.length > 0) return wait(`a new cluster needs an answer of every founder, and has none of ${namesText(silent)}`)

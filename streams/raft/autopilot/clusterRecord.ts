@@ -5,24 +5,24 @@ import { Incarnation } from '../../../src/raft/ids.js'
 import { maxExpelled } from '../../../src/raft/state/configuration.js'
 
 /** The autopilot's own durable state, which is part of the data directory. */
-export const Belonging = t.type({
+export const ClusterRecord = t.type({
   founding: t.union([Founding, t.null]),
   /** The data directories that an operator has removed, as far as statuses have told. */
   expelled: t.readonlyArray(Incarnation),
 })
-export type Belonging = t.TypeOf<typeof Belonging>
+export type ClusterRecord = t.TypeOf<typeof ClusterRecord>
 
-export const belongsNowhere: Belonging = { founding: null, expelled: [] }
+export const noCluster: ClusterRecord = { founding: null, expelled: [] }
 
-export interface BelongingStorage {
+export interface ClusterRecordStorage {
   /** It is read while the storage of the log is open. */
-  read(): Observable<Belonging>
+  read(): Observable<ClusterRecord>
   /** Completes when it would survive a power loss. One write at a time. */
-  write(belonging: Belonging): Observable<unknown>
+  write(record: ClusterRecord): Observable<unknown>
 }
 
 /**
- * Keeps the `Belonging` on the disk. The network closes before the founding changes, and opens when the new one is
+ * Keeps the `ClusterRecord` on the disk. The network closes before the founding changes, and opens when the new one is
  * durable. So no entry ever lies under another founding than its own.
  *
  *   bind      ---b--------
@@ -32,21 +32,21 @@ export interface BelongingStorage {
 export class Belongings {
   /** The founding whose network is open, null before the first; `Closed` while it changes. */
   readonly open$ = new BehaviorSubject<Founding | null | 'Closed'>('Closed')
-  value = belongsNowhere
-  private readonly changed$ = new Subject<Belonging>()
+  value = noCluster
+  private readonly changed$ = new Subject<ClusterRecord>()
 
-  constructor(private readonly storage: BelongingStorage) {}
+  constructor(private readonly storage: ClusterRecordStorage) {}
 
   /** Writes each change. Emits nothing, and fails if the disk does. */
   readonly run$: Observable<never> = this.changed$.pipe(
-    concatMap((belonging) => defer(() => this.storage.write(belonging)).pipe(tap({ complete: () => this.written(belonging) }))),
+    concatMap((record) => defer(() => this.storage.write(record)).pipe(tap({ complete: () => this.written(record) }))),
     ignoreElements(),
   )
 
   /** The value that is on the disk at the start. */
-  begin(belonging: Belonging): void {
-    this.value = belonging
-    this.written(belonging)
+  begin(record: ClusterRecord): void {
+    this.value = record
+    this.written(record)
   }
 
   bind(founding: Founding): void {
@@ -64,12 +64,12 @@ export class Belongings {
     return true
   }
 
-  private change(belonging: Belonging): void {
-    this.value = belonging
-    this.changed$.next(belonging)
+  private change(record: ClusterRecord): void {
+    this.value = record
+    this.changed$.next(record)
   }
 
-  private written({ founding }: Belonging): void {
+  private written({ founding }: ClusterRecord): void {
     if (this.open$.value === 'Closed' && founding === this.value.founding) this.open$.next(founding)
   }
 }
