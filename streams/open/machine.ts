@@ -3,7 +3,7 @@ import { isFounder } from '../../src/raft/autopilot/bootstrap.js'
 import type { Address } from '../../src/raft/state/address.js'
 import { members } from '../../src/raft/state/configuration.js'
 import { Autopilot, type AutopilotOptions } from '../raft/autopilot/autopilot.js'
-import { noCluster } from '../raft/autopilot/clusterRecord.js'
+import { noCluster } from '../../src/raft/autopilot/clusterRecord.js'
 import type { PeerPort } from '../raft/autopilot/peerPort.js'
 import { type TcpNetworkOptions, tcpSettings } from '../raft/network/tcp/options.js'
 import { defaultClock } from '../raft/server/options.js'
@@ -41,9 +41,7 @@ export const machineOf = (options: TunedReplica, { clientPort, tcp, disk }: Mach
   })
   const autopilot: Autopilot = new Autopilot({
     ...options,
-    get clientAddress() {
-      return clientPort === undefined || port === null ? undefined : { host: port.address().host, port: clientPort }
-    },
+    clientPort,
     scheduler,
     port: port ?? noPort(options.peers.get(id)!),
     ...directoryOf(options, files),

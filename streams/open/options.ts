@@ -10,7 +10,7 @@ import { InvalidOption } from '../base/options/invalidOption.js'
 import { checkSpelling } from '../base/options/misspelt.js'
 import type { Credentials, Renewable } from '../base/tls/credentials.js'
 import type { Secret } from '../base/tls/secret.js'
-import type { ReplicaEvent } from '../raft/autopilot/events.js'
+import type { ReplicaEvent } from '../../src/raft/autopilot/events.js'
 import { name } from '../raft/storage/disk/bootstrap.js'
 import { addressIn, defaultPort, foundersIn, type Peers, unreachable } from './peers.js'
 

@@ -6,7 +6,7 @@ import { noMembers } from '../../src/raft/state/configuration.js'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 import { createRaft, type StateMachine } from '../../streams/index.js'
 import { Autopilot } from '../../streams/raft/autopilot/autopilot.js'
-import { type ClusterRecord, noCluster } from '../../streams/raft/autopilot/clusterRecord.js'
+import { type ClusterRecord, noCluster } from '../../src/raft/autopilot/clusterRecord.js'
 import { memoryStorage } from '../../streams/raft/storage/memory/memoryStorage.js'
 import { peersOf } from './world.js'
 

@@ -12,7 +12,7 @@ export type BootstrapDecision =
   | { readonly _tag: 'Stay' }
   /** `through` has the data of that cluster. */
   | { readonly _tag: 'Join'; readonly founding: Founding; readonly through: NodeId }
-  | { readonly _tag: 'Found'; readonly founding: Founding }
+  | { readonly _tag: 'Bootstrap'; readonly founding: Founding }
   | { readonly _tag: 'Wait'; readonly why: string }
 
 const stay: BootstrapDecision = { _tag: 'Stay' }
@@ -22,7 +22,7 @@ const wait = (why: string): BootstrapDecision => ({ _tag: 'Wait', why })
  * The decision of the replica `self`, from the recent statuses of the others. `mayFound` is the operator's permission.
  */
 export const decideBootstrap = (self: Status, heard: ReadonlyArray<Status>, mayFound: boolean): BootstrapDecision => {
-  // A directory with data never founds, and never joins another cluster.
+  // A directory with data never bootstraps, and never joins another cluster.
   if (self.hasData) return stay
   const holders = heard.filter((other) => other.hasData && other.founding !== null && mayFollow(self, other))
   if (holders.length > 0) return join(self, holders)
@@ -31,16 +31,16 @@ export const decideBootstrap = (self: Status, heard: ReadonlyArray<Status>, mayF
   if (self.founding !== null && !isFounder(self, self.founding) && mayHaveCommitted(self.founding, answersTo(self, heard)))
     return wait(`it has seen data of the cluster ${self.founding.clusterId}, and no replica with that data answers now`)
   if (!mayFound) return wait('no replica with data has answered, and founding is forbidden')
-  return found(self, heard)
+  return bootstrap(self, heard)
 }
 
-/** True if this data directory is one of those that founded the cluster. */
+/** True if this data directory is one of those that bootstrapped the cluster. */
 export const isFounder = ({ incarnation }: Directory, { founders }: Founding): boolean =>
   founders.some((founder) => founder.incarnation === incarnation)
 
 /**
  * The data that a replica has seen may have been a first entry that reached no disk. A commit needs a majority of the
- * directories that founded the cluster. If half of them are still empty, there was none. And there will be none once
+ * founders' directories. If half of them are still empty, there was none. And there will be none once
  * they have voted in a new founding (`mayFollow`).
  */
 const mayHaveCommitted = (founding: Founding, answers: ReadonlyArray<Status | undefined>): boolean => {
@@ -69,7 +69,7 @@ const join = (self: Status, holders: ReadonlyArray<Status>): BootstrapDecision =
 }
 
 /** Every founder must have answered that it is empty, and has the same list. Silence never means "no cluster". */
-const found = (self: Status, heard: ReadonlyArray<Status>): BootstrapDecision => {
+const bootstrap = (self: Status, heard: ReadonlyArray<Status>): BootstrapDecision => {
   const answers = answersTo(self, heard)
   const silent = self.peers.filter((_, i) => answers[i] === undefined)
   if (silent.length > 0) return wait(`a new cluster needs an answer of every founder, and has none of ${namesText(silent)}`)
@@ -77,10 +77,10 @@ const found = (self: Status, heard: ReadonlyArray<Status>): BootstrapDecision =>
   const other = founders.find(({ peers }) => peers.join() !== self.peers.join())
   if (other !== undefined) return wait(`${other.id} has the peers ${namesText(other.peers)}: give all replicas the same \`peers\``)
   const founding = foundingBy(self.cluster, founders)
-  return founding.clusterId === self.founding?.clusterId ? stay : { _tag: 'Found', founding }
+  return founding.clusterId === self.founding?.clusterId ? stay : { _tag: 'Bootstrap', founding }
 }
 
-/** For each name in `peers`, the empty replica that would found with `self`. */
+/** For each name in `peers`, the empty replica that would bootstrap with `self`. */
 const answersTo = (self: Status, heard: ReadonlyArray<Status>): ReadonlyArray<Status | undefined> =>
   self.peers.map((id) => (id === self.id ? self : firstCalled(id, heard)))
 
@@ -92,10 +92,13 @@ const firstCalled = (id: NodeId, heard: ReadonlyArray<Status>): Status | undefin
  * Two foundings have the same indexes and terms with other entries, so they must never exchange one. The identity of a
  * founding is made of the random incarnations of its founders: all of them compute the same, and a new disk changes it.
  */
-const foundingBy = (cluster: string, founders: ReadonlyArray<Directory>): Founding => {
+export const foundingBy = (cluster: string, founders: ReadonlyArray<Directory>): Founding => {
   const mixed = founders.reduce((sum, { incarnation }) => sum ^ BigInt(`0x${incarnation}`), 0n)
   return {
     clusterId: `${cluster}-${mixed.toString(16).padStart(32, '0')}`,
     founders: founders.map(({ id, incarnation }) => ({ id, incarnation })),
   }
 }
+
+export const bootstrapText = ({ clusterId, founders }: Founding): string =>
+  `Founding the NEW, EMPTY cluster ${clusterId}, because no data was found at ${namesText(founders.map(({ id }) => id))}. If there should be data, stop, and check the volumes.`

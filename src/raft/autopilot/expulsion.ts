@@ -1,5 +1,5 @@
-import type { Incarnation } from '../ids.js'
-import { type Configuration, expelledIn, membersOf, versionOf } from '../state/configuration.js'
+import type { Incarnation, NodeId } from '../ids.js'
+import { type Configuration, expelledIn, incarnationOf, membersOf, versionOf } from '../state/configuration.js'
 import { lastRunOf } from '../state/runs.js'
 import type { Server } from '../state/server.js'
 import { allows } from '../state/version.js'
@@ -7,7 +7,7 @@ import { namesText } from './status.js'
 
 /*
  * A data directory that an operator has removed stays out. The entry that removes it says so too, so every later leader
- * knows it. Before cluster version 3 the entry cannot, and only the statuses spread the news.
+ * knows it. Before cluster version 3 the entry cannot, and only the statuses spread it.
  */
 
 /** The expelled data directories: those in the committed log, and those that are `rumored`. No member is among them. */
@@ -20,6 +20,15 @@ export const expelledAt = ({ log, commitIndex }: Server, rumored: ReadonlyArray<
 
 /** True if the entry after this configuration records a removal. */
 export const recordsRemovals = (configuration: Configuration): boolean => allows(versionOf(configuration), 'expelled')
+
+/** The data directories that a change removes, but for those with these names. */
+export const removedBetween = (before: Configuration, after: Configuration, except: ReadonlyArray<NodeId>): ReadonlyArray<Incarnation> =>
+  membersOf(before).flatMap(({ id, incarnation }) =>
+    incarnation === null || incarnationOf(after, id) === incarnation || except.includes(id) ? [] : [incarnation],
+  )
+
+export const expelledText = (id: NodeId): string =>
+  `An operator has removed ${id} from the cluster. To let it join again, start it with an empty data directory.`
 
 /** The warning for an operator whose change from the configuration `before` has removed these data directories. */
 export const unrecordedText = ({ id: own, lastRuns }: Server, before: Configuration, removed: ReadonlyArray<Incarnation>): string => {

@@ -49,20 +49,21 @@ export interface Situation {
   readonly heard: ReadonlyArray<Status>
 }
 
-/** A step of the policy, with its reason as a sentence. `Waiting` changes nothing. */
-export type Remedy =
-  | {
-      readonly _tag: 'Readmitted' | 'Added' | 'Promoted' | 'Demoted' | 'Removed' | 'Moved'
-      readonly change: MembershipChange
-      readonly message: string
-    }
-  | { readonly _tag: 'Waiting'; readonly message: string }
+/** A change of the members, with its reason as a sentence. */
+export interface Repair {
+  readonly _tag: 'Readmitted' | 'Added' | 'Promoted' | 'Demoted' | 'Removed' | 'Moved'
+  readonly change: MembershipChange
+  readonly message: string
+}
 
-type Rule = (situation: Situation, healing: Healing) => Remedy | null
+/** A step of the policy. `Waiting` changes nothing. */
+export type Remedy = Repair | { readonly _tag: 'Waiting'; readonly message: string }
+
+type Policy = (situation: Situation, healing: Healing) => Remedy | null
 
 /** One change at a time, the most urgent first. Null: all is well. */
 export const nextRemedy = (situation: Situation, healing: Healing): Remedy | null => {
-  const remedies = [readmit, add, promote, demote, remove, move].flatMap((rule) => rule(situation, healing) ?? [])
+  const remedies = [readmit, add, promote, demote, remove, move].flatMap((policy) => policy(situation, healing) ?? [])
   return remedies.find((remedy) => 'change' in remedy && keepsMajority(situation, remedy.change)) ?? remedies.find(isWaiting) ?? null
 }
 
@@ -75,7 +76,7 @@ const keepsMajority = (situation: Situation, { promote = [], demote = [], remove
 }
 
 /** A lost volume. Two live processes with one name must not take turns, so the former directory must be silent. */
-const readmit: Rule = (situation, { readmitAfterMs }) => {
+const readmit: Policy = (situation, { readmitAfterMs }) => {
   const { configuration, heard } = situation
   const isHeard = ({ incarnation }: Member): boolean => heard.some((other) => other.incarnation === incarnation)
   let waiting: Remedy | null = null
@@ -94,7 +95,7 @@ const readmit: Rule = (situation, { readmitAfterMs }) => {
   return waiting
 }
 
-const add: Rule = (situation) => {
+const add: Policy = (situation) => {
   const { voters, learners } = situation.configuration
   const asker = askers(situation).find(({ id }) => memberOf(situation.configuration, id) === undefined)
   if (asker === undefined) return null
@@ -104,18 +105,18 @@ const add: Rule = (situation) => {
 }
 
 /** The first three founders always vote. Others are promoted as far as the number of voters becomes odd. */
-const promote: Rule = (situation, { maxVoters, promoteAfterMs, demoteAfterMs }) => {
+const promote: Policy = (situation, { maxVoters, promoteAfterMs, demoteAfterMs }) => {
   const { self, configuration, heard } = situation
   const { voters, learners } = configuration
   const isStable = ({ id }: Member): boolean => {
     const contact = contactOf(situation, id)
     return contact !== undefined && contact.isCaughtUp && (contact.answeringMs ?? -1) >= promoteAfterMs
   }
-  // One founder alone cannot tell a lost volume from a first day: it would found again, beside the other voters.
-  const foundsWithOthers = ({ incarnation }: Member): boolean =>
+  // One founder alone cannot tell a lost volume from a first day: it would bootstrap again, beside the other voters.
+  const bootstrapsWithOthers = ({ incarnation }: Member): boolean =>
     heard.some((other) => other.incarnation === incarnation && other.peers.length >= 3)
   const stable = learners.filter(isStable)
-  const fit = voters.length > 1 ? stable : self.peers.length >= 3 ? stable.filter(foundsWithOthers) : []
+  const fit = voters.length > 1 ? stable : self.peers.length >= 3 ? stable.filter(bootstrapsWithOthers) : []
   const founders = fit.filter(({ id }) => isAnchor(situation, id))
   // A founder keeps its place among the voters. While it catches up, it counts for the odd number too.
   const missing = learners.filter((learner) => isAnchor(situation, learner.id) && !fit.includes(learner))
@@ -156,7 +157,7 @@ export const prospectOf = (id: NodeId, known: Omit<Situation, 'contacts'>, silen
 const odd = (count: number): number => (count % 2 === 1 ? count : count - 1)
 
 /** Silence demotes, it does not remove. */
-const demote: Rule = (situation, { demoteAfterMs }) => {
+const demote: Policy = (situation, { demoteAfterMs }) => {
   const { voters } = situation.configuration
   const id = voters.length > 3 ? silentAmong(situation, voters, demoteAfterMs) : undefined
   if (id === undefined) return null
@@ -167,7 +168,7 @@ const demote: Rule = (situation, { demoteAfterMs }) => {
   }
 }
 
-const remove: Rule = (situation, { removeAfterMs }) => {
+const remove: Policy = (situation, { removeAfterMs }) => {
   const id = silentAmong(situation, situation.configuration.learners, removeAfterMs)
   if (id === undefined) return null
   return {
@@ -177,7 +178,7 @@ const remove: Rule = (situation, { removeAfterMs }) => {
   }
 }
 
-const move: Rule = ({ self, configuration, heard }) => {
+const move: Policy = ({ self, configuration, heard }) => {
   const moved = [self, ...heard].find(({ id, incarnation, address, clientAddress }) => {
     const member = memberOf(configuration, id)
     return member?.incarnation === incarnation && (differs(address, member.peerAddress) || differs(clientAddress, member.clientAddress))
@@ -194,7 +195,7 @@ const differs = (now: Address | undefined, known: Address | undefined): boolean 
 const askers = ({ self, configuration, heard }: Situation): ReadonlyArray<Status> =>
   heard.filter(({ id, incarnation }) => memberOf(configuration, id)?.incarnation !== incarnation && !self.expelled.includes(incarnation))
 
-/** The first three founders are who remains after shrinking, and who must not found again. */
+/** The first three founders are who remains after shrinking, and who must not bootstrap again. */
 const isAnchor = ({ self }: Situation, id: NodeId): boolean => self.peers.slice(0, 3).includes(id)
 
 const silentAmong = (situation: Situation, members: ReadonlyArray<Member>, forMs: number): NodeId | undefined =>

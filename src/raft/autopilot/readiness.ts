@@ -13,7 +13,7 @@ import type { Prospect } from './healing.js'
 /** A replica becomes ready by a read that takes so long at most. It stays ready until one takes twice as long. */
 const promptMs = 1_000
 /** The time between two reads, while they are prompt. */
-const readEveryMs = 500
+export const readEveryMs = 500
 /** A promotion that is later than `promoteAfterMs` by this time does not come. */
 const overdueMs = 3_000
 
@@ -23,9 +23,6 @@ export type Pace =
   { readonly _tag: 'Slow' } | { readonly _tag: 'Prompt'; readonly askedAt: number; readonly servedAt: number }
 
 export const slow: Pace = { _tag: 'Slow' }
-
-/** True if the next read should begin. The last one has ended. */
-export const isReadDue = (pace: Pace, now: number): boolean => pace._tag === 'Slow' || now - pace.askedAt >= readEveryMs
 
 /** True until the next read has waited too long. Refused attempts count as waiting. */
 const isPrompt = (pace: Pace, now: number): boolean =>

@@ -4,7 +4,7 @@ import { Address } from '../state/address.js'
 import { isCopy, type LastRun, lastRunOf, Run } from '../state/runs.js'
 
 /*
- * Not in the paper. Replicas that found and heal their cluster by themselves exchange their statuses, beside Raft and
+ * Not in the paper. Replicas that bootstrap and heal their own cluster exchange their statuses, beside Raft and
  * before it (docs/replicas.md). No status decides a vote or a commit.
  */
 
@@ -15,11 +15,11 @@ export const maxMembers = 32
 export const Directory = t.type({ id: NodeId, incarnation: Incarnation })
 export type Directory = t.TypeOf<typeof Directory>
 
-/** The cluster that a data directory belongs to. It can change only while the log is empty. */
+/** The result of a bootstrap: the cluster of a data directory. It can change only while the log is empty. */
 export const Founding = t.type({
   /** Servers exchange messages of Raft only if this is the same. */
   clusterId: t.string,
-  /** The data directories that founded it. Empty for a cluster that an operator made. */
+  /** The data directories that bootstrapped it. Empty for a cluster that an operator made. */
   founders: t.readonlyArray(Directory),
 })
 export type Founding = t.TypeOf<typeof Founding>

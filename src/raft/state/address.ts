@@ -25,3 +25,6 @@ export const isAddress = (u: unknown): u is Address => {
 }
 
 export const isSameAddress = (a: Address, b: Address): boolean => a.host === b.host && a.port === b.port
+
+/** `10.0.0.1:7501`, or `[::1]:7501`. */
+export const addressText = ({ host, port }: Address): string => (host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`)

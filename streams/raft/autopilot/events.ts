@@ -1,21 +1,5 @@
 import { ReplaySubject, type SchedulerLike } from 'rxjs'
-import type { Remedy } from '../../../src/raft/autopilot/healing.js'
-
-/**
- * A thing that a replica did or noticed by itself. `message` says what and why, for people.
- *
- *  - `Founding`, `Joining`: its empty data directory takes part in a new cluster, or in one that has data;
- *  - `Readmitted`, `Added`, `Promoted`, `Demoted`, `Removed`, `Moved`: as the leader, it has changed the members;
- *  - `Waiting`: something is missing, and the message names it;
- *  - `Leader`: it knows another leader;
- *  - `Rejected`, `Notice`: it refused another process, or its disk or a removal needs attention;
- *  - `Stopped`: it has stopped, and nothing was asked for.
- */
-export interface ReplicaEvent {
-  readonly _tag: 'Founding' | 'Joining' | Remedy['_tag'] | 'Leader' | 'Rejected' | 'Notice' | 'Stopped'
-  readonly level: 'info' | 'warn' | 'error'
-  readonly message: string
-}
+import type { ReplicaEvent } from '../../../src/raft/autopilot/events.js'
 
 /** A condition that has ended is forgotten after this time. */
 const forgetMs = 10_000
@@ -39,7 +23,7 @@ export class Events {
   /**
    * For a condition that is seen again and again. It is reported when it has held for `afterMs`, and then each minute.
    */
-  holds(event: ReplicaEvent, afterMs = 2_000): void {
+  holds(event: ReplicaEvent, afterMs: number): void {
     const { conditions } = this
     const now = this.scheduler.now()
     for (const [message, { seenAt }] of conditions) if (now - seenAt > forgetMs) conditions.delete(message)

@@ -1,10 +1,8 @@
 import type { Observable } from 'rxjs'
+import type { PeerAddresses } from '../../../src/raft/autopilot/state.js'
 import type { Status } from '../../../src/raft/autopilot/status.js'
 import type { Address } from '../../../src/raft/state/address.js'
 import type { Network } from '../network/network.js'
-
-/** The addresses to call, by name. */
-export type PeerAddresses = Readonly<Record<string, Address>>
 
 /** The port of a replica for the others: it carries the messages of Raft, and the statuses. */
 export interface PeerPort {

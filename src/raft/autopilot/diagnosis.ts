@@ -1,0 +1,80 @@
+import type { NodeId } from '../ids.js'
+import { hearsLeader } from '../rules/checkQuorum.js'
+import { type Address, addressText } from '../state/address.js'
+import { type Member, membersOf, type Simple, voterSets } from '../state/configuration.js'
+import { type BootstrapDecision, decideBootstrap } from './bootstrap.js'
+import { toleranceAt } from './contacts.js'
+import { heardInCluster, heardWithin, probeOf, statusOfLeader } from './discovery.js'
+import { type Prospect, prospectOf } from './healing.js'
+import { nextVote, notDue, type Vote, whyNotServing } from './readiness.js'
+import { addressOf, type AutopilotState, hasData, heals, statusOf } from './state.js'
+import { namesText } from './status.js'
+import { keptMs, recentMs } from './timing.js'
+
+/* What a replica can say about its own condition. Asking changes nothing. */
+
+/** Why this replica does not serve; null if it does. */
+export const whyNotReady = (state: AutopilotState): string | null => {
+  const { server, phase, pace, now } = state
+  if (!hasData(state)) return whyEmpty(state, bootstrapDecisionOf(state))
+  const why = whyNotServing(server, pace, now)
+  if (why !== null || phase._tag === 'Leading') return why
+  // A learner is ready only once a step has noted that. Otherwise the next learner could take it back.
+  const noted = phase._tag === 'Following' ? phase.vote : notDue
+  const { _tag } = voteAfter(noted, state)
+  if (_tag === 'NotDue' || (_tag === 'NotExpected' && noted._tag === 'NotExpected')) return null
+  return `${server.id} is a learner, and waits for its vote. If that lasts, give all replicas the same \`heal\` and \`peers\`.`
+}
+
+/** The number of further voters that may fail, as the leader has last said. 0 without a leader. */
+export const knownTolerance = (state: AutopilotState): number => {
+  const { server, now } = state
+  return hearsLeader(server, now) ? (toleranceAt(server, now) ?? statusOfLeader(state)?.failureTolerance ?? 0) : 0
+}
+
+export const bootstrapDecisionOf = (state: AutopilotState): BootstrapDecision =>
+  decideBootstrap(statusOf(state), heardWithin(state, recentMs), state.settings.mayFound)
+
+export const whyEmpty = (state: AutopilotState, decision: BootstrapDecision): string => {
+  const { id, peers } = state.settings
+  if (decision._tag !== 'Wait') return `${id} is empty, and waits for a leader.`
+  return `${id} is empty, and waits: ${decision.why}.${[...peers].map(([name, address]) => failureText(state, name, address)).join('')}`
+}
+
+/** Further sentences that name the voters that do not answer; empty if all do. */
+export const silentVotersText = (state: AutopilotState): string => {
+  const { configuration } = state.server.log
+  const voters = voterSets(configuration).flat()
+  const silent = membersOf(configuration).filter((one) => one.id !== state.server.id && voters.includes(one.id) && !isHeard(state, one, recentMs))
+  if (silent.length === 0) return ''
+  const failures = silent.map((member) => failureText(state, member.id, addressOf(state, member)))
+  return ` No member with data answers as ${namesText(silent.map(({ id }) => id))}.${failures.join('')}`
+}
+
+export const voteAfter = (vote: Vote, state: AutopilotState): Vote => {
+  const { server, pace, now, settings } = state
+  const isServing = whyNotServing(server, pace, now) === null
+  return nextVote(vote, { server, isServing, prospectIn: prospectIn(state), promoteAfterMs: settings.healing.promoteAfterMs }, now)
+}
+
+/** Whether healing will promote this replica. It knows the leader's `peers`, and assumes that `heal` is the same. */
+const prospectIn =
+  (state: AutopilotState) =>
+  (configuration: Simple): Prospect => {
+    if (!heals(state)) return 'None'
+    const own = statusOf(state)
+    const isSilent = (learner: Member): boolean => failureText(state, learner.id, addressOf(state, learner)) !== '' && !isHeard(state, learner, keptMs)
+    const silent = configuration.learners.filter(isSilent).map(({ id }) => id)
+    const known = { self: statusOfLeader(state) ?? own, configuration, heard: [own, ...heardInCluster(state, keptMs)] }
+    return prospectOf(own.id, known, silent, state.settings.healing)
+  }
+
+const isHeard = (state: AutopilotState, member: Member, withinMs: number): boolean =>
+  heardInCluster(state, withinMs).some(({ incarnation }) => incarnation === member.incarnation)
+
+/** A further sentence on why the last probe of another replica had no answer; empty if it had one. */
+const failureText = (state: AutopilotState, id: NodeId, address: Address | undefined): string => {
+  if (id === state.server.id || address === undefined) return ''
+  const failure = probeOf(state, address)?.failure ?? null
+  return failure === null ? '' : ` ${id} at ${addressText(address)}: ${failure}.`
+}

@@ -1,0 +1,100 @@
+import { hearsLeader } from '../rules/checkQuorum.js'
+import { type Address, addressText, isSameAddress } from '../state/address.js'
+import { membersOf } from '../state/configuration.js'
+import { leaderOf } from '../state/server.js'
+import type { Rule } from './events.js'
+import { addressOf, type AutopilotState, isMember, type Probe, selfOf } from './state.js'
+import { isOfCopy, maxMembers, type Status } from './status.js'
+import { eagerForMs, keptMs, probeMs, recentMs } from './timing.js'
+
+/* How a replica finds the others: it probes addresses, and remembers the statuses that it hears. */
+
+/** The most statuses that it remembers, and the most addresses that it probes. */
+export const maxKnown = 4 * maxMembers
+
+export const withStatus = (state: AutopilotState, status: Status): AutopilotState => {
+  const others = state.heard.filter((known) => known.status.incarnation !== status.incarnation)
+  return { ...state, heard: [...others, { status, at: state.now }].slice(-maxKnown) }
+}
+
+/** The statuses of the last `ms`, oldest first. */
+export const heardWithin = ({ heard, now }: AutopilotState, ms: number): ReadonlyArray<Status> =>
+  heard.filter(({ at }) => now - at <= ms).map(({ status }) => status)
+
+/** Only those of this cluster. A process may have become known as a copy since it was heard. */
+export const heardInCluster = (state: AutopilotState, ms: number): ReadonlyArray<Status> =>
+  heardWithin(state, ms)
+    .filter(({ founding }) => founding !== null && founding.clusterId === state.record.founding?.clusterId)
+    .filter((status) => !isOfCopy(status, state.server.lastRuns))
+
+/** The last status of the leader. A second process with its name does not speak for it. */
+export const statusOfLeader = (state: AutopilotState): Status | undefined =>
+  heardInCluster(state, keptMs).findLast((status) => status.id === leaderOf(state.server) && isMember(state, status))
+
+const isSettled = (state: AutopilotState): boolean => isMember(state, selfOf(state)) && hearsLeader(state.server, state.now)
+
+/** True if a status asks for no decision: all is well here, and it is that of a member at its known address. */
+export const isRoutine = (state: AutopilotState, other: Status): boolean => {
+  const known = addressOf(state, other)
+  return isSettled(state) && isMember(state, other) && known !== undefined && isSameAddress(known, other.address)
+}
+
+/**
+ * Chooses the addresses for Raft. A replica's own word about its address counts more than `peers`. Of two processes
+ * with one name, a leader is called first, because this server's configuration may be outdated. Then comes the member.
+ */
+export const route: Rule = (state) => {
+  const recent = heardInCluster(state, recentMs)
+  const rank = (status: Status): number => {
+    if (status.failureTolerance !== null && recent.includes(status)) return 3
+    return isMember(state, status) ? 2 : Number(status.hasData)
+  }
+  const ranked = heardInCluster(state, keptMs).toSorted((a, b) => rank(a) - rank(b))
+  const chosen = new Map<string, Address>([...state.settings.peers, ...ranked.map(({ id, address }) => [id, address] as const)])
+  const known = Object.entries(state.addresses)
+  const isSame = known.length === chosen.size && known.every(([id, address]) => chosen.has(id) && isSameAddress(address, chosen.get(id)!))
+  return [isSame ? state : { ...state, addresses: Object.fromEntries(chosen) }, []]
+}
+
+/** Sends the probes that are due, at most one at a time to each address. Forgets the addresses that it does not need. */
+export const probe: Rule = (before) => {
+  const state = isSettled(before) ? { ...before, settledAt: before.now } : before
+  const dueAt = probeDueAt(state)
+  const wanted = targetsOf(state).map((address) => probeOf(state, address) ?? { address, askedAt: -Infinity, isInFlight: false, failure: null })
+  const due = wanted.filter((last) => !last.isInFlight && dueAt(last) <= state.now)
+  const ending = state.probes.filter((last) => last.isInFlight && !wanted.includes(last))
+  const probes = [...wanted, ...ending].map((last) => (due.includes(last) ? { ...last, askedAt: state.now, isInFlight: true } : last))
+  return [{ ...state, probes }, due.map(({ address }) => ({ _tag: 'Probe', address }))]
+}
+
+const targetsOf = (state: AutopilotState): ReadonlyArray<Address> => {
+  const { settings, server } = state
+  const all = [
+    ...[...settings.peers].flatMap(([id, address]) => (id === server.id ? [] : address)),
+    ...membersOf(server.log.configuration).flatMap((member) => (member.id === server.id ? [] : (addressOf(state, member) ?? []))),
+    // A replica that is no member yet must find the leader, and one without a leader the others.
+    ...(isSettled(state) ? [] : heardWithin(state, keptMs).flatMap(({ address, referrals }) => [address, ...referrals])),
+  ]
+  return [...new Map(all.map((address) => [addressText(address), address])).values()].slice(0, maxKnown)
+}
+
+/** The time of the next probe after that one. */
+export const probeDueAt = (state: AutopilotState): ((last: Probe) => number) => {
+  if (!isSettled(state)) return ({ askedAt }) => askedAt + (state.now - state.settledAt < eagerForMs ? probeMs.eager : probeMs.patient)
+  const leader = statusOfLeader(state)?.address
+  return ({ address, askedAt }) => askedAt + (leader !== undefined && isSameAddress(address, leader) ? probeMs.leader : probeMs.atRest)
+}
+
+export const probeOf = ({ probes }: AutopilotState, address: Address): Probe | undefined =>
+  probes.find((last) => isSameAddress(last.address, address))
+
+export const afterProbe = (state: AutopilotState, address: Address, failure: string | null): AutopilotState => ({
+  ...state,
+  probes: state.probes.map((last) => (isSameAddress(last.address, address) ? { ...last, isInFlight: false, failure } : last)),
+})
+
+/** Makes all probes due. */
+export const hurried = (state: AutopilotState): AutopilotState => ({
+  ...state,
+  probes: state.probes.map((last) => ({ ...last, askedAt: -Infinity })),
+})

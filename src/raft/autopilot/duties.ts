@@ -1,0 +1,107 @@
+import { tooEarly } from '../rules/membership.js'
+import { type Simple, voterSets } from '../state/configuration.js'
+import { leaderOf, leads } from '../state/server.js'
+import { bootstrapText } from './bootstrap.js'
+import { contactsOf, watch } from './contacts.js'
+import { bootstrapDecisionOf, silentVotersText, voteAfter, whyEmpty, whyNotReady } from './diagnosis.js'
+import { heardInCluster, probe, probeDueAt, route } from './discovery.js'
+import { type AutopilotEffect, type Decision, inOrder, report, type Rule, warn } from './events.js'
+import { nextRemedy } from './healing.js'
+import { type AutopilotState, heals, statusOf } from './state.js'
+import type { Founding } from './status.js'
+import { graceMs, maxSleepMs, recentMs, retryMs, warnAfterMs } from './timing.js'
+
+/** All that a replica does by itself. Then it sleeps until its next deadline. */
+export const doDuties: Rule = (state) => inOrder(state, bootstrapOrJoin, whileOpen)
+
+/** A replica whose network is closed waits only for its disk. */
+const whileOpen: Rule = (state) =>
+  state.phase._tag === 'Switching' ? [state, []] : inOrder(state, route, probe, tryRead, awaitVote, warnIfNotReady, heal, sleep)
+
+/** Lets the timer fire at that time, unless it fires earlier anyway. */
+export const wakeBy = (state: AutopilotState, wakeAt: number): Decision =>
+  state.wakeAt <= wakeAt ? [state, []] : [{ ...state, wakeAt }, [{ _tag: 'ArmTimer', afterMs: Math.max(0, wakeAt - state.now) }]]
+
+const bootstrapOrJoin: Rule = (state) => {
+  if (state.phase._tag !== 'Empty') return [state, []]
+  const decision = bootstrapDecisionOf(state)
+  switch (decision._tag) {
+    case 'Stay':
+      return [state, []]
+    case 'Wait':
+      return [state, [warn('Waiting', whyEmpty(state, decision), warnAfterMs.empty)]]
+    case 'Bootstrap':
+      if (state.now < state.startedAt + graceMs) return [state, []]
+      return switchTo(state, decision.founding, report('Founding', 'warn', bootstrapText(decision.founding)))
+    case 'Join': {
+      const message = `${state.server.id} is empty, and joins ${decision.founding.clusterId}, whose data ${decision.through} has.`
+      return switchTo(state, decision.founding, report('Joining', 'info', message))
+    }
+  }
+}
+
+const switchTo = (state: AutopilotState, founding: Founding, why: AutopilotEffect): Decision => {
+  const record = { ...state.record, founding }
+  return [{ ...state, phase: { _tag: 'Switching' }, record }, [{ _tag: 'Persist', record }, why]]
+}
+
+const tryRead: Rule = (state) => {
+  const { read, server, now } = state
+  const isDue = read._tag === 'Idle' && read.until <= now && leaderOf(server) !== null
+  return isDue ? [{ ...state, read: { _tag: 'InFlight', askedAt: now } }, [{ _tag: 'Read' }]] : [state, []]
+}
+
+export const awaitVote: Rule = (state) => {
+  const { phase } = state
+  return [phase._tag === 'Following' ? { ...state, phase: { ...phase, vote: voteAfter(phase.vote, state) } } : state, []]
+}
+
+const warnIfNotReady: Rule = (state) => {
+  const why = state.phase._tag === 'Empty' ? null : whyNotReady(state)
+  return [state, why === null ? [] : [warn('Waiting', why + silentVotersText(state), warnAfterMs.notReady)]]
+}
+
+/** The leader asks the policy, and makes one repair at a time. One that fails is decided anew. */
+const heal: Rule = (before) => {
+  const { server, settings, now } = before
+  if (before.phase._tag !== 'Leading' || !leads(server) || !heals(before)) return [before, []]
+  const phase = { ...before.phase, watched: watch(before.phase.watched, server, now) }
+  const state = { ...before, phase }
+  if (phase.repair._tag === 'InFlight' || now < phase.repair.until || tooEarly(server) !== null) return [state, []]
+
+  const situation = {
+    self: statusOf(state),
+    configuration: server.log.configuration as Simple,
+    contacts: contactsOf(phase.watched, server, now),
+    heard: heardInCluster(state, recentMs),
+  }
+  const remedy = nextRemedy(situation, settings.healing)
+  if (remedy === null) return [state, []]
+  if (remedy._tag === 'Waiting') return [state, [warn('Waiting', remedy.message, warnAfterMs.healing)]]
+  return [{ ...state, phase: { ...phase, repair: { _tag: 'InFlight', of: remedy } } }, [{ _tag: 'Repair', repair: remedy }]]
+}
+
+const sleep: Rule = (state) => {
+  const { phase, probes, read, startedAt, now } = state
+  const deadlines = [
+    ...probes.map(probeDueAt(state)),
+    ...(read._tag === 'Idle' ? [read.until] : []),
+    ...(phase._tag === 'Empty' ? [startedAt + graceMs] : []),
+    ...healingDeadlines(state),
+  ]
+  return wakeBy(state, Math.min(now + maxSleepMs, ...deadlines.filter((at) => at > now)))
+}
+
+/** The progress of a learner changes with each commit, and is no event. The leader samples it until it is stable. */
+const healingDeadlines = (state: AutopilotState): ReadonlyArray<number> => {
+  const { phase, server, settings, now } = state
+  if (phase._tag !== 'Leading' || !heals(state)) return []
+  const { promoteAfterMs, readmitAfterMs, demoteAfterMs, removeAfterMs } = settings.healing
+  const voters = voterSets(server.log.configuration).flat()
+  const ofMembers = contactsOf(phase.watched, server, now).flatMap(({ id, silentMs, answeringMs, isCaughtUp }) => {
+    if (silentMs >= maxSleepMs) return [readmitAfterMs, demoteAfterMs, removeAfterMs].map((limitMs) => now - silentMs + limitMs)
+    const isStable = isCaughtUp && (answeringMs ?? 0) >= promoteAfterMs
+    return isStable || voters.includes(id) ? [] : [now + retryMs]
+  })
+  return phase.repair._tag === 'Idle' ? [phase.repair.until, ...ofMembers] : ofMembers
+}

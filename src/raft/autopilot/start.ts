@@ -1,0 +1,58 @@
+import { logFrom } from '../state/chunkedLog.js'
+import { members, votersOnly } from '../state/configuration.js'
+import type { Log } from '../state/log.js'
+import type { Recovered } from '../state/server.js'
+import { foundingBy, isFounder } from './bootstrap.js'
+import type { ClusterRecord } from './clusterRecord.js'
+import { slow } from './readiness.js'
+import { type AutopilotSettings, type AutopilotState, peerNames, type Sample } from './state.js'
+import type { Founding } from './status.js'
+
+/** How a replica starts from its data directory. */
+export interface Start extends Pick<AutopilotState, 'settings' | 'record' | 'startedWithMembers'> {
+  readonly log: Log
+  /** A single founder elects itself without the network. So this founding must be durable before its server starts. */
+  readonly alone: Founding | null
+}
+
+/** An empty founder gets the founders as its first configuration. It is not stored, so `peers` may still change. */
+export const startFrom = (settings: AutopilotSettings, { log, incarnation }: Pick<Recovered, 'log' | 'incarnation'>, record: ClusterRecord): Start => {
+  const { id, cluster, peers, mayFound } = settings
+  const { founding } = record
+  const self = { id, incarnation: incarnation! }
+  const startedWithMembers = members(log.base.configuration).length > 0
+  const isEmpty = !startedWithMembers && log.lastIndex === 0
+  const mayBootstrap = peers.has(id) && (founding === null ? mayFound : isFounder(self, founding))
+  if (!isEmpty || !mayBootstrap) return { settings, startedWithMembers, log, record, alone: null }
+
+  const configuration = votersOnly([...peers].map(([name, peerAddress]) => ({ id: name, peerAddress })))
+  const isSameList = founding?.founders.map((founder) => founder.id).join() === peerNames(settings).join()
+  const alone = peers.size === 1 ? foundingBy(cluster, [self]) : null
+  return {
+    settings,
+    startedWithMembers,
+    log: logFrom({ ...log.base, configuration }),
+    record: { ...record, founding: alone ?? (isSameList ? founding : null) },
+    alone,
+  }
+}
+
+/** The state before the first event, which finds out the phase. */
+export const initialState = (
+  { settings, record, startedWithMembers }: Omit<Start, 'log' | 'alone'>,
+  sample: Sample,
+): AutopilotState => ({
+  ...sample,
+  settings,
+  startedAt: sample.now,
+  startedWithMembers,
+  phase: { _tag: 'Empty' },
+  record,
+  heard: [],
+  addresses: {},
+  probes: [],
+  settledAt: sample.now,
+  read: { _tag: 'Idle', until: sample.now },
+  pace: slow,
+  wakeAt: Infinity,
+})

@@ -1,0 +1,160 @@
+import { absurd } from '../../absurd.js'
+import type { Incarnation } from '../ids.js'
+import { type Address, addressText } from '../state/address.js'
+import { leaderOf, leads, type Server } from '../state/server.js'
+import { type ClusterRecord, withExpelled } from './clusterRecord.js'
+import { afterProbe, hurried, isRoutine, probeDueAt, probeOf, withStatus } from './discovery.js'
+import { awaitVote, doDuties, wakeBy } from './duties.js'
+import { type AutopilotEvent, type Decision, inOrder, report, type Rule, warn } from './events.js'
+import { expelledText, recordsRemovals, removedBetween, unrecordedText } from './expulsion.js'
+import type { Repair } from './healing.js'
+import { notDue, readEveryMs, served } from './readiness.js'
+import { type AutopilotState, hasData, heals, type Phase, type Sample } from './state.js'
+import { isOfCopy, type Status } from './status.js'
+import { retryMs } from './timing.js'
+
+/**
+ * The whole autopilot: one event in, the next state and its effects out. Most events only note a fact, and set the
+ * timer. The duties are done when that fires. So a burst of events costs one decision, and the network never closes
+ * within a step of the server, or while it answers a probe.
+ */
+export const step = (state: AutopilotState, [event, sample]: readonly [AutopilotEvent, Sample]): Decision => {
+  if (state.phase._tag === 'Expelled') return [state, []]
+  const { server: before } = state
+  return inOrder({ ...state, ...sample }, spreadRemovals(before), enterPhase, noteLeader(before), (next) => handle(next, event))
+}
+
+const handle = (state: AutopilotState, event: AutopilotEvent): Decision => {
+  switch (event._tag) {
+    case 'TimerFired':
+      return doDuties({ ...state, wakeAt: Infinity })
+    case 'ServerChanged':
+      return wakeNow(state)
+    case 'Probed':
+      return hear(state, event.status)
+    case 'ProbeAnswered':
+      return inOrder(state, endProbe(event.address, null), (next) => hear(next, event.status))
+    case 'ProbeFailed':
+      return inOrder(state, endProbe(event.address, event.why))
+    case 'Persisted':
+      return endSwitch(state, event.record)
+    case 'ReadEnded':
+      return inOrder(state, endRead(event.isServed), awaitVote)
+    case 'RepairEnded':
+      return endRepair(state, event.repair, event.isCommitted)
+    default:
+      return absurd(event)
+  }
+}
+
+const wakeNow: Rule = (state) => wakeBy(state, state.now)
+
+/* What the sample shows. */
+
+const enterPhase: Rule = (state) => {
+  const phase = phaseOf(state)
+  return [state.phase._tag === phase._tag || state.phase._tag === 'Switching' ? state : { ...state, phase }, []]
+}
+
+const phaseOf = (state: AutopilotState): Phase => {
+  if (!hasData(state)) return { _tag: 'Empty' }
+  if (!leads(state.server)) return { _tag: 'Following', vote: notDue }
+  return { _tag: 'Leading', watched: [], repair: { _tag: 'Idle', until: state.now } }
+}
+
+const noteLeader =
+  (before: Server): Rule =>
+  (state) => {
+    const leader = leaderOf(state.server)
+    if (leader === null || leader === leaderOf(before)) return [state, []]
+    return [hurried(state), [report('Leader', 'info', `${leader} leads in term ${state.server.currentTerm}.`)]]
+  }
+
+/** If an operator has made this leader remove a member, and the log cannot record that, statuses spread it. */
+const spreadRemovals =
+  ({ log: { configuration: before } }: Server): Rule =>
+  (state) => {
+    const { phase, server } = state
+    if (phase._tag !== 'Leading' || !leads(server) || recordsRemovals(before) || server.log.configuration === before) return [state, []]
+    const byHealing = phase.repair._tag === 'InFlight' ? (phase.repair.of.change.remove ?? []) : []
+    const removed = removedBetween(before, server.log.configuration, byHealing)
+    const [next, effects] = expel(state, removed)
+    if (next === state || !heals(state)) return [next, effects]
+    return [next, [...effects, report('Notice', 'warn', unrecordedText(server, before, removed))]]
+  }
+
+/* What the others say. */
+
+const hear = (before: AutopilotState, other: Status): Decision => {
+  const { settings, server, record } = before
+  const { id, cluster } = settings
+  // The network reports a copy. Its status must not replace that of the member.
+  if (other.incarnation === server.incarnation || isOfCopy(other, server.lastRuns)) return [before, []]
+  const who = `${other.id} at ${addressText(other.address)}`
+  if (other.cluster !== cluster) {
+    const message = `${who} is of the cluster ${other.cluster}, and ${id} of ${cluster}: correct \`peers\` or \`cluster\`.`
+    return [before, [warn('Rejected', message, 0)]]
+  }
+
+  const state = withStatus(before, other)
+  const [ours, theirs] = [record.founding?.clusterId, other.founding?.clusterId]
+  if (ours === undefined || theirs === undefined) return wakeNow(state)
+  if (ours === theirs) return hearInCluster(state, other)
+  if (!hasData(state) || !other.hasData) return wakeNow(state)
+  const message = `${who} has data of ${theirs}, and ${id} of ${ours}. They never mix: stop the one that is wrong, and move its directory away.`
+  return [state, [warn('Rejected', message, 0)]]
+}
+
+/** Only a leader that hears a majority knows that no operator has added this replica again. */
+const hearInCluster = (state: AutopilotState, other: Status): Decision => {
+  const { id, incarnation } = state.server
+  if (other.failureTolerance !== null && other.expelled.includes(incarnation!))
+    return [{ ...state, phase: { _tag: 'Expelled' } }, [{ _tag: 'Stop', message: expelledText(id) }]]
+  const [next, effects] = expel(state, other.expelled)
+  return next !== state || isRoutine(state, other) ? [next, effects] : wakeNow(state)
+}
+
+/** Stores those that it did not know, and tells the others at once. */
+const expel = (state: AutopilotState, incarnations: ReadonlyArray<Incarnation>): Decision => {
+  const record = withExpelled(state.record, incarnations)
+  if (record === state.record) return [state, []]
+  const [next, effects] = wakeNow(hurried({ ...state, record }))
+  return [next, [{ _tag: 'Persist', record }, ...effects]]
+}
+
+/* The answers to effects. */
+
+const endProbe =
+  (address: Address, failure: string | null): Rule =>
+  (state) => {
+    const last = probeOf(state, address)
+    return last === undefined ? [state, []] : wakeBy(afterProbe(state, address, failure), probeDueAt(state)(last))
+  }
+
+/** The others learn at once that this replica is one of them. */
+const endSwitch = (state: AutopilotState, { founding }: ClusterRecord): Decision => {
+  const isDurable = state.phase._tag === 'Switching' && founding === state.record.founding
+  return isDurable ? wakeNow(hurried({ ...state, phase: phaseOf(state) })) : [state, []]
+}
+
+const endRead =
+  (isServed: boolean): Rule =>
+  (state) => {
+    const { read, now } = state
+    if (read._tag !== 'InFlight') return [state, []]
+    const pace = isServed ? served(state.pace, read.askedAt, now) : state.pace
+    const until = isServed ? read.askedAt + readEveryMs : now + retryMs
+    return wakeBy({ ...state, pace, read: { _tag: 'Idle', until } }, until)
+  }
+
+/** A repair may end after the term in which it began. */
+const endRepair = (state: AutopilotState, repair: Repair, isCommitted: boolean): Decision => {
+  const { phase, now } = state
+  const { _tag, message } = repair
+  const isLoss = _tag === 'Demoted' || _tag === 'Readmitted' || _tag === 'Removed'
+  const reports = isCommitted ? [report(_tag, isLoss ? 'warn' : 'info', message)] : []
+  if (phase._tag !== 'Leading' || phase.repair._tag !== 'InFlight' || phase.repair.of !== repair) return [state, reports]
+  const until = now + retryMs
+  const [next, effects] = wakeBy({ ...state, phase: { ...phase, repair: { _tag: 'Idle', until } } }, until)
+  return [next, [...reports, ...effects]]
+}

@@ -1,0 +1,19 @@
+/** A status decides a bootstrap or a repair for so long. */
+export const recentMs = 3_000
+/** Its address is used for so long. */
+export const keptMs = 30_000
+
+/** The time between two probes of an address: while something is missing, after a while of that, and at rest. */
+export const probeMs = { eager: 200, patient: 1_000, leader: 2_000, atRest: keptMs / 3 }
+/** A replica probes eagerly for so long. */
+export const eagerForMs = 5_000
+/** A founder listens for so long before it bootstraps. By then a member with data that it does not know has called. */
+export const graceMs = 1.5 * probeMs.patient
+
+/** The pause after a repair or a refused read, and between two looks at a learner that is new or behind. */
+export const retryMs = 100
+/** Silence is no event. So the autopilot looks at its server after this time at the latest. */
+export const maxSleepMs = 500
+
+/** A wait is reported after this time. */
+export const warnAfterMs = { empty: 2_000, healing: 2_000, notReady: 5_000 }
