@@ -21,7 +21,7 @@ export const serve: Command = async ({ settings, options, json, io }) => {
   const membership = placeOf(settings)
   if (either.isLeft(membership)) return membership.left
   const { self, peers, directory, autopilot } = membership.right
-  const { listen, hostNames, users, corsOrigins, dashboard, cluster, etcdShards, lost = [] } = settings
+  const { listen, etcdShards, lost = [] } = settings
   const shards = etcdShards === undefined ? settings.shards : [...(settings.shards ?? []), ...etcdShards.map(({ prefix }) => prefix)]
   const stranger = lost.find((name) => name === self.id || !peers.some(({ id }) => id === name))
   if (stranger !== undefined) return usage('Configuration', `--lost names other servers of --peers, not ${stranger}`)
@@ -40,20 +40,15 @@ export const serve: Command = async ({ settings, options, json, io }) => {
   const title = `${self.id}, data in ${directory}${forEtcd}`
   const caFlag = tls.right.clientTls?.ca === undefined ? '' : ` --ca ${tls.right.clientTls.ca}`
   const hint = `npx rxraft put greeting hello --endpoints ${inUrl(self.host)}:${self.httpPort}${caFlag}`
-  const clients = { listen, hostNames, users, corsOrigins, dashboard, etcd: etcd.right }
   const setup = {
-    self,
-    peers,
-    directory,
-    cluster,
+    ...settings,
+    ...membership.right,
     autopilot,
     secret: secret.right,
     shards,
-    ...clients,
+    etcd: etcd.right,
     ...tls.right,
     tuning: { ...tuning.right, lost },
-    state: settings.state,
-    recorderBytes: settings.recorderBytes,
     disableAuth: options['disableAuth'] === true,
   }
   return host({ title, hint, setups: [setup], json, log: settings.log, io })

@@ -5,7 +5,7 @@ import type * as etcdEntry from '../../streams/etcd.js'
 import type { KvEtcdOptions } from '../../streams/api/etcd/options.js'
 import type { Settings } from '../config/settings.js'
 import { type Outcome, refused } from '../outcome.js'
-import type { RunningMachine } from './machine.js'
+import type { KvService } from './service.js'
 
 /** What needs a package that may not be installed. */
 type Etcd = typeof etcdEntry
@@ -69,7 +69,7 @@ const retryMs = 5_000
  */
 export const servingEtcd = (
   { kvEtcd, shardEtcd, ports, options }: EtcdPorts,
-  { server, groups }: Pick<RunningMachine, 'server' | 'groups'>,
+  { server, groups }: Pick<KvService, 'server' | 'groups'>,
   forClients: Partial<KvEtcdOptions>,
   onTrouble: (warning: string) => void,
 ): Observable<Pick<EtcdListening, 'close'>> => {

@@ -22,6 +22,7 @@ import { done, type Outcome, refused } from '../outcome.js'
 import { refusedBy, type CommandError, expected } from '../commandError.js'
 import type { LogFormat } from '../view/logLine.js'
 import type { ViewEvent } from '../view/reduce.js'
+import { happened } from '../view/serverEvents.js'
 import { show } from '../view/show.js'
 import { serving, type Serving, type Setup } from './serving.js'
 
@@ -57,11 +58,7 @@ export const host = async ({ title, hint, setups, json, log, io }: Hosting): Pro
     if (begun === null) return done()
     const up = begun.filter((one) => one !== null)
     const servers = up.map(({ id, url }) => ({ server: id, endpoint: url }))
-    const events$ = merge(
-      ...up.map((one) => one.events$),
-      ...up.map(({ id, warning$ }) => warning$.pipe(map((text) => happened(id, text)))),
-      ...hosted.map(({ events$ }) => events$),
-    )
+    const events$ = merge(...[...up, ...hosted].map((one) => one.events$))
     if (up.length > 0) lifetime.add(show(events$, { title, hint, servers, at: Date.now() }, { io, json, log, interrupt }))
 
     const ended = await firstValueFrom(race(interrupted$, forkJoin(hosted.map(({ ended$ }) => ended$))))
@@ -75,9 +72,6 @@ export const host = async ({ title, hint, setups, json, log, io }: Hosting): Pro
     lifetime.unsubscribe()
   }
 }
-
-/** Something that an operator should see. */
-const happened = (server: string, text: string): ViewEvent => ({ _tag: 'Happened', at: Date.now(), server, mood: 'Bad', text })
 
 /**
  * Null if the data directory is damaged. That stops only its own server, and the others go on without it. Everything
@@ -99,7 +93,7 @@ const hostOne = (setup: Setup, lifetime: Subscription) => {
   const events$ = ended$.pipe(
     mergeMap((failure): ReadonlyArray<ViewEvent> => [
       { _tag: 'Standing', server, standing: { role: 'Stopped', leader: null } },
-      ...(failure === null ? [] : [happened(server, `stopped: ${failure.message}`)]),
+      ...(failure === null ? [] : [happened(server, 'Bad', `stopped: ${failure.message}`)]),
     ]),
   )
   return { serving$, ended$, events$ }

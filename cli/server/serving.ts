@@ -1,93 +1,55 @@
-import {
-  catchError,
-  combineLatest,
-  concat,
-  defer,
-  EMPTY,
-  filter,
-  finalize,
-  ignoreElements,
-  map,
-  merge,
-  mergeMap,
-  type Observable,
-  of,
-  ReplaySubject,
-  shareReplay,
-  Subject,
-  switchMap,
-  take,
-  takeUntil,
-  tap,
-} from 'rxjs'
+import { catchError, combineLatest, concat, defer, EMPTY, filter, finalize, ignoreElements, map, merge, mergeMap, type Observable, of, shareReplay, Subject, switchMap, take, takeUntil, tap } from 'rxjs'
 import { existsSync } from 'node:fs'
 import { rootGroup } from '../../src/kv/part.js'
-import { machineOf } from '../../streams/open/machine.js'
-import { tunedReplica } from '../../streams/open/options.js'
-import { urlAt } from '../../streams/base/http/connector.js'
 import { kvHttp } from '../../streams/api/rest/http.js'
-import { eachServer } from '../../streams/shards/health.js'
-import type { TcpNetworkOptions } from '../../streams/raft/network/tcp/options.js'
-import { type TcpNetwork, tcpNetwork } from '../../streams/raft/network/tcp/tcpNetwork.js'
-import { flightRecorder } from '../../streams/recorder/flightRecorder.js'
-import { defaultTuning } from '../../streams/raft/server/options.js'
-import { type DiskOptions, diskStorage } from '../../streams/raft/storage/disk/diskStorage.js'
-import { type Identity, readIdentity } from '../../streams/raft/storage/disk/identity.js'
-import { clusterFile } from '../../streams/raft/storage/disk/layout.js'
-import type { DiskNotice } from '../../streams/raft/storage/disk/notice.js'
+import { urlAt } from '../../streams/base/http/connector.js'
 import { credentialFiles } from '../../streams/base/tls/credentialFiles.js'
+import { rewordRejections } from '../../streams/open/advice.js'
+import { healthOf, type ReplicaHealth } from '../../streams/open/health.js'
+import { tunedReplica } from '../../streams/open/options.js'
+import { recorded, type Recording, recordingIn } from '../../streams/open/recording.js'
+import { notifying, operatedRuntime, pilotedRuntime, type Runtime, type RuntimeOptions, starting } from '../../streams/open/runtime.js'
+import { Events } from '../../streams/raft/autopilot/events.js'
+import { defaultClock, defaultTuning } from '../../streams/raft/server/options.js'
+import { readIdentity } from '../../streams/raft/storage/disk/identity.js'
+import { clusterFile } from '../../streams/raft/storage/disk/layout.js'
+import type { Notify } from '../../streams/raft/storage/disk/notice.js'
+import { eachServer } from '../../streams/shards/health.js'
 import { refuse } from '../commandError.js'
-import type { Peer } from '../config/peer.js'
 import type { Settings } from '../config/settings.js'
+import { version } from '../version.js'
+import type { ViewEvent } from '../view/reduce.js'
+import { happened } from '../view/serverEvents.js'
 import { writingAddresses } from './addresses.js'
 import type { AutopilotSetup } from './autopilot.js'
 import type { TlsFiles } from './credentials.js'
 import { disablingAuth } from './disablingAuth.js'
 import { type EtcdPorts, servingEtcd } from './etcd.js'
-import { version } from '../version.js'
-import { type RunningMachine, machineIn, type MachineOptions, machineWith } from './machine.js'
+import type { Membership } from './member.js'
 import { memoryHere, shareOf } from './memory.js'
 import { removal } from './removal.js'
+import { type KvService, serviceIn, unshardedService } from './service.js'
 import { keepHeapSmall, stateIn } from './state.js'
+import type { ServerTuning } from './tuning.js'
 import { userFile } from './users.js'
 import { withoutShards } from './withoutShards.js'
-import type { ServerTuning } from './tuning.js'
-import type { ViewEvent } from '../view/reduce.js'
-import { type Recording, recordingIn } from './recording.js'
 
-export interface Setup extends Partial<TlsFiles> {
-  readonly self: Peer
-  /** All servers of the cluster; with an autopilot, its founders. */
-  readonly peers: ReadonlyArray<Peer>
-  readonly directory: string
-  /** Without it, the operator makes the directory and changes the members. */
+/** The flags that a server takes as they are. */
+type Flag = 'cluster' | 'listen' | 'hostNames' | 'users' | 'corsOrigins' | 'dashboard' | 'shards' | 'state' | 'recorderBytes'
+type Flags = { readonly [Name in Flag]?: Settings[Name] | undefined }
+
+export interface Setup extends Flags, Membership, Partial<TlsFiles> {
+  /** Without it, the operator makes the directory and changes the members. With it, `peers` are the founders. */
   readonly autopilot?: AutopilotSetup | undefined
   /** In place of `peerTls`. */
   readonly secret?: string | undefined
-  /** The name or address to listen on, if it differs from the one that others use. */
-  readonly listen?: string | undefined
-  /** More host names under which clients reach this server. */
-  readonly hostNames?: ReadonlyArray<string> | undefined
-  /** The file with the users. Without it, everyone may do everything. */
-  readonly users?: string | undefined
-  readonly corsOrigins?: ReadonlyArray<string> | undefined
-  /** Serve the dashboard. Default true. */
-  readonly dashboard?: boolean | undefined
   /** Without it, clients of etcd are not served. */
   readonly etcd?: EtcdPorts | undefined
-  /** The beginnings of keys that get a group of their own. */
-  readonly shards?: ReadonlyArray<string> | undefined
-  /** Refuse a directory of another cluster. */
-  readonly cluster?: string | undefined
   /** Disable the users in the store. */
   readonly disableAuth?: boolean | undefined
   readonly tuning: ServerTuning
   /** They share its memory. Default 1. */
   readonly serversInProcess?: number
-  /** Where the store is kept. Undefined: as the data directory has it. */
-  readonly state?: Settings['state']
-  /** The disk space for its last steps; 0: they are not recorded. Default 64 MiB. */
-  readonly recorderBytes?: number | undefined
 }
 
 /** A server that has joined its cluster and answers HTTP. */
@@ -96,8 +58,6 @@ export interface Serving {
   readonly url: string
   /** What an operator should see. */
   readonly events$: Observable<ViewEvent>
-  /** Warnings, as sentences. They do not stop the server. */
-  readonly warning$: Observable<string>
   /** Finishes requests, then writes, then closes everything. Completes when that is done. */
   stop(): Observable<never>
 }
@@ -108,186 +68,124 @@ export interface Serving {
  * used, or later the reason why the server stopped. Unsubscribing kills it.
  */
 export const serving = (setup: Setup): Observable<Serving> => {
-  const { autopilot, directory } = setup
-  if (autopilot === undefined) return readIdentity(directory).pipe(mergeMap((identity) => run(setup, byOperator(identity))))
-  return concat(autopilot.mayBeEmpty ? EMPTY : readIdentity(directory).pipe(ignoreElements()), run(setup, byAutopilot(autopilot)))
-}
-
-/** Puts a machine on its disk and its network. With an autopilot, each founding has a network of its own. */
-type Assembly = (
-  setup: Setup,
-  parts: Pick<MachineOptions, 'id' | 'tuning' | 'memory'> & { readonly tcp: TcpSetup; readonly disk: DiskOptions },
-) => { readonly machine$: Observable<RunningMachine>; readonly network$: Observable<TcpNetwork> }
-
-const byOperator =
-  ({ clusterId, incarnation }: Identity): Assembly =>
-  ({ directory, cluster, shards }, { tcp, disk, ...parts }) => {
-    const network = tcpNetwork({ ...tcp, clusterId, incarnation })
-    const storage = diskStorage(directory, { ...disk, ...(cluster !== undefined && { clusterId: cluster }) })
-    return { machine$: machineIn({ ...parts, network, storage, shards }), network$: of(network) }
-  }
-
-const byAutopilot =
-  ({ address, mayFound, heal }: AutopilotSetup): Assembly =>
-  ({ self, directory: data, cluster }, { tcp, disk, ...parts }) => {
-    const { id, peers, listen, secret, tls } = tcp
-    const options = tunedReplica({
-      id,
-      peers,
-      data,
-      cluster,
-      listen,
-      address,
-      mayFound,
-      heal,
-      secret: secret ?? undefined,
-      tls: tls ?? undefined,
-    })
-    // A directory of `init` has the name of its cluster in its identity.
-    const named = cluster === undefined || existsSync(clusterFile(data)) ? {} : { clusterId: cluster }
-    const { autopilot, port } = machineOf(options, { clientPort: self.httpPort, tcp, disk: { ...disk, ...named } })
-    return { machine$: of(machineWith(autopilot, parts)), network$: port!.network$ }
-  }
-
-/** The warnings of a server that starts are kept until it is shown. */
-const maxWarnings = 16
-
-const run = (setup: Setup, assemble: Assembly): Observable<Serving> =>
-  defer(() => {
-    const { self, directory } = setup
-    const { id } = self
-    const warning$ = new ReplaySubject<string>(maxWarnings)
-    const onTrouble = (warning: string): void => warning$.next(warning)
-    const progress$ = new Subject<ViewEvent>()
+  const exists$ = setup.autopilot?.mayBeEmpty === true ? EMPTY : readIdentity(setup.directory).pipe(ignoreElements())
+  const run$ = defer(() => {
+    const events = new Events(defaultClock)
     const full$ = new Subject<void>()
-    const notify = ({ _tag, message }: DiskNotice): void => {
-      if (_tag === 'Progress') progress$.next({ _tag: 'Happened', at: Date.now(), server: id, mood: 'Plain', text: message })
-      else onTrouble(message)
-      if (_tag === 'Full' || _tag === 'NoFileLeft') full$.next()
+    const notify: Notify = (notice) => {
+      notifying(events)(notice)
+      if (notice._tag === 'Full' || notice._tag === 'NoFileLeft') full$.next()
     }
-    const state = stateIn(directory, setup.state, notify)
     keepHeapSmall()
-    const tuning = { ...setup.tuning, otherBytes: recordingOf(setup).countedBytes, ...(state && { state }) }
-    const { machine$, network$ } = assemble(setup, {
-      id,
-      tuning,
-      memory: shareOf(memoryHere(), setup.serversInProcess ?? 1),
-      tcp: networkOptions(setup, onTrouble),
-      disk: { id, notify, growBytes: growBytesFor(tuning) },
-    })
-    return machine$.pipe(
-      mergeMap((machine) => {
-        // Only a leader does this, and the others may be better off.
-        const handingOver$ = full$.pipe(
-          tap(() => machine.handOver()),
-          ignoreElements(),
-        )
-        return serve(setup, machine, network$, { warning$, onTrouble, progress$ }).pipe((serving$) =>
-          merge(serving$, handingOver$.pipe(takeUntil(machine.raft.stopped$))),
-        )
-      }),
+    return assemble(setup, events, notify).pipe(
+      // Only a leader does this, and the others may be better off.
+      tap(({ service }) => full$.pipe(takeUntil(service.raft.stopped$)).subscribe(() => service.handOver())),
+      mergeMap((assembled) => run(setup, assembled, events)),
     )
   })
-
-const recordingOf = ({ directory, recorderBytes, tuning }: Setup): Recording => recordingIn(directory, recorderBytes, tuning.quotaBytes)
-
-/** What the parts of a server report to its operator. */
-interface Notices {
-  readonly progress$: Observable<ViewEvent>
-  readonly warning$: Observable<string>
-  readonly onTrouble: (warning: string) => void
+  return concat(exists$, run$)
 }
 
-const serve = (
-  setup: Setup,
-  machine: RunningMachine,
-  network$: Observable<TcpNetwork>,
-  { warning$, onTrouble, progress$ }: Notices,
-): Observable<Serving> => {
-  const { self, peers, listen = self.host, hostNames = [], corsOrigins = [], dashboard = true, users, etcd, clientTls = null } = setup
-  const { server, groups, autopilot, events$ } = machine
-  const { state$, stopped$ } = machine.raft
-  const forClients = {
-    users: users === undefined ? null : userFile(users, onTrouble).pipe(shareReplay({ bufferSize: 1, refCount: true })),
-    host: listen,
-    hostNames,
-    onTrouble,
-    tls: clientTls === null ? null : credentialFiles(clientTls, { onTrouble }),
-    peers: Object.fromEntries(peers.map(({ id, host, httpPort: port }) => [id, urlAt({ host, port, isSecure: clientTls !== null })])),
-  }
-  const { directory: steps, maxBytes } = recordingOf(setup)
-  if (steps !== null) flightRecorder(groups ?? server.raft, { directory: steps, build: version(), maxBytes }).subscribe(onTrouble)
-  const httpOptions = {
-    ...forClients,
-    server,
-    steps,
-    groups,
-    port: self.httpPort,
-    corsOrigins,
-    dashboard,
-    failureTolerance: () => autopilot?.failureTolerance() ?? null,
-    whyNotReady: () => autopilot?.whyNotReady() ?? null,
-  }
-  // An autopilot may not have made its directory yet.
+interface Assembled {
+  readonly runtime: Runtime
+  readonly service: KvService
+}
+
+/** Puts the service on its disk and its network. */
+const assemble = (setup: Setup, events: Events, notify: Notify): Observable<Assembled> => {
+  const { self, directory: data, cluster, autopilot, secret, shards } = setup
+  const { id } = self
+  const state = stateIn(data, setup.state, notify)
+  const tuning = { ...setup.tuning, otherBytes: recordingOf(setup).countedBytes, ...(state && { state }) }
+  const sizing = { tuning, memory: shareOf(memoryHere(), setup.serversInProcess ?? 1) }
+  // A directory of `init` has the name of its cluster in its identity.
+  const isNamed = cluster !== undefined && (autopilot === undefined || !existsSync(clusterFile(data)))
+  const disk = { id, notify, growBytes: growBytesFor(tuning), ...(isNamed && { clusterId: cluster }) }
+  const tcp = networkOptions(setup, events.notice)
+  if (autopilot === undefined)
+    return operatedRuntime(data, { tcp, disk }).pipe(
+      mergeMap((runtime) => serviceIn({ id, ...runtime, ...sizing, shards }).pipe(map((service) => ({ runtime, service })))),
+    )
+
+  const { address, mayFound, heal } = autopilot
+  const { peers, listen, tls } = tcp
+  const options = tunedReplica({ id, peers, data, cluster, listen, address, mayFound, heal, secret, tls: tls ?? undefined })
+  const runtime = pilotedRuntime(options, events, { clientPort: self.httpPort, tcp, disk })
+  const service = unshardedService({ id, network: runtime.network, storage: runtime.storage }, sizing)
+  runtime.autopilot.steer(service.server.raft)
+  rewordRejections(service.server.raft, runtime.autopilot, 'start the servers with --heal, or say `rxraft member readmit NAME`')
+  return of({ runtime, service })
+}
+
+const run = (setup: Setup, assembled: Assembled, events: Events): Observable<Serving> => {
+  const { runtime, service } = assembled
+  const { id } = setup.self
+  const { stopped$ } = service.raft
+  recorded(service.groups ?? service.server.raft, recordingOf(setup), version()).subscribe(events.notice)
+  const reported$ = events.event$.pipe(
+    filter(({ _tag }) => _tag !== 'Leader'), // The view shows each leader already.
+    map(({ level, message }) => happened(id, level === 'info' ? 'Plain' : 'Bad', message)),
+  )
+  const up$ = clientPorts(setup, assembled, events.notice).pipe(
+    mergeMap(({ url, close }) => {
+      const stop = (): Observable<never> => concat(close(), service.close().pipe(ignoreElements()))
+      const served: Serving = { id, url, events$: merge(service.view$, reported$), stop }
+      return merge(starting(runtime, service, service.raft).pipe(map(() => served)), upkeep(setup, assembled).pipe(tap(events.notice), ignoreElements()))
+    }),
+  )
+  return merge(up$, stopped$.pipe(mergeMap((reason) => ('message' in reason ? refuse(reason) : [])))).pipe(
+    takeUntil(stopped$.pipe(filter(({ _tag }) => _tag === 'Closed'))),
+    finalize(() => service.kill()),
+  )
+}
+
+/** Serves HTTP and the clients of etcd. Emits once, when both listen. */
+const clientPorts = (setup: Setup, { runtime: { autopilot }, service }: Assembled, onTrouble: (warning: string) => void): Observable<{ readonly url: string; readonly close: () => Observable<never> }> => {
+  const { self, listen: host = self.host, hostNames = [], corsOrigins = [], dashboard = true, etcd, clientTls = null } = setup
+  const { server, groups } = service
+  const users = setup.users === undefined ? null : userFile(setup.users, onTrouble).pipe(shareReplay({ bufferSize: 1, refCount: true }))
+  const tls = clientTls === null ? null : credentialFiles(clientTls, { onTrouble })
+  const forClients = { users, host, hostNames, onTrouble, tls, peers: urlsOf(setup) }
+  const forHttp = { server, groups, steps: recordingOf(setup).directory, port: self.httpPort, corsOrigins, dashboard }
+  const health = (): ReplicaHealth | null => autopilot && healthOf(autopilot, server.raft)
+  const forProbes = { failureTolerance: () => health()?.failureTolerance ?? null, whyNotReady: () => health()?.reason ?? null }
   const http$ = readIdentity(setup.directory).pipe(
     map(({ clusterId }) => clusterId),
-    catchError(() => of(setup.cluster)),
-    mergeMap((cluster) => kvHttp({ ...httpOptions, cluster })),
+    catchError(() => of(setup.cluster)), // An autopilot may not have made its directory yet.
+    mergeMap((cluster) => kvHttp({ ...forClients, ...forHttp, ...forProbes, cluster })),
   )
-  const etcd$ = etcd === undefined ? of(null) : servingEtcd(etcd, machine, forClients, onTrouble)
-
-  const takingPart$ = defer(() => {
-    machine.start()
-    return combineLatest([
-      state$.pipe(take(1)),
-      network$.pipe(
-        switchMap(({ listening$ }) => listening$),
-        take(1),
-      ),
-    ])
-  })
-  const up$ = combineLatest([http$, etcd$]).pipe(
-    mergeMap(([http, etcd]) =>
-      takingPart$.pipe(
-        map((): Serving => {
-          const stop = () => concat(merge(http.close(), etcd?.close() ?? EMPTY), machine.close().pipe(ignoreElements()))
-          return {
-            id: self.id,
-            url: http.url,
-            events$: merge(events$, progress$),
-            warning$,
-            stop,
-          }
-        }),
-      ),
-    ),
-  )
-  const failed$ = stopped$.pipe(mergeMap((reason) => ('message' in reason ? refuse(reason) : [])))
-  const closed$ = stopped$.pipe(filter(({ _tag }) => _tag === 'Closed'))
-  const urls = Object.entries(forClients.peers).flatMap(([id, url]) => (id === self.id ? [] : [url]))
-  const servers$ = groups === null ? of(server) : eachServer(groups)
-  const root$ = servers$.pipe(filter(({ group }) => group === rootGroup))
-  const addressing$ = merge(servers$, groups === null ? EMPTY : of(groups)).pipe(mergeMap(({ raft }) => writingAddresses(raft, peers)))
-  const noted$ = merge(
-    setup.disableAuth === true ? root$.pipe(switchMap(disablingAuth), take(1)) : EMPTY,
-    groups === null ? withoutShards(self.id, { metrics$: network$.pipe(switchMap(({ metrics$ }) => metrics$)) }) : EMPTY,
-    urls.length > 0 && autopilot === null ? removal((groups ?? server).raft, { endpoints: urls, ...clientTls }) : EMPTY,
-  )
-  return merge(up$, failed$, noted$.pipe(tap(onTrouble), ignoreElements()), addressing$).pipe(
-    takeUntil(closed$),
-    finalize(() => machine.kill()),
+  return combineLatest([http$, etcd === undefined ? of(null) : servingEtcd(etcd, service, forClients, onTrouble)]).pipe(
+    map(([http, grpc]) => ({ url: http.url, close: () => merge(http.close(), grpc?.close() ?? EMPTY) })),
   )
 }
+
+/** The work beside a server that has started. Emits its warnings. */
+const upkeep = (setup: Setup, { runtime: { autopilot, tcp$ }, service: { server, groups, warning$ } }: Assembled): Observable<string> => {
+  const { self, peers, clientTls } = setup
+  const endpoints = Object.entries(urlsOf(setup)).flatMap(([id, url]) => (id === self.id ? [] : [url]))
+  const servers$ = groups === null ? of(server) : eachServer(groups)
+  const root$ = servers$.pipe(filter(({ group }) => group === rootGroup))
+  return merge(
+    warning$,
+    merge(servers$, groups === null ? EMPTY : of(groups)).pipe(mergeMap(({ raft }) => writingAddresses(raft, peers))),
+    setup.disableAuth === true ? root$.pipe(switchMap(disablingAuth), take(1)) : EMPTY,
+    groups === null ? withoutShards(self.id, { metrics$: tcp$.pipe(switchMap(({ metrics$ }) => metrics$)) }) : EMPTY,
+    endpoints.length > 0 && autopilot === null ? removal((groups ?? server).raft, { endpoints, ...clientTls }) : EMPTY,
+  )
+}
+
+const urlsOf = ({ peers, clientTls = null }: Setup): Readonly<Record<string, string>> =>
+  Object.fromEntries(peers.map(({ id, host, httpPort: port }) => [id, urlAt({ host, port, isSecure: clientTls !== null })]))
+
+const recordingOf = ({ directory, recorderBytes, tuning }: Setup): Recording => recordingIn(directory, recorderBytes, tuning.quotaBytes)
 
 /** A log file grows ahead of what is written. That must not fill a small quota. */
 const growBytesFor = ({ quotaBytes }: ServerTuning): number => Math.min(1 << 20, Math.ceil((quotaBytes ?? Infinity) / 32))
 
-type TcpSetup = Omit<TcpNetworkOptions, 'clusterId' | 'incarnation'>
-
 const networkOptions = (
   { self, peers, listen = self.host, peerTls = null, secret, tuning: { electionTimeoutMs } }: Setup,
   onTrouble: (warning: string) => void,
-): TcpSetup => ({
+): RuntimeOptions['tcp'] => ({
   id: self.id,
   secret: secret ?? null,
   listen: { host: listen, port: self.peerPort },

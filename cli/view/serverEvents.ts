@@ -1,6 +1,7 @@
 import { auditTime, catchError, EMPTY, map, merge, type Observable, type SchedulerLike } from 'rxjs'
 import { leaderOf, type Server } from '../../src/raft/state/server.js'
 import { happenings } from '../../streams/api/eventLog/serverEvents.js'
+import type { Severity } from '../../streams/kv/dashboard/event.js'
 import type { Raft } from '../../streams/raft/server/createRaft.js'
 import { defaultClock } from '../../streams/raft/server/options.js'
 import type { Row } from './model.js'
@@ -38,3 +39,6 @@ const standingOf = (server: Server): Partial<Row> => ({
   snapshotIndex: server.snapshots.current === null ? 0 : server.log.base.index,
   logBytes: server.log.bytes,
 })
+
+/** A line of the log, with the present time. */
+export const happened = (server: string, mood: Severity, text: string): ViewEvent => ({ _tag: 'Happened', at: Date.now(), server, mood, text })

@@ -82,13 +82,13 @@ export const tunedReplica = (options: ReplicaOptions) => {
   checkSpelling(options, names)
   for (const own of ['network', 'storage'])
     if (own in options) throw new InvalidOption(own, 'is made from `peers` and `data`: leave it out, or use createStore or createRaft')
-  const { cluster = 'rxraft', mayFound = true, heal, log, recorderBytes = 64 << 20 } = options
+  const { cluster = 'rxraft', mayFound = true, heal, log, recorderBytes } = options
   const { id, data } = directoryIn(options)
   check(
     { cluster, mayFound, log, recorderBytes },
-    { cluster: name, mayFound: flag, log: optional(orNull(fn)), recorderBytes: whole(recorderBytes === 0 ? 0 : 1 << 20) },
+    { cluster: name, mayFound: flag, log: optional(orNull(fn)), recorderBytes: optional(whole(recorderBytes === 0 ? 0 : 1 << 20)) },
   )
-  return { ...options, id, data, cluster, mayFound, recorderBytes, ...healingIn(heal), ...placeIn(id, options) }
+  return { ...options, id, data, cluster, mayFound, ...healingIn(heal), ...placeIn(id, options) }
 }
 
 /** The name of a replica, and its directory. Throws `InvalidOption`. */

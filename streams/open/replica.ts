@@ -1,23 +1,24 @@
 import type { Readable } from 'node:stream'
-import { join } from 'node:path'
-import { concatMap, firstValueFrom, map, merge, take } from 'rxjs'
+import { firstValueFrom, map, merge } from 'rxjs'
 import type { NodeId } from '../../src/raft/ids.js'
 import { signalIn, type WaitOptions, whenAborted } from '../base/abort.js'
 import { IterableObservable } from '../base/rx/iterable.js'
 import { warn } from '../base/warn.js'
-import type { Autopilot, Piloted } from '../raft/autopilot/autopilot.js'
+import type { Piloted } from '../raft/autopilot/autopilot.js'
 import type { ReplicaEvent } from '../../src/raft/autopilot/events.js'
+import { Events } from '../raft/autopilot/events.js'
 import type { Network } from '../raft/network/network.js'
 import type { Raft, StopReason } from '../raft/server/createRaft.js'
 import type { MetricFamily } from '../raft/server/metricFamilies.js'
+import { defaultClock } from '../raft/server/options.js'
 import type { Storage } from '../raft/storage/storage.js'
-import { flightRecorder } from '../recorder/flightRecorder.js'
 import { rejectionText, rewordRejections } from './advice.js'
-import { machineOf } from './machine.js'
-import { type ReplicaOptions, type TunedReplica, tunedReplica } from './options.js'
+import { type ReplicaOptions, tunedReplica } from './options.js'
 import { backupStream, type Contents } from './backup/format.js'
 import { healthOf, type ReplicaHealth } from './health.js'
 import { type Probes, probesOf } from './probes.js'
+import { recorded, recordingIn } from './recording.js'
+import { pilotedRuntime, starting } from './runtime.js'
 
 /** The members that `openStore` and `openRaft` add to their server. */
 export interface Replica extends Probes {
@@ -77,57 +78,33 @@ export const openReplica = async <S extends { start(): void }>(
 ): Promise<S & Replica> => {
   const tuned = tunedReplica(options)
   const signal = signalIn({ signal: tuned.signal })
-  const { autopilot, listening$ } = machineOf(tuned)
-  const notice = (message: string): void => autopilot.events.report({ _tag: 'Notice', level: 'warn', message })
-  const {
-    server,
-    raft,
-    contents,
-    families,
-    readIndex = () => raft.readIndex(),
-  } = make({ id: tuned.id, network: autopilot.network, storage: autopilot.storage }, notice)
+  const { id, data, log, recorderBytes, scheduler = defaultClock } = tuned
+  const events = new Events(scheduler)
+  const runtime = pilotedRuntime(tuned, events)
+  const { network, storage, autopilot } = runtime
+  const { server, raft, contents, families, readIndex = () => raft.readIndex() } = make({ id, network, storage }, events.notice)
   autopilot.steer({ ...raft, readIndex })
-  report(tuned, autopilot, raft)
-  const opened = firstValueFrom(
+  rewordRejections(raft, autopilot)
+  if (log !== null) events.event$.subscribe(log ?? (({ level, message }) => warn(`${id} ${level}: ${message}`)))
+  raft.rejected$.subscribe((rejected) => events.holds({ _tag: 'Rejected', level: 'warn', message: rejectionText(rejected) }, 0))
+  recorded(raft, recordingIn(data, recorderBytes)).subscribe(events.notice)
+
+  const error = await firstValueFrom(
     merge(
-      raft.state$.pipe(
-        take(1),
-        concatMap(() => listening$),
-        map(() => null),
-      ),
-      raft.stopped$.pipe(map((reason) => new OpenError(reason))),
       whenAborted(signal).pipe(map((cause) => new OpenError({ _tag: 'Killed' }, { cause }))),
+      raft.stopped$.pipe(map((reason) => new OpenError(reason))),
+      starting(runtime, server, raft).pipe(map(() => null)),
     ),
   )
-  if (signal?.aborted !== true) server.start()
-  const error = await opened
   if (error !== null) {
     raft.kill()
     throw error
   }
   raft.stopped$.subscribe((reason) => {
-    if ('message' in reason)
-      autopilot.events.report({ _tag: 'Stopped', level: 'error', message: `${tuned.id} has stopped. ${reason.message}` })
-    autopilot.events.event$.complete()
+    if ('message' in reason) events.report({ _tag: 'Stopped', level: 'error', message: `${id} has stopped. ${reason.message}` })
+    events.event$.complete()
   })
   const health = (): ReplicaHealth => healthOf(autopilot, raft)
   const backup = (how?: WaitOptions): Readable => backupStream(tuned.cluster, contents, signalIn(how))
-  return Object.assign(server, {
-    event$: new IterableObservable(autopilot.events.event$),
-    health,
-    backup,
-    ...probesOf(health, raft, families),
-  })
-}
-
-/** Sends all that an operator should know to the events, and these to the log. */
-const report = ({ id, data, recorderBytes: maxBytes, log }: TunedReplica, autopilot: Autopilot, raft: AnyRaft): void => {
-  const { events } = autopilot
-  if (log !== null) events.event$.subscribe(log ?? (({ level, message }) => warn(`${id} ${level}: ${message}`)))
-  rewordRejections(raft, autopilot)
-  raft.rejected$.subscribe((rejected) => events.holds({ _tag: 'Rejected', level: 'warn', message: rejectionText(rejected) }, 0))
-  if (maxBytes > 0)
-    flightRecorder(raft, { directory: join(data, 'steps'), maxBytes }).subscribe((message) =>
-      events.report({ _tag: 'Notice', level: 'warn', message }),
-    )
+  return Object.assign(server, { event$: new IterableObservable(events.event$), health, backup, ...probesOf(health, raft, families) })
 }

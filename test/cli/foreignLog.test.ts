@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { firstValueFrom, mergeMap } from 'rxjs'
 import { z } from 'zod'
-import { machineIn } from '../../cli/server/machine.js'
+import { serviceIn } from '../../cli/server/service.js'
 import { memoryNetwork } from '../../streams/index.js'
 import { diskStorage, openStore } from '../../streams/node.js'
 import { slice } from '../../streams/store.js'
@@ -28,7 +28,7 @@ it.each([
     }
     await liked()
     const memory = { heap: 2 ** 30, total: 2 ** 32 }
-    const stopped$ = machineIn({
+    const stopped$ = serviceIn({
       id: 'n1',
       network: memoryNetwork().host('n1'),
       storage: diskStorage(data),

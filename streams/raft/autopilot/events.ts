@@ -8,7 +8,7 @@ const pauseMs = 1_000
 const repeatMs = 60_000
 const maxConditions = 64
 
-/** The events of a replica. */
+/** All that a server has to tell its operator, as one stream. */
 export class Events {
   /** Replays the last events, so that a subscriber sees those of the start too. */
   readonly event$ = new ReplaySubject<ReplicaEvent>(64)
@@ -19,6 +19,8 @@ export class Events {
   report(event: ReplicaEvent): void {
     this.event$.next(event)
   }
+
+  readonly notice = (message: string, level: ReplicaEvent['level'] = 'warn'): void => this.report({ _tag: 'Notice', level, message })
 
   /**
    * For a condition that is seen again and again. It is reported when it has held for `afterMs`, and then each minute.

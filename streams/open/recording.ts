@@ -1,5 +1,7 @@
 import { join } from 'node:path'
-import { filesIn } from '../../streams/recorder/ring.js'
+import { EMPTY, type Observable } from 'rxjs'
+import { flightRecorder } from '../recorder/flightRecorder.js'
+import { filesIn } from '../recorder/ring.js'
 
 /** The flight recorder of a server. */
 export interface Recording {
@@ -13,12 +15,16 @@ export interface Recording {
 const [leastBytes, usualBytes] = [1 << 20, 64 << 20]
 
 /** No delete frees the files of the recorder. So they take an eighth of a quota, and never count for more than half. */
-export const recordingIn = (data: string, recorderBytes: number | undefined, quotaBytes: number | null | undefined): Recording => {
+export const recordingIn = (data: string, recorderBytes: number | undefined, quotaBytes?: number | null): Recording => {
   const quota = quotaBytes ?? Infinity
   const directory = join(data, 'steps')
   const maxBytes = recorderBytes ?? Math.max(leastBytes, Math.min(usualBytes, Math.floor(quota / 8)))
   return { directory: maxBytes === 0 ? null : directory, maxBytes, countedBytes: () => Math.min(bytesIn(directory), maxBytes, quota / 2) }
 }
+
+/** Records the steps of a server until it stops. Emits the recorder's warnings. */
+export const recorded = (server: Parameters<typeof flightRecorder>[0], { directory, maxBytes }: Recording, build?: string): Observable<string> =>
+  directory === null ? EMPTY : flightRecorder(server, { directory, maxBytes, ...(build !== undefined && { build }) })
 
 /** The recorder itself reports a directory that cannot be used. */
 const bytesIn = (directory: string): number => {

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { lastValueFrom } from 'rxjs'
 import { configOf } from '../../cli/config/config.js'
-import { machineIn } from '../../cli/server/machine.js'
+import { serviceIn } from '../../cli/server/service.js'
 import { nodeId } from '../../src/raft/ids.js'
 import { votersOnly } from '../../src/raft/state/configuration.js'
 import { memoryNetwork } from '../../streams/raft/network/memory/memoryNetwork.js'
@@ -20,7 +20,7 @@ it('a server whose map never had a leader has no shards when it is started witho
   await lastValueFrom(readHoldings(storage.group(1, configuration) as DiskStorage))
   const hasShards = async (shards: ReadonlyArray<string> | undefined): Promise<boolean> => {
     const memory = { heap: 2 ** 30, total: 2 ** 32 }
-    const machine = await lastValueFrom(machineIn({ id: 'n1', network: memoryNetwork().host('n1'), storage, tuning: {}, memory, shards }))
+    const machine = await lastValueFrom(serviceIn({ id: 'n1', network: memoryNetwork().host('n1'), storage, tuning: {}, memory, shards }))
     machine.kill()
     return machine.groups !== null
   }

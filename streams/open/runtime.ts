@@ -1,0 +1,91 @@
+import { concat, defer, EMPTY, first, forkJoin, map, NEVER, type Observable, of, switchMap, take, tap, throwError } from 'rxjs'
+import { isFounder } from '../../src/raft/autopilot/bootstrap.js'
+import type { Address } from '../../src/raft/state/address.js'
+import { members } from '../../src/raft/state/configuration.js'
+import { Autopilot, type AutopilotOptions } from '../raft/autopilot/autopilot.js'
+import { noCluster } from '../../src/raft/autopilot/clusterRecord.js'
+import type { Events } from '../raft/autopilot/events.js'
+import type { PeerPort } from '../raft/autopilot/peerPort.js'
+import type { Network } from '../raft/network/network.js'
+import { type TcpNetworkOptions, tcpSettings } from '../raft/network/tcp/options.js'
+import { type TcpNetwork, tcpNetwork } from '../raft/network/tcp/tcpNetwork.js'
+import { defaultClock } from '../raft/server/options.js'
+import type { Raft } from '../raft/server/raftServer.js'
+import { clusterRecordOnDisk, ensureDirectory } from '../raft/storage/disk/clusterFile.js'
+import { type DiskOptions, type DiskStorage, diskStorage } from '../raft/storage/disk/diskStorage.js'
+import { readIdentity } from '../raft/storage/disk/identity.js'
+import type { Notify } from '../raft/storage/disk/notice.js'
+import type { HostStorage } from '../raft/storage/hostStorage.js'
+import type { OpenStorage, Storage } from '../raft/storage/storage.js'
+import type { TunedReplica } from './options.js'
+import { TcpPort } from './tcpPort.js'
+
+/** What a server runs on: a data directory and a TCP port. Nothing is opened before the server starts. */
+export interface Runtime {
+  readonly network: Network
+  readonly storage: Storage
+  /** Null if an operator makes the directory, and changes the members. */
+  readonly autopilot: Autopilot | null
+  /** Emits the network of each founding; replays the last. Empty for a server without a port. */
+  readonly tcp$: Observable<TcpNetwork>
+}
+
+/** The settings that only `rxraft serve` has. */
+export interface RuntimeOptions extends Pick<AutopilotOptions, 'clientPort'> {
+  readonly tcp: Omit<TcpNetworkOptions, 'clusterId' | 'incarnation'>
+  readonly disk: DiskOptions
+}
+
+/** For a directory that an operator has made. It may hold several groups. */
+export const operatedRuntime = (data: string, { tcp, disk }: RuntimeOptions): Observable<Runtime & { readonly network: TcpNetwork; readonly storage: DiskStorage & HostStorage }> =>
+  readIdentity(data).pipe(
+    map(({ clusterId, incarnation }) => {
+      const network = tcpNetwork({ ...tcp, clusterId, incarnation })
+      return { network, storage: diskStorage(data, disk), autopilot: null, tcp$: of(network) }
+    }),
+  )
+
+/** For a replica that looks after itself. Throws `InvalidOption`. */
+export const pilotedRuntime = (options: TunedReplica, events: Events, { clientPort, tcp, disk }: Partial<RuntimeOptions> = {}): Runtime & { readonly autopilot: Autopilot } => {
+  const { id, cluster: clusterId, data, listen, own, secret = null, tls = null, scheduler = defaultClock } = options
+  const tcpPort =
+    listen === null ? null : new TcpPort(tcpSettings({ ...tcp, id, clusterId, listen, peers: {}, secret, tls, scheduler }), { ...own })
+  const port = tcpPort ?? noPort(options.peers.get(id)!)
+  const files = diskStorage(data, { id, notify: notifying(events), ...disk })
+  const autopilot = new Autopilot({ ...options, clientPort, scheduler, port, ...directoryOf(options, files) }, events)
+  return { network: autopilot.network, storage: autopilot.storage, autopilot, tcp$: tcpPort?.network$ ?? EMPTY }
+}
+
+/** Reports the notices of a disk. */
+export const notifying = (events: Events): Notify => ({ _tag, message }) => events.notice(message, _tag === 'Progress' ? 'info' : 'warn')
+
+/** Starts a server. Emits once, when its disk is read and its port is open. */
+export const starting = ({ tcp$ }: Runtime, server: { start(): void }, { state$ }: Pick<Raft, 'state$'>): Observable<unknown> =>
+  defer(() => {
+    server.start()
+    const listening$ = tcp$.pipe(switchMap((network) => concat(network.listening$, NEVER)), first(null, null))
+    return forkJoin([state$.pipe(take(1)), listening$])
+  })
+
+/** The log and the founding in a data directory. Only both together show whether it is that of a founder. */
+const directoryOf = ({ id, cluster: clusterId, data }: TunedReplica, files: Storage): Pick<AutopilotOptions, 'storage' | 'record'> => {
+  const file = clusterRecordOnDisk(data)
+  let record = noCluster
+  const isOfFounder = ({ recovered: { log, incarnation } }: OpenStorage): boolean =>
+    members(log.configuration).length > 0 ||
+    (record.founding !== null && isFounder({ id, incarnation: incarnation! }, record.founding))
+  const opened$ = defer(() => files.open()).pipe(map((opened) => ({ ...opened, isFounder: () => isOfFounder(opened) })))
+  return {
+    storage: { open: () => concat(ensureDirectory(data, { id, clusterId }), opened$) },
+    record: {
+      read: () => file.read().pipe(tap((found) => (record = found))),
+      write: (next) => file.write((record = next)),
+    },
+  }
+}
+
+const noPort = (address: Address): PeerPort => ({
+  address: () => address,
+  network: () => () => NEVER,
+  probe: () => throwError(() => new Error("`peers` is 'local'")),
+})
