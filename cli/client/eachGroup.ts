@@ -21,13 +21,13 @@ export const groupsAt = async (settings: Settings): Promise<ReadonlyArray<ShardG
   return connecting(settings, async (connector) => {
     const asked = endpointsOf(settings).map(async (endpoint) => {
       const { answer } = await ask(connector, endpoint, Math.min(answerMs, settings.timeoutMs ?? answerMs))
-      return either.isRight(answer) ? answer.right.standing : null
+      return either.isRight(answer) ? answer.right.status : null
     })
-    const answering = asked.map(async (standing) => (await standing) ?? Promise.reject(new Error('no answer')))
+    const answering = asked.map(async (status) => (await status) ?? Promise.reject(new Error('no answer')))
     const first = await Promise.any(answering).catch(() => null)
     if (first?.shards === undefined) return first && []
     // A machine that was cut off has an old map.
-    const maps = (await Promise.all(asked)).flatMap((standing) => standing?.shards ?? [])
+    const maps = (await Promise.all(asked)).flatMap((status) => status?.shards ?? [])
     return maps.sort((a, b) => b.epoch - a.epoch)[0]!.groups.filter(({ keys }) => keys !== 'Wanted')
   })
 }

@@ -8,7 +8,7 @@ import { columns } from '../view/columns.js'
 import { count } from '../view/format.js'
 import { listed } from '../view/holdings.js'
 import { printable } from '../view/printable.js'
-import { alarmLines, ask, type Asked, copiesIn, hashAlarmsIn, type Standing } from './status.js'
+import { alarmLines, ask, type Asked, copiesIn, hashAlarmsIn, type ServerStatus } from './status.js'
 
 /* The status of a sharded store: that of each machine, and that of each group. */
 
@@ -30,40 +30,40 @@ export interface ShardsStatus {
   readonly failures: ReadonlyArray<string>
 }
 
-const standingsOf = (asked: ReadonlyArray<Asked>): ReadonlyArray<Standing> =>
-  asked.flatMap(({ answer }) => (either.isRight(answer) ? [answer.right.standing] : []))
+const statusesOf = (asked: ReadonlyArray<Asked>): ReadonlyArray<ServerStatus> =>
+  asked.flatMap(({ answer }) => (either.isRight(answer) ? [answer.right.status] : []))
 
 /** Null if the store has no shards. A group that none of these machines has is asked through one of them. */
 export const shardsStatus = async (connector: Connector, asked: ReadonlyArray<Asked>, timeoutMs: number): Promise<ShardsStatus | null> => {
-  const standings = standingsOf(asked)
+  const statuses = statusesOf(asked)
   const ledIn = (group: number): ReplicaStatus | undefined =>
-    standings
+    statuses
       .flatMap(({ id, replicas = [] }) =>
         replicas.filter((one) => one.group === group && one.leader !== null).map((one) => ({ id, ...one })),
       )
       .sort((a, b) => b.term - a.term || Number(b.id === b.leader) - Number(a.id === a.leader))[0]
   const mapLeader = ledIn(mapGroup)?.leader ?? null
-  const [newest] = standings
+  const [newest] = statuses
     .filter(({ shards }) => shards !== undefined && shards.epoch > 0)
     .sort((a, b) => b.shards!.epoch - a.shards!.epoch || Number(b.id === mapLeader) - Number(a.id === mapLeader))
   if (newest?.shards === undefined) return null
   const { shards } = newest
   const endpointOf = (id: string): ReadonlyArray<string> =>
-    asked.flatMap(({ endpoint, answer }) => (either.isRight(answer) && answer.right.standing.id === id ? [endpoint] : []))
+    asked.flatMap(({ endpoint, answer }) => (either.isRight(answer) && answer.right.status.id === id ? [endpoint] : []))
   /** Machines of former releases name no replicas. */
-  const askFor = async ({ group, replicas }: MapGroup): Promise<Standing | undefined> => {
-    const unasked = standings.filter(({ id, replicas: own }) => own === undefined && Object.hasOwn(replicas, id))
-    const passing = standings.find(({ replicas: own }) => own?.every((one) => one.group !== group || one.failure !== undefined))
+  const askFor = async ({ group, replicas }: MapGroup): Promise<ServerStatus | undefined> => {
+    const unasked = statuses.filter(({ id, replicas: own }) => own === undefined && Object.hasOwn(replicas, id))
+    const passing = statuses.find(({ replicas: own }) => own?.every((one) => one.group !== group || one.failure !== undefined))
     const endpoints = [...unasked, ...(passing === undefined ? [] : [passing])].flatMap(({ id }) => endpointOf(id))
     const answers = await Promise.all(endpoints.map((endpoint) => ask(connector, groupEndpoint(endpoint, group), timeoutMs)))
-    return standingsOf(answers).find(({ leader }) => leader !== null)
+    return statusesOf(answers).find(({ leader }) => leader !== null)
   }
   const statusOf = async (one: MapGroup): Promise<GroupStatus> => {
     const { leader = null, term = 0, revision = 0, keys = 0 } = ledIn(one.group) ?? (await askFor(one)) ?? {}
     const voters = Object.keys(one.replicas).filter((id) => one.replicas[id] !== 'Ready')
     return { group: one.group, prefix: one.prefix, serves: one.keys !== 'Wanted', voters: voters.sort(), leader, term, revision, keys }
   }
-  const failures = standings.flatMap(({ id, replicas = [] }) =>
+  const failures = statuses.flatMap(({ id, replicas = [] }) =>
     replicas.flatMap(({ group, failure }) =>
       failure === undefined ? [] : [`The replica of group ${group} on ${id} has stopped: ${failure}`],
     ),
@@ -73,12 +73,12 @@ export const shardsStatus = async (connector: Connector, asked: ReadonlyArray<As
 
 /** A table of the machines, a table of the groups, and a line for each trouble. */
 export const shardsTables = (asked: ReadonlyArray<Asked>, { shards, groups, mapLeader, failures }: ShardsStatus): string => {
-  const standings = standingsOf(asked)
+  const statuses = statusesOf(asked)
   const numbers = (some: ReadonlyArray<GroupStatus>): string => some.map(({ group }) => group).join(',') || '–'
   const machines = asked.map(({ endpoint, answer }) => {
     const name = endpoint.replace(/^https?:\/\//, '')
     if (either.isLeft(answer)) return [name, '–', '–', '–', answer.left.message]
-    const { id } = answer.right.standing
+    const { id } = answer.right.status
     const note = !Object.hasOwn(shards.machines, id)
       ? 'no member: stop it, or say `rxraft shards join`'
       : id === mapLeader
@@ -99,7 +99,7 @@ export const shardsTables = (asked: ReadonlyArray<Asked>, { shards, groups, mapL
     ...(leader === null ? ['–', '–', '–', '–'] : [leader, count(term), count(revision), count(keys)]),
   ])
   const silent = Object.keys(shards.machines).filter(
-    (id) => shards.machines[id]!.isSilent === true && !standings.some((one) => one.id === id),
+    (id) => shards.machines[id]!.isSilent === true && !statuses.some((one) => one.id === id),
   )
   return [
     columns([['ENDPOINT', 'SERVER', 'GROUPS', 'LEADS', ''], ...machines]),
@@ -107,9 +107,9 @@ export const shardsTables = (asked: ReadonlyArray<Asked>, { shards, groups, mapL
     columns([['GROUP', 'PREFIX', 'REPLICAS', 'LEADER', 'TERM', 'REVISION', 'KEYS'], ...rows]),
     ...(silent.length === 0 || mapLeader === null ? [] : [`The leader of the map hears nothing from ${listed(silent)}.\n`]),
     ...failures.map((failure) => `${printable(failure)}\n`),
-    ...copiesIn(standings),
-    ...alarmLines([...new Set(standings.flatMap(({ alarms = [] }) => alarms))].sort()),
-    ...hashAlarmsIn(standings),
+    ...copiesIn(statuses),
+    ...alarmLines([...new Set(statuses.flatMap(({ alarms = [] }) => alarms))].sort()),
+    ...hashAlarmsIn(statuses),
   ].join('')
 }
 

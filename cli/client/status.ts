@@ -10,7 +10,7 @@ import { count } from '../view/format.js'
 import { decoded } from './memberLines.js'
 import { printable } from '../view/printable.js'
 
-const Standing = t.readonly(
+const ServerStatus = t.readonly(
   t.intersection([
     t.type({
       id: t.string,
@@ -40,12 +40,12 @@ const Standing = t.readonly(
   ]),
 )
 /** The part of a server's status that is printed. */
-export type Standing = t.TypeOf<typeof Standing>
+export type ServerStatus = t.TypeOf<typeof ServerStatus>
 
 /** The status from an endpoint, or left: why there is none. */
 export interface Asked {
   readonly endpoint: string
-  readonly answer: either.Either<NoStatus, { readonly standing: Standing; readonly body: Readonly<Record<string, unknown>> }>
+  readonly answer: either.Either<NoStatus, { readonly status: ServerStatus; readonly body: Readonly<Record<string, unknown>> }>
 }
 
 /** Why there is no status. `tag` names the server's refusal; `Unavailable`: there was none. */
@@ -67,14 +67,14 @@ export const ask = async (connector: Connector, endpoint: string, timeoutMs: num
   const body = decoded(t.UnknownRecord, asked.body.toString())
   if (body === null) return without('the server there is no rxraft')
   if (Problem.is(body)) return without(body.error.message, body.error.tag)
-  return Standing.is(body)
-    ? { endpoint, answer: either.right({ standing: body, body }) }
+  return ServerStatus.is(body)
+    ? { endpoint, answer: either.right({ status: body, body }) }
     : without('the server there is no rxraft of this version')
 }
 
 interface Column {
   readonly title: string
-  readonly cell: (standing: Standing) => string
+  readonly cell: (status: ServerStatus) => string
   readonly pad: 'padStart' | 'padEnd'
 }
 
@@ -95,41 +95,41 @@ const columns: ReadonlyArray<Column> = [
  * full, and one for each hash alarm.
  */
 export const statusTable = (asked: ReadonlyArray<Asked>): string => {
-  const standings = asked.flatMap(({ answer }) => (either.isRight(answer) ? [answer.right.standing] : []))
-  const widths = columns.map(({ title, cell }) => Math.max(title.length, ...standings.map((standing) => cell(standing).length)))
+  const statuses = asked.flatMap(({ answer }) => (either.isRight(answer) ? [answer.right.status] : []))
+  const widths = columns.map(({ title, cell }) => Math.max(title.length, ...statuses.map((status) => cell(status).length)))
   const row = (cellOf: (column: Column) => string): string =>
     columns.map((column, i) => cellOf(column)[column.pad](widths[i] ?? 0)).join('  ')
 
   const names = asked.map(({ endpoint }) => endpoint.replace(/^https?:\/\//, ''))
   const width = Math.max('ENDPOINT'.length, ...names.map((name) => name.length))
   const lines = asked.map(({ answer }) =>
-    either.isLeft(answer) ? printable(answer.left.message) : row(({ cell }) => cell(answer.right.standing)),
+    either.isLeft(answer) ? printable(answer.left.message) : row(({ cell }) => cell(answer.right.status)),
   )
   return [['ENDPOINT', row(({ title }) => title)] as const, ...lines.map((line, i) => [names[i] ?? '', line] as const)]
     .map(([name, line]) => `${name.padEnd(width)}  ${line}`.trimEnd() + '\n')
-    .concat(copiesIn(standings), strangersIn(standings), alarmsIn(standings), hashAlarmsIn(standings))
+    .concat(copiesIn(statuses), strangersIn(statuses), alarmsIn(statuses), hashAlarmsIn(statuses))
     .join('')
 }
 
-export const copiesIn = (standings: ReadonlyArray<Standing>): ReadonlyArray<string> =>
-  [...new Set(standings.flatMap(({ copies = [] }) => copies))].sort().map((copy) => {
-    const by = standings.filter(({ copies = [] }) => copies.includes(copy)).map(({ id }) => id)
+export const copiesIn = (statuses: ReadonlyArray<ServerStatus>): ReadonlyArray<string> =>
+  [...new Set(statuses.flatMap(({ copies = [] }) => copies))].sort().map((copy) => {
+    const by = statuses.filter(({ copies = [] }) => copies.includes(copy)).map(({ id }) => id)
     return `${copy} runs from a copy of its data directory, and is refused by ${by.join(', ')}. Their logs say what to do.\n`
   })
 
 /** Servers that run, and that the leader does not count among the members. */
-const strangersIn = (standings: ReadonlyArray<Standing>): ReadonlyArray<string> => {
-  const [leader] = standings.filter(({ role }) => role === 'Leader').sort((a, b) => b.term - a.term)
+const strangersIn = (statuses: ReadonlyArray<ServerStatus>): ReadonlyArray<string> => {
+  const [leader] = statuses.filter(({ role }) => role === 'Leader').sort((a, b) => b.term - a.term)
   if (leader?.followers === undefined) return []
   const members = [leader, ...leader.followers].map(({ id }) => id)
-  return standings.flatMap(({ id }) =>
+  return statuses.flatMap(({ id }) =>
     members.includes(id) ? [] : [`${id} is no member. If it was removed, stop it. If it is new, say \`rxraft member add\`.\n`],
   )
 }
 
-const alarmsIn = (standings: ReadonlyArray<Standing>): ReadonlyArray<string> => {
+const alarmsIn = (statuses: ReadonlyArray<ServerStatus>): ReadonlyArray<string> => {
   // A server that was cut off may know an old state.
-  const [newest] = [...standings].sort((a, b) => b.lastApplied - a.lastApplied)
+  const [newest] = [...statuses].sort((a, b) => b.lastApplied - a.lastApplied)
   const { alarms = [] } = newest ?? {}
   return alarmLines(alarms)
 }
@@ -137,15 +137,15 @@ const alarmsIn = (standings: ReadonlyArray<Standing>): ReadonlyArray<string> => 
 export const alarmLines = (alarms: ReadonlyArray<string>): ReadonlyArray<string> =>
   alarms.length === 0 ? [] : [`The disk is nearly full at ${alarms.join(', ')}. Only deletes are taken until there is room.\n`]
 
-export const hashAlarmsIn = (standings: ReadonlyArray<Standing>): ReadonlyArray<string> => [
-  ...new Set(standings.flatMap(({ hashAlarms = [] }) => hashAlarms.map(({ message }) => `${message}\n`))),
+export const hashAlarmsIn = (statuses: ReadonlyArray<ServerStatus>): ReadonlyArray<string> => [
+  ...new Set(statuses.flatMap(({ hashAlarms = [] }) => hashAlarms.map(({ message }) => `${message}\n`))),
 ]
 
 /** Why servers that answer have no leader, and what to do. */
 export const withoutLeader = (asked: ReadonlyArray<Asked>): string => {
-  const standings = asked.flatMap(({ answer }) => (either.isRight(answer) ? [answer.right.standing] : []))
-  const needed = [...new Set(standings.flatMap(({ neededVotes = [] }) => neededVotes))]
-  const silent = needed.filter((id) => !standings.some((standing) => standing.id === id)).sort()
+  const statuses = asked.flatMap(({ answer }) => (either.isRight(answer) ? [answer.right.status] : []))
+  const needed = [...new Set(statuses.flatMap(({ neededVotes = [] }) => neededVotes))]
+  const silent = needed.filter((id) => !statuses.some((status) => status.id === id)).sort()
   if (silent.length > 0)
     return `No leader is known. The first election, also after an upgrade, needs every server: start ${silent.join(' and ')}. If a server is lost for good, start the others with --lost NAME (docs/operations.md says what it means).`
   return needed.length > 0

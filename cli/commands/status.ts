@@ -23,7 +23,7 @@ export const status: Command = async ({ settings, json, io }) => {
     return outcome
   }
   const leaders = asked.flatMap(({ answer }) =>
-    either.isRight(answer) && answer.right.standing.leader !== null ? [answer.right.standing] : [],
+    either.isRight(answer) && answer.right.status.leader !== null ? [answer.right.status] : [],
   )
   // Servers that were cut off may name an old leader.
   const leader = leaders.sort((a, b) => b.term - a.term)[0]?.leader ?? null

@@ -98,19 +98,19 @@ const electionsOf = (scene: Scene): ReadonlyArray<Election> => {
   const { group, happened, runs, inGroup } = scene
   const elections: Election[] = []
   /** The servers that stand, in the order in which they began. */
-  const standing = new Map<string, Stood>()
+  const candidates = new Map<string, Stood>()
   /** A server may stand while the others have a leader: one that is cut off, or that no longer belongs to them. */
-  const firstSince = (heardAt: number): Stood | undefined => [...standing.values()].find(({ at }) => at >= heardAt)
+  const firstSince = (heardAt: number): Stood | undefined => [...candidates.values()].find(({ at }) => at >= heardAt)
   let leading: string | null = null
   for (const { fact, ...one } of happened) {
     const { id, at } = one
-    if (fact._tag === 'Stands' && !standing.has(id)) standing.set(id, { ...one, ...fact })
+    if (fact._tag === 'Stands' && !candidates.has(id)) candidates.set(id, { ...one, ...fact })
     if (fact._tag === 'StepsDown' && id === leading) leading = null
     // The others still heard the leader.
-    if (fact._tag === 'Follows' || fact._tag === 'Started') standing.delete(id)
+    if (fact._tag === 'Follows' || fact._tag === 'Started') candidates.delete(id)
     if (fact._tag !== 'Leads') continue
     leading = id
-    const won = standing.get(id)
+    const won = candidates.get(id)
     const begun = firstSince((won?.at ?? 0) - (won?.silentMs ?? Infinity))
     const leads = `${time(at)} ${id} leads`
     const text =
@@ -125,7 +125,7 @@ const electionsOf = (scene: Scene): ReadonlyArray<Election> => {
       leader: id,
       lost: begun === undefined ? null : lostBefore(begun, scene),
     })
-    standing.clear()
+    candidates.clear()
   }
   const last = firstSince(0)
   const isLed = last !== undefined && runs.some((run) => run.id === leading && run.from <= last.at && run.until > last.at + missingMs)

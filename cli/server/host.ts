@@ -92,7 +92,7 @@ const hostOne = (setup: Setup, lifetime: Subscription) => {
   )
   const events$ = ended$.pipe(
     mergeMap((failure): ReadonlyArray<ViewEvent> => [
-      { _tag: 'Standing', server, standing: { role: 'Stopped', leader: null } },
+      { _tag: 'RowChanged', server, cells: { role: 'Stopped', leader: null } },
       ...(failure === null ? [] : [happened(server, 'Bad', `stopped: ${failure.message}`)]),
     ]),
   )

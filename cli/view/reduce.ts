@@ -6,7 +6,7 @@ import { maxNotes, maxSeconds, type Row, type View } from './model.js'
 /** The input of the view. `at` is milliseconds since the Unix epoch. */
 export type ViewEvent =
   /** The present state of a server. */
-  | { readonly _tag: 'Standing'; readonly server: string; readonly standing: Partial<Omit<Row, 'server' | 'endpoint'>> }
+  | { readonly _tag: 'RowChanged'; readonly server: string; readonly cells: Partial<Omit<Row, 'server' | 'endpoint'>> }
   | Happened
   /** A second has passed. */
   | { readonly _tag: 'Second'; readonly at: number }
@@ -15,8 +15,8 @@ export type ViewEvent =
 export const reduce = (view: View, event: ViewEvent): View =>
   produce(view, (draft) => {
     switch (event._tag) {
-      case 'Standing':
-        return stand(draft, event.server, event.standing)
+      case 'RowChanged':
+        return updateRow(draft, event.server, event.cells)
       case 'Happened':
         return note(draft.notes, event, maxNotes)
       case 'Second':
@@ -26,10 +26,10 @@ export const reduce = (view: View, event: ViewEvent): View =>
     }
   })
 
-const stand = (draft: Draft<View>, server: string, standing: Partial<Row>): void => {
+const updateRow = (draft: Draft<View>, server: string, cells: Partial<Row>): void => {
   const row = draft.rows.find((one) => one.server === server)
   // A late status may arrive after the server has stopped: ignore it.
-  if (row !== undefined && row.role !== 'Stopped') Object.assign(row, standing)
+  if (row !== undefined && row.role !== 'Stopped') Object.assign(row, cells)
 }
 
 const second = (draft: Draft<View>, at: number): void => {

@@ -8,7 +8,7 @@ import type { Row } from './model.js'
 import type { ViewEvent } from './reduce.js'
 
 /** The interval for looking at a server's state. Events come at once. */
-const standingMs = 100
+const rowMs = 100
 
 /** The streams of a server as events for the view. `now` is the wall clock, which is shown. */
 export const viewEventsOf = <C, R>(
@@ -17,20 +17,20 @@ export const viewEventsOf = <C, R>(
   scheduler: SchedulerLike = defaultClock,
 ): Observable<ViewEvent> => {
   const { id: server, state$, metrics$ } = raft
-  const standing$ = merge(
-    state$.pipe(auditTime(standingMs, scheduler), map(standingOf)),
+  const cells$ = merge(
+    state$.pipe(auditTime(rowMs, scheduler), map(cellsOf)),
     metrics$.pipe(map(({ storageBytes }) => ({ diskBytes: storageBytes }))),
   )
   return merge(
     happenings(raft, now, scheduler),
-    standing$.pipe(
-      map((standing): ViewEvent => ({ _tag: 'Standing', server, standing })),
+    cells$.pipe(
+      map((cells): ViewEvent => ({ _tag: 'RowChanged', server, cells })),
       catchError(() => EMPTY),
     ),
   )
 }
 
-const standingOf = (server: Server): Partial<Row> => ({
+const cellsOf = (server: Server): Partial<Row> => ({
   role: server.role._tag,
   term: server.currentTerm,
   leader: leaderOf(server),

@@ -3,8 +3,8 @@ import { either } from 'fp-ts'
 import { type Asked, statusTable, withoutLeader } from '../../cli/client/status.js'
 
 const asked = (port: number, id: string, role: string, commitIndex: number, alarms: ReadonlyArray<string> = []): Asked => {
-  const standing = { id, role, term: 12, leader: 'n1', commitIndex, lastApplied: commitIndex, revision: commitIndex - 3, keys: 7, alarms }
-  return { endpoint: `http://127.0.0.1:${port}`, answer: either.right({ standing, body: standing }) }
+  const status = { id, role, term: 12, leader: 'n1', commitIndex, lastApplied: commitIndex, revision: commitIndex - 3, keys: 7, alarms }
+  return { endpoint: `http://127.0.0.1:${port}`, answer: either.right({ status, body: status }) }
 }
 
 describe('the table of `rxraft status`', () => {
@@ -42,7 +42,7 @@ describe('without a leader, `rxraft status` says', () => {
   const needing = (neededVotes: ReadonlyArray<string>): Asked =>
     either.isLeft(n1.answer)
       ? n1
-      : { ...n1, answer: either.right({ ...n1.answer.right, standing: { ...n1.answer.right.standing, neededVotes } }) }
+      : { ...n1, answer: either.right({ ...n1.answer.right, status: { ...n1.answer.right.status, neededVotes } }) }
 
   it.each([
     {

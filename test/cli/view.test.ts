@@ -9,7 +9,7 @@ import { paint } from '../../cli/view/screen.js'
 const servers = ['n1', 'n2', 'n3'].map((server, i) => ({ server, endpoint: `http://127.0.0.1:${7401 + i}` }))
 const beginning = initialView({ title: 'three servers, data in ./data', hint: 'npx rxraft put greeting hello', at: 0, servers })
 
-const standing = (server: string, row: Partial<Row>): ViewEvent => ({ _tag: 'Standing', server, standing: row })
+const changed = (server: string, row: Partial<Row>): ViewEvent => ({ _tag: 'RowChanged', server, cells: row })
 const happened = (server: string, text: string, mood: 'Plain' | 'Good' | 'Bad' = 'Plain'): ViewEvent => ({
   _tag: 'Happened',
   at: 0,
@@ -22,9 +22,9 @@ const after = (...rendered: ReadonlyArray<ViewEvent>): View => rendered.reduce(r
 
 const log = { term: 12, leader: 'n1', lastApplied: 102_334, snapshotIndex: 99_999, logBytes: 9_940_000, diskBytes: 67_108_864 }
 const busy = after(
-  standing('n1', { ...log, role: 'Leader', commitIndex: 102_334 }),
-  standing('n2', { ...log, role: 'Follower', commitIndex: 102_330 }),
-  standing('n3', { role: 'Stopped', term: 11 }),
+  changed('n1', { ...log, role: 'Leader', commitIndex: 102_334 }),
+  changed('n2', { ...log, role: 'Follower', commitIndex: 102_330 }),
+  changed('n3', { role: 'Stopped', term: 11 }),
   happened('n1', 'stands for election in term 12'),
   happened('n1', 'won term 12', 'Good'),
   happened('n1', 'n3 does not answer', 'Bad'),
@@ -34,15 +34,15 @@ const plain = (columns: number, rows: number, view = busy) => render(view, { col
 
 describe('events become the view', () => {
   it('keeps unchanged parts, as the identical object if nothing changed', () => {
-    const view = after(standing('n2', { term: 3 }))
+    const view = after(changed('n2', { term: 3 }))
     expect(view.rows.map(({ term }) => term)).toEqual([0, 3, 0])
     expect(view.rows[0]).toBe(beginning.rows[0])
-    expect(reduce(view, standing('n2', { term: 3 }))).toBe(view)
-    expect(reduce(view, standing('n9', { term: 3 }))).toBe(view)
+    expect(reduce(view, changed('n2', { term: 3 }))).toBe(view)
+    expect(reduce(view, changed('n9', { term: 3 }))).toBe(view)
   })
 
   it('ignores late events of a stopped server', () => {
-    const view = after(standing('n1', { role: 'Stopped', leader: null }), standing('n1', { role: 'Follower', term: 9 }))
+    const view = after(changed('n1', { role: 'Stopped', leader: null }), changed('n1', { role: 'Follower', term: 9 }))
     expect(view.rows[0]).toMatchObject({ role: 'Stopped', term: 0 })
   })
 
