@@ -61,8 +61,9 @@ export const probe: Rule = (before) => {
   const state = isSettled(before) ? { ...before, settledAt: before.now } : before
   const dueAt = probeDueAt(state)
   const wanted = targetsOf(state).map((address) => probeOf(state, address) ?? { address, askedAt: -Infinity, isInFlight: false, failure: null })
-  const due = wanted.filter((last) => !last.isInFlight && dueAt(last) <= state.now)
-  const ending = state.probes.filter((last) => last.isInFlight && !wanted.includes(last))
+  const inFlight = state.probes.filter(({ isInFlight }) => isInFlight)
+  const due = wanted.filter((last) => !last.isInFlight && dueAt(last) <= state.now).slice(0, maxKnown - inFlight.length)
+  const ending = inFlight.filter((last) => !wanted.includes(last))
   const probes = [...wanted, ...ending].map((last) => (due.includes(last) ? { ...last, askedAt: state.now, isInFlight: true } : last))
   return [{ ...state, probes }, due.map(({ address }) => ({ _tag: 'Probe', address }))]
 }
