@@ -49,7 +49,8 @@ const autopilot = ({ scheduler, expectObservable }: MarbleHelpers, forMs: number
     port: {
       address: () => addressOf(n1),
       probe: ({ host }) => called(host, answers[host] ?? NEVER),
-      network: (clusterId, _, answer) => () => merge(networks[clusterId === founding.clusterId ? 1 : 0], probed$.pipe(tap(answer))).pipe(ignoreElements()),
+      network: (clusterId, _, answer) => () =>
+        merge(networks[clusterId === founding.clusterId ? 1 : 0], probed$.pipe(tap(answer))).pipe(ignoreElements()),
     },
     record: { write: () => disk$ },
     events,
@@ -60,26 +61,39 @@ const autopilot = ({ scheduler, expectObservable }: MarbleHelpers, forMs: number
   return {
     phase$: state$.pipe(changesOf(({ phase }) => phase._tag[0])),
     ready$: state$.pipe(changesOf((state) => (whyNotReady(state) === null ? 'y' : 'n'))),
-    step$: state$.pipe(changesOf(({ now }) => now), map(() => 'x')),
+    step$: state$.pipe(
+      changesOf(({ now }) => now),
+      map(() => 'x'),
+    ),
     report$: events.event$.pipe(map(({ _tag }) => _tag[0])),
-    calls: (name: string) => call$.pipe(filter((one) => one === name), map(() => 'x')),
+    calls: (name: string) =>
+      call$.pipe(
+        filter((one) => one === name),
+        map(() => 'x'),
+      ),
   }
 }
 
 describe('an empty replica (E: Empty, S: Switching)', () => {
   marbles('joins a replica with data, and has no network until that is on its disk', (helpers) => {
     const { hot, cold, expectObservable, expectSubscriptions } = helpers
-    const probed = ' --d---------'
-    const disk = '   --^---!'
-    const phase = '  E-S---E-----'
-    const without = '^-!'
-    const within = ' ------^-----!'
+    const probed = ' --d 99ms ---------'
+    const disk = '   --- 99ms ^---!'
+    const phase = '  E-- 99ms S---E----'
+    const without = '^-- 99ms !'
+    const within = ' --- 99ms ----^----!'
     const [disk$, ...networks] = [cold('----|'), cold('-'), cold('-')] as const
-    const { phase$ } = autopilot(helpers, 11, { server: 'empty', probed$: hot(probed, { d: statusWithData(n2) }), disk$, networks })
+    const { phase$ } = autopilot(helpers, 110, { server: 'empty', probed$: hot(probed, { d: statusWithData(n2) }), disk$, networks })
     expectObservable(phase$).toBe(phase)
     expectSubscriptions(disk$.subscriptions).toBe(disk)
     expectSubscriptions(networks[0].subscriptions).toBe(without)
     expectSubscriptions(networks[1].subscriptions).toBe(within)
+  })
+
+  marbles('does not join the faster of two clusters', (helpers) => {
+    const statuses = { a: statusWithData(n2), b: statusWithData(n3, { founding: { clusterId: 'other', founders: [] } }) }
+    const answers = { n2: helpers.cold('-a', statuses), n3: helpers.cold('50ms b', statuses) }
+    helpers.expectObservable(autopilot(helpers, 1_000, { server: 'empty', answers }).phase$).toBe('E')
   })
 
   marbles('listens for 1.5 seconds before it bootstraps, although all founders are empty', (helpers) => {
@@ -105,7 +119,7 @@ describe('an empty replica (E: Empty, S: Switching)', () => {
 
   marbles('stops its server if the disk fails', (helpers) => {
     const probed$ = helpers.hot('--d', { d: statusWithData(n2) })
-    autopilot(helpers, 9, { server: 'empty', probed$, disk$: helpers.cold('--#', {}, 'EIO'), end: ['----#', 'EIO'] })
+    autopilot(helpers, 200, { server: 'empty', probed$, disk$: helpers.cold('--#', {}, 'EIO'), end: ['--- 99ms --#', 'EIO'] })
   })
 })
 

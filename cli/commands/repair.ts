@@ -183,7 +183,9 @@ const replaceDirectory = async (
   }
   if (record !== null) {
     // A directory that knows its founding, and is none of the founders, never founds another cluster.
-    await lastValueFrom(concat(ensureDirectory(directory, { id, clusterId }), writeClusterRecord(directory, record)), { defaultValue: null })
+    await lastValueFrom(concat(ensureDirectory(directory, { id, clusterId }), writeClusterRecord(directory, record)), {
+      defaultValue: null,
+    })
     await keepState()
     return done({ directory, damaged: true, kept }, `${firstSentence(damage)}\n${keptText(directory, kept, id)}${byItself(record)}`)
   }

@@ -1,4 +1,24 @@
-import { catchError, combineLatest, concat, defer, EMPTY, filter, finalize, ignoreElements, map, merge, mergeMap, type Observable, of, shareReplay, Subject, switchMap, take, takeUntil, tap } from 'rxjs'
+import {
+  catchError,
+  combineLatest,
+  concat,
+  defer,
+  EMPTY,
+  filter,
+  finalize,
+  ignoreElements,
+  map,
+  merge,
+  mergeMap,
+  type Observable,
+  of,
+  shareReplay,
+  Subject,
+  switchMap,
+  take,
+  takeUntil,
+  tap,
+} from 'rxjs'
 import { existsSync } from 'node:fs'
 import { rootGroup } from '../../src/kv/part.js'
 import { kvHttp } from '../../streams/api/rest/http.js'
@@ -130,7 +150,10 @@ const run = (setup: Setup, assembled: Assembled, events: Events): Observable<Ser
     mergeMap(({ url, close }) => {
       const stop = (): Observable<never> => concat(close(), service.close().pipe(ignoreElements()))
       const served: Serving = { id, url, events$: merge(service.view$, reported$), stop }
-      return merge(starting(runtime, service, service.raft).pipe(map(() => served)), upkeep(setup, assembled).pipe(tap(events.notice), ignoreElements()))
+      return merge(
+        starting(runtime, service, service.raft).pipe(map(() => served)),
+        upkeep(setup, assembled).pipe(tap(events.notice), ignoreElements()),
+      )
     }),
   )
   return merge(up$, stopped$.pipe(mergeMap((reason) => ('message' in reason ? refuse(reason) : [])))).pipe(
@@ -140,7 +163,11 @@ const run = (setup: Setup, assembled: Assembled, events: Events): Observable<Ser
 }
 
 /** Serves HTTP and the clients of etcd. Emits once, when both listen. */
-const clientPorts = (setup: Setup, { runtime: { autopilot }, service }: Assembled, onTrouble: (warning: string) => void): Observable<{ readonly url: string; readonly close: () => Observable<never> }> => {
+const clientPorts = (
+  setup: Setup,
+  { runtime: { autopilot }, service }: Assembled,
+  onTrouble: (warning: string) => void,
+): Observable<{ readonly url: string; readonly close: () => Observable<never> }> => {
   const { self, listen: host = self.host, hostNames = [], corsOrigins = [], dashboard = true, etcd, clientTls = null } = setup
   const { server, groups } = service
   const users = setup.users === undefined ? null : userFile(setup.users, onTrouble).pipe(shareReplay({ bufferSize: 1, refCount: true }))

@@ -16,7 +16,10 @@ const ofLostDisk = /Start \S+ with its former data directory\. If that is lost, 
 
 const inCode = 'set the option `heal`, or remove and add it with `changeMembership`'
 
-/** The rejection as it is true for a replica; null if the autopilot deals with it. `readmit` is the advice if it does not heal. */
+/**
+ * The rejection as it is true for a replica; null if the autopilot deals with it. `readmit` is the advice if it does
+ * not heal.
+ */
 export const forReplica = (rejected: Rejected, heals: boolean, readmit = inCode): Rejected | null => {
   if (isOfFounding.test(rejected.reason) || (heals && ofLostDisk.test(rejected.reason))) return null
   const reason = rejected.reason

@@ -37,7 +37,10 @@ export interface RuntimeOptions extends Pick<AutopilotOptions, 'clientPort'> {
 }
 
 /** For a directory that an operator has made. It may hold several groups. */
-export const operatedRuntime = (data: string, { tcp, disk }: RuntimeOptions): Observable<Runtime & { readonly network: TcpNetwork; readonly storage: DiskStorage & HostStorage }> =>
+export const operatedRuntime = (
+  data: string,
+  { tcp, disk }: RuntimeOptions,
+): Observable<Runtime & { readonly network: TcpNetwork; readonly storage: DiskStorage & HostStorage }> =>
   readIdentity(data).pipe(
     map(({ clusterId, incarnation }) => {
       const network = tcpNetwork({ ...tcp, clusterId, incarnation })
@@ -46,7 +49,11 @@ export const operatedRuntime = (data: string, { tcp, disk }: RuntimeOptions): Ob
   )
 
 /** For a replica that looks after itself. Throws `InvalidOption`. */
-export const pilotedRuntime = (options: TunedReplica, events: Events, { clientPort, tcp, disk }: Partial<RuntimeOptions> = {}): Runtime & { readonly autopilot: Autopilot } => {
+export const pilotedRuntime = (
+  options: TunedReplica,
+  events: Events,
+  { clientPort, tcp, disk }: Partial<RuntimeOptions> = {},
+): Runtime & { readonly autopilot: Autopilot } => {
   const { id, cluster: clusterId, data, listen, own, secret = null, tls = null, scheduler = defaultClock } = options
   const tcpPort =
     listen === null ? null : new TcpPort(tcpSettings({ ...tcp, id, clusterId, listen, peers: {}, secret, tls, scheduler }), { ...own })
@@ -57,13 +64,19 @@ export const pilotedRuntime = (options: TunedReplica, events: Events, { clientPo
 }
 
 /** Reports the notices of a disk. */
-export const notifying = (events: Events): Notify => ({ _tag, message }) => events.notice(message, _tag === 'Progress' ? 'info' : 'warn')
+export const notifying =
+  (events: Events): Notify =>
+  ({ _tag, message }) =>
+    events.notice(message, _tag === 'Progress' ? 'info' : 'warn')
 
 /** Starts a server. Emits once, when its disk is read and its port is open. */
 export const starting = ({ tcp$ }: Runtime, server: { start(): void }, { state$ }: Pick<Raft, 'state$'>): Observable<unknown> =>
   defer(() => {
     server.start()
-    const listening$ = tcp$.pipe(switchMap((network) => concat(network.listening$, NEVER)), first(null, null))
+    const listening$ = tcp$.pipe(
+      switchMap((network) => concat(network.listening$, NEVER)),
+      first(null, null),
+    )
     return forkJoin([state$.pipe(take(1)), listening$])
   })
 
@@ -72,8 +85,7 @@ const directoryOf = ({ id, cluster: clusterId, data }: TunedReplica, files: Stor
   const file = clusterRecordOnDisk(data)
   let record = noCluster
   const isOfFounder = ({ recovered: { log, incarnation } }: OpenStorage): boolean =>
-    members(log.configuration).length > 0 ||
-    (record.founding !== null && isFounder({ id, incarnation: incarnation! }, record.founding))
+    members(log.configuration).length > 0 || (record.founding !== null && isFounder({ id, incarnation: incarnation! }, record.founding))
   const opened$ = defer(() => files.open()).pipe(map((opened) => ({ ...opened, isFounder: () => isOfFounder(opened) })))
   return {
     storage: { open: () => concat(ensureDirectory(data, { id, clusterId }), opened$) },

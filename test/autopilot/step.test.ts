@@ -8,7 +8,7 @@ import type { AutopilotEffect, AutopilotEvent } from '../../src/raft/autopilot/e
 import { initialState } from '../../src/raft/autopilot/start.js'
 import { type AutopilotState, openClusterId, type Sample } from '../../src/raft/autopilot/state.js'
 import { step } from '../../src/raft/autopilot/step.js'
-import { maxSleepMs } from '../../src/raft/autopilot/timing.js'
+import { gatherMs, maxSleepMs } from '../../src/raft/autopilot/timing.js'
 import { nodeId } from '../../src/raft/ids.js'
 import { n1, n2, n3, n4, n5 } from '../raft/servers.js'
 import { addressOf, directoryOf, emptyStatus, servers, settings, statusWithData } from './samples.js'
@@ -43,7 +43,11 @@ class Harness {
     if (phase === 'Expelled') return
     if (this.server !== 'empty') ok(state.record.founding === before.record.founding, 'its data changes the cluster')
     if (whyNotReady(state) === null) ok(this.now - this.servedAt <= 2_500, 'it is ready without a read')
-    if (openClusterId(state) === null) return ok(this.pending.some(({ _tag }) => _tag === 'Persist'), 'its network stays closed')
+    if (openClusterId(state) === null)
+      return ok(
+        this.pending.some(({ _tag }) => _tag === 'Persist'),
+        'its network stays closed',
+      )
     ok(state.record.founding === this.durable.founding, 'its network is open before the founding is durable')
     ok(this.timerAt <= this.now + maxSleepMs, 'it does not wake')
     if (event._tag === 'TimerFired') ok(this.timerAt > this.now, 'it does not sleep')
@@ -83,10 +87,14 @@ class Harness {
     if (effect._tag === 'Probe' || effect._tag === 'Read') expect(this.pending).not.toContainEqual(effect)
     if (effect._tag === 'Repair') {
       ok(this.server === 'leading' && this.repair === null, 'it repairs out of turn')
-      ok(effect.repair.change.add?.some(({ incarnation }) => this.state.record.expelled.includes(incarnation!)) !== true, 'it undoes a removal')
+      ok(
+        effect.repair.change.add?.some(({ incarnation }) => this.state.record.expelled.includes(incarnation!)) !== true,
+        'it undoes a removal',
+      )
       this.repair = effect
     }
-    if (effect._tag === 'Probe' || effect._tag === 'Read' || effect._tag === 'Repair' || effect._tag === 'Persist') this.pending = [...this.pending, effect]
+    if (effect._tag === 'Probe' || effect._tag === 'Read' || effect._tag === 'Repair' || effect._tag === 'Persist')
+      this.pending = [...this.pending, effect]
   }
 
   private sample(): Sample {
@@ -99,7 +107,9 @@ const answerTo = (effect: Pending, isGood: boolean): AutopilotEvent => {
   if (effect._tag === 'Read') return { _tag: 'ReadEnded', isServed: isGood }
   if (effect._tag === 'Repair') return { _tag: 'RepairEnded', repair: effect.repair, isCommitted: isGood }
   const { address } = effect
-  return isGood ? { _tag: 'ProbeAnswered', address, status: emptyStatus(nodeId(address.host)) } : { _tag: 'ProbeFailed', address, why: 'refused' }
+  return isGood
+    ? { _tag: 'ProbeAnswered', address, status: emptyStatus(nodeId(address.host)) }
+    : { _tag: 'ProbeFailed', address, why: 'refused' }
 }
 
 const statuses = {
@@ -139,7 +149,7 @@ it('remembers and probes a limited number of replicas', () => {
   const harness = new Harness()
   for (let n = 100; n < 100 + 3 * maxKnown; n++) {
     harness.take({ _tag: 'Probed', status: emptyStatus(nodeId(`n${n}`)) })
-    if (n % 16 === 0) harness.wait(0)
+    if (n % 16 === 0) harness.wait(gatherMs)
   }
   expect([harness.state.heard.length, harness.pending.length]).toEqual([maxKnown, maxKnown])
 })

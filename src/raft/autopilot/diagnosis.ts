@@ -45,7 +45,9 @@ export const whyEmpty = (state: AutopilotState, decision: BootstrapDecision): st
 export const silentVotersText = (state: AutopilotState): string => {
   const { configuration } = state.server.log
   const voters = voterSets(configuration).flat()
-  const silent = membersOf(configuration).filter((one) => one.id !== state.server.id && voters.includes(one.id) && !isHeard(state, one, recentMs))
+  const silent = membersOf(configuration).filter(
+    (one) => one.id !== state.server.id && voters.includes(one.id) && !isHeard(state, one, recentMs),
+  )
   if (silent.length === 0) return ''
   const failures = silent.map((member) => failureText(state, member.id, addressOf(state, member)))
   return ` No member with data answers as ${namesText(silent.map(({ id }) => id))}.${failures.join('')}`
@@ -63,7 +65,8 @@ const prospectIn =
   (configuration: Simple): Prospect => {
     if (!heals(state)) return 'None'
     const own = statusOf(state)
-    const isSilent = (learner: Member): boolean => failureText(state, learner.id, addressOf(state, learner)) !== '' && !isHeard(state, learner, keptMs)
+    const isSilent = (learner: Member): boolean =>
+      failureText(state, learner.id, addressOf(state, learner)) !== '' && !isHeard(state, learner, keptMs)
     const silent = configuration.learners.filter(isSilent).map(({ id }) => id)
     const known = { self: statusOfLeader(state) ?? own, configuration, heard: [own, ...heardInCluster(state, keptMs)] }
     return prospectOf(own.id, known, silent, state.settings.healing)

@@ -56,11 +56,15 @@ export const route: Rule = (state) => {
   return [isSame ? state : { ...state, addresses: Object.fromEntries(chosen) }, []]
 }
 
-/** Sends the probes that are due, at most one at a time to each address. Forgets the addresses that it does not need. */
+/**
+ * Sends the probes that are due, at most one at a time to each address. Forgets the addresses that it does not need.
+ */
 export const probe: Rule = (before) => {
   const state = isSettled(before) ? { ...before, settledAt: before.now } : before
   const dueAt = probeDueAt(state)
-  const wanted = targetsOf(state).map((address) => probeOf(state, address) ?? { address, askedAt: -Infinity, isInFlight: false, failure: null })
+  const wanted = targetsOf(state).map(
+    (address) => probeOf(state, address) ?? { address, askedAt: -Infinity, isInFlight: false, failure: null },
+  )
   const inFlight = state.probes.filter(({ isInFlight }) => isInFlight)
   const due = wanted.filter((last) => !last.isInFlight && dueAt(last) <= state.now).slice(0, maxKnown - inFlight.length)
   const ending = inFlight.filter((last) => !wanted.includes(last))

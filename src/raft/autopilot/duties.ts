@@ -51,9 +51,12 @@ const tryRead: Rule = (state) => {
   return isDue ? [{ ...state, read: { _tag: 'InFlight', askedAt: now } }, [{ _tag: 'Read' }]] : [state, []]
 }
 
-export const awaitVote: Rule = (state) => {
-  const { phase } = state
-  return [phase._tag === 'Following' ? { ...state, phase: { ...phase, vote: voteAfter(phase.vote, state) } } : state, []]
+/** A commit is no event, so a learner that waits for its vote looks again soon. */
+export const awaitVote: Rule = (before) => {
+  if (before.phase._tag !== 'Following') return [before, []]
+  const vote = voteAfter(before.phase.vote, before)
+  const state = { ...before, phase: { ...before.phase, vote } }
+  return vote._tag === 'Awaited' ? wakeBy(state, state.now + retryMs) : [state, []]
 }
 
 const warnIfNotReady: Rule = (state) => {

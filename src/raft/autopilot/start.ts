@@ -16,7 +16,11 @@ export interface Start extends Pick<AutopilotState, 'settings' | 'record' | 'sta
 }
 
 /** An empty founder gets the founders as its first configuration. It is not stored, so `peers` may still change. */
-export const startFrom = (settings: AutopilotSettings, { log, incarnation }: Pick<Recovered, 'log' | 'incarnation'>, record: ClusterRecord): Start => {
+export const startFrom = (
+  settings: AutopilotSettings,
+  { log, incarnation }: Pick<Recovered, 'log' | 'incarnation'>,
+  record: ClusterRecord,
+): Start => {
   const { id, cluster, peers, mayFound } = settings
   const { founding } = record
   const self = { id, incarnation: incarnation! }
@@ -38,10 +42,7 @@ export const startFrom = (settings: AutopilotSettings, { log, incarnation }: Pic
 }
 
 /** The state before the first event, which finds out the phase. */
-export const initialState = (
-  { settings, record, startedWithMembers }: Omit<Start, 'log' | 'alone'>,
-  sample: Sample,
-): AutopilotState => ({
+export const initialState = ({ settings, record, startedWithMembers }: Omit<Start, 'log' | 'alone'>, sample: Sample): AutopilotState => ({
   ...sample,
   settings,
   startedAt: sample.now,

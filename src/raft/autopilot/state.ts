@@ -97,7 +97,7 @@ export const heals = ({ settings, record }: AutopilotState): boolean => settings
 
 export const peerNames = ({ peers }: AutopilotSettings): ReadonlyArray<NodeId> => [...peers.keys()].sort(byCodeUnit)
 
-export const addressOf = ({ addresses }: AutopilotState, { id, peerAddress }: Member): Address | undefined =>
+export const addressOf = ({ addresses }: AutopilotState, { id, peerAddress }: Pick<Member, 'id' | 'peerAddress'>): Address | undefined =>
   Object.hasOwn(addresses, id) ? addresses[id] : peerAddress
 
 /** The cluster whose messages the network carries; null while it is closed. */

@@ -11,7 +11,7 @@ import type { Repair } from './healing.js'
 import { notDue, readEveryMs, served } from './readiness.js'
 import { type AutopilotState, hasData, heals, type Phase, type Sample } from './state.js'
 import { isOfCopy, type Status } from './status.js'
-import { retryMs } from './timing.js'
+import { gatherMs, retryMs } from './timing.js'
 
 /**
  * The whole autopilot: one event in, the next state and its effects out. Most events only note a fact, and set the
@@ -98,9 +98,9 @@ const hear = (before: AutopilotState, other: Status): Decision => {
 
   const state = withStatus(before, other)
   const [ours, theirs] = [record.founding?.clusterId, other.founding?.clusterId]
-  if (ours === undefined || theirs === undefined) return wakeNow(state)
+  if (ours === undefined || theirs === undefined) return reconsider(state)
   if (ours === theirs) return hearInCluster(state, other)
-  if (!hasData(state) || !other.hasData) return wakeNow(state)
+  if (!hasData(state) || !other.hasData) return reconsider(state)
   const message = `${who} has data of ${theirs}, and ${id} of ${ours}. They never mix: stop the one that is wrong, and move its directory away.`
   return [state, [warn('Rejected', message, 0)]]
 }
@@ -111,8 +111,10 @@ const hearInCluster = (state: AutopilotState, other: Status): Decision => {
   if (other.failureTolerance !== null && other.expelled.includes(incarnation!))
     return [{ ...state, phase: { _tag: 'Expelled' } }, [{ _tag: 'Stop', message: expelledText(id) }]]
   const [next, effects] = expel(state, other.expelled)
-  return next !== state || isRoutine(state, other) ? [next, effects] : wakeNow(state)
+  return next !== state || isRoutine(state, other) ? [next, effects] : reconsider(state)
 }
+
+const reconsider: Rule = (state) => wakeBy(state, state.now + (state.phase._tag === 'Empty' ? gatherMs : 0))
 
 /** Stores those that it did not know, and tells the others at once. */
 const expel = (state: AutopilotState, incarnations: ReadonlyArray<Incarnation>): Decision => {

@@ -7,6 +7,8 @@ export const keptMs = 30_000
 export const probeMs = { eager: 200, patient: 1_000, leader: 2_000, atRest: keptMs / 3 }
 /** A replica probes eagerly for so long. */
 export const eagerForMs = 5_000
+/** An empty replica waits so long for further answers, because they may show data of a second cluster. */
+export const gatherMs = 100
 /** A founder listens for so long before it bootstraps. By then a member with data that it does not know has called. */
 export const graceMs = 1.5 * probeMs.patient
 

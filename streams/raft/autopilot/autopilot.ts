@@ -1,4 +1,16 @@
-import { BehaviorSubject, combineLatest, concatMap, defer, endWith, ignoreElements, type Observable, of, ReplaySubject, type SchedulerLike, switchMap } from 'rxjs'
+import {
+  BehaviorSubject,
+  combineLatest,
+  concatMap,
+  defer,
+  endWith,
+  ignoreElements,
+  type Observable,
+  of,
+  ReplaySubject,
+  type SchedulerLike,
+  switchMap,
+} from 'rxjs'
 import { bootstrapText } from '../../../src/raft/autopilot/bootstrap.js'
 import type { ClusterRecord } from '../../../src/raft/autopilot/clusterRecord.js'
 import { knownTolerance, whyNotReady } from '../../../src/raft/autopilot/diagnosis.js'
@@ -26,7 +38,8 @@ export type Piloted = Drivers['raft'] & { readonly state$: Observable<Server> }
 
 /**
  * Lets a Raft server bootstrap its cluster, join it and heal it (docs/replicas.md). It stands between the server and
- * its sinks: make the server from `network` and `storage`, and give it to `steer`. `src/raft/autopilot/step.ts` decides.
+ * its sinks: make the server from `network` and `storage`, and give it to `steer`. `src/raft/autopilot/step.ts`
+ * decides.
  */
 export class Autopilot {
   private readonly raft$ = new ReplaySubject<Piloted>(1)

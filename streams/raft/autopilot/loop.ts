@@ -1,4 +1,26 @@
-import { type BehaviorSubject, catchError, concatMap, defer, distinctUntilChanged, endWith, filter, first, ignoreElements, map, merge, mergeMap, NEVER, type Observable, of, type SchedulerLike, Subject, switchMap, tap, throwError, timer } from 'rxjs'
+import {
+  type BehaviorSubject,
+  catchError,
+  concatMap,
+  defer,
+  distinctUntilChanged,
+  endWith,
+  filter,
+  first,
+  ignoreElements,
+  map,
+  merge,
+  mergeMap,
+  NEVER,
+  type Observable,
+  of,
+  type SchedulerLike,
+  Subject,
+  switchMap,
+  tap,
+  throwError,
+  timer,
+} from 'rxjs'
 import type { ClusterRecord } from '../../../src/raft/autopilot/clusterRecord.js'
 import type { AutopilotEffect, AutopilotEvent } from '../../../src/raft/autopilot/events.js'
 import type { Repair } from '../../../src/raft/autopilot/healing.js'
@@ -37,12 +59,17 @@ export interface Drivers {
  * The autopilot as the network of its server: it runs while the server is subscribed, and its error stops the server.
  * Each new state goes to `state$`, before its effects are performed.
  *
- *   probed    --d---------     d: by a replica with data
- *   disk      --^---!          the record of its cluster
- *   network   ^-!              without a cluster
- *             ------^-----     of that cluster
+ *   probed    --d 99ms ---------     d: by a replica with data
+ *   disk      --- 99ms ^---!         the record of its cluster
+ *   network   ^-- 99ms !             without a cluster
+ *             --- 99ms ----^----     of that cluster
  */
-export const autopilotLoop = (state$: BehaviorSubject<AutopilotState>, drivers: Drivers, message$: Observable<Message>, user?: NetworkUser): Observable<NetworkEvent> => {
+export const autopilotLoop = (
+  state$: BehaviorSubject<AutopilotState>,
+  drivers: Drivers,
+  message$: Observable<Message>,
+  user?: NetworkUser,
+): Observable<NetworkEvent> => {
   const { raft, port, events, scheduler, sample } = drivers
   const current = (): AutopilotState => ({ ...state$.value, ...sample() })
   const status = (): Status => statusOf(current())
