@@ -23,7 +23,7 @@ const withModulesOfFpTs = (text) =>
   )
 
 /** The sources of fp-ts are not in the package, so no map may name them. */
-const emptyMap = `\n//# sourceMappingURL=data:application/json;base64,${btoa('{"version":3,"sources":[],"mappings":""}')}`
+const emptyMap = `\n//# sourceMappingURL=data:application/json;base64,${btoa('{"version":3,"sources":[""],"mappings":"A"}')}`
 
 const namespace = { in: './src/kv/index.ts', out: 'kvNamespace' }
 

@@ -24,7 +24,9 @@ const marksIn = (statement) => {
   if (ts.isClassDeclaration(statement) && statement.members.some(isMadeAtLoad)) {
     const [, exported = '', declaration] = /^(export )?(.*)$/s.exec(statement.getText())
     const name = statement.name.text
-    return [{ node: statement, marked: `${exported}const ${name} = ${pureCall(`{ ${declaration} return ${name} }`)};` }]
+    // A bundler renames a class that refers to itself.
+    const named = `Object.defineProperty(${name}, 'name', { value: '${name}' })`
+    return [{ node: statement, marked: `${exported}const ${name} = ${pureCall(`{ ${declaration} return ${named} }`)};` }]
   }
   const values = ts.isVariableStatement(statement) ? statement.declarationList.declarations.flatMap((one) => one.initializer ?? []) : []
   return values.filter(mayRunCode).map((node) => ({ node, marked: pureCall(`(${node.getText()})`) }))
