@@ -26,7 +26,8 @@ import { settingsFor, tcpSettings } from '../../streams/raft/network/tcp/options
 import { closeFrame, readClose } from '../../streams/raft/network/tcp/refusal.js'
 import { keepAlive, writtenIn } from '../../streams/raft/network/tcp/keepAlive.js'
 import { admit } from '../../streams/raft/network/inbound.js'
-import { messageIn as pageMessageIn, PageMessage, ServerMessage } from '../../streams/store/page/messages.js'
+import { PageMessage, ServerMessage } from '../../src/store/page/messages.js'
+import { messageIn as pageMessageIn } from '../../streams/store/page/framing.js'
 import { textOf } from '../../streams/store/text.js'
 import {
   encodeSegmentHeader,

@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import * as t from 'io-ts'
 import { sliceText } from '../../streams/api/ws/feed.js'
 import { applyPatches, decline, shallow, slice, type SliceDraft, type Table } from '../../streams/store.js'
-import { type Followed, changed, notYet, received } from '../../streams/store/page/followed.js'
+import { type PageState, changed, loading, received } from '../../streams/store/page/pageState.js'
 import { Reducing, type State } from '../../streams/store/reducing.js'
 import { digestOf, emptyReplica } from '../../streams/store/replica.js'
 import { partsOf, valueOf } from '../../streams/store/text.js'
@@ -120,7 +120,8 @@ it('a table is a map with filters, at a server, after a snapshot, after its patc
   const rules = { reducing, version: 1, migrations: {} }
   const begin = { _tag: 'Begin', version: 1, initial: reducing.initial, logFormat: 3, tables: [['box', 'bookings']] }
   const header = { _tag: 'Snapshot', history: 'h', appliedIndex: 2, version: 1, place: null, reduced: null, parts: 1 } as const
-  const pageOf = (state: State): Followed => received(notYet({}), header, atOnce(partsOf(state, 4)).join(''), reducing.tables)
+  const pageOf = (state: State): PageState =>
+    received(loading({}), { ...header, text: atOnce(partsOf(state, 4)).join('') }, null, reducing.tables)
   fc.assert(
     fc.property(fc.array(command, { maxLength: 30, size: 'max' }), (commands) => {
       let replica = after(rules, emptyReplica(reducing), begin, { _tag: 'Register' })

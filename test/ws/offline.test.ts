@@ -78,7 +78,9 @@ describe('a page that is closed offline', () => {
     const { values } = record(second.optimistic$)
     expect([await second.fates(1), await texts()]).toEqual([['Reduced'], ['sent']])
     expect(Math.max(...values.map((state) => state.notes.length))).toBe(1)
-    expect(second.tap.said.filter(isReduce)).toEqual(first.tap.said.filter(isReduce))
+    expect(second.tap.said.filter(isReduce)).toEqual(
+      first.tap.said.filter(isReduce).map((text) => text.replace('"isRetry":false', '"isRetry":true')),
+    )
   })
 
   it('after the answer was lost: the next page gets that answer, and the reason of a refusal', async () => {
@@ -144,7 +146,7 @@ it('the session, the serial and the bytes are on the disk before they are sent',
   let whenSent = ''
   page.tap.losesSaid = () => ((whenSent = disk), false)
   await page.dispatch(notes.added('a')).result()
-  expect(whenSent).toMatch(/notes\/added[^}]*\}","batch":\{"session":\d+,"proof":"[\w-]+","first":0\}/)
+  expect(whenSent).toMatch(/notes\/added[^}]*\}","batch":\{"session":\d+,"proof":"[\w-]+","first":0,"after":\d+\}/)
 })
 
 it('each tab sends its own commands, and one tab takes those of a tab that is closed', async () => {

@@ -1,6 +1,6 @@
 import type { SchedulerLike } from 'rxjs'
 import { diff } from '../../store/diff.js'
-import type { BatchName, LogPosition } from '../../store/page/messages.js'
+import type { BatchName, LogPosition } from '../../../src/store/page/messages.js'
 import type { State } from '../../store/reducing.js'
 import type { Replica } from '../../store/replica.js'
 import { stateTextOf } from '../../store/text.js'

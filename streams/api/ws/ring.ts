@@ -1,4 +1,4 @@
-import type { LogPosition } from '../../store/page/messages.js'
+import type { LogPosition } from '../../../src/store/page/messages.js'
 
 interface Item<Change> {
   readonly place: LogPosition

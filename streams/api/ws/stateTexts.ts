@@ -1,6 +1,6 @@
 import { concat, defer, finalize, map, NEVER, type Observable, type SchedulerLike, shareReplay } from 'rxjs'
 import { inTimeSlices } from '../../raft/stateMachine/inTimeSlices.js'
-import type { LogPosition } from '../../store/page/messages.js'
+import type { LogPosition } from '../../../src/store/page/messages.js'
 import type { Replica } from '../../store/replica.js'
 import { partsOf } from '../../store/text.js'
 import type { Ring } from './ring.js'

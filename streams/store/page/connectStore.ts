@@ -9,9 +9,9 @@ import { Outbox } from '../outbox.js'
 import { type ExternalStore, externalStore, untilStopped, type Reading, readingOf } from '../reading.js'
 import { Reducing } from '../reducing.js'
 import type { AnySlice, Command, CommandTypeOf, StateOf } from '../slice.js'
-import { type Followed, hasBatch, notYet } from './followed.js'
+import { type PageState, hasBatch, loading } from './pageState.js'
 import { type Connection, PageConnection } from './connection.js'
-import type { RestoredCommand, Visit } from './offline/visit.js'
+import type { RestoredCommand, PageJournal } from './offline/types.js'
 import { type ConnectOptions, tunedConnect } from './options.js'
 import { Cut } from './socket.js'
 import { type PageStatus, statusOf } from './status.js'
@@ -66,37 +66,36 @@ export const connectStore = <Slices extends Readonly<Record<string, AnySlice>>>(
   record('slices', slices)
   const { scheduler } = tuned
   const reducing = new Reducing(slices)
-  const followed$ = new BehaviorSubject<Followed>(notYet(reducing.initial, offline?.user))
+  const page$ = new BehaviorSubject<PageState>(loading(reducing.initial, offline?.user))
   const stopped$ = new AsyncSubject<void>()
   const onOtherUser = (user: string | null): void => {
-    if (offline === undefined) return outbox.abandon('The page has another user now.')
+    if (offline === undefined) return outbox.event$.next({ _tag: 'UserChanged' })
     throw new Cut(`The token is that of the user ${JSON.stringify(user)}, and \`offline\` names ${JSON.stringify(offline.user)}.`, true)
   }
   const close = async (): Promise<void> => {
     stopped$.next()
     stopped$.complete()
-    const closing = visit?.close()
+    const closing = journal?.close()
     outbox.stop('The page was closed.')
     await closing
   }
-  const connection = new PageConnection({ ...tuned, followed$, reducing, onOtherUser })
+  const connection = new PageConnection({ ...tuned, page$, reducing, onOtherUser, store: (batch) => journal?.store(batch) ?? of(null) })
   const { connection$, execute } = connection
-  const isFollowing = (): boolean => connection$.value._tag === 'Following'
-  const visit: Visit | undefined = offline?.visit({ followed$, reducing, scheduler, maxPending, outbox: () => outbox, isFollowing, close })
+  const journal: PageJournal | undefined = offline?.journal({ page$, reducing, scheduler, maxPending, outbox: () => outbox, close })
   const maxCommandBytes = (): number => connection.maxCommandBytes
-  const outbox: Outbox<Followed> = new Outbox({
+  const outbox: Outbox<PageState> = new Outbox({
     execute,
-    journal: visit,
-    replica$: followed$,
+    journal,
+    replica$: page$,
     isReduced: hasBatch,
     reducing,
     scheduler,
     maxPending,
     maxCommandBytes,
   })
-  const reading = readingOf({ store$: followed$, stopped$, outbox, reducing }) as Reading<StateOf<Slices>>
-  const status = statusOf({ followed$, outbox, unsaved$: visit?.unsaved$ })
-  const ready$: Observable<unknown> = visit?.run$ ?? of(null)
+  const reading = readingOf({ store$: page$, stopped$, outbox, reducing }) as Reading<StateOf<Slices>>
+  const status = statusOf({ page$, outbox, unsaved$: journal?.unsaved$ })
+  const ready$: Observable<unknown> = journal?.ready$ ?? of(null)
   const initialConnection: Connection = { _tag: 'Connecting', url: tuned.urls[0]! }
   ready$
     .pipe(
@@ -110,7 +109,7 @@ export const connectStore = <Slices extends Readonly<Record<string, AnySlice>>>(
     connection: externalStore(connection$, () => connection$.value, initialConnection),
     status$: untilStopped(status.status$, stopped$),
     status: status.store,
-    restored$: untilStopped(visit?.restored$ ?? EMPTY, stopped$),
+    restored$: untilStopped(journal?.restored$ ?? EMPTY, stopped$),
     dispatch: (command: Command, how?: WaitOptions) =>
       outbox.add(reducing.checkedAtPage(command, maxCommandBytes()), signalAtPage(how)) as Dispatched<never, never>,
     close: () => void close(),

@@ -1,18 +1,34 @@
-import { BehaviorSubject, catchError, concatMap, defer, EMPTY, filter, map, type Observable, of, Subject, switchMap, take } from 'rxjs'
-import { sessionId } from '../../../src/service/ids.js'
+import {
+  BehaviorSubject,
+  catchError,
+  defer,
+  EMPTY,
+  ignoreElements,
+  map,
+  merge,
+  mergeMap,
+  type Observable,
+  of,
+  Subject,
+  switchMap,
+  take,
+  tap,
+  timer,
+} from 'rxjs'
 import { newestLogFormat } from '../../../src/store/entry.js'
+import type { Batch, BatchId } from '../../../src/store/outbox.js'
+import { type ClientEffect, type ClientEvent, connecting, stepClient } from '../../../src/store/page/client.js'
+import type { Answer, Hello, Welcome } from '../../../src/store/page/messages.js'
 import { repeatAfter } from '../../base/rx/repeating.js'
+import { transitions } from '../../base/rx/transitions.js'
 import { Backoff } from '../../raft/network/tcp/backoff.js'
-import type { Executed } from '../executor.js'
-import type { Refused, Send } from '../outbox.js'
+import type { Pending, Send } from '../outbox.js'
 import type { Reducing } from '../reducing.js'
-import type { StoreResult } from '../replica.js'
 import { textOf } from '../text.js'
-import { changed, type Followed, notYet, received } from './followed.js'
-import type { Answer, PageMessage } from './messages.js'
-import type { ConnectTuning, PageSocket } from './options.js'
-import { Reader, type ServerUpdate, type Welcome } from './reader.js'
-import { Cut, cutBySilence, textsFrom } from './socket.js'
+import { reader } from './framing.js'
+import type { ConnectTuning } from './options.js'
+import { changed, loading, type PageState, received } from './pageState.js'
+import { Cut, textsFrom } from './socket.js'
 
 /**
  * The state of a page's connection to the servers.
@@ -32,30 +48,25 @@ export interface PageConnectionOptions extends Omit<ConnectTuning, 'maxPending'>
    * Is called if a server names another user than the page had, before the state is dropped. It throws to refuse that.
    */
   readonly onOtherUser: (user: string | null) => void
+  /** Emits when the batch may be sent. */
+  readonly store: (batch: Batch<Pending>) => Observable<unknown>
   readonly urls: ReadonlyArray<string>
-  readonly followed$: BehaviorSubject<Followed>
+  readonly page$: BehaviorSubject<PageState>
   readonly reducing: Reducing
 }
 
-/** A server that is silent for so many heartbeats is lost. */
-const heartbeats = 3
-
-/** A connection on which the page was let in. */
-interface Open {
-  readonly socket: PageSocket
-  readonly answer$: Subject<Answer>
-}
-
-/** The page's way to the servers: one connection at a time, and after each cut another one. */
+/** The page's way to the servers: it runs `stepClient` for one connection at a time, and after each cut for another. */
 export class PageConnection {
   readonly connection$: BehaviorSubject<Connection>
   /** The longest entry that the last server takes. */
   maxCommandBytes = Number.MAX_SAFE_INTEGER
-  private readonly open$ = new BehaviorSubject<Open | null>(null)
+  private readonly outgoing$ = new Subject<string>()
+  private readonly answer$ = new Subject<Answer>()
   private readonly backoff: Backoff
-  private session: { readonly id: number; readonly proof: string | null } | null = null
-  /** The proof of a session of a former history. Another page may have a session of that name now. */
-  private formerProof: string | null | undefined
+  private lastBatch: BatchId | undefined
+  /** The session that the present server was told last. Its snapshots speak of that one. */
+  private session: number | null = null
+  private acknowledgedIndex = 0
   private turn: number
 
   constructor(private readonly options: PageConnectionOptions) {
@@ -67,94 +78,92 @@ export class PageConnection {
   }
 
   /** Follows the servers until it is unsubscribed. Emits nothing. */
-  readonly run$: Observable<never> = defer(() => this.follow()).pipe(repeatAfter(() => this.backoff.nextMs(), this.options.scheduler))
+  readonly run$: Observable<never> = defer(() => this.follow(this.options.urls[this.turn]!)).pipe(
+    catchError((error: unknown) => this.lost(error)),
+    repeatAfter(() => this.backoff.nextMs(), this.options.scheduler),
+  )
 
-  /**
-   * Sends an entry over each connection until one has answered. The answer waits for the state in which it is true: a
-   * server may answer before its changes arrive.
-   */
+  /** Sends an entry over each connection, until one has answered. */
   readonly execute: Send = (entry, track, batch) =>
     defer(() => {
-      let isSent = batch?.wasSent === true
-      track?.(isSent)
-      if (batch !== undefined) this.session = { id: batch.name.session, proof: batch.name.proof }
-      const send = ({ socket, answer$ }: Open): Observable<Answer> => {
-        const wasSent = isSent
-        isSent = true
+      let tries = batch?.isRestored === true ? 1 : 0
+      track?.(tries > 0)
+      this.lastBatch = batch?.id
+      const send = (): void => {
         track?.(true)
-        socket.send(`{"_tag":"Propose","proof":${JSON.stringify(this.session?.proof ?? null)},"entry":${entry}}`)
-        return answer$.pipe(map((answer) => ({ ...answer, isUnsure: answer.isUnsure || wasSent })))
+        this.session = batch?.id.session ?? null
+        this.outgoing$.next(
+          `{"_tag":"Propose","proof":${JSON.stringify(batch?.id.proof ?? null)},"isRetry":${tries++ > 0},"entry":${entry}}`,
+        )
       }
-      return this.open$.pipe(
-        switchMap((open) => (open === null ? EMPTY : (batch?.stored$ ?? of(null)).pipe(switchMap(() => send(open))))),
+      const sending$ = this.connection$.pipe(
+        switchMap(({ _tag }) => (_tag !== 'Following' ? EMPTY : batch === undefined ? of(null) : this.options.store(batch))),
+        tap(send),
+        ignoreElements(),
+      )
+      return merge(this.answer$, sending$).pipe(
         take(1),
-        concatMap((answer) => this.whenSeen(answer)),
+        map(({ result, isUnsure }) => ({ result, isUnsure: isUnsure || tries > 1 })),
       )
     })
 
-  private whenSeen({ result, isUnsure }: Answer): Observable<Executed<StoreResult | Refused>> {
-    const { followed$ } = this.options
-    const { history } = followed$.value
-    const isSeen = (now: Followed): boolean => result._tag !== 'Reduced' || now.appliedIndex >= result.index || now.history !== history
-    return followed$.pipe(
-      filter(isSeen),
-      take(1),
-      map(() => ({ isUnsure, result: 'session' in result ? { ...result, session: sessionId(result.session) } : result })),
-    )
-  }
-
-  /** One connection, from its beginning to its end. */
-  private follow(): Observable<never> {
-    const { urls, webSocket, connectTimeoutMs, scheduler } = this.options
-    const url = urls[this.turn]!
-    let patienceMs = connectTimeoutMs
-    let socket: PageSocket | undefined
-    const answer$ = new Subject<Answer>()
-    const open = (): void => {
-      if (this.open$.value !== null) return
-      this.open$.next({ socket: socket!, answer$ })
-      this.connection$.next({ _tag: 'Following', url })
-    }
-    const reader = new Reader((message) => {
-      if (message._tag === 'Welcome') patienceMs = heartbeats * message.heartbeatMs
-      if (message._tag === 'Welcome' ? this.welcome(message) : this.hear(message, answer$)) open()
-    })
-    const greet = (token: string | null) => (opened: PageSocket) => {
-      socket = opened
-      opened.send(textOf(this.hello(token)))
-    }
+  /** One connection. It fails with the reason of its end. */
+  private follow(url: string): Observable<never> {
+    const { page$, webSocket, connectTimeoutMs, scheduler } = this.options
     this.connection$.next({ _tag: 'Connecting', url })
-    return this.token().pipe(
-      switchMap((token) => textsFrom(() => new webSocket(url), greet(token))),
-      cutBySilence(() => patienceMs, scheduler),
-      concatMap((text) => this.read(reader, text)),
-      catchError((error: unknown) => this.lost(error)),
+    const timeoutMs$ = new BehaviorSubject(connectTimeoutMs)
+    const timedOut$ = timeoutMs$.pipe(
+      switchMap((ms) => timer(ms, scheduler)),
+      map((): ClientEvent => ({ _tag: 'TimedOut' })),
+    )
+    const message$ = this.token().pipe(
+      switchMap((token) =>
+        textsFrom(
+          () => new webSocket(url),
+          () => textOf(this.hello(token)),
+          this.outgoing$,
+        ),
+      ),
+      catchError(asCut),
+      tap(() => this.connection$.value._tag === 'Following' && this.backoff.reset()),
+      map(reader()),
+    )
+    return merge(timedOut$, message$).pipe(
+      transitions(stepClient, connecting(page$.value, this.acknowledgedIndex)),
+      tap(([state]) => (this.acknowledgedIndex = state.acknowledgedIndex)),
+      mergeMap(([, effects]) => effects),
+      tap((effect) => (effect._tag === 'ArmTimer' ? timeoutMs$.next(effect.ms) : this.perform(effect, url))),
+      ignoreElements(),
     )
   }
 
-  /** True if the page has its state already. A server of an older release does not say whether a snapshot follows. */
-  private welcome({ maxCommandBytes, user = null, isResumed = true }: Welcome): boolean {
-    const { followed$, reducing, onOtherUser } = this.options
-    const known = followed$.value.user
-    if (known !== undefined && known !== user) {
-      onOtherUser(user)
-      this.session = null
+  private perform(effect: Exclude<ClientEffect, { readonly _tag: 'ArmTimer' }>, url: string): void {
+    const { page$, reducing } = this.options
+    switch (effect._tag) {
+      case 'Welcome':
+        return this.welcome(effect)
+      case 'Snapshot':
+        this.backoff.reset()
+        // In another history, another page may have a session of that name.
+        if (effect.history !== (page$.value.history ?? effect.history)) [this.session, this.lastBatch] = [null, undefined]
+        return page$.next(received(page$.value, effect, this.session, reducing.tables))
+      case 'Changes':
+        return page$.next(changed(page$.value, effect.changes, this.session, reducing.tables))
+      case 'Answer':
+        return this.answer$.next(effect)
+      case 'Follow':
+        return this.connection$.next({ _tag: 'Following', url })
+      case 'Leave':
+        throw new Cut(effect.reason)
     }
-    this.maxCommandBytes = maxCommandBytes
-    if (known !== user) followed$.next(notYet(reducing.initial, user))
-    return isResumed && followed$.value.phase === 'Received'
   }
 
-  private read(reader: Reader, text: string): Observable<never> {
-    const { followed$ } = this.options
-    try {
-      reader.read(text)
-    } catch (error) {
-      // It would go wrong again after the same changes: begin with a snapshot.
-      followed$.next({ ...followed$.value, place: null })
-      throw error
-    }
-    return EMPTY
+  private welcome({ maxCommandBytes, user = null }: Welcome): void {
+    const { page$, reducing, onOtherUser } = this.options
+    const known = page$.value
+    if (known.user !== user && known.phase !== 'Unidentified') onOtherUser(user)
+    this.maxCommandBytes = maxCommandBytes
+    if (known.user !== user || known.phase === 'Unidentified') page$.next(loading(reducing.initial, user))
   }
 
   private token(): Observable<string | null> {
@@ -162,38 +171,34 @@ export class PageConnection {
     if (typeof token !== 'function') return of(token)
     return defer(async () => {
       const found = (await token()) ?? null
-      if (found !== null && typeof found !== 'string') throw new Cut('The function `token` must return a text, or null.')
+      if (found !== null && typeof found !== 'string') throw new Error('The function `token` must return a text, or null.')
       return found
     })
   }
 
-  private hello(token: string | null): PageMessage {
-    const { followed$, reducing } = this.options
-    const { history, place } = followed$.value
-    const has = history === null || place === null ? null : { history, place }
-    const { id: session = null, proof = null } = this.session ?? {}
+  /** No entry has term 0. So with that term the server catches up with the page, and then sends a snapshot. */
+  private hello(token: string | null): Hello {
+    const { page$, reducing } = this.options
+    const { history, place, appliedIndex } = page$.value
+    const has = history === null ? null : { history, place: place ?? { index: appliedIndex, term: 0 } }
+    const { session = null, proof = null } = this.lastBatch ?? {}
+    this.session = session
     return { _tag: 'Hello', format: 1, token, session, has, proof, slices: Object.keys(reducing.initial), logFormat: newestLogFormat }
   }
 
-  /** True if the message has brought the state. */
-  private hear(message: ServerUpdate, answer$: Subject<Answer>): boolean {
-    const { followed$, reducing } = this.options
-    this.backoff.reset()
-    const { history } = followed$.value
-    if (message._tag === 'Snapshot' && history !== null && history !== message.history) this.formerProof = this.session?.proof
-    const session = this.session === null || this.session.proof === this.formerProof ? null : this.session.id
-    if (message._tag === 'Snapshot') followed$.next(received(followed$.value, message, message.text, reducing.tables))
-    if (message._tag === 'Changes') followed$.next(changed(followed$.value, message.changes, session, reducing.tables))
-    if (message._tag === 'Answer') answer$.next(message)
-    return message._tag === 'Snapshot'
-  }
-
   private lost(error: unknown): Observable<never> {
-    const { urls } = this.options
+    const { page$, urls } = this.options
     this.turn = (this.turn + 1) % urls.length
-    this.open$.next(null)
-    if (error instanceof Cut && error.isRefused) this.backoff.exhaust()
-    this.connection$.next({ _tag: 'Waiting', reason: error instanceof Error ? error.message : String(error) })
+    // A message that could not be read or applied would fail again after the same changes: begin with a snapshot.
+    if (!(error instanceof Cut)) page$.next({ ...page$.value, place: null })
+    else if (error.isRefused) this.backoff.exhaust()
+    this.connection$.next({ _tag: 'Waiting', reason: reasonOf(error) })
     return EMPTY
   }
+}
+
+const reasonOf = (error: unknown): string => (error instanceof Error ? error.message : String(error))
+
+const asCut = (error: unknown): never => {
+  throw error instanceof Cut ? error : new Cut(reasonOf(error))
 }

@@ -3,7 +3,7 @@ import { check, fn, scheduler, span, text, webSocketUrl, whole } from '../../bas
 import { withDefaults } from '../../base/options/given.js'
 import { InvalidOption } from '../../base/options/invalidOption.js'
 import { defaultClock, withClock } from '../../base/time/defaultClock.js'
-import type { OfflineStorage } from './offline/visit.js'
+import type { OfflineStorage } from './offline/types.js'
 import type { AnySlice } from '../slice.js'
 
 /** The part of a `WebSocket` that a page needs. That of browsers has it, and so has that of the package `ws`. */
@@ -88,7 +88,7 @@ export const tunedConnect = <Slices extends Readonly<Record<string, AnySlice>>>(
   const urls = typeof url === 'string' ? [url] : url
   if (!Array.isArray(urls) || urls.length === 0) throw new InvalidOption('url', 'must be an address, or an array with some')
   for (const one of urls) webSocketUrl('url', one)
-  if (offline !== undefined && typeof (offline as Partial<OfflineStorage> | null)?.visit !== 'function')
+  if (offline !== undefined && typeof (offline as Partial<OfflineStorage> | null)?.journal !== 'function')
     throw new InvalidOption('offline', 'must be made by `offlineStorage({ name, user })`')
   if (tuning.webSocket === undefined)
     throw new InvalidOption('webSocket', 'must be given, because this platform has none: in Node 20, `WebSocket` of the package ws')

@@ -1,16 +1,5 @@
-import {
-  concat,
-  concatMap,
-  defer,
-  type MonoTypeOperatorFunction,
-  Observable,
-  of,
-  type SchedulerLike,
-  startWith,
-  switchMap,
-  timer,
-} from 'rxjs'
-import { closeCodes } from './messages.js'
+import { Observable } from 'rxjs'
+import { closeCodes } from '../../../src/store/page/messages.js'
 import type { PageSocket } from './options.js'
 
 /** A connection that has ended, with a sentence that says why. */
@@ -26,35 +15,20 @@ export class Cut extends Error {
 /**
  * The texts that arrive. Subscribing connects, unsubscribing closes. It fails with a `Cut` when the connection ends.
  */
-export const textsFrom = (connect: () => PageSocket, greet: (socket: PageSocket) => void): Observable<string> =>
+export const textsFrom = (connect: () => PageSocket, hello: () => string, outgoing$: Observable<string>): Observable<string> =>
   new Observable((subscriber) => {
     const socket = connect()
-    socket.addEventListener('open', () => greet(socket))
-    socket.addEventListener('message', ({ data }) => subscriber.next(String(data)))
-    socket.addEventListener('error', () => undefined) // `close` follows, and has the reason.
-    socket.addEventListener('close', ({ code, reason }) => {
+    const cut = (code: number, reason = ''): void => {
       const isRefused = code === closeCodes.tokenRefused || code === closeCodes.pageRefused
       subscriber.error(new Cut(reason === '' ? `The connection was cut (${code}).` : reason, isRefused))
-    })
+    }
+    subscriber.add(outgoing$.subscribe((text) => socket.send(text)))
+    socket.addEventListener('open', () => subscriber.closed || socket.send(hello()))
+    socket.addEventListener('message', ({ data }) => subscriber.next(String(data)))
+    socket.addEventListener('error', () => cut(abnormalClosure)) // In Node 22, no `close` may follow.
+    socket.addEventListener('close', ({ code, reason }) => cut(code, reason))
     return () => socket.close()
   })
 
-/**
- * Fails with a `Cut` after a silence. `patienceMs` is asked anew after each text.
- *
- *   texts    --a--b---------
- *   result   --a--b----#        with a patience of 5
- */
-export const cutBySilence =
-  (patienceMs: () => number, scheduler: SchedulerLike): MonoTypeOperatorFunction<string> =>
-  (text$) => {
-    const silence$ = defer(() => timer(patienceMs(), scheduler)).pipe(
-      concatMap(() => {
-        throw new Cut('The server is silent.')
-      }),
-    )
-    return text$.pipe(
-      startWith(null),
-      switchMap((text) => (text === null ? silence$ : concat(of(text), silence$))),
-    )
-  }
+/** The close code of RFC 6455, §7.4.1. */
+const abnormalClosure = 1006

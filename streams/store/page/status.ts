@@ -2,7 +2,7 @@ import { type BehaviorSubject, distinctUntilChanged, EMPTY, map, merge, type Obs
 import type { Outbox } from '../outbox.js'
 import { type ExternalStore, externalStore } from '../reading.js'
 import { shallow } from '../shallow.js'
-import type { Followed } from './followed.js'
+import type { PageState } from './pageState.js'
 
 /**
  * The phase, the user and the pending commands of a page.
@@ -12,10 +12,10 @@ import type { Followed } from './followed.js'
  */
 export interface PageStatus {
   /**
-   * The source of the state. `Loading`: it is only the initial one. `Restored`: an earlier visit has stored it.
+   * The source of the state. `Loading`: it is only the initial one. `Restored`: an earlier page has stored it.
    * `Received`: a server has sent it.
    */
-  readonly phase: Followed['phase']
+  readonly phase: 'Loading' | 'Restored' | 'Received'
   /** The id of the page's user. Null if it has none, or none is known yet. */
   readonly user: string | null
   /** The number of commands that have not ended. */
@@ -25,24 +25,29 @@ export interface PageStatus {
 }
 
 export interface StatusOptions {
-  readonly followed$: BehaviorSubject<Followed>
-  readonly outbox: Pick<Outbox<Followed>, 'changed$' | 'size'>
+  readonly page$: BehaviorSubject<PageState>
+  readonly outbox: Pick<Outbox<PageState>, 'changed$' | 'size'>
   /** Undefined if nothing is stored. */
   readonly unsaved$: BehaviorSubject<number> | undefined
 }
 
 export const statusOf = ({
-  followed$,
+  page$,
   outbox,
   unsaved$,
 }: StatusOptions): { readonly status$: Observable<PageStatus>; readonly store: ExternalStore<PageStatus> } => {
   let last: PageStatus | undefined
   const present = (): PageStatus => {
-    const { phase, user = null } = followed$.value
-    const status = { phase, user, pending: outbox.size, isSaved: outbox.size === 0 || unsaved$?.value === 0 }
+    const { phase, user } = page$.value
+    const status = {
+      phase: phase === 'Unidentified' ? 'Loading' : phase,
+      user,
+      pending: outbox.size,
+      isSaved: outbox.size === 0 || unsaved$?.value === 0,
+    }
     return last !== undefined && shallow(last, status) ? last : (last = status)
   }
   const saved$: Observable<unknown> = unsaved$ ?? EMPTY
-  const status$ = merge(followed$, outbox.changed$, saved$).pipe(map(present), distinctUntilChanged())
+  const status$ = merge(page$, outbox.changed$, saved$).pipe(map(present), distinctUntilChanged())
   return { status$, store: externalStore(status$, present, present()) }
 }

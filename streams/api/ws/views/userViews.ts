@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
-import type { BatchName, LogPosition } from '../../../store/page/messages.js'
+import type { BatchName, LogPosition } from '../../../../src/store/page/messages.js'
 import type { StoreParts } from '../../../store/parts.js'
 import type { State } from '../../../store/reducing.js'
 import type { Replica } from '../../../store/replica.js'

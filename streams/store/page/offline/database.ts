@@ -1,11 +1,20 @@
 import * as t from 'io-ts'
-import { concat, firstValueFrom, lastValueFrom, type Observable, of, switchMap } from 'rxjs'
-import { connected } from '../../../raft/storage/indexedDb/browser.js'
+import {
+  firstValueFrom,
+  lastValueFrom,
+  type MonoTypeOperatorFunction,
+  Observable,
+  type SchedulerLike,
+  throwError,
+  timeout,
+  timer,
+} from 'rxjs'
+import { connected, Unanswered } from '../../../raft/storage/indexedDb/browser.js'
 import { type Change, type Range, type Records, remove } from '../../../raft/storage/records/records.js'
 import { utf8 } from '../../../raft/wire/codec.js'
 import { isBytes } from '../../../../src/store/plain.js'
 import { stateTextOf } from '../../text.js'
-import { messageIn } from '../messages.js'
+import { messageIn } from '../framing.js'
 
 /*
  * The records of one user, as JSON:
@@ -28,6 +37,11 @@ export const StoredState = t.type({
   shape: t.number,
   version: t.number,
   reduced: t.union([t.type({ session: t.number, serial: t.number }), t.null]),
+  /** Older releases have none. */
+  recent: t.union([
+    t.type({ after: t.number, batches: t.readonlyArray(t.type({ session: t.number, serial: t.number, index: t.number })) }),
+    t.undefined,
+  ]),
   state: t.UnknownRecord,
   /** The paths of its tables. Older releases have none. */
   tables: t.union([t.readonlyArray(t.readonlyArray(t.string)), t.undefined]),
@@ -38,8 +52,11 @@ export const StoredRow = t.tuple([t.string, t.unknown])
 export const StoredCommand = t.type({
   /** The bytes that are sent. */
   text: t.string,
-  /** Null: no server has it. */
-  batch: t.union([t.type({ session: t.number, proof: t.union([t.string, t.null]), first: t.number }), t.null]),
+  /** Null: no server has it. Older releases write no `after`. */
+  batch: t.union([
+    t.type({ session: t.number, proof: t.union([t.string, t.null]), first: t.number, after: t.union([t.number, t.undefined]) }),
+    t.null,
+  ]),
 })
 export type StoredCommand = t.TypeOf<typeof StoredCommand>
 
@@ -64,9 +81,19 @@ export const valueIn = <T>(codec: t.Type<T, unknown>, record: unknown): T | null
 export const write = (records: Records, changes: ReadonlyArray<Change>): Promise<unknown> =>
   lastValueFrom(records.change(changes), { defaultValue: null })
 
-/** Opens the database for one request. */
-export const once = <T>(name: string, request: (records: Records) => Observable<T>): Promise<T | null> =>
-  firstValueFrom(connected(name).pipe(switchMap((records) => concat(request(records), of(null)))))
+/** How long the database may take to answer. A transaction has one more millisecond for each change. */
+const answerMs = 5_000
+
+export const inTime = <T>(scheduler: SchedulerLike): MonoTypeOperatorFunction<T> =>
+  timeout({ first: answerMs, scheduler, with: () => throwError(() => new Unanswered(false)) })
+
+/** The records, while it is subscribed to. The opening and each request fail if they hang. */
+export const database = (name: string, scheduler: SchedulerLike, onDeleted?: () => void): Observable<Records> =>
+  connected(name, { deadline: (changes) => timer(answerMs + changes, scheduler), onDeleted }).pipe(inTime(scheduler))
+
+/** True if the connection hangs, or the browser has closed it. Safari says that with an `UnknownError`. */
+export const isLost = (error: unknown): boolean =>
+  error instanceof Unanswered || ['InvalidStateError', 'UnknownError'].includes((error as Error | null)?.name ?? '')
 
 interface Deleting {
   readonly error: Error
@@ -75,9 +102,11 @@ interface Deleting {
 }
 
 /** The connections of other tabs close by themselves. */
-export const deleteDatabase = (name: string): Promise<void> =>
-  new Promise((resolve, reject) => {
+export const deleteDatabase = (name: string, scheduler: SchedulerLike): Promise<void> => {
+  const deleted$ = new Observable<void>((subscriber) => {
     const request = (globalThis as unknown as { indexedDB: { deleteDatabase(name: string): Deleting } }).indexedDB.deleteDatabase(name)
-    request.onsuccess = () => resolve()
-    request.onerror = () => reject(request.error)
+    request.onsuccess = () => subscriber.next()
+    request.onerror = () => subscriber.error(request.error)
   })
+  return firstValueFrom(deleted$.pipe(inTime(scheduler)))
+}

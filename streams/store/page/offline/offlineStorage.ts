@@ -1,11 +1,13 @@
+import { firstValueFrom, switchMap } from 'rxjs'
 import { check, fn, orNull, record, text, whole } from '../../../base/options/checks.js'
 import { withDefaults } from '../../../base/options/given.js'
 import { InvalidOption } from '../../../base/options/invalidOption.js'
+import { defaultClock } from '../../../base/time/defaultClock.js'
 import { warn } from '../../../base/warn.js'
 import { checkUser } from '../../batch.js'
-import { allCommands, deleteDatabase, once } from './database.js'
-import { TabVisit } from './tabVisit.js'
-import type { OfflineStorage, VisitingPage } from './visit.js'
+import { allCommands, database, deleteDatabase } from './database.js'
+import { TabJournal } from './tabJournal.js'
+import type { OfflineStorage, OfflinePage } from './types.js'
 
 /** The options of `offlineStorage`. */
 export interface OfflineOptions {
@@ -36,19 +38,21 @@ export const offlineStorage = (options: OfflineOptions): OfflineStorage => {
   check<OfflineOptions>(tuned, { name: text, user: orNull(checkUser), version: whole(), onTrouble: fn })
   const { user, version, onTrouble } = tuned
   const name = `rxraft page ${JSON.stringify([tuned.name, user])}`
-  const pages = new Set<VisitingPage>()
+  const pages = new Set<OfflinePage>()
   return {
     user,
-    visit: (page) => {
-      const visit = new TabVisit(page, { name, version, onTrouble })
+    journal: (page) => {
+      const journal = new TabJournal(page, { name, version, onTrouble })
       pages.add(page)
-      visit.closed$.subscribe(() => pages.delete(page))
-      return visit
+      journal.closed$.subscribe(() => pages.delete(page))
+      return journal
     },
     erase: async () => {
+      const scheduler = [...pages][0]?.scheduler ?? defaultClock
       await Promise.all([...pages].map((page) => page.close()))
-      const commands = await once(name, (records) => records.within(allCommands)).catch(() => null)
-      await deleteDatabase(name)
+      const commands$ = database(name, scheduler).pipe(switchMap((records) => records.within(allCommands)))
+      const commands = await firstValueFrom(commands$).catch(() => null)
+      await deleteDatabase(name, scheduler)
       return commands?.length ?? 0
     },
   }

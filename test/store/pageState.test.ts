@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import { sessionId } from '../../src/service/ids.js'
-import { changed, hasBatch, notYet } from '../../streams/store/page/followed.js'
+import { changed, hasBatch, loading } from '../../streams/store/page/pageState.js'
 import { Reducing } from '../../streams/store/reducing.js'
 import { counter } from './cluster.js'
 
@@ -13,7 +13,7 @@ const changeOf = (index: number, session: number, serial: number) => ({
 
 describe('the state of a page', () => {
   it('has the batches of its own session up to the last one that came, and none of a new session', () => {
-    const before = notYet(reducing.initial)
+    const before = loading(reducing.initial)
     expect(hasBatch(before, sessionId(3), 0)).toBe(false)
     const after = changed(before, [changeOf(5, 3, 0), changeOf(6, 3, 4), changeOf(7, 8, 9)], 3)
     expect(after).toMatchObject({ appliedIndex: 7, state: { counter: 7 } })

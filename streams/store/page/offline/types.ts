@@ -1,9 +1,10 @@
 import type { BehaviorSubject, Observable, SchedulerLike } from 'rxjs'
 import type { StoreCommand } from '../../../../src/store/entry.js'
+import type { Batch } from '../../../../src/store/outbox.js'
 import type { DispatchEvent } from '../../dispatch.js'
-import type { Journal, Outbox } from '../../outbox.js'
+import type { Journal, Outbox, Pending } from '../../outbox.js'
 import type { Reducing } from '../../reducing.js'
-import type { Followed } from '../followed.js'
+import type { PageState } from '../pageState.js'
 
 /*
  * The seam between `connectStore` and `offlineStorage`. It has only types, so a page without the option loads none of
@@ -20,11 +21,12 @@ export interface OfflineStorage {
   readonly user: string | null
   /**
    * Closes the pages that use this object, and deletes all that is stored for its user. Other tabs of the user store
-   * nothing more. Resolves with the number of pending commands that were deleted.
+   * nothing more. Resolves with the number of pending commands that were deleted. Rejects if the database does not
+   * answer.
    */
   erase(): Promise<number>
   /** @internal */
-  visit(page: VisitingPage): Visit
+  journal(page: OfflinePage): PageJournal
 }
 
 /** How a command ended that a closed page had left. */
@@ -34,25 +36,24 @@ export interface RestoredCommand {
   readonly event: DispatchEvent
 }
 
-export interface VisitingPage {
-  readonly followed$: BehaviorSubject<Followed>
+export interface OfflinePage {
+  readonly page$: BehaviorSubject<PageState>
   readonly reducing: Reducing
   readonly scheduler: SchedulerLike
   readonly maxPending: number
-  readonly outbox: () => Pick<Outbox<Followed>, 'adopt' | 'size'>
-  readonly isFollowing: () => boolean
+  readonly outbox: () => Pick<Outbox<PageState>, 'restore' | 'event$' | 'size'>
   readonly close: () => Promise<void>
 }
 
 /** One page's use of the storage, from its opening to its end. */
-export interface Visit extends Journal {
-  /**
-   * Restores the state and the commands. Emits once when that is done or has failed, and then keeps the state stored.
-   */
-  readonly run$: Observable<unknown>
+export interface PageJournal extends Journal {
+  /** Emits once, when the state and the commands are restored, or that has failed. */
+  readonly ready$: Observable<unknown>
   readonly restored$: Observable<RestoredCommand>
   /** The number of pending commands that are not stored. */
   readonly unsaved$: BehaviorSubject<number>
+  /** Stores the serials of a batch. Emits when no other page could send its commands under other serials. */
+  store(batch: Batch<Pending>): Observable<unknown>
   /** Stores what is left. Then another page may take the commands. */
   close(): Promise<void>
 }

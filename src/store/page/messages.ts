@@ -1,6 +1,5 @@
 import * as t from 'io-ts'
-import { Reduce, Register, Reply } from '../../../src/store/entry.js'
-import { valueOf } from '../text.js'
+import { Reduce, Register, Reply } from '../entry.js'
 
 /*
  * The messages between a page and its server, as JSON with the bytes of `textOf`:
@@ -35,9 +34,15 @@ export const PageMessage = t.union([
     t.partial({ slices: t.array(t.string), proof: t.union([t.string, t.null]), logFormat: t.number }),
   ]),
   /** Proposes an entry. The proof shows that the session is the page's own. */
-  t.type({ _tag: t.literal('Propose'), entry: t.union([Register, Reduce]), proof: t.union([t.string, t.null]) }),
+  t.intersection([
+    t.type({ _tag: t.literal('Propose'), entry: t.union([Register, Reduce]), proof: t.union([t.string, t.null]) }),
+    /** An earlier try may be in the log, so the answer may be `Fenced`. Older releases neither send nor read it. */
+    t.partial({ isRetry: t.boolean }),
+  ]),
 ])
 export type PageMessage = t.TypeOf<typeof PageMessage>
+export type Hello = Extract<PageMessage, { readonly _tag: 'Hello' }>
+export type Propose = Extract<PageMessage, { readonly _tag: 'Propose' }>
 
 const Patch = t.intersection([
   t.type({ op: t.keyof({ add: null, remove: null, replace: null }), path: t.array(t.union([t.string, t.number])) }),
@@ -45,15 +50,18 @@ const Patch = t.intersection([
 ])
 
 /** The patches that the entry of a batch made. */
-const Change = t.type({ place: LogPosition, batch: BatchName, patches: t.array(Patch) })
-export type Change = t.TypeOf<typeof Change>
+const BatchPatches = t.type({ place: LogPosition, batch: BatchName, patches: t.array(Patch) })
+export type BatchPatches = t.TypeOf<typeof BatchPatches>
 
 export const ServerMessage = t.union([
   /** The page is let in. A server that is silent for three heartbeats is lost. */
   t.intersection([
     t.type({ _tag: t.literal('Welcome'), heartbeatMs: t.number, maxCommandBytes: t.number }),
-    /** `isResumed`: changes follow, and no snapshot. Older releases send neither. */
-    t.partial({ user: t.union([t.string, t.null]), isResumed: t.boolean }),
+    /**
+     * `isResumed`: changes follow, and no snapshot. `isRolledBack`: a majority confirms that the log ends before the
+     * state of the page, as it does when all disks were replaced by older copies. Older releases lack these.
+     */
+    t.partial({ user: t.union([t.string, t.null]), isResumed: t.boolean, isRolledBack: t.boolean }),
   ]),
   /** All that the page sees. Its text follows in `parts` messages. */
   t.type({
@@ -66,7 +74,7 @@ export const ServerMessage = t.union([
     reduced: t.union([BatchName, t.null]),
     parts: t.number,
   }),
-  t.type({ _tag: t.literal('Changes'), changes: t.array(Change) }),
+  t.type({ _tag: t.literal('Changes'), changes: t.array(BatchPatches) }),
   t.type({
     _tag: t.literal('Answer'),
     isUnsure: t.boolean,
@@ -76,27 +84,24 @@ export const ServerMessage = t.union([
         t.type({ _tag: t.literal('Reduced'), index: t.number, problems: t.readonlyArray(t.union([t.string, t.null])) }),
         t.partial({ replies: t.readonlyArray(t.union([Reply, t.null])) }),
       ]),
+      t.type({ _tag: t.literal('Fenced') }),
       t.type({ _tag: t.literal('UnknownSession'), session: t.number }),
       t.intersection([t.type({ _tag: t.literal('Refused'), at: t.number, message: t.string }), t.partial({ isFull: t.boolean })]),
     ]),
   }),
+  /** The text of a long message follows in `parts` messages. Pages of older releases get it whole. */
+  t.type({ _tag: t.literal('Long'), parts: t.number }),
   t.type({ _tag: t.literal('Alive') }),
 ])
 export type ServerMessage = t.TypeOf<typeof ServerMessage>
+export type Welcome = Extract<ServerMessage, { readonly _tag: 'Welcome' }>
+export type Snapshot = Extract<ServerMessage, { readonly _tag: 'Snapshot' }>
+export type Changes = Extract<ServerMessage, { readonly _tag: 'Changes' }>
 export type Answer = Extract<ServerMessage, { readonly _tag: 'Answer' }>
-
-/** The message in a text; null if it is none. */
-export const messageIn = <M>(codec: t.Type<M, unknown>, text: string): M | null => {
-  try {
-    const decoded = codec.decode(valueOf(text))
-    return decoded._tag === 'Right' ? decoded.right : null
-  } catch {
-    return null // Not JSON, or nested too deeply.
-  }
-}
 
 /** With which code a server closes a connection. */
 export const closeCodes = {
+  internalError: 1011,
   badMessage: 4400,
   tokenRefused: 4401,
   pageRefused: 4403,

@@ -4,10 +4,10 @@ import { locked } from '../../../base/browser/locks.js'
 import { type Change, type Records, remove } from '../../../raft/storage/records/records.js'
 import type { Reducing, State } from '../../reducing.js'
 import { inside, isTable, partAt, type PlacedTable, tablesIn, withPartAt, withTables } from '../../table/inside.js'
-import type { Followed } from '../followed.js'
+import type { PageState } from '../pageState.js'
 import { put, removeKey, rowKey, rowsOf, StoredPosition, StoredRow, StoredState, valueIn, write } from './database.js'
 
-export interface KeptStateOptions {
+export interface StateRecordsOptions {
   /** The name of the database. */
   readonly name: string
   readonly tab: string
@@ -21,23 +21,23 @@ export interface KeptStateOptions {
 const [lockRetryMs, maxLockRetries] = [20, 250]
 
 /** The state in the database. Each row of a table is a record, so a change writes only its rows. */
-export class KeptState {
+export class StateRecords {
   /** The state that this tab has stored last. */
   private stored: State | null = null
 
-  constructor(private readonly options: KeptStateOptions) {}
+  constructor(private readonly options: StateRecordsOptions) {}
 
   /**
-   * The page with the stored state, as far as it has the slices. Null if none is stored for its `shape`. No server goes
-   * on from term 0, so the first connection brings a snapshot: the page may have other slices by now.
+   * The page with the stored state, as far as it has the slices. Null if none is stored for its `shape`. It has no
+   * `place`, so the first connection brings a snapshot: the page may have other slices by now.
    */
-  restore(records: Records, page: Followed): Promise<Followed | null> {
+  restore(records: Records, page: PageState): Promise<PageState | null> {
     return this.alone(async () => {
       const [record] = await firstValueFrom(records.get(['state']))
       const stored = valueIn(StoredState, record)
       if (record !== undefined && stored === null) damaged()
       if (stored?.shape !== this.options.shape) return null
-      const { history, appliedIndex, version, reduced, tables = [] } = stored
+      const { history, appliedIndex, version, reduced, recent = { after: appliedIndex, batches: [] }, tables = [] } = stored
       let state: State = freeze(Object.fromEntries(Object.entries(stored.state).filter(([name]) => Object.hasOwn(page.state, name))), true)
       for (const path of tables as ReadonlyArray<PlacedTable['path']>) {
         if (!Object.hasOwn(state, path[0])) continue
@@ -45,12 +45,12 @@ export class KeptState {
         state = withPartAt(state, path, freeze(Object.fromEntries(rows), true))
       }
       state = withTables(state, this.options.reducing.tables)
-      return { ...page, phase: 'Restored', history, appliedIndex, version, reduced, state, place: { index: appliedIndex, term: 0 } }
+      return { ...page, phase: 'Restored', history, appliedIndex, version, reduced, recent, state, place: null }
     })
   }
 
   /** Stores the state, unless another tab has stored a later one. */
-  async store(records: Records, { history, appliedIndex, version, reduced, state }: Followed): Promise<void> {
+  async store(records: Records, { history, appliedIndex, version, reduced, recent, state }: PageState): Promise<void> {
     if (state === this.stored) return
     const { tab, shape } = this.options
     await this.alone(async () => {
@@ -64,7 +64,7 @@ export class KeptState {
         ...(before === null ? [remove(rowsOf())] : []),
         ...tables.flatMap((placed) => changedRows(placed, before)),
         put('position', { ...position, tab }),
-        put('state', { ...position, shape, version, reduced, state: rest, tables: tables.map(({ path }) => path) }),
+        put('state', { ...position, shape, version, reduced, recent, state: rest, tables: tables.map(({ path }) => path) }),
       ])
       this.stored = state
     })

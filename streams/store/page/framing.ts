@@ -1,0 +1,33 @@
+import type * as t from 'io-ts'
+import type { ClientEvent } from '../../../src/store/page/client.js'
+import { ServerMessage } from '../../../src/store/page/messages.js'
+import { valueOf } from '../text.js'
+
+/** The message in a text; null if it is none. */
+export const messageIn = <M>(codec: t.Type<M, unknown>, text: string): M | null => {
+  try {
+    const decoded = codec.decode(valueOf(text))
+    return decoded._tag === 'Right' ? decoded.right : null
+  } catch {
+    return null // Not JSON, or nested too deeply.
+  }
+}
+
+/** Makes a function that reads the texts of one connection, and joins parts. It throws if a text is no message. */
+export const reader = (): ((text: string) => ClientEvent) => {
+  let open: { readonly header: Extract<ServerMessage, { readonly parts: number }>; readonly parts: string[] } | null = null
+  const read = (text: string): ClientEvent => {
+    if (open === null) {
+      const message = messageIn(ServerMessage, text)
+      if (message === null) throw new Error('The server sent what this page cannot read: load the page again.')
+      if (message._tag !== 'Snapshot' && message._tag !== 'Long') return message
+      open = { header: message, parts: [] }
+      return { _tag: 'Part' }
+    }
+    const { header, parts } = open
+    if (parts.push(text) < header.parts) return { _tag: 'Part' }
+    open = null
+    return header._tag === 'Long' ? read(parts.join('')) : { ...header, text: parts.join('') }
+  }
+  return read
+}

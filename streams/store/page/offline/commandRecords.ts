@@ -1,0 +1,104 @@
+import type { BatchId, Restored } from '../../../../src/store/outbox.js'
+import { Unanswered } from '../../../raft/storage/indexedDb/browser.js'
+import { type Change, type Records, remove } from '../../../raft/storage/records/records.js'
+import type { Pending } from '../../outbox.js'
+import { commandKey, commandsOf, put, removeKey, tabKey, write } from './database.js'
+
+/**
+ * The pending commands of one tab in the database. One of its asynchronous methods may run at a time. The commands of a
+ * batch are written together, and deleted together.
+ */
+export class CommandRecords {
+  /** Pending commands whose record is missing or out of date. */
+  readonly unsaved = new Set<Pending>()
+  /** The batch of each pending command. */
+  private readonly wanted = new Map<Pending, BatchId | null>()
+  /** The batch in each record that the database has, or may have. */
+  private readonly stored = new Map<Pending, BatchId | null>()
+  private readonly keys = new WeakMap<Pending, string>()
+  private count = 0
+
+  constructor(private readonly tab: string) {}
+
+  /** True if a later page may find the command. */
+  has(command: Pending): boolean {
+    return this.stored.has(command)
+  }
+
+  /** True if a later page would send the command under another serial. Then this page must not send it. */
+  isStale(command: Pending): boolean {
+    return this.has(command) && this.stored.get(command) !== this.wanted.get(command)
+  }
+
+  set(commands: ReadonlyArray<Pending>, batch: BatchId | null): void {
+    for (const command of commands) {
+      if (this.wanted.get(command) !== batch) this.unsaved.add(command)
+      this.wanted.set(command, batch)
+    }
+  }
+
+  end(command: Pending): void {
+    this.unsaved.delete(command)
+    this.wanted.delete(command)
+  }
+
+  /** The database may have lost its records. If it `isErased`, it has. */
+  invalidate(isErased: boolean): void {
+    for (const command of this.wanted.keys()) this.unsaved.add(command)
+    if (isErased) this.stored.clear()
+  }
+
+  async save(records: Records): Promise<void> {
+    if (this.unsaved.size > 0) await this.put(records, [...this.unsaved], [])
+  }
+
+  /** Apart from `save`, because a full database still lets it happen. */
+  deleteEnded(records: Records): Promise<void> {
+    return this.delete(records, (command) => !this.wanted.has(command))
+  }
+
+  /** Lets a batch go out whose commands cannot be saved. */
+  deleteStale(records: Records): Promise<void> {
+    return this.delete(records, (command) => this.wanted.get(command) !== null && this.isStale(command))
+  }
+
+  /** Moves the commands of a closed tab to this one, in one transaction. If that fails, a later page finds them. */
+  async takeFrom(records: Records, tab: string, { batches, waiting }: Restored<Pending>): Promise<void> {
+    for (const { id, commands } of batches) this.set(commands, id)
+    this.set(waiting, null)
+    const all = [...batches.flatMap(({ commands }) => commands), ...waiting]
+    try {
+      await this.put(records, all, [remove(commandsOf(tab)), removeKey(tabKey(tab))])
+    } catch (error) {
+      for (const command of all) {
+        this.end(command)
+        this.stored.delete(command)
+      }
+      throw error
+    }
+  }
+
+  private async put(records: Records, commands: ReadonlyArray<Pending>, others: ReadonlyArray<Change>): Promise<void> {
+    for (const command of commands) if (!this.keys.has(command)) this.keys.set(command, commandKey(this.tab, this.count++))
+    const written = commands.map((command) => [command, this.wanted.get(command) ?? null] as const)
+    const puts = written.map(([command, batch]) => put(this.keys.get(command)!, { text: command.text, batch }))
+    try {
+      await write(records, [...others, ...puts, ...(puts.length > 0 ? [put(tabKey(this.tab), this.tab)] : [])])
+    } catch (error) {
+      if (error instanceof Unanswered && error.mayCommit)
+        for (const [command, batch] of written) if (!this.has(command)) this.stored.set(command, batch)
+      throw error
+    }
+    for (const [command, batch] of written) {
+      this.stored.set(command, batch)
+      if (!this.isStale(command)) this.unsaved.delete(command)
+    }
+  }
+
+  private async delete(records: Records, isDue: (command: Pending) => boolean): Promise<void> {
+    const commands = [...this.stored.keys()].filter(isDue)
+    const changes = commands.map((command) => removeKey(this.keys.get(command)!))
+    if (changes.length > 0) await write(records, changes)
+    for (const command of commands) this.stored.delete(command)
+  }
+}

@@ -1,0 +1,49 @@
+import * as t from 'io-ts'
+import type { StoreCommand } from '../../../../src/store/entry.js'
+import type { Batch, BatchId, Restored } from '../../../../src/store/outbox.js'
+import { utf8 } from '../../../raft/wire/codec.js'
+import { Dispatched } from '../../dispatch.js'
+import type { Pending } from '../../outbox.js'
+import { admitted, type Reducing } from '../../reducing.js'
+import { messageIn } from '../framing.js'
+import type { PageState } from '../pageState.js'
+import { StoredCommand, valueIn } from './database.js'
+
+const Command = t.intersection([t.type({ type: t.string }), t.partial({ payload: t.unknown })])
+
+interface Found extends Restored<Pending> {
+  /** The commands that were never sent and do not fit this code, each with the reason. */
+  readonly refused: ReadonlyArray<readonly [StoreCommand, string]>
+  readonly isDamaged: boolean
+}
+
+/** The commands in the records of a tab. One that was sent goes again even if this code does not know it. */
+export const commandsIn = (records: ReadonlyArray<unknown>, reducing: Reducing): Found => {
+  const batches = new Map<string, Batch<Pending> & { readonly commands: Pending[] }>()
+  const waiting: Pending[] = []
+  const refused: [StoreCommand, string][] = []
+  let isDamaged = false
+  for (const record of records) {
+    const stored = valueIn(StoredCommand, record)
+    const given = stored && messageIn(Command, stored.text)
+    isDamaged ||= given === null
+    if (stored === null || given === null) continue
+    const { text, batch } = stored
+    const logged = admitted(reducing, given, Infinity)
+    const command = logged._tag === 'Left' ? null : logged.right
+    const since = reducing.reducerOf(given.type)?.since ?? 1
+    const pending = { command, text, bytes: utf8.encode(text).length, since, dispatched: new Dispatched() }
+    if (batch !== null) {
+      const key = JSON.stringify(batch)
+      if (!batches.has(key)) batches.set(key, { id: { ...batch, after: batch.after ?? batch.session }, commands: [], isRestored: true })
+      batches.get(key)!.commands.push(pending)
+    } else if (logged._tag === 'Left') refused.push([given, logged.left])
+    else waiting.push(pending)
+  }
+  return { batches: [...batches.values()], waiting, refused, isDamaged }
+}
+
+/** False if the state surely lacks a batch of another page. Only then may its commands be shown on top of it. */
+export const mayHaveBatch = ({ reduced, recent }: PageState, { session, first, after }: BatchId): boolean =>
+  recent.batches.some((batch) => batch.session === session && batch.serial >= first) ||
+  (reduced?.session === session ? reduced.serial >= first : recent.after > after)

@@ -1,0 +1,286 @@
+import * as t from 'io-ts'
+import {
+  AsyncSubject,
+  auditTime,
+  BehaviorSubject,
+  concatMap,
+  filter,
+  firstValueFrom,
+  from,
+  interval,
+  map,
+  Observable,
+  of,
+  ReplaySubject,
+  Subscription,
+  take,
+  tap,
+} from 'rxjs'
+import type { StoreCommand } from '../../../../src/store/entry.js'
+import { type Batch, type BatchId, type Endings, indeterminate, type Restored } from '../../../../src/store/outbox.js'
+import type { StorageTask } from '../../../../src/store/page/storage.js'
+import { locked, released } from '../../../base/browser/locks.js'
+import { repeatAfter } from '../../../base/rx/repeating.js'
+import type { Records } from '../../../raft/storage/records/records.js'
+import { DispatchError, type DispatchEvent } from '../../dispatch.js'
+import type { Pending } from '../../outbox.js'
+import { valueOf } from '../../text.js'
+import { CommandRecords } from './commandRecords.js'
+import { commandsOf, database, inTime, isLost, removeKey, tabs, valueIn, write } from './database.js'
+import { commandsIn, mayHaveBatch } from './restored.js'
+import { StateRecords } from './stateRecords.js'
+import { StorageTasks } from './storageTasks.js'
+import type { OfflinePage, PageJournal, RestoredCommand } from './types.js'
+
+export interface TabJournalOptions {
+  /** The name of the database. */
+  readonly name: string
+  readonly version: number
+  readonly onTrouble: (warning: string) => void
+}
+
+/** The time between two writes of a changing state, two looks for closed tabs, and two tries of a write. */
+const pauseMs = 1_000
+
+/** How often a batch tries again to store its serials. Then its stored commands are set aside. */
+const maxRetries = 3
+
+const nothingStored = 'Nothing is stored, so pending commands are lost if the page is closed'
+
+/**
+ * The journal of one tab. Each tab stores and sends its own commands, and holds a lock of its own meanwhile. A tab that
+ * gets the lock of another one knows that it is closed, and takes its commands. So one tab at a time has a command.
+ */
+export class TabJournal implements PageJournal {
+  readonly unsaved$ = new BehaviorSubject(0)
+  readonly restored$: ReplaySubject<RestoredCommand>
+  readonly ready$ = new ReplaySubject<void>(1)
+  /** Emits when all is stored, and the lock is free. */
+  readonly closed$ = new AsyncSubject<void>()
+  private readonly tab = (globalThis as unknown as { crypto: { randomUUID?(): string } }).crypto.randomUUID?.() ?? ''
+  private readonly lifetime = new Subscription()
+  private readonly commands = new CommandRecords(this.tab)
+  private readonly state: StateRecords
+  private readonly tasks: StorageTasks
+  /** The pending commands that were dispatched in this page. */
+  private readonly own = new Set<Pending>()
+  /** Stored commands that wait for the database outside of the outbox, so that later ones can go. */
+  private readonly setAside = new Set<Pending>()
+  private readonly reported = new Set<string>()
+  private connection: Held<Records> | undefined
+  private closing: Promise<void> | undefined
+
+  constructor(
+    private readonly page: OfflinePage,
+    private readonly options: TabJournalOptions,
+  ) {
+    const { page$, maxPending, scheduler } = page
+    this.state = new StateRecords({ ...page, name: options.name, tab: this.tab, shape: options.version })
+    this.restored$ = new ReplaySubject(2 * maxPending)
+    this.tasks = new StorageTasks((task) => from(this.run(task)), scheduler)
+    this.lifetime.add(page$.pipe(auditTime(pauseMs, scheduler)).subscribe(() => this.tasks.flush()))
+    this.lifetime.add(interval(pauseMs, scheduler).subscribe(() => this.tasks.event$.next({ _tag: 'AdoptionDue' })))
+  }
+
+  keep(command: Pending): void {
+    if (this.closing !== undefined) return
+    this.own.add(command)
+    this.unbatch([command])
+  }
+
+  unbatch(commands: ReadonlyArray<Pending>): void {
+    this.commands.set(commands, null)
+    this.unsaved$.next(this.commands.unsaved.size)
+    this.tasks.flush()
+  }
+
+  store({ id, commands }: Batch<Pending>): Observable<unknown> {
+    this.commands.set(commands, id)
+    return new Observable((subscriber) => this.tasks.flush(() => subscriber.next(null))).pipe(
+      take(1),
+      repeatAfter(pauseMs, this.page.scheduler),
+      map(() => commands.filter((command) => this.commands.isStale(command))),
+      filter((stale, retries) => stale.length === 0 || retries === maxRetries),
+      take(1),
+      tap((stale) => stale.length > 0 && this.putAside(stale)),
+      filter((stale) => stale.length === 0),
+    )
+  }
+
+  /** "Nothing was proposed" is true only when no later page can find the command. So it waits for the deletion. */
+  end(endings: Endings<Pending>): void {
+    for (const [command, ending] of endings) {
+      const isOwn = this.own.delete(command)
+      if (this.setAside.has(command)) continue
+      this.commands.end(command)
+      if (!isOwn) this.announce(valueOf(command.text) as StoreCommand, ending)
+    }
+    for (const [{ dispatched }, ending] of endings) if ('index' in ending) dispatched.end(ending)
+    this.tasks.flush(() => {
+      for (const [command, ending] of endings)
+        if (!('index' in ending)) command.dispatched.end(this.commands.has(command) ? indeterminate : ending)
+    })
+  }
+
+  mayBeReduced(batch: BatchId): boolean {
+    return mayHaveBatch(this.page.page$.value, batch)
+  }
+
+  /** A later page sends the stored commands, so they may still be applied. */
+  close(): Promise<void> {
+    const isStoring = ['Idle', 'Busy'].includes(this.tasks.state._tag)
+    for (const command of this.own) if (isStoring || this.commands.has(command)) command.dispatched.end(indeterminate)
+    this.restored$.complete()
+    return (this.closing ??= new Promise<void>((resolve) => this.tasks.flush(resolve)).then(async () => {
+      this.stopStoring()
+      await firstValueFrom(released(this.lockOf(this.tab)).pipe(inTime(this.page.scheduler))).catch(() => undefined)
+      this.closed$.next()
+      this.closed$.complete()
+    }))
+  }
+
+  private async run(task: StorageTask | 'Reopen'): Promise<void> {
+    await Promise.resolve() // All commands of this turn share a transaction.
+    try {
+      if (task === 'Open') await this.open().finally(() => this.ready$.next())
+      else if (task === 'Reopen') await this.reopen()
+      else if (task === 'Save') await this.save(this.connection!.value)
+      else await this.adopt(this.connection!.value, false)
+    } catch (error) {
+      this.commands.invalidate(false)
+      this.report(nothingStored, error)
+      throw error
+    } finally {
+      this.unsaved$.next(this.commands.unsaved.size)
+    }
+  }
+
+  private async open(): Promise<void> {
+    const { page$, scheduler } = this.page
+    try {
+      if (!('indexedDB' in globalThis)) throw new Error('This platform has no IndexedDB: use `offline` only in a browser.')
+      const lock = await hold(locked(this.lockOf(this.tab)).pipe(inTime(scheduler)), this.lifetime)
+      if (lock.value !== 'held') throw new Error('This page has no Web Locks: serve it over https, or from localhost.')
+    } catch (error) {
+      this.stopStoring()
+      throw error
+    }
+    const records = await this.connect()
+    const restored = await this.state
+      .restore(records, page$.value)
+      .catch(this.survive('The stored state cannot be read, so the page waits for a server'))
+    if (restored !== null) page$.next(restored)
+    await this.adopt(records, true)
+  }
+
+  /** A database may open and still answer no write, so one is tried. */
+  private async reopen(): Promise<void> {
+    await write(await this.connect(), [removeKey('probe')])
+  }
+
+  private async connect(): Promise<Records> {
+    const onErased = (): void => {
+      this.commands.invalidate(true)
+      this.unsaved$.next(this.commands.unsaved.size)
+      this.stopStoring()
+      this.report(nothingStored, 'It was erased.')
+    }
+    const connection = await hold(database(this.options.name, this.page.scheduler, onErased), this.lifetime)
+    this.connection?.subscription.unsubscribe()
+    this.connection = connection
+    return connection.value
+  }
+
+  private stopStoring(): void {
+    this.tasks.event$.next({ _tag: 'Closed' })
+    this.lifetime.unsubscribe()
+  }
+
+  /** The state goes first: it has the effects of the commands that are deleted. */
+  private async save(records: Records): Promise<void> {
+    const page = this.page.page$.value
+    if (page.phase === 'Received') await this.state.store(records, page).catch(this.survive('The state is not stored'))
+    await this.commands.deleteEnded(records).catch(this.survive('Commands that have ended stay stored'))
+    await this.commands.save(records).catch((error: unknown) => {
+      this.survive('Commands are not stored, so they are lost if the page is closed')(error)
+      return this.commands.deleteStale(records)
+    })
+    const waiting = [...this.setAside]
+    this.setAside.clear()
+    if (waiting.length > 0) this.page.outbox().restore({ batches: [], waiting }, true)
+  }
+
+  private putAside(commands: ReadonlyArray<Pending>): void {
+    for (const command of commands) this.setAside.add(command)
+    this.page.outbox().event$.next({ _tag: 'Withdrawn', commands, ending: indeterminate })
+    this.report('Commands are not sent, because the database cannot note that. They wait', 'Later commands overtake them.')
+  }
+
+  /** Takes the commands of closed tabs, while there is room for more. */
+  private async adopt(records: Records, goFirst: boolean): Promise<void> {
+    const outbox = this.page.outbox()
+    const maxSize = this.page.maxPending + (goFirst ? outbox.size : 0)
+    try {
+      for (const tab of (await firstValueFrom(records.within(tabs))).map((record) => valueIn(t.string, record))) {
+        if (tab === null || tab === this.tab || outbox.size >= maxSize || this.closing !== undefined) continue
+        const taken$ = locked(this.lockOf(tab)).pipe(
+          inTime(this.page.scheduler),
+          concatMap((lock) => (lock === 'held' ? this.takeFrom(records, tab) : of(null))),
+        )
+        const taken = await firstValueFrom(taken$)
+        if (taken !== null) outbox.restore(taken, goFirst)
+      }
+    } catch (error) {
+      this.survive('The commands of closed pages cannot be taken. They stay stored')(error)
+    }
+  }
+
+  private async takeFrom(records: Records, tab: string): Promise<Restored<Pending>> {
+    const { refused, isDamaged, ...restored } = commandsIn(await firstValueFrom(records.within(commandsOf(tab))), this.page.reducing)
+    await this.commands.takeFrom(records, tab, restored)
+    if (isDamaged) this.report('A stored command is lost', 'It is damaged, or a later release has written it.')
+    for (const [command, message] of refused) this.announce(command, { _tag: 'Refused', message })
+    return restored
+  }
+
+  private lockOf(tab: string): string {
+    return `${this.options.name} ${tab}`
+  }
+
+  /** A failure that no subscriber hears becomes a warning. */
+  private announce(command: StoreCommand, event: DispatchEvent): void {
+    const isHeard = this.restored$.observed
+    this.restored$.next({ command, event })
+    if (!isHeard && event._tag !== 'Reduced')
+      this.options.onTrouble(`${command.type} of a closed page: ${new DispatchError(event).message}`)
+  }
+
+  /** Reports an error and lets the task go on, unless the database is lost. */
+  private survive(what: string): (error: unknown) => null {
+    return (error) => {
+      if (isLost(error)) throw error
+      this.report(what, error)
+      return null
+    }
+  }
+
+  /** Each kind of failure is reported once. */
+  private report(what: string, error: unknown): void {
+    if (this.reported.has(what)) return
+    this.reported.add(what)
+    this.options.onTrouble(`${what} (database ${this.options.name}): ${String(error)}`)
+  }
+}
+
+interface Held<T> {
+  readonly value: T
+  readonly subscription: Subscription
+}
+
+/** The first value of a resource, which is kept for this lifetime at most. */
+const hold = async <T>(resource$: Observable<T>, lifetime: Subscription): Promise<Held<T>> => {
+  const value$ = new ReplaySubject<T>(1)
+  const subscription = resource$.subscribe(value$)
+  lifetime.add(subscription)
+  return { value: await firstValueFrom(value$), subscription }
+}

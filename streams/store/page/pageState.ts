@@ -1,0 +1,78 @@
+import { freeze } from 'immer'
+import type { SessionId } from '../../../src/service/ids.js'
+import { applyPatches } from '../patched.js'
+import type { State } from '../reducing.js'
+import { type PlacedTable, withTables } from '../table/inside.js'
+import { valueOf } from '../text.js'
+import type { WholeSnapshot } from '../../../src/store/page/client.js'
+import type { BatchName, BatchPatches, LogPosition } from '../../../src/store/page/messages.js'
+
+/** The state as a page knows it. */
+export interface PageState {
+  /** The source of the state: see `PageStatus`. `Unidentified` is `Loading` before the user is known. */
+  readonly phase: 'Unidentified' | 'Loading' | 'Restored' | 'Received'
+  /** The id of the page's user; null if it has none. */
+  readonly user: string | null
+  /** Names the log: a cluster that was made anew has another one. Null before the first snapshot. */
+  readonly history: string | null
+  /** The state has every command up to this index. */
+  readonly appliedIndex: number
+  readonly version: number
+  readonly state: State
+  readonly place: LogPosition | null
+  /** The last batch of the page's session that the state has. Serial -1: it has none. */
+  readonly reduced: BatchName | null
+  /** All batches of the page's user that the state has after an index. The page may inherit one from another tab. */
+  readonly recent: { readonly after: number; readonly batches: ReadonlyArray<BatchName & { readonly index: number }> }
+}
+
+const maxRecent = 128
+
+export const loading = (initial: State, user?: string | null): PageState => ({
+  phase: user === undefined ? 'Unidentified' : 'Loading',
+  user: user ?? null,
+  history: null,
+  appliedIndex: 0,
+  version: 0,
+  state: initial,
+  place: null,
+  reduced: null,
+  recent: { after: 0, batches: [] },
+})
+
+/** After a snapshot, which replaces all. */
+export const received = (
+  { user }: PageState,
+  { history, appliedIndex, version, place, text, ...snapshot }: WholeSnapshot,
+  session: number | null,
+  tables: ReadonlyArray<PlacedTable> = [],
+): PageState => {
+  const state = withTables(freeze(valueOf(text) as State, true), tables)
+  const reduced = snapshot.reduced ?? (session === null ? null : { session, serial: -1 })
+  return { phase: 'Received', user, history, appliedIndex, version, place, reduced, state, recent: { after: appliedIndex, batches: [] } }
+}
+
+/** After some changes, which become one new state. */
+export const changed = (
+  before: PageState,
+  changes: ReadonlyArray<BatchPatches>,
+  session: number | null,
+  tables: ReadonlyArray<PlacedTable> = [],
+): PageState => {
+  const place = changes.at(-1)?.place ?? before.place
+  const patches = changes.flatMap((change) => change.patches)
+  const own = changes.findLast(({ batch }) => batch.session === session)
+  const batches = [...before.recent.batches, ...changes.map((change) => ({ ...change.batch, index: change.place.index }))]
+  return {
+    ...before,
+    state: withTables(applyPatches(before.state, patches), tables),
+    place,
+    appliedIndex: Math.max(before.appliedIndex, place?.index ?? 0),
+    reduced: own?.batch ?? before.reduced,
+    recent: { after: batches.at(-maxRecent - 1)?.index ?? before.recent.after, batches: batches.slice(-maxRecent) },
+  }
+}
+
+/** True if the state has the batch that begins with this serial. */
+export const hasBatch = ({ reduced }: PageState, session: SessionId, first: number): boolean =>
+  reduced !== null && reduced.session === session && reduced.serial >= first
