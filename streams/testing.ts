@@ -1,101 +1,11 @@
 /**
- * rxraft/testing: tools for tests of programs that use rxraft. They need no test framework.
+ * rxraft/testing: tools for tests of programs that use rxraft. They need no test framework. All but `simulateStore`
+ * also run in browsers.
  *
  * @module rxraft/testing
  */
-export { immerStep } from '../src/raft/immerStep.js'
-export { allChecks, checked } from './testing/checkers/all.js'
-export type { Answer } from './testing/checkers/answers.js'
-export { bounded } from './testing/checkers/bounded.js'
-export { type Check, checking, type CheckOf, Checks, type Violation } from './testing/checkers/checker.js'
-export type { Acknowledged } from './testing/checkers/clientView.js'
-export { committedStays } from './testing/checkers/committedStays.js'
-export { electionSafety } from './testing/checkers/electionSafety.js'
-export { electionTimeouts, standsInTime } from './testing/checkers/electionTimeouts.js'
-export { inOrder } from './testing/checkers/inOrder.js'
-export { leaderAppendOnly } from './testing/checkers/leaderAppendOnly.js'
-export { leaderCompleteness } from './testing/checkers/leaderCompleteness.js'
-export { logMatching } from './testing/checkers/logMatching.js'
-export { Moved } from './testing/checkers/moved.js'
-export {
-  noneStops,
-  observed,
-  type ObservedOptions,
-  sameAnswers,
-  toldTheTruth,
-  type ToldTheTruthOptions,
-  watchesInOrder,
-} from './testing/checkers/observed.js'
-export { oneConfiguration } from './testing/checkers/oneConfiguration.js'
-export { quorumOnDisk } from './testing/checkers/quorumOnDisk.js'
-export { ClusterRecord, type Committed, ServerRecord } from './testing/checkers/record.js'
-export { recovers, type Recovery } from './testing/checkers/recovers.js'
-export { remembers } from './testing/checkers/remembers.js'
-export { saidAfterFsync } from './testing/checkers/saidAfterFsync.js'
-export { answering, observing, type Seen, type SeenCheck, type SeenCheckOf, seenOf } from './testing/checkers/seen.js'
-export { stateMachineSafety } from './testing/checkers/stateMachineSafety.js'
-export { ClusterByHand, type ClusterOptions, lastIndexOf } from './testing/cluster.js'
-export { type NetworkConformance, networkConformance } from './testing/conformance/networkConformance.js'
-export type { NetworkTrial } from './testing/conformance/networkTrial.js'
-export { stateMachineConformance } from './testing/conformance/stateMachineConformance.js'
-export type { StateMachineConformance, StateMachineTrial } from './testing/conformance/stateMachineTrial.js'
-export { type StorageConformance, storageConformance } from './testing/conformance/storageConformance.js'
-export type { DamageTrial, FailureTrial, PowerTrial } from './testing/conformance/storageFaults.js'
-export type { StorageTrial } from './testing/conformance/storageTrial.js'
-export type { TestIt } from './testing/conformance/testIt.js'
-export type { DiskRecord } from './testing/disk.js'
-export type { HandServer } from './testing/handServer.js'
-export { checkLinearizability, type Verdict } from './testing/linearizability/check.js'
-export { type KeyValueInput, keyValueModel, type KeyValueOutput } from './testing/linearizability/keyValueModel.js'
-export { linearizable, type LinearizableOptions } from './testing/linearizability/linearizable.js'
-export { erased, type Model } from './testing/linearizability/model.js'
-export type { Completed, Operation, Pending } from './testing/linearizability/operation.js'
-export type { SearchLimits } from './testing/linearizability/search.js'
-export { inVirtualTime, type MarbleHelpers, marblesWith } from './testing/marbles.js'
-export { type ClusterHistory, clusterProperties, type ClusterProperty, watch, type Watch, type Watched } from './testing/properties.js'
-export { seeded } from './testing/random.js'
-export { type Counterexample, search, searching, type SearchOptions, type SearchResult } from './testing/search.js'
-export type { SearchBounds } from './testing/search/bounds.js'
-export type { SearchProgress } from './testing/search/explore.js'
-export { marbles } from './testing/scenario/marbles.js'
-export type { GivenRows, MarbleStreams } from './testing/scenario/streams.js'
-export { comeToRest, settle } from './testing/settle.js'
-export { explain, shrink, simulate } from './testing/simulate.js'
-export type { FaultName } from './testing/simulate/faults/index.js'
-export type { FaultCount, Simulated, SimulatedLinearizability, SimulateOptions } from './testing/simulate/options.js'
-export type { SimulatedOperation } from './testing/simulate/operation.js'
-export type { PlannedFault, PlannedRound } from './testing/simulate/plan.js'
-export type { Shrunk } from './testing/simulate/shrink.js'
-export type { SimulatedViolation } from './testing/simulate/violation.js'
-export type { SnapshotMachine, Workload, WorkloadModel } from './testing/simulate/workload.js'
-export { checkSlices, type SliceFlaw } from './testing/store/checkSlices.js'
-export { actionsOf } from './testing/trace/actions.js'
-export { acceptsTrace, type TraceAccepted, traceChecker, type TraceRejected } from './testing/trace/figure2/accepts.js'
-export {
-  fromNdjson,
-  type NoTrace,
-  toNdjson,
-  type TraceConfiguration,
-  type TraceEntry,
-  type TraceEvent,
-  type TraceEventOf,
-  type TraceLine,
-  type TraceMessage,
-  type TraceMessageOf,
-  type TraceRecovered,
-  type TraceSnapshot,
-  type TraceState,
-} from './testing/trace/line.js'
-export { lineOf } from './testing/trace/lineOf.js'
-export {
-  fork,
-  record,
-  type Recording,
-  type RecordOptions,
-  replay,
-  type ReplayDiffers,
-  type Replayed,
-  type ReplayOptions,
-} from './testing/trace/recording.js'
-export { trace } from './testing/trace/trace.js'
-export { transcript } from './testing/transcript.js'
+export type { SimulatedApp, SimulatedRelease, SimulatedServe, SimulatedUser } from './testing/app/application.js'
+export type { PlannedStoreFault, SimulateStoreOptions, StoreFaultName } from './testing/app/options.js'
+export { type SimulatedStore, SimulationError, type StoreRule } from './testing/app/result.js'
+export { simulateStore } from './testing/app/simulateStore.js'
+export * from './testingInBrowsers.js'

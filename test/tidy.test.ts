@@ -40,7 +40,7 @@ room('streams/shards', 'streams/kv', 'streams/store')
 room('streams/recorder', 'streams/shards')
 room('streams/open', 'streams/recorder')
 room('streams/api', 'streams/open')
-room('streams/testing', 'streams/open')
+room('streams/testing', 'streams/api')
 
 describe('imports go one way', () => {
   const isShared = (path: string): boolean => /^src\/\w+\.ts$/.test(path)
@@ -129,7 +129,9 @@ describe('lines with comments have at most 120 characters', () => {
 })
 
 describe('the modules that a browser loads', () => {
-  const browser = reachedFrom(...['index', 'core', 'kv', 'testing', 'lab', 'sinks', 'store'].map((entry) => `streams/${entry}.ts`))
+  const browser = reachedFrom(
+    ...['index', 'core', 'kv', 'testingInBrowsers', 'lab', 'sinks', 'store'].map((entry) => `streams/${entry}.ts`),
+  )
   const leaves = imports((i) => i.target.startsWith('node:') || isIn(i.target, 'cli') || i.target === 'commander')
 
   it('reaches no module of Node and no command', () => {
@@ -159,7 +161,7 @@ describe('the modules behind an entry', () => {
   const packages = (entry: string): ReadonlyArray<string> =>
     behind(entry).flatMap((source) => importsOf(source).flatMap((i) => (isOurs(i) ? [] : [i.target])))
 
-  it.each(['index', 'core', 'lab', 'sinks', 'testing'])('streams/%s.ts reaches neither the store nor its tree', (entry) => {
+  it.each(['index', 'core', 'lab', 'sinks', 'testingInBrowsers'])('streams/%s.ts reaches neither the store nor its tree', (entry) => {
     const paths = behind(`streams/${entry}.ts`).map(({ path }) => path)
     const store = paths.filter((path) => isIn(path, 'src/kv', 'streams/kv', 'streams/kv.ts'))
     expect(store).toEqual([])
@@ -174,7 +176,7 @@ describe('the modules behind an entry', () => {
     expect(packages('streams/core.ts')).not.toContain('rxjs')
   })
 
-  it.each(['index', 'core', 'kv', 'node', 'testing', 'lab', 'sinks', 'etcd', 'store', 'ws', 'level'])(
+  it.each(['index', 'core', 'kv', 'node', 'testingInBrowsers', 'lab', 'sinks', 'etcd', 'store', 'ws', 'level'])(
     'streams/%s.ts names each of its exports, but those of former releases',
     (entry) => {
       const [source] = reachedFrom(`streams/${entry}.ts`)

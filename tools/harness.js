@@ -6,6 +6,7 @@ import { runTypeScript } from './runTypeScript.js'
 const needsBuild = true
 
 const harnesses = {
+  apps: { file: 'test/app/main.ts', does: 'runs an application in simulateStore, with fresh seeds' },
   bench: { file: 'bench/run.ts', needsBuild, does: 'measures speed and memory' },
   bundles: { file: 'tools/bundleParts.js', needsBuild, does: 'lists the contents of the bundles for web pages' },
   cluster: { file: 'test/cluster/main.ts', needsBuild, does: 'runs real processes under load and faults' },

@@ -65,6 +65,7 @@ const importRules = [
   imports(['streams/api/ws'], onlyPackages(...node, 'ws'), noSchedulers),
   imports(['streams/base/time'], onlyPackages(...reactive)),
   imports(['streams/testing'], onlyPackages(...reactive, 'rxjs/testing')),
+  imports(['streams/testing/app'], onlyPackages(...node, 'ws')),
   imports(['cli'], onlyPackages(...node, 'commander', 'selfsigned', 'jsonc-parser'), noSchedulers),
   imports(['web'], onlyPackages(...reactive, 'preact', 'preact/hooks')),
 ]
@@ -109,6 +110,7 @@ const syntaxRules = [
   syntax(['src'], ...published, ...purity),
   syntax(['streams'], ...published, ...noClock, noConsole, noExit),
   syntax(['streams/base/time/clock.ts'], ...published, noConsole, noExit),
+  syntax(['streams/testing/app/runtime/globals.ts'], ...published, noExit), // It replaces the clocks and the console.
   syntax(['streams/base/warn.ts'], ...published, ...noClock, noExit),
 ]
 

@@ -53,7 +53,11 @@ export const planRound = (seed: number, weights: Weights, longestMs: number): Pl
   }
 }
 
-const weighted = (random: () => number, names: ReadonlyArray<FaultName>, weights: Weights): FaultName => {
+export const weighted = <Name extends string>(
+  random: () => number,
+  names: ReadonlyArray<Name>,
+  weights: Partial<Readonly<Record<Name, number>>>,
+): Name => {
   let left = random() * names.reduce((sum, name) => sum + weights[name]!, 0)
   for (const name of names) {
     left -= weights[name]!

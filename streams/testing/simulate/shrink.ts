@@ -104,10 +104,10 @@ const withoutWhatCame = ({ plan, violation, simulatedMs, lastRoundAt }: Simulate
 }
 
 /**
- * Zeller's ddmin: leaves out smaller and smaller parts of `all` while `holds` is true for the rest. `holds` remembers
- * the best rest itself.
+ * Zeller's ddmin: leaves out smaller and smaller parts of `all`. It yields each rest, and is told whether that still
+ * fails. The caller remembers the best one.
  */
-const minimal = <T>(all: ReadonlyArray<T>, holds: (rest: ReadonlyArray<T>) => boolean): void => {
+export function* smallerLists<T>(all: ReadonlyArray<T>): Generator<ReadonlyArray<T>, void, boolean> {
   let left = all
   let parts = 2
   while (left.length > 0) {
@@ -115,7 +115,7 @@ const minimal = <T>(all: ReadonlyArray<T>, holds: (rest: ReadonlyArray<T>) => bo
     let smaller: ReadonlyArray<T> | null = null
     for (let from = 0; from < left.length && smaller === null; from += size) {
       const rest = [...left.slice(0, from), ...left.slice(from + size)]
-      if (holds(rest)) smaller = rest
+      if (yield rest) smaller = rest
     }
     if (smaller !== null) {
       left = smaller
@@ -123,4 +123,9 @@ const minimal = <T>(all: ReadonlyArray<T>, holds: (rest: ReadonlyArray<T>) => bo
     } else if (size === 1) return
     else parts *= 2
   }
+}
+
+const minimal = <T>(all: ReadonlyArray<T>, holds: (rest: ReadonlyArray<T>) => boolean): void => {
+  const lists = smallerLists(all)
+  for (let rest = lists.next(); rest.done !== true;) rest = lists.next(holds(rest.value))
 }

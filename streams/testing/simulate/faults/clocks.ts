@@ -1,5 +1,5 @@
 import { oneOf, some, whole } from '../random.js'
-import { type Fault, grown } from './fault.js'
+import { type Fault, grown, type Target } from './fault.js'
 import { oneRunning } from './processes.js'
 
 const rates = [0.1, 0.5, 0.9, 1.1, 2, 10] as const
@@ -7,7 +7,7 @@ const rates = [0.1, 0.5, 0.9, 1.1, 2, 10] as const
 const ratesUnderLeases = [0.9, 0.95, 1.05, 1.1] as const
 
 /** The clocks of one server or of several run too fast or too slow, each at its own rate. */
-const clockRate: Fault['begin'] = (cluster, random) => {
+const clockRate: Fault<Target>['begin'] = (cluster, random) => {
   const one = oneRunning(cluster, random)
   const release = one === null ? null : cluster.claim('clockRate')
   if (one === null || release === null) return null

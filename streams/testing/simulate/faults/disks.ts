@@ -1,12 +1,12 @@
 import { whole } from '../random.js'
 import type { DiskFaults, MachineDisk } from '../machineDisk.js'
 import { mayLoseDisk } from '../members.js'
-import { type Fault, grown } from './fault.js'
+import { type Fault, grown, type Target } from './fault.js'
 import { oneRunning } from './processes.js'
 
 /** The power fails during a write. The disk is made slow first, so that several writes gather. */
 const powerLoss =
-  (onCrash: 'lost' | 'torn'): Fault['begin'] =>
+  (onCrash: 'lost' | 'torn'): Fault<Target>['begin'] =>
   (cluster, random) => {
     const server = oneRunning(cluster, random)
     const release = server === null ? null : cluster.claim(`disk ${server.id}`)
@@ -32,7 +32,7 @@ const powerLoss =
 
 /** A fault of one disk, until it is over. */
 const disk =
-  (what: string, count: keyof MachineDisk['stats'], faults: (random: () => number) => Partial<DiskFaults>): Fault['begin'] =>
+  (what: string, count: keyof MachineDisk['stats'], faults: (random: () => number) => Partial<DiskFaults>): Fault<Target>['begin'] =>
   (cluster, random) => {
     const server = oneRunning(cluster, random)
     const release = server === null ? null : cluster.claim(`disk ${server.id}`)

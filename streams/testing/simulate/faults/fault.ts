@@ -1,5 +1,36 @@
 import type { Range } from '../random.js'
 import type { SimulatedCluster } from '../simulatedCluster.js'
+import type { SimulatedServer } from '../simulatedServer.js'
+
+/** A machine, as the faults of networks, processes, disks and clocks see it. */
+export interface TargetMachine extends Pick<
+  SimulatedServer,
+  | 'id'
+  | 'isUp'
+  | 'starts'
+  | 'crashAfterSteps'
+  | 'downMs'
+  | 'disk'
+  | 'calmWriteMs'
+  | 'crash'
+  | 'crashIn'
+  | 'close'
+  | 'stop'
+  | 'suspend'
+  | 'goOn'
+  | 'heldMessages'
+> {
+  readonly gate: Pick<SimulatedServer['gate'], 'isStopped' | 'postponed'>
+  readonly clock: Pick<SimulatedServer['clock'], 'setRate' | 'moved'>
+}
+
+/** A cluster, as those faults see it. Both `simulate` and `simulateStore` have one. */
+export interface Target<Machine = TargetMachine> extends Pick<SimulatedCluster, 'network' | 'claim'> {
+  readonly servers: ReadonlyArray<Machine>
+  readonly conditions: Pick<SimulatedCluster['conditions'], 'calmDelayMs' | 'tellsEnds' | 'tuning'>
+  readonly observer: { readonly unreachable: number }
+  leader(): Machine | null
+}
 
 /** A fault that has begun. */
 export interface Ongoing {
@@ -14,12 +45,12 @@ export interface Ongoing {
 }
 
 /** A kind of fault. */
-export interface Fault {
+export interface Fault<Cluster = SimulatedCluster> {
   /** How often it happens, relative to the others. */
   readonly weight: number
   readonly forMs: Range
   /** Begins the fault. Null if it cannot begin now, which does not count as an attempt. */
-  readonly begin: (cluster: SimulatedCluster, random: () => number) => Ongoing | null
+  readonly begin: (cluster: Cluster, random: () => number) => Ongoing | null
 }
 
 /** True as soon as `count` has grown: the fault has had an effect. */

@@ -1,13 +1,11 @@
 import { oneOf, some, whole } from '../random.js'
-import type { SimulatedServer } from '../simulatedServer.js'
-import type { SimulatedCluster } from '../simulatedCluster.js'
-import { type Fault, grown } from './fault.js'
+import { type Fault, grown, type Target, type TargetMachine } from './fault.js'
 
-const namesOf = (servers: ReadonlyArray<SimulatedServer>): string => servers.map(({ id }) => id).join(' ')
+const namesOf = (servers: ReadonlyArray<TargetMachine>): string => servers.map(({ id }) => id).join(' ')
 
 /** A fault of every link, such as loss. Only one of each kind is active at a time. */
 const everywhere =
-  (kind: 'loss' | 'duplication' | 'reordering', count: 'lost' | 'duplicated' | 'reordered'): Fault['begin'] =>
+  (kind: 'loss' | 'duplication' | 'reordering', count: 'lost' | 'duplicated' | 'reordered'): Fault<Target>['begin'] =>
   ({ network, claim }, random) => {
     const release = claim(kind)
     if (release === null) return null
@@ -23,7 +21,7 @@ const everywhere =
     }
   }
 
-const delay: Fault['begin'] = ({ network, claim, conditions }, random) => {
+const delay: Fault<Target>['begin'] = ({ network, claim, conditions }, random) => {
   const release = claim('delay')
   if (release === null) return null
   const min = whole(random, { min: 10, max: 100 })
@@ -43,10 +41,10 @@ const delay: Fault['begin'] = ({ network, claim, conditions }, random) => {
 const partition =
   (
     cuts: (
-      cluster: SimulatedCluster,
+      cluster: Target,
       random: () => number,
-    ) => { readonly what: string; readonly cut: ReadonlyArray<readonly [SimulatedServer, SimulatedServer]> } | null,
-  ): Fault['begin'] =>
+    ) => { readonly what: string; readonly cut: ReadonlyArray<readonly [TargetMachine, TargetMachine]> } | null,
+  ): Fault<Target>['begin'] =>
   (cluster, random) => {
     const release = cluster.claim('partition')
     if (release === null) return null
@@ -70,16 +68,16 @@ const partition =
     }
   }
 
-const bothWays = (a: SimulatedServer, b: SimulatedServer): ReadonlyArray<readonly [SimulatedServer, SimulatedServer]> => [
+const bothWays = (a: TargetMachine, b: TargetMachine): ReadonlyArray<readonly [TargetMachine, TargetMachine]> => [
   [a, b],
   [b, a],
 ]
 
 /** Nothing passes between the groups. */
-const apart = (some: ReadonlyArray<SimulatedServer>, others: ReadonlyArray<SimulatedServer>) =>
+const apart = (some: ReadonlyArray<TargetMachine>, others: ReadonlyArray<TargetMachine>) =>
   some.flatMap((a) => others.flatMap((b) => bothWays(a, b)))
 
-const without = (servers: ReadonlyArray<SimulatedServer>, gone: ReadonlyArray<SimulatedServer>): ReadonlyArray<SimulatedServer> =>
+const without = (servers: ReadonlyArray<TargetMachine>, gone: ReadonlyArray<TargetMachine>): ReadonlyArray<TargetMachine> =>
   servers.filter((server) => !gone.includes(server))
 
 const isolate = partition(({ servers }, random) => {
@@ -88,7 +86,7 @@ const isolate = partition(({ servers }, random) => {
 })
 
 /** Separates a minority, with or without the leader. */
-const minority = (withLeader: boolean): Fault['begin'] =>
+const minority = (withLeader: boolean): Fault<Target>['begin'] =>
   partition((cluster, random) => {
     const { servers } = cluster
     const leader = cluster.leader()
@@ -149,7 +147,7 @@ const quorumHub = partition(({ servers }, random) => {
 })
 
 /** If there is a leader, it is to it or from it, because two followers send each other hardly anything. */
-const slowLink: Fault['begin'] = (cluster, random) => {
+const slowLink: Fault<Target>['begin'] = (cluster, random) => {
   const { network, servers } = cluster
   const release = cluster.claim('slowLink')
   if (release === null) return null
@@ -169,7 +167,7 @@ const slowLink: Fault['begin'] = (cluster, random) => {
 }
 
 /** Every connection of one server breaks. */
-const reset: Fault['begin'] = ({ network, servers, observer }, random) => {
+const reset: Fault<Target>['begin'] = ({ network, servers, observer }, random) => {
   const one = oneOf(random, servers)
   const hadEffect = grown(() => observer.unreachable)
   for (const other of without(servers, [one])) network.reset(one.id, other.id)

@@ -1,10 +1,8 @@
 import { oneOf, some, whole } from '../random.js'
-import type { SimulatedServer } from '../simulatedServer.js'
-import type { SimulatedCluster } from '../simulatedCluster.js'
-import { type Fault, grown } from './fault.js'
+import { type Fault, grown, type Target, type TargetMachine } from './fault.js'
 
 /** One of the running servers. The leader is chosen as often as all others together. */
-export const oneRunning = (cluster: SimulatedCluster, random: () => number): SimulatedServer | null => {
+export const oneRunning = <Machine extends TargetMachine>(cluster: Target<Machine>, random: () => number): Machine | null => {
   const running = cluster.servers.filter(({ isUp }) => isUp)
   if (running.length === 0) return null
   const leader = cluster.leader()
@@ -14,7 +12,7 @@ export const oneRunning = (cluster: SimulatedCluster, random: () => number): Sim
 const downMs = { min: 20, max: 4_000 }
 
 /** kill -9. The disk completes the writes that it has received. */
-const crash: Fault['begin'] = (cluster, random) => {
+const crash: Fault<Target>['begin'] = (cluster, random) => {
   const server = oneRunning(cluster, random)
   if (server === null) return null
   server.crash('kept', whole(random, downMs))
@@ -22,7 +20,7 @@ const crash: Fault['begin'] = (cluster, random) => {
 }
 
 /** A crash after a step and before its effects: the state has changed, but nothing was written or sent. */
-const crashInStep: Fault['begin'] = (cluster, random) => {
+const crashInStep: Fault<Target>['begin'] = (cluster, random) => {
   const server = oneRunning(cluster, random)
   if (server === null) return null
   const startNumber = server.starts
@@ -39,7 +37,7 @@ const crashInStep: Fault['begin'] = (cluster, random) => {
 }
 
 /** All servers crash at once. Each disk may lose writes that it has not acknowledged. */
-const blackout: Fault['begin'] = (cluster, random) => {
+const blackout: Fault<Target>['begin'] = (cluster, random) => {
   const running = cluster.servers.filter(({ isUp }) => isUp)
   if (running.length === 0) return null
   for (const server of running) server.crash(oneOf(random, ['lost', 'torn', 'kept']), whole(random, downMs))
@@ -47,7 +45,7 @@ const blackout: Fault['begin'] = (cluster, random) => {
 }
 
 /** More than half of the servers crash at once. Nothing can be committed until one of them is back. */
-const crashMajority: Fault['begin'] = (cluster, random) => {
+const crashMajority: Fault<Target>['begin'] = (cluster, random) => {
   const running = cluster.servers.filter(({ isUp }) => isUp)
   if (running.length === 0) return null
   const killed = some(random, running, (cluster.servers.length >> 1) + 1)
@@ -55,7 +53,7 @@ const crashMajority: Fault['begin'] = (cluster, random) => {
   return { what: `${killed.map(({ id }) => id).join(' ')} are killed`, hadEffect: () => true, end: () => undefined }
 }
 
-const restart: Fault['begin'] = (cluster, random) => {
+const restart: Fault<Target>['begin'] = (cluster, random) => {
   const server = oneRunning(cluster, random)
   if (server === null) return null
   const startNumber = server.starts
@@ -70,7 +68,7 @@ const restart: Fault['begin'] = (cluster, random) => {
 
 /** SIGSTOP, or a long stall of the event loop: nothing runs, and all events wait. */
 const stop =
-  (kind: string): Fault['begin'] =>
+  (kind: string): Fault<Target>['begin'] =>
   (cluster, random) => {
     const server = oneRunning(cluster, random)
     if (server === null || server.gate.isStopped) return null
@@ -84,7 +82,7 @@ const stop =
   }
 
 /** The machine is suspended: nothing runs, and its monotonic clock stops. The wall clock goes on. */
-const suspend: Fault['begin'] = (cluster, random) => {
+const suspend: Fault<Target>['begin'] = (cluster, random) => {
   const server = oneRunning(cluster, random)
   if (server === null || server.gate.isStopped) return null
   const forMs = whole(random, { min: 400, max: 5_000 })

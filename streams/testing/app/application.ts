@@ -1,0 +1,82 @@
+import type { StoreCommand } from '../../../src/store/entry.js'
+import type { Authenticated, PartOf, UserOf } from '../../api/ws/user.js'
+import type { WaitOptions } from '../../base/abort.js'
+import type { Store } from '../../store/createStore.js'
+import type { Dispatched } from '../../store/dispatch.js'
+import type { StoreOptions } from '../../store/options.js'
+import type { AnySlice, Command, CommandTypeOf, StateOf } from '../../store/slice.js'
+
+export type AnySlices = Readonly<Record<string, AnySlice>>
+
+/** A rule is broken if it returns false, or if it throws, as `assert` and `expect` do. */
+// eslint-disable-next-line @typescript-eslint/no-invalid-void-type -- an assertion returns nothing
+type Holds = boolean | void
+
+/** A user of an application in `simulateStore`. */
+export interface SimulatedUser<S, Type extends string = string> {
+  /** The key of this user in `users`. */
+  readonly name: string
+  /** Dispatches at the user's page. Without `serve`, a replica dispatches with the name as `user`. */
+  readonly dispatch: <V = unknown, E = never>(command: Command<Type, V, E>, options?: WaitOptions) => Dispatched<V, E>
+  /** A linearizable read of the whole state at a replica. */
+  readonly read: <T = S>(select?: (state: S) => T, options?: WaitOptions) => Promise<T>
+  /** The state that the user's page shows now. Without `serve`, that of a replica, which may be behind. */
+  readonly getState: () => S
+  /** Runs code at a replica, as a route of your API does. Rejects as `Indeterminate` if the replica dies meanwhile. */
+  readonly request: <T>(route: (store: Store<S, Type>) => T | Promise<T>) => Promise<T>
+  /** Uniform in [0, 1), from the seed. */
+  readonly random: () => number
+  /** One of the values, from the seed. Undefined if there is none. */
+  readonly pick: <T>(values: Iterable<T>) => T | undefined
+  readonly sleep: (ms: number) => Promise<void>
+  /** Aborts when the faults are over. A visit with a loop ends then. */
+  readonly signal: AbortSignal
+}
+
+/** The options of `serveStore`, and those of the pages, in `simulateStore`. */
+export interface SimulatedServe<S, Type extends string = string, Result extends Authenticated = boolean> {
+  readonly authenticate?: (token: string | null) => Result | Promise<Result>
+  readonly view?: (state: S, user: UserOf<Result>) => PartOf<S>
+  readonly mayDispatch?: (command: StoreCommand & { readonly type: Type }, user: UserOf<Result>) => boolean | string
+  readonly heartbeatMs?: number
+  readonly reauthenticateMs?: number
+  readonly maxMessageBytes?: number
+  readonly maxBufferedBytes?: number
+  readonly maxRingBytes?: number
+  /** The token of a user's page. Default: the name. */
+  readonly tokenOf?: (name: string) => string
+  /** True: pages have `offlineStorage`, on a simulated IndexedDB. Default false. */
+  readonly offline?: boolean
+}
+
+/** The code of a replica in `simulateStore`: the options of its store, and what runs beside it. */
+export interface SimulatedRelease<Slices extends AnySlices> extends Omit<
+  StoreOptions<Slices>,
+  'id' | 'network' | 'storage' | 'scheduler' | 'random' | 'lost' | 'group'
+> {
+  /** Runs at each start of each replica, such as your jobs. An Observable that it returns is subscribed to. */
+  readonly replica?: (store: Store<StateOf<NoInfer<Slices>>, CommandTypeOf<NoInfer<Slices>>>) => unknown
+  /** Runs once at a replica of the new cluster, before the users and the faults. */
+  readonly setup?: (store: Store<StateOf<NoInfer<Slices>>, CommandTypeOf<NoInfer<Slices>>>) => unknown
+}
+
+/** An application for `simulateStore`: its code, its users and its rules. */
+export interface SimulatedApp<Slices extends AnySlices, Result extends Authenticated = boolean> extends SimulatedRelease<Slices> {
+  /** With it, each user has a page, which goes offline and reloads. It needs the package `ws`. */
+  readonly serve?: SimulatedServe<StateOf<NoInfer<Slices>>, CommandTypeOf<NoInfer<Slices>>, Result>
+  /**
+   * One visit of each user. It is repeated, with pauses, until the faults are over. A `DispatchError` or a `ReadError`
+   * ends the visit, and any other error fails the run.
+   */
+  readonly users?: Readonly<Record<string, (user: SimulatedUser<StateOf<NoInfer<Slices>>, CommandTypeOf<NoInfer<Slices>>>) => unknown>>
+  /** Must hold after each command. */
+  readonly always?: (state: StateOf<NoInfer<Slices>>) => Holds
+  /** Must hold for each state that the page of a user gets. */
+  readonly pagesAlways?: (state: StateOf<NoInfer<Slices>>, user: string) => Holds
+  /** Must come true after the faults and the visits have ended. */
+  readonly eventually?: (state: StateOf<NoInfer<Slices>>) => Holds
+  /** The release that runs at first, and whose `setup` counts. The operator deploys this application over it. */
+  readonly previous?: SimulatedRelease<AnySlices>
+}
+
+export type AnyApp = SimulatedApp<AnySlices, Authenticated>

@@ -1,0 +1,67 @@
+import { check, type Check, flag, fn, list, oneOf, optional, record, whole } from '../../base/options/checks.js'
+import { withDefaults } from '../../base/options/given.js'
+import { InvalidOption } from '../../base/options/invalidOption.js'
+import { checkSpelling } from '../../base/options/misspelt.js'
+import type { AnyApp } from './application.js'
+import { faultNames, lackOf } from './faults/plan.js'
+import { defaults, type SimulateStoreOptions, type TunedOptions } from './options.js'
+
+const each =
+  (checkOne: Check): Check =>
+  (name, value) => {
+    record(name, value)
+    for (const [key, one] of Object.entries(value as object)) checkOne(`${name}.${key}`, one)
+  }
+
+const plannedFault: Check = (name, value) => {
+  if (!Array.isArray(value) || value.length !== 4)
+    throw new InvalidOption(name, 'must be [name, atMs, forMs, seed], as a failure prints it')
+  oneOf(...faultNames)(name, value[0])
+  list(whole(0))(name, value.slice(1))
+}
+
+const checks: Readonly<Record<keyof SimulateStoreOptions, Check>> = {
+  replicas: whole(3, 7),
+  durationMs: whole(),
+  faults: optional(list(oneOf(...faultNames))),
+  disasters: flag,
+  visits: optional((name, value) => (typeof value === 'object' ? each(whole(0)) : whole(0))(name, value)),
+  pauseMs: whole(),
+  idleMs: whole(0),
+  eventuallyMs: whole(),
+  startsAt: whole(0),
+  maxClockErrorMs: whole(),
+  maxShrinkRuns: whole(0),
+  plan: optional(list(plannedFault)),
+}
+
+/** Fills in the defaults. Throws `InvalidOption`. */
+export const tunedOptions = (options: SimulateStoreOptions): TunedOptions => {
+  const tuned = withDefaults(defaults, options)
+  const unknown = Object.keys(options).find((name) => !Object.hasOwn(checks, name))
+  if (unknown !== undefined) throw new InvalidOption(unknown, `is no option: there are ${Object.keys(checks).join(', ')}`)
+  check<SimulateStoreOptions>(tuned, checks)
+  return tuned
+}
+
+const functions = ['replica', 'setup', 'always', 'pagesAlways', 'eventually'] as const
+
+/** The store and `serveStore` check their own options. Throws `InvalidOption`. */
+export const checkApp = (app: AnyApp, { faults = [], visits = {} }: SimulateStoreOptions): void => {
+  record('the application', app)
+  checkSpelling(app, ['slices', 'users', 'serve', 'previous', ...functions])
+  const misplaced = Object.keys(checks).find((name) => name in app)
+  if (misplaced !== undefined) throw new InvalidOption(misplaced, 'belongs in the third argument of simulateStore')
+  for (const name of functions) optional(fn)(name, app[name])
+  const { slices, users = {}, serve = {}, previous } = app
+  check({ slices, users, serve, previous }, { slices: record, users: each(fn), serve: record, previous: optional(record) })
+  checkSpelling(serve, ['tokenOf', 'offline'], 'serve.')
+  optional(fn)('serve.tokenOf', serve.tokenOf)
+  optional(flag)('serve.offline', serve.offline)
+  if (app.pagesAlways !== undefined && (app.serve === undefined || Object.keys(users).length === 0))
+    throw new InvalidOption('pagesAlways', 'would check nothing: pages need `serve` and `users`')
+  const stranger = Object.keys(visits).find((name) => !Object.hasOwn(users, name))
+  if (stranger !== undefined) throw new InvalidOption(`visits.${stranger}`, 'must be one of `users`')
+  const impossible = faults.find((name) => lackOf(name, app) !== null)
+  if (impossible !== undefined) throw new InvalidOption('faults', `has ${impossible}, which needs \`${lackOf(impossible, app)}\``)
+}

@@ -1,0 +1,183 @@
+import { isObservable, type Subject, Subscription, take } from 'rxjs'
+import type { NodeId } from '../../../../src/raft/ids.js'
+import type { Server } from '../../../../src/raft/state/server.js'
+import { present } from '../../../base/rx/present.js'
+import type { MemoryNetwork } from '../../../raft/network/memory/memoryNetwork.js'
+import type { StopReason } from '../../../raft/server/stopReason.js'
+import type { TargetMachine } from '../../simulate/faults/fault.js'
+import { FaultyDisk } from '../../simulate/faultyDisk.js'
+import type { Gate } from '../../simulate/gate.js'
+import type { DiskFaults } from '../../simulate/machineDisk.js'
+import { MonotonicClock } from '../../simulate/monotonicClock.js'
+import type { AnySlices, SimulatedRelease } from '../application.js'
+import type { Truth } from '../checks/truth.js'
+import { Process, ProcessGate, randomFor, type Run } from '../runtime/process.js'
+import { SimulatedPort } from './port.js'
+import { replicaOf, type SimulatedReplica } from './replica.js'
+import { emptyVolume, type Volume } from './volume.js'
+
+/** A replica that runs. */
+export interface Running {
+  readonly host: NodeId
+  readonly process: Process
+  readonly store: SimulatedReplica
+  /** Those of both timelines. */
+  readonly gates: ReadonlyArray<Gate>
+  readonly clocks: ReadonlyArray<MonotonicClock>
+}
+
+interface Surroundings {
+  readonly run: Run
+  readonly operator: Process
+  readonly network: MemoryNetwork
+  readonly observer: { unreachable: number }
+  readonly truth: Truth
+  readonly opened$: Subject<Running>
+}
+
+const restartMs = 100
+
+/** A host with its disk and its clock, and a supervisor that starts its replica again. */
+export class Machine implements TargetMachine {
+  readonly calmWriteMs = { min: 1, max: 4 }
+  readonly gate: Gate
+  readonly disk: FaultyDisk
+  readonly clock = { moved: 0, setRate: (rate: number): void => this.setRate(rate) }
+  volume: Volume
+  running: Running | null = null
+  /** The last state of its Raft server; null while it is down. */
+  server: Server | null = null
+  /** False while the operator does not want it to run. Then it may also stop by itself. */
+  isInUse = true
+  starts = 0
+  crashAfterSteps = 0
+  downMs = restartMs
+  clockErrorMs = 0
+  private readonly random: () => number
+  private standstill = Subscription.EMPTY
+
+  /** `id` names the host, and `name` its replica. */
+  constructor(
+    readonly id: NodeId,
+    readonly name: NodeId,
+    public release: SimulatedRelease<AnySlices>,
+    private readonly around: Surroundings,
+  ) {
+    this.random = randomFor(around.run.seed, `machine ${id}`)
+    this.volume = emptyVolume(this.random)
+    this.gate = new ProcessGate(around.run.time.protocol, (work) => this.running?.process.enter(work))
+    this.disk = new FaultyDisk({ open: () => this.volume.storage.open() }, this.gate, this.random, { writeMs: this.calmWriteMs })
+  }
+
+  get isUp(): boolean {
+    return this.running !== null
+  }
+
+  /** The answer of `/readyz`; null if it is ready. */
+  whyNotReady(): string | null {
+    return this.running === null || this.gate.isStopped ? `${this.id} does not answer.` : this.running.store.health().reason
+  }
+
+  start(): void {
+    if (this.isUp) return
+    const { id: host, name: id, release, volume, disk, random, around } = this
+    const process = new Process(host, around.run, { start: ++this.starts, clockErrorMs: () => this.clockErrorMs })
+    const gate = new ProcessGate(around.run.time.protocol, process.enter)
+    const scheduler = new MonotonicClock(gate)
+    this.crashAfterSteps = 0
+    this.downMs = restartMs
+    process.enter(() => {
+      const port = new SimulatedPort(id, host, process, scheduler, around)
+      const store = replicaOf({ id, release, process, scheduler, port, volume, disk, random })
+      this.running = { host, process, store, gates: [gate, process.gate], clocks: [scheduler, process.clock] }
+      this.supervise(this.running)
+      store.start()
+    })
+  }
+
+  crash(onCrash: DiskFaults['onCrash'], downMs: number): void {
+    const { running, starts } = this
+    if (running === null) return
+    this.running = this.server = null
+    this.disk.setFaults({ onCrash })
+    running.process.end()
+    this.goOn()
+    this.around.operator.after(downMs, () => this.isInUse && this.starts === starts && this.start())
+  }
+
+  crashIn(ms: number, onCrash: DiskFaults['onCrash'], downMs: number): void {
+    const { starts } = this
+    this.around.operator.after(ms, () => this.starts === starts && this.crash(onCrash, downMs))
+  }
+
+  /** SIGTERM. */
+  close(downMs: number): void {
+    const { running } = this
+    this.downMs = downMs
+    running?.process.after(0, () => running.store.close())
+  }
+
+  /** Kills the replica. The next one finds an empty volume. */
+  wipe(): void {
+    this.crash('lost', restartMs)
+    this.volume = emptyVolume(this.random)
+  }
+
+  stop(forMs: number): void {
+    const { network, operator } = this.around
+    const gates = [this.gate, ...this.running!.gates]
+    for (const gate of gates) gate.stopUntil(gate.now() + forMs + 1)
+    network.hold(this.id)
+    this.standstill = operator.after(forMs, () => this.goOn())
+    this.standstill.add(() => gates.forEach((gate) => gate.stopUntil(0)))
+  }
+
+  suspend(forMs: number): void {
+    this.stop(forMs)
+    for (const clock of this.running!.clocks) this.standstill.add(clock.wasSuspendedAt.bind(clock, clock.now()))
+  }
+
+  goOn(): void {
+    this.standstill.unsubscribe()
+    this.around.network.release(this.id)
+  }
+
+  heldMessages(): number {
+    return this.around.network.stats.held
+  }
+
+  private setRate(rate: number): void {
+    for (const clock of this.running?.clocks ?? []) clock.setRate(rate)
+    this.running?.process.clock.schedule(() => this.clock.moved++, 10)
+  }
+
+  private supervise(running: Running): void {
+    const { process, store } = running
+    const { run, truth } = this.around
+    truth.watch(store, this.volume.reader)
+    store.raft.state$.pipe(process.whileAlive()).subscribe((server) => (this.server = server))
+    store.raft.state$.pipe(take(1)).subscribe(() => process.after(0, () => this.opened(running)))
+    store.raft.inspect$.pipe(process.whileAlive()).subscribe(() => {
+      run.time.wake()
+      if (this.crashAfterSteps > 0 && --this.crashAfterSteps === 0) this.crash('kept', this.downMs)
+    })
+    store.raft.role$.subscribe((role) => role === 'Leader' && run.story.tell(this.id, 'leads'))
+    store.stopped$.subscribe((reason) => process.after(0, () => this.exit(reason)))
+  }
+
+  private opened(running: Running): void {
+    const { process, store } = running
+    /** The calls of a store that stops are rejected, and its process ends anyway. */
+    const error = (thrown: unknown): void => void (present(store.stopped$) === null && process.threw(thrown))
+    this.around.opened$.next(running)
+    Promise.resolve(this.release.replica?.(store)).then((work) => isObservable(work) && work.subscribe({ error }), error)
+  }
+
+  private exit(reason: StopReason): void {
+    const isExpected =
+      reason._tag === 'StorageFailed' || reason._tag === 'StorageFull' || (reason._tag === 'NetworkFailed' && !this.isInUse)
+    if ('message' in reason && !isExpected)
+      this.around.run.story.fail('no throw', `${this.id} has stopped. ${reason.message}`, 'cause' in reason ? reason.cause : undefined)
+    this.crash('kept', this.downMs)
+  }
+}

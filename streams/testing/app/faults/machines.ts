@@ -1,0 +1,59 @@
+import { clockFaults } from '../../simulate/faults/clocks.js'
+import { diskFaults } from '../../simulate/faults/disks.js'
+import type { Fault, Target } from '../../simulate/faults/fault.js'
+import { networkFaults } from '../../simulate/faults/network.js'
+import { oneRunning, processFaults } from '../../simulate/faults/processes.js'
+import { oneOf, whole } from '../../simulate/random.js'
+import { pagesCatchUp } from '../users/browser.js'
+import { lasting, type Scene, type StoreFault } from './fault.js'
+
+const ofSimulate = <Name extends string>(faults: Readonly<Record<Name, Fault<Target>>>): Record<Name, StoreFault> => {
+  const adapted = (fault: Fault<Target>): StoreFault => lasting({ ...fault, begin: ({ cluster }, random) => fault.begin(cluster, random) })
+  return Object.fromEntries(Object.entries<Fault<Target>>(faults).map(([name, fault]) => [name, adapted(fault)])) as Record<
+    Name,
+    StoreFault
+  >
+}
+
+/** The wall clock of a machine jumps, and later jumps back. */
+const wrongClock: Fault<Scene>['begin'] = ({ cluster, options }, random) => {
+  const machine = oneRunning(cluster, random)
+  if (machine?.clockErrorMs !== 0) return null
+  const [ms, isAhead] = [whole(random, { min: 1, max: options.maxClockErrorMs }), random() < 0.5]
+  machine.clockErrorMs = isAhead ? ms : -ms
+  return {
+    what: `the clock of ${machine.id} is ${ms} ms ${isAhead ? 'ahead' : 'behind'}`,
+    hadEffect: () => true,
+    end: () => (machine.clockErrorMs = 0),
+  }
+}
+
+/** A replica is cut off from the others, but not from its pages, until all is well without it. */
+const longIsolation: StoreFault['act'] = async ({ cluster, browsers }, random, forMs) => {
+  const { network, operator, run } = cluster
+  await cluster.allReady()
+  const machine = oneOf(random, cluster.servers)
+  const isEmpty = random() < 0.3
+  run.story.tell('fault', `${machine.id} reaches no other replica${isEmpty ? ', and has lost its volume' : ''}`)
+  network.isolate(machine.id)
+  if (isEmpty) machine.wipe()
+  await operator.sleep(forMs)
+  await cluster.waitFor(() => cluster.servers.flatMap((other) => (other === machine ? [] : (other.whyNotReady() ?? []))))
+  if (machine.whyNotReady() === null) run.story.fail('members', `${machine.id} is cut off, and says that it is ready.`)
+  await pagesCatchUp(cluster, browsers)
+  network.rejoin(machine.id)
+  run.story.tell('fault', `is over: ${machine.id} reaches no other replica`)
+  await cluster.allReady()
+  return true
+}
+
+const { crash, crashInStep, crashMajority, blackout, restart, pause, suspend, stall } = processFaults
+const { powerLoss, tornWrite, slowDisk, hungDisk, failingDisk, fullDisk } = diskFaults
+
+export const machineFaults = {
+  ...ofSimulate({ ...networkFaults, ...clockFaults }),
+  ...ofSimulate({ crash, crashInStep, crashMajority, blackout, restart, pause, suspend, stall }),
+  ...ofSimulate({ powerLoss, tornWrite, slowDisk, hungDisk, failingDisk, fullDisk }),
+  wrongClock: lasting({ weight: 4, forMs: { min: 1_000, max: 10_000 }, begin: wrongClock }),
+  longIsolation: { weight: 1, forMs: { min: 5_000, max: 10_000 }, turn: 'alone', act: longIsolation },
+} satisfies Readonly<Record<string, StoreFault>>

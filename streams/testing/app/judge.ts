@@ -1,0 +1,61 @@
+import { fn, whole } from '../../base/options/checks.js'
+import { InvalidOption } from '../../base/options/invalidOption.js'
+import type { State } from '../../store/reducing.js'
+import type { AnyApp } from './application.js'
+import { tunedOptions } from './checkOptions.js'
+import type { SimulateStoreOptions } from './options.js'
+import { type SimulatedStore, SimulationError, type StoreRule } from './result.js'
+import { type Outcome, runOnce } from './run.js'
+import { shrink } from './shrink.js'
+import { type Failure, isWarning } from './story.js'
+
+/** A shorter run says no more about these. */
+const ofWholeRuns: ReadonlyArray<StoreRule> = ['checked nothing', 'real I/O']
+
+/** Runs a seed twice, and shrinks it if it fails. */
+export const judge = async (seed: number, app: () => AnyApp, options: SimulateStoreOptions): Promise<SimulatedStore<State>> => {
+  whole(0)('seed', seed)
+  fn('app', app)
+  const run = (given: SimulateStoreOptions): Promise<Outcome> => runOnce(seed, app, tunedOptions(given))
+  const first = await run(options)
+  const { failure } = first
+  if (failure?.cause instanceof InvalidOption && failure.atMs === 0) throw failure.cause
+  if (failure !== null && ofWholeRuns.includes(failure.rule)) throw errorOf(seed, options, first.result.story, failure)
+  const second = await run(options)
+  if (second.hash !== first.hash || second.failure?.rule !== failure?.rule) throw errorOf(seed, options, [], difference(first, second))
+  if (failure === null) return first.result
+  const shrunk = await shrink(run, { options, outcome: first }, tunedOptions(options))
+  throw errorOf(seed, shrunk.options, shrunk.outcome.result.story, shrunk.outcome.failure!)
+}
+
+const difference = (first: Outcome, second: Outcome): Omit<Failure, 'atMs'> => {
+  const linesOf = ({ result, failure }: Outcome): ReadonlyArray<string> => [
+    ...result.story.filter((line) => !isWarning(line)),
+    failure === null ? 'passes' : `fails: ${failure.message}`,
+  ]
+  const [a, b] = [linesOf(first), linesOf(second)]
+  const at = a.findIndex((line, i) => line !== b[i])
+  const message = [
+    'The same seed gave another run the second time. Make all variables and fakes inside the function that returns the application, and take time and random numbers from the globals.',
+    ...(at < 0 ? ['The states differ, or the ends of long commands.'] : [`  first:  ${a[at]!.trim()}`, `  second: ${b[at]!.trim()}`]),
+  ]
+  return { rule: 'repeatable', message: message.join('\n'), cause: first.failure?.cause }
+}
+
+const toldLines = 40
+
+const errorOf = (
+  seed: number,
+  options: SimulateStoreOptions,
+  story: ReadonlyArray<string>,
+  failure: Omit<Failure, 'atMs'>,
+): SimulationError => {
+  const { rule, message, cause } = failure
+  const earlier = story.length > toldLines ? [`  … ${story.length - toldLines} earlier lines are in the \`story\` of this error`] : []
+  const parts = [
+    `Seed ${seed} fails (${rule}). ${message}`,
+    [...earlier, ...story.slice(-toldLines)].join('\n'),
+    `To repeat it: simulateStore(${seed}, app, ${JSON.stringify(options)})`,
+  ]
+  return new SimulationError(parts.filter((part) => part !== '').join('\n\n'), { rule, seed, options, story, cause })
+}

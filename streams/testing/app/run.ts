@@ -1,0 +1,118 @@
+import { InvalidOption } from '../../base/options/invalidOption.js'
+import type { State } from '../../store/reducing.js'
+import type { AnyApp } from './application.js'
+import { checkApp } from './checkOptions.js'
+import { breach } from './checks/rule.js'
+import { Cluster } from './cluster/cluster.js'
+import { Nemesis } from './faults/nemesis.js'
+import { planOf } from './faults/plan.js'
+import type { PlannedStoreFault, TunedOptions } from './options.js'
+import type { SimulatedStore } from './result.js'
+import { withSimulatedGlobals } from './runtime/globals.js'
+import { Process, type Run } from './runtime/process.js'
+import { drive, Time } from './runtime/time.js'
+import { type Failure, messageOf, stateText, Story } from './story.js'
+import { pagesCatchUp } from './users/browser.js'
+import { User } from './users/user.js'
+import type { Web } from './users/web.js'
+
+export interface Outcome {
+  readonly result: SimulatedStore<State>
+  readonly failure: Failure | null
+  readonly hash: string
+  /** The faults and the visits that have begun. */
+  readonly plan: ReadonlyArray<PlannedStoreFault>
+  readonly visits: Readonly<Record<string, number>>
+}
+
+const maxActionsAtOnce = 1_000_000
+
+/** One run of a seed. */
+export const runOnce = async (seed: number, makeApp: () => AnyApp, options: TunedOptions): Promise<Outcome> => {
+  const makeWeb = await loadWeb()
+  const time = new Time()
+  const story = new Story(time)
+  const run: Run = { seed, time, story, startsAt: options.startsAt }
+  const operator = new Process('the test', run)
+  let nemesis: Nemesis | undefined
+  operator.after(0, () => {
+    const app = makeApp()
+    checkApp(app, options)
+    const cluster = new Cluster(app, run, operator)
+    const web = app.serve === undefined ? null : makeWeb(cluster)
+    const users = Object.keys(app.users ?? {}).map((name) => new User(name, cluster, web))
+    nemesis = new Nemesis({ cluster, users, browsers: users.flatMap(({ browser }) => browser ?? []), options })
+    play(nemesis).then(() => operator.end(), operator.threw)
+  })
+  await withSimulatedGlobals(() =>
+    drive(() => {
+      if (time.actionsAtOnce > maxActionsAtOnce) story.fail('progress', 'The time stands still: some code repeats itself without a pause.')
+      if (!operator.isAlive || story.failure !== null) return false
+      try {
+        time.step()
+      } catch (error) {
+        operator.threw(error)
+      }
+      return true
+    }),
+  )
+  if (nemesis === undefined) throw story.failure!.cause
+  const { cluster, users } = nemesis.scene
+  const { history, reduced } = cluster.truth
+  return {
+    result: { state: history.last.state, simulatedMs: time.now, commands: reduced, faults: nemesis.counts, story: story.lines },
+    failure: story.failure,
+    hash: story.hash.hex,
+    plan: nemesis.begun,
+    visits: Object.fromEntries(users.map(({ name, visits }) => [name, visits])),
+  }
+}
+
+/** Only pages need the optional package `ws`. */
+const loadWeb = async (): Promise<(cluster: Cluster) => Web> => {
+  try {
+    const { Web } = await import('./users/web.js')
+    return (cluster) => new Web(cluster)
+  } catch (error) {
+    return () => {
+      throw new InvalidOption('serve', `needs the package ws: run \`npm install ws\` (${messageOf(error)})`)
+    }
+  }
+}
+
+/** The course of a run. The time stops at the first failure, so no later wait ends. */
+const play = async (nemesis: Nemesis): Promise<void> => {
+  const { cluster, users, browsers, options } = nemesis.scene
+  const { app, operator, truth, run } = cluster
+  const { story } = run
+  const { eventuallyMs } = options
+
+  for (let i = 0; i < options.replicas; i++) cluster.add().start()
+  await cluster.allEqual()
+  let isSetUp = false
+  cluster.request(operator, (app.previous ?? app).setup ?? (() => undefined)).then(() => (isSetUp = true), operator.threw)
+  if (!(await operator.until(() => isSetUp, eventuallyMs))) story.fail('progress', '`setup` does not end.')
+  truth.reduced = 0
+
+  for (const user of users) user.begin(options)
+  await nemesis.follow(options.plan ?? planOf(run.seed, app, options))
+  story.tell('operator', 'sees no more faults')
+  for (const user of users) user.leave()
+  await cluster.allReady()
+
+  const busy = (): ReadonlyArray<string> => users.flatMap((user) => user.whyBusy() ?? [])
+  if (!(await operator.until(() => busy().length === 0, eventuallyMs, 1_000))) story.fail('progress', busy().join(' '))
+  await operator.sleep(options.idleMs)
+  const unmet = (): ReturnType<typeof breach> => breach(() => app.eventually?.(truth.history.last.state))
+  if (!(await operator.until(() => unmet() === null, eventuallyMs, 1_000))) {
+    const { why = '', cause } = unmet() ?? {}
+    story.fail('eventually', `After ${eventuallyMs} ms, the rule still ${why}\nThe state: ${stateText(truth.history.last.state)}`, cause)
+  }
+  await cluster.allEqual()
+  await pagesCatchUp(cluster, browsers)
+
+  if (truth.reduced === 0)
+    story.fail('checked nothing', 'No command was reduced after `setup`. Give `users` or jobs whose commands are not all declined.')
+  if (Object.keys(nemesis.counts).length === 0 && (options.plan ?? options.faults)?.length !== 0)
+    story.fail('checked nothing', 'No fault had an effect. Raise `durationMs`, or choose other `faults`.')
+}

@@ -1,0 +1,114 @@
+import { Subscription } from 'rxjs'
+import { InvalidOption } from '../../../base/options/invalidOption.js'
+import type { DispatchEvent } from '../../../store/dispatch.js'
+import { type ConnectedStore, connectStore } from '../../../store/page/connectStore.js'
+import { offlineStorage } from '../../../store/page/offline/offlineStorage.js'
+import type { State } from '../../../store/reducing.js'
+import type { Command } from '../../../store/slice.js'
+import { some } from '../../simulate/random.js'
+import type { History } from '../checks/history.js'
+import { Views } from '../checks/views.js'
+import type { Cluster } from '../cluster/cluster.js'
+import { Process } from '../runtime/process.js'
+import { Link } from './link.js'
+import { SiteData } from './siteData.js'
+import type { Web } from './web.js'
+
+interface Page {
+  readonly process: Process
+  readonly store: ConnectedStore<State>
+  readonly views: Views
+  /** The index of its last acknowledged command in each history. */
+  readonly written: Map<History, number>
+}
+
+/** The browser of a user. It has one page from the login on. */
+export class Browser {
+  readonly link = new Link()
+  readonly data = new SiteData()
+  private page: Page | null = null
+  private loads = 0
+
+  constructor(
+    readonly name: string,
+    private readonly cluster: Cluster,
+    private readonly web: Web,
+  ) {}
+
+  get pending(): number {
+    return this.page?.store.status.getState().pending ?? 0
+  }
+
+  async logIn(): Promise<void> {
+    const { app, truth, run } = this.cluster
+    const { authenticate = () => true } = app.serve!
+    const verdict = (await authenticate(this.token())) ?? false
+    if (verdict === false) throw new InvalidOption('serve.tokenOf', `must give ${this.name} a token that \`authenticate\` accepts`)
+    const user = verdict === true ? null : typeof verdict === 'string' ? { id: verdict } : verdict
+    this.load(new Views(this.name, user, app, truth, run.story))
+  }
+
+  /** The page ends without a last word. */
+  reload(): void {
+    if (this.page === null) return
+    this.page.process.end()
+    this.load(this.page.views)
+  }
+
+  getState(): State {
+    return this.page!.store.getState()
+  }
+
+  dispatch(command: Command, signal: AbortSignal): Promise<DispatchEvent> {
+    const { process, store, views, written } = this.page!
+    const judge = this.cluster.truth.commands.dispatched(command, views.user?.id ?? null)
+    return new Promise((resolve) => {
+      const waiting = new Subscription(() => resolve({ _tag: 'Indeterminate' }))
+      const end = (event: DispatchEvent): void => {
+        const history = judge(event)
+        if (history !== null && 'index' in event) {
+          written.set(history, Math.max(event.index, written.get(history) ?? 0))
+          views.check(store.getState(), written)
+        }
+        resolve(event)
+        waiting.unsubscribe()
+      }
+      process.lifetime.add(waiting)
+      process.enter(() => store.dispatch(command, { signal }).pipe(process.whileAlive()).subscribe(end))
+    })
+  }
+
+  /** True if the page shows its view of this index of the present history, or a later one. */
+  hasReached(index: number): boolean {
+    const { page, cluster } = this
+    return page?.store.status.getState().phase === 'Received' && page.views.find(this.getState(), cluster.truth.history, index) !== null
+  }
+
+  private readonly token = (): string => this.cluster.app.serve!.tokenOf?.(this.name) ?? this.name
+
+  private load(views: Views): void {
+    const { app, run, servers } = this.cluster
+    const process = new Process(`the page of ${this.name}`, run, { start: ++this.loads, globals: (page) => this.data.globalsOf(page) })
+    const { scheduler, random } = process
+    process.enter(() => {
+      const store = connectStore({
+        url: some(random, servers, servers.length).map(({ id }) => `ws://${id}`),
+        slices: app.slices,
+        token: this.token,
+        webSocket: this.web.socketsOf(process, this.link),
+        offline: app.serve!.offline === true ? offlineStorage({ name: 'simulated', user: views.user?.id ?? null }) : undefined,
+        scheduler,
+        random,
+      })
+      const written = new Map<History, number>()
+      this.page = { process, store, views, written }
+      store.state$.subscribe((state) => store.status.getState().phase !== 'Loading' && views.check(state, written))
+    })
+  }
+}
+
+/** Waits until each page shows all that any replica has now. */
+export const pagesCatchUp = (cluster: Cluster, browsers: ReadonlyArray<Browser>): Promise<void> => {
+  const { index } = cluster.truth.history.last
+  return cluster.waitFor(() => browsers.flatMap((one) => (one.hasReached(index) ? [] : `The page of ${one.name} lacks entry ${index}.`)))
+}

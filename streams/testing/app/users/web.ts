@@ -1,0 +1,37 @@
+import { createServer, type Server } from 'node:http'
+import type { Socket } from 'node:net'
+import { WebSocket } from 'ws'
+import { serveStore } from '../../../api/ws/serveStore.js'
+import type { ConnectTuning } from '../../../store/page/options.js'
+import type { Cluster } from '../cluster/cluster.js'
+import type { Process } from '../runtime/process.js'
+import type { Link } from './link.js'
+
+/** Runs `serveStore` at each replica, with real HTTP and WebSockets over simulated connections. No port is opened. */
+export class Web {
+  private readonly servers = new Map<string, { readonly server: Server; readonly process: Process }>()
+
+  constructor({ app, opened$ }: Cluster) {
+    opened$.subscribe(({ host, store, process }) => {
+      const server = createServer()
+      serveStore(store, { ...app.serve, server, hostNames: [host], scheduler: process.scheduler }).subscribe()
+      this.servers.set(host, { server, process })
+      process.lifetime.add(() => this.servers.delete(host))
+    })
+  }
+
+  /** The class `WebSocket` of a page. */
+  socketsOf(page: Process, link: Link): ConnectTuning['webSocket'] {
+    const connect = (url: string): Socket => {
+      const there = this.servers.get(new URL(url).hostname)
+      const [near, far] = link.connect(page, there?.process)
+      if (far !== null) there!.process.after(0, () => there!.server.emit('connection', far))
+      return near as Socket
+    }
+    return class extends WebSocket {
+      constructor(url: string) {
+        super(url, { createConnection: () => connect(url), perMessageDeflate: false })
+      }
+    }
+  }
+}

@@ -1,0 +1,65 @@
+import { freeze, type Patch } from 'immer'
+import { atOnce } from '../../../src/service/timeSlices.js'
+import { newestLogFormat } from '../../../src/store/entry.js'
+import { check, orNull, record, whole } from '../../base/options/checks.js'
+import { withDefaults } from '../../base/options/given.js'
+import { checkUser } from '../../store/batch.js'
+import { migrating, withOwnIndexes } from '../../store/migration.js'
+import { type StoreOptions, tunedStore } from '../../store/options.js'
+import type { ReducerContext } from '../../store/reducer.js'
+import { InvalidCommand, Reducing, type State } from '../../store/reducing.js'
+import type { AnySlice, Command, CommandTypeOf, StateOf } from '../../store/slice.js'
+
+/** The end of a command at a `PureStore`, and the state after it. Only `Reduced` can change the state. */
+export type Reduction<S, V = unknown, E = unknown> = { readonly state: S } & (
+  | { readonly _tag: 'Reduced'; readonly answer: V; readonly patches: ReadonlyArray<Patch> }
+  | { readonly _tag: 'Declined'; readonly reason: E }
+  | { readonly _tag: 'Threw'; readonly message: string }
+)
+
+/** The reducers and migrations of an application as pure functions. They freeze the states that they get. */
+export interface PureStore<S, Type extends string = string> {
+  readonly initial: S
+  /** By default the command has no user, and the version is that of the application. Throws `InvalidCommand`. */
+  readonly reduce: <V = unknown, E = never>(state: S, command: Command<Type, V, E>, context?: Partial<ReducerContext>) => Reduction<S, V, E>
+  /** Migrates a state of the version `from` to that of the application. Throws the error that would stop a server. */
+  readonly migrate: (state: Readonly<Record<string, unknown>>, from: number) => S
+}
+
+/**
+ * Runs reducers and migrations without a server, with the same schemas, drafts and limits. Throws `InvalidOption`.
+ *
+ * @example
+ * const { initial, reduce } = pureStore({ slices: { counter } })
+ * console.log(reduce(initial, counter.added(2), { user: 'ann' }).state) // { counter: 2 }
+ */
+export const pureStore = <Slices extends Readonly<Record<string, AnySlice>>>(
+  app: Pick<StoreOptions<Slices>, 'slices' | 'version' | 'migrations'>,
+): PureStore<StateOf<Slices>, CommandTypeOf<Slices>> => {
+  const { slices, version: newest, migrations } = tunedStore(app as StoreOptions<Slices>)
+  const reducing = new Reducing(slices)
+  const { initial } = reducing
+
+  const reduce = (before: State, given: Command, context: Partial<ReducerContext> = {}): Reduction<State> => {
+    const defaults: ReducerContext = { version: newest, user: null }
+    const { version, user } = withDefaults(defaults, context)
+    check({ state: before, version, user }, { state: record, version: whole(1, newest), user: orNull(checkUser) })
+    const { command } = reducing.checked(given)
+    const { since } = reducing.reducerOf(command.type)!
+    if (since > version) throw new InvalidCommand(command.type, `it came with version ${since}, and version ${version} is in force`)
+    const indexed = atOnce(withOwnIndexes(reducing, freeze(before, true)))
+    const { state, patches, problem, reply } = reducing.reduce(indexed, { ...command, ...(user !== null && { user }) }, version)
+    if (reply?.isDeclined === true) return { _tag: 'Declined', state, reason: reply.value }
+    return problem === null
+      ? { _tag: 'Reduced', state, answer: reply?.value, patches: patches() }
+      : { _tag: 'Threw', state, message: problem }
+  }
+
+  const migrate = (state: State, from: number): State => {
+    check({ state, from }, { state: record, from: whole(1, newest) })
+    const before = { version: from, logFormat: newestLogFormat, state: freeze(state, true) }
+    return atOnce(migrating({ reducing, migrations, version: newest }, before, { version: newest, initial }))
+  }
+
+  return { initial, reduce, migrate } as PureStore<StateOf<Slices>, CommandTypeOf<Slices>>
+}

@@ -1,0 +1,34 @@
+import { randomInt } from 'node:crypto'
+import { amount, count, tool } from '../../bench/tool.js'
+import { SimulationError } from '../../streams/testing/app/result.js'
+import { simulateStore } from '../../streams/testing/app/simulateStore.js'
+import { bankOf } from './bank.js'
+
+const { minutes, seeds, firstSeed, explain } = tool(
+  'apps',
+  'Runs an application under faults, with fresh seeds. Exits with 1 at a failure.',
+)
+  .option('--minutes <N>', 'how long it begins further seeds', amount, 1)
+  .option('--seeds <N>', 'the most seeds', count, 1_000_000)
+  .option('--first-seed <N>', 'the first seed', count, randomInt(1e9))
+  .option('--explain', 'shrink each failure, and print its story')
+  .parse()
+  .opts<{ minutes: number; seeds: number; firstSeed: number; explain?: true }>()
+
+const total = { seeds: 0, failed: 0, commands: 0, simulatedMs: 0 }
+const effects: Record<string, number> = {}
+while (total.seeds < seeds && performance.now() < minutes * 60_000) {
+  const seed = firstSeed + total.seeds++
+  try {
+    const { commands, simulatedMs, faults } = await simulateStore(seed, bankOf(seed), { disasters: true, maxShrinkRuns: explain ? 60 : 0 })
+    total.commands += commands
+    total.simulatedMs += simulatedMs
+    for (const [name, times] of Object.entries(faults)) effects[name] = (effects[name] ?? 0) + times
+  } catch (error) {
+    if (!(error instanceof SimulationError)) throw error
+    total.failed++
+    console.log(...(explain ? [error.story.join('\n'), '\n', error] : [error.message.split('\n')[0]]))
+  }
+}
+console.log(`From seed ${firstSeed}: ${JSON.stringify(total)}\nFaults with an effect: ${JSON.stringify(effects)}`)
+process.exitCode = total.failed === 0 ? 0 : 1
