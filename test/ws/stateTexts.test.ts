@@ -13,7 +13,7 @@ const texts = () => {
       return ++written
     },
   }
-  const texts = new StateTexts({ replica: () => ({ state: { count } }) as unknown as Replica, ring, scheduler })
+  const texts = new StateTexts({ replica: () => ({ appliedIndex: 0, state: { count } }) as unknown as Replica, ring, scheduler })
   const take = () => {
     const seen: StateText[] = []
     const taking = texts.textOf(null).subscribe((text) => seen.push(text))

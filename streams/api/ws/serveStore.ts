@@ -1,18 +1,21 @@
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { filter, Observable, skip, type Subscriber, Subscription } from 'rxjs'
+import { filter, merge, Observable, skip, Subject, type Subscriber, Subscription } from 'rxjs'
 import type { WebSocket } from 'ws'
 import { bugReporter } from '../../base/http/bugs.js'
 import { type HandshakeRejection, rejectionOf } from '../../base/http/hosts.js'
 import { listenError } from '../../base/http/listenError.js'
 import type { Store } from '../../store/createStore.js'
 import { closeCodes } from '../../../src/store/page/messages.js'
+import { failed, type Failed } from '../../../src/store/page/server.js'
 import { partsOfStore, type StoreParts } from '../../store/parts.js'
 import type { Replica } from '../../store/replica.js'
 import { Access, errorReporter } from './access.js'
 import { type AnyServeStoreOptions, type Authenticated, type ServeStoreOptions, type TunedServeStore, tunedServeStore } from './options.js'
 import { type PagesKey, pagesKey } from './pagesKey.js'
-import { Page, type PagesContext } from './page.js'
+import type { PagesContext } from './context.js'
+import { cutOff } from './freshness.js'
+import { servePage } from './page.js'
 import { SocketServer } from './socketServer.js'
 import { UserViews } from './views/userViews.js'
 import { wholeState } from './wholeState.js'
@@ -57,9 +60,11 @@ const listen = (
   const lifetime = new Subscription()
   const report = errorReporter(options.onTrouble)
   const feeds = options.view === undefined ? wholeState(store, options) : new UserViews(store, options, report)
-  const context = { store, options, feeds, key$, access: new Access(options, report), reportBug: bugReporter(options.onTrouble) }
-  const pages = new Set<Page>()
-  lifetime.add(store.replica$.pipe(skip(1)).subscribe((replica) => update(context, replica, pages)))
+  const bug$ = new Subject<Failed>()
+  const failed$ = merge(bug$, cutOff(store))
+  const context = { store, options, feeds, key$, failed$, access: new Access(options, report), reportBug: bugReporter(options.onTrouble) }
+  let pages = 0
+  lifetime.add(store.replica$.pipe(skip(1)).subscribe((replica) => update(context, replica, bug$)))
   const own = options.server === undefined ? createServer((_, res) => res.writeHead(426).end('This port speaks WebSocket only.\n')) : null
   const server = own ?? options.server!
   const sockets = new SocketServer({
@@ -72,10 +77,9 @@ const listen = (
     const rejection = rejectionOf(req, options, { urls: () => [] })
     if (rejection !== null) return refuse(socket, closeCodes.pageRefused, rejectionReasons[rejection._tag])
     if (store.isStopped$.value) return refuse(socket, closeCodes.noMajority, outvoted)
-    if (pages.size >= maxConnections) return refuse(socket, closeCodes.full, 'The server has maxConnections pages: come back later.')
-    const page = new Page(socket, context)
-    pages.add(page)
-    socket.on('close', () => pages.delete(page))
+    if (pages >= maxConnections) return refuse(socket, closeCodes.full, 'The server has maxConnections pages: come back later.')
+    pages++
+    servePage(socket, req.socket, context).subscribe({ complete: () => pages-- })
   })
   sockets.on('error', (error) => subscriber.error(listenError(error, { host, port: port ?? 0 })))
   const emitAddress = (): void => {
@@ -100,11 +104,11 @@ const listen = (
 }
 
 /** A throw that the feeds cannot blame on one user ends all pages. They return, and get the whole state. */
-const update = ({ feeds, reportBug }: PagesContext, replica: Replica, pages: ReadonlySet<Page>): void => {
+const update = ({ feeds, reportBug }: PagesContext, replica: Replica, bug$: Subject<Failed>): void => {
   try {
     feeds.update(replica)
   } catch (error) {
-    for (const page of pages) page.abandon()
+    bug$.next(failed('bug'))
     reportBug(error)
   }
 }

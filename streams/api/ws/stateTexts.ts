@@ -21,6 +21,7 @@ export interface StateTextsOptions {
 }
 
 interface Writing {
+  readonly appliedIndex: number
   readonly position: number
   readonly text$: Observable<StateText>
 }
@@ -36,16 +37,17 @@ export class StateTexts {
 
   /**
    * Emits the text of these slices (null: of all), some turns later. If `isPresent`, it is not that of an earlier
-   * state. The text is kept until all its subscribers have left.
+   * state, and it is never of one before `minIndex`. The text is kept until all its subscribers have left.
    */
-  textOf(names: ReadonlySet<string> | null, isPresent = false): Observable<StateText> {
+  textOf(names: ReadonlySet<string> | null, isPresent = false, minIndex = 0): Observable<StateText> {
     const { ring } = this.options
     return defer(() => {
       const replica = this.options.replica()
       const slices = Object.entries(replica.state).filter(([name]) => names?.has(name) !== false)
       const key = JSON.stringify(slices.map(([name]) => name))
       const known = this.latest.get(key)
-      const isUsable = known !== undefined && (isPresent ? known.position === ring.end : ring.has(known.position))
+      const isUsable =
+        known !== undefined && known.appliedIndex >= minIndex && (isPresent ? known.position === ring.end : ring.has(known.position))
       return (isUsable ? known : this.write(key, { ...replica, state: Object.fromEntries(slices) })).text$
     })
   }
@@ -57,7 +59,11 @@ export class StateTexts {
     const forget = (): void => {
       if (this.latest.get(key) === writing) this.latest.delete(key)
     }
-    const writing = { position, text$: concat(written$, NEVER).pipe(finalize(forget), shareReplay({ bufferSize: 1, refCount: true })) }
+    const writing = {
+      appliedIndex: replica.appliedIndex,
+      position,
+      text$: concat(written$, NEVER).pipe(finalize(forget), shareReplay({ bufferSize: 1, refCount: true })),
+    }
     this.latest.set(key, writing)
     return writing
   }

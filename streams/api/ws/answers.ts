@@ -1,0 +1,74 @@
+import { map, type Observable, of, timeout } from 'rxjs'
+import { serial, sessionId } from '../../../src/service/ids.js'
+import type { Answer, BatchName, Propose } from '../../../src/store/page/messages.js'
+import { failed, type Failed } from '../../../src/store/page/server.js'
+import { stateIsFull } from '../../../src/store/size.js'
+import { batchText } from '../../store/batch.js'
+import type { Executed } from '../../store/executor.js'
+import type { BatchAnswer, Replica } from '../../store/replica.js'
+import type { PagesContext } from './context.js'
+import type { Feed } from './feed.js'
+import { majorityMs } from './freshness.js'
+import type { User } from './options.js'
+import { proposalOf } from './proposals.js'
+import { isProof, proofOf } from './signing.js'
+
+/**
+ * Answers the proposal of a page, and notes its session in `page`.
+ *
+ * A refusal cannot answer a retry: another server may have taken an earlier try, which may reach the log at any time.
+ * So the server proposes a fence, an empty batch under the same serial. The log reduces only the first of the two.
+ */
+export const answerTo = (
+  { entry, proof, isRetry = false }: Propose,
+  user: User | null,
+  page: { session: number | null; readonly feed: Feed | null },
+  { store, options, access, feeds }: PagesContext,
+): Observable<Answer | Failed> => {
+  const { replica$ } = store
+  const execute = (text: string, answerOf: (executed: Executed) => Answer): Observable<Answer | Failed> =>
+    store
+      .execute(text)
+      .pipe(map(answerOf), timeout({ first: majorityMs, scheduler: options.scheduler, with: () => of(failed('noMajority')) }))
+
+  if (entry._tag === 'Register')
+    return execute('{"_tag":"Register"}', ({ result, isUnsure }) => {
+      if (result._tag !== 'Registered') return unknownSession(0, true)
+      page.session = result.session
+      return answer({ ...result, proof: proofOf(replica$.value.pagesKey!, result.session, user?.id) }, isUnsure)
+    })
+
+  const batch = { session: entry.session, serial: entry.serial }
+  if (!isProof(replica$.value.pagesKey!, batch.session, proof, user?.id)) return of(unknownSession(batch.session, false))
+  page.session = batch.session
+  const proposal = proposalOf(entry, user, store, access)
+  if (proposal._tag === 'Unfit') return of(failed('badBatch'))
+  if (proposal._tag === 'Refused' && !isRetry) return of(answer(proposal, false))
+  return execute(proposal._tag === 'Entry' ? proposal.text : batchText({ ...batch, commands: [] }), ({ result, isUnsure }) => {
+    const first = isRetry && result._tag === 'DifferentCommand' ? rememberedAnswer(replica$.value, batch) : result
+    if (first?._tag !== 'Reduced') return unknownSession(batch.session, isUnsure || result._tag !== 'UnknownSession')
+    if (isRetry && isFence(first)) return answer({ _tag: 'Fenced' }, false)
+    if (first.problems.length !== entry.commands.length) return unknownSession(batch.session, true)
+    const { index, replies } = first
+    const problems = options.view === undefined ? first.problems : withheld(first)
+    feeds.confirm(page.feed!, batch, index)
+    return answer({ _tag: 'Reduced', index, problems, ...(replies && { replies }) }, isUnsure)
+  })
+}
+
+export const rememberedAnswer = ({ clients }: Replica, batch: BatchName): BatchAnswer | undefined =>
+  clients.answers.get({ session: sessionId(batch.session), serial: serial(batch.serial) })?.result
+
+export const isFence = ({ problems }: BatchAnswer): boolean => problems.length === 0
+
+const answer = (result: Answer['result'], isUnsure: boolean): Answer => ({ _tag: 'Answer', result, isUnsure })
+
+const unknownSession = (session: number, isUnsure: boolean): Answer => answer({ _tag: 'UnknownSession', session }, isUnsure)
+
+/** The message of an error may quote any part of the state. */
+const withheld = ({ problems }: BatchAnswer): BatchAnswer['problems'] =>
+  problems.map((problem) =>
+    problem === null || problem === stateIsFull
+      ? problem
+      : 'The server keeps the message to itself. A reducer gives a page a reason with `decline`.',
+  )

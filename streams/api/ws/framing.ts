@@ -1,0 +1,23 @@
+/**
+ * A page notices only whole messages, and takes a long wait for one as silence. So a message has about this many
+ * characters at most.
+ */
+export const partLength = 1 << 14
+
+/**
+ * A header with the number of parts, and then the texts in that many short parts. `rewrite` may shorten a text. Each
+ * part is made when it is needed.
+ */
+export function* inParts(header: object, texts: ReadonlyArray<string>, rewrite = (text: string) => text): Generator<string, void> {
+  yield JSON.stringify({ ...header, parts: texts.reduce((count, text) => count + countOf(text), 0) })
+  for (const given of texts) {
+    const text = rewrite(given)
+    for (let i = 0; i < countOf(given); i++) yield text.slice(startOf(text, i), startOf(text, i + 1))
+  }
+}
+
+const countOf = (text: string): number => Math.ceil(text.length / partLength)
+
+/** UTF-8 cannot hold half of a surrogate pair, so a pair stays in one part. */
+const startOf = (text: string, part: number): number =>
+  part * partLength + ((text.codePointAt(part * partLength - 1) ?? 0) > 0xffff ? 1 : 0)
