@@ -1,4 +1,5 @@
 const { agree } = require('./agree.cjs')
+const { sameClasses } = require('./sameClasses.cjs')
 
 const entries = {
   index: require('rxraft'),
@@ -14,6 +15,7 @@ const entries = {
   level: require('rxraft/level'),
 }
 
+sameClasses(entries)
 agree(entries.index).then(() => {
   console.log(JSON.stringify(Object.fromEntries(Object.entries(entries).map(([name, entry]) => [name, Object.keys(entry)]))))
 })

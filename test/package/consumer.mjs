@@ -10,9 +10,11 @@ import * as store from 'rxraft/store'
 import * as ws from 'rxraft/ws'
 import * as testing from 'rxraft/testing'
 import { agree } from './agree.cjs'
+import { sameClasses } from './sameClasses.cjs'
 
 const entries = { index, core, kv, node, testing, lab, sinks, etcd, store, ws, level }
 
+sameClasses(entries)
 await agree(index)
 const history = testing.simulate(7, { servers: 3, forMs: 3_000 }).hash
 const names = Object.entries(entries).map(([name, entry]) => [name, Object.keys(entry)])
