@@ -9,12 +9,12 @@ export interface Newcomer {
 }
 
 /** A change of members, as the operators of a simulation ask for it. */
-export interface Change extends Membership {
+export interface OperatorChange extends Membership {
   readonly add?: ReadonlyArray<Newcomer>
 }
 
 /** `add n4, remove n1 n2` */
-export const describeChange = ({ add = [], promote = [], demote = [], remove = [] }: Change): string => {
+export const describeChange = ({ add = [], promote = [], demote = [], remove = [] }: OperatorChange): string => {
   const newcomers = add.map(({ id, learner }) => (learner === true ? `${id} as a learner` : id))
   return Object.entries({ add: newcomers, promote, demote, remove })
     .flatMap(([what, servers]) => (servers.length === 0 ? [] : [`${what} ${servers.join(' ')}`]))
@@ -22,7 +22,7 @@ export const describeChange = ({ add = [], promote = [], demote = [], remove = [
 }
 
 /** True if the members of the configuration are as the change asked. */
-export const isAsAsked = ({ add = [], promote = [], demote = [], remove = [] }: Change, configuration: Configuration): boolean => {
+export const isAsAsked = ({ add = [], promote = [], demote = [], remove = [] }: OperatorChange, configuration: Configuration): boolean => {
   if (configuration._tag === 'Joint') return false
   const { voters, learners } = configuration
   const added = add.map(({ id }) => id)

@@ -1,5 +1,5 @@
 import type { MembershipStage } from '../../raft/sinks/membershipProgress.js'
-import { type Change, isAsAsked, type Newcomer } from './change.js'
+import { type OperatorChange, isAsAsked, type Newcomer } from './change.js'
 import { hasLostDisk, latestMembers, leavesMajority, outsiders } from './members.js'
 import type { SimulatedCluster } from './simulatedCluster.js'
 import type { SimulatedServer } from './simulatedServer.js'
@@ -16,7 +16,7 @@ export interface RequestedChange {
 }
 
 /** Has the leader change the members (§6). The operator asks again where the answer says that this makes sense. */
-export const requestChange = (cluster: SimulatedCluster, change: Change): RequestedChange => {
+export const requestChange = (cluster: SimulatedCluster, change: OperatorChange): RequestedChange => {
   const requested = { isCommitted: false, isOver: false, giveUp: () => void (requested.isOver = true) }
   const askLater = (): void => void cluster.scheduler.schedule(ask, askAgainMs)
   const ask = (): void => {
@@ -59,7 +59,7 @@ export const requestChange = (cluster: SimulatedCluster, change: Change): Reques
 /** The answer to an operator must be true: the change is committed, and the servers are in it as the operator asked. */
 const expectTrue = (
   { observer }: SimulatedCluster,
-  change: Change,
+  change: OperatorChange,
   { index, configuration }: Extract<MembershipStage, { readonly _tag: 'Committed' }>,
 ): void => {
   if (index <= observer.checks.record.committed.last && isAsAsked(change, configuration)) return
@@ -77,7 +77,7 @@ export const newcomer = (cluster: SimulatedCluster, machine: SimulatedServer): N
  * The next change on the way back to the first size, in which every server votes and every disk is admitted; null where
  * nothing is left to change.
  */
-const wayBack = (cluster: SimulatedCluster): Change | null => {
+const wayBack = (cluster: SimulatedCluster): OperatorChange | null => {
   const members = latestMembers(cluster)
   if (members === null) return null
   const { voters, learners } = members

@@ -9,7 +9,7 @@ import { allChecks } from '../checkers/all.js'
 import { Checks } from '../checkers/checker.js'
 import { isFollowed, newestLeader } from '../checkers/recovers.js'
 import { seeded } from '../random.js'
-import type { Change } from './change.js'
+import type { OperatorChange } from './change.js'
 import type { SimulationContext, Startable } from './context.js'
 import { oneOf } from './random.js'
 import type { SimulatedGroup } from './group.js'
@@ -90,7 +90,7 @@ export class OtherGroup implements Startable, SimulatedGroup {
   }
 
   /** What the operator asks for next: new disks are admitted, and learners vote again. */
-  private nextChange({ voters, learners }: Simple): Change | null {
+  private nextChange({ voters, learners }: Simple): OperatorChange | null {
     const lost = [...voters, ...learners].find((member) => hasLostDisk(this, member))
     if (lost !== undefined) {
       const { id, incarnation } = this.machines.find((machine) => machine.id === lost.id)!

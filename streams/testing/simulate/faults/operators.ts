@@ -1,7 +1,7 @@
 import type { Simple } from '../../../../src/raft/state/configuration.js'
 import { oneOf, some, whole } from '../random.js'
 import { latestMembers, mayLoseDisk, outsiders } from '../members.js'
-import { type Change, type Newcomer, describeChange } from '../change.js'
+import { type OperatorChange, type Newcomer, describeChange } from '../change.js'
 import { newcomer, requestChange } from '../operator.js'
 import { oldestRelease, versionInUse } from '../releases.js'
 import type { SimulatedCluster } from '../simulatedCluster.js'
@@ -43,7 +43,7 @@ const crashes = { share: 0.25, afterSteps: { min: 1, max: 40 }, downMs: { min: 2
  * begin.
  */
 const change =
-  (choose: (cluster: SimulatedCluster, members: Simple, random: () => number) => Change | null): Fault['begin'] =>
+  (choose: (cluster: SimulatedCluster, members: Simple, random: () => number) => OperatorChange | null): Fault['begin'] =>
   (cluster, random) => {
     const members = latestMembers(cluster)
     const membership = members === null ? null : choose(cluster, members, random)

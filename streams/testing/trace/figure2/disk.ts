@@ -1,5 +1,5 @@
 import type { TraceRecovered } from '../line.js'
-import { type Change, changed, entryAt, isSame, lastIndex, type ModelLog, termAt } from './log.js'
+import { type LogChange, changed, entryAt, isSame, lastIndex, type ModelLog, termAt } from './log.js'
 import { must } from './must.js'
 
 /*
@@ -15,7 +15,7 @@ interface HardState {
 
 interface PendingWrite extends HardState {
   readonly seq: number
-  readonly change: Change | null
+  readonly change: LogChange | null
   readonly askedAt: number
 }
 
@@ -25,7 +25,7 @@ export interface Disk extends HardState {
   readonly pending: ReadonlyArray<PendingWrite>
 }
 
-export const write = (disk: Disk, hardState: HardState, change: Change | null, askedAt: number): Disk => ({
+export const write = (disk: Disk, hardState: HardState, change: LogChange | null, askedAt: number): Disk => ({
   ...disk,
   written: disk.written + 1,
   pending: [...disk.pending, { ...hardState, seq: disk.written + 1, change, askedAt }],
@@ -50,7 +50,7 @@ export const persisted = (disk: Disk, seq: number): Disk => {
  */
 export const durableIndex = ({ log, pending }: Disk): number => Math.min(lastIndex(log), ...pending.map(({ change }) => keptBy(change)))
 
-const keptBy = (change: Change | null): number =>
+const keptBy = (change: LogChange | null): number =>
   change === null ? Number.POSITIVE_INFINITY : change._tag === 'Entries' ? change.from - 1 : change.kept
 
 /** The state that messages may rely on once the writes up to `after` are done; null: now. */

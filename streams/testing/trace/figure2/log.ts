@@ -21,7 +21,7 @@ export interface ModelLog {
  * A change of the log. Either these entries, and no others, replace all from `from` on; or a snapshot replaces all up
  * to `index`, and the log keeps the entries after it or not (Figure 13, 6 and 7).
  */
-export type Change =
+export type LogChange =
   | { readonly _tag: 'Entries'; readonly from: number; readonly entries: ReadonlyArray<TraceEntry> }
   | {
       readonly _tag: 'Snapshot'
@@ -40,7 +40,7 @@ export const termAt = (log: ModelLog, index: number): number | null =>
   index === log.baseIndex ? log.baseTerm : (entryAt(log, index)?.term ?? null)
 export const lastTerm = (log: ModelLog): number => termAt(log, lastIndex(log))!
 
-export const changed = (log: ModelLog, change: Change): ModelLog => {
+export const changed = (log: ModelLog, change: LogChange): ModelLog => {
   if (change._tag === 'Entries') return { ...log, entries: [...log.entries.slice(0, change.from - log.baseIndex - 1), ...change.entries] }
   const { index: baseIndex, term: baseTerm, configuration: baseConfiguration, keepsSuffix } = change
   return { baseIndex, baseTerm, baseConfiguration, entries: keepsSuffix ? log.entries.slice(baseIndex - log.baseIndex) : [] }

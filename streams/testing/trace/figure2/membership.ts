@@ -1,6 +1,6 @@
 import type { TraceConfiguration, TraceEntry, TraceEventOf, TraceLine, TraceMember } from '../line.js'
 import {
-  type Change,
+  type LogChange,
   configurationAt,
   configurationEntry,
   configurationIndex,
@@ -44,7 +44,7 @@ export const membershipRequested = (
  * What a leader does once the latest configuration is committed. It appends the new one of a joint configuration, and
  * steps down if the new one gives it no vote.
  */
-export const configurationCommitted = (server: ModelServer, at: number): Change | null => {
+export const configurationCommitted = (server: ModelServer, at: number): LogChange | null => {
   const { log, commitIndex, id } = server
   const configuration = configurationAt(log, lastIndex(log))
   if (configurationIndex(log) > commitIndex) return null
@@ -63,10 +63,10 @@ export const learnDisk = (server: ModelServer, id: string, disk: string | null):
   server.disks = new Map([...server.disks, [id, disk]])
 }
 
-const append = ({ log }: ModelServer, entry: TraceEntry): Change => ({ _tag: 'Entries', from: lastIndex(log) + 1, entries: [entry] })
+const append = ({ log }: ModelServer, entry: TraceEntry): LogChange => ({ _tag: 'Entries', from: lastIndex(log) + 1, entries: [entry] })
 
 /** Forgets servers that leave. A new server counts as heard now. */
-const use = (server: ModelServer, configuration: TraceConfiguration, at: number): Change => {
+const use = (server: ModelServer, configuration: TraceConfiguration, at: number): LogChange => {
   const stay = (id: string): boolean => isMember(configuration, id)
   server.matchIndex = new Map([...server.matchIndex].filter(([id]) => stay(id)))
   server.disks = new Map([...server.disks].filter(([id]) => stay(id)))

@@ -1,6 +1,6 @@
 import type { TraceConfiguration, TraceEntry, TraceMessage, TraceRun } from '../line.js'
 import type { Disk } from './disk.js'
-import type { Change, ModelLog } from './log.js'
+import type { LogChange, ModelLog } from './log.js'
 
 /* Figure 2, "State", of all servers, and the facts that only a reader of the whole trace knows. */
 
@@ -99,12 +99,12 @@ export const newModel = (): Model => ({
 export interface Done {
   /** The actions in the words of raft.tla, as far as the rule itself goes. */
   readonly actions: ReadonlyArray<string>
-  readonly change: Change | null
+  readonly change: LogChange | null
   /** The answer that Figure 2 demands. */
   readonly reply: TraceMessage | null
 }
 
-export const done = (actions: ReadonlyArray<string> = [], change: Change | null = null, reply: TraceMessage | null = null): Done => ({
+export const done = (actions: ReadonlyArray<string> = [], change: LogChange | null = null, reply: TraceMessage | null = null): Done => ({
   actions,
   change,
   reply,

@@ -1,5 +1,5 @@
 import type { TraceEventOf, TraceLine, TraceMessage, TraceMessageOf } from '../line.js'
-import { type Change, configurationAt, lastIndex, termAt } from './log.js'
+import { type LogChange, configurationAt, lastIndex, termAt } from './log.js'
 import { type Done, done, type ModelServer, type Storing } from './model.js'
 import { must } from './must.js'
 import { heard, hearLeader } from './rpcs.js'
@@ -105,7 +105,7 @@ const installed = (server: ModelServer, { index, term, configuration, from }: St
   const { id, currentTerm, commitIndex } = server
   const reply: TraceMessage = { _tag: 'InstallSnapshotReply', from: id, to: from!, re, term: currentTerm, offset: 0, matchIndex: index }
   // 7. "Discard the entire log." The snapshot includes everything that is committed here.
-  const discards: Change = { _tag: 'Snapshot', index, term, configuration, keepsSuffix: false, kept: commitIndex }
+  const discards: LogChange = { _tag: 'Snapshot', index, term, configuration, keepsSuffix: false, kept: commitIndex }
   const held = isHeld(server, index, term)
   server.commitIndex = Math.max(commitIndex, index)
   return done([], held ? null : discards, reply)
