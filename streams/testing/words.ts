@@ -41,7 +41,7 @@ export const changeIn = (words: ReadonlyArray<string>): Partial<Record<'add' | '
   const named: Record<string, ReadonlyArray<NodeId>> = {}
   let verb = ''
   for (const word of words) {
-    if (['add', 'promote', 'demote', 'remove'].includes(word)) named[(verb = word)] = []
+    if (['add', 'promote', 'demote', 'remove'].includes(word)) named[(verb = word)] ??= []
     else if (verb === '') throw new Error('write what to do with whom: change n1 add n4')
     else named[verb] = [...named[verb]!, server(word)]
   }
