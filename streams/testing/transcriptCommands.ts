@@ -154,7 +154,7 @@ export const commands: Readonly<Record<string, Command>> = {
 }
 
 /** `add n4 promote n5 remove n1 n2`, and at last `force` if no majority need answer afterwards. */
-const changeOf = (words: ReadonlyArray<string>): MembershipChange => {
+export const changeOf = (words: ReadonlyArray<string>): MembershipChange => {
   const isForced = words.at(-1) === 'force'
   const { add = [], ...others } = changeIn(isForced ? words.slice(0, -1) : words)
   return { ...others, add: add.map((id) => ({ id })), ...(isForced && { force: true }) }

@@ -37,12 +37,21 @@ export interface SiteOptions {
   readonly silences: number
 }
 
+/** Does one event at a site while time stands still, and makes the result canonical. */
+export const stepSite = (before: Site, event: SiteEvent, options: SiteOptions): SiteStep => {
+  const { site, sent } = takeTurn(before, event, options, 0)
+  const { server } = site
+  return { site: canonical(site, options.silences), sent: sent.map((message) => numbered(message, server, event)), server }
+}
+
+type TurnOptions = Pick<SiteOptions, 'step' | 'longTurns'>
+
 /**
- * Does one event at a site. The state machine answers at once. Everything else that needs a call in cluster.ts is an
- * event here.
+ * Does one event at a site, at the time `at`. The state machine answers at once. Everything else that needs a call in
+ * cluster.ts is an event here.
  */
-export const stepSite = (site: Site, event: SiteEvent, options: SiteOptions): SiteStep => {
-  const turn = new SiteTurn(site, options)
+export const takeTurn = (site: Site, event: SiteEvent, options: TurnOptions, at: number): Pick<SiteStep, 'site' | 'sent'> => {
+  const turn = new SiteTurn(site, options, at)
   switch (event._tag) {
     case 'Happens':
       turn.take(event.event)
@@ -56,11 +65,7 @@ export const stepSite = (site: Site, event: SiteEvent, options: SiteOptions): Si
   }
   turn.end()
   const { server, disk, unsynced, waiting, flushDue, sent } = turn
-  return {
-    site: canonical({ server, disk, unsynced, waiting, flushDue }, options.silences),
-    sent: sent.map(({ message }) => numbered(message, server, event)),
-    server,
-  }
+  return { site: { server, disk, unsynced, waiting, flushDue }, sent }
 }
 
 /** A turn of a site: its server and its disk, while they do an event. */
@@ -70,13 +75,14 @@ class SiteTurn {
   unsynced: ReadonlyArray<DiskRecord>
   waiting: ReadonlyArray<Send>
   flushDue: boolean
-  readonly sent: Send[] = []
+  readonly sent: Message[] = []
   /** The last index that this run gave to the state machine. */
   private given: LogIndex
 
   constructor(
     { server, disk, unsynced, waiting, flushDue }: Site,
-    private readonly options: SiteOptions,
+    private readonly options: TurnOptions,
+    private readonly at: number,
   ) {
     this.server = server
     this.disk = disk
@@ -122,7 +128,7 @@ class SiteTurn {
   }
 
   private happens(event: RaftEvent): void {
-    const stepped = this.options.step(this.server, event, 0)
+    const stepped = this.options.step(this.server, event, this.at)
     this.server = stepped.server
     for (const effect of stepped.effects) this.perform(effect)
   }
@@ -170,7 +176,7 @@ class SiteTurn {
   private leave(send: Send): void {
     if (!isOnDisk(send.message, this.disk, this.server))
       throw new InvariantViolation('nothing is promised before it is on disk (Figure 2)', printMessage(send.message))
-    this.sent.push(send)
+    this.sent.push(send.message)
   }
 }
 

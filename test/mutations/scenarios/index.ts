@@ -34,6 +34,7 @@ import { successors } from './successors.js'
 import { sweeps } from './sweeps.js'
 import { twoHistories } from './twoHistories.js'
 import { unknownVoter } from './unknownVoter.js'
+import { walks } from './walks.js'
 import { killedLeaders } from './killedLeaders.js'
 import { packedStore } from './packedStore.js'
 
@@ -56,6 +57,7 @@ export const scenarios: ReadonlyArray<Scenario> = [
   removals,
   unknownVoter,
   lostPromotion,
+  walks,
   shortLife,
   disk,
   byHand,
