@@ -3,7 +3,7 @@ import { after, type LogIndex, type NodeId, type Term } from '../../../../src/ra
 import { printConfiguration, printServer } from '../../../../src/raft/print.js'
 import { isQuorum } from '../../../../src/raft/quorum.js'
 import { isUpToDate } from '../../../../src/raft/rules/votes.js'
-import { isVoter, voterSets } from '../../../../src/raft/state/configuration.js'
+import { isVoter, members, voterSets } from '../../../../src/raft/state/configuration.js'
 import type { Server } from '../../../../src/raft/state/server.js'
 import { whole } from '../../simulate/random.js'
 import type { Walker } from './walker.js'
@@ -25,10 +25,24 @@ const isMajority = (walker: Walker, group: ReadonlyArray<NodeId>): boolean => {
 
 /** True if a server has the best log, and all know it as a voter. That is the common case, and that of the paper. */
 export const hasFavourite = (servers: ReadonlyArray<Server>): boolean =>
-  servers.some((one) => {
-    const end = { lastLogIndex: one.log.lastIndex, lastLogTerm: one.log.lastTerm }
-    return servers.every(({ log }) => isUpToDate(log, end) && isVoter(log.configuration, one))
-  })
+  withBestLog(servers).some((one) => servers.every(({ log }) => isVoter(log.configuration, one)))
+
+const withBestLog = (servers: ReadonlyArray<Server>): ReadonlyArray<Server> =>
+  servers.filter(({ log: { lastIndex: lastLogIndex, lastTerm: lastLogTerm } }) =>
+    servers.every(({ log }) => isUpToDate(log, { lastLogIndex, lastLogTerm })),
+  )
+
+/**
+ * A known limit (docs/guarantees.md): without pre-vote, a server that has missed its removal raises the term for ever,
+ * and no leader calls it.
+ */
+const isDisrupted = (servers: ReadonlyArray<Server>): boolean => {
+  const { log, settings } = withBestLog(servers)[0]!
+  return (
+    !settings.preVote &&
+    servers.some((server) => isVoter(server.log.configuration, server) && !members(log.configuration).includes(server.id))
+  )
+}
 
 const subsets = <A>(all: ReadonlyArray<A>): ReadonlyArray<ReadonlyArray<A>> =>
   all.reduce<ReadonlyArray<ReadonlyArray<A>>>((found, next) => [...found, ...found.map((subset) => [...subset, next])], [[]])
@@ -66,7 +80,9 @@ export const checkLiveness = (reached: Walker, running: ReadonlyArray<NodeId>, r
   }
   // A message that was still in flight may have brought other voters.
   if (!isMajority(walker, running)) return
-  const lines = running.map((id) => describe(walker.server(id), slow.includes(id)))
+  const servers = running.map((id) => walker.server(id))
+  if (isDisrupted(servers)) return
+  const lines = servers.map((server) => describe(server, slow.includes(server.id)))
   throw new InvariantViolation(liveness, [`Only ${running.join(' ')} go on. After ${maxTimeouts} election timeouts:`, ...lines].join('\n'))
 }
 

@@ -12,6 +12,8 @@ import type { Walker } from './walker.js'
 export const playRound = (walker: Walker, random: () => number): void => {
   const former = newestLeader(walker)
   if (former === undefined || random() < (mayChange(walker.server(former)) ? 0.1 : 0.7)) holdElection(walker, random)
+  // A late answer may have let the former leader commit, by a configuration that the new leader is about to replace.
+  walker.checkSafety()
   const leader = newestLeader(walker)
   if (leader !== undefined) {
     append(walker, leader, random)
