@@ -69,7 +69,7 @@ export const servePage = (socket: WebSocket, wire: EventEmitter, context: PagesC
     return of(failed('bug'))
   }
 
-  const heard$ = fromEvent(wire, 'data').pipe(map((): Event => ({ _tag: 'Heard' })))
+  const heard$ = signsOfLife(socket, wire).pipe(map((): Event => ({ _tag: 'Heard' })))
   const heartbeat$ = interval(options.heartbeatMs, options.scheduler).pipe(map((): Event => ({ _tag: 'HeartbeatDue' })))
   return merge(outcome$, messagesFrom(socket), heard$, heartbeat$).pipe(
     transitions(stepServer<User | null>, opened),
@@ -81,6 +81,15 @@ export const servePage = (socket: WebSocket, wire: EventEmitter, context: PagesC
     ignoreElements(),
   )
 }
+
+/** Bun shows no bytes on the wire, so whole frames count too. `fromEvent` would miss pongs: they are no DOM events. */
+const signsOfLife = (socket: WebSocket, wire: EventEmitter): Observable<void> =>
+  new Observable((subscriber) => {
+    const heard = (): void => subscriber.next()
+    wire.on('data', heard)
+    socket.on('pong', heard)
+    socket.on('message', heard)
+  })
 
 const messagesFrom = (socket: WebSocket): Observable<Event> =>
   new Observable((subscriber) => {

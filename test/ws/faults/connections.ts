@@ -1,3 +1,4 @@
+import { Socket } from 'node:net'
 import { partsOfStore } from '../../../streams/store/parts.js'
 import { equal } from './equal.js'
 import { list, type Site, type Story } from './site.js'
@@ -127,6 +128,14 @@ export const connectionStories: Readonly<Record<string, Story>> = {
     equal(page.getState().list, ['new'])
     await site.run(13_000)
     equal(page.reasons, ['This server reaches no majority: ask another one.'])
+  },
+
+  'a page stays at a server whose runtime hides the bytes of a WebSocket, as Bun does': async (site) => {
+    site.servers.get('n1')!.on('upgrade', (req) => (req.socket = new Socket()))
+    site.start(() => ({ heartbeatMs: 200 }))
+    const page = site.open(['n1'])
+    await site.run(1_000)
+    equal([page.connection.getState(), page.reasons], [following('n1'), []])
   },
 
   'a large value arrives on a slow link in a snapshot': async (site) => {

@@ -26,7 +26,7 @@ const tickMs = 20
 export class Site {
   readonly cluster = storeCluster({ list })
   readonly lifetime = new Subscription()
-  private readonly servers = new Map(ids.map((id) => [id, createServer()]))
+  readonly servers = new Map(ids.map((id) => [id, createServer()]))
 
   start(optionsOf: (id: string) => Partial<ServeStoreOptions> = () => ({})): void {
     const { cluster, lifetime } = this
