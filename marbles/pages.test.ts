@@ -95,7 +95,9 @@ describe("a page's end of a connection", () => {
     c: { _tag: 'Changes', changes: [{ place: { index: 2, term: 1 }, batch: { session: 1, serial: 0 }, patches: [] }] },
   }
 
-  /** The page has one write, which it sends (P) until it is okay. It is Connecting, Following or Waiting. x is an error. */
+  /**
+   * The page has one write, which it sends (P) until it is okay. It is Connecting, Following or Waiting. x is an error.
+   */
   const page = (rows: Record<'hears' | 'state' | 'write', string>) =>
     diagram(({ hot, row, scheduler, expectObservable }) => {
       const write$ = row(rows.write)

@@ -39,7 +39,9 @@ export interface Failed {
   readonly why: Closing
 }
 
-/** Whether the server's log has the state of the page. `RolledBack`: no server has it, though the history is the same. */
+/**
+ * Whether the server's log has the state of the page. `RolledBack`: no server has it, though the history is the same.
+ */
 export interface CaughtUp {
   readonly _tag: 'CaughtUp'
   readonly log: 'Same' | 'Other' | 'RolledBack'

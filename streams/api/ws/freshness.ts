@@ -37,7 +37,9 @@ const fresh = ({ readIndex, scheduler }: Pick<StoreParts, 'readIndex' | 'schedul
     take(1),
   )
 
-/** Emits each time that no majority has answered for too long. All pages share one probe, and without pages none runs. */
+/**
+ * Emits each time that no majority has answered for too long. All pages share one probe, and without pages none runs.
+ */
 export const cutOff = (store: Pick<StoreParts, 'readIndex' | 'scheduler'>): Observable<Failed> => {
   const { scheduler } = store
   const probe$ = fresh(store).pipe(ignoreElements(), timeout({ first: majorityMs, scheduler, with: () => of(failed('noMajority')) }))

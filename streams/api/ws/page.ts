@@ -40,7 +40,7 @@ export const servePage = (socket: WebSocket, wire: EventEmitter, context: PagesC
   const outcome$ = new Subject<Event>()
   let sender: Sender | undefined
 
-  const perform = (effect: ServerEffect<User | null>): Observable<Event> | undefined => {
+  const perform = (effect: ServerEffect<User | null>): Observable<Event> => {
     switch (effect._tag) {
       case 'Authenticate':
         return access.verdicts(effect.token)
@@ -53,15 +53,20 @@ export const servePage = (socket: WebSocket, wire: EventEmitter, context: PagesC
       case 'Propose':
         return answerTo(effect.propose, effect.user, sender!, context)
       case 'Renew':
-        return void sender!.renew(effect.user)
+        sender!.renew(effect.user)
+        return EMPTY
       case 'Send':
-        return void sender!.send(effect.message)
+        sender!.send(effect.message)
+        return EMPTY
       case 'Ping':
-        return void socket.ping()
+        socket.ping()
+        return EMPTY
       case 'Close':
-        return void socket.close(effect.code, effect.reason)
+        socket.close(effect.code, effect.reason)
+        return EMPTY
       case 'Terminate':
-        return void socket.terminate()
+        socket.terminate()
+        return EMPTY
     }
   }
   const onBug = (error: unknown): Observable<Event> => {
@@ -74,11 +79,11 @@ export const servePage = (socket: WebSocket, wire: EventEmitter, context: PagesC
   return merge(outcome$, messagesFrom(socket), heard$, heartbeat$).pipe(
     transitions(stepServer<User | null>, opened),
     mergeMap(([, effects]) => effects),
-    mergeMap((effect) => defer(() => perform(effect) ?? EMPTY).pipe(catchError(onBug))),
+    mergeMap((effect) => defer(() => perform(effect)).pipe(catchError(onBug))),
     tap((event) => outcome$.next(event)),
+    ignoreElements(),
     takeUntil(fromEvent(socket, 'close')),
     finalize(() => sender?.leave()),
-    ignoreElements(),
   )
 }
 

@@ -96,7 +96,9 @@ export class Site {
     }
   }
 
-  /** The link takes all bytes at once, as a proxy does, and hands them on at its own speed. A stalled one is soon full. */
+  /**
+   * The link takes all bytes at once, as a proxy does, and hands them on at its own speed. A stalled one is soon full.
+   */
   private pair(link: { readonly bytesPerTick: number; readonly isStalled: boolean }): ReadonlyArray<Duplex> {
     const ends: Duplex[] = [1, 0].map((other) => {
       let waiting = Buffer.alloc(0)
