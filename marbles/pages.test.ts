@@ -38,7 +38,7 @@ describe('the outbox', () => {
   }
 
   /** It sends S for a session, and the first serial of each batch. A command ends okay, with a no, or unknown. */
-  const outbox = (rows: Record<'adds' | 'sent' | 'back' | 'ends', string>) =>
+  const expectOutbox = (rows: Record<'adds' | 'sent' | 'back' | 'ends', string>) =>
     diagram(({ hot, row, scheduler }) => {
       const [sent$, ends$, back$] = [row(rows.sent), row(rows.ends), hot(rows.back, answers)]
       const box = new Outbox({
@@ -57,7 +57,7 @@ describe('the outbox', () => {
     })
 
   it('opens a session, and has one batch in flight while the next one gathers', () =>
-    outbox({
+    expectOutbox({
       adds: '-a---b-c--------',
       sent: '-S-0-----1------',
       back: '---s-----k--k---',
@@ -65,7 +65,7 @@ describe('the outbox', () => {
     }))
 
   it('gives a fenced batch new serials, and then ends only the refused command', () =>
-    outbox({
+    expectOutbox({
       adds: '-ab----------',
       sent: '-S-0--2--4---',
       back: '---s--f--n--k',
@@ -73,7 +73,7 @@ describe('the outbox', () => {
     }))
 
   it('gives up a batch and its session if an older server refuses a retry', () =>
-    outbox({
+    expectOutbox({
       adds: '-ab--------c',
       sent: '-S-0-------S',
       back: '---s--u-----',
@@ -96,9 +96,9 @@ describe("a page's end of a connection", () => {
   }
 
   /**
-   * The page has one write, which it sends (P) until it is okay. It is Connecting, Following or Waiting. x is an error.
+   * The page proposes (P) one write until it is okay. It is Connecting, Following or Waiting. x is an error.
    */
-  const page = (rows: Record<'hears' | 'state' | 'write', string>) =>
+  const expectPage = (rows: Record<'hears' | 'state' | 'write', string>) =>
     diagram(({ hot, row, scheduler, expectObservable }) => {
       const write$ = row(rows.write)
       const listeners = new Map<string, (event: never) => void>()
@@ -126,35 +126,35 @@ describe("a page's end of a connection", () => {
     })
 
   it('follows after the welcome, the snapshot and its part, and holds an answer until its change has come', () =>
-    page({
+    expectPage({
       hears: '-w-sp--a--c---h--------',
       state: 'C---F---------------W-C',
       write: '----P-----k------------',
     }))
 
   it('leaves a server that sends heartbeats and no welcome, and a socket at its error', () =>
-    page({
+    expectPage({
       hears: '-h-h-h-h----x--',
       state: 'C-------W-C-W-C',
       write: '---------------',
     }))
 
   it('asks the next server if only heartbeats follow the answer', () =>
-    page({
+    expectPage({
       hears: '-wsp-a-h-h----wsp-ca',
       state: 'C--F-------W-C--F---',
       write: '---P------------P--k',
     }))
 
   it('refuses a snapshot from before its write, and takes one of another history', () =>
-    page({
+    expectPage({
       hears: '-wsp-ca-x--wsp--wop',
       state: 'C--F----W-C--W-C--F',
       write: '---P--k------------',
     }))
 
   it('takes it if a majority confirms that the log was rolled back', () =>
-    page({
+    expectPage({
       hears: '-wsp-ca-x--rsp',
       state: 'C--F----W-C--F',
       write: '---P--k-------',
@@ -185,7 +185,7 @@ describe("a server's end of a connection", () => {
     T: 'Terminate',
   }
 
-  const server = (rows: Record<'gets' | 'does', string>) =>
+  const expectServer = (rows: Record<'gets' | 'does', string>) =>
     diagram(({ hot, expectObservable }) => {
       const effect$ = hot(rows.gets, events).pipe(
         transitions(stepServer<{ readonly id: string }>, opened),
@@ -195,25 +195,25 @@ describe("a server's end of a connection", () => {
     })
 
   it('authenticates, catches up, admits, and takes one proposal at a time', () =>
-    server({
+    expectServer({
       gets: '-h-g-c-p-a-p-p-a',
       does: '-A-C-W-P-S-P-X--',
     }))
 
   it('renews the rights of its user, and closes at another one', () =>
-    server({
+    expectServer({
       gets: '-h-g-c-g-o',
       does: '-A-C-W-R-X',
     }))
 
   it('sends heartbeats only after the welcome, and ends a page that sends no byte between two', () =>
-    server({
+    expectServer({
       gets: '-h-g-t-b-c-t-----t',
       does: '-A-C-I---W-(IS)--T',
     }))
 
   it('closes without a majority, and waits one heartbeat for the handshake', () =>
-    server({
+    expectServer({
       gets: '-h-g-c-x-b-t',
       does: '-A-C-W-X---T',
     }))
@@ -221,7 +221,7 @@ describe("a server's end of a connection", () => {
 
 describe("a tab's storage", () => {
   /** Each task takes four frames: Open, Save or Reopen. */
-  const storage = (rows: Record<'flush' | 'tasks' | 'ended', string>, failing = -1) =>
+  const expectStorage = (rows: Record<'flush' | 'tasks' | 'ended', string>, failing = -1) =>
     diagram(({ hot, cold, row, scheduler }) => {
       const [tasks$, ended$] = [row(rows.tasks), row(rows.ended)]
       let count = 0
@@ -234,14 +234,14 @@ describe("a tab's storage", () => {
     })
 
   it('answers a flush after a save that began later', () =>
-    storage({
+    expectStorage({
       flush: '-----a-bc-------',
       tasks: 'O----S---S------',
       ended: '---------a---(bc)',
     }))
 
   it('answers at once while the database is broken, and saves when it is open again', () =>
-    storage(
+    expectStorage(
       {
         flush: '-----a------b',
         tasks: 'O----S--- 250ms R---S',

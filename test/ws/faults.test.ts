@@ -1,4 +1,4 @@
-import { it } from '@jest/globals'
+import { expect, it } from '@jest/globals'
 import * as fc from 'fast-check'
 import { seeded } from '../../streams/testing/random.js'
 import { connectionStories } from './faults/connections.js'
@@ -8,7 +8,7 @@ import { play } from './faults/site.js'
 
 /* The known mistakes run the same stories and properties, so these assert without jest. */
 
-it.each(Object.entries({ ...connectionStories, ...databaseStories }))('%s', (_, story) => play(story))
+it.each(Object.entries({ ...connectionStories, ...databaseStories }))('%s', (_, story) => expect(play(story)).resolves.toBeUndefined())
 
 it.each(Object.entries(properties))('in any order of events, %s', (_, property) => {
   fc.assert(

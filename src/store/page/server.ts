@@ -40,7 +40,7 @@ export interface Failed {
 }
 
 /**
- * Whether the server's log has the state of the page. `RolledBack`: no server has it, though the history is the same.
+ * Whether the server's log has the state of the page. `RolledBack`: no server has it, in the same history.
  */
 export interface CaughtUp {
   readonly _tag: 'CaughtUp'

@@ -38,7 +38,7 @@ const fresh = ({ readIndex, scheduler }: Pick<StoreParts, 'readIndex' | 'schedul
   )
 
 /**
- * Emits each time that no majority has answered for too long. All pages share one probe, and without pages none runs.
+ * Emits each time that no majority has answered for too long. One probe runs while there are pages.
  */
 export const cutOff = (store: Pick<StoreParts, 'readIndex' | 'scheduler'>): Observable<Failed> => {
   const { scheduler } = store

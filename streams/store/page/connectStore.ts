@@ -81,7 +81,7 @@ export const connectStore = <Slices extends Readonly<Record<string, AnySlice>>>(
   }
   const connection = new PageConnection({ ...tuned, page$, reducing, onOtherUser, store: (batch) => journal?.store(batch) ?? of(null) })
   const { connection$, execute } = connection
-  const journal: PageJournal | undefined = offline?.journal({ page$, reducing, scheduler, maxPending, outbox: () => outbox, close })
+  const journal: PageJournal | undefined = offline?.visit({ page$, reducing, scheduler, maxPending, outbox: () => outbox, close })
   const maxCommandBytes = (): number => connection.maxCommandBytes
   const outbox: Outbox<PageState> = new Outbox({
     execute,

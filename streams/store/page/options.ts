@@ -88,7 +88,7 @@ export const tunedConnect = <Slices extends Readonly<Record<string, AnySlice>>>(
   const urls = typeof url === 'string' ? [url] : url
   if (!Array.isArray(urls) || urls.length === 0) throw new InvalidOption('url', 'must be an address, or an array with some')
   for (const one of urls) webSocketUrl('url', one)
-  if (offline !== undefined && typeof (offline as Partial<OfflineStorage> | null)?.journal !== 'function')
+  if (offline !== undefined && typeof (offline as Partial<OfflineStorage> | null)?.visit !== 'function')
     throw new InvalidOption('offline', 'must be made by `offlineStorage({ name, user })`')
   if (tuning.webSocket === undefined)
     throw new InvalidOption('webSocket', 'must be given, because this platform has none: in Node 20, `WebSocket` of the package ws')

@@ -80,7 +80,10 @@ const outbox: Property = (random) => {
     () => (random() < 0.8 ? sessions.clear() : take({ _tag: 'UserChanged' })),
   ]
   const inFlight = (batch: Batch<Numbered>) => [
-    () => (lostTries.push(batch), take({ _tag: 'Tried', mayBeApplied: true })),
+    () => {
+      lostTries.push(batch)
+      take({ _tag: 'Tried', mayBeApplied: true })
+    },
     () => take({ _tag: 'Tried', mayBeApplied: lostTries.includes(batch) }),
     () => answer({ _tag: 'Refused', at: batch.commands.length - 1, message: 'no', isFull: batch.commands.length > 2 }),
     () => commit({ ...batch, commands: [] }),

@@ -97,7 +97,7 @@ export class Site {
   }
 
   /**
-   * The link takes all bytes at once, as a proxy does, and hands them on at its own speed. A stalled one is soon full.
+   * The link takes all bytes at once, as a proxy does, and hands them on at its own speed. Stalled, it fills up.
    */
   private pair(link: { readonly bytesPerTick: number; readonly isStalled: boolean }): ReadonlyArray<Duplex> {
     const ends: Duplex[] = [1, 0].map((other) => {

@@ -41,7 +41,7 @@ export const offlineStorage = (options: OfflineOptions): OfflineStorage => {
   const pages = new Set<OfflinePage>()
   return {
     user,
-    journal: (page) => {
+    visit: (page) => {
       const journal = new TabJournal(page, { name, version, onTrouble })
       pages.add(page)
       journal.closed$.subscribe(() => pages.delete(page))

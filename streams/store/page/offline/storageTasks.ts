@@ -76,8 +76,8 @@ export class StorageTasks {
         return this.outcomeOf(effect.task)
       case 'Reopen':
         return timer(effect.delayMs, this.scheduler).pipe(
-          takeUntil(this.event$.pipe(filter(({ _tag }) => _tag === 'Closed'))),
           concatMap(() => this.outcomeOf('Reopen')),
+          takeUntil(this.event$.pipe(filter(({ _tag }) => _tag === 'Closed'))),
         )
       case 'Flushed':
         this.flushed$.next(effect.upTo)

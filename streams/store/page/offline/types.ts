@@ -25,8 +25,8 @@ export interface OfflineStorage {
    * answer.
    */
   erase(): Promise<number>
-  /** @internal */
-  journal(page: OfflinePage): PageJournal
+  /** @internal Opens the journal of a page. */
+  visit(page: OfflinePage): PageJournal
 }
 
 /** How a command ended that a closed page had left. */
