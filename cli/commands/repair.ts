@@ -182,7 +182,7 @@ const replaceDirectory = async (
     if (stateIn(kept, undefined, () => undefined) !== undefined) await mkdir(stateDirectory(directory), { mode: 0o700 })
   }
   if (record !== null) {
-    // A directory that knows its founding, and is none of the founders, never founds another cluster.
+    // A directory that knows its founding, and is none of the founders, never bootstraps another cluster.
     await lastValueFrom(concat(ensureDirectory(directory, { id, clusterId }), writeClusterRecord(directory, record)), {
       defaultValue: null,
     })

@@ -15,7 +15,7 @@ type Own = 'id' | 'network' | 'storage' | 'scheduler' | 'lost' | 'group'
 
 /**
  * Opens a replica of a store on this machine, with its data on the disk. It is the same call on every replica and at
- * every start: the replica founds the cluster or joins it, and the cluster heals by itself (docs/replicas.md). It
+ * every start: the replica bootstraps the cluster or joins it, and the cluster heals by itself (docs/replicas.md). It
  * resolves without waiting for a leader, and commands and reads wait for one. Rejects with `InvalidOption` or
  * `OpenError`.
  *

@@ -25,7 +25,7 @@ export const addressIn = (option: string, given: unknown, port = defaultPort): A
 /** Throws `InvalidOption`. */
 export const foundersIn = (peers: unknown): ReadonlyMap<NodeId, Address> => {
   const entries = entriesIn(peers)
-  // Each replica with an unset variable would found a cluster of its own.
+  // Each replica with an unset variable would bootstrap a cluster of its own.
   if (entries.length === 0) throw new InvalidOption('peers', `is not set: ${form}, or 'local' for one replica in development`)
   const founders = new Map<NodeId, Address>()
   for (const [name, address] of entries) {

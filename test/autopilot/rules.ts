@@ -231,6 +231,7 @@ export const rules: Readonly<Record<string, (world: World) => void>> = {
     n1.options = {}
     world.start(n1)
     expectVoters(world, founders)
+    world.run(300) // The joint configuration has these voters already.
     equal([said(world, 'Promoted').length, world.machines.map(stateOf)], [1, [' a', ' a', ' a']])
   },
 

@@ -15,7 +15,7 @@ import { clusterFile, isBesideData } from './layout.js'
 import { begin, makeParents, vouch } from './newDirectory.js'
 import { replaceFile } from './replaceFile.js'
 
-/* The data directory of a replica that founds or joins its cluster by itself. It has the file `cluster.json`. */
+/* The data directory of a replica that bootstraps or joins its cluster by itself. It has the file `cluster.json`. */
 
 const using = <A>(fileSystem: FileSystem, work: (handles: Handles) => Observable<A>): Observable<A> =>
   defer(() => {
