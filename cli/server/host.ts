@@ -6,7 +6,6 @@ import {
   firstValueFrom,
   forkJoin,
   ignoreElements,
-  map,
   merge,
   mergeMap,
   type Observable,

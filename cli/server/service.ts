@@ -96,7 +96,8 @@ export const unshardedService = (parts: Pick<Group, 'network' | 'storage'> & Pic
     server,
     groups: null,
     raft: server.raft,
-    view$: merge(viewEventsOf(server.raft, Date.now), alarmEvents(server, Date.now)),
+    // Deferred, because an autopilot rewords `rejected$` once the server is made.
+    view$: defer(() => merge(viewEventsOf(server.raft, Date.now), alarmEvents(server, Date.now))),
     warning$: memoryWarnings(of([server]), memory, tuning),
     handOver: () => void server.raft.transferLeadership().subscribe(),
     start: () => server.start(),

@@ -98,9 +98,16 @@ export const serving = (setup: Setup): Observable<Serving> => {
     }
     keepHeapSmall()
     return assemble(setup, events, notify).pipe(
-      // Only a leader does this, and the others may be better off.
-      tap(({ service }) => full$.pipe(takeUntil(service.raft.stopped$)).subscribe(() => service.handOver())),
-      mergeMap((assembled) => run(setup, assembled, events)),
+      mergeMap((assembled) => {
+        const { service } = assembled
+        // Only a leader does this, and the others may be better off.
+        const handingOver$ = full$.pipe(
+          tap(() => service.handOver()),
+          ignoreElements(),
+          takeUntil(service.raft.stopped$),
+        )
+        return merge(handingOver$, run(setup, assembled, events))
+      }),
     )
   })
   return concat(exists$, run$)

@@ -1,4 +1,5 @@
 import { ok } from 'node:assert'
+import { isDeepStrictEqual } from 'node:util'
 import { expect, it } from '@jest/globals'
 import fc from 'fast-check'
 import { noCluster } from '../../src/raft/autopilot/clusterRecord.js'
@@ -84,7 +85,8 @@ class Harness {
   private perform(effect: AutopilotEffect): void {
     this.seen.add(effect._tag)
     if (effect._tag === 'ArmTimer') this.timerAt = this.now + effect.afterMs
-    if (effect._tag === 'Probe' || effect._tag === 'Read') expect(this.pending).not.toContainEqual(effect)
+    if (effect._tag === 'Probe' || effect._tag === 'Read')
+      ok(!this.pending.some((other) => isDeepStrictEqual(other, effect)), 'it asks twice at a time')
     if (effect._tag === 'Repair') {
       ok(this.server === 'leading' && this.repair === null, 'it repairs out of turn')
       ok(

@@ -83,7 +83,7 @@ export const autopilotLoop = (
     on('Probe').pipe(mergeMap(({ address }) => probing(drivers, address, status))),
     on('Read').pipe(mergeMap(() => reading(drivers))),
     on('Repair').pipe(mergeMap(({ repair }) => repairing(drivers, repair))),
-    on('Stop').pipe(mergeMap(({ message }) => throwError((): NetworkError => ({ _tag: 'NetworkFailed', message })))),
+    on('Stop').pipe(mergeMap(({ message }) => throwError((): unknown => ({ _tag: 'NetworkFailed', message }) satisfies NetworkError))),
     merge(raft.leader$, raft.configuration$).pipe(map(() => serverChanged)),
     probed$,
   )
