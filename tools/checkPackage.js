@@ -177,8 +177,8 @@ const using = {
       write(`testing${i}.test.mjs`, program)
       return `testing${i}.test.mjs`
     })
-    if (!(await run('node', '--test', '--test-reporter=tap', ...files)).includes('# pass 3\n'))
-      throw new Error('There are not three of them.')
+    if (!(await run('node', '--test', '--test-reporter=tap', ...files)).includes('# pass 5\n'))
+      throw new Error('There are not five of them.')
   },
   'its cluster at a desk serves on when a server dies': async () => {
     const { script, prints } = deskAt(await freeBase())

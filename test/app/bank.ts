@@ -1,5 +1,7 @@
+import { ok } from 'node:assert/strict'
 import * as t from 'io-ts'
-import { decline, slice, type StateOf, table } from '../../streams/store.js'
+import { tap } from 'rxjs'
+import { decline, type RestoredCommand, slice, type StateOf, table, type WaitOptions } from '../../streams/store.js'
 import type { SimulatedApp, SimulatedUser } from '../../streams/testing/app/application.js'
 import { seeded } from '../../streams/testing/random.js'
 import { oneOf } from '../../streams/testing/simulate/random.js'
@@ -11,14 +13,20 @@ const names = ['ann', 'ben', 'cleo']
 
 export const bank = slice({
   name: 'bank',
-  initial: { accounts: table<{ owner: string; balance: number; photo: string }>().index('owner'), transfers: 0, audits: 0 },
+  initial: {
+    accounts: table<{ owner: string; balance: number; photo: string; recent: string[] }>().index('owner'),
+    transfers: 0,
+    audits: 0,
+  },
   reducers: (reducer) => ({
-    opened: reducer(t.string, ({ accounts }, owner) => void accounts.set(owner, { owner, balance: 100, photo: '' })),
-    sent: reducer(t.type({ id: t.string, to: t.string, amount: t.number }), (draft, { to, amount }, { user }) => {
+    opened: reducer(t.string, ({ accounts }, owner) => accounts.set(owner, { owner, balance: 100, photo: '', recent: [] })),
+    sent: reducer(t.type({ id: t.string, to: t.string, amount: t.number }), (draft, { id, to, amount }, { user }) => {
       const from = draft.accounts.get(user ?? 'ann')!
       if (from.balance < amount) return decline('too-little')
       from.balance -= amount
-      draft.accounts.get(to)!.balance += amount
+      from.recent = [...from.recent.slice(-7), id]
+      const other = draft.accounts.get(to) // A page may not see it.
+      if (other !== undefined) other.balance += amount
       draft.transfers++
     }),
     pictured: reducer(t.number, ({ accounts }, bytes, { user }) => void (accounts.get(user ?? 'ann')!.photo = '#'.repeat(bytes))),
@@ -33,7 +41,7 @@ type Type = ReturnType<(typeof bank)['sent' | 'opened' | 'pictured' | 'audited']
 
 const customer = async ({ dispatch, read, pick, random }: SimulatedUser<State, Type>): Promise<unknown> => {
   const send = (signal?: AbortSignal): Promise<unknown> =>
-    dispatch(bank.sent({ id: crypto.randomUUID().slice(0, 6), to: pick(names)!, amount: pick([1, 5, 40])! }), { signal }).outcome()
+    dispatch(bank.sent({ id: crypto.randomUUID().slice(0, 8), to: pick(names)!, amount: pick([1, 5, 40])! }), { signal }).outcome()
   const dice = random()
   if (dice < 0.2) return read()
   if (dice < 0.3) return send(AbortSignal.timeout(pick([5, 100, 2_000])!))
@@ -41,10 +49,35 @@ const customer = async ({ dispatch, read, pick, random }: SimulatedUser<State, T
   return send()
 }
 
+const photographer: typeof customer = ({ dispatch, pick }) => dispatch(bank.pictured(pick([0, 80_000, 80_001])!)).result()
+
+/** Its page sends nothing. */
+const reader: typeof customer = ({ read }) => read()
+
+/** A page that has lost its session cannot know whether the state has a command. Only that one may be shown twice. */
+const page: App['page'] = (store) => {
+  const shownTwice = new Set<string | undefined>()
+  const judge = ({ command, event }: RestoredCommand): void =>
+    ok(
+      event._tag === 'Indeterminate' || !shownTwice.has((command.payload as { id?: string } | undefined)?.id),
+      'A transfer was shown twice.',
+    )
+  const dispatch = store.dispatch.bind(store)
+  store.dispatch = (command: Parameters<typeof dispatch>[0], options?: WaitOptions) => {
+    const dispatched = dispatch(command, options)
+    dispatched.subscribe((event) => judge({ command, event }))
+    return dispatched as never
+  }
+  store.restored$.subscribe(judge)
+  store.optimistic$.subscribe(({ bank: { accounts } }) => {
+    for (const { recent } of accounts.values()) for (const [i, id] of recent.entries()) if (recent.indexOf(id) < i) shownTwice.add(id)
+  })
+}
+
 const withUsers: App['serve'] = {
   authenticate: (token) => token!,
   view: ({ bank: { accounts, transfers } }, user) => ({ bank: { accounts: where(accounts, 'owner', user!.id), transfers } }),
-  mayDispatch: (command) => !bank.audited.match(command),
+  mayDispatch: (command) => !bank.audited.match(command) && (Math.random() < 0.8 || 'Too many requests.'),
 }
 
 export const bankOf = (seed: number) => (): App => {
@@ -53,21 +86,26 @@ export const bankOf = (seed: number) => (): App => {
   const serve = oneOf(random, [null, pages, { ...pages, ...withUsers }, { ...pages, ...withUsers }])
   const setup: App['setup'] = (store) => Promise.all(names.map((name) => store.dispatch(bank.opened(name)).result()))
   const isDeployed = random() < 0.2
-  let lastAudit = 0
+  const hasPhotos = random() < 0.4 && pages.heartbeatMs === 1_000
+  let [auditAt, waitsUntil] = [0, 0]
   return {
     slices,
     setup,
     sessionTtlMs: oneOf(random, [5_000, 600_000]),
     hashCheckMs: oneOf(random, [3_000, 60_000]),
-    ...(serve !== null && { serve }),
+    ...(serve !== null && { serve, page }),
     ...(isDeployed && { version: 2, migrations: { 2: (state) => state }, previous: { slices, setup: setup as never } }),
     replica: (store) =>
-      store.schedule('audit', { everyMs: 2_000 }, async () => {
-        await store.dispatch(bank.audited()).result()
-        lastAudit = Date.now()
-      }),
-    users: Object.fromEntries(names.map((name) => [name, customer])),
+      store
+        .schedule('audit', { everyMs: 2_000 }, async () => {
+          await store.dispatch(bank.audited()).result()
+          auditAt = Date.now()
+        })
+        .pipe(tap(({ _tag, at }) => _tag === 'Ahead' && (waitsUntil = at))),
+    users: { ann: hasPhotos ? photographer : customer, ben: customer, cleo: reader },
     always: ({ bank: { accounts } }) => [...accounts.values()].reduce((sum, { balance }) => sum + balance, 0) === 100 * accounts.size,
-    eventually: () => Math.abs(Date.now() - lastAudit) < 3_000,
+    eventually: () => Math.abs(Date.now() - auditAt) < 3_000 || Date.now() < waitsUntil,
   }
 }
+
+export const options = { disasters: true, durationMs: 20_000, pauseMs: 1_000, maxClockErrorMs: 3_600_000, eventuallyMs: 120_000 }

@@ -1,8 +1,10 @@
 import { randomInt } from 'node:crypto'
 import { amount, count, tool } from '../../bench/tool.js'
+import { tunedOptions } from '../../streams/testing/app/checkOptions.js'
 import { SimulationError } from '../../streams/testing/app/result.js'
+import { runOnce } from '../../streams/testing/app/run.js'
 import { simulateStore } from '../../streams/testing/app/simulateStore.js'
-import { bankOf } from './bank.js'
+import { bankOf, options } from './bank.js'
 
 const { minutes, seeds, firstSeed, explain } = tool(
   'apps',
@@ -20,7 +22,11 @@ const effects: Record<string, number> = {}
 while (total.seeds < seeds && performance.now() < minutes * 60_000) {
   const seed = firstSeed + total.seeds++
   try {
-    const { commands, simulatedMs, faults } = await simulateStore(seed, bankOf(seed), { disasters: true, maxShrinkRuns: explain ? 60 : 0 })
+    const { result, failure } = await runOnce(seed, bankOf(seed) as never, tunedOptions(options))
+    // Only some seeds are repeated, so that more are tried.
+    if (failure !== null || seed % 20 === 0) await simulateStore(seed, bankOf(seed), { ...options, maxShrinkRuns: explain ? 30 : 0 })
+    if (failure !== null) throw new Error(`Seed ${seed} has failed only once: ${failure.message}`)
+    const { commands, simulatedMs, faults } = result
     total.commands += commands
     total.simulatedMs += simulatedMs
     for (const [name, times] of Object.entries(faults)) effects[name] = (effects[name] ?? 0) + times

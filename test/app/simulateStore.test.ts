@@ -115,10 +115,15 @@ describe('ordinary code', () => {
       store.raft.inspect$.subscribe(() => steps++)
       return store.schedule('hourly', { everyMs: 3_600_000 }, ({ at }) => store.dispatch(counter.added(Number(Date.now() - at < 500))))
     }
-    const { state } = await run({ replica, users: {} }, { idleMs: 86_400_000 })
+    const { state } = await run({ replica, serve: {} }, { visits: 0, idleMs: 86_400_000 })
     expect(state.counter).toBe(24)
     expect(steps).toBeLessThan(50_000)
   })
+})
+
+it('the reference names each fault', async () => {
+  const page = await readFile('docs/simulate-store.md', 'utf8')
+  expect(faultNames.filter((name) => !page.includes(`\`${name}\``))).toEqual([])
 })
 
 describe('each fault can be chosen alone, and has an effect', () => {

@@ -4,6 +4,7 @@ import type { WaitOptions } from '../../base/abort.js'
 import type { Store } from '../../store/createStore.js'
 import type { Dispatched } from '../../store/dispatch.js'
 import type { StoreOptions } from '../../store/options.js'
+import type { ConnectedStore } from '../../store/page/connectStore.js'
 import type { AnySlice, Command, CommandTypeOf, StateOf } from '../../store/slice.js'
 
 export type AnySlices = Readonly<Record<string, AnySlice>>
@@ -64,6 +65,8 @@ export interface SimulatedRelease<Slices extends AnySlices> extends Omit<
 export interface SimulatedApp<Slices extends AnySlices, Result extends Authenticated = boolean> extends SimulatedRelease<Slices> {
   /** With it, each user has a page, which goes offline and reloads. It needs the package `ws`. */
   readonly serve?: SimulatedServe<StateOf<NoInfer<Slices>>, CommandTypeOf<NoInfer<Slices>>, Result>
+  /** Runs at each load of each page. An Observable that it returns is subscribed to. */
+  readonly page?: (store: ConnectedStore<StateOf<NoInfer<Slices>>, CommandTypeOf<NoInfer<Slices>>>, user: string) => unknown
   /**
    * One visit of each user. It is repeated, with pauses, until the faults are over. A `DispatchError` or a `ReadError`
    * ends the visit, and any other error fails the run.

@@ -44,7 +44,7 @@ export const tunedOptions = (options: SimulateStoreOptions): TunedOptions => {
   return tuned
 }
 
-const functions = ['replica', 'setup', 'always', 'pagesAlways', 'eventually'] as const
+const functions = ['replica', 'setup', 'page', 'always', 'pagesAlways', 'eventually'] as const
 
 /** The store and `serveStore` check their own options. Throws `InvalidOption`. */
 export const checkApp = (app: AnyApp, { faults = [], visits = {} }: SimulateStoreOptions): void => {
@@ -58,10 +58,11 @@ export const checkApp = (app: AnyApp, { faults = [], visits = {} }: SimulateStor
   checkSpelling(serve, ['tokenOf', 'offline'], 'serve.')
   optional(fn)('serve.tokenOf', serve.tokenOf)
   optional(flag)('serve.offline', serve.offline)
-  if (app.pagesAlways !== undefined && (app.serve === undefined || Object.keys(users).length === 0))
-    throw new InvalidOption('pagesAlways', 'would check nothing: pages need `serve` and `users`')
-  const stranger = Object.keys(visits).find((name) => !Object.hasOwn(users, name))
-  if (stranger !== undefined) throw new InvalidOption(`visits.${stranger}`, 'must be one of `users`')
+  const ofPages = (['page', 'pagesAlways'] as const).find((name) => app[name] !== undefined)
+  if (ofPages !== undefined && (app.serve === undefined || Object.keys(users).length === 0))
+    throw new InvalidOption(ofPages, 'would check nothing: pages need `serve` and `users`')
+  const unknown = Object.keys(visits).find((name) => !Object.hasOwn(users, name))
+  if (unknown !== undefined) throw new InvalidOption(`visits.${unknown}`, 'must be one of `users`')
   const impossible = faults.find((name) => lackOf(name, app) !== null)
   if (impossible !== undefined) throw new InvalidOption('faults', `has ${impossible}, which needs \`${lackOf(impossible, app)}\``)
 }

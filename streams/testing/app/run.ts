@@ -26,6 +26,8 @@ export interface Outcome {
 }
 
 const maxActionsAtOnce = 1_000_000
+/** Open pages keep a cluster busy. They close so long after the last visit, and open again at the end. */
+const pagesStayMs = 30_000
 
 /** One run of a seed. */
 export const runOnce = async (seed: number, makeApp: () => AnyApp, options: TunedOptions): Promise<Outcome> => {
@@ -102,12 +104,16 @@ const play = async (nemesis: Nemesis): Promise<void> => {
 
   const busy = (): ReadonlyArray<string> => users.flatMap((user) => user.whyBusy() ?? [])
   if (!(await operator.until(() => busy().length === 0, eventuallyMs, 1_000))) story.fail('progress', busy().join(' '))
+  await pagesCatchUp(cluster, browsers)
+  const closing = operator.after(pagesStayMs, () => browsers.forEach((browser) => browser.close()))
   await operator.sleep(options.idleMs)
   const unmet = (): ReturnType<typeof breach> => breach(() => app.eventually?.(truth.history.last.state))
   if (!(await operator.until(() => unmet() === null, eventuallyMs, 1_000))) {
     const { why = '', cause } = unmet() ?? {}
     story.fail('eventually', `After ${eventuallyMs} ms, the rule still ${why}\nThe state: ${stateText(truth.history.last.state)}`, cause)
   }
+  if (closing.closed) for (const browser of browsers) browser.reload()
+  closing.unsubscribe()
   await cluster.allEqual()
   await pagesCatchUp(cluster, browsers)
 

@@ -1,3 +1,4 @@
+import { application } from './application.js'
 import { autopilotRules, replicas } from './autopilot.js'
 import { byHand, membersByHand } from './byHand.js'
 import { copies } from './copies.js'
@@ -70,6 +71,7 @@ export const scenarios: ReadonlyArray<Scenario> = [
   streams,
   differingReplica,
   killedLeaders,
+  application,
   autopilotRules,
   shardUsers,
   shardRouter,

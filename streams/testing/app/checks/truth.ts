@@ -47,7 +47,8 @@ export class Truth {
 
   /** Checks the states of a store, its `changes`, and each call of its `dispatch` and `read`. */
   watch(store: Store<State>, reader: Reader): void {
-    const { id, dispatch, read } = { ...store }
+    const { id } = store
+    const [dispatch, read] = [store.dispatch.bind(store), store.read.bind(store)]
     const { replica$ } = partsOfStore(store)
     const { history, story } = this
     const judgeReader = (): void => {

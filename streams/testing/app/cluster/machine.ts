@@ -1,4 +1,4 @@
-import { isObservable, type Subject, Subscription, take } from 'rxjs'
+import { type Subject, Subscription, take } from 'rxjs'
 import type { NodeId } from '../../../../src/raft/ids.js'
 import type { Server } from '../../../../src/raft/state/server.js'
 import { present } from '../../../base/rx/present.js'
@@ -10,6 +10,7 @@ import type { Gate } from '../../simulate/gate.js'
 import type { DiskFaults } from '../../simulate/machineDisk.js'
 import { MonotonicClock } from '../../simulate/monotonicClock.js'
 import type { AnySlices, SimulatedRelease } from '../application.js'
+import { falseReadiness } from '../checks/readiness.js'
 import type { Truth } from '../checks/truth.js'
 import { Process, ProcessGate, randomFor, type Run } from '../runtime/process.js'
 import { SimulatedPort } from './port.js'
@@ -91,6 +92,7 @@ export class Machine implements TargetMachine {
       const store = replicaOf({ id, release, process, scheduler, port, volume, disk, random })
       this.running = { host, process, store, gates: [gate, process.gate], clocks: [scheduler, process.clock] }
       this.supervise(this.running)
+      falseReadiness(store, around.truth.history, scheduler).subscribe((why) => around.run.story.fail('members', why))
       store.start()
     })
   }
@@ -168,9 +170,11 @@ export class Machine implements TargetMachine {
   private opened(running: Running): void {
     const { process, store } = running
     /** The calls of a store that stops are rejected, and its process ends anyway. */
-    const error = (thrown: unknown): void => void (present(store.stopped$) === null && process.threw(thrown))
+    const error = (thrown: unknown): void => {
+      if (present(store.stopped$) === null) process.threw(thrown)
+    }
     this.around.opened$.next(running)
-    Promise.resolve(this.release.replica?.(store)).then((work) => isObservable(work) && work.subscribe({ error }), error)
+    process.follow(this.release.replica?.(store), error)
   }
 
   private exit(reason: StopReason): void {

@@ -29,7 +29,7 @@ export interface StoreFault {
 const momentMs = 500
 
 /** A fault that begins, lasts for its time, and ends. */
-export const lasting = ({ begin, ...fault }: Fault<Scene> & Pick<StoreFault, 'needs'>): StoreFault => ({
+export const lasting = ({ begin, ...fault }: Fault<Scene>): StoreFault => ({
   ...fault,
   act: async (scene, random, forMs) => {
     const { operator, run } = scene.cluster

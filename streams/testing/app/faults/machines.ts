@@ -38,6 +38,8 @@ const longIsolation: StoreFault['act'] = async ({ cluster, browsers }, random, f
   network.isolate(machine.id)
   if (isEmpty) machine.wipe()
   await operator.sleep(forMs)
+  // Some pages move on to their next server, which may be this one.
+  for (const { link } of browsers.filter(() => random() < 0.6)) link.cut('reset')
   await cluster.waitFor(() => cluster.servers.flatMap((other) => (other === machine ? [] : (other.whyNotReady() ?? []))))
   if (machine.whyNotReady() === null) run.story.fail('members', `${machine.id} is cut off, and says that it is ready.`)
   await pagesCatchUp(cluster, browsers)
@@ -55,5 +57,5 @@ export const machineFaults = {
   ...ofSimulate({ crash, crashInStep, crashMajority, blackout, restart, pause, suspend, stall }),
   ...ofSimulate({ powerLoss, tornWrite, slowDisk, hungDisk, failingDisk, fullDisk }),
   wrongClock: lasting({ weight: 4, forMs: { min: 1_000, max: 10_000 }, begin: wrongClock }),
-  longIsolation: { weight: 1, forMs: { min: 5_000, max: 10_000 }, turn: 'alone', act: longIsolation },
+  longIsolation: { weight: 2, forMs: { min: 5_000, max: 10_000 }, turn: 'alone', act: longIsolation },
 } satisfies Readonly<Record<string, StoreFault>>

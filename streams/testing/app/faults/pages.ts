@@ -1,60 +1,91 @@
-import { grown, type Ongoing } from '../../simulate/faults/fault.js'
-import { oneOf, type Range } from '../../simulate/random.js'
+import { partLength } from '../../../api/ws/framing.js'
+import { grown } from '../../simulate/faults/fault.js'
+import { oneOf, type Range, whole } from '../../simulate/random.js'
+import type { Cluster } from '../cluster/cluster.js'
 import type { Browser } from '../users/browser.js'
-import { lasting, type StoreFault } from './fault.js'
+import type { StoreFault } from './fault.js'
 
-type Begin = (browser: Browser, random: () => number) => Ongoing | null
+type Act = (browser: Browser, cluster: Cluster, random: () => number, forMs: number) => boolean | Promise<boolean>
 
-const offline: Begin = ({ name, link }, random) => {
-  if (link.outage !== null) return null
+const offline: Act = async ({ name, link }, { run, operator }, random, forMs) => {
+  if (link.outage !== null) return false
   const wasConnected = link.ends.size > 0
-  link.goOffline(random() < 0.7 ? 'reset' : 'silent')
-  return { what: `${name} is offline`, hadEffect: () => wasConnected, end: () => (link.outage = null) }
+  run.story.tell('fault', `${name} is offline`)
+  link.outage = random() < 0.7 ? 'reset' : 'silent'
+  link.cut(link.outage)
+  await operator.sleep(random() < 0.5 ? 1 : forMs)
+  link.outage = null
+  run.story.tell('fault', `is over: ${name} is offline`)
+  return wasConnected
 }
 
-const reload: Begin = (browser) => {
+const reload: Act = (browser, { run }) => {
+  run.story.tell('fault', `${browser.name} reloads the page`)
   browser.reload()
-  return { what: `${browser.name} reloads the page`, hadEffect: () => true, end: () => undefined }
+  return true
 }
 
-const slowPage: Begin = ({ name, link }, random) => {
-  if (link.bytesPerMs < Infinity) return null
-  link.bytesPerMs = oneOf(random, [4, 16, 64])
-  return {
-    what: `the link of ${name} carries ${link.bytesPerMs} kB a second`,
-    hadEffect: grown(() => link.sentBytes),
-    end: () => (link.bytesPerMs = Infinity),
-  }
+/** A connection that has lasted for so many heartbeats makes progress, however much it has to carry. */
+const steadyHeartbeats = 20
+
+/** The link carries one part of a message in each heartbeat, or four, until the page has caught up in spite of it. */
+const slowPage: Act = async (browser, cluster, random, forMs) => {
+  const { name, link } = browser
+  const { run, operator, app } = cluster
+  const { heartbeatMs = 10_000 } = app.serve!
+  if (link.bytesPerMs < Infinity) return false
+  const hadEffect = grown(() => link.sentBytes)
+  link.bytesPerMs = Math.ceil((partLength / heartbeatMs) * oneOf(random, [1, 1, 4]))
+  run.story.tell('fault', `the link of ${name} carries ${link.bytesPerMs} kB a second`)
+  await operator.sleep(forMs)
+  const lacking = browser.awaiting()
+  await cluster.waitFor(() => (run.time.now - link.connectedAt > Math.min(steadyHeartbeats * heartbeatMs, 60_000) ? [] : lacking()))
+  link.bytesPerMs = Infinity
+  run.story.tell('fault', `is over: the link of ${name} is slow`)
+  return hadEffect()
 }
 
-const hungDatabase: Begin = ({ name, data }) => {
-  if (data.isHung) return null
-  data.isHung = true
-  return { what: `the IndexedDB of ${name} hangs`, hadEffect: grown(() => data.requests), end: () => (data.isHung = false) }
+/** It lasts until the page has caught up in spite of it. */
+const hungDatabase: Act = async (browser, cluster, _, forMs) => {
+  const { name, data } = browser
+  if (data.isHung) return false
+  const hadEffect = grown(() => data.delays)
+  data.isHung = data.hasFailed = true
+  cluster.run.story.tell('fault', `the IndexedDB of ${name} hangs`)
+  await cluster.operator.sleep(forMs)
+  await cluster.waitFor(browser.awaiting())
+  data.isHung = false
+  cluster.run.story.tell('fault', `is over: the IndexedDB of ${name} hangs`)
+  return hadEffect()
 }
 
-const closedDatabase: Begin = ({ name, data }) =>
-  data.closeConnections() ? { what: `the browser of ${name} closes IndexedDB`, hadEffect: () => true, end: () => undefined } : null
+const closedDatabase: Act = ({ name, data }, { run }) => {
+  run.story.tell('fault', `the browser of ${name} closes IndexedDB`)
+  return data.closeConnections()
+}
 
-/** A page with a command in flight is chosen more often: there a fault does most harm. */
-const atPage = (weight: number, forMs: Range, begin: Begin, needs: StoreFault['needs'] = 'serve'): StoreFault =>
-  lasting({
-    weight,
-    forMs,
-    needs,
-    begin: ({ browsers }, random) => {
-      const busy = browsers.filter(({ pending }) => pending > 0)
-      return browsers.length === 0 ? null : begin(oneOf(random, random() < 0.7 && busy.length > 0 ? busy : browsers), random)
-    },
-  })
+/** Most often it waits for a page with a command in flight: there a fault does most harm. */
+const atPage = (weight: number, forMs: Range, act: Act, needs: StoreFault['needs'] = 'serve'): StoreFault => ({
+  weight,
+  forMs,
+  needs,
+  act: async ({ browsers, cluster }, random, ms) => {
+    if (browsers.length === 0) return false
+    const busy = (): ReadonlyArray<Browser> => browsers.filter(({ pending }) => pending > 0)
+    const isAimed = random() < 0.8 && (await cluster.operator.until(() => busy().length > 0, 2_000, 10))
+    const browser = oneOf(random, isAimed ? busy() : browsers)
+    await cluster.operator.sleep(whole(random, { min: 0, max: 80 }))
+    return act(browser, cluster, random, ms)
+  },
+})
 
-const instant = { min: 1, max: 1 }
+const instant = { min: 0, max: 0 }
 const someSeconds = { min: 200, max: 8_000 }
 
 export const pageFaults = {
-  offline: atPage(8, someSeconds, offline),
-  reload: atPage(12, instant, reload),
-  slowPage: atPage(3, someSeconds, slowPage),
-  hungDatabase: atPage(2, someSeconds, hungDatabase, 'serve.offline'),
-  closedDatabase: atPage(2, instant, closedDatabase, 'serve.offline'),
+  offline: atPage(14, someSeconds, offline),
+  reload: atPage(14, instant, reload),
+  slowPage: atPage(4, someSeconds, slowPage),
+  hungDatabase: atPage(4, someSeconds, hungDatabase, 'serve.offline'),
+  closedDatabase: atPage(4, instant, closedDatabase, 'serve.offline'),
 }

@@ -111,7 +111,9 @@ const realInputAndOutput = (): ReadonlyArray<Undo> => {
       if (what !== undefined) refuse(caller, what)
       else if (/^(?!HTTP)\w+REQUEST$|^ZLIB$/.test(resource)) computing.set(id, caller)
     },
-    before: (id) => void (computing.has(id) && refuse(computing.get(id)!, "a result from Node's thread pool")),
+    before: (id) => {
+      if (computing.has(id)) refuse(computing.get(id)!, "a result from Node's thread pool")
+    },
   }).enable()
   return [() => void hook.disable(), replace(globalThis, 'fetch', (caller) => new Promise(() => refuse(caller, '`fetch`')))]
 }

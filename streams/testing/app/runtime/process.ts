@@ -1,5 +1,5 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
-import { type MonoTypeOperatorFunction, Observable, type SchedulerAction, type SchedulerLike, Subscription } from 'rxjs'
+import { isObservable, type MonoTypeOperatorFunction, Observable, type SchedulerAction, type SchedulerLike, Subscription } from 'rxjs'
 import type { HeapScheduler } from '../../../base/time/heapScheduler.js'
 import { seeded } from '../../random.js'
 import type { Alarm } from '../../simulate/alarm.js'
@@ -102,6 +102,11 @@ export class Process {
 
   readonly threw = (error: unknown): void => {
     if (this.isAlive) this.run.story.threw(this.name, error)
+  }
+
+  /** Awaits what the application has returned, and subscribes to it if it is an Observable. */
+  follow(returned: unknown, error = this.threw): void {
+    Promise.resolve(returned).then((work) => isObservable(work) && work.subscribe({ error }), error)
   }
 
   after(ms: number, work: () => void): Subscription {

@@ -3,6 +3,7 @@ import { InvalidOption } from '../../../base/options/invalidOption.js'
 import type { DispatchEvent } from '../../../store/dispatch.js'
 import { type ConnectedStore, connectStore } from '../../../store/page/connectStore.js'
 import { offlineStorage } from '../../../store/page/offline/offlineStorage.js'
+import type { PageStatus } from '../../../store/page/status.js'
 import type { State } from '../../../store/reducing.js'
 import type { Command } from '../../../store/slice.js'
 import { some } from '../../simulate/random.js'
@@ -10,6 +11,7 @@ import type { History } from '../checks/history.js'
 import { Views } from '../checks/views.js'
 import type { Cluster } from '../cluster/cluster.js'
 import { Process } from '../runtime/process.js'
+import { commandText } from '../story.js'
 import { Link } from './link.js'
 import { SiteData } from './siteData.js'
 import type { Web } from './web.js'
@@ -28,6 +30,9 @@ export class Browser {
   readonly data = new SiteData()
   private page: Page | null = null
   private loads = 0
+  private loadedAt = 0
+  /** The commands that have not ended, by their waits. */
+  private readonly commands = new Map<Subscription, Command>()
 
   constructor(
     readonly name: string,
@@ -37,6 +42,10 @@ export class Browser {
 
   get pending(): number {
     return this.page?.store.status.getState().pending ?? 0
+  }
+
+  get phase(): PageStatus['phase'] {
+    return this.page?.store.status.getState().phase ?? 'Loading'
   }
 
   async logIn(): Promise<void> {
@@ -49,10 +58,13 @@ export class Browser {
   }
 
   /** The page ends without a last word. */
+  close(): void {
+    this.page?.process.end()
+  }
+
   reload(): void {
-    if (this.page === null) return
-    this.page.process.end()
-    this.load(this.page.views)
+    this.close()
+    if (this.page !== null) this.load(this.page.views)
   }
 
   getState(): State {
@@ -70,18 +82,35 @@ export class Browser {
           written.set(history, Math.max(event.index, written.get(history) ?? 0))
           views.check(store.getState(), written)
         }
+        if (event._tag === 'Indeterminate' && !signal.aborted && !this.mayNotKnow())
+          this.cluster.run.story.fail('each command once', `${commandText(command)} of ${this.name} is indeterminate without a cause.`)
         resolve(event)
         waiting.unsubscribe()
       }
+      this.commands.set(waiting, command)
+      waiting.add(() => this.commands.delete(waiting))
       process.lifetime.add(waiting)
       process.enter(() => store.dispatch(command, { signal }).pipe(process.whileAlive()).subscribe(end))
     })
   }
 
-  /** True if the page shows its view of this index of the present history, or a later one. */
-  hasReached(index: number): boolean {
-    const { page, cluster } = this
-    return page?.store.status.getState().phase === 'Received' && page.views.find(this.getState(), cluster.truth.history, index) !== null
+  /** Returns a function that says what the page still lacks of the present: a state, or the end of a command. */
+  awaiting(): () => ReadonlyArray<string> {
+    const { truth } = this.cluster
+    const { history } = truth
+    const [{ index }, commands] = [history.last, [...this.commands]]
+    return () => {
+      const hasState = this.phase === 'Received' && this.page!.views.find(this.getState(), history, index) !== null
+      if (!hasState && history === truth.history) return [`The page of ${this.name} lacks entry ${index}.`]
+      return commands.flatMap(([waiting, command]) => (waiting.closed ? [] : `${this.name} waits for the end of ${commandText(command)}.`))
+    }
+  }
+
+  /** True if the page may have lost its session or its database. The fastest clock runs ten times as fast. */
+  private mayNotKnow(): boolean {
+    const { app, truth, run } = this.cluster
+    const ttlMs = Math.min(...[app, app.previous].map((release) => release?.sessionTtlMs ?? 600_000))
+    return this.data.hasFailed || truth.histories.length > 1 || run.time.now - this.loadedAt > ttlMs / 10
   }
 
   private readonly token = (): string => this.cluster.app.serve!.tokenOf?.(this.name) ?? this.name
@@ -90,6 +119,7 @@ export class Browser {
     const { app, run, servers } = this.cluster
     const process = new Process(`the page of ${this.name}`, run, { start: ++this.loads, globals: (page) => this.data.globalsOf(page) })
     const { scheduler, random } = process
+    this.loadedAt = run.time.now
     process.enter(() => {
       const store = connectStore({
         url: some(random, servers, servers.length).map(({ id }) => `ws://${id}`),
@@ -103,12 +133,13 @@ export class Browser {
       const written = new Map<History, number>()
       this.page = { process, store, views, written }
       store.state$.subscribe((state) => store.status.getState().phase !== 'Loading' && views.check(state, written))
+      process.follow(app.page?.(store, this.name))
     })
   }
 }
 
 /** Waits until each page shows all that any replica has now. */
 export const pagesCatchUp = (cluster: Cluster, browsers: ReadonlyArray<Browser>): Promise<void> => {
-  const { index } = cluster.truth.history.last
-  return cluster.waitFor(() => browsers.flatMap((one) => (one.hasReached(index) ? [] : `The page of ${one.name} lacks entry ${index}.`)))
+  const pages = browsers.map((browser) => browser.awaiting())
+  return cluster.waitFor(() => pages.flatMap((lacking) => lacking()))
 }

@@ -1,4 +1,5 @@
 import { Duplex } from 'node:stream'
+import { Subscription } from 'rxjs'
 import { whole } from '../../simulate/random.js'
 import type { Process } from '../runtime/process.js'
 
@@ -11,11 +12,14 @@ export class Link {
   outage: 'reset' | 'silent' | null = null
   bytesPerMs = Infinity
   sentBytes = 0
+  /** The time of the last call. */
+  connectedAt = 0
   readonly ends = new Set<End>()
 
   /** The ends of a new TCP connection at the page and at the server. The latter is null if the call does not arrive. */
   connect(page: Process, server: Process | undefined): readonly [Duplex, Duplex | null] {
     const delayMs = whole(page.random, latencyMs)
+    this.connectedAt = page.run.time.now
     const near = new End(page, this, delayMs)
     if (this.outage === null && server !== undefined) {
       near.other = new End(server, this, delayMs)
@@ -24,8 +28,8 @@ export class Link {
     return [near, near.other]
   }
 
-  goOffline(outage: 'reset' | 'silent'): void {
-    this.outage = outage
+  /** Ends the present connections. */
+  cut(outage: 'reset' | 'silent'): void {
     for (const end of this.ends) {
       end.other = null
       if (outage === 'reset') end.receive(0, () => end.destroy())
@@ -37,10 +41,10 @@ export class Link {
 class End extends Duplex {
   other: End | null = null
   private readonly arriving: (() => void)[] = []
-  private readonly hangUp = (): void => {
+  private readonly hangUp = new Subscription(() => {
     this.link.ends.delete(this)
     this.send((other) => other.destroy())
-  }
+  })
 
   constructor(
     private readonly owner: Process,
@@ -72,8 +76,7 @@ class End extends Duplex {
   }
 
   override _destroy(error: Error | null, done: (error: Error | null) => void): void {
-    this.owner.lifetime.remove(this.hangUp)
-    this.hangUp()
+    this.hangUp.unsubscribe()
     done(error)
   }
 

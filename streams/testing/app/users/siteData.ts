@@ -16,7 +16,10 @@ const transactionMs = { min: 1, max: 20 }
 export class SiteData {
   /** True while the database answers nothing. */
   isHung = false
-  requests = 0
+  /** True once it has hung or was closed. */
+  hasFailed = false
+  /** How often an answer was put off. */
+  delays = 0
   private readonly records = new Map<string, unknown>()
   private readonly connections = new Map<Connection, Process>()
   private readonly locks = new Map<string, Process>()
@@ -25,15 +28,19 @@ export class SiteData {
   closeConnections(): boolean {
     const open = [...this.connections].filter(([, page]) => page.isAlive)
     this.connections.clear()
+    this.hasFailed = true
     for (const [connection, page] of open) page.after(0, () => connection.onclose?.())
     return open.length > 0
   }
 
   globalsOf(page: Process): Readonly<Record<string, unknown>> {
     const queue: (() => void)[] = []
-    const answer = (): void => void (this.isHung ? page.after(100, answer) : queue.shift()!())
+    const answer = (): void => {
+      if (!this.isHung) return queue.shift()!()
+      this.delays++
+      page.after(100, answer)
+    }
     const later = (work: () => void): void => {
-      this.requests++
       queue.push(work)
       page.after(whole(page.random, transactionMs), answer)
     }

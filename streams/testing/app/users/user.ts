@@ -104,8 +104,14 @@ export class User {
     }
     this.pending.set(dispatched, command)
     const ended = browser?.dispatch(command, withdrawal.signal) ?? this.dispatchAtReplica(command, withdrawal.signal)
-    ended.then((event) => process.after(1, () => end(event)), process.threw)
+    ended.then((event) => this.look().then(() => end(event))).catch(process.threw)
     return dispatched
+  }
+
+  /** A person waits some seconds for a page that is loading. */
+  private async look(): Promise<void> {
+    await this.process.sleep(1)
+    await this.process.until(() => this.browser?.phase !== 'Loading', 5_000, 10)
   }
 
   private async dispatchAtReplica(command: Command, signal: AbortSignal): Promise<DispatchEvent> {

@@ -4,6 +4,7 @@ import { WebSocket } from 'ws'
 import { serveStore } from '../../../api/ws/serveStore.js'
 import type { ConnectTuning } from '../../../store/page/options.js'
 import type { Cluster } from '../cluster/cluster.js'
+import type { Running } from '../cluster/machine.js'
 import type { Process } from '../runtime/process.js'
 import type { Link } from './link.js'
 
@@ -12,12 +13,13 @@ export class Web {
   private readonly servers = new Map<string, { readonly server: Server; readonly process: Process }>()
 
   constructor({ app, opened$ }: Cluster) {
-    opened$.subscribe(({ host, store, process }) => {
+    const serve = ({ host, store, process }: Running): void => {
       const server = createServer()
       serveStore(store, { ...app.serve, server, hostNames: [host], scheduler: process.scheduler }).subscribe()
       this.servers.set(host, { server, process })
       process.lifetime.add(() => this.servers.delete(host))
-    })
+    }
+    opened$.subscribe(serve)
   }
 
   /** The class `WebSocket` of a page. */
@@ -26,6 +28,7 @@ export class Web {
       const there = this.servers.get(new URL(url).hostname)
       const [near, far] = link.connect(page, there?.process)
       if (far !== null) there!.process.after(0, () => there!.server.emit('connection', far))
+      // eslint-disable-next-line @typescript-eslint/no-unsafe-class-instance-assignment -- HTTP takes any Duplex
       return near as Socket
     }
     return class extends WebSocket {

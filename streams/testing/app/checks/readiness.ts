@@ -1,0 +1,16 @@
+import { filter, interval, map, type Observable, scan, type SchedulerLike } from 'rxjs'
+import { partsOfStore } from '../../../store/parts.js'
+import type { SimulatedReplica } from '../cluster/replica.js'
+import type { History } from './history.js'
+
+const everyMs = 500
+/** A ready replica has served a read that began within so many looks, by its own clock. */
+const looks = 8
+
+/** Emits a sentence if a replica is ready, and lacks an entry that was seen some seconds ago, or before its start. */
+export const falseReadiness = (store: SimulatedReplica, history: History, scheduler: SchedulerLike): Observable<string> =>
+  interval(everyMs, scheduler).pipe(
+    scan((seen) => [...seen.slice(-looks), history.seenIndex], [history.seenIndex]),
+    filter(([index]) => partsOfStore(store).replica$.value.appliedIndex < index! && store.health().isReady),
+    map(([index]) => `${store.id} says that it is ready, and still lacks entry ${index}.`),
+  )
