@@ -51,13 +51,17 @@ const LoggedReduce = t.intersection([
 ])
 export type LoggedReduce = t.TypeOf<typeof LoggedReduce>
 
+/** The indexes that count for the limit of size, each with the path of its table. */
+const LoggedIndexes = t.readonlyArray(t.type({ path: t.readonlyArray(t.string), fields: t.readonlyArray(t.string) }))
+export type LoggedIndexes = t.TypeOf<typeof LoggedIndexes>
+
 /**
  * Older releases write no `logFormat`, and ignore it. `tables` are the paths of the records in `initial` that are
  * tables.
  */
 const Versioned = t.intersection([
   t.type({ version: t.number, initial: t.UnknownRecord }),
-  t.partial({ logFormat: t.number, tables: t.readonlyArray(t.readonlyArray(t.string)), maxStateBytes: t.number }),
+  t.partial({ logFormat: t.number, tables: t.readonlyArray(t.readonlyArray(t.string)), indexes: LoggedIndexes, maxStateBytes: t.number }),
 ])
 export type Versioned = t.TypeOf<typeof Versioned>
 
@@ -106,6 +110,8 @@ export const StoreEntry = t.union([
   t.type({ _tag: t.literal('Format'), logFormat: t.number, maxStateBytes: t.number }),
   /** Sets the limit of size. */
   t.type({ _tag: t.literal('Limit'), maxStateBytes: t.number }),
+  /** Names the indexes of a leader whose code has other ones, and no other version. */
+  t.type({ _tag: t.literal('Indexes'), indexes: LoggedIndexes }),
   /** The key with which servers sign the sessions of pages. The first one counts. */
   t.type({ _tag: t.literal('PagesKey'), key: t.string }),
   JobEntry,

@@ -51,8 +51,7 @@ interface Parts {
 export const stateChanges = (parts: Parts, options?: ChangesOptions): CursorObservable<StateChange<State>> => {
   const { after, signal } = changesOptions(options)
   const replay: ReplayOptions = { after: options?.after, signal, isReplay: true }
-  // eslint-disable-next-line @typescript-eslint/no-unsafe-class-instance-assignment -- `createRaft` makes one, and its
-  // type hides that
+  // eslint-disable-next-line @typescript-eslint/no-unsafe-class-instance-assignment -- `createRaft` makes one
   const { cursor } = parts.raft.changes(replay) as CursorObservable<Change>
   return new CursorObservable(whileServed(replaying(cursor, parts, after), parts, signal), parts.scheduler)
 }
@@ -119,8 +118,8 @@ function* changesIn({ changes, state: last }: Replica, before: State, from: numb
   let state = before
   for (const change of changes) {
     const { position, index, command, problem } = change
-    const patches = change.patches()
     if (index < from) continue
+    const patches = change.patches()
     state = change === changes.at(-1) ? last : applyPatches(state, patches)
     if (command === null) yield { _tag: 'State', position, index, state }
     else {

@@ -92,7 +92,7 @@ const readyMeasureOf = (value: unknown): Measure | undefined => {
   if (typeof value !== 'object' || value === null) return value === undefined ? ofNothing : ofScalar
   const measure = known.get(value)
   if (measure !== null && measure !== undefined) return measure
-  if (isTable(value)) return { bytes: containerBytes + value[inside].contents.bytes, height: 0, hasTable: true }
+  if (isTable(value)) return { bytes: containerBytes + value[inside].bytes, height: 0, hasTable: true }
   if (!isBytes(value)) return undefined
   addKnown(value)
   return leaf(bytesOfBytes(value))

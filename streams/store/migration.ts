@@ -2,8 +2,10 @@ import type { TimeSliced } from '../../src/service/timeSlices.js'
 import type { Versioned } from '../../src/store/entry.js'
 import { indexing, withIndexes } from '../../src/store/table/contents.js'
 import { CannotApply } from './cannotApply.js'
+import { measuring } from './measure.js'
 import { frozen, type Reducing, type State } from './reducing.js'
 import { settle } from './settle.js'
+import { withCounted } from './table/counted.js'
 import { tableFrom } from './table/derived.js'
 import { inside, isRecord, isTable, partAt, type PlacedTable, tablesIn, withPartAt } from './table/inside.js'
 import { tableOf } from './table/table.js'
@@ -33,7 +35,7 @@ export interface Code {
 export function* begun(reducing: Reducing, entry: Versioned): TimeSliced<State> {
   const paths = reducing.tables.map(({ path }) => path)
   const isOwn = stateTextOf([reducing.initial, paths]) === stateTextOf([entry.initial, entry.tables ?? []])
-  return yield* withOwnIndexes(reducing, isOwn ? reducing.initial : initialIn(entry))
+  return yield* withOwnIndexes(reducing, yield* withCounted(entry.indexes ?? [], isOwn ? reducing.initial : initialIn(entry)))
 }
 
 /** The state after the migrations up to the version of an entry. Throws `CannotApply`. */
@@ -42,6 +44,8 @@ export function* migrating(
   { version, logFormat, state }: { readonly version: number; readonly logFormat: number; readonly state: State },
   raised: Versioned,
 ): TimeSliced<State> {
+  // Else `settle` would measure in one turn all that a migration replaces.
+  yield* measuring(state)
   let next = state
   for (let to = version + 1; to <= raised.version; to++) next = yield* step(migrations[to], next, to)
   const slices = Object.entries({ ...initialIn(raised), ...next }).map(([name, slice]) => {
@@ -50,7 +54,7 @@ export function* migrating(
     throw new CannotApply(`After the migration to version ${raised.version}, ${settled.path} is ${settled.what}: mend it.`)
   })
   const migrated = Object.freeze(Object.fromEntries(slices))
-  return logFormat < 3 ? frozen(migrated) : yield* withOwnIndexes(reducing, migrated)
+  return logFormat < 3 ? frozen(migrated) : yield* withOwnIndexes(reducing, yield* withCounted(raised.indexes ?? [], migrated))
 }
 
 function* step(migration: Migration | undefined, state: State, to: number): TimeSliced<State> {

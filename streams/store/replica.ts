@@ -22,6 +22,7 @@ import { applyJob, type JobResult, type Jobs, noJobs } from '../../src/store/job
 import { CannotApply, checkFormat, checkVersion, unknownEntry } from './cannotApply.js'
 import { measuring } from './measure.js'
 import { begun, type Code, migrating } from './migration.js'
+import { withCounted } from './table/counted.js'
 import { inside, tablesIn, withPartAt } from './table/inside.js'
 import { partsOf, textOf, valueOf, withoutBareMarks } from './text.js'
 import type { ApplyMsg } from '../raft/stateMachine/stateMachine.js'
@@ -178,6 +179,10 @@ function* applying(rules: Rules, draft: Draft, msg: ApplyMsg, entry: Exclude<Sto
       return { _tag: 'Done' }
     case 'Limit':
       draft.maxStateBytes = entry.maxStateBytes
+      return { _tag: 'Done' }
+    case 'Indexes':
+      draft.state = yield* withCounted(entry.indexes, draft.state)
+      draft.stateBytes = (yield* measuring(draft.state)).bytes
       return { _tag: 'Done' }
     case 'PagesKey':
       draft.pagesKey ??= entry.key

@@ -1,28 +1,30 @@
+import * as t from 'io-ts'
 import type { TimeSliced } from '../../src/service/timeSlices.js'
 import { maxDepth } from '../../src/store/plain.js'
 import { filling, jsonOfLine } from '../../src/store/table/contents.js'
-import { linesOf, linesPerStep, textsIn } from '../../src/store/table/lines.js'
+import { linesOf, pacer, textsIn } from '../../src/store/table/lines.js'
 import { headOfKey, headOfLine, keyOfHead } from '../../src/store/table/order.js'
 import { utf8 } from '../raft/wire/codec.js'
 import { measureOf, measuring } from './measure.js'
 import type { State } from './reducing.js'
-import { inside, isTable } from './table/inside.js'
+import { type AnyTable, inside, isTable } from './table/inside.js'
 import { tableOf } from './table/table.js'
 import { stateTextOf, valueOf } from './text.js'
 
 /*
  * A state as short lines, so that a snapshot is written and read in pieces. A line has a key, a tab, and the JSON of
  * its part. A large part has the name of its kind instead, then a line for each of its own parts, and then an empty
- * line. The lines of a table are those that it keeps in the memory.
+ * line. The lines of a table are those that it keeps in the memory, after the indexes that count for its size.
  *
  *   box→object
  *   sold→1
- *   bookings→table
+ *   bookings→table {"indexes":[["owner"]],"bytes":10}
  *   b17→{"owner":"ann","seat":4}
  *   (three empty lines: they end the table, the slice and the state)
  */
 
 const maxInlineBytes = 1 << 16
+const tableMark = 'table '
 
 /** The lines of a state, some at a time. Null stands for work that gave no line. */
 export function* linesOfState(state: State): Generator<string | null, void> {
@@ -38,7 +40,7 @@ export function* linesOfState(state: State): Generator<string | null, void> {
     const [head, part] = next
     const { bytes, height, hasTable } = measureOf(part)
     if (isTable(part)) {
-      yield `${head}table\n`
+      yield `${head}${tableMark}${JSON.stringify(part[inside].contents.counted)}\n`
       yield* textsIn(part[inside].contents.rows)
       yield '\n'
     } else if (height === 0 || (bytes <= maxInlineBytes && height <= maxDepth && !hasTable)) yield `${head}${stateTextOf(part)}\n`
@@ -67,21 +69,30 @@ export function* readingState(data: Uint8Array): TimeSliced<State> {
   const lines = linesOfBytes(data)
   const state = {}
   const open: Parent[] = [state]
-  for (let count = 1; open.length > 0; count++) {
+  const isPauseDue = pacer()
+  while (open.length > 0) {
     const [line, parent] = [nextOf(lines), open.at(-1)!]
     if (line === '\n') open.pop()
     else {
       const [key, json] = [keyOfHead(headOfLine(line)), jsonOfLine(line)]
       const empty = emptyOf.get(json)?.()
-      const part = empty ?? (json === 'table' ? tableOf(yield* filling(rowsIn(lines))) : valueOf(json))
+      const part = empty ?? (json.startsWith(tableMark) ? yield* readingTable(json.slice(tableMark.length), lines) : valueOf(json))
       if (Array.isArray(parent)) parent.push(part)
       else parent[key] = part
       if (empty !== undefined) open.push(empty)
     }
-    if (count % linesPerStep === 0 || line.length > blockBytes) yield
+    if (isPauseDue(line.length)) yield
   }
   if (lines.next().done !== true) throw new Error('It has lines after its end.')
   return state
+}
+
+const Counted = t.type({ indexes: t.array(t.array(t.string)), bytes: t.number })
+
+function* readingTable(json: string, lines: Iterator<string, void>): TimeSliced<AnyTable> {
+  const counted: unknown = JSON.parse(json)
+  if (!Counted.is(counted)) throw new Error('A table does not name its indexes.')
+  return tableOf({ ...(yield* filling(rowsIn(lines))), counted })
 }
 
 function* rowsIn(lines: Iterator<string, void>): Generator<string, void> {

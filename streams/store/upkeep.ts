@@ -23,6 +23,7 @@ import { whileLeading } from '../service/whileLeading.js'
 import type { Raft } from '../raft/server/raftServer.js'
 import { utf8 } from '../raft/wire/codec.js'
 import type { Replica, Rules, StoreResult } from './replica.js'
+import { areCounted, indexesOf } from './table/counted.js'
 import { stateTextOf, textOf } from './text.js'
 
 export interface UpkeepOptions extends Pick<Rules, 'reducing' | 'version'> {
@@ -58,8 +59,8 @@ const retryMs = 100
 const patienceMs = 5_000
 
 /**
- * The leader's background work. It begins the state, raises its format and its version, sets its limit, and ends unused
- * sessions. Emits nothing.
+ * The leader's background work. It begins the state, raises its format and its version, sets its limit, names its
+ * indexes, and ends unused sessions. Emits nothing.
  */
 export const upkeep = (options: UpkeepOptions): Observable<never> => {
   const { raft, replica, scheduler, sessionTtlMs, maxCommandBytes, onTrouble } = options
@@ -94,6 +95,7 @@ export const upkeep = (options: UpkeepOptions): Observable<never> => {
 const dutyOf = ({ reducing, version, maxStateBytes, firstLimit }: UpkeepOptions, replica: Replica, known: Known): Duty => {
   const propose = (entry: StoreEntry): Duty => ({ _tag: 'Propose', entry })
   const { initial } = reducing
+  const indexes = indexesOf(reducing.tables)
   const isBegun = replica.version > 0
   const limit = { maxStateBytes: maxStateBytes ?? firstLimit }
   if (isBegun && known.hasFormat3 && replica.logFormat < 3) return propose({ _tag: 'Format', logFormat: newestLogFormat, ...limit })
@@ -101,9 +103,10 @@ const dutyOf = ({ reducing, version, maxStateBytes, firstLimit }: UpkeepOptions,
   if (next > replica.version) {
     const entry = { _tag: isBegun ? 'Raise' : 'Begin', version: next, initial } as const
     const tables = reducing.tables.map(({ path }) => path as ReadonlyArray<string>)
-    if (known.hasFormat3) return propose({ ...entry, logFormat: newestLogFormat, tables, ...(!isBegun && limit) })
+    if (known.hasFormat3) return propose({ ...entry, logFormat: newestLogFormat, tables, indexes, ...(!isBegun && limit) })
     return tables.length > 0 ? { _tag: 'AwaitFormat' } : propose({ ...entry, logFormat: 2 })
   }
+  if (version === replica.version && !areCounted(indexes, replica.state)) return propose({ _tag: 'Indexes', indexes })
   const isOther = maxStateBytes !== undefined && replica.maxStateBytes !== null && replica.maxStateBytes !== maxStateBytes
   return isOther ? propose({ _tag: 'Limit', maxStateBytes }) : { _tag: 'None' }
 }

@@ -6,7 +6,7 @@ import type { Replica } from './replica.js'
 
 /* The warnings of a store about its own size and speed. */
 
-/** A state may take twice its size, or more with many indexes. While a snapshot replaces it, there are two. */
+/** A state may take twice its size. While a snapshot replaces it, there are two. */
 const heapPerByte = 6
 
 /** The limit of a store whose program names none. */

@@ -96,7 +96,7 @@ describe('a leader', () => {
     runUntil(650)
     expect(proposed).toEqual([
       { at: 500, entry: { _tag: 'Format', logFormat: 3, maxStateBytes: 5_000 } },
-      { at: 600, entry: { _tag: 'Raise', version: 2, initial, logFormat: 3, tables: [] } },
+      { at: 600, entry: { _tag: 'Raise', version: 2, initial, logFormat: 3, tables: [], indexes: [] } },
     ])
   })
 

@@ -6,6 +6,8 @@ import { applyPatches, decline, shallow, slice, type SliceDraft, type Table } fr
 import { type PageState, changed, loading, received } from '../../streams/store/page/pageState.js'
 import { Reducing, type State } from '../../streams/store/reducing.js'
 import { digestOf, emptyReplica } from '../../streams/store/replica.js'
+import { measureOf } from '../../streams/store/measure.js'
+import { indexesOf, withCounted } from '../../streams/store/table/counted.js'
 import { partsOf, valueOf } from '../../streams/store/text.js'
 import { atOnce } from '../../src/service/timeSlices.js'
 import { after, type Booking, box, restored } from './box.js'
@@ -118,7 +120,8 @@ const expectRows = ({ bookings }: Box, model: Map<string, Booking>): void => {
 it('a table is a map with filters, at a server, after a snapshot, after its patches and at a page', () => {
   const reducing = new Reducing({ box: any })
   const rules = { reducing, version: 1, migrations: {} }
-  const begin = { _tag: 'Begin', version: 1, initial: reducing.initial, logFormat: 3, tables: [['box', 'bookings']] }
+  const indexes = indexesOf(reducing.tables)
+  const begin = { _tag: 'Begin', version: 1, initial: reducing.initial, logFormat: 3, tables: [['box', 'bookings']], indexes }
   const header = { _tag: 'Snapshot', history: 'h', appliedIndex: 2, version: 1, place: null, reduced: null, parts: 1 } as const
   const pageOf = (state: State): PageState =>
     received(loading({}), { ...header, text: atOnce(partsOf(state, 4)).join('') }, null, reducing.tables)
@@ -149,6 +152,7 @@ it('a table is a map with filters, at a server, after a snapshot, after its patc
           page = pageOf(replica.state)
         }
         expect([replica.stateBytes, digestOf(replica.state)]).toEqual([kept.stateBytes, digestOf(kept.state)])
+        expect(measureOf(atOnce(withCounted(indexes, page.state))).bytes).toBe(replica.stateBytes)
         for (const state of [replica.state, copy, page.state]) expectRows(stateOf(state), model.rows)
         expect(stateOf(page.state).sold).toBe(model.sold)
       })

@@ -1,7 +1,8 @@
 import type { TimeSliced } from '../../service/timeSlices.js'
 import { bytesOfText } from '../size.js'
-import { building, lineAt, type Lines, linesIn, noLines, withLine } from './lines.js'
-import { headOfLine, headOfValue, isIndexValue } from './order.js'
+import { bytesOfEntries, entriesOf, type Fields, valueAt } from './entries.js'
+import { building, lineAt, type Lines, linesIn, noLines, pacer, withLine } from './lines.js'
+import { headOfLine } from './order.js'
 import { sorting } from './sorting.js'
 
 /*
@@ -14,16 +15,22 @@ import { sorting } from './sorting.js'
 /** The rows of a table, and what follows from them. */
 export interface Contents {
   readonly rows: Lines
-  /** The size that counts for the limit of a store. Indexes do not count, since servers may have different ones. */
-  readonly bytes: number
+  readonly rowBytes: number
+  readonly counted: Counted
   /** The sum of the hashes of the rows. So it follows each change, and does not depend on the shape of the tree. */
   readonly hash: number
   readonly indexes: ReadonlyArray<Index>
 }
 
+/** The indexes that the log names, and the size of their entries. This server may have other ones. */
+export interface Counted {
+  readonly indexes: ReadonlyArray<Fields>
+  readonly bytes: number
+}
+
 export interface IndexDefinition {
   readonly name: string
-  readonly fields: ReadonlyArray<string>
+  readonly fields: Fields
 }
 
 export interface Index extends IndexDefinition {
@@ -31,7 +38,10 @@ export interface Index extends IndexDefinition {
   readonly entries: Lines | null
 }
 
-export const noContents: Contents = { rows: noLines, bytes: 0, hash: 0, indexes: [] }
+export const noContents: Contents = { rows: noLines, rowBytes: 0, counted: { indexes: [], bytes: 0 }, hash: 0, indexes: [] }
+
+/** The size that counts for the limit of a store. */
+export const bytesOfContents = ({ rowBytes, counted }: Contents): number => rowBytes + counted.bytes
 
 export const jsonOfLine = (line: string): string => line.slice(line.indexOf('\t') + 1, -1)
 
@@ -42,11 +52,13 @@ export const headOfEntry = (entry: string): string => entry.slice(entry.lastInde
 export const withRow = (contents: Contents, head: string, json: string | undefined): Contents => {
   const [before, after] = [lineAt(contents.rows, head), json === undefined ? undefined : `${head}${json}\n`]
   if (before === after) return contents
-  const isIndexed = contents.indexes.some(({ entries }) => entries !== null)
+  const { indexes, bytes } = contents.counted
+  const isIndexed = indexes.length > 0 || contents.indexes.some(({ entries }) => entries !== null)
   const [former, next] = [before, after].map((line) => (isIndexed && line !== undefined ? parsed(line) : undefined))
   return {
     rows: withLine(contents.rows, head, after),
-    bytes: contents.bytes - bytesOfLine(before) + bytesOfLine(after),
+    rowBytes: contents.rowBytes - bytesOfLine(before) + bytesOfLine(after),
+    counted: { indexes, bytes: bytes - bytesInIndexes(indexes, before, former) + bytesInIndexes(indexes, after, next) },
     hash: (contents.hash - hashOfLine(before) + hashOfLine(after)) >>> 0,
     indexes: contents.indexes.map((index) => reindexed(index, head, former, next)),
   }
@@ -54,16 +66,31 @@ export const withRow = (contents: Contents, head: string, json: string | undefin
 
 /** The contents with these sorted rows, and without indexes. Null stands for work that gave no row. */
 export function* filling(sorted: Iterable<string | null>): TimeSliced<Contents> {
-  let [bytes, hash] = [0, 0]
-  function* counted(): Generator<string | null, void> {
+  let [rowBytes, hash] = [0, 0]
+  function* summed(): Generator<string | null, void> {
     for (const line of sorted) {
-      bytes += bytesOfLine(line ?? undefined)
+      rowBytes += bytesOfLine(line ?? undefined)
       hash = (hash + hashOfLine(line ?? undefined)) >>> 0
       yield line
     }
   }
-  const rows = yield* building(counted())
-  return { rows, bytes, hash, indexes: [] }
+  const rows = yield* building(summed())
+  return { ...noContents, rows, rowBytes, hash }
+}
+
+export const counts = ({ counted }: Contents, indexes: ReadonlyArray<Fields>): boolean =>
+  counted.indexes === indexes || JSON.stringify(counted.indexes) === JSON.stringify(indexes)
+
+/** The contents for whose size these indexes count. None is built for that. */
+export function* counting(contents: Contents, indexes: ReadonlyArray<Fields>): TimeSliced<Contents> {
+  if (counts(contents, indexes)) return contents
+  const isPauseDue = pacer()
+  let bytes = 0
+  for (const line of linesIn(contents.rows)) {
+    bytes += bytesInIndexes(indexes, line, parsed(line))
+    if (isPauseDue(line.length)) yield
+  }
+  return { ...contents, counted: { indexes, bytes } }
 }
 
 /** The same rows with these indexes. One that the contents have already stays built. */
@@ -90,44 +117,21 @@ export function* indexing(contents: Contents, name?: string): TimeSliced<Content
 
 /** The entries that an index has for a row. */
 export const entriesOfLine = (index: IndexDefinition, line: string): ReadonlyArray<string> =>
-  entriesOf(index, headOfLine(line), parsed(line))
+  entriesOf(index.fields, headOfLine(line), parsed(line))
 
 const parsed = (line: string): unknown => JSON.parse(jsonOfLine(line))
 
 const reindexed = (index: Index, head: string, former: unknown, next: unknown): Index => {
   if (index.entries === null || index.fields.every((field) => valueAt(former, field) === valueAt(next, field))) return index
-  const [before, after] = [new Set(entriesOf(index, head, former)), new Set(entriesOf(index, head, next))]
+  const [before, after] = [new Set(entriesOf(index.fields, head, former)), new Set(entriesOf(index.fields, head, next))]
   let { entries } = index
   for (const entry of before) if (!after.has(entry)) entries = withLine(entries, entry.slice(0, -1))
   for (const entry of after) if (!before.has(entry)) entries = withLine(entries, entry.slice(0, -1), entry)
   return entries === index.entries ? index : { ...index, entries }
 }
 
-/**
- * A row without a value in a field has no entry. An array counts for each of its items. Only the first array does, or
- * the entries of one row could fill the memory.
- */
-const entriesOf = ({ fields }: IndexDefinition, head: string, row: unknown): ReadonlyArray<string> => {
-  let [starts, hasArray] = [[''], false]
-  for (const field of fields) {
-    const value = valueAt(row, field)
-    if (isIndexValue(value)) {
-      const part = headOfValue(value)
-      starts = starts.map((start) => start + part)
-    } else if (Array.isArray(value) && !hasArray) {
-      const [start] = starts
-      starts = [...new Set(value.filter(isIndexValue))].map((item) => start! + headOfValue(item))
-      hasArray = true
-    } else return []
-  }
-  return starts.map((start) => `${start}${head}\n`)
-}
-
-/** In the JSON of a store, a key that begins with `$` has one more. */
-const valueAt = (row: unknown, field: string): unknown => {
-  const key = field.startsWith('$') ? `$${field}` : field
-  return typeof row === 'object' && row !== null && Object.hasOwn(row, key) ? (row as Readonly<Record<string, unknown>>)[key] : undefined
-}
+const bytesInIndexes = (indexes: ReadonlyArray<Fields>, line: string | undefined, row: unknown): number =>
+  line === undefined ? 0 : indexes.reduce((sum, fields) => sum + bytesOfEntries(fields, line, row), 0)
 
 const bytesOfLine = (line: string | undefined): number => (line === undefined ? 0 : bytesOfText(line))
 

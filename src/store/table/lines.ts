@@ -24,8 +24,20 @@ export const noLines: Lines = { text: '', size: 0, children: null }
 const maxLeafLength = 1_536
 const maxChildren = 32
 
-/** The lines that long work handles between two pauses. */
-export const linesPerStep = 256
+/** Long work handles so many lines between two pauses, or fewer long ones. */
+const [linesPerStep, charactersPerStep] = [256, 1 << 16]
+
+/** Makes a function that gets the length of each line of long work, and says if a pause is due. */
+export const pacer = (): ((length: number) => boolean) => {
+  let [lines, characters] = [0, 0]
+  return (length) => {
+    lines++
+    characters += length
+    const isDue = lines >= linesPerStep || characters >= charactersPerStep
+    if (isDue) [lines, characters] = [0, 0]
+    return isDue
+  }
+}
 
 /** The first text after all lines that begin with this head. */
 export const above = (head: string): string => `${head.slice(0, -1)}\n`
@@ -72,13 +84,14 @@ export function* textsIn({ text, children }: Lines): Generator<string, void> {
 /** The tree of lines that are sorted already. Null stands for work that gave no line. The nodes have room to grow. */
 export function* building(sorted: Iterable<string | null>): TimeSliced<Lines> {
   let level: Lines[] = []
-  let [lines, length, count] = [[] as string[], 0, 0]
+  let [lines, length] = [[] as string[], 0]
+  const isPauseDue = pacer()
   const endLeaf = (): void => {
     if (lines.length > 0) level.push(leafOf(lines))
     ;[lines, length] = [[], 0]
   }
   for (const line of sorted) {
-    if (++count % linesPerStep === 0) yield
+    if (line === null || isPauseDue(line.length)) yield
     if (line === null) continue
     if (length + line.length > maxLeafLength * fill) endLeaf()
     lines.push(line)

@@ -1,5 +1,5 @@
 import type { TimeSliced } from '../../service/timeSlices.js'
-import { building, type Lines, linesIn, linesPerStep } from './lines.js'
+import { building, type Lines, linesIn, pacer } from './lines.js'
 
 /** The lines that are sorted at once, in a few milliseconds. */
 const linesPerRun = 4_096
@@ -10,10 +10,15 @@ const linesPerRun = 4_096
  */
 export function* sorting<Item>(items: Iterable<Item>, linesFor: (item: Item) => ReadonlyArray<string>): TimeSliced<Lines> {
   const runs: Lines[] = []
-  let [run, count] = [[] as string[], 0]
+  const isPauseDue = pacer()
+  let run: string[] = []
   for (const item of items) {
-    for (const line of linesFor(item)) run.push(line)
-    if (++count % linesPerStep === 0) yield
+    let length = typeof item === 'string' ? item.length : 0
+    for (const line of linesFor(item)) {
+      run.push(line)
+      length += line.length
+    }
+    if (isPauseDue(length)) yield
     if (run.length < linesPerRun) continue
     runs.push(yield* building(run.sort()))
     run = []

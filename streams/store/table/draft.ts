@@ -1,7 +1,8 @@
 import { current, freeze, isDraftable } from 'immer'
 import { atOnce } from '../../../src/service/timeSlices.js'
-import { stateIsFull } from '../../../src/store/size.js'
-import { type Contents, indexing, noContents, withIndexes, withRow } from '../../../src/store/table/contents.js'
+import { bytesOfText, stateIsFull } from '../../../src/store/size.js'
+import { bytesOfContents, type Contents, counting, indexing, noContents, withIndexes, withRow } from '../../../src/store/table/contents.js'
+import { bytesOfEntries } from '../../../src/store/table/entries.js'
 import { lineAt } from '../../../src/store/table/lines.js'
 import { headOfLine, keyOfHead } from '../../../src/store/table/order.js'
 import type { TableRun } from './inside.js'
@@ -10,6 +11,9 @@ import { headOf, jsonOfRow, rowOfLine } from './rowText.js'
 
 /** The most rows of a table that one command may read or write. It is part of the log's format. */
 export const maxRowsPerCommand = 100_000
+
+/** The entries of a row in one index may be so many times as large as the row. It is part of the log's format. */
+const maxEntryFactor = 64
 
 /** A row that a reducer has in its hands. */
 type OpenRow =
@@ -35,7 +39,7 @@ export class DraftedTable extends Searchable {
   constructor(contents: Contents, path: string, run: TableRun) {
     super()
     this.#contents = contents
-    this.#bytesBefore = contents.bytes
+    this.#bytesBefore = bytesOfContents(contents)
     this.#path = path
     this.#run = run
   }
@@ -67,7 +71,8 @@ export class DraftedTable extends Searchable {
   clear(): void {
     this.#open.clear()
     this.#used.clear()
-    this.#contents = atOnce(indexing(withIndexes(noContents, this.#contents.indexes)))
+    const empty = atOnce(counting(noContents, this.#contents.counted.indexes))
+    this.#contents = atOnce(indexing(withIndexes(empty, this.#contents.indexes)))
   }
 
   /** The contents at the end of the reducer. A row that it has set is frozen, as immer would. */
@@ -115,8 +120,28 @@ export class DraftedTable extends Searchable {
   }
 
   #write(head: string, row: unknown): void {
-    this.#contents = withRow(this.#contents, head, jsonOfRow(this.#path, keyOfHead(head), row))
-    if (this.#contents.bytes - this.#bytesBefore > this.#run.maxGrowth) throw new Error(stateIsFull)
+    const json = jsonOfRow(this.#path, keyOfHead(head), row)
+    if (json.includes('[')) this.#checkEntries(head, json)
+    this.#contents = withRow(this.#contents, head, json)
+    if (bytesOfContents(this.#contents) - this.#bytesBefore > this.#run.maxGrowth) throw new Error(stateIsFull)
+  }
+
+  /** The entries of a row with an array could fill the heap. So they are measured before they are made. */
+  #checkEntries(head: string, json: string): void {
+    const { indexes } = this.#contents.counted
+    if (indexes.length === 0) return
+    const [line, row] = [head + json, JSON.parse(json) as unknown]
+    let sum = 0
+    for (const fields of indexes) {
+      const bytes = bytesOfEntries(fields, line, row)
+      if (bytes > maxEntryFactor * bytesOfText(line))
+        throw new Error(
+          `A row of ${this.#path} would take more than ${maxEntryFactor} times its size in the index of ${fields.join(', ')}. ` +
+            'Each item of an array repeats the key and the other fields there: shorten them, or the array.',
+        )
+      sum += bytes
+    }
+    if (sum > this.#run.maxGrowth) throw new Error(stateIsFull)
   }
 }
 

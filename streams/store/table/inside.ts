@@ -38,6 +38,8 @@ export interface TableInside {
   readonly contents: Contents
   /** The same in time slices, for a table of a migration whose rows are not made yet. */
   making(): TimeSliced<Contents>
+  /** The size that counts for the limit of a store. */
+  readonly bytes: number
   /** The contents, in which the index with this name is built. */
   indexed(name: string): Contents
   /** A table with these contents, and with the indexes of this one. */

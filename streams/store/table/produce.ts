@@ -1,5 +1,6 @@
 import { atOnce } from '../../../src/service/timeSlices.js'
-import { type Contents, indexing, withIndexes } from '../../../src/store/table/contents.js'
+import { stateIsFull } from '../../../src/store/size.js'
+import { bytesOfContents, type Contents, counting, indexing, withIndexes } from '../../../src/store/table/contents.js'
 import { DraftedTable } from './draft.js'
 import { type AnyTable, inside, isTable, partAt, type TableRun, tablesOfSlice, withPartAt } from './inside.js'
 
@@ -31,7 +32,7 @@ export const produceWithTables = (slice: unknown, run: TableRun): unknown => {
       const part = partAt(state, path)
       const contents = isTable(part) ? part[inside].contents : finished.get(part)
       if (contents === undefined) throw new Error(`${path.join('.')} must stay a table. Does the reducer return a value by mistake?`)
-      return withPartAt(state, path, sameOr(table, contents))
+      return withPartAt(state, path, sameOr(table, contents, run))
     },
     { [name]: produced },
   )[name]
@@ -40,9 +41,10 @@ export const produceWithTables = (slice: unknown, run: TableRun): unknown => {
 const orElse = (returned: unknown, draft: unknown): unknown => (returned === undefined ? draft : returned)
 
 /** The table in the place of `table`. It has the same indexes, also if the reducer has put another table there. */
-const sameOr = (table: AnyTable, contents: Contents): AnyTable => {
+const sameOr = (table: AnyTable, contents: Contents, { maxGrowth }: TableRun): AnyTable => {
   const before = table[inside].contents
   if (contents.rows === before.rows) return table
-  const next = withIndexes(contents, before.indexes)
+  const next = withIndexes(atOnce(counting(contents, before.counted.indexes)), before.indexes)
+  if (bytesOfContents(next) - bytesOfContents(before) > maxGrowth) throw new Error(stateIsFull)
   return table[inside].withContents(next === contents ? next : atOnce(indexing(next)))
 }

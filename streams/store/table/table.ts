@@ -1,6 +1,7 @@
 import type { Patch } from 'immer'
 import { atOnce, type TimeSliced } from '../../../src/service/timeSlices.js'
 import {
+  bytesOfContents,
   type Contents,
   filling,
   type IndexDefinition,
@@ -105,6 +106,10 @@ class Inside implements TableInside {
   *making(): TimeSliced<Contents> {
     if (typeof this.source === 'function') this.source = yield* this.source()
     return this.source
+  }
+
+  get bytes(): number {
+    return bytesOfContents(this.contents)
   }
 
   indexed(name: string): Contents {

@@ -1,0 +1,53 @@
+import { widthOf } from '../size.js'
+import { headOfLine, headOfValue, type IndexValue, isIndexValue } from './order.js'
+
+/* The entries that an index has for one row. The row is its parsed JSON. */
+
+/** The fields of one index. */
+export type Fields = ReadonlyArray<string>
+
+export const entriesOf = (fields: Fields, head: string, row: unknown): ReadonlyArray<string> => {
+  let starts = ['']
+  for (const values of valuesOf(fields, row)) {
+    const parts = values.map(headOfValue)
+    starts = parts.length === 1 ? starts.map((start) => start + parts[0]!) : parts.map((part) => starts[0]! + part)
+  }
+  return starts.map((start) => `${start}${head}\n`)
+}
+
+/** The size of these entries, without making them. It is part of the log's format. */
+export const bytesOfEntries = (fields: Fields, line: string, row: unknown): number => {
+  let [count, length] = [1, headOfLine(line).length + 1]
+  for (const values of valuesOf(fields, row)) {
+    length = length * values.length + count * values.reduce((sum: number, value) => sum + lengthOf(value), 0)
+    count *= values.length
+  }
+  return length * widthOf(line)
+}
+
+/** Each number counts as the longest does, so that a full store can still count down. */
+const lengthOf = (value: IndexValue): number => (typeof value === 'number' ? 18 : headOfValue(value).length)
+
+/**
+ * The values of each field. An entry takes one of each, so a row without a value in a field has none. An array counts
+ * for each of its items. Only the first array does, or their numbers would multiply.
+ */
+const valuesOf = (fields: Fields, row: unknown): ReadonlyArray<ReadonlyArray<IndexValue>> => {
+  const all: IndexValue[][] = []
+  let hasArray = false
+  for (const field of fields) {
+    const value = valueAt(row, field)
+    if (isIndexValue(value)) all.push([value])
+    else if (Array.isArray(value) && !hasArray) {
+      all.push([...new Set(value.filter(isIndexValue))])
+      hasArray = true
+    } else return [[]]
+  }
+  return all
+}
+
+/** In the JSON of a store, a key that begins with `$` has one more. */
+export const valueAt = (row: unknown, field: string): unknown => {
+  const key = field.startsWith('$') ? `$${field}` : field
+  return typeof row === 'object' && row !== null && Object.hasOwn(row, key) ? (row as Readonly<Record<string, unknown>>)[key] : undefined
+}

@@ -1,0 +1,108 @@
+import { describe, expect, it } from '@jest/globals'
+import * as t from 'io-ts'
+import { slice, type Table, table, tableFrom } from '../../streams/store.js'
+import { last } from '../kvService/cluster.js'
+import { ids, todos } from '../store/cluster.js'
+import { Booking, booking, box } from './box.js'
+import { running } from './cluster.js'
+
+const full = { _tag: 'Overloaded', limit: 'maxStateBytes' }
+const text = (length: number): string => 'x'.repeat(length)
+
+describe.each([
+  { kind: 'table', add: (id: string) => box.put([[id, booking('ann', 1, { note: text(900) })]]), shrink: box.removed('a') },
+  { kind: 'list', add: (id: string) => todos.added({ id, text: text(900) }), shrink: todos.cleared() },
+])('a store that a $kind has filled', ({ add, shrink }) => {
+  const filled = () => {
+    const cluster = running({ box, todos }, { maxStateBytes: 4_000, snapshots: { everyEntries: 1 } })
+    for (const id of ['a', 'b']) cluster.endOf(add(id))
+    expect(cluster.warnings).toEqual([])
+    expect(cluster.endOf(add('c'))._tag).toBe('Reduced')
+    return cluster
+  }
+
+  it('has warned, refuses to grow, and grows again when it has shrunk', () => {
+    const { endOf, warnings, store } = filled()
+    expect(warnings).toEqual(ids.map(() => expect.stringContaining('and maxStateBytes is')))
+    const before = store('n2').getState()
+    expect(endOf(add('d'))).toEqual(full)
+    expect(store('n2').getState()).toBe(before)
+    expect(warnings.at(-1)).toContain('Commands are refused')
+    expect([endOf(shrink)._tag, endOf(add('d'))._tag]).toEqual(['Reduced', 'Reduced'])
+  })
+
+  it('has the size and the limit of the others after a snapshot, whatever its own option says', () => {
+    const { endOf, restart, store, leader, followers, sizes } = filled()
+    const { id } = followers()[0]!
+    restart(id, { maxStateBytes: 1e6 })
+    expect(last(store(id).raft.state$)!.log.base.index).toBeGreaterThan(0)
+    expect(store(id).size()).toEqual(leader().size())
+    expect(endOf(add('d'))).toEqual(full)
+    expect(sizes()).toHaveLength(1)
+  })
+
+  it('takes a higher limit', () => {
+    const { endOf, restart } = filled()
+    for (const id of ids) restart(id, { maxStateBytes: 8_000 })
+    expect(endOf(add('d'))._tag).toBe('Reduced')
+  })
+
+  it('shrinks also while it stays above a lower limit', () => {
+    const { endOf, restart, store } = filled()
+    for (const id of ids) restart(id, { maxStateBytes: 10 })
+    expect([store('n1').size().maxBytes, endOf(shrink)._tag]).toEqual([10, 'Reduced'])
+  })
+})
+
+describe('indexes', () => {
+  const Row = t.tuple([t.string, Booking])
+  const rowsWith = (initial: Table<Booking>) =>
+    slice({
+      name: 'rows',
+      initial,
+      reducers: (reducer) => ({
+        put: reducer(Row, (draft, [id, row]) => draft.set(id, row)),
+        replaced: reducer(Row, (_, row) => tableFrom([row]) as never),
+      }),
+    })
+  const plain = rowsWith(table<Booking>())
+  const rows = rowsWith(table<Booking>().index('tagged', ['show', 'tags']))
+  const tagged = (count: number, show = 'a'): Booking => booking('ann', 1, { show, tags: Array.from({ length: count }, (_, i) => `${i}`) })
+
+  it.each([
+    { what: 'key', id: text(300_000), row: tagged(30_000) },
+    { what: 'field', id: 'a', row: tagged(30_000, text(300_000)) },
+  ])('get no 9 GB from one row with a long $what and many items', ({ id, row }) => {
+    const { endOf } = running({ rows })
+    expect(endOf(rows.put([id, row]))).toMatchObject({ _tag: 'Threw', message: expect.stringContaining('in the index of show, tags') })
+    expect(endOf(rows.replaced([id, row]))).toEqual(full)
+  })
+
+  it('count for the limit, and for the warning about the heap', () => {
+    const ends = [plain, rows].map((one) => {
+      const { endOf, warnings } = running({ rows: one }, { maxStateBytes: 8_000, heapBytes: 24_000 })
+      const tags = [40, 41].map((length) => endOf(one.put([text(length), tagged(100)]))._tag)
+      return [...tags, warnings.some((warning) => warning.includes('--max-old-space-size'))]
+    })
+    expect(ends).toEqual([
+      ['Reduced', 'Reduced', false],
+      ['Reduced', 'Overloaded', true],
+    ])
+  })
+
+  it('count as the leader has them, also at servers with other ones', () => {
+    const { endOf, restart, followers, leader, run, sizes } = running({ rows: plain }, { snapshots: { everyEntries: 1 } })
+    endOf(plain.put(['key', tagged(2)]))
+    const [before] = sizes()
+    const [newer, older] = followers().map(({ id }) => id)
+    restart(newer!, { slices: { rows } })
+    expect(sizes()).toEqual([before])
+    leader().raft.transferLeadership(newer!)
+    run(2_000)
+    restart(older!)
+    expect(sizes()).toEqual([before! + 2 * 'ta\tt0\tkey\t\n'.length])
+    expect(endOf(plain.put([text(2_000), tagged(1_000)]))._tag).toBe('Threw')
+    endOf(plain.put(['other', tagged(5)]))
+    expect(sizes()).toHaveLength(1)
+  })
+})
