@@ -2,6 +2,7 @@
  * Bundles the library: a file for each entry, and chunks with the code that entries share. Each module is in one chunk,
  * so a class is the same object through every entry.
  */
+import { Buffer } from 'node:buffer'
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { build } from 'esbuild'
 import { writeLicences } from './licences.js'
@@ -23,7 +24,7 @@ const withModulesOfFpTs = (text) =>
   )
 
 /** The sources of fp-ts are not in the package, so no map may name them. */
-const emptyMap = `\n//# sourceMappingURL=data:application/json;base64,${btoa('{"version":3,"sources":[""],"mappings":"A"}')}`
+const emptyMap = `\n//# sourceMappingURL=data:application/json;base64,${Buffer.from('{"version":3,"sources":[""],"mappings":"A"}').toString('base64')}`
 
 const namespace = { in: './src/kv/index.ts', out: 'kvNamespace' }
 
@@ -34,7 +35,7 @@ const sources = {
     // Only entries import it. In a chunk it would be an object, which keeps all its members in a page's bundle.
     onResolve({ filter: /\/src\/kv\/index\.js$/ }, () => ({ path: `./${namespace.out}.js`, external: true, sideEffects: false }))
     onLoad({ filter: /\.ts$/ }, ({ path }) => ({ contents: markPure(withModulesOfFpTs(readFileSync(path, 'utf8'))), loader: 'ts' }))
-    onLoad({ filter: /\.js$/ }, ({ path }) => ({ contents: readFileSync(path, 'utf8') + emptyMap }))
+    onLoad({ filter: /\.js$/ }, ({ path }) => ({ contents: markPure(readFileSync(path, 'utf8')) + emptyMap }))
   },
 }
 

@@ -5,10 +5,10 @@
  */
 import ts from 'typescript'
 
-/** True if a bundler must assume that this runs code when the module is loaded: a call, or a getter. */
+/** True if a bundler must assume that this runs code when the module is loaded: a call, a conversion or a getter. */
 const mayRunCode = (node) => {
   if (ts.isFunctionLike(node) || ts.isClassLike(node) || ts.isTypeNode(node)) return false
-  const isCall = ts.isCallExpression(node) || ts.isNewExpression(node) || ts.isTemplateExpression(node)
+  const isCall = ts.isCallExpression(node) || ts.isNewExpression(node) || ts.isTemplateExpression(node) || ts.isBinaryExpression(node)
   const isRead = ts.isPropertyAccessExpression(node) || ts.isElementAccessExpression(node)
   return isCall || isRead || ts.isSpreadElement(node) || ts.isSpreadAssignment(node) || ts.forEachChild(node, mayRunCode) === true
 }
