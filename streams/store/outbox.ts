@@ -64,7 +64,7 @@ export interface Pending extends QueuedCommand {
 export interface Journal {
   keep(command: Pending): void
   unbatch(commands: ReadonlyArray<Pending>): void
-  /** Forgets the commands, and ends them. */
+  /** Forgets the commands. It ends those that no log has, once no other outbox can send them. */
   end(endings: Endings<Pending>): void
   /** False if the replica surely lacks this batch of a closed page. */
   mayBeReduced(batch: BatchId): boolean
@@ -83,6 +83,8 @@ export class Outbox<R extends { readonly version: number; readonly appliedIndex?
   readonly event$ = new Subject<OutboxEvent<Pending>>()
   private readonly request$ = new ReplaySubject<OutboxRequest<Pending>>(1)
   private state: OutboxState<Pending> = emptyOutbox
+  /** The program's callbacks wait until the effects are performed. So what they dispatch is pending at once. */
+  private readonly callbacks: Array<() => void> = []
 
   /** Sends what is dispatched. Emits nothing. */
   readonly run$: Observable<never> = this.request$.pipe(
@@ -92,9 +94,15 @@ export class Outbox<R extends { readonly version: number; readonly appliedIndex?
   )
 
   constructor(private readonly options: OutboxOptions<R>) {
+    let isPerforming = false
     this.event$.pipe(transitions(stepOutbox<Pending>, this.state)).subscribe(([state, effects]) => {
       this.state = state
+      isPerforming = true
       for (const effect of effects) this.perform(effect)
+      isPerforming = false
+    })
+    this.event$.subscribe(() => {
+      if (!isPerforming) for (const call of this.callbacks.splice(0)) call()
     })
   }
 
@@ -138,17 +146,19 @@ export class Outbox<R extends { readonly version: number; readonly appliedIndex?
 
   private perform(effect: OutboxEffect<Pending>): void {
     const { journal } = this.options
+    const later = (call: () => void): void => void this.callbacks.push(call)
     switch (effect._tag) {
       case 'Keep':
         journal?.keep(effect.command)
-        return this.changed$.next()
+        return later(() => this.changed$.next())
       case 'Unbatch':
         return journal?.unbatch(effect.commands)
       case 'End':
-        this.changed$.next()
-        return journal === undefined ? endWaits(effect.endings) : journal.end(effect.endings)
+        later(() => this.changed$.next())
+        later(() => endWaits(journal === undefined ? effect.endings : effect.endings.filter(([, ending]) => 'index' in ending)))
+        return journal?.end(effect.endings)
       case 'Reject':
-        return endWaits(effect.endings)
+        return later(() => endWaits(effect.endings))
       default:
         return this.request$.next(effect)
     }

@@ -115,7 +115,6 @@ export class TabJournal implements PageJournal {
       this.commands.end(command)
       if (!isOwn) this.announce(valueOf(command.text) as StoreCommand, ending)
     }
-    for (const [{ dispatched }, ending] of endings) if ('index' in ending) dispatched.end(ending)
     this.tasks.flush(() => {
       for (const [command, ending] of endings)
         if (!('index' in ending)) command.dispatched.end(this.commands.has(command) ? indeterminate : ending)
