@@ -142,7 +142,7 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
     start: () => {
       warning?.unsubscribe()
       raft.start()
-      keeping ??= merge(outbox.run$, upkeep$, checks.run$, machine.boundReplay(raft), sizeWarnings(store$, heapBytes, scheduler))
+      keeping ??= merge(outbox.run$, upkeep$, checks.run$, machine.boundReplay(raft), sizeWarnings(raft, store$, heapBytes, scheduler))
         .pipe(takeUntil(stopped$))
         .subscribe(onTrouble)
     },

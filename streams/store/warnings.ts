@@ -1,6 +1,7 @@
-import { filter, map, merge, type Observable, type SchedulerLike, throttleTime } from 'rxjs'
+import { filter, map, merge, type Observable, type SchedulerLike, skipWhile, switchMap, take, throttleTime } from 'rxjs'
 import { stateIsFull } from '../../src/store/size.js'
 import { wallNowOf } from '../base/time/clock.js'
+import type { Raft } from '../raft/server/raftServer.js'
 import type { Reducing } from './reducing.js'
 import type { Replica } from './replica.js'
 
@@ -16,7 +17,17 @@ const nearlyFull = 0.8
 const repeatMs = 600_000
 
 /** Emits a warning before the state reaches its limit or fills the heap, and when commands are refused. */
-export const sizeWarnings = (replica$: Observable<Replica>, heapBytes: number, scheduler: SchedulerLike): Observable<string> => {
+export const sizeWarnings = (
+  raft: Pick<Raft, 'state$'>,
+  store$: Observable<Replica>,
+  heapBytes: number,
+  scheduler: SchedulerLike,
+): Observable<string> => {
+  // The entries that a restart replays say nothing about today.
+  const replica$ = raft.state$.pipe(
+    take(1),
+    switchMap(({ log }) => store$.pipe(skipWhile(({ appliedIndex }) => appliedIndex <= log.lastIndex))),
+  )
   const when = (isSo: (replica: Replica) => boolean, say: (replica: Replica) => string): Observable<string> =>
     replica$.pipe(filter(isSo), throttleTime(repeatMs, scheduler), map(say))
   return merge(

@@ -54,6 +54,14 @@ describe.each([
   })
 })
 
+it('a restart does not warn again of a store that was full once', () => {
+  const { endOf, restart, warnings } = running({ todos }, { maxStateBytes: 4_000 })
+  expect(endOf(todos.added({ id: 'a', text: text(5_000) }))).toEqual(full)
+  warnings.length = 0
+  restart('n2')
+  expect(warnings).toEqual([])
+})
+
 describe('indexes', () => {
   const Row = t.tuple([t.string, Booking])
   const rowsWith = (initial: Table<Booking>) =>
