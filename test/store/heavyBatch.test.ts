@@ -18,7 +18,8 @@ it('a batch of heavy reducers lets other work run between its commands, and is s
       }),
     }),
   })
-  const cluster = storeCluster({ heavy })
+  const warnings: string[] = []
+  const cluster = storeCluster({ heavy }, { onTrouble: (warning) => void warnings.push(warning) })
   Object.assign(cluster.scheduler, { wallNow: () => wallMs })
   cluster.startAll()
   cluster.run(1_000)
@@ -30,4 +31,12 @@ it('a batch of heavy reducers lets other work run between its commands, and is s
 
   expect(order.slice(0, 4)).toEqual(['reduce', 'other', 'reduce', 'other'])
   expect(sums).toEqual([0, 5])
+  expect(warnings).toEqual(Array(3).fill(expect.stringContaining('The reducer heavy/added takes 100 ms')))
+
+  // A reader of the changes reduces the batch again.
+  order.length = 0
+  leader.changes().subscribe()
+  cluster.run(1_000)
+  expect(order.filter((what) => what === 'reduce')).toHaveLength(5)
+  expect(order.indexOf('other')).toBeLessThan(5)
 })

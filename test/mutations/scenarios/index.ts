@@ -35,6 +35,7 @@ import { successors } from './successors.js'
 import { sweeps } from './sweeps.js'
 import { twoHistories } from './twoHistories.js'
 import { unknownVoter } from './unknownVoter.js'
+import { pageConnections, pageDatabases, pageSteps } from './pages.js'
 import { walks } from './walks.js'
 import { killedLeaders } from './killedLeaders.js'
 import { packedStore } from './packedStore.js'
@@ -71,6 +72,9 @@ export const scenarios: ReadonlyArray<Scenario> = [
   streams,
   differingReplica,
   killedLeaders,
+  pageSteps,
+  pageConnections,
+  pageDatabases,
   application,
   autopilotRules,
   shardUsers,
