@@ -29,6 +29,7 @@ export interface SimulatedUser<S, Type extends string = string> {
   readonly random: () => number
   /** One of the values, from the seed. Undefined if there is none. */
   readonly pick: <T>(values: Iterable<T>) => T | undefined
+  /** Waits for so many milliseconds of simulated time. */
   readonly sleep: (ms: number) => Promise<void>
   /** Aborts when the faults are over. A visit with a loop ends then. */
   readonly signal: AbortSignal
@@ -36,8 +37,11 @@ export interface SimulatedUser<S, Type extends string = string> {
 
 /** The options of `serveStore`, and those of the pages, in `simulateStore`. */
 export interface SimulatedServe<S, Type extends string = string, Result extends Authenticated = boolean> {
+  /** Gives the user of a token, as at `serveStore`. */
   readonly authenticate?: (token: string | null) => Result | Promise<Result>
+  /** The part of the state that a user may see. */
   readonly view?: (state: S, user: UserOf<Result>) => PartOf<S>
+  /** Says if a user may dispatch a command. */
   readonly mayDispatch?: (command: StoreCommand & { readonly type: Type }, user: UserOf<Result>) => boolean | string
   readonly heartbeatMs?: number
   readonly reauthenticateMs?: number
