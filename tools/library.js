@@ -2,8 +2,8 @@
  * Bundles the library: a file for each entry, and chunks with the code that entries share. Each module is in one chunk,
  * so a class is the same object through every entry.
  */
-import { Buffer } from 'node:buffer'
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { build } from 'esbuild'
 import { writeLicences } from './licences.js'
 import { markPure } from './pure.js'
@@ -23,8 +23,14 @@ const withModulesOfFpTs = (text) =>
       .join(' '),
   )
 
-/** The sources of fp-ts are not in the package, so no map may name them. */
-const emptyMap = `\n//# sourceMappingURL=data:application/json;base64,${Buffer.from('{"version":3,"sources":[""],"mappings":"A"}').toString('base64')}`
+/** The sources of fp-ts are not in the package, so a map that names one holds its text. */
+const embedLibraries = (path) => {
+  const map = JSON.parse(readFileSync(path, 'utf8'))
+  const sourcesContent = map.sources.map((source) =>
+    source.includes('node_modules') ? readFileSync(join(path, '..', source), 'utf8') : null,
+  )
+  if (sourcesContent.some(Boolean)) writeFileSync(path, JSON.stringify({ ...map, sourcesContent }))
+}
 
 const namespace = { in: './src/kv/index.ts', out: 'kvNamespace' }
 
@@ -35,7 +41,7 @@ const sources = {
     // Only entries import it. In a chunk it would be an object, which keeps all its members in a page's bundle.
     onResolve({ filter: /\/src\/kv\/index\.js$/ }, () => ({ path: `./${namespace.out}.js`, external: true, sideEffects: false }))
     onLoad({ filter: /\.ts$/ }, ({ path }) => ({ contents: markPure(withModulesOfFpTs(readFileSync(path, 'utf8'))), loader: 'ts' }))
-    onLoad({ filter: /\.js$/ }, ({ path }) => ({ contents: markPure(readFileSync(path, 'utf8')) + emptyMap }))
+    onLoad({ filter: /\.js$/ }, ({ path }) => ({ contents: markPure(readFileSync(path, 'utf8')) }))
   },
 }
 
@@ -64,6 +70,7 @@ export const bundleLibrary = async (folder) => {
   writeLicences(`${folder}/esm`, metafile)
   const files = Object.keys(metafile.outputs).filter((path) => path.endsWith('.js'))
   for (const file of files) writeFileSync(file, withoutBareImports(readFileSync(file, 'utf8')))
+  for (const file of files) embedLibraries(`${file}.map`)
   await build({
     ...shared,
     entryPoints: files,

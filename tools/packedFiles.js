@@ -32,12 +32,15 @@ export const brokenLinks = (folder) =>
       .map((target) => `${relative(folder, path)} → ${target}`),
   )
 
-/** `file → source` for each source of a map that is not in the package, and each file that names a missing map. */
+/** `file → source` for each source of a map that is neither in it nor in the package, and each file that names a missing map. */
 export const lostSources = (folder) => {
   const named = filesIn(folder, '.js')
     .concat(filesIn(folder, '.d.ts'))
     .flatMap((path) => [...readFileSync(path, 'utf8').matchAll(/^\/\/# sourceMappingURL=(\S+)$/gm)].map(([, map]) => [path, map]))
-  const sources = filesIn(folder, '.map').flatMap((path) => JSON.parse(readFileSync(path, 'utf8')).sources.map((source) => [path, source]))
+  const sources = filesIn(folder, '.map').flatMap((path) => {
+    const map = JSON.parse(readFileSync(path, 'utf8'))
+    return map.sources.filter((_, i) => !map.sourcesContent?.[i]).map((source) => [path, source])
+  })
   return [...named, ...sources]
     .filter(([path, target]) => !existsSync(join(dirname(path), target)))
     .map(([path, target]) => `${relative(folder, path)} → ${target}`)

@@ -20,7 +20,7 @@ import type { Raft } from '../../raft/server/raftServer.js'
 import type { ProposeJob } from './log.js'
 
 /** The `AbortSignal` of the program that uses these types, from the DOM or from Node. */
-type HostSignal = typeof globalThis extends { readonly AbortSignal: { readonly prototype: infer S } } ? S : never
+export type HostSignal = typeof globalThis extends { readonly AbortSignal: { readonly prototype: infer S } } ? S : never
 
 /** The right to run a job. */
 export interface Holder {

@@ -3,6 +3,7 @@ import type { Authenticated, PartOf, UserOf } from '../../api/ws/user.js'
 import type { WaitOptions } from '../../base/abort.js'
 import type { Store } from '../../store/createStore.js'
 import type { Dispatched } from '../../store/dispatch.js'
+import type { HostSignal } from '../../store/jobs/singleton.js'
 import type { StoreOptions } from '../../store/options.js'
 import type { ConnectedStore } from '../../store/page/connectStore.js'
 import type { AnySlice, Command, CommandTypeOf, StateOf } from '../../store/slice.js'
@@ -32,7 +33,7 @@ export interface SimulatedUser<S, Type extends string = string> {
   /** Waits for so many milliseconds of simulated time. */
   readonly sleep: (ms: number) => Promise<void>
   /** Aborts when the faults are over. A visit with a loop ends then. */
-  readonly signal: AbortSignal
+  readonly signal: HostSignal
 }
 
 /** The options of `serveStore`, and those of the pages, in `simulateStore`. */
