@@ -57,13 +57,16 @@ const isOfNamespace = (name) => name.includes('.')
 /** The hash of one seed's simulation, in Node and in a browser. */
 const histories = new Set()
 
+/** A browser gets `rxraft/testing` without these. */
+const onlyInNode = ['SimulationError', 'simulateStore']
+
 /** Compares the names that a consumer printed, `{ entry: names }`, with the recorded public names. */
-const expectNames = (printed) => {
+const expectNames = (printed, absent = []) => {
   const { history, ...entriesPrinted } = JSON.parse(printed)
   if (history !== undefined) histories.add(history)
   if (histories.size > 1) throw new Error(`the simulation of one seed is another history there: ${[...histories].join(', ')}`)
   for (const [entry, names] of Object.entries(entriesPrinted)) {
-    const expected = surface(entry).filter((name) => !isType(name) && !isOfNamespace(name))
+    const expected = surface(entry).filter((name) => !isType(name) && !isOfNamespace(name) && !absent.includes(name))
     const differing = [...names.filter((name) => !expected.includes(name)), ...expected.filter((name) => !names.includes(name))]
     if (differing.length > 0) throw new Error(`${entries[entry]} and test/surface/${entry}.txt differ in: ${differing.join(', ')}`)
   }
@@ -190,7 +193,7 @@ const using = {
   'its bundles for pages stay small': () => refuseAny(tooLarge(consumer)),
   'a browser runs its bundle': async () => {
     await bundle('browser.js')
-    expectNames(await run('node', 'page.cjs'))
+    expectNames(await run('node', 'page.cjs'), onlyInNode)
   },
   ...frameworks(root, consumer, run, freeBase),
   'a browser’s bundle of rxraft/node fails, and names the module of Node': async () => {
@@ -211,7 +214,7 @@ const alone = {
   'Chromium runs the page of Vite, and its simulation of a seed is the history that Node’s is': async () => {
     const browser = chromium()
     if (browser === undefined && process.env.CI === undefined) return { leftOut: 'there is none here; on Debian: apt-get install chromium' }
-    expectNames(await inChromium(browser ?? 'chromium', join(consumer, 'dist/page.js')))
+    expectNames(await inChromium(browser ?? 'chromium', join(consumer, 'dist/page.js')), onlyInNode)
   },
 }
 
