@@ -1,7 +1,7 @@
 import { either } from 'fp-ts'
 import { type Part, root } from '../../src/kv/part.js'
 import { type SnapshotError, snapshotErrorMessage } from '../../src/kv/snapshot.js'
-import type { Store } from '../../src/kv/store.js'
+import type { KvStore } from '../../src/kv/store.js'
 import { backupIn } from '../../streams/api/etcd/snapshotFile.js'
 import { inPieces, type LargeBytes, rangeOf } from '../../streams/raft/storage/disk/largeBytes.js'
 import { unreadable } from '../../streams/base/text/file.js'
@@ -25,7 +25,7 @@ const lengthBytes = 8
 
 /** A group that was read and checked. */
 export interface SavedGroup extends Part, GroupBytes {
-  readonly store: Store
+  readonly store: KvStore
 }
 
 /** The snapshot of a group. */

@@ -1,5 +1,5 @@
 import { leftBehind } from '../../src/kv/division/state.js'
-import type { Store } from '../../src/kv/store.js'
+import type { KvStore } from '../../src/kv/store.js'
 import { atOnce } from '../../src/service/timeSlices.js'
 import { countingIn } from '../../src/kv/tree.js'
 import { textOfKey } from '../../streams/kv/text.js'
@@ -10,7 +10,7 @@ import { printable } from '../view/printable.js'
 import type { Backup } from './backupFile.js'
 
 /** Keys that a division has left behind count in their new group. */
-const keysOf = (store: Store): number => {
+const keysOf = (store: KvStore): number => {
   const behind = leftBehind(store)
   return store.keys.size - (behind === null ? 0 : atOnce(countingIn(store.keys, behind)))
 }

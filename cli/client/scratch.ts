@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { either } from 'fp-ts'
 import { decodeSnapshot, type SnapshotError } from '../../src/kv/snapshot.js'
-import type { Store } from '../../src/kv/store.js'
+import type { KvStore } from '../../src/kv/store.js'
 import { openDatabase } from '../../streams/kv/disk/database.js'
 import { fill } from '../../streams/kv/disk/fill.js'
 import { Readers } from '../../streams/kv/disk/readers.js'
@@ -66,7 +66,7 @@ export class Scratch {
   }
 
   /** The store in a snapshot. For an `outline`, its values may be left out. */
-  async storeIn(snapshot: LargeBytes, needed: Needed): Promise<either.Either<SnapshotError, Store>> {
+  async storeIn(snapshot: LargeBytes, needed: Needed): Promise<either.Either<SnapshotError, KvStore>> {
     if (this.decodedBytes + snapshot.size <= this.maxBytes) {
       this.decodedBytes += snapshot.size
       return decodeSnapshot(snapshot.read(0, snapshot.size))

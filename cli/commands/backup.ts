@@ -4,7 +4,7 @@ import { open, rename, rm, stat, writeFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { type Part, rootGroup } from '../../src/kv/part.js'
 import { snapshotPieces } from '../../src/kv/snapshot.js'
-import { emptyStore, type Store } from '../../src/kv/store.js'
+import { emptyStore, type KvStore } from '../../src/kv/store.js'
 import { backupIn } from '../../streams/api/etcd/snapshotFile.js'
 import { prefixFrom } from '../../streams/kv/prefix.js'
 import { textOfKey } from '../../streams/kv/text.js'
@@ -80,7 +80,7 @@ const standIn = async (
   const parts = groups.map((one) => ({ group: one.group, prefix: prefixFrom(one.prefix) }))
   const inner = parts.filter((one) => one.group !== group && one.prefix.startsWith(prefix))
   const given = inner.filter((one) => !inner.some((outer) => outer !== one && one.prefix.startsWith(outer.prefix)))
-  let common: Pick<Store, 'auth' | 'limits' | 'areLimitsSet'> | null = group === rootGroup ? null : emptyStore()
+  let common: Pick<KvStore, 'auth' | 'limits' | 'areLimitsSet'> | null = group === rootGroup ? null : emptyStore()
   for (const other of inner) {
     const bytes = common === null ? await ofGroup(other.group) : null
     const store = bytes !== null && either.isRight(bytes) ? await scratch.storeIn(backupIn(bytes.right), 'outline') : null

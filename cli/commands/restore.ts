@@ -7,7 +7,7 @@ import { historyId } from '../../src/kv/ids.js'
 import { unlimited } from '../../src/kv/limits.js'
 import { rootGroup } from '../../src/kv/part.js'
 import { checkedBody, snapshotPieces } from '../../src/kv/snapshot.js'
-import type { Store } from '../../src/kv/store.js'
+import type { KvStore } from '../../src/kv/store.js'
 import { logIndex } from '../../src/raft/ids.js'
 import { groupIn, mapGroup, type ShardMap } from '../../src/shards/map.js'
 import { mapWith, shardIn } from '../../src/shards/restored.js'
@@ -100,7 +100,7 @@ const snapshotOf = async ({ group, store }: SavedGroup, { groups, scratch, clust
 }
 
 /** `digest`, with its progress. */
-const digestOf = (store: Store, { progress }: Scratch): number => {
+const digestOf = (store: KvStore, { progress }: Scratch): number => {
   const report = progress('Computing the name of the cluster')
   const pieces = checkedBody(store)
   for (let bytes = 0; ;) {

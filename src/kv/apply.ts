@@ -14,7 +14,7 @@ import { changesOf, type Edit, isChange } from './edit.js'
 import { checkAfter } from './keysCheck.js'
 import { beginHistory, isOther } from './histories.js'
 import { givingUp } from './giveUp.js'
-import type { Change } from './keyValue.js'
+import type { KeyChange } from './keyValue.js'
 import { grantLease, noteLeases, revokingLease } from './leases.js'
 import type { RevokeLease } from './leaseCommands.js'
 import { setLimits } from './limitChanges.js'
@@ -24,7 +24,7 @@ import { elsewhere } from './shard.js'
 import type { GiveUp } from './shardCommands.js'
 import { admit, expire, register, remember } from '../service/sessions.js'
 import { atOnce, type TimeSliced, valuesIn } from '../service/timeSlices.js'
-import { commit, type Draft, fork, rollingBack, seal, type Store } from './store.js'
+import { commit, type Draft, fork, rollingBack, seal, type KvStore } from './store.js'
 import { comparingAndSetting, perform, performing } from './txn.js'
 
 /** A committed log entry that holds a command. */
@@ -40,7 +40,7 @@ export interface KvApplied {
   readonly index: number
   readonly result: KvResult
   /** Its changes, in order. Reads, refusals and retries have none. */
-  readonly events: ReadonlyArray<Change>
+  readonly events: ReadonlyArray<KeyChange>
 }
 
 /**
@@ -54,7 +54,7 @@ export interface KvApplied {
  * // result: { _tag: 'Written', revision: 2, prevKv: null }
  * const { store, result, events } = apply(emptyStore(), 1, bytes)
  */
-export const apply = (store: Store, index: number, command: Uint8Array): KvApplied & { readonly store: Store } => {
+export const apply = (store: KvStore, index: number, command: Uint8Array): KvApplied & { readonly store: KvStore } => {
   const { store: next, applied } = applyAll(store, [{ index, command }])
   return { store: next, ...applied[0]! }
 }
@@ -68,14 +68,15 @@ export const apply = (store: Store, index: number, command: Uint8Array): KvAppli
  * const { store, applied } = applyAll(emptyStore(), [{ index: 1, command: put('a') }, { index: 3, command: put('b') }])
  * applied.map(({ result }) => result._tag) // ['Written', 'Written']; store.revision is 3, store.appliedIndex is 3
  */
-export const applyAll = (store: Store, entries: ReadonlyArray<CommandEntry>): Applied => {
+export const applyAll = (store: KvStore, entries: ReadonlyArray<CommandEntry>): Applied => {
   const { store: next, applied } = atOnce(applying(store, entries))
-  const eventsOf = (edits: ReadonlyArray<Edit>): ReadonlyArray<Change> => (edits.every(isChange) ? edits : [...valuesIn(changesOf(edits))])
+  const eventsOf = (edits: ReadonlyArray<Edit>): ReadonlyArray<KeyChange> =>
+    edits.every(isChange) ? edits : [...valuesIn(changesOf(edits))]
   return { store: next, applied: applied.map(({ index, result, edits }) => ({ index, result, events: visibleIn(next, eventsOf(edits)) })) }
 }
 
 export interface Applied<One = KvApplied> {
-  readonly store: Store
+  readonly store: KvStore
   readonly applied: ReadonlyArray<One>
 }
 
@@ -88,7 +89,7 @@ interface Edited extends Omit<KvApplied, 'events'> {
  * `applyAll` in time slices, which end within a command that changes or compares many keys. The former store can be
  * read meanwhile, but nothing else may be applied to it.
  */
-export function* applying(store: Store, entries: ReadonlyArray<CommandEntry>): TimeSliced<Applied<Edited>> {
+export function* applying(store: KvStore, entries: ReadonlyArray<CommandEntry>): TimeSliced<Applied<Edited>> {
   const draft = fork(store)
   const applied: Edited[] = []
   for (const entry of entries) {

@@ -1,6 +1,6 @@
 import type { Revision } from './ids.js'
 import type { Key, KeyRange } from '../service/key.js'
-import type { Change, KeyValue, Write } from './keyValue.js'
+import type { KeyChange, KeyValue, Write } from './keyValue.js'
 import type { Pages } from '../service/timeSlices.js'
 import type { SortedMap } from '../service/sortedMap.js'
 
@@ -19,7 +19,7 @@ export interface Base {
   /** The keys as they were right after revision `at`. */
   keysAt(at: Revision): SortedMap<Key, KeyValue>
   /** The changes of revision `r` within a range, in order. */
-  changesAt(r: Revision, range: KeyRange): Pages<Change>
+  changesAt(r: Revision, range: KeyRange): Pages<KeyChange>
   /** All of them, without the versions that they replaced. That needs no search. */
   writesAt(r: Revision): Writes
   /** The sum of `pastSizeOf` of all changes before revision `r`. Only the difference of two revisions has a meaning. */

@@ -1,6 +1,6 @@
 import type { Revision } from './ids.js'
 import { contains, everything, type KeyRange, overlap } from '../service/key.js'
-import { type Change, deleteAt, pastSizeOf } from './keyValue.js'
+import { type KeyChange, deleteAt, pastSizeOf } from './keyValue.js'
 import type { Layer } from './layer.js'
 import { mapPages, type Pages } from '../service/timeSlices.js'
 import { pagesOf } from './tree.js'
@@ -21,9 +21,9 @@ export interface Sweep {
 }
 
 /** A part of a revision, as a store holds it in memory. */
-export type Edit = Change | Sweep
+export type Edit = KeyChange | Sweep
 
-export const isChange = (edit: Edit): edit is Change => edit._tag !== 'Sweep'
+export const isChange = (edit: Edit): edit is KeyChange => edit._tag !== 'Sweep'
 
 export const countOf = (edits: ReadonlyArray<Edit>): number => edits.reduce((sum, edit) => sum + (isChange(edit) ? 1 : edit.count), 0)
 
@@ -34,17 +34,17 @@ export const pastSizeOfAll = (edits: ReadonlyArray<Edit>): number => {
 }
 
 /** The changes of these edits within a range, in order. Without a sweep they are one page. */
-export const changesOf = (edits: ReadonlyArray<Edit>, range: KeyRange = everything): Pages<Change> =>
+export const changesOf = (edits: ReadonlyArray<Edit>, range: KeyRange = everything): Pages<KeyChange> =>
   edits.every(isChange) ? [within(range, edits)] : withSweeps(edits, range)
 
 /** Most revisions change one key, and then nothing is copied. */
-const within = (range: KeyRange, changes: ReadonlyArray<Change>): ReadonlyArray<Change> =>
+const within = (range: KeyRange, changes: ReadonlyArray<KeyChange>): ReadonlyArray<KeyChange> =>
   range === everything || (changes.length === 1 && contains(range, changes[0]!.key))
     ? changes
     : changes.filter(({ key }) => contains(range, key))
 
-function* withSweeps(edits: ReadonlyArray<Edit>, range: KeyRange): Pages<Change> {
-  const page: Change[] = []
+function* withSweeps(edits: ReadonlyArray<Edit>, range: KeyRange): Pages<KeyChange> {
+  const page: KeyChange[] = []
   for (const edit of edits) {
     if (!isChange(edit)) {
       if (page.length > 0) yield page.splice(0)

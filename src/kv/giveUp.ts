@@ -4,7 +4,7 @@ import type { Part } from './part.js'
 import type { KvResult } from './result.js'
 import { isWhole, partOf } from './shard.js'
 import type { TimeSliced } from '../service/timeSlices.js'
-import type { Draft, Store } from './store.js'
+import type { Draft, KvStore } from './store.js'
 import { scanning } from './tree.js'
 
 /** Gives a part without keys to another group. A second time it changes nothing. */
@@ -24,7 +24,7 @@ export function* givingUp(draft: Draft, { prefix, group }: GiveUp): TimeSliced<K
 }
 
 /** True if a key has this prefix. A store on a disk passes all that were deleted there, which may be millions. */
-export function* hasKeysWith({ keys }: Pick<Store, 'keys'>, prefix: Key): TimeSliced<boolean> {
+export function* hasKeysWith({ keys }: Pick<KvStore, 'keys'>, prefix: Key): TimeSliced<boolean> {
   let isFound = false
   yield* scanning(keys.copy(), withPrefix(prefix), () => !(isFound = true))
   return isFound

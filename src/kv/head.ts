@@ -11,10 +11,13 @@ import type { KvLimits } from './limits.js'
 import type { Shard } from './part.js'
 import { PersistentTree } from '../service/persistentTree.js'
 import { alarmsCodec, allLimits, historyIdOrNull, shardCodec } from './snapshot.js'
-import { type Draft, emptyDraft, type Store } from './store.js'
+import { type Draft, emptyDraft, type KvStore } from './store.js'
 
 /** The fields of a store other than its keys, history, clients and leases. */
-export interface StoreHead extends Pick<Store, 'appliedIndex' | 'revision' | 'compactRevision' | 'liveBytes' | 'areLimitsSet' | 'alarms'> {
+export interface StoreHead extends Pick<
+  KvStore,
+  'appliedIndex' | 'revision' | 'compactRevision' | 'liveBytes' | 'areLimitsSet' | 'alarms'
+> {
   readonly historyId: HistoryId | null
   readonly historyBytes: number
   readonly isLeased: boolean
@@ -27,7 +30,7 @@ export interface StoreHead extends Pick<Store, 'appliedIndex' | 'revision' | 'co
   readonly divisions?: Divisions
 }
 
-export const headOf = ({ history, leases, ...store }: Store): StoreHead => ({
+export const headOf = ({ history, leases, ...store }: KvStore): StoreHead => ({
   ...store,
   historyBytes: history.bytes,
   isLeased: leases.isUsed,

@@ -6,7 +6,7 @@ import { Layer } from './layer.js'
 import { allKeys, type Shard } from './part.js'
 import { sizeOfResult } from './result.js'
 import { noClients } from '../service/sessions.js'
-import { addRevision, callOff, type Draft, fork, seal, type Store, sweeping } from './store.js'
+import { addRevision, callOff, type Draft, fork, seal, type KvStore, sweeping } from './store.js'
 import { atOnce } from '../service/timeSlices.js'
 import { emptyTree } from './tree.js'
 
@@ -17,7 +17,7 @@ import { emptyTree } from './tree.js'
 const leap = 1_000_000_000
 
 /** True if a request names another history than that of the store. */
-export const isOther = ({ historyId }: Pick<Store, 'historyId'>, named: HistoryId | undefined): boolean =>
+export const isOther = ({ historyId }: Pick<KvStore, 'historyId'>, named: HistoryId | undefined): boolean =>
   named !== undefined && named !== historyId
 
 /** Names the history of a store that has none, or begins another one. */
@@ -46,7 +46,7 @@ export const beginHistory = (
  *
  * const restored = either.map(endHistory)(decodeSnapshot(encodeSnapshot(kvServer.store())))
  */
-export const endHistory = (store: Store, shard: Shard = allKeys): Store => {
+export const endHistory = (store: KvStore, shard: Shard = allKeys): KvStore => {
   const draft = fork(store)
   dropLeftBehind(draft)
   draft.shard = shard

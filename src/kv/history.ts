@@ -2,7 +2,7 @@ import type { Base, Writes } from './base.js'
 import { changesOf, countOf, type Edit, pastSizeOfAll } from './edit.js'
 import { nextRevision, type Revision, revision } from './ids.js'
 import { everything, type KeyRange } from '../service/key.js'
-import type { Change } from './keyValue.js'
+import type { KeyChange } from './keyValue.js'
 import type { Pages } from '../service/timeSlices.js'
 
 type Edits = ReadonlyArray<Edit>
@@ -72,7 +72,7 @@ export const editsAt = (history: History, r: Revision): Edits => {
 const baseWith = ({ first, base }: History, r: Revision): Base | null => (base !== null && r >= first && r <= base.revision ? base : null)
 
 /** The changes of revision `r` within a range, in order; none if the history does not hold it. */
-export const changesAt = (history: History, r: Revision, range: KeyRange = everything): Pages<Change> =>
+export const changesAt = (history: History, r: Revision, range: KeyRange = everything): Pages<KeyChange> =>
   baseWith(history, r)?.changesAt(r, range) ?? changesOf(editsAt(history, r), range)
 
 /** All of them, for a reader that needs no former versions. */

@@ -39,7 +39,7 @@ export {
   single,
   withPrefix,
 } from '../service/key.js'
-export type { Change, KeyValue } from './keyValue.js'
+export type { KeyChange as Change, KeyValue } from './keyValue.js'
 export type { GrantLease, NoteLeases, RenewLease, RevokeLease, ShowLease } from './leaseCommands.js'
 export { leaseOf, type LeaseState } from './leases.js'
 export type { BeginLimits, SetLimits } from './limitCommands.js'
@@ -69,4 +69,4 @@ export {
   snapshotPieces,
   snapshotReading,
 } from './snapshot.js'
-export { emptyStore, type Store } from './store.js'
+export { emptyStore, type KvStore as Store } from './store.js'

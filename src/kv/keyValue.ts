@@ -16,14 +16,20 @@ export interface KeyValue {
 }
 
 /** The change of a key by one command. All changes of a command have the same revision. */
-export type Change =
+export type KeyChange =
   | { readonly _tag: 'Put'; readonly revision: Revision; readonly key: Key; readonly kv: KeyValue; readonly prevKv: KeyValue | null }
   | { readonly _tag: 'Delete'; readonly revision: Revision; readonly key: Key; readonly kv: null; readonly prevKv: KeyValue }
 
 /** A change without the version that it replaced. */
-export type Write = Pick<Change, 'key' | 'kv'>
+export type Write = Pick<KeyChange, 'key' | 'kv'>
 
-export const deleteAt = (revision: Revision, prevKv: KeyValue): Change => ({ _tag: 'Delete', revision, key: prevKv.key, kv: null, prevKv })
+export const deleteAt = (revision: Revision, prevKv: KeyValue): KeyChange => ({
+  _tag: 'Delete',
+  revision,
+  key: prevKv.key,
+  kv: null,
+  prevKv,
+})
 
 /**
  * The approximate overhead of a version beside its own bytes: an object, its slot in a tree, and the header of its
@@ -35,7 +41,7 @@ export const overheadBytes = 200
 export const sizeOf = (kv: KeyValue): number => overheadBytes + kv.key.length + kv.value.length
 
 /** The bytes that only the history keeps alive after a change: the replaced version. */
-export const pastSizeOf = (change: Change): number => overheadBytes + (change.prevKv === null ? 0 : sizeOf(change.prevKv))
+export const pastSizeOf = (change: KeyChange): number => overheadBytes + (change.prevKv === null ? 0 : sizeOf(change.prevKv))
 
 /** An estimate of the memory that a change takes, with both versions. */
-export const sizeOfChange = (change: Change): number => pastSizeOf(change) + (change.kv === null ? 0 : sizeOf(change.kv))
+export const sizeOfChange = (change: KeyChange): number => pastSizeOf(change) + (change.kv === null ? 0 : sizeOf(change.kv))

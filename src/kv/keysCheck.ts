@@ -1,5 +1,5 @@
 import { beginCheck, type CheckedReplica, type HashCheck, type HashCommand, withReport } from '../service/hashCheck/hashCheck.js'
-import type { Standing } from '../service/hashCheck/verdict.js'
+import type { HashStatus } from '../service/hashCheck/verdict.js'
 import { array, ascii, flag, natural, naturalOrNull, nullable, oneOf, struct } from './codec.js'
 import type { Revision } from './ids.js'
 
@@ -23,7 +23,7 @@ export const keysCheckCodec = struct<KeysCheck>({
       incarnation: nullable(ascii),
       hasReported: flag,
       hash: naturalOrNull(),
-      standing: oneOf<Standing>('standing', ['Sound', 'Differing', 'Outvoted']),
+      standing: oneOf<HashStatus>('standing', ['Sound', 'Differing', 'Outvoted']),
     }),
   ),
 })

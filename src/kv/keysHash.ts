@@ -4,7 +4,7 @@ import type { Revision } from './ids.js'
 import { everything } from '../service/key.js'
 import { keyValueCodec } from './keyCodec.js'
 import { stateAt } from './past.js'
-import type { Store } from './store.js'
+import type { KvStore } from './store.js'
 import { pagesOf } from './tree.js'
 
 const chunkBytes = 64 * 1024
@@ -13,7 +13,7 @@ const chunkBytes = 64 * 1024
  * The CRC-32 of all keys as they were at revision `at`, which the store must still know. It is the same on every
  * server, and neither a compaction nor a snapshot changes it. The work comes in time slices.
  */
-export function* hashingKeys(store: Store, at: Revision): Generator<void, number> {
+export function* hashingKeys(store: KvStore, at: Revision): Generator<void, number> {
   const writer = new Writer()
   let sum = 0
   for (const page of pagesOf(stateAt(store, at, everything), everything)) {

@@ -7,7 +7,7 @@ import { Layer } from './layer.js'
 import { byString } from '../service/order.js'
 import { PersistentTree } from '../service/persistentTree.js'
 import { headRevision } from './query.js'
-import type { Draft, Store } from './store.js'
+import type { Draft, KvStore } from './store.js'
 import { emptyTree } from './tree.js'
 
 /*
@@ -17,13 +17,13 @@ import { emptyTree } from './tree.js'
  */
 
 /** The same store. Later changes form a layer of their own. */
-export const beginLayer = (store: Store): Store => ({ ...store, keys: PersistentTree.of(new Layer(store.keys)) })
+export const beginLayer = (store: KvStore): KvStore => ({ ...store, keys: PersistentTree.of(new Layer(store.keys)) })
 
 /**
  * The same store, with `base` in place of everything that was there when its last layer began. The base must have the
  * keys and the history of that moment, and no later ones.
  */
-export const withBase = (store: Store, base: Base): Store => {
+export const withBase = (store: KvStore, base: Base): KvStore => {
   const keys = store.keys.copy()
   return {
     ...store,

@@ -7,7 +7,7 @@ import { keysOfLease } from './leaseTable.js'
 import { headRevision } from './query.js'
 import type { KvResult, LeaseNotFound } from './result.js'
 import type { TimeSliced } from '../service/timeSlices.js'
-import { changing, type Draft, type Store } from './store.js'
+import { changing, type Draft, type KvStore } from './store.js'
 import { deleteOf } from './write.js'
 
 export const grantLease = ({ revision, appliedIndex, leases: table, limits }: Draft, { id, ttlMs }: GrantLease): KvResult => {
@@ -31,7 +31,7 @@ export function* revokingLease(draft: Draft, { id }: RevokeLease): TimeSliced<Kv
 }
 
 /** The keys of a lease, without those that a division has left behind. */
-const ownKeys = (store: Store, id: LeaseId): ReadonlyArray<Key> => {
+const ownKeys = (store: KvStore, id: LeaseId): ReadonlyArray<Key> => {
   const [keys, behind] = [keysOfLease(store.leases, id), leftBehind(store)]
   return behind === null ? keys : keys.filter((key) => !contains(behind, key))
 }
@@ -61,7 +61,7 @@ export interface LeaseState {
  * @example
  * leaseOf(emptyStore(), leaseId('694d77aa9e38260f')) // either.left({ _tag: 'LeaseNotFound', id: '694d77aa9e38260f' })
  */
-export const leaseOf = (store: Store, id: LeaseId): either.Either<LeaseNotFound, LeaseState> => {
+export const leaseOf = (store: KvStore, id: LeaseId): either.Either<LeaseNotFound, LeaseState> => {
   const lease = store.leases.leases.get(id)
   return lease === undefined
     ? either.left({ _tag: 'LeaseNotFound', id })

@@ -4,7 +4,7 @@ import { type Divisions, leftBehind, noDivisions, visibleIn } from './division/s
 import { changesAt } from './history.js'
 import { nextRevision, type Revision } from './ids.js'
 import { everything, type Key, type KeyRange, single } from '../service/key.js'
-import type { Change, KeyValue } from './keyValue.js'
+import type { KeyChange, KeyValue } from './keyValue.js'
 import { Layer } from './layer.js'
 import { stateAt, unreadable, type Versions } from './past.js'
 import type { Compacted, FutureRevision, KvAnswer } from './result.js'
@@ -102,12 +102,12 @@ export const range = (
  * const store = emptyStore()
  * eventsSince(store, revision(2), withPrefix(key('users/')))
  */
-export const eventsSince = (store: Versions, from: Revision, keys: KeyRange = everything): either.Either<Compacted, Iterable<Change>> =>
+export const eventsSince = (store: Versions, from: Revision, keys: KeyRange = everything): either.Either<Compacted, Iterable<KeyChange>> =>
   from < store.compactRevision
     ? either.left({ _tag: 'Compacted', compactRevision: store.compactRevision })
     : either.right({ [Symbol.iterator]: () => changesFrom(store, from, keys) })
 
-function* changesFrom(versions: Versions, from: Revision, keys: KeyRange): IterableIterator<Change> {
+function* changesFrom(versions: Versions, from: Revision, keys: KeyRange): IterableIterator<KeyChange> {
   const divided = dividedOf(versions)
   for (let r = from; r <= versions.revision; r = nextRevision(r))
     for (const page of changesAt(versions.history, r, keys)) yield* visibleIn(divided, page)

@@ -13,7 +13,7 @@ import { allKeys, isDivided, type Part, type Shard } from './part.js'
 import { readBody, type SnapshotPart } from './snapshotReading.js'
 import { snapshotBody } from './snapshotWriting.js'
 import { atOnce } from '../service/timeSlices.js'
-import { seal, type Store } from './store.js'
+import { seal, type KvStore } from './store.js'
 import { needsPacking, packingDraft } from './packed/packing.js'
 
 /*
@@ -86,7 +86,7 @@ export const snapshotErrorMessage = (error: SnapshotError): string => {
  * The whole state as bytes: equal stores give equal bytes, on every server. A large store takes long; see
  * `snapshotPieces`.
  */
-export const encodeSnapshot = (store: Store): Uint8Array => {
+export const encodeSnapshot = (store: KvStore): Uint8Array => {
   const pieces = [...snapshotPieces(store)]
   const whole = new Uint8Array(pieces.reduce((length, piece) => length + piece.length, 0))
   let at = 0
@@ -105,7 +105,7 @@ export const encodeSnapshot = (store: Store): Uint8Array => {
  * let bytes = 0
  * for (const piece of snapshotPieces(kvServer.store())) bytes += piece.length
  */
-export function* snapshotPieces(store: Store): Generator<Uint8Array, void> {
+export function* snapshotPieces(store: KvStore): Generator<Uint8Array, void> {
   const end = new Writer()
   end.word(yield* checkedBody(store))
   yield end.take()
@@ -118,7 +118,7 @@ export function* snapshotPieces(store: Store): Generator<Uint8Array, void> {
  * @example
  * digest(emptyStore()) === digest(emptyStore()) // true
  */
-export const digest = (store: Store): number => atOnce(checkedBody(store))
+export const digest = (store: KvStore): number => atOnce(checkedBody(store))
 
 /**
  * The store in a snapshot. It never throws, and reports damaged bytes as a value.
@@ -129,7 +129,7 @@ export const digest = (store: Store): number => atOnce(checkedBody(store))
  * decodeSnapshot(encodeSnapshot(emptyStore())) // either.right: a store equal to that one
  * decodeSnapshot(Uint8Array.of(1)) // either.left({ _tag: 'NoSnapshot' })
  */
-export const decodeSnapshot = (bytes: Uint8Array, limits: Partial<KvLimits> = {}): either.Either<SnapshotError, Store> =>
+export const decodeSnapshot = (bytes: Uint8Array, limits: Partial<KvLimits> = {}): either.Either<SnapshotError, KvStore> =>
   atOnce(snapshotReading(bytes, limits))
 
 /**
@@ -142,7 +142,10 @@ export const decodeSnapshot = (bytes: Uint8Array, limits: Partial<KvLimits> = {}
  * while (step.done !== true) step = reading.next() // other work can come between two calls
  * const restored = step.value // either.right: a store equal to that one
  */
-export function* snapshotReading(bytes: Uint8Array, limits: Partial<KvLimits> = {}): Generator<void, either.Either<SnapshotError, Store>> {
+export function* snapshotReading(
+  bytes: Uint8Array,
+  limits: Partial<KvLimits> = {},
+): Generator<void, either.Either<SnapshotError, KvStore>> {
   const end = Math.max(0, bytes.length - checksumBytes)
   const reader = new Reader(bytes.subarray(0, end))
   const itsVersion = readVersion(reader)
@@ -193,7 +196,7 @@ export function* readStore(
   reader: Reader,
   firstVersion: number,
   limits: Partial<KvLimits>,
-): Generator<SnapshotPart, either.Either<SnapshotError, Store>> {
+): Generator<SnapshotPart, either.Either<SnapshotError, KvStore>> {
   const hashCheck = readCheck(reader, firstVersion)
   const divisions = firstVersion > versionWithoutDivisions ? divisionsCodec.read(reader) : noDivisions
   const itsVersion = firstVersion > versionWithoutCheck ? reader.byte() : firstVersion
@@ -212,7 +215,7 @@ export function* readStore(
 }
 
 /** A snapshot without its checksum, in pieces. Returns the checksum. */
-export function* checkedBody(store: Store): Generator<Uint8Array, number> {
+export function* checkedBody(store: KvStore): Generator<Uint8Array, number> {
   const header = new Writer()
   header.word(magic)
   const { historyId, alarms, hashCheck, divisions } = store
@@ -246,7 +249,7 @@ export function* checkedBody(store: Store): Generator<Uint8Array, number> {
 }
 
 /** The oldest version that can hold the store, so that older programs can read it for as long as possible. */
-const versionFor = ({ areLimitsSet, shard, auth, leases, alarms }: Store): number => {
+const versionFor = ({ areLimitsSet, shard, auth, leases, alarms }: KvStore): number => {
   if (areLimitsSet) return versionWithoutCheck
   if (isDivided(shard)) return versionWithoutLimits
   if (isUsed(auth)) return versionWithoutShard

@@ -13,7 +13,7 @@ import { isDivided } from './part.js'
 import { stateAt } from './past.js'
 import { resultCodec } from './resultCodec.js'
 import type { Clients, RememberedAnswer } from '../service/sessions.js'
-import type { Store } from './store.js'
+import type { KvStore } from './store.js'
 import { pagesOf } from './tree.js'
 
 const pieceBytes = 64 * 1024
@@ -43,7 +43,7 @@ export const leftCodec = naturalOrNull<number>()
  * A store without header and checksum, in pieces. It takes references to all parts first, because an older store is
  * slower to read.
  */
-export function* snapshotBody(store: Store): Generator<Uint8Array, void> {
+export function* snapshotBody(store: KvStore): Generator<Uint8Array, void> {
   const { appliedIndex, compactRevision, history } = store
   const base = stateAt(store, revision(compactRevision - 1), everything)
   const clients = clientsInOrder(store.clients)

@@ -6,7 +6,7 @@ import type { KeysCheck } from './keysCheck.js'
 import { append, dropBelow, emptyHistory, firstThatFits, type History } from './history.js'
 import { type HistoryId, nextRevision, type Revision, revision } from './ids.js'
 import type { Key, KeyRange } from '../service/key.js'
-import { type Change, type KeyValue, overheadBytes, sizeOf } from './keyValue.js'
+import { type KeyChange, type KeyValue, overheadBytes, sizeOf } from './keyValue.js'
 import type { Layer } from './layer.js'
 import { forkLeases, type LeaseTable, moveKey, noLeases, sealLeases } from './leaseTable.js'
 import { type KvLimits, limitsFrom } from './limits.js'
@@ -27,7 +27,7 @@ import { emptyTree, pagesOf, pairsPerTimeSlice } from './tree.js'
  *  2. `keys` is the current state; every state from `compactRevision` to `revision` can be read;
  *  3. `history` holds the changes of each of these revisions, that of `compactRevision` included.
  */
-export interface Store extends Versions {
+export interface KvStore extends Versions {
   readonly limits: KvLimits
   /** True since the log has set limits. Snapshots then hold them. */
   readonly areLimitsSet: boolean
@@ -107,7 +107,7 @@ export const emptyDraft = (limits: KvLimits, appliedIndex: number, first: Revisi
  * @example
  * const { store, result, events } = apply(emptyStore(), 1, encodeRequest({ caller: anonymous, command: { _tag: 'Register' } }))
  */
-export const emptyStore = (limits: Partial<KvLimits> = {}): Store => {
+export const emptyStore = (limits: Partial<KvLimits> = {}): KvStore => {
   const draft = emptyDraft(limitsFrom(limits), 0, revision(1))
   addRevision(draft)
   return seal(draft)
@@ -117,7 +117,7 @@ export const emptyStore = (limits: Partial<KvLimits> = {}): Store => {
  * A draft that begins with the contents of `store` and does not change it. Each field by name, without a spread: see
  * docs/inside/speed.md.
  */
-export const fork = (store: Store): Draft => ({
+export const fork = (store: KvStore): Draft => ({
   limits: store.limits,
   areLimitsSet: store.areLimitsSet,
   historyId: store.historyId,
@@ -140,7 +140,7 @@ export const fork = (store: Store): Draft => ({
 })
 
 /** The draft as a value. From now on nothing in it changes. */
-export const seal = (draft: Draft): Store => {
+export const seal = (draft: Draft): KvStore => {
   draft.keys.seal()
   sealClients(draft.clients)
   sealLeases(draft.leases)
@@ -148,7 +148,7 @@ export const seal = (draft: Draft): Store => {
 }
 
 /** Changes one key, as a part of the next revision. */
-export const change = (draft: Draft, changed: Change): void => {
+export const change = (draft: Draft, changed: KeyChange): void => {
   draft.keys = draft.keys.edit()
   if (changed._tag === 'Put') draft.keys.set(changed.key, changed.kv, changed.prevKv ?? undefined)
   else draft.keys.delete(changed.key, changed.prevKv)
@@ -158,7 +158,7 @@ export const change = (draft: Draft, changed: Change): void => {
 }
 
 /** Changes many keys, in time slices. Readers of the former store do not wait for them. */
-export function* changing<T>(draft: Draft, all: ReadonlyArray<T>, changeOf: (one: T) => Change): TimeSliced<void> {
+export function* changing<T>(draft: Draft, all: ReadonlyArray<T>, changeOf: (one: T) => KeyChange): TimeSliced<void> {
   for (const [i, one] of all.entries()) {
     if ((i + 1) % pairsPerTimeSlice === 0) yield* pausing(draft)
     change(draft, changeOf(one))
@@ -224,7 +224,7 @@ export function* rollingBack(draft: Draft): TimeSliced<void> {
   draft.pending = []
 }
 
-const noChanges: ReadonlyArray<Change> = []
+const noChanges: ReadonlyArray<KeyChange> = []
 
 /** Makes a revision of the pending changes, if there are any, and returns it. */
 export const commit = (draft: Draft): ReadonlyArray<Edit> => {
@@ -273,7 +273,7 @@ export const compactTo = (draft: Draft, wanted: Revision): void => {
 }
 
 /** The number of bytes that a change adds to the current versions. */
-export const growthOf = ({ kv, prevKv }: Change): number => (kv === null ? 0 : sizeOf(kv)) - (prevKv === null ? 0 : sizeOf(prevKv))
+export const growthOf = ({ kv, prevKv }: KeyChange): number => (kv === null ? 0 : sizeOf(kv)) - (prevKv === null ? 0 : sizeOf(prevKv))
 
 /** Makes a revision of the pending changes, even if there are none. */
 export const addRevision = (draft: Draft): ReadonlyArray<Edit> => {

@@ -1,7 +1,7 @@
 import type { Append, Delete, Put } from './command.js'
 import { type LeaseId, nextRevision } from './ids.js'
 import type { Key, KeyRange } from '../service/key.js'
-import { type Change, deleteAt, type KeyValue, sizeOf } from './keyValue.js'
+import { type KeyChange, deleteAt, type KeyValue, sizeOf } from './keyValue.js'
 import { Layer } from './layer.js'
 import { headRevision } from './query.js'
 import { answerTooLarge, type KvResult } from './result.js'
@@ -62,7 +62,7 @@ export function* deletingRange(draft: Draft, { range, prevKv }: Delete, budget: 
  * The next version of a key. All its versions share one string, which saves memory and keeps the tree's keys close
  * together.
  */
-export const putOf = (draft: Draft, named: Key, value: Uint8Array, lease?: LeaseId): Change => {
+export const putOf = (draft: Draft, named: Key, value: Uint8Array, lease?: LeaseId): KeyChange => {
   const revision = nextRevision(draft.revision)
   const prevKv = draft.keys.get(named) ?? null
   const key = prevKv === null ? named : prevKv.key
@@ -72,7 +72,7 @@ export const putOf = (draft: Draft, named: Key, value: Uint8Array, lease?: Lease
   return { _tag: 'Put', revision, key, kv: lease === undefined ? kv : { ...kv, lease }, prevKv }
 }
 
-export const deleteOf = (draft: Draft, prevKv: KeyValue): Change => deleteAt(nextRevision(draft.revision), prevKv)
+export const deleteOf = (draft: Draft, prevKv: KeyValue): KeyChange => deleteAt(nextRevision(draft.revision), prevKv)
 
 /** The keys of a range; null if they have more than `maxBytes`. */
 function* victims({ keys }: Draft, range: KeyRange, maxBytes: number): TimeSliced<ReadonlyArray<KeyValue> | null> {

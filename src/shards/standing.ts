@@ -6,10 +6,10 @@ interface Placement {
 }
 
 /** `wanted`: its replica is not made yet. `receives`: it gets the log. `leaves`: another machine replaces it. */
-export type Standing = 'leads' | 'follows' | 'receives' | 'wanted' | 'leaves'
+export type GroupRole = 'leads' | 'follows' | 'receives' | 'wanted' | 'leaves'
 
 /** The role of a machine in a group; null if it has none. */
-export const standingOf = ({ wanted, leader, replicas }: Placement, machine: string): Standing | null => {
+export const standingOf = ({ wanted, leader, replicas }: Placement, machine: string): GroupRole | null => {
   const stage = replicas[machine]
   if (stage === undefined) return wanted.includes(machine) ? 'wanted' : null
   if (stage !== 'Member') return 'receives'

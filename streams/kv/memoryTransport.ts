@@ -2,9 +2,9 @@ import { concat, defer, map, type Observable, of, type SchedulerLike, subscribeO
 import { switchedAt } from '../../src/kv/division/state.js'
 import { type Key, type KeyRange, withPrefix } from '../../src/service/key.js'
 import type { Revision } from '../../src/kv/ids.js'
-import type { Change } from '../../src/kv/keyValue.js'
+import type { KeyChange } from '../../src/kv/keyValue.js'
 import { partsIn } from '../../src/kv/shard.js'
-import type { Store } from '../../src/kv/store.js'
+import type { KvStore } from '../../src/kv/store.js'
 import { withClock } from '../base/time/defaultClock.js'
 import { check, scheduler as isScheduler, whole } from '../base/options/checks.js'
 import { withDefaults } from '../base/options/given.js'
@@ -78,7 +78,7 @@ export const messageOf = (server: KvServer, range: KeyRange, { revision, changes
 }
 
 /** What a keep-alive at this position says about other groups. */
-export const partsAt = (store: Store, range: KeyRange, position: Revision): Pick<WatchMessage, 'parts' | 'isBehind'> => {
+export const partsAt = (store: KvStore, range: KeyRange, position: Revision): Pick<WatchMessage, 'parts' | 'isBehind'> => {
   const parts = partsIn(store.shard, range).map((part) => {
     const at = switchedAt(store, part.group)
     return at === 0 ? part : { ...part, switchedAt: at }
@@ -101,7 +101,7 @@ export const deliveryOf = (replies: ReadonlyArray<KvReply>): Delivery => {
   return misdirected ? { _tag: 'Misdirected', leader: first.leader } : { _tag: 'Answered', replies }
 }
 
-const eventOf = (change: Change): WatchEvent =>
+const eventOf = (change: KeyChange): WatchEvent =>
   change._tag === 'Put'
     ? { _tag: 'Put', kv: { ...change.kv, value: new Uint8Array(change.kv.value) } }
     : { _tag: 'Delete', key: change.key }

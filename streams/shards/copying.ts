@@ -5,13 +5,13 @@ import { firstPosition, isCaughtUp, nextPiece } from '../../src/kv/division/next
 import { commandsOf, encodePiece } from '../../src/kv/division/piece.js'
 import type { Copying, Position, Switched } from '../../src/kv/division/state.js'
 import type { Part } from '../../src/kv/part.js'
-import type { Store } from '../../src/kv/store.js'
+import type { KvStore } from '../../src/kv/store.js'
 import { groupIn, type ShardMap } from '../../src/shards/map.js'
 import { inTimeSlices } from '../raft/stateMachine/inTimeSlices.js'
 import type { Receipt, SendCopy } from './copyRequests.js'
 
 export interface CopyingOptions {
-  readonly store: () => Store
+  readonly store: () => KvStore
   readonly shards: () => ShardMap
   /** Proposes to the old group. Emits true if the command was executed. */
   readonly execute: (command: GivingCommand) => Observable<boolean>

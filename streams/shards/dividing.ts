@@ -11,7 +11,7 @@ import { stateAt } from '../../src/kv/past.js'
 import { encodeRequest } from '../../src/kv/requestCodec.js'
 import { isAnswer } from '../../src/kv/result.js'
 import type { GiveUp } from '../../src/kv/shardCommands.js'
-import type { Store } from '../../src/kv/store.js'
+import type { KvStore } from '../../src/kv/store.js'
 import { countingIn } from '../../src/kv/tree.js'
 import { versionOf } from '../../src/kv/versions.js'
 import { mapVersion } from '../../src/shards/checks.js'
@@ -44,7 +44,7 @@ const progressMs = 1_000
 export const dividing = (options: DividingOptions): Observable<never> => {
   const { group, server, map$, report, mapRaft, maxCommandBytes, scheduler } = options
   const { raft } = server
-  const [store, shards] = [(): Store => server.store(), (): ShardMap => present(map$)!]
+  const [store, shards] = [(): KvStore => server.store(), (): ShardMap => present(map$)!]
   const version = (): number => present(raft.stateMachineVersion$) ?? 0
   const execute = (command: GivingCommand | GiveUp): Observable<boolean> =>
     raft.propose(encodeRequest({ caller: anonymous, command })).pipe(
@@ -129,7 +129,7 @@ const reporting = (progress$: Observable<Report>, { map$, report, scheduler }: D
 const holdFactor = 4
 const maxHoldBytes = 2 ** 32
 
-const startOf = ({ prefix, group }: Part, { limits }: Store, maxCommandBytes: number): GivingCommand => ({
+const startOf = ({ prefix, group }: Part, { limits }: KvStore, maxCommandBytes: number): GivingCommand => ({
   _tag: 'StartDivision',
   prefix,
   group,
@@ -138,7 +138,7 @@ const startOf = ({ prefix, group }: Part, { limits }: Store, maxCommandBytes: nu
 })
 
 /** Why the division that makes a group has to be called off; null if it goes on. */
-const whyEnd = (shards: ShardMap, { alarms }: Store, group: number): CallOffReason | null => {
+const whyEnd = (shards: ShardMap, { alarms }: KvStore, group: number): CallOffReason | null => {
   const one = groupIn(shards, group)
   if (one === undefined ? group < shards.nextGroup : one.copy?.isUnwanted === true) return 'Asked'
   return alarms.length > 0 ? 'DiskAlarm' : null
@@ -148,7 +148,7 @@ const whyEnd = (shards: ShardMap, { alarms }: Store, group: number): CallOffReas
  * A group that serves keys which this store has not given away, as after its recovery. A store that is behind looks so
  * too.
  */
-const lostSwitch = ({ groups }: ShardMap, { historyId, shard, divisions: { outgoing } }: Store, parent: number): Part | undefined =>
+const lostSwitch = ({ groups }: ShardMap, { historyId, shard, divisions: { outgoing } }: KvStore, parent: number): Part | undefined =>
   groups.find(
     (one) =>
       historyId !== null &&
@@ -159,7 +159,7 @@ const lostSwitch = ({ groups }: ShardMap, { historyId, shard, divisions: { outgo
   )
 
 /** The divisions that have ended in this store. */
-const reportsOf = ({ shard, divisions: { outgoing, calledOff } }: Store): ReadonlyArray<Report> => [
+const reportsOf = ({ shard, divisions: { outgoing, calledOff } }: KvStore): ReadonlyArray<Report> => [
   ...calledOff.map(({ group, reason }): Report => ({ _tag: 'CalledOff', group, reason })),
   ...shard.given.flatMap(({ group }): ReadonlyArray<Report> =>
     group === outgoing?.group

@@ -8,7 +8,7 @@ import { bytesOfKey, key, keyOfBytes } from '../../src/service/key.js'
 import { rootGroup } from '../../src/kv/part.js'
 import { decodeRequest, encodeRequest } from '../../src/kv/requestCodec.js'
 import type { KvResult } from '../../src/kv/result.js'
-import type { Store } from '../../src/kv/store.js'
+import type { KvStore } from '../../src/kv/store.js'
 import { logIndex } from '../../src/raft/ids.js'
 import type { MapUsers, ShardMap } from '../../src/shards/map.js'
 import type { Report } from '../../src/shards/reports.js'
@@ -53,7 +53,7 @@ export const newerUsers = ({ users }: ShardMap, group: number, auth: Auth, maxCo
  * The server of group 0. It answers `AuthTooLarge` to a change with which the users outgrow the map, and appends
  * nothing. `store` is its state.
  */
-export const boundingUsers = (raft: KvServer['raft'], store: () => Store, maxCommandBytes: number): KvServer['raft'] => {
+export const boundingUsers = (raft: KvServer['raft'], store: () => KvStore, maxCommandBytes: number): KvServer['raft'] => {
   const outgrows = (bytes: Uint8Array): boolean => {
     const { auth, limits } = store()
     // JSON needs up to six bytes for one. So most commands need not be read.

@@ -10,7 +10,7 @@ import type { Raft } from '../raft/server/raftServer.js'
 import type { AppliedAll } from '../raft/stateMachine/timeSlicedMachine.js'
 import { applyPatches } from './patched.js'
 import { declined, type State } from './reducing.js'
-import { applyingEntries, emptyReplica, type Replica, type Rules } from './replica.js'
+import { applyingEntries, emptyReplica, type ReplicaState, type Rules } from './replica.js'
 import { restoring } from './snapshots.js'
 
 /**
@@ -37,7 +37,7 @@ export type StateChange<S> = { readonly position: string; readonly index: number
 interface Parts {
   readonly raft: Pick<Raft, 'changes' | 'stopped$'>
   readonly rules: Rules
-  readonly store$: BehaviorSubject<Replica>
+  readonly store$: BehaviorSubject<ReplicaState>
   /** True while this server must not serve its state. */
   readonly isStopped$: BehaviorSubject<boolean>
   readonly scheduler: SchedulerLike
@@ -62,7 +62,7 @@ const maxRecent = 16
 /** A replica, and the index up to which the one before it had the log. Its changes lead from there to it. */
 interface Recent {
   readonly since: number
-  readonly replica: Replica
+  readonly replica: ReplicaState
 }
 
 const replaying =
@@ -85,7 +85,7 @@ const replaying =
       const { index, position } = entry
       if (index <= replica.appliedIndex) return
       if (entry._tag === 'State') {
-        replica = yield* restoring(entry, rules) as Generator<undefined, Replica>
+        replica = yield* restoring(entry, rules) as Generator<undefined, ReplicaState>
         yield { _tag: 'State', position, index, state: replica.state }
         return
       }
@@ -111,10 +111,10 @@ const replaying =
     }
   }
 
-type Applied = AppliedAll<Replica, unknown>
+type Applied = AppliedAll<ReplicaState, unknown>
 
 /** The changes of a replica from an index on. `before` is the state there. Each state is made when it is asked for. */
-function* changesIn({ changes, state: last }: Replica, before: State, from: number): Generator<StateChange<State>, void> {
+function* changesIn({ changes, state: last }: ReplicaState, before: State, from: number): Generator<StateChange<State>, void> {
   let state = before
   for (const change of changes) {
     const { position, index, command, problem } = change

@@ -8,12 +8,12 @@ import type { Raft } from '../raft/server/raftServer.js'
 import type { ReadEvent } from '../raft/sinks/reading.js'
 import { type TimeSlicedMachine, timeSlicedMachine } from '../raft/stateMachine/timeSlicedMachine.js'
 import { byTime } from '../raft/stateMachine/timeSlices.js'
-import { applyingEntries, emptyReplica, type Replica, type Rules, type StoreResult } from './replica.js'
+import { applyingEntries, emptyReplica, type ReplicaState, type Rules, type StoreResult } from './replica.js'
 import { checkSnapshot, replicaOf, streamedSnapshotOf } from './snapshots.js'
 
 export type ReadIndex = () => Observable<ReadEvent<LogIndex>>
 
-export interface StoreMachine extends TimeSlicedMachine<Replica, StoreResult> {
+export interface StoreMachine extends TimeSlicedMachine<ReplicaState, StoreResult> {
   /**
    * `raft.readIndex`, without an answer while a snapshot is being read. The log counts that snapshot as applied, and
    * the state is still an older one.
@@ -59,7 +59,7 @@ export const machineOf = (rules: Rules, scheduler: SchedulerLike): StoreMachine 
   const boundReplay: StoreMachine['boundReplay'] = (raft) => {
     // All members reduce the same commands. Each has its own bound, so that they do not all write at the same time.
     const share = (): number => 1 - (Math.max(0, members(present(raft.state$)!.log.configuration).indexOf(raft.id)) % 4) / 10
-    const isDue = ({ stateBytes }: Replica): boolean =>
+    const isDue = ({ stateBytes }: ReplicaState): boolean =>
       appliedMs >= replayMs / 2 && appliedMs >= share() * Math.max(replayMs, stateBytes / bytesPerReplayMs)
     return machine.store$.pipe(
       filter(isDue),

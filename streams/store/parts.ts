@@ -3,11 +3,11 @@ import { InvalidOption } from '../base/options/invalidOption.js'
 import type { Execute } from './executor.js'
 import type { ReadIndex } from './machine.js'
 import type { Reducing } from './reducing.js'
-import type { Replica } from './replica.js'
+import type { ReplicaState } from './replica.js'
 
 /** The internals of a store that `serveStore` needs. */
 export interface StoreParts {
-  readonly replica$: BehaviorSubject<Replica>
+  readonly replica$: BehaviorSubject<ReplicaState>
   readonly reducing: Reducing
   readonly execute: Execute
   readonly readIndex: ReadIndex

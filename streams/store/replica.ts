@@ -76,7 +76,7 @@ export type StoreResult =
   BatchAnswer | ClientRefusal | JobResult | { readonly _tag: 'Registered'; readonly session: SessionId } | { readonly _tag: 'Done' }
 
 /** The replicated state after the command at `appliedIndex`. It is the same on every server. */
-export interface Replica extends Terms {
+export interface ReplicaState extends Terms {
   readonly appliedIndex: number
   /** The version in force. 0: the first leader has not begun the state yet. */
   readonly version: number
@@ -104,7 +104,7 @@ const sizeOfAnswer = ({ problems, replyBytes = 0 }: BatchAnswer): number => 64 +
 export const emptyClients = (): Clients<BatchAnswer> => noClients(sizeOfAnswer, emptyList)
 
 /** The replica before the first entry. */
-export const emptyReplica = ({ initial: state }: Pick<Reducing, 'initial'>): Replica => ({
+export const emptyReplica = ({ initial: state }: Pick<Reducing, 'initial'>): ReplicaState => ({
   appliedIndex: 0,
   version: 0,
   logFormat: 1,
@@ -127,7 +127,7 @@ export interface Rules extends Code {
   readonly onChange?: (change: ReplicaChange, end: Pick<Reduced, 'state' | 'reply'>) => void
 }
 
-type Draft = { -readonly [Field in Exclude<keyof Replica, 'changes'>]: Replica[Field] } & { readonly changes: ReplicaChange[] }
+type Draft = { -readonly [Field in Exclude<keyof ReplicaState, 'changes'>]: ReplicaState[Field] } & { readonly changes: ReplicaChange[] }
 
 type Entry = Pick<ApplyMsg, 'index' | 'term'>
 
@@ -135,15 +135,15 @@ type Entry = Pick<ApplyMsg, 'index' | 'term'>
  * The replica after these entries, and their results. Throws a `StateMachineError` for an entry that this code cannot
  * execute: skipping it would make this server differ from the others.
  */
-export const applyEntries = (rules: Rules, replica: Replica, msgs: ReadonlyArray<ApplyMsg>): AppliedAll<Replica, StoreResult> =>
+export const applyEntries = (rules: Rules, replica: ReplicaState, msgs: ReadonlyArray<ApplyMsg>): AppliedAll<ReplicaState, StoreResult> =>
   atOnce(applyingEntries(rules, replica, msgs))
 
 /** The same in time slices, which may end after each command: a batch of heavy reducers must let heartbeats pass. */
 export function* applyingEntries(
   rules: Rules,
-  replica: Replica,
+  replica: ReplicaState,
   msgs: ReadonlyArray<ApplyMsg>,
-): TimeSliced<AppliedAll<Replica, StoreResult>> {
+): TimeSliced<AppliedAll<ReplicaState, StoreResult>> {
   const draft: Draft = { ...replica, clients: forkClients(replica.clients), changes: [] }
   const results: StoreResult[] = []
   for (const msg of msgs) {
@@ -305,5 +305,5 @@ export const replaced = (index: number, term: number | null, state: State): Repl
 })
 
 /** True if this batch was reduced, and its session still knows. */
-export const isReduced = ({ clients }: Replica, session: SessionId, first: number): boolean =>
+export const isReduced = ({ clients }: ReplicaState, session: SessionId, first: number): boolean =>
   clients.answers.get({ session, serial: serial(first) }) !== undefined

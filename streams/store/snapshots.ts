@@ -16,7 +16,7 @@ import { CannotApply, checkFormat, checkVersion } from './cannotApply.js'
 import { measuring } from './measure.js'
 import { withOwnIndexes } from './migration.js'
 import type { State } from './reducing.js'
-import { type BatchAnswer, digestOf, emptyClients, type Replica, replaced, type Rules } from './replica.js'
+import { type BatchAnswer, digestOf, emptyClients, type ReplicaState, replaced, type Rules } from './replica.js'
 import { linesOfState, readingState } from './stateLines.js'
 import { joined, piecesOf, valueOf, withoutBareMarks } from './text.js'
 
@@ -54,10 +54,11 @@ const Header = t.type({
 type Header = t.TypeOf<typeof Header>
 
 /** The replica as a snapshot, some of it a turn. It is an immutable value, so commands may be reduced meanwhile. */
-export const snapshotOf = (replica: Replica, scheduler: SchedulerLike): Observable<Snapshot> => wholeSnapshot(inPieces(replica), scheduler)
+export const snapshotOf = (replica: ReplicaState, scheduler: SchedulerLike): Observable<Snapshot> =>
+  wholeSnapshot(inPieces(replica), scheduler)
 
 /** The same for the storage of a server alone. */
-export const streamedSnapshotOf = (replica: Replica, scheduler: SchedulerLike): Observable<Snapshot> =>
+export const streamedSnapshotOf = (replica: ReplicaState, scheduler: SchedulerLike): Observable<Snapshot> =>
   streamedSnapshot(inPieces(replica), scheduler)
 
 /** The bytes that are written in one turn. Most of them are only copied. */
@@ -81,7 +82,7 @@ function* encoded(texts: Iterable<string | null>): Generator<Uint8Array, void> {
   yield free.subarray(0, length)
 }
 
-const inPieces = (replica: Replica): StateInPieces => ({
+const inPieces = (replica: ReplicaState): StateInPieces => ({
   index: replica.appliedIndex,
   bytes: replica.stateBytes,
   *pieces() {
@@ -96,7 +97,7 @@ const inPieces = (replica: Replica): StateInPieces => ({
   },
 })
 
-const headerOf = (replica: Replica): Partial<Header> => {
+const headerOf = (replica: ReplicaState): Partial<Header> => {
   const { appliedIndex, version, logFormat, maxStateBytes, clients, pagesKey, jobs, hashCheck, isChecked } = replica
   const sessions = [...clients.sessions.inOrderOfUse().entries].map(
     ([id, { usedAt, value: firstUnanswered }]): t.TypeOf<typeof Session> => {
@@ -124,7 +125,7 @@ const headerOf = (replica: Replica): Partial<Header> => {
 /**
  * The replica in a snapshot, some of it a turn. Fails with a `StateMachineError` if this server cannot begin with it.
  */
-export const replicaOf = (snapshot: Snapshot, rules: Rules, scheduler: SchedulerLike): Observable<Replica> =>
+export const replicaOf = (snapshot: Snapshot, rules: Rules, scheduler: SchedulerLike): Observable<ReplicaState> =>
   inTimeSlices(scheduler, () => byTime(scheduler, restoring(snapshot, rules)))
 
 /** Fails as `replicaOf` would. It builds no index. */
@@ -132,7 +133,7 @@ export const checkSnapshot = (snapshot: Snapshot, rules: Rules, scheduler: Sched
   inTimeSlices(scheduler, () => byTime(scheduler, reading(snapshot, rules)))
 
 /** The work of `replicaOf`. */
-export function* restoring(snapshot: Snapshot, rules: Rules): TimeSliced<Replica> {
+export function* restoring(snapshot: Snapshot, rules: Rules): TimeSliced<ReplicaState> {
   const [header, read] = yield* reading(snapshot, rules)
   const { appliedIndex, version, logFormat = 1, maxStateBytes = null, pagesKey = null, jobs = noJobs, hashCheck = null } = header
   const state = yield* withOwnIndexes(rules.reducing, read)
@@ -173,7 +174,7 @@ function* reading({ index, data }: Snapshot, rules: Rules): TimeSliced<readonly 
   }
 }
 
-const clientsOf = ({ sessions }: Header): Replica['clients'] => {
+const clientsOf = ({ sessions }: Header): ReplicaState['clients'] => {
   const clients = emptyClients()
   for (const { id, usedAt, firstUnanswered, answers } of sessions) {
     const session = sessionId(id)

@@ -4,19 +4,19 @@ import type { TimeSliced } from '../../src/service/timeSlices.js'
 import { hashEntry } from '../../src/store/entry.js'
 import { type HashChecks, hashChecks, type HashChecksOptions } from '../service/hashCheck/hashChecks.js'
 import { utf8 } from '../raft/wire/codec.js'
-import { type Replica, replaced } from './replica.js'
+import { type ReplicaState, replaced } from './replica.js'
 import { piecesOf, textOf } from './text.js'
 
 export interface StateChecksOptions extends Pick<
-  HashChecksOptions<Replica>,
+  HashChecksOptions<ReplicaState>,
   'raft' | 'isRestoring' | 'takeSnapshot' | 'stopIfOutvoted' | 'hashCheckMs' | 'scheduler'
 > {
-  readonly store$: BehaviorSubject<Replica>
+  readonly store$: BehaviorSubject<ReplicaState>
 }
 
 export interface StateChecks extends HashChecks {
   /** The replica that the program and the pages see. It stands still while this server is stopped. */
-  readonly served$: BehaviorSubject<Replica>
+  readonly served$: BehaviorSubject<ReplicaState>
 }
 
 /** The hash checks of a server of `rxraft/store`. */
@@ -41,7 +41,7 @@ const advice = 'A reducer may read the clock or random numbers, or the servers r
 const charactersPerSlice = 1 << 14
 
 /** A `Buffer` counts as its bytes: the snapshot of an older release does not say that it was one. */
-function* hashing({ checkedState }: Replica): TimeSliced<number | null> {
+function* hashing({ checkedState }: ReplicaState): TimeSliced<number | null> {
   if (checkedState === null) return null
   let [sum, text] = [0, '']
   for (const piece of piecesOf(checkedState, 4, textOf)) {
@@ -53,7 +53,7 @@ function* hashing({ checkedState }: Replica): TimeSliced<number | null> {
   return crc32(utf8.encode(text), sum)
 }
 
-const served = (store$: BehaviorSubject<Replica>, { isStopped$ }: HashChecks): BehaviorSubject<Replica> => {
+const served = (store$: BehaviorSubject<ReplicaState>, { isStopped$ }: HashChecks): BehaviorSubject<ReplicaState> => {
   const served$ = new BehaviorSubject(store$.value)
   let wasStopped = false
   store$.pipe(skip(1)).subscribe((replica) => {

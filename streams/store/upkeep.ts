@@ -22,13 +22,13 @@ import { expiry } from '../service/expiry.js'
 import { whileLeading } from '../service/whileLeading.js'
 import type { Raft } from '../raft/server/raftServer.js'
 import { utf8 } from '../raft/wire/codec.js'
-import type { Replica, Rules, StoreResult } from './replica.js'
+import type { ReplicaState, Rules, StoreResult } from './replica.js'
 import { areCounted, indexesOf } from './table/counted.js'
 import { stateTextOf, textOf } from './text.js'
 
 export interface UpkeepOptions extends Pick<Rules, 'reducing' | 'version'> {
   readonly raft: Pick<Raft<Uint8Array, StoreResult>, 'role$' | 'propose' | 'state$'>
-  readonly replica: () => Replica
+  readonly replica: () => ReplicaState
   readonly scheduler: SchedulerLike
   readonly sessionTtlMs: number
   readonly maxCommandBytes: number
@@ -92,7 +92,7 @@ export const upkeep = (options: UpkeepOptions): Observable<never> => {
   )
 }
 
-const dutyOf = ({ reducing, version, maxStateBytes, firstLimit }: UpkeepOptions, replica: Replica, known: Known): Duty => {
+const dutyOf = ({ reducing, version, maxStateBytes, firstLimit }: UpkeepOptions, replica: ReplicaState, known: Known): Duty => {
   const propose = (entry: StoreEntry): Duty => ({ _tag: 'Propose', entry })
   const { initial } = reducing
   const indexes = indexesOf(reducing.tables)

@@ -2,7 +2,7 @@ import { BehaviorSubject, filter, map, mergeMap, type Observable, scan, skip } f
 import type { IterableObservable } from '../base/rx/iterable.js'
 import { untilStopped, type Reading, readingOf, type ReadingOptions } from './reading.js'
 import type { State } from './reducing.js'
-import type { Replica, ReplicaChange, StoreChange } from './replica.js'
+import type { ReplicaState, ReplicaChange, StoreChange } from './replica.js'
 
 /** The views of a store. Subscribing only watches. */
 export interface Views<S> extends Reading<S> {
@@ -12,7 +12,7 @@ export interface Views<S> extends Reading<S> {
   readonly history$: IterableObservable<ReadonlyArray<StoreChange>>
 }
 
-export interface ViewsOptions extends ReadingOptions<Replica> {
+export interface ViewsOptions extends ReadingOptions<ReplicaState> {
   readonly maxHistory: number
 }
 

@@ -3,7 +3,7 @@ import { stateIsFull } from '../../src/store/size.js'
 import { wallNowOf } from '../base/time/clock.js'
 import type { Raft } from '../raft/server/raftServer.js'
 import type { Reducing } from './reducing.js'
-import type { Replica } from './replica.js'
+import type { ReplicaState } from './replica.js'
 
 /* The warnings of a store about its own size and speed. */
 
@@ -19,7 +19,7 @@ const repeatMs = 600_000
 /** Emits a warning before the state reaches its limit or fills the heap, and when commands are refused. */
 export const sizeWarnings = (
   raft: Pick<Raft, 'state$'>,
-  store$: Observable<Replica>,
+  store$: Observable<ReplicaState>,
   heapBytes: number,
   scheduler: SchedulerLike,
 ): Observable<string> => {
@@ -28,7 +28,7 @@ export const sizeWarnings = (
     take(1),
     switchMap(({ log }) => store$.pipe(skipWhile(({ appliedIndex }) => appliedIndex <= log.lastIndex))),
   )
-  const when = (isSo: (replica: Replica) => boolean, say: (replica: Replica) => string): Observable<string> =>
+  const when = (isSo: (replica: ReplicaState) => boolean, say: (replica: ReplicaState) => string): Observable<string> =>
     replica$.pipe(filter(isSo), throttleTime(repeatMs, scheduler), map(say))
   return merge(
     when(

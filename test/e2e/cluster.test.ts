@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import wordList from 'word-list'
 import { keyOfBytes } from '../../src/service/key.js'
 import { digest } from '../../src/kv/snapshot.js'
-import type { Store } from '../../src/kv/store.js'
+import type { KvStore } from '../../src/kv/store.js'
 import { freePortBase, killAll, run, type Running, start } from './processes.js'
 import { agree, storeIn, until } from './servers.js'
 
@@ -44,7 +44,7 @@ const cluster = (base: number) => {
       serve(id)
     },
     /** Stops them in good order, once all have applied the same entries. Gives the contents of each disk. */
-    stop: async (): Promise<ReadonlyArray<Store>> => {
+    stop: async (): Promise<ReadonlyArray<KvStore>> => {
       await until(urls, (all) => agree(all) && new Set(all.map(({ lastApplied }) => lastApplied)).size === 1)
       const ended = await Promise.all(ids.map((id) => processes.get(id)!.kill('SIGTERM')))
       expect(ended.map(({ code }) => code)).toEqual([0, 0, 0])
@@ -54,7 +54,7 @@ const cluster = (base: number) => {
 }
 
 /** The first of the words that a store does not hold exactly once, with the number of its line. */
-const amiss = ({ keys }: Store, words: ReadonlyArray<string>): ReadonlyArray<string> => {
+const amiss = ({ keys }: KvStore, words: ReadonlyArray<string>): ReadonlyArray<string> => {
   const isAmiss = (word: string, i: number): boolean => {
     const kv = keys.get(keyOfBytes(Buffer.from(word)))
     return kv?.version !== 1 || Buffer.from(kv.value).toString() !== String(i + 1)

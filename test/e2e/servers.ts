@@ -2,7 +2,7 @@ import { either } from 'fp-ts'
 import { exhaustMap, filter, firstValueFrom, from, map, mergeMap, of, takeUntil, timer } from 'rxjs'
 import { applyAll } from '../../src/kv/apply.js'
 import { decodeSnapshot, snapshotErrorMessage } from '../../src/kv/snapshot.js'
-import { emptyStore, type Store } from '../../src/kv/store.js'
+import { emptyStore, type KvStore } from '../../src/kv/store.js'
 import { logIndex } from '../../src/raft/ids.js'
 import type { Log } from '../../src/raft/state/log.js'
 import { diskStorage } from '../../streams/raft/storage/disk/diskStorage.js'
@@ -56,7 +56,7 @@ export const agree = (all: ReadonlyArray<Status>): boolean =>
  * The store in a server's directory: its snapshot and its whole log, applied here. Call it after the servers have
  * stopped. It needs no server to interpret the directory.
  */
-export const storeIn = (directory: string): Promise<Store> =>
+export const storeIn = (directory: string): Promise<KvStore> =>
   firstValueFrom(
     from(diskStorage(directory).open()).pipe(
       mergeMap(({ recovered: { log, snapshot }, snapshots }) =>
@@ -67,13 +67,13 @@ export const storeIn = (directory: string): Promise<Store> =>
     ),
   )
 
-const restored = (bytes: Uint8Array): Store => {
+const restored = (bytes: Uint8Array): KvStore => {
   const decoded = decodeSnapshot(bytes)
   if (either.isLeft(decoded)) throw new Error(snapshotErrorMessage(decoded.left))
   return decoded.right
 }
 
-const storeOf = (log: Log, beginning: Store): Store => {
+const storeOf = (log: Log, beginning: KvStore): KvStore => {
   let store = beginning
   for (let first = log.base.index + 1; first <= log.lastIndex;) {
     const entries = log.from(logIndex(first))

@@ -3,7 +3,7 @@ import { either } from 'fp-ts'
 import { filter, firstValueFrom, map, ReplaySubject, take, toArray } from 'rxjs'
 import { key, withPrefix } from '../../src/service/key.js'
 import { range } from '../../src/kv/query.js'
-import type { Store } from '../../src/kv/store.js'
+import type { KvStore } from '../../src/kv/store.js'
 import { leaseGrantRequest, leaseGrantResponse } from '../../streams/api/etcd/messages/lease.js'
 import { headerResponse } from '../../streams/api/etcd/messages/kv.js'
 import * as turns from '../../streams/api/etcd/messages/concurrency.js'
@@ -30,7 +30,7 @@ const lockCodecs = [turns.lockRequest, turns.lockResponse] as const
 const unlock = (held: string) => answer(at('n1'), '/v3lockpb.Lock/Unlock', [turns.unlockRequest, headerResponse], { key: bytes(held) })
 /** Emits when so many stand in the line, as `n1` knows it. */
 const inLine = (count: number) => firstValueFrom(cluster.servers.get('n1')!.store$.pipe(filter((store) => countOf(store) === count)))
-const countOf = (store: Store): number => {
+const countOf = (store: KvStore): number => {
   const ranged = range(store, withPrefix(key('jobs/')))
   return either.isRight(ranged) ? ranged.right.kvs.length : 0
 }

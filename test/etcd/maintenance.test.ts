@@ -7,7 +7,7 @@ import { hashingKeys } from '../../src/kv/keysHash.js'
 import { commandVersion } from '../../src/kv/versions.js'
 import { stateMachineVersionOf } from '../../src/raft/state/configuration.js'
 import { decodeSnapshot, encodeSnapshot } from '../../src/kv/snapshot.js'
-import type { Store } from '../../src/kv/store.js'
+import type { KvStore } from '../../src/kv/store.js'
 import { compactionRequest, headerResponse, putRequest, putResponse } from '../../streams/api/etcd/messages/kv.js'
 import * as maintenance from '../../streams/api/etcd/messages/maintenance.js'
 import type { MessageOf } from '../../streams/api/etcd/protobuf.js'
@@ -43,9 +43,9 @@ const hashAt = (id: string, at: number) =>
     revision: at,
   })
 /** The stores of all servers, once they have this revision. */
-const stores = (at: number): Promise<ReadonlyArray<Store>> =>
+const stores = (at: number): Promise<ReadonlyArray<KvStore>> =>
   Promise.all(ids.map((id) => firstValueFrom(cluster.servers.get(id)!.store$.pipe(filter((store) => store.revision >= at)))))
-const hashOf = (store: Store, at: number): number => {
+const hashOf = (store: KvStore, at: number): number => {
   for (const work = hashingKeys(store, revision(at)); ;) {
     const slice = work.next()
     if (slice.done === true) return slice.value

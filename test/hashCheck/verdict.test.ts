@@ -1,9 +1,9 @@
 import { expect, it } from '@jest/globals'
 import fc from 'fast-check'
 import { beginCheck, type CheckHashes, type HashCheck, isOutvoted, withReport } from '../../src/service/hashCheck/hashCheck.js'
-import { type Standing, verdict } from '../../src/service/hashCheck/verdict.js'
+import { type HashStatus, verdict } from '../../src/service/hashCheck/verdict.js'
 
-const standings: Readonly<Record<string, Standing>> = { '.': 'Sound', d: 'Differing', O: 'Outvoted' }
+const standings: Readonly<Record<string, HashStatus>> = { '.': 'Sound', d: 'Differing', O: 'Outvoted' }
 
 /** A letter for each of the replicas 0, 1, 2 and so on: its hash, or `-` for none. */
 const judged = (voters: ReadonlyArray<string>, hashes: string, before = '.'.repeat(hashes.length)): string => {

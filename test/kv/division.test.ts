@@ -6,11 +6,11 @@ import { historyId, leaseId, revision } from '../../src/kv/ids.js'
 import { key } from '../../src/service/key.js'
 import { leaseOf } from '../../src/kv/leases.js'
 import { encodeRequest } from '../../src/kv/requestCodec.js'
-import { emptyStore, type Store } from '../../src/kv/store.js'
+import { emptyStore, type KvStore } from '../../src/kv/store.js'
 import { runDivision } from './divisionModel.js'
 
-const after = (store: Store, command: KvCommand) => apply(store, store.appliedIndex + 1, encodeRequest({ caller: anonymous, command }))
-const all = (store: Store, ...commands: ReadonlyArray<KvCommand>): Store => commands.reduce((s, c) => after(s, c).store, store)
+const after = (store: KvStore, command: KvCommand) => apply(store, store.appliedIndex + 1, encodeRequest({ caller: anonymous, command }))
+const all = (store: KvStore, ...commands: ReadonlyArray<KvCommand>): KvStore => commands.reduce((s, c) => after(s, c).store, store)
 
 const part = { prefix: key('a/'), group: 2 }
 const id = leaseId('694d77aa9e38260f')

@@ -15,7 +15,7 @@ import { eventsSince, range } from '../../src/kv/query.js'
 import { encodeRequest } from '../../src/kv/requestCodec.js'
 import type { KvResult } from '../../src/kv/result.js'
 import { decodeSnapshot, digest, encodeSnapshot, snapshotErrorMessage } from '../../src/kv/snapshot.js'
-import { emptyStore, type Store } from '../../src/kv/store.js'
+import { emptyStore, type KvStore } from '../../src/kv/store.js'
 import { atOnce } from '../../src/service/timeSlices.js'
 import { seededRandom } from '../kvService/cluster.js'
 
@@ -34,7 +34,7 @@ const leases = ['1', '2', '3'].map((n) => leaseId(n.padStart(16, '0')))
 
 /** A store with its log. */
 export interface Log {
-  readonly store: () => Store
+  readonly store: () => KvStore
   readonly execute: (command: KvCommand, caller?: Caller) => Promise<KvResult>
   /** Goes on from a snapshot, or from what is stored. */
   readonly restart: () => Promise<void>
@@ -61,7 +61,7 @@ const logInMemory = (say: Say): Log => {
   }
 }
 
-const kvsIn = (store: Store, keys = inside): ReadonlyArray<KeyValue> => either.getOrElseW(() => ({ kvs: [] }))(range(store, keys)).kvs
+const kvsIn = (store: KvStore, keys = inside): ReadonlyArray<KeyValue> => either.getOrElseW(() => ({ kvs: [] }))(range(store, keys)).kvs
 
 /** Buffers and arrays of bytes count as equal. */
 const isSame = (a: unknown, b: unknown): boolean => {
@@ -70,9 +70,9 @@ const isSame = (a: unknown, b: unknown): boolean => {
   return isDeepStrictEqual(plain(a), plain(b))
 }
 
-const eventsIn = (store: Store, from: number) => either.match(() => null, Array.from)(eventsSince(store, revision(from), inside))
+const eventsIn = (store: KvStore, from: number) => either.match(() => null, Array.from)(eventsSince(store, revision(from), inside))
 
-const clientCommand = (random: () => number, store: Store): KvCommand => {
+const clientCommand = (random: () => number, store: KvStore): KvCommand => {
   const below = (n: number): number => Math.floor(random() * n)
   const name = key(`${['a/', prefix, prefix, prefix, 'c/'][below(5)]}${below(40)}`)
   const [value, id] = [new Uint8Array(random() < 0.05 ? 1_500 : below(20)).fill(below(256)), leases[below(3)]!]

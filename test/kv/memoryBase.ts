@@ -1,6 +1,6 @@
 import type { Base } from '../../src/kv/base.js'
 import { contains, type Key, type Revision } from '../../src/kv/index.js'
-import { type Change, type KeyValue, pastSizeOf } from '../../src/kv/keyValue.js'
+import { type KeyChange, type KeyValue, pastSizeOf } from '../../src/kv/keyValue.js'
 import { byString } from '../../src/service/order.js'
 import { emptyTree } from '../../src/kv/tree.js'
 import type { Rest, Visit } from '../../src/service/sortedMap.js'
@@ -9,7 +9,7 @@ import type { Rest, Visit } from '../../src/service/sortedMap.js'
  * A base that makes each answer from all changes that there ever were. It treats a few keys as a disk treats millions:
  * it rests between any two, a page has one change, and a delete of two keys is a sweep.
  */
-export const memoryBase = (changes: ReadonlyArray<Change>, revision: Revision): Base => {
+export const memoryBase = (changes: ReadonlyArray<KeyChange>, revision: Revision): Base => {
   const pagesAt = (r: Revision) => changes.filter(({ revision }) => revision === r).map((change) => [change])
   return {
     revision,

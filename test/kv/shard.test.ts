@@ -11,15 +11,15 @@ import { encodeRequest } from '../../src/kv/requestCodec.js'
 import { refusalMessage } from '../../src/kv/result.js'
 import { elsewhere, partsIn } from '../../src/kv/shard.js'
 import { decodeSnapshot, digest, encodeSnapshot } from '../../src/kv/snapshot.js'
-import { emptyStore, type Store } from '../../src/kv/store.js'
+import { emptyStore, type KvStore } from '../../src/kv/store.js'
 
 const value = Uint8Array.of(1)
 const put = (k: string): KvCommand => ({ _tag: 'Put', key: key(k), value, prevKv: false })
 const giveUp = (prefix: string, group: number): KvCommand => ({ _tag: 'GiveUp', prefix: key(prefix), group })
 
-const after = (store: Store, command: KvCommand, caller: Caller = anonymous) =>
+const after = (store: KvStore, command: KvCommand, caller: Caller = anonymous) =>
   apply(store, store.appliedIndex + 1, encodeRequest({ caller, command }))
-const all = (store: Store, ...commands: ReadonlyArray<KvCommand>): Store => commands.reduce((s, c) => after(s, c).store, store)
+const all = (store: KvStore, ...commands: ReadonlyArray<KvCommand>): KvStore => commands.reduce((s, c) => after(s, c).store, store)
 
 const root = all(emptyStore(), giveUp('/events/', 2), giveUp('/users/', 3))
 const users = all(emptyStore(), { _tag: 'BeginHistory', id: historyId('9f86d081884c7d65'), anew: false, prefix: key('/users/') })

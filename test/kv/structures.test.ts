@@ -5,7 +5,7 @@ import { crc32 } from '../../src/crc32.js'
 import { append, editsAt, dropBelow, emptyHistory, firstThatFits } from '../../src/kv/history.js'
 import { type Revision, revision } from '../../src/kv/ids.js'
 import { between, bytesOfKey, contains, from, isSingle, key, keyOfBytes, single, withPrefix } from '../../src/service/key.js'
-import { type Change, pastSizeOf } from '../../src/kv/keyValue.js'
+import { type KeyChange, pastSizeOf } from '../../src/kv/keyValue.js'
 import { PersistentTree } from '../../src/service/persistentTree.js'
 import { byNumber } from '../../src/service/order.js'
 import { emptyList } from '../../src/service/sortedList.js'
@@ -171,7 +171,7 @@ it('a list finds, visits and gives out what a tree does', () => {
 })
 
 describe('the history and its slow twin', () => {
-  const changes = (r: Revision, n: number): ReadonlyArray<Change> => {
+  const changes = (r: Revision, n: number): ReadonlyArray<KeyChange> => {
     const kv = { key: key(`k${n}`), value: new Uint8Array(n), createRevision: r, modRevision: r, version: 1 }
     return [{ _tag: 'Delete', revision: r, key: kv.key, kv: null, prevKv: kv }]
   }
@@ -190,7 +190,7 @@ describe('the history and its slow twin', () => {
     fc.assert(
       fc.property(fc.array(aStep, { maxLength: 12 }), fc.integer({ min: 1, max: 3000 }), (steps, first) => {
         const histories = [emptyHistory(revision(first))]
-        const twins: { first: number; all: ReadonlyArray<Change>[] }[] = [{ first, all: [] }]
+        const twins: { first: number; all: ReadonlyArray<KeyChange>[] }[] = [{ first, all: [] }]
         for (const step of steps) {
           const at = step.parent % 2 === 0 ? step.parent % histories.length : histories.length - 1
           let history = histories[at] as (typeof histories)[number]

@@ -5,7 +5,7 @@ import { EventEmitter } from 'node:events'
 import type { ServerResponse } from 'node:http'
 import { revision } from '../../src/kv/ids.js'
 import { keyOfBytes } from '../../src/service/key.js'
-import type { Change, KeyValue } from '../../src/kv/keyValue.js'
+import type { KeyChange, KeyValue } from '../../src/kv/keyValue.js'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 import { decodeReplies, repliesInPieces } from '../../streams/kv/batchCodec.js'
 import { eventBudget } from '../../streams/api/rest/eventBudget.js'
@@ -29,7 +29,7 @@ describe('pieces', () => {
   it('joined, are the same JSON as in one piece', () => {
     fc.assert(
       fc.property(fc.array(kv, { maxLength: 4 }), (kvs) => {
-        const changes = kvs.map((one, i): Change =>
+        const changes = kvs.map((one, i): KeyChange =>
           i % 2 === 0
             ? { _tag: 'Put', revision: revision(3), key: one.key, kv: one, prevKv: null }
             : { _tag: 'Delete', revision: revision(3), key: one.key, kv: null, prevKv: one },

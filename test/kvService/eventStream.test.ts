@@ -3,7 +3,7 @@ import { EventEmitter } from 'node:events'
 import type { ServerResponse } from 'node:http'
 import { revision } from '../../src/kv/ids.js'
 import { key } from '../../src/service/key.js'
-import type { Change } from '../../src/kv/keyValue.js'
+import type { KeyChange } from '../../src/kv/keyValue.js'
 import { eventStream } from '../../streams/api/rest/eventStream.js'
 import type { HttpContext } from '../../streams/api/rest/httpContext.js'
 import { oncePerTurn } from '../../streams/kv/oncePerTurn.js'
@@ -28,7 +28,7 @@ it('a thousand watches cost one JSON of a change, and nothing of it stays after 
       return ++readings > 0 ? 1 : 0
     },
   }
-  const change: Change = { _tag: 'Put', revision: at, key: kv.key, kv, prevKv: null }
+  const change: KeyChange = { _tag: 'Put', revision: at, key: kv.key, kv, prevKv: null }
   // Each watch has a list of its own if others saw more of the revision.
   const sendToAll = (): void => streams.forEach(({ send }) => send({ revision: at, changes: [change] }))
   sendToAll()

@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import { applyPatches, enablePatches } from 'immer'
 import fc from 'fast-check'
-import { Feed, type News, settle } from '../../streams/kv/dashboard/feed.js'
+import { Feed, type FeedEvent, settle } from '../../streams/kv/dashboard/feed.js'
 
 enablePatches()
 
@@ -16,7 +16,7 @@ const shown = fc.record({
   members: fc.array(fc.record({ id: fc.constantFrom('n1', 'n2'), bars: fc.array(fc.nat(3), { maxLength: 3 }) }), { maxLength: 3 }),
 })
 
-const after = (before: Shown, news: News<Shown> | null): Shown =>
+const after = (before: Shown, news: FeedEvent<Shown> | null): Shown =>
   news === null ? before : news._tag === 'State' ? news.state : applyPatches(before, [...news.patches])
 
 describe('a feed', () => {

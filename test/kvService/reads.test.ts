@@ -6,7 +6,7 @@ import { historyId, revision } from '../../src/kv/ids.js'
 import { everything, key } from '../../src/service/key.js'
 import { encodeRequest } from '../../src/kv/requestCodec.js'
 import { logIndex, nodeId } from '../../src/raft/ids.js'
-import { emptyStore, type Store } from '../../src/kv/store.js'
+import { emptyStore, type KvStore } from '../../src/kv/store.js'
 import { reads } from '../../streams/kv/server/reads.js'
 import type { KvReply } from '../../streams/kv/reply.js'
 import type { ReadEvent } from '../../streams/raft/sinks/reading.js'
@@ -26,7 +26,7 @@ const turns = () => {
   return { scheduler: { now: () => 0, schedule } as unknown as SchedulerLike, take }
 }
 
-const named: Store = { ...emptyStore(), historyId: historyId('9f86d081884c7d65') }
+const named: KvStore = { ...emptyStore(), historyId: historyId('9f86d081884c7d65') }
 
 const { store } = applyAll(
   named,

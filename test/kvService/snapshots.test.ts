@@ -9,7 +9,7 @@ import { everything, key } from '../../src/service/key.js'
 import { encodeRequest } from '../../src/kv/requestCodec.js'
 import type { KvResult } from '../../src/kv/result.js'
 import { encodeSnapshot } from '../../src/kv/snapshot.js'
-import { emptyStore, type Store } from '../../src/kv/store.js'
+import { emptyStore, type KvStore } from '../../src/kv/store.js'
 import { logIndex, term } from '../../src/raft/ids.js'
 import { type Applied, type ApplyMsg, hadBefore } from '../../streams/raft/stateMachine/stateMachine.js'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
@@ -214,7 +214,7 @@ describe('a watch of a server that continues with a snapshot', () => {
 })
 
 /** A store with so many keys, and commands for it. */
-const storeOf = (count: number): Store =>
+const storeOf = (count: number): KvStore =>
   applyAll(
     emptyStore(),
     Array.from({ length: count }, (_, i) => ({ index: i + 1, command: encodeRequest({ caller: anonymous, command: put(`k${i}`) }) })),
@@ -223,7 +223,7 @@ const storeOf = (count: number): Store =>
 describe('the state machine', () => {
   const begun = (
     apply$: Observable<ApplyMsg>,
-    store: Store,
+    store: KvStore,
     snapshot = { index: logIndex(store.appliedIndex), data: encodeSnapshot(store) },
   ) => {
     const scheduler = new VirtualScheduler()

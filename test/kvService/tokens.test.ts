@@ -5,12 +5,12 @@ import { applyAll } from '../../src/kv/apply.js'
 import { anonymous } from '../../src/kv/command.js'
 import { key } from '../../src/service/key.js'
 import { encodeRequest } from '../../src/kv/requestCodec.js'
-import { emptyStore, type Store } from '../../src/kv/store.js'
+import { emptyStore, type KvStore } from '../../src/kv/store.js'
 import { fits, hashOf } from '../../streams/kv/auth/passwords.js'
 import { tokenFor, userOf } from '../../streams/kv/auth/tokens.js'
 
 const [root, ann] = [key('root'), key('ann')]
-const after = (store: Store, ...changes: ReadonlyArray<AuthChange>): Store =>
+const after = (store: KvStore, ...changes: ReadonlyArray<AuthChange>): KvStore =>
   applyAll(
     store,
     changes.map((change, i) => {

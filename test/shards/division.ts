@@ -1,6 +1,6 @@
 import type { Observable } from 'rxjs'
 import { bytesOfKey, type Key, keyOfBytes, withPrefix } from '../../src/service/key.js'
-import type { Store } from '../../src/kv/store.js'
+import type { KvStore } from '../../src/kv/store.js'
 import type { ShardStep } from '../../src/shards/steps.js'
 import { createClient } from '../../streams/kv/client/createClient.js'
 import type { ShardedServerOptions } from '../../streams/shards/options.js'
@@ -33,7 +33,7 @@ export const withKeys = (seed: number, options: Partial<ShardedServerOptions> = 
   for (let i = 0; i < coldKeys; i++)
     client.execute({ _tag: 'Put', key: keyOfBytes(encode(`${prefix}cold ${i}`)), value: encode(`${i}`), prevKv: false })
   run(1_000)
-  const stores = (group: number): ReadonlyArray<Store> => [...servers.values()].flatMap((one) => one.server(group)?.store() ?? [])
+  const stores = (group: number): ReadonlyArray<KvStore> => [...servers.values()].flatMap((one) => one.server(group)?.store() ?? [])
   /** Lets time pass until something holds, for at most a minute. */
   const until = (holds: () => boolean, stepMs = 1): boolean => {
     for (const end = scheduler.now() + 60_000; !holds() && scheduler.now() < end;) run(stepMs)
@@ -42,10 +42,10 @@ export const withKeys = (seed: number, options: Partial<ShardedServerOptions> = 
   return { ...machines, client, clientOf, stores, until }
 }
 
-export const keysIn = ({ keys }: Store): number => keys.forRange(inside.start, inside.end!, false)
+export const keysIn = ({ keys }: KvStore): number => keys.forRange(inside.start, inside.end!, false)
 
 /** The steps of a division, in order. Each holds from its step on, in some replica. */
-const steps: Readonly<Record<string, readonly [group: number, (store: Store) => boolean]>> = {
+const steps: Readonly<Record<string, readonly [group: number, (store: KvStore) => boolean]>> = {
   started: [0, ({ divisions }) => divisions.outgoing !== null],
   halfCopied: [2, (store) => keysIn(store) > coldKeys / 2],
   following: [2, ({ divisions, historyId }) => divisions.incoming?.position?.nextKey === null || historyId !== null],

@@ -4,7 +4,7 @@ import { BehaviorSubject, finalize, NEVER, type Observable, of, throwError, time
 import { applyJob, maxSchedules, noJobs } from '../../src/store/jobs.js'
 import type { Holder, ScheduleEvent, ScheduleOptions, Tick } from '../../streams/store.js'
 import { jobLog } from '../../streams/store/jobs/log.js'
-import type { Replica } from '../../streams/store/replica.js'
+import type { ReplicaState } from '../../streams/store/replica.js'
 import { last, record } from '../kvService/cluster.js'
 import { counter, ids, storeCluster } from './cluster.js'
 
@@ -223,10 +223,10 @@ describe('the log', () => {
   it('of an older release gets no entry of a job, which waits for the next version and says so', () => {
     const warned = warnings()
     const entries: string[] = []
-    const replica$ = new BehaviorSubject({ version: 1, logFormat: 1 } as Replica)
+    const replica$ = new BehaviorSubject({ version: 1, logFormat: 1 } as ReplicaState)
     jobLog((entry) => (entries.push(entry), NEVER), replica$, 1)(claim('job')).subscribe()
     expect([entries, warned]).toEqual([[], [[expect.stringContaining('give every server `version: 2`')]]])
-    replica$.next({ version: 2, logFormat: 2 } as Replica)
+    replica$.next({ version: 2, logFormat: 2 } as ReplicaState)
     expect(entries).toEqual([expect.stringContaining('ClaimTick')])
   })
 

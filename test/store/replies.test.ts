@@ -6,7 +6,7 @@ import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 import { utf8 } from '../../streams/raft/wire/codec.js'
 import { answer, decline, slice } from '../../streams/store.js'
 import { Reducing } from '../../streams/store/reducing.js'
-import { applyEntries, emptyReplica, type Replica } from '../../streams/store/replica.js'
+import { applyEntries, emptyReplica, type ReplicaState } from '../../streams/store/replica.js'
 import { restoring, snapshotOf } from '../../streams/store/snapshots.js'
 import { record } from '../kvService/cluster.js'
 import { ids, storeCluster } from './cluster.js'
@@ -28,7 +28,7 @@ const slots = slice({
 
 const reducing = new Reducing({ slots })
 const rules = { reducing, version: 2, migrations: {} }
-const applied = (replica: Replica, ...entries: ReadonlyArray<object>) =>
+const applied = (replica: ReplicaState, ...entries: ReadonlyArray<object>) =>
   applyEntries(
     rules,
     replica,

@@ -7,7 +7,7 @@ import type { Role } from '../../src/raft/state/role.js'
 import type { Proposal, ProposalEvent } from '../../streams/raft/sinks/proposal.js'
 import { executor } from '../../streams/store/executor.js'
 import { Reducing } from '../../streams/store/reducing.js'
-import { emptyReplica, type Replica, type StoreResult } from '../../streams/store/replica.js'
+import { emptyReplica, type ReplicaState, type StoreResult } from '../../streams/store/replica.js'
 import { slice } from '../../streams/store/slice.js'
 import { table } from '../../streams/store/table/table.js'
 import { valueOf } from '../../streams/store/text.js'
@@ -31,7 +31,7 @@ const raftWith = (version: number, members: number, options: Partial<UpkeepOptio
     proposed.push({ at: scheduler.now(), entry: valueOf(utf8.decode(bytes)) })
     return EMPTY as never
   }
-  let replica: Replica = { ...emptyReplica(reducing), version, logFormat: version === 0 ? 1 : 2 }
+  let replica: ReplicaState = { ...emptyReplica(reducing), version, logFormat: version === 0 ? 1 : 2 }
   const state$ = combineLatest([known$, cluster$], (stateMachineVersion, version) => {
     const configuration = { ...votersOnly([nodeId('n1'), nodeId('n2')]), version, stateMachineVersion }
     return { id: 'n1', lastRuns: [], commitIndex: 1, log: { configuration, configurationAt: () => configuration } }
@@ -45,7 +45,7 @@ const raftWith = (version: number, members: number, options: Partial<UpkeepOptio
     cluster$,
     proposed,
     said,
-    become: (next: Partial<Replica>): void => void (replica = { ...replica, ...next }),
+    become: (next: Partial<ReplicaState>): void => void (replica = { ...replica, ...next }),
     runUntil: (ms: number): void => scheduler.runUntil(ms),
     reach: (next: number): void => void (replica = { ...replica, version: next }),
   }

@@ -4,7 +4,7 @@ import { logIndex, term } from '../../src/raft/ids.js'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 import { utf8 } from '../../streams/raft/wire/codec.js'
 import { answer, decline, slice, table } from '../../streams/store.js'
-import { applyEntries, type Replica, type Rules } from '../../streams/store/replica.js'
+import { applyEntries, type ReplicaState, type Rules } from '../../streams/store/replica.js'
 import { restoring, snapshotOf } from '../../streams/store/snapshots.js'
 import { stateTextOf } from '../../streams/store/text.js'
 import { record } from '../kvService/cluster.js'
@@ -47,7 +47,7 @@ export const box = slice({
 })
 
 /** The replica after more entries, each at the next index. */
-export const after = (rules: Rules, replica: Replica, ...entries: ReadonlyArray<object>): Replica => {
+export const after = (rules: Rules, replica: ReplicaState, ...entries: ReadonlyArray<object>): ReplicaState => {
   const msgs = entries.map((entry, i) => ({
     index: logIndex(replica.appliedIndex + 1 + i),
     term: term(1),
@@ -56,7 +56,7 @@ export const after = (rules: Rules, replica: Replica, ...entries: ReadonlyArray<
   return applyEntries(rules, replica, msgs).store
 }
 
-export const bytesOf = (replica: Replica): Uint8Array => {
+export const bytesOf = (replica: ReplicaState): Uint8Array => {
   const scheduler = new VirtualScheduler()
   const { values } = record(snapshotOf(replica, scheduler))
   scheduler.runUntil(10)
@@ -64,5 +64,5 @@ export const bytesOf = (replica: Replica): Uint8Array => {
 }
 
 /** The replica of a server that began with its snapshot. */
-export const restored = (rules: Rules, replica: Replica): Replica =>
+export const restored = (rules: Rules, replica: ReplicaState): ReplicaState =>
   atOnce(restoring({ index: logIndex(replica.appliedIndex), data: bytesOf(replica) }, rules))

@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals'
-import type { Replica } from '../../streams/store/replica.js'
+import type { ReplicaState } from '../../streams/store/replica.js'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 import { Ring } from '../../streams/api/ws/ring.js'
 import { type StateText, StateTexts } from '../../streams/api/ws/stateTexts.js'
@@ -13,7 +13,7 @@ const texts = () => {
       return ++written
     },
   }
-  const texts = new StateTexts({ replica: () => ({ appliedIndex: 0, state: { count } }) as unknown as Replica, ring, scheduler })
+  const texts = new StateTexts({ replica: () => ({ appliedIndex: 0, state: { count } }) as unknown as ReplicaState, ring, scheduler })
   const take = () => {
     const seen: StateText[] = []
     const taking = texts.textOf(null).subscribe((text) => seen.push(text))

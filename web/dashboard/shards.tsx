@@ -1,4 +1,4 @@
-import { type Standing, standingOf } from '../../src/shards/standing.js'
+import { type GroupRole, standingOf } from '../../src/shards/standing.js'
 import { count } from '../../streams/api/eventLog/format.js'
 import type { Dashboard, Group } from '../../streams/kv/dashboard/state.js'
 import type { Shards as ShardMap } from '../../streams/kv/json/shards.js'
@@ -71,7 +71,7 @@ const Shard = ({ dashboard, planned, group }: { readonly dashboard: Dashboard; r
 }
 
 /** The map has the last leader that was reported. The replicas know who leads now. */
-const replicaAt = (machine: string, planned: Planned, group: Group): Standing | 'down' | null =>
+const replicaAt = (machine: string, planned: Planned, group: Group): GroupRole | 'down' | null =>
   group.members.some(({ id, figures }) => id === machine && figures === null)
     ? 'down'
     : standingOf({ ...planned, leader: leaderIn(group)?.id ?? null }, machine)

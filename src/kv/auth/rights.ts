@@ -4,12 +4,12 @@ import { isOfDivision } from '../division/commands.js'
 import type { LeaseId } from '../ids.js'
 import { contains, type Key, key, type KeyRange, single } from '../../service/key.js'
 import { keysOfLease } from '../leaseTable.js'
-import type { Store } from '../store.js'
+import type { KvStore } from '../store.js'
 import type { AuthRefusal, Permission, RequestUser } from './commands.js'
 import { type Auth, root } from './state.js'
 
 /** The inputs of a permission check. */
-export type Guarded = Pick<Store, 'auth' | 'leases'>
+export type Guarded = Pick<KvStore, 'auth' | 'leases'>
 
 /** Servers alone give these, and need no user for it. No server takes them from a client. */
 const ofServers: ReadonlySet<KvCommand['_tag']> = new Set([

@@ -4,7 +4,7 @@ import { type Key, key, withPrefix } from '../../service/key.js'
 import { type KeyValue, overheadBytes, sizeOf } from '../keyValue.js'
 import { copyTtlMs } from '../leaseTable.js'
 import { stateAt } from '../past.js'
-import type { Store } from '../store.js'
+import type { KvStore } from '../store.js'
 import type { TimeSliced } from '../../service/timeSlices.js'
 import { scanning } from '../tree.js'
 import type { SortedMap } from '../../service/sortedMap.js'
@@ -16,13 +16,13 @@ import type { Copying, Position } from './state.js'
 export const firstPosition = ({ prefix, revision }: Copying): Position => ({ nextKey: prefix, keys: 0, revision, usedAt: 0 })
 
 /** True if a piece has all that the store has. */
-export const isCaughtUp = ({ revision, clients }: Store, { to }: Piece): boolean => {
+export const isCaughtUp = ({ revision, clients }: KvStore, { to }: Piece): boolean => {
   for (const _ of clients.idempotencyKeys.entriesAfter(to.usedAt)) return false
   return to.nextKey === null && to.revision === revision
 }
 
 /** The piece after a position. It ends when it has `maxBytes`, by the estimate of the memory. */
-export function* nextPiece(store: Store, copying: Copying, from: Position, maxBytes = copying.pieceBytes): TimeSliced<Piece> {
+export function* nextPiece(store: KvStore, copying: Copying, from: Position, maxBytes = copying.pieceBytes): TimeSliced<Piece> {
   const limits = store.areLimitsSet ? store.limits : null
   const empty: Piece = { from, to: from, kvs: [], revisions: [], leases: [], answers: [], limits, history: null }
   if (from.nextKey !== null) {
@@ -55,7 +55,7 @@ export function* sliceOf(
 /** On a disk, each revision may take a search. */
 const revisionsPerTimeSlice = 256
 
-function* revisionsAfter({ history, revision: last }: Store, { prefix }: Copying, from: Position, maxBytes: number) {
+function* revisionsAfter({ history, revision: last }: KvStore, { prefix }: Copying, from: Position, maxBytes: number) {
   const revisions: CopiedRevision[] = []
   const range = withPrefix(prefix)
   let [revision, bytes, pages] = [from.revision, 0, 0]
@@ -75,7 +75,7 @@ function* revisionsAfter({ history, revision: last }: Store, { prefix }: Copying
 }
 
 /** An answer does not say for which key it is. So all are copied. */
-const answersAfter = ({ clients }: Store, from: Position, maxBytes: number): ReadonlyArray<CopiedAnswer> => {
+const answersAfter = ({ clients }: KvStore, from: Position, maxBytes: number): ReadonlyArray<CopiedAnswer> => {
   const answers: CopiedAnswer[] = []
   let bytes = 0
   for (const [name, { usedAt, bytes: size, value }] of clients.idempotencyKeys.entriesAfter(from.usedAt)) {
@@ -86,7 +86,7 @@ const answersAfter = ({ clients }: Store, from: Position, maxBytes: number): Rea
 }
 
 /** A shard has only copies of the leases of group 0. */
-const leasesOf = ({ leases, shard }: Store, named: ReadonlyArray<{ readonly lease?: LeaseId | null }>): Piece['leases'] =>
+const leasesOf = ({ leases, shard }: KvStore, named: ReadonlyArray<{ readonly lease?: LeaseId | null }>): Piece['leases'] =>
   [...new Set(named.flatMap(({ lease }) => lease ?? []))].flatMap((id) => {
     const lease = leases.leases.get(id)
     return lease === undefined ? [] : [{ id, ttlMs: shard.prefix === '' ? copyTtlMs : lease.value.ttlMs }]

@@ -1,7 +1,7 @@
 import { array, bytes, type Codec, keyCodec, natural, naturalOrNull, nullable, oneOf, struct, tagged, usedAtCodec } from '../codec.js'
 import { type Revision, revision } from '../ids.js'
 import { type Key, type KeyRange, withPrefix } from '../../service/key.js'
-import type { Change } from '../keyValue.js'
+import type { KeyChange } from '../keyValue.js'
 import type { Part } from '../part.js'
 
 /**
@@ -88,7 +88,7 @@ export const switchedAt = ({ divisions }: Divided, group: number): Revision =>
   divisions.switched.find((part) => part.group === group)?.revision ?? revision(0)
 
 /** The changes that a watch sees: all but the deletes of a copy that was left behind by a switch. */
-export const visibleIn = ({ divisions: { switched } }: Divided, changes: ReadonlyArray<Change>): ReadonlyArray<Change> =>
+export const visibleIn = ({ divisions: { switched } }: Divided, changes: ReadonlyArray<KeyChange>): ReadonlyArray<KeyChange> =>
   switched.length === 0
     ? changes
     : changes.filter((change) => !switched.some((part) => change.revision > part.revision && change.key.startsWith(part.prefix)))

@@ -3,7 +3,7 @@ import { usesPerIndex } from '../codec.js'
 import type { Edit } from '../edit.js'
 import { leapTo } from '../histories.js'
 import { type HistoryId, type LeaseId, nextRevision, revision } from '../ids.js'
-import type { Change } from '../keyValue.js'
+import type { KeyChange } from '../keyValue.js'
 import { hasKeys } from '../leaseTable.js'
 import { remember } from '../../service/sessions.js'
 import { addRevision, change, commit, type Draft, pausing } from '../store.js'
@@ -112,7 +112,7 @@ function* following(draft: Draft, { to, revisions }: Piece, leases: Leases): Tim
   return edits
 }
 
-const changeOf = (draft: Draft, { key, value, lease }: CopiedWrite): Change | null => {
+const changeOf = (draft: Draft, { key, value, lease }: CopiedWrite): KeyChange | null => {
   if (value !== null) return key === '' ? null : putOf(draft, key, value, lease ?? undefined)
   const former = draft.keys.get(key)
   return former === undefined ? null : deleteOf(draft, former)
@@ -142,7 +142,7 @@ class Leases {
     this.ttls = new Map(leases.map(({ id, ttlMs }) => [id, ttlMs]))
   }
 
-  change(changed: Change): void {
+  change(changed: KeyChange): void {
     const { leases: table } = this.draft
     const [former, lease] = [changed.prevKv?.lease, changed.kv?.lease]
     if (lease !== undefined) this.withLease(lease)

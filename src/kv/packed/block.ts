@@ -2,7 +2,7 @@ import { Reader, type Writer } from '../bytes.js'
 import { leaseIdCodec } from '../codec.js'
 import { revision } from '../ids.js'
 import type { Key } from '../../service/key.js'
-import type { Change, KeyValue } from '../keyValue.js'
+import type { KeyChange, KeyValue } from '../keyValue.js'
 
 /**
  * Some hundred records in one buffer. A record is a key, its version after a change, and its version before. Record `n`
@@ -30,7 +30,7 @@ export const blockOf = (record: number): number => Math.floor(record / recordsPe
 export const positionOf = (record: number): number => record - blockOf(record) * recordsPerBlock
 
 /** The contents of a record. */
-export type Versions = Pick<Change, 'key' | 'kv' | 'prevKv'>
+export type Versions = Pick<KeyChange, 'key' | 'kv' | 'prevKv'>
 
 /** Packs up to `recordsPerBlock` records. The writer only lends its buffer. */
 export const packBlock = (records: ReadonlyArray<Versions>, writer: Writer): Block => {

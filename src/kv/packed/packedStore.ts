@@ -1,7 +1,7 @@
 import { type Base, sweepsFromBytes, type Writes } from '../base.js'
 import type { Revision } from '../ids.js'
 import { contains, type Key, type KeyRange } from '../../service/key.js'
-import { type Change, deleteAt, type KeyValue } from '../keyValue.js'
+import { type KeyChange, deleteAt, type KeyValue } from '../keyValue.js'
 import type { Pages, TimeSliced } from '../../service/timeSlices.js'
 import { pairsPerTimeSlice, TimeSlicedMap } from '../tree.js'
 import type { Break, Rest, SortedMap, Visit } from '../../service/sortedMap.js'
@@ -33,8 +33,8 @@ export class PackedStore implements Base {
     return new KeysBefore(this, segment.starts[row]!, segment.sizes[row]!)
   }
 
-  changesAt(r: Revision, range: KeyRange): Pages<Change> {
-    return this.pagesAt(r, (reader): Change | null => {
+  changesAt(r: Revision, range: KeyRange): Pages<KeyChange> {
+    return this.pagesAt(r, (reader): KeyChange | null => {
       if (!contains(range, reader.changed)) return null
       const [kv, prevKv] = [reader.version(), reader.version()]
       return kv === null ? deleteAt(r, prevKv!) : { _tag: 'Put', revision: r, key: kv.key, kv, prevKv }

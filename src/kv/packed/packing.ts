@@ -5,7 +5,7 @@ import type { KeyValue } from '../keyValue.js'
 import { Layer } from '../layer.js'
 import { putUnder } from '../layers.js'
 import { byString } from '../../service/order.js'
-import { type Draft, fork, seal, type Store } from '../store.js'
+import { type Draft, fork, seal, type KvStore } from '../store.js'
 import type { TimeSliced } from '../../service/timeSlices.js'
 import { emptyTree, pairsPerTimeSlice } from '../tree.js'
 import type { SortedTree } from '../../service/sortedMap.js'
@@ -24,11 +24,11 @@ const changesPerPacking = (records: Records | undefined): number =>
 /** A store that has lost so many bytes is packed early, which gives their memory back. */
 const shrunkBytes = 8 << 20
 
-const packedOf = ({ history: { base } }: Store): PackedStore | null => (base instanceof PackedStore ? base : null)
-const estimatedBytesOf = ({ liveBytes, history }: Store): number => liveBytes + history.bytes
+const packedOf = ({ history: { base } }: KvStore): PackedStore | null => (base instanceof PackedStore ? base : null)
+const estimatedBytesOf = ({ liveBytes, history }: KvStore): number => liveBytes + history.bytes
 
 /** True if a store has many versions as objects, or its buffers have much that it has forgotten. */
-export const needsPacking = (store: Store): boolean => {
+export const needsPacking = (store: KvStore): boolean => {
   const packed = packedOf(store)
   const enough = changesPerPacking(packed?.records)
   return (
@@ -40,7 +40,7 @@ export const needsPacking = (store: Store): boolean => {
 }
 
 /** The same store, with its keys and its history in a `PackedStore`. No answer changes. It must have no other base. */
-export function* packing(store: Store): TimeSliced<Store> {
+export function* packing(store: KvStore): TimeSliced<KvStore> {
   const draft = fork(store)
   yield* packingDraft(draft)
   return seal(draft)
@@ -97,7 +97,7 @@ export function* packingDraft(draft: Draft): TimeSliced<void> {
 const firstKeptChange = (oldest: Segment | undefined, first: number): number | undefined => oldest?.starts[first - oldest.firstRevision]
 
 /** The keys that are objects, with null for a packed one that was deleted. */
-const unpackedKeys = (store: Store): Iterable<readonly [Key, KeyValue | null]> => {
+const unpackedKeys = (store: KvStore): Iterable<readonly [Key, KeyValue | null]> => {
   const keys = store.keys.copy()
   return packedOf(store) !== null && keys instanceof Layer ? keys.changes() : keys.entries()
 }

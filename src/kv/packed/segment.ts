@@ -1,7 +1,7 @@
 import { changesOf, countOf, type Edit, isChange } from '../edit.js'
 import { type Revision, revision } from '../ids.js'
 import type { Key } from '../../service/key.js'
-import { type Change, pastSizeOf } from '../keyValue.js'
+import { type KeyChange, pastSizeOf } from '../keyValue.js'
 import { type TimeSliced, valuesIn } from '../../service/timeSlices.js'
 import { recordsPerBlock } from './block.js'
 import type { RecordsDraft } from './records.js'
@@ -47,7 +47,7 @@ export function* packingSegment(
   const [starts, pastBytes] = [new Float64Array(revisions.length + 1), new Float64Array(revisions.length + 1)]
   const [previous, previousOutside] = [new Float64Array(count), new Float64Array(count)]
   const growths = new Int32Array(revisions.length + 1)
-  const block: Change[] = []
+  const block: KeyChange[] = []
   let [position, bytes, growth] = [0, unpacked.pastBytes, 0]
   for (let i = 0; i <= revisions.length; i++) {
     starts[i] = firstChange + position

@@ -7,13 +7,13 @@ import { isQuorum } from '../../raft/quorum.js'
  *  - `Differing`: its hash differs from another replica's, and no majority says which one is right;
  *  - `Outvoted`: a majority of the voters agree on another hash.
  */
-export type Standing = 'Sound' | 'Differing' | 'Outvoted'
+export type HashStatus = 'Sound' | 'Differing' | 'Outvoted'
 
 export interface Judged {
   readonly id: string
   /** Null: it abstains, or has not reported yet. */
   readonly hash: number | null
-  readonly standing: Standing
+  readonly standing: HashStatus
 }
 
 /**
@@ -31,7 +31,7 @@ export const verdict = <R extends Judged>(voters: ReadonlyArray<ReadonlyArray<st
   const agreed = hashed.find(({ hash }) => isQuorum(voters, (voter) => hashOf(voter) === hash))
   // It is no news that an outvoted replica differs.
   const differ = new Set(hashed.filter(({ standing }) => standing !== 'Outvoted').map(({ hash }) => hash)).size > 1
-  const standingOf = ({ hash, standing }: R): Standing => {
+  const standingOf = ({ hash, standing }: R): HashStatus => {
     if (hash === null) return standing
     if (agreed !== undefined) return hash === agreed.hash ? 'Sound' : 'Outvoted'
     return differ && standing === 'Sound' ? 'Differing' : standing

@@ -1,6 +1,6 @@
 import { filter, map, Subscription } from 'rxjs'
 import { snapshotPieces } from '../../../src/kv/snapshot.js'
-import type { Store } from '../../../src/kv/store.js'
+import type { KvStore } from '../../../src/kv/store.js'
 import { type HttpAnswer, problem } from '../../base/http/answer.js'
 import { answerOfOther } from './outcome.js'
 import { reply } from '../../base/http/send.js'
@@ -28,7 +28,7 @@ export const onBackup: Route['answer'] = ({ context, res }) => {
   subscribeFor(res, answer$, (answer) => reply(context, res, answer))
 }
 
-const backupOf = (store: Store): HttpAnswer => ({
+const backupOf = (store: KvStore): HttpAnswer => ({
   status: 200,
   headers: { 'content-type': 'application/octet-stream', 'cache-control': 'no-store', 'rxraft-revision': `${store.revision}` },
   body: { _tag: 'Chunked', holds: 0, chunks: snapshotPieces(store) },

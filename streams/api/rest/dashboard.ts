@@ -4,7 +4,7 @@ import { rootGroup } from '../../../src/kv/part.js'
 import { noMembers } from '../../../src/raft/state/configuration.js'
 import { present } from '../../base/rx/present.js'
 import { wallNowOf } from '../../base/time/clock.js'
-import { Feed, type News, settle } from '../../kv/dashboard/feed.js'
+import { Feed, type FeedEvent, settle } from '../../kv/dashboard/feed.js'
 import type { Dashboard, Member, StatusMetrics, Vitals } from '../../kv/dashboard/state.js'
 import { shardsOf } from '../../kv/json/shards.js'
 import { randomId } from '../../service/randomId.js'
@@ -146,7 +146,7 @@ const senderFor = ({ options }: HttpContext, { headers }: IncomingMessage, res: 
   }
 }
 
-const eventOf = (news: News<Dashboard>): string =>
+const eventOf = (news: FeedEvent<Dashboard>): string =>
   news._tag === 'State'
     ? `event: state\nid: ${news.id}\ndata: ${JSON.stringify(news.state)}\n\n`
     : `event: patches\nid: ${news.id}\ndata: ${JSON.stringify(news.patches)}\n\n`

@@ -4,7 +4,7 @@ import { defer, EMPTY, forkJoin, from, map, mergeMap, type Observable, of, toArr
 import type { ShardGroup, ShardMap } from '../../../src/shards/map.js'
 import { originOf } from '../../base/http/connector.js'
 import { type Exchange, exchange } from '../../base/http/exchange.js'
-import { type Machine, type Member, StatusMetrics } from '../../kv/dashboard/state.js'
+import { type MachineView, type Member, StatusMetrics } from '../../kv/dashboard/state.js'
 import { peersOf } from '../../kv/gateway/peers.js'
 import { decodeJson } from '../../kv/question.js'
 import type { ShardedServer } from '../../shards/shardedServer.js'
@@ -17,7 +17,7 @@ const maxAnswerBytes = 1 << 20
 
 /** The machines of a sharded store, and the members of each group, by its number. */
 export interface Survey {
-  readonly machines: ReadonlyArray<Machine>
+  readonly machines: ReadonlyArray<MachineView>
   readonly members: ReadonlyMap<number, ReadonlyArray<Member>>
 }
 
@@ -48,7 +48,7 @@ interface Asking {
 const surveyOfMachine = (
   asking: Asking,
   { groups }: ShardMap,
-): Observable<{ readonly machine: Machine; readonly members: ReadonlyMap<number, Member> }> => {
+): Observable<{ readonly machine: MachineView; readonly members: ReadonlyMap<number, Member> }> => {
   const { context, here, id } = asking
   const url = context.addresses.urlOf(id)
   const { scheduler } = context.options

@@ -1,4 +1,4 @@
-import type { Store } from '../../../src/kv/store.js'
+import type { KvStore } from '../../../src/kv/store.js'
 import {
   byLabel,
   counter,
@@ -28,7 +28,7 @@ export const metricsText = (all: ReadonlyArray<Metrics>, stores: ReadonlyArray<K
   return prometheusText([...families, alarmFamily(context), ...toleranceFamilies(context), ...httpFamilies(context)]) + processText()
 }
 
-const storeFamilies = ({ revision, compactRevision, keys, liveBytes, history, clients, alarms }: Store): ReadonlyArray<MetricFamily> => {
+const storeFamilies = ({ revision, compactRevision, keys, liveBytes, history, clients, alarms }: KvStore): ReadonlyArray<MetricFamily> => {
   return [
     gauge('kv_revision', 'The current revision of the store.', revision),
     gauge('kv_compact_revision', 'The oldest revision that can still be read.', compactRevision),

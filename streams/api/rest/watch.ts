@@ -3,7 +3,7 @@ import { EMPTY, filter, takeUntil, timeout } from 'rxjs'
 import { refusalToRead } from '../../../src/kv/auth/rights.js'
 import { revision } from '../../../src/kv/ids.js'
 import { key, withPrefix } from '../../../src/service/key.js'
-import type { Store } from '../../../src/kv/store.js'
+import type { KvStore } from '../../../src/kv/store.js'
 import type { Changes } from '../../kv/server/watch.js'
 import { WatchError } from '../../kv/watchError.js'
 import type { WatchRefusal } from '../../kv/gateway/watches.js'
@@ -78,7 +78,7 @@ export const onWatch: Route['answer'] = (request) => {
 }
 
 /** The first message of a watch says from where it goes on. The revision belongs to the history in the headers. */
-const headersFor = ({ historyId }: Store): Readonly<Record<string, string>> => ({
+const headersFor = ({ historyId }: KvStore): Readonly<Record<string, string>> => ({
   ...eventHeaders,
   ...(historyId !== null && { 'rxraft-history': historyId }),
 })

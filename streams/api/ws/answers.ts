@@ -5,7 +5,7 @@ import { failed, type Failed } from '../../../src/store/page/server.js'
 import { stateIsFull } from '../../../src/store/size.js'
 import { batchText } from '../../store/batch.js'
 import type { Executed } from '../../store/executor.js'
-import type { BatchAnswer, Replica } from '../../store/replica.js'
+import type { BatchAnswer, ReplicaState } from '../../store/replica.js'
 import type { PagesContext } from './context.js'
 import type { Feed } from './feed.js'
 import { majorityMs } from './freshness.js'
@@ -56,7 +56,7 @@ export const answerTo = (
   })
 }
 
-export const rememberedAnswer = ({ clients }: Replica, batch: BatchName): BatchAnswer | undefined =>
+export const rememberedAnswer = ({ clients }: ReplicaState, batch: BatchName): BatchAnswer | undefined =>
   clients.answers.get({ session: sessionId(batch.session), serial: serial(batch.serial) })?.result
 
 export const isFence = ({ problems }: BatchAnswer): boolean => problems.length === 0

@@ -2,7 +2,7 @@ import type { SchedulerLike } from 'rxjs'
 import { diff } from '../../store/diff.js'
 import type { BatchName, LogPosition } from '../../../src/store/page/messages.js'
 import type { State } from '../../store/reducing.js'
-import type { Replica } from '../../store/replica.js'
+import type { ReplicaState } from '../../store/replica.js'
 import { stateTextOf } from '../../store/text.js'
 import { Ring } from './ring.js'
 import { StateTexts } from './stateTexts.js'
@@ -41,13 +41,13 @@ export interface Feeds<User> {
   /** Makes sure that the feed says that it has this batch, which the replica has from `index` on. */
   confirm(feed: Feed, batch: BatchName, index: number): void
   /** Takes the next replica, and wakes the pages that it concerns. */
-  update(replica: Replica): void
+  update(replica: ReplicaState): void
 }
 
 export interface FeedOptions {
   readonly state: State
   readonly place: LogPosition | null
-  readonly replica: () => Replica
+  readonly replica: () => ReplicaState
   readonly maxRingBytes: number
   /** True if a page may be sent changes from before it came. A view may have shrunk since. */
   readonly hasPast: boolean

@@ -4,7 +4,7 @@ import { isAlarmed } from '../../../src/service/hashCheck/hashCheck.js'
 import { sessionId } from '../../../src/service/ids.js'
 import type { BatchName, Hello, ServerMessage, Snapshot } from '../../../src/store/page/messages.js'
 import type { CaughtUp, Closing } from '../../../src/store/page/server.js'
-import type { Replica } from '../../store/replica.js'
+import type { ReplicaState } from '../../store/replica.js'
 import { textOf, withoutBareMarks } from '../../store/text.js'
 import { isFence, rememberedAnswer } from './answers.js'
 import type { PagesContext } from './context.js'
@@ -191,7 +191,7 @@ const headerOf = ({ replica, place }: StateText, session: number | null): Omit<S
 })
 
 /** The last batch of a session that the replica has: an outbox sends one at a time, so the others are forgotten. */
-const lastBatch = (replica: Replica, session: number): BatchName | null => {
+const lastBatch = (replica: ReplicaState, session: number): BatchName | null => {
   const batch = { session, serial: replica.clients.sessions.get(sessionId(session))?.value ?? 0 }
   const answer = rememberedAnswer(replica, batch)
   return answer === undefined || isFence(answer) ? null : batch

@@ -9,7 +9,7 @@ import type { Store } from '../../store/createStore.js'
 import { closeCodes } from '../../../src/store/page/messages.js'
 import { failed, type Failed } from '../../../src/store/page/server.js'
 import { partsOfStore, type StoreParts } from '../../store/parts.js'
-import type { Replica } from '../../store/replica.js'
+import type { ReplicaState } from '../../store/replica.js'
 import { Access, errorReporter } from './access.js'
 import { type AnyServeStoreOptions, type Authenticated, type ServeStoreOptions, type TunedServeStore, tunedServeStore } from './options.js'
 import { type PagesKey, pagesKey } from './pagesKey.js'
@@ -104,7 +104,7 @@ const listen = (
 }
 
 /** A throw that the feeds cannot blame on one user ends all pages. They return, and get the whole state. */
-const update = ({ feeds, reportBug }: PagesContext, replica: Replica, bug$: Subject<Failed>): void => {
+const update = ({ feeds, reportBug }: PagesContext, replica: ReplicaState, bug$: Subject<Failed>): void => {
   try {
     feeds.update(replica)
   } catch (error) {

@@ -1,13 +1,13 @@
 import { concat, defer, finalize, map, NEVER, type Observable, type SchedulerLike, shareReplay } from 'rxjs'
 import { inTimeSlices } from '../../raft/stateMachine/inTimeSlices.js'
 import type { LogPosition } from '../../../src/store/page/messages.js'
-import type { Replica } from '../../store/replica.js'
+import type { ReplicaState } from '../../store/replica.js'
 import { partsOf } from '../../store/text.js'
 import type { Ring } from './ring.js'
 
 /** A state as text, and where it stands. */
 export interface StateText {
-  readonly replica: Replica
+  readonly replica: ReplicaState
   /** In the ring. */
   readonly position: number
   readonly place: LogPosition | null
@@ -15,7 +15,7 @@ export interface StateText {
 }
 
 export interface StateTextsOptions {
-  readonly replica: () => Replica
+  readonly replica: () => ReplicaState
   readonly ring: Ring<unknown>
   readonly scheduler: SchedulerLike
 }
@@ -52,7 +52,7 @@ export class StateTexts {
     })
   }
 
-  private write(key: string, replica: Replica): Writing {
+  private write(key: string, replica: ReplicaState): Writing {
     const { ring, scheduler } = this.options
     const { end: position, place } = ring
     const written$ = inTimeSlices(scheduler, () => partsOf(replica.state, 4)).pipe(map((parts) => ({ replica, position, place, parts })))

@@ -1,6 +1,6 @@
 import type { StoreParts } from '../../store/parts.js'
 import { applyPatches } from '../../store/patched.js'
-import type { Replica } from '../../store/replica.js'
+import type { ReplicaState } from '../../store/replica.js'
 import { Feed, type Feeds } from './feed.js'
 import type { TunedServeStore } from './options.js'
 
@@ -32,7 +32,7 @@ export const wholeState = ({ replica$ }: StoreParts, { maxRingBytes, scheduler }
   }
 }
 
-const advance = (feed: Feed, { changes, state }: Replica): void => {
+const advance = (feed: Feed, { changes, state }: ReplicaState): void => {
   let end = 0
   while (end < changes.length) {
     const begin = end

@@ -1,6 +1,6 @@
 import { defer, map, type Observable, of } from 'rxjs'
 import { either } from 'fp-ts'
-import type { Store } from '../../../src/kv/store.js'
+import type { KvStore } from '../../../src/kv/store.js'
 import { fits } from './passwords.js'
 import { keyOfName } from '../text.js'
 import { tokenFor } from './tokens.js'
@@ -18,7 +18,7 @@ const without = (reason: NoToken): Observable<either.Either<NoToken, string>> =>
 
 /** Checks a password. Emits a token once, which is valid until `expiresAt`, or why there is none. */
 export const logIn = (
-  store: () => Pick<Store, 'auth'>,
+  store: () => Pick<KvStore, 'auth'>,
   { name, password }: Login,
   expiresAt: () => number,
 ): Observable<either.Either<NoToken, string>> =>

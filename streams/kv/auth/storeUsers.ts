@@ -23,15 +23,15 @@ import { type RefusalOfRange, refusalToRead } from '../../../src/kv/auth/rights.
 import { type Auth, editionOf } from '../../../src/kv/auth/state.js'
 import type { KeyRange } from '../../../src/service/key.js'
 import { refusalMessage } from '../../../src/kv/result.js'
-import type { Store } from '../../../src/kv/store.js'
+import type { KvStore } from '../../../src/kv/store.js'
 import { wallNowOf } from '../../base/time/clock.js'
 import { WatchError } from '../watchError.js'
 import { editionIn, userOf } from './tokens.js'
 
 /** Where users and roles are replicated: the store of a group, or the map of a sharded store. */
 export interface WithUsers {
-  store(): Pick<Store, 'auth'>
-  readonly store$: Observable<Pick<Store, 'auth'>>
+  store(): Pick<KvStore, 'auth'>
+  readonly store$: Observable<Pick<KvStore, 'auth'>>
   readonly raft: { readonly leader$?: Observable<unknown>; read$(read: () => true): Observable<{ readonly _tag: string }> }
 }
 

@@ -2,7 +2,7 @@ import { createHmac, timingSafeEqual } from 'node:crypto'
 import type { RequestUser } from '../../../src/kv/auth/commands.js'
 import { type Auth, editionOf } from '../../../src/kv/auth/state.js'
 import { bytesOfKey, type Key, keyOfBytes } from '../../../src/service/key.js'
-import type { Store } from '../../../src/kv/store.js'
+import type { KvStore } from '../../../src/kv/store.js'
 
 /*
  * Tokens of the users in the store. A token names a user, and a key in the store signs it. So every server can check
@@ -19,7 +19,7 @@ import type { Store } from '../../../src/kv/store.js'
 const signed = (auth: Auth, text: string): Buffer => createHmac('sha256', auth.tokenKey).update(text).digest()
 
 /** A token for a user who has shown its password. Null if the user is gone. */
-export const tokenFor = ({ auth }: Pick<Store, 'auth'>, name: Key, expiresAt: number): string | null => {
+export const tokenFor = ({ auth }: Pick<KvStore, 'auth'>, name: Key, expiresAt: number): string | null => {
   const user = auth.users.get(name)
   if (!auth.isEnabled || user === undefined) return null
   const text = [Buffer.from(bytesOfKey(name)).toString('base64url'), user.since, `e${editionOf(auth)}`, expiresAt].join('.')
@@ -27,7 +27,7 @@ export const tokenFor = ({ auth }: Pick<Store, 'auth'>, name: Key, expiresAt: nu
 }
 
 /** The user of a token; null if the token is not valid, or no longer. `now` is a wall clock, in milliseconds. */
-export const userOf = ({ auth }: Pick<Store, 'auth'>, token: string, now: number): RequestUser | null => {
+export const userOf = ({ auth }: Pick<KvStore, 'auth'>, token: string, now: number): RequestUser | null => {
   const end = token.lastIndexOf('.')
   const [name = '', since, , expiresAt] = token.slice(0, end).split('.')
   const signature = Buffer.from(token.slice(end + 1), 'base64url')

@@ -1,7 +1,7 @@
 import { BehaviorSubject } from 'rxjs'
 import type { Delivery } from '../transport.js'
 import type { ClientOptions, ClientTuning } from './options.js'
-import type { Standing } from './verdict.js'
+import type { ServerCondition } from './verdict.js'
 
 /** The most servers that are asked without a pause because others have named them. */
 const maxHints = 16
@@ -38,7 +38,7 @@ export class ServerChoice {
     return this.target$.value
   }
 
-  report(by: string, standing: Exclude<Standing, { readonly _tag: 'TakesLess' }>): number {
+  report(by: string, standing: Exclude<ServerCondition, { readonly _tag: 'TakesLess' }>): number {
     if (standing._tag === 'Leads') return this.answered()
     if (standing._tag === 'Fails') this.failed.add(by)
     return standing._tag === 'Busy' ? this.backoffMs(growthWhileBusy) : this.leave(by, standing.leader)

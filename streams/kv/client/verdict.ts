@@ -19,7 +19,7 @@ export type Verdict =
   | { readonly _tag: 'HistoryEnded' }
 
 /** The state of the server that was asked, as a delivery shows it. */
-export type Standing =
+export type ServerCondition =
   | { readonly _tag: 'Leads' }
   | { readonly _tag: 'DoesNotLead'; readonly leader: string | null; readonly why: string }
   | { readonly _tag: 'Busy'; readonly why: string }
@@ -29,7 +29,7 @@ export type Standing =
 
 export interface Judged {
   readonly verdicts: ReadonlyArray<Verdict>
-  readonly standing: Standing
+  readonly standing: ServerCondition
 }
 
 const again: Verdict = { _tag: 'Again' }
@@ -82,9 +82,9 @@ const verdictOf = (reply: KvReply): Verdict => {
   return { _tag: 'Ended', outcome: { _tag: 'Refused', refusal: reply, message: refusalMessage(reply) } }
 }
 
-const leads: Standing = { _tag: 'Leads' }
+const leads: ServerCondition = { _tag: 'Leads' }
 
-const standingOf = (reply: KvReply): Standing => {
+const standingOf = (reply: KvReply): ServerCondition => {
   switch (reply._tag) {
     case 'NotLeader':
       return { _tag: 'DoesNotLead', leader: reply.leader, why: replyMessage(reply) }

@@ -1,7 +1,7 @@
 import { type Draft, enablePatches, Immer, type Patch } from 'immer'
 
 /** The update that brings a reader from its state to the current one. */
-export type News<State> =
+export type FeedEvent<State> =
   | { readonly _tag: 'State'; readonly id: string; readonly state: State }
   | { readonly _tag: 'Patches'; readonly id: string; readonly patches: ReadonlyArray<Patch> }
 
@@ -34,7 +34,7 @@ export class Feed<State extends object> {
   }
 
   /** The news for a reader who has seen `id`, or nothing. Null if there are none. */
-  since(id: string | null): News<State> | null {
+  since(id: string | null): FeedEvent<State> | null {
     const now = `${this.name}-${this.last}`
     if (id === now) return null
     const [, name, step] = /^(\w+)-(\d+)$/.exec(id ?? '') ?? []

@@ -56,7 +56,7 @@ export interface Group {
 }
 
 /** A machine of a sharded store. */
-export interface Machine {
+export interface MachineView {
   readonly id: string
   readonly url: string | null
   readonly answers: boolean
@@ -80,5 +80,5 @@ export interface Dashboard {
   readonly shards: Shards | null
   /** All groups and machines of that map, as they answer now. */
   readonly groups: ReadonlyArray<Group>
-  readonly machines: ReadonlyArray<Machine>
+  readonly machines: ReadonlyArray<MachineView>
 }

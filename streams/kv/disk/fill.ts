@@ -8,7 +8,7 @@ import { beginLayer, putUnder, withBase } from '../../../src/kv/layers.js'
 import type { KvLimits } from '../../../src/kv/limits.js'
 import { readStore, readVersion, type SnapshotError } from '../../../src/kv/snapshot.js'
 import type { SnapshotPart } from '../../../src/kv/snapshotReading.js'
-import type { Store } from '../../../src/kv/store.js'
+import type { KvStore } from '../../../src/kv/store.js'
 import { term } from '../../../src/raft/ids.js'
 import type { SnapshotFile } from './snapshotFile.js'
 import { tablesOf } from './tables.js'
@@ -26,7 +26,7 @@ export const fill = async (
   snapshot: SnapshotFile,
   limits: Partial<KvLimits>,
   onProgress: (part: number) => void,
-): Promise<either.Either<SnapshotError, Store>> => {
+): Promise<either.Either<SnapshotError, KvStore>> => {
   const version = readVersion(snapshot)
   if (either.isLeft(version)) return version
   const reading = readStore(snapshot, version.right, limits)
@@ -55,7 +55,7 @@ const writePart = async (written: WrittenStore, { draft, hasAllKeys }: SnapshotP
   return hasAllKeys ? first : null
 }
 
-const editsAfter = ({ history, revision: last, pending }: Store, base: Base): ReadonlyArray<Edit> => {
+const editsAfter = ({ history, revision: last, pending }: KvStore, base: Base): ReadonlyArray<Edit> => {
   const edits: Edit[] = []
   for (let r = nextRevision(base.revision); r <= last; r = nextRevision(r)) edits.push(...editsAt(history, r))
   return [...edits, ...pending]

@@ -1,6 +1,6 @@
 import { nextRevision, type Revision } from '../../../src/kv/ids.js'
 import type { Key } from '../../../src/service/key.js'
-import { type Change, type KeyValue, pastSizeOf, type Write } from '../../../src/kv/keyValue.js'
+import { type KeyChange, type KeyValue, pastSizeOf, type Write } from '../../../src/kv/keyValue.js'
 import type { Pages } from '../../../src/service/timeSlices.js'
 import { changesFrom } from './checkedRows.js'
 import type { Database } from './database.js'
@@ -32,7 +32,7 @@ export class HistoryWriter {
     private readonly written: WrittenKeys,
   ) {}
 
-  changes(pages: Pages<Change>): Promise<void> {
+  changes(pages: Pages<KeyChange>): Promise<void> {
     return this.write(pages, (change) => {
       const { revision, kv, prevKv } = change
       const { keys, pastBytes } = this.sums

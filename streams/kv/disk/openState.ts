@@ -7,7 +7,7 @@ import { sizeOfChange } from '../../../src/kv/keyValue.js'
 import type { KvResult } from '../../../src/kv/result.js'
 import type { TimeSliced } from '../../../src/service/timeSlices.js'
 import { snapshotPieces } from '../../../src/kv/snapshot.js'
-import type { Store } from '../../../src/kv/store.js'
+import type { KvStore } from '../../../src/kv/store.js'
 import { logIndex, type Term } from '../../../src/raft/ids.js'
 import type { AppliedCommand, OpenStateMachine, Pieces } from '../../raft/stateMachine/durableStateMachine.js'
 import { type ApplyMsg, stateMachineFailed } from '../../raft/stateMachine/stateMachine.js'
@@ -58,7 +58,7 @@ export class OpenState implements OpenStateMachine<Uint8Array, KvResult> {
   private closing: Subscription | undefined
   private copies = 0
   private building: Promise<void> | undefined
-  private lastWritten: Store
+  private lastWritten: KvStore
   private compacting: Subscription | undefined
   private scrub: Subscription | undefined
   private readonly defragmenter: Defragmenter
@@ -68,7 +68,7 @@ export class OpenState implements OpenStateMachine<Uint8Array, KvResult> {
   private constructor(
     private readonly directory: string,
     private readonly options: KvStateOptions,
-    private readonly store$: BehaviorSubject<Store>,
+    private readonly store$: BehaviorSubject<KvStore>,
     private readonly lifetime: Lifetime,
     private readonly readers: Readers,
     private written: WrittenStore,
@@ -81,7 +81,7 @@ export class OpenState implements OpenStateMachine<Uint8Array, KvResult> {
     void this.compact()
   }
 
-  static async open(directory: string, options: KvStateOptions, store$: BehaviorSubject<Store>, lifetime: Lifetime): Promise<OpenState> {
+  static async open(directory: string, options: KvStateOptions, store$: BehaviorSubject<KvStore>, lifetime: Lifetime): Promise<OpenState> {
     let state: OpenState | undefined = undefined
     const readers = new Readers(
       () => options.scheduler.now(),
@@ -140,7 +140,7 @@ export class OpenState implements OpenStateMachine<Uint8Array, KvResult> {
   }
 
   /** A copy goes to the disk of this server, as fast as that takes it. So compactions can wait for its end. */
-  private async *copying(store: Store): AsyncGenerator<Uint8Array, void> {
+  private async *copying(store: KvStore): AsyncGenerator<Uint8Array, void> {
     const report = this.lifetime.progress('Copying the store for a follower')
     let bytes = 0
     this.copies++

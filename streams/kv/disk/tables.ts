@@ -8,7 +8,7 @@ import type { Lease } from '../../../src/kv/leaseTable.js'
 import { resultCodec } from '../../../src/kv/resultCodec.js'
 import type { RememberedAnswer, SessionCall } from '../../../src/service/sessions.js'
 import { leftCodec } from '../../../src/kv/snapshotWriting.js'
-import type { Draft, Store } from '../../../src/kv/store.js'
+import type { Draft, KvStore } from '../../../src/kv/store.js'
 import type { SortedTree } from '../../../src/service/sortedMap.js'
 import type { Used } from '../../../src/service/usedTable.js'
 import { Damage } from './damage.js'
@@ -22,7 +22,7 @@ import { readRow, takeRow } from './row.js'
 interface MemoryTable<K, V> {
   /** The first byte of its rows. It must never change. */
   readonly code: number
-  readonly of: (store: Store) => SortedTree<K, V>
+  readonly of: (store: KvStore) => SortedTree<K, V>
   readonly name: Codec<K>
   readonly value: Codec<V>
   readonly restore: (draft: Draft, name: K, value: V) => void
@@ -74,7 +74,7 @@ const tables: ReadonlyArray<MemoryTable<unknown, unknown>> = [
 
 /** The tables of a store as they are now. Later changes of the store copy what they change. */
 export type MemoryTables = ReadonlyArray<SortedTree<unknown, unknown>>
-export const tablesOf = (store: Store): MemoryTables => tables.map(({ of }) => of(store))
+export const tablesOf = (store: KvStore): MemoryTables => tables.map(({ of }) => of(store))
 
 const writer = new Writer()
 

@@ -1,7 +1,7 @@
 import { type Base, sweepsFromBytes, type Writes } from '../../../src/kv/base.js'
 import { nextRevision, type Revision, revision } from '../../../src/kv/ids.js'
 import { contains, type Key, type KeyRange } from '../../../src/service/key.js'
-import { type Change, deleteAt, type KeyValue } from '../../../src/kv/keyValue.js'
+import { type KeyChange, deleteAt, type KeyValue } from '../../../src/kv/keyValue.js'
 import type { TimeSliced, Pages } from '../../../src/service/timeSlices.js'
 import { pairsPerTimeSlice, scanning, TimeSlicedMap } from '../../../src/kv/tree.js'
 import type { Break, Rest, Visit } from '../../../src/service/sortedMap.js'
@@ -234,7 +234,7 @@ export class Versions {
     return { page, next: null }
   }
 
-  private changeIn(range: KeyRange, { key, kv }: ChangeRecord, position: Buffer): Change | null {
+  private changeIn(range: KeyRange, { key, kv }: ChangeRecord, position: Buffer): KeyChange | null {
     if (!contains(range, key)) return null
     const former = this.newest(key, before(position))
     const prevKv = former !== null && isThere(former) ? this.versionIn(former) : null

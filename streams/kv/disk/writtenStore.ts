@@ -5,7 +5,7 @@ import { nextRevision, revision, type Revision } from '../../../src/kv/ids.js'
 import { draftOver, headOf } from '../../../src/kv/head.js'
 import { beginLayer } from '../../../src/kv/layers.js'
 import type { KvLimits } from '../../../src/kv/limits.js'
-import { emptyStore, seal, type Store } from '../../../src/kv/store.js'
+import { emptyStore, seal, type KvStore } from '../../../src/kv/store.js'
 import { type Term, term } from '../../../src/raft/ids.js'
 import type { BloomFilter } from './bloomFilter.js'
 import { compact, HistoryWriter, removeAfter } from './history.js'
@@ -18,7 +18,7 @@ import { WrittenKeys } from './writtenKeys.js'
 
 /** A store as it was at some moment, and the edits that led there from the last one that was written. */
 export interface Moment {
-  readonly store: Store
+  readonly store: KvStore
   readonly tables: MemoryTables
   /** The term of the last command. */
   readonly term: Term
@@ -27,7 +27,7 @@ export interface Moment {
 
 export interface Opened {
   readonly written: WrittenStore
-  readonly store: Store
+  readonly store: KvStore
   readonly term: Term
 }
 
@@ -110,7 +110,7 @@ export class WrittenStore {
    * Removes what the store has forgotten, as far as readers allow. Moments can be written meanwhile. Gives false if
    * some of it is left.
    */
-  async compact({ compactRevision: to, alarms }: Store): Promise<boolean> {
+  async compact({ compactRevision: to, alarms }: KvStore): Promise<boolean> {
     const end = this.readers.spared(to, alarms.length > 0 ? 'alarmed' : 'usually')
     if (this.compacting !== null || end <= this.compacted) return this.compacted >= to
     this.spared = end

@@ -1,7 +1,7 @@
 import type { Caller } from '../../../src/service/caller.js'
 import { serial, type SessionId } from '../../../src/service/ids.js'
 import type { KvResult } from '../../../src/kv/result.js'
-import type { Store } from '../../../src/kv/store.js'
+import type { KvStore } from '../../../src/kv/store.js'
 
 /** The id of a write: a serial in a session. */
 export type WriteId = Extract<Caller, { readonly _tag: 'Session' }>
@@ -24,7 +24,7 @@ const maxSessions = 64
 export class OwnSessions {
   private open: ReadonlyArray<OwnSession> = []
 
-  constructor(private readonly store: () => Pick<Store, 'appliedIndex' | 'clients' | 'limits'>) {}
+  constructor(private readonly store: () => Pick<KvStore, 'appliedIndex' | 'clients' | 'limits'>) {}
 
   get isFull(): boolean {
     return this.open.length >= maxSessions

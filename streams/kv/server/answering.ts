@@ -10,7 +10,7 @@ import { readingRange, readKey } from '../../../src/kv/query.js'
 import { elsewhere, partsIn } from '../../../src/kv/shard.js'
 import type { KvResult } from '../../../src/kv/result.js'
 import { atOnce, type TimeSliced } from '../../../src/service/timeSlices.js'
-import type { Store } from '../../../src/kv/store.js'
+import type { KvStore } from '../../../src/kv/store.js'
 import { pairsPerTimeSlice } from '../../../src/kv/tree.js'
 import type { KvReply } from '../reply.js'
 
@@ -34,7 +34,7 @@ export interface PendingRead extends Pick<KvRequest, 'anyKey'> {
 /** Reads that are answered from the same store. */
 interface Batch {
   readonly reads: ReadonlyArray<PendingRead>
-  readonly state: Store
+  readonly state: KvStore
   /** The number of them that were answered. */
   answered: number
   /** The work for the next answer, if it takes several turns. */
@@ -55,7 +55,7 @@ const keysPerTurn = 4096
 export const answering = (
   { scheduler, maxRangeKeys, maxRangeBytes }: AnsweringOptions,
   settle: (read: PendingRead, reply: KvReply) => void,
-): ((reads: ReadonlyArray<PendingRead>, state: Store) => void) => {
+): ((reads: ReadonlyArray<PendingRead>, state: KvStore) => void) => {
   /** `maxReads` bounds it: each batch has a read without a reply. */
   const batches: Batch[] = []
   let turn: Subscription | undefined
@@ -119,14 +119,14 @@ export const answering = (
 }
 
 /** Why a read gets no answer from the store; null if it does. */
-const refusalOf = ({ query, history, user, hasBudget, anyKey }: PendingRead, state: Store): KvReply | null => {
+const refusalOf = ({ query, history, user, hasBudget, anyKey }: PendingRead, state: KvStore): KvReply | null => {
   if (!hasBudget()) return { _tag: 'Overloaded', limit: 'maxBatchReplyBytes' }
   if (isOther(state, history)) return { _tag: 'OtherHistory' }
   const reason = refusalFor(state, userNow(state.auth, user), query)
   return reason === null ? elsewhere(state.shard, { command: query, anyKey }) : { _tag: 'AuthRefused', reason }
 }
 
-function* rangeOf(state: Store, query: Range, maxKeys: number, maxBytes: number): TimeSliced<KvResult> {
+function* rangeOf(state: KvStore, query: Range, maxKeys: number, maxBytes: number): TimeSliced<KvResult> {
   const limit = Math.min(query.limit ?? maxKeys, maxKeys)
   const found = yield* readingRange(state, { ...query, limit }, maxBytes + limit * overheadBytes)
   if (found._tag !== 'Ranged') return found

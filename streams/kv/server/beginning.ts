@@ -5,7 +5,7 @@ import type { Key } from '../../../src/service/key.js'
 import type { KvLimits } from '../../../src/kv/limits.js'
 import { encodeRequest } from '../../../src/kv/requestCodec.js'
 import type { KvResult } from '../../../src/kv/result.js'
-import type { Store } from '../../../src/kv/store.js'
+import type { KvStore } from '../../../src/kv/store.js'
 import { versionOf } from '../../../src/kv/versions.js'
 import { repeatWhile } from '../../base/rx/repeating.js'
 import type { Proposal } from '../../raft/sinks/proposal.js'
@@ -73,7 +73,7 @@ export const beginning = ({
 /** Proposes a command until the store has what it brings. */
 const beginOnce = (
   { store, scheduler, readIndex, propose }: Pick<BeginningOptions, 'store' | 'scheduler' | 'readIndex' | 'propose'>,
-  lacks: (store: Store) => boolean,
+  lacks: (store: KvStore) => boolean,
   command: () => KvCommand,
 ): Observable<never> =>
   defer(readIndex).pipe(

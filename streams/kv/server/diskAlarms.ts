@@ -3,7 +3,7 @@ import type { SetAlarm } from '../../../src/kv/alarmCommands.js'
 import { anonymous } from '../../../src/kv/command.js'
 import { encodeRequest } from '../../../src/kv/requestCodec.js'
 import type { KvResult } from '../../../src/kv/result.js'
-import type { Store } from '../../../src/kv/store.js'
+import type { KvStore } from '../../../src/kv/store.js'
 import { versionOf } from '../../../src/kv/versions.js'
 import { present } from '../../base/rx/present.js'
 import type { Raft } from '../../raft/server/createRaft.js'
@@ -48,7 +48,7 @@ export const dueAlarms = (metrics: DiskMetrics, alarms: ReadonlyArray<string>, q
 
 export interface DiskAlarmsOptions {
   readonly raft: Pick<Raft<Uint8Array, KvResult>, 'metrics$' | 'state$' | 'propose'>
-  readonly store: () => Store
+  readonly store: () => KvStore
   /** Frees the disk space of what was deleted. */
   readonly shrink: () => Observable<unknown>
   readonly scheduler: SchedulerLike

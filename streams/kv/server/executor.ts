@@ -9,7 +9,7 @@ import { isOfDivision } from '../../../src/kv/division/commands.js'
 import { isOther } from '../../../src/kv/histories.js'
 import { decodeRequest, encodeRequest, inNameOf } from '../../../src/kv/requestCodec.js'
 import type { KvResult } from '../../../src/kv/result.js'
-import type { Store } from '../../../src/kv/store.js'
+import type { KvStore } from '../../../src/kv/store.js'
 import { versionOfRequest } from '../../../src/kv/versions.js'
 import type { Proposal, ProposalEvent } from '../../raft/sinks/proposal.js'
 import type { ReadOptions } from '../../raft/sinks/reads.js'
@@ -20,7 +20,7 @@ import type { WithLeases } from './shardLeases.js'
 export interface ExecutorOptions {
   readonly propose: (command: Uint8Array) => Proposal<KvResult>
   readonly read: Read
-  readonly store: () => Store
+  readonly store: () => KvStore
   /** Answers from the clock of the leases, on a leader. */
   readonly onClock: (command: OnClock, user: RequestUser | undefined) => Observable<KvReply>
   /** The version of commands that every server knows. It rises, and in a new cluster that takes some round trips. */

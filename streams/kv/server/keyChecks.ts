@@ -3,7 +3,7 @@ import { hashingKeys } from '../../../src/kv/keysHash.js'
 import { unreadable } from '../../../src/kv/past.js'
 import { encodeRequest } from '../../../src/kv/requestCodec.js'
 import type { TimeSliced } from '../../../src/service/timeSlices.js'
-import type { Store } from '../../../src/kv/store.js'
+import type { KvStore } from '../../../src/kv/store.js'
 import { versionOf } from '../../../src/kv/versions.js'
 import type { Advice } from '../../service/hashCheck/alarm.js'
 import { type HashChecks, hashChecks, type HashChecksOptions } from '../../service/hashCheck/hashChecks.js'
@@ -11,7 +11,7 @@ import { present } from '../../base/rx/present.js'
 import { PackedStore } from '../../../src/kv/packed/packedStore.js'
 
 export interface KeyChecksOptions extends Pick<
-  HashChecksOptions<Store>,
+  HashChecksOptions<KvStore>,
   'raft' | 'store$' | 'isRestoring' | 'takeSnapshot' | 'hashCheckMs' | 'scheduler'
 > {
   readonly group?: number
@@ -22,7 +22,7 @@ const checkVersion = versionOf({ _tag: 'CheckHashes', voters: [], members: [] })
 /** The hash checks of a key/value server. The hash is that of etcd's `HashKV`. */
 export const keyChecks = ({ group = 0, ...options }: KeyChecksOptions): HashChecks => {
   const { raft, store$ } = options
-  function* hashing(store: Store): TimeSliced<number | null> {
+  function* hashing(store: KvStore): TimeSliced<number | null> {
     const { revision } = store.hashCheck!
     if (unreadable(store, revision) !== null) return null
     for (const steps = hashingKeys(store, revision); ; yield) {
@@ -50,4 +50,4 @@ const adviceFor = (keys: string): Advice => ({
     `The ${keys} at ${servers} differ, and no majority agrees, so they are still served. Start every voter. If all run, choose the server to trust, and replace the others (docs/hash-checks.md).`,
 })
 
-const isOnDisk = ({ history: { base } }: Store): boolean => base !== null && !(base instanceof PackedStore)
+const isOnDisk = ({ history: { base } }: KvStore): boolean => base !== null && !(base instanceof PackedStore)

@@ -16,7 +16,7 @@ import type { KvRequest } from '../../../src/kv/command.js'
 import type { Key } from '../../../src/service/key.js'
 import { rootGroup } from '../../../src/kv/part.js'
 import type { KvResult } from '../../../src/kv/result.js'
-import type { Store } from '../../../src/kv/store.js'
+import type { KvStore } from '../../../src/kv/store.js'
 import type { NodeId } from '../../../src/raft/ids.js'
 import { defaultTuning } from '../../raft/server/options.js'
 import { commandVersion } from '../../../src/kv/versions.js'
@@ -77,9 +77,9 @@ export interface KvServer extends Disposing {
    * The state that this server has applied. It may be behind the leader's. It is empty until the disk was read and
    * applied.
    */
-  store(): Store
+  store(): KvStore
   /** Replays the present store. Emits a newer one after each turn that applied something or restored a snapshot. */
-  readonly store$: IterableObservable<Store>
+  readonly store$: IterableObservable<KvStore>
   /** The alarm that stands if the keys of the replicas differ (docs/hash-checks.md); else null. */
   hashAlarm(): HashAlarm | null
   /** Emits that alarm when it changes, and replays the last. Without a subscriber, an alarm is shown on the console. */
@@ -167,7 +167,7 @@ export const kvServerOver = (
     },
     { makeRaft, snapshot, checksOf: (service) => keyChecks({ ...tuned, ...service, store$, isRestoring }) },
   )
-  const store = (): Store => store$.value
+  const store = (): KvStore => store$.value
   const { requests, watches, clock, readIndex } = serving(tuned, raft, parts, checks, usersTaken, others)
   const hasMap = (prefix$ ?? usersTaken) !== undefined
   const answerPeers = peerAnswers({ raft, store, requests, hasMap, watches: watches.open, hashAlarm: checks.alarm })
@@ -210,7 +210,7 @@ export const kvServerOver = (
   }
 }
 
-const spaceOf = ({ liveBytes, limits }: Store, { usedBytes }: KvStateParts, quotaBytes: number | null) => ({
+const spaceOf = ({ liveBytes, limits }: KvStore, { usedBytes }: KvStateParts, quotaBytes: number | null) => ({
   usedBytes: usedBytes?.() ?? liveBytes,
   quotaBytes: quotaBytes ?? limits.maxLiveBytes,
 })
@@ -225,7 +225,7 @@ const serving = (
   others: Sharding['others'],
 ) => {
   const { scheduler, electionTimeoutMs = defaultTuning.electionTimeoutMs } = tuned
-  const store = (): Store => store$.value
+  const store = (): KvStore => store$.value
   const propose = (command: Uint8Array): Proposal<KvResult> => raft.propose(command)
   let leader: NodeId | null = null
   raft.leader$.subscribe((id) => (leader = id))

@@ -5,14 +5,14 @@ import type { NoteLeases } from '../../../src/kv/leaseCommands.js'
 import { copyTtlMs } from '../../../src/kv/leaseTable.js'
 import { encodeRequest } from '../../../src/kv/requestCodec.js'
 import type { KvResult } from '../../../src/kv/result.js'
-import type { Store } from '../../../src/kv/store.js'
+import type { KvStore } from '../../../src/kv/store.js'
 import type { Proposal } from '../../raft/sinks/proposal.js'
 import { asRoot, type LeaderWork } from './leaderWork.js'
 import { whileLeading } from '../../service/whileLeading.js'
 import { LeaseTimes } from './leaseTimes.js'
 
 export interface LeaseClockOptions extends LeaderWork {
-  readonly store$: Observable<Store>
+  readonly store$: Observable<KvStore>
   readonly propose: (command: Uint8Array) => Proposal<KvResult>
   /**
    * More time for every lease when this server begins to lead, or when it stood still. In that time no client could

@@ -1,10 +1,10 @@
 import type { SchedulerAction, SchedulerLike, Subscription } from 'rxjs'
 import type { LeaseId } from '../../../src/kv/ids.js'
 import { copyTtlMs, type Lease } from '../../../src/kv/leaseTable.js'
-import type { Store } from '../../../src/kv/store.js'
+import type { KvStore } from '../../../src/kv/store.js'
 
 export interface LeaseTimesOptions {
-  readonly store: () => Store
+  readonly store: () => KvStore
   readonly scheduler: SchedulerLike
   /** More time for leases that no client could renew. */
   readonly graceMs: number

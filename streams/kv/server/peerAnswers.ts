@@ -2,7 +2,7 @@ import { either } from 'fp-ts'
 import { defer, EMPTY, filter, map, type Observable, of, Subject, take } from 'rxjs'
 import type { AuthRefusal, RequestUser } from '../../../src/kv/auth/commands.js'
 import { refusalForRoot, userNow } from '../../../src/kv/auth/rights.js'
-import type { Store } from '../../../src/kv/store.js'
+import type { KvStore } from '../../../src/kv/store.js'
 import type { HashAlarm } from '../../service/hashCheck/alarm.js'
 import type { Raft } from '../../raft/server/raftServer.js'
 import { isNewsOf, type MembershipStory } from '../../raft/sinks/membershipProgress.js'
@@ -16,7 +16,7 @@ import { type ReportedStage, reportedStage } from '../reportedStage.js'
 
 export interface PeerAnswersOptions {
   readonly raft: Pick<Raft, 'changeMembership' | 'transferLeadership' | 'metrics$'>
-  readonly store: () => Store
+  readonly store: () => KvStore
   readonly requests: { submitBytes(request: Uint8Array, options: SubmitOptions): Observable<KvReply> }
   /** True in a sharded store: its map decides on the members and the leader. */
   readonly hasMap: boolean

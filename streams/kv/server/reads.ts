@@ -1,6 +1,6 @@
 import { AsyncSubject, type Observable, of, type SchedulerLike, type Subscription } from 'rxjs'
 import type { Get, KvRequest, Range } from '../../../src/kv/command.js'
-import type { Store } from '../../../src/kv/store.js'
+import type { KvStore } from '../../../src/kv/store.js'
 import type { ReadEvent } from '../../raft/sinks/reading.js'
 import type { ReadOptions } from '../../raft/sinks/reads.js'
 import { type KvReply, noHistoryYet } from '../reply.js'
@@ -8,7 +8,7 @@ import { answering, type AnsweringOptions, type PendingRead } from './answering.
 
 export interface ReadsOptions extends AnsweringOptions {
   readonly readIndex: (how: ReadOptions) => Observable<ReadEvent<unknown>>
-  readonly store: () => Store
+  readonly store: () => KvStore
   readonly scheduler: SchedulerLike
   readonly maxReads: number
 }

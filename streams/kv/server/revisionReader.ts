@@ -1,7 +1,7 @@
 import { changesAt, type History } from '../../../src/kv/history.js'
 import type { Revision } from '../../../src/kv/ids.js'
 import type { KeyRange } from '../../../src/service/key.js'
-import { type Change, sizeOfChange } from '../../../src/kv/keyValue.js'
+import { type KeyChange, sizeOfChange } from '../../../src/kv/keyValue.js'
 
 /** The most bytes that a watch reads of one revision, as an estimate of the memory. */
 const maxRevisionBytes = 512 << 20
@@ -13,8 +13,8 @@ const lockHolders = new WeakMap<object, RevisionReader>()
 
 /** Reads the changes of one revision after another for a watch. A large revision takes many calls. */
 export class RevisionReader {
-  private pages: Iterator<ReadonlyArray<Change>> | null = null
-  private changes: Change[] = []
+  private pages: Iterator<ReadonlyArray<KeyChange>> | null = null
+  private changes: KeyChange[] = []
   private bytes = 0
 
   constructor(
@@ -24,7 +24,7 @@ export class RevisionReader {
   ) {}
 
   /** The changes of revision `r`. After `Unfinished` or `Waiting`, call it again for the same revision. */
-  read(history: History, r: Revision): ReadonlyArray<Change> | 'Unfinished' | 'Waiting' | 'TooLarge' {
+  read(history: History, r: Revision): ReadonlyArray<KeyChange> | 'Unfinished' | 'Waiting' | 'TooLarge' {
     if (this.pages === null) return this.begin(changesAt(history, r, this.range)[Symbol.iterator]())
     if (this.bytes > maxRevisionBytes) return 'TooLarge'
     if (this.bytes > exclusiveFromBytes) {
@@ -46,7 +46,7 @@ export class RevisionReader {
     this.bytes = 0
   }
 
-  private begin(pages: Iterator<ReadonlyArray<Change>>): ReadonlyArray<Change> | 'Unfinished' {
+  private begin(pages: Iterator<ReadonlyArray<KeyChange>>): ReadonlyArray<KeyChange> | 'Unfinished' {
     const first = pages.next()
     if (first.done === true) return []
     const second = pages.next()
@@ -56,7 +56,7 @@ export class RevisionReader {
     return this.add(second.value)
   }
 
-  private add(page: ReadonlyArray<Change>): 'Unfinished' {
+  private add(page: ReadonlyArray<KeyChange>): 'Unfinished' {
     for (const change of page) {
       this.changes.push(change)
       this.bytes += sizeOfChange(change)

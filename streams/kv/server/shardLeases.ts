@@ -21,7 +21,7 @@ import type { LeaseId } from '../../../src/kv/ids.js'
 import { copyTtlMs } from '../../../src/kv/leaseTable.js'
 import { rootGroup } from '../../../src/kv/part.js'
 import { elsewhere, leasesIn } from '../../../src/kv/shard.js'
-import type { Store } from '../../../src/kv/store.js'
+import type { KvStore } from '../../../src/kv/store.js'
 import { atOnce } from '../../base/rx/atOnce.js'
 import { isFailure, type KvFailure, type KvReply } from '../reply.js'
 import { asRoot, type LeaderWork } from './leaderWork.js'
@@ -55,13 +55,13 @@ const asUser = ({ user }: Pick<KvRequest, 'user'>, command: KvCommand): KvReques
 
 const all = <T>(works: ReadonlyArray<Observable<T>>): Observable<ReadonlyArray<T>> => forkJoin([...works]).pipe(defaultIfEmpty([]))
 
-const isCopyIn = ({ leases: { leases } }: Store, id: LeaseId): boolean => leases.get(id)?.value.ttlMs === copyTtlMs
+const isCopyIn = ({ leases: { leases } }: KvStore, id: LeaseId): boolean => leases.get(id)?.value.ttlMs === copyTtlMs
 
 const askRoot = (others: OtherGroups, id: LeaseId): Observable<KvReply> =>
   others.ask(rootGroup, asUser({}, { _tag: 'ShowLease', id, keys: false }))
 
 /** Group 0 shows and revokes a lease with its keys in all shards. */
-export const withLeasesOfRoot = (others: OtherGroups, store: () => Store): WithLeases => {
+export const withLeasesOfRoot = (others: OtherGroups, store: () => KvStore): WithLeases => {
   const inShards = (request: KvRequest, shards = others.shards()): Observable<ReadonlyArray<KvReply>> =>
     all(shards.map((one) => others.ask(one, request)))
 
@@ -104,7 +104,7 @@ export const withLeasesOfRoot = (others: OtherGroups, store: () => Store): WithL
 }
 
 /** A shard copies the leases that a write names, before the write enters its log. A refusal would be remembered. */
-export const withLeasesOfShard = (others: OtherGroups, store: () => Store): WithLeases => {
+export const withLeasesOfShard = (others: OtherGroups, store: () => KvStore): WithLeases => {
   /** Each emits null when the log says rightly whether there is such a lease. */
   const copying = new Map<LeaseId, Observable<KvFailure | null>>()
 
@@ -144,7 +144,7 @@ export const withLeasesOfShard = (others: OtherGroups, store: () => Store): With
 }
 
 export interface CopiesOptions extends LeaderWork {
-  readonly store$: Observable<Store>
+  readonly store$: Observable<KvStore>
   readonly submit: Submit
   /** Left out: the store was restored without group 0, so its leases have ended. */
   readonly others: OtherGroups | undefined

@@ -1,7 +1,7 @@
 import type { BehaviorSubject, ObservableInput, SchedulerLike } from 'rxjs'
 import type { KvLimits } from '../../../src/kv/limits.js'
 import type { KvResult } from '../../../src/kv/result.js'
-import type { Store } from '../../../src/kv/store.js'
+import type { KvStore } from '../../../src/kv/store.js'
 import type { LogIndex } from '../../../src/raft/ids.js'
 import type { SnapshotOptions } from '../../raft/sinks/snapshotPolicy.js'
 import type { DurableStateMachine } from '../../raft/stateMachine/durableStateMachine.js'
@@ -25,7 +25,7 @@ export interface KvStateOptions {
 /** The store as a state machine, for one server. `KvStateMachine` says what the parts mean. */
 export interface KvStateParts extends Pick<SnapshotOptions, 'take' | 'check'> {
   readonly stateMachine: StateMachine<Uint8Array, KvResult> | DurableStateMachine<Uint8Array, KvResult>
-  readonly store$: BehaviorSubject<Store>
+  readonly store$: BehaviorSubject<KvStore>
   /** True while a snapshot of the leader replaces the store. */
   readonly isRestoring: () => boolean
   /**

@@ -3,7 +3,7 @@ import { applying } from '../../../src/kv/apply.js'
 import type { KvLimits } from '../../../src/kv/limits.js'
 import { needsPacking, packing } from '../../../src/kv/packed/packing.js'
 import type { KvResult } from '../../../src/kv/result.js'
-import { emptyStore, type Store } from '../../../src/kv/store.js'
+import { emptyStore, type KvStore } from '../../../src/kv/store.js'
 import type { Snapshot, StateMachine } from '../../raft/stateMachine/stateMachine.js'
 import { check, scheduler as isScheduler, whole } from '../../base/options/checks.js'
 import { withDefaults } from '../../base/options/given.js'
@@ -40,7 +40,7 @@ export interface KvStateMachine {
    * The present store. It includes every command that was answered. After a snapshot from a leader it is the restored
    * one.
    */
-  readonly store$: BehaviorSubject<Store>
+  readonly store$: BehaviorSubject<KvStore>
   /**
    * For the option `snapshots` of `createRaft`: the present store, in time slices. Emits nothing if a snapshot holds
    * all of it already.

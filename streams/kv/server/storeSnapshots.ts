@@ -2,31 +2,31 @@ import { either } from 'fp-ts'
 import { map, type Observable, type SchedulerLike } from 'rxjs'
 import type { KvLimits } from '../../../src/kv/limits.js'
 import { type SnapshotError, snapshotErrorMessage, snapshotPieces, snapshotReading } from '../../../src/kv/snapshot.js'
-import type { Store } from '../../../src/kv/store.js'
+import type { KvStore } from '../../../src/kv/store.js'
 import { type Snapshot, stateMachineFailed } from '../../raft/stateMachine/stateMachine.js'
 import { inTimeSlices } from '../../raft/stateMachine/inTimeSlices.js'
 import { type StateInPieces, streamedSnapshot, wholeSnapshot } from '../../raft/stateMachine/snapshotInPieces.js'
 
-const inPieces = (store: Store): StateInPieces => ({
+const inPieces = (store: KvStore): StateInPieces => ({
   index: store.appliedIndex,
   bytes: store.liveBytes + store.history.bytes,
   pieces: () => snapshotPieces(store),
 })
 
-export const snapshotOf = (store: Store, scheduler: SchedulerLike): Observable<Snapshot> => wholeSnapshot(inPieces(store), scheduler)
+export const snapshotOf = (store: KvStore, scheduler: SchedulerLike): Observable<Snapshot> => wholeSnapshot(inPieces(store), scheduler)
 
 /** The same for the storage of a server alone. */
-export const streamedSnapshotOf = (store: Store, scheduler: SchedulerLike): Observable<Snapshot> =>
+export const streamedSnapshotOf = (store: KvStore, scheduler: SchedulerLike): Observable<Snapshot> =>
   streamedSnapshot(inPieces(store), scheduler)
 
 /**
  * The store in a snapshot, read some hundred records a turn. It may have later commands than the snapshot says: a
  * leader whose state is on disk sends it as it is. Fails with a `StateMachineError` that says what is wrong.
  */
-export const storeOf = ({ data }: Snapshot, limits: Partial<KvLimits>, scheduler: SchedulerLike): Observable<Store> =>
+export const storeOf = ({ data }: Snapshot, limits: Partial<KvLimits>, scheduler: SchedulerLike): Observable<KvStore> =>
   inTimeSlices(scheduler, () => snapshotReading(data, limits)).pipe(
     map(
-      either.getOrElse((error: SnapshotError): Store => {
+      either.getOrElse((error: SnapshotError): KvStore => {
         throw unfit(error)
       }),
     ),

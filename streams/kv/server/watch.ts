@@ -2,8 +2,8 @@ import { EMPTY, interval, map, Observable, of, type SchedulerLike, type Subscrib
 import { visibleIn } from '../../../src/kv/division/state.js'
 import { nextRevision, type Revision, revision } from '../../../src/kv/ids.js'
 import type { KeyRange } from '../../../src/service/key.js'
-import { type Change, sizeOfChange } from '../../../src/kv/keyValue.js'
-import type { Store } from '../../../src/kv/store.js'
+import { type KeyChange, sizeOfChange } from '../../../src/kv/keyValue.js'
+import type { KvStore } from '../../../src/kv/store.js'
 import { check, having, optional, record, whole } from '../../base/options/checks.js'
 import { withDefaults } from '../../base/options/given.js'
 import { type WatchEnd, WatchError } from '../watchError.js'
@@ -14,7 +14,7 @@ export interface Changes {
   /** All changes up to and including this revision have been sent. */
   readonly revision: Revision
   /** Empty for a keep-alive, after `progressMs`. */
-  readonly changes: ReadonlyArray<Change>
+  readonly changes: ReadonlyArray<KeyChange>
 }
 
 /**
@@ -71,7 +71,7 @@ const checks = {
  * const { store$ } = kvStateMachine({ scheduler })
  * watchStore(store$, scheduler, { range: kv.everything }).subscribe(({ revision }) => console.log(revision))
  */
-export const watchStore = (store$: Observable<Store>, scheduler: SchedulerLike, options: WatchOptions): Observable<Changes> => {
+export const watchStore = (store$: Observable<KvStore>, scheduler: SchedulerLike, options: WatchOptions): Observable<Changes> => {
   const next$ = store$.pipe(map(({ revision }) => nextRevision(revision)))
   return watchFrom(options.fromRevision === undefined ? next$ : of(options.fromRevision), store$, scheduler, options)
 }
@@ -79,7 +79,7 @@ export const watchStore = (store$: Observable<Store>, scheduler: SchedulerLike, 
 /** The same, from the first revision that `first$` emits. Until then the watch emits nothing. */
 export const watchFrom = (
   first$: Observable<Revision>,
-  store$: Observable<Store>,
+  store$: Observable<KvStore>,
   scheduler: SchedulerLike,
   options: WatchOptions,
 ): Observable<Changes> => {
@@ -108,7 +108,7 @@ export const watchFrom = (
 
 /** A position in the history, which follows the store. */
 class Watch {
-  private store: Store | undefined
+  private store: KvStore | undefined
   private next: Revision | undefined
   private isPaused = false
   /** The parts that the store had given away at the last keep-alive that was not behind it. */
@@ -134,7 +134,7 @@ class Watch {
     this.schedule()
   }
 
-  see(store: Store): void {
+  see(store: KvStore): void {
     this.store = store
     this.schedule()
   }
@@ -168,7 +168,7 @@ class Watch {
     }
   }
 
-  private readOn(store: Store): void {
+  private readOn(store: KvStore): void {
     const { revision: last, history, shard } = store
     let found: ReturnType<RevisionReader['read']> = none
     for (let read = 0; this.next! <= last && read < revisionsPerTurn && !this.isPaused && !this.subscriber.closed; read++) {
@@ -187,7 +187,7 @@ class Watch {
     if (!this.subscriber.closed) this.turn ??= this.scheduler.schedule(this.read, delayMs)
   }
 
-  private deliver(changes: ReadonlyArray<Change>): void {
+  private deliver(changes: ReadonlyArray<KeyChange>): void {
     this.subscriber.next({ revision: revision(this.next! - 1), changes })
   }
 
@@ -198,15 +198,15 @@ class Watch {
 
 /** Puts the changes of several revisions together, until they have so many bytes. */
 class Joined {
-  private found: ReadonlyArray<Change>[] = []
+  private found: ReadonlyArray<KeyChange>[] = []
   private bytes = 0
 
   constructor(
     private readonly maxBytes: number,
-    private readonly deliver: (changes: ReadonlyArray<Change>) => void,
+    private readonly deliver: (changes: ReadonlyArray<KeyChange>) => void,
   ) {}
 
-  add(changes: ReadonlyArray<Change>): void {
+  add(changes: ReadonlyArray<KeyChange>): void {
     if (changes.length === 0) return
     this.found.push(changes)
     for (const change of changes) this.bytes += sizeOfChange(change)
@@ -227,4 +227,4 @@ const revisionsPerTurn = 1024
 /** A watch that waits for another one to read a large revision asks again after this time. */
 const askAgainMs = 50
 
-const none: ReadonlyArray<Change> = []
+const none: ReadonlyArray<KeyChange> = []

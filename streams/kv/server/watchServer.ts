@@ -1,14 +1,14 @@
 import { defer, filter, finalize, map, type Observable, type SchedulerLike, take, takeUntil } from 'rxjs'
 import { watchedFrom } from '../../../src/kv/division/state.js'
 import { nextRevision, type Revision } from '../../../src/kv/ids.js'
-import type { Store } from '../../../src/kv/store.js'
+import type { KvStore } from '../../../src/kv/store.js'
 import { present } from '../../base/rx/present.js'
 import { repeatAfter } from '../../base/rx/repeating.js'
 import type { ReadEvent } from '../../raft/sinks/reading.js'
 import { type Changes, watchFrom, type WatchOptions } from './watch.js'
 
 export interface PresentOptions {
-  readonly store: () => Store
+  readonly store: () => KvStore
   /** Replays the index up to which the store has everything. */
   readonly applied$: Observable<number>
   readonly readIndex: () => Observable<ReadEvent<unknown>>
@@ -16,7 +16,7 @@ export interface PresentOptions {
 }
 
 export interface WatchedServer extends PresentOptions {
-  readonly store$: Observable<Store>
+  readonly store$: Observable<KvStore>
   /** Emits when the server stops. */
   readonly stopped$: Observable<unknown>
 }

@@ -1,6 +1,6 @@
 import * as t from 'io-ts'
 import { json } from '../../raft/wire/codec.js'
-import type { Machine, Stepped } from '../service/machine.js'
+import type { ServiceStateMachine, Stepped } from '../service/machine.js'
 import { ok, refused } from '../service/messages.js'
 import { remember, type Sessions, Stamp, wasDone } from '../service/sessions.js'
 
@@ -51,7 +51,7 @@ export const kvFrom = ({ values, sessions }: SavedKv): KvState => ({ values: new
 
 const saved = json<SavedKv>()
 
-export const kvMachine: Machine<KvState, KvRequest, string> = {
+export const kvMachine: ServiceStateMachine<KvState, KvRequest, string> = {
   initial: emptyKv,
   step: kvStep,
   command: KvRequest,

@@ -6,7 +6,7 @@ import type { Reply } from './messages.js'
  * A service as a function of its log. `step` knows no clock, no random numbers and no other server, so all servers with
  * the same log have the same state.
  */
-export interface Machine<State, Command, Value> {
+export interface ServiceStateMachine<State, Command, Value> {
   readonly initial: State
   readonly step: (state: State, command: Command) => Stepped<State, Value>
   /** The commands as they come from clerks and from the log. Those of different calls differ (`Stamp`). */

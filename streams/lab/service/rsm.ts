@@ -8,7 +8,7 @@ import { make as makeRaft } from '../make.js'
 import type { Persister } from '../persister.js'
 import type { PeerEnd } from '../requestResponse.js'
 import type { LabRaft, MakeRaft } from '../rf.js'
-import type { Machine } from './machine.js'
+import type { ServiceStateMachine } from './machine.js'
 import { encodeReply, fromCaller, isFrom, jsonOf, refused, type Reply, withoutCaller } from './messages.js'
 
 /** A server of a service of the lab: it answers clerks and the other servers. */
@@ -69,7 +69,7 @@ export class Rsm<State, Command extends object, Value> implements LabKvServer {
   private readonly waiting = new Map<number, Waiting<Value>>()
 
   constructor(
-    private readonly machine: Machine<State, Command, Value>,
+    private readonly machine: ServiceStateMachine<State, Command, Value>,
     private readonly parts: RaftParts,
     private readonly options: Required<KvServerOptions>,
   ) {

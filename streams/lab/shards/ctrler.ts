@@ -2,7 +2,7 @@ import * as t from 'io-ts'
 import { json } from '../../raft/wire/codec.js'
 import type { Persister } from '../persister.js'
 import type { PeerEnd } from '../requestResponse.js'
-import type { Machine, Stepped } from '../service/machine.js'
+import type { ServiceStateMachine, Stepped } from '../service/machine.js'
 import { ok } from '../service/messages.js'
 import { type KvServerOptions, type LabKvServer, Rsm, serverOptions } from '../service/rsm.js'
 import { remember, type Sessions, Stamp, wasDone } from '../service/sessions.js'
@@ -52,7 +52,7 @@ interface Saved {
 }
 const saved = json<Saved>()
 
-export const ctrlerMachine: Machine<CtrlerState, CtrlerCommand, ShardConfig> = {
+export const ctrlerMachine: ServiceStateMachine<CtrlerState, CtrlerCommand, ShardConfig> = {
   initial: { configs: [noGroups], sessions: new Map() },
   step: ctrlerStep,
   command: CtrlerCommand,

@@ -1,7 +1,7 @@
 import * as t from 'io-ts'
 import { json } from '../../raft/wire/codec.js'
 import { emptyKv, kvFrom, KvRequest, type KvState, kvStep, SavedKv, savedKv } from '../kv/state.js'
-import type { Machine, Stepped } from '../service/machine.js'
+import type { ServiceStateMachine, Stepped } from '../service/machine.js'
 import { ok, refused } from '../service/messages.js'
 import { noGroups, shardConfig, type ShardConfig, shardOf } from './config.js'
 
@@ -131,7 +131,7 @@ export const forgetOf = ({ shard, next }: Departed): GroupCommand => ({ op: 'For
 type Saved = Omit<GroupState, 'stays'> & { readonly stays: ReadonlyArray<Omit<Stay, 'kv'> & { readonly kv: SavedKv | null }> }
 const saved = json<Saved>()
 
-export const groupMachine = (gid: number): Machine<GroupState, GroupCommand, string> => ({
+export const groupMachine = (gid: number): ServiceStateMachine<GroupState, GroupCommand, string> => ({
   initial: { config: noGroups, owners: noGroups.shards, stays: [] },
   step: groupStep(gid),
   command: GroupCommand,

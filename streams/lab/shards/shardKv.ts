@@ -19,7 +19,7 @@ import { repeatAfter } from '../../base/rx/repeating.js'
 import type { Persister } from '../persister.js'
 import type { PeerEnd } from '../requestResponse.js'
 import { GroupEnd } from '../service/groupEnd.js'
-import type { Machine } from '../service/machine.js'
+import type { ServiceStateMachine } from '../service/machine.js'
 import { type KvServerOptions, type LabKvServer, Rsm, serverOptions } from '../service/rsm.js'
 import { lookEveryMs, makeShardCtrlerClerk, type ShardCtrlerClerk } from './ctrlerClerk.js'
 import { type Departed, departed, forgetOf, type GroupCommand, groupMachine, type GroupState, installOf } from './group.js'
@@ -63,7 +63,7 @@ const handOverAll = (group: Group, makeEnd: MakeEnd, scheduler: SchedulerLike): 
 
 /** `startShardKv` with rules of its own for a group. */
 export const startShardKvWith =
-  (machineOf: (gid: number) => Machine<GroupState, GroupCommand, string>) =>
+  (machineOf: (gid: number) => ServiceStateMachine<GroupState, GroupCommand, string>) =>
   (
     servers: ReadonlyArray<PeerEnd>,
     me: number,

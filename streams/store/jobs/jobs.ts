@@ -9,7 +9,7 @@ import { randomId } from '../../service/randomId.js'
 import type { Raft } from '../../raft/server/raftServer.js'
 import { DispatchError } from '../dispatch.js'
 import type { Execute } from '../executor.js'
-import type { Replica } from '../replica.js'
+import type { ReplicaState } from '../replica.js'
 import { checkJobName, jobLog } from './log.js'
 import { isAhead, type ScheduleEvent, type ScheduleOptions, type Tick, Ticking, tunedSchedule } from './schedule.js'
 import { type Holder, Singletons, type Work } from './singleton.js'
@@ -37,7 +37,7 @@ export interface StoreJobs {
 interface Parts {
   readonly raft: Pick<Raft<never>, 'state$' | 'stopped$'>
   readonly execute: Execute
-  readonly store$: Observable<Replica>
+  readonly store$: Observable<ReplicaState>
   readonly isStopped$: BehaviorSubject<boolean>
   readonly version: number
   readonly maxPending: number

@@ -3,16 +3,16 @@ import { type JobEntry, type JobResult, maxSchedules } from '../../../src/store/
 import { InvalidOption } from '../../base/options/invalidOption.js'
 import { warn } from '../../base/warn.js'
 import type { Execute } from '../executor.js'
-import type { Replica } from '../replica.js'
+import type { ReplicaState } from '../replica.js'
 import { textOf } from '../text.js'
 
 /** Proposes an entry of a job until the log has answered. */
 export type ProposeJob = (entry: JobEntry) => Observable<JobResult>
 
 /** Older releases stop at such an entry. So it waits for the format of the log that has it. */
-export const jobLog = (execute: Execute, replica$: Observable<Replica>, ownVersion: number): ProposeJob => {
+export const jobLog = (execute: Execute, replica$: Observable<ReplicaState>, ownVersion: number): ProposeJob => {
   let hasWarned = false
-  const explain = ({ version, logFormat }: Replica): void => {
+  const explain = ({ version, logFormat }: ReplicaState): void => {
     if (hasWarned || logFormat >= 2 || version < ownVersion) return
     hasWarned = true
     warn(`A job waits, because an older release of rxraft began this store: give every server \`version: ${version + 1}\`.`)

@@ -1,5 +1,5 @@
 import type { Subscription } from 'rxjs'
-import type { Change } from '../../../src/kv/keyValue.js'
+import type { KeyChange } from '../../../src/kv/keyValue.js'
 import type { Client } from '../../kv/client/client.js'
 import { createClient } from '../../kv/client/createClient.js'
 import type { KvChanges, KvEvent } from '../../kv/client/items.js'
@@ -87,7 +87,7 @@ export class ServiceWatcher {
     this.next = revision + 1
   }
 
-  private changesAt(revision: number): ReadonlyArray<Change> {
+  private changesAt(revision: number): ReadonlyArray<KeyChange> {
     return this.options.truth.changesAt(revision).filter(({ key }) => key.startsWith(this.prefix))
   }
 
@@ -123,7 +123,7 @@ export class ServiceWatcher {
   }
 }
 
-const lineOf = ({ _tag, key, revision, kv }: Change): string => `${_tag} ${key} ${revision} ${textOf(kv) ?? ''}`
+const lineOf = ({ _tag, key, revision, kv }: KeyChange): string => `${_tag} ${key} ${revision} ${textOf(kv) ?? ''}`
 
 const lineOfEvent = (event: KvEvent, revision: number): string =>
   event._tag === 'Put'

@@ -1,6 +1,6 @@
 import { apply } from '../../../src/kv/apply.js'
 import { type Key, key, withPrefix } from '../../../src/service/key.js'
-import type { Change, KeyValue } from '../../../src/kv/keyValue.js'
+import type { KeyChange, KeyValue } from '../../../src/kv/keyValue.js'
 import type { KvResult } from '../../../src/kv/result.js'
 import { emptyStore } from '../../../src/kv/store.js'
 import { scan } from '../../../src/kv/tree.js'
@@ -8,7 +8,7 @@ import { Window } from '../checkers/window.js'
 import type { WorkloadModel } from '../simulate/workload.js'
 import { tokenIn } from './operation.js'
 
-const none: ReadonlyArray<Change> = []
+const none: ReadonlyArray<KeyChange> = []
 
 /**
  * What the log says about the store: one store that applies all that is committed, and never crashes. It remembers
@@ -16,7 +16,7 @@ const none: ReadonlyArray<Change> = []
  */
 export class Truth implements WorkloadModel<Uint8Array, KvResult> {
   private store = emptyStore()
-  private readonly revisions = new Window<ReadonlyArray<Change>>()
+  private readonly revisions = new Window<ReadonlyArray<KeyChange>>()
   private readonly versions = new Map<Key, KeyValue[]>()
   private readonly written = new Map<string, number>()
   /** A write that took effect twice, in words; null: there is none. */
@@ -34,7 +34,7 @@ export class Truth implements WorkloadModel<Uint8Array, KvResult> {
     return result
   }
 
-  private remember({ key, revision, kv }: Change): void {
+  private remember({ key, revision, kv }: KeyChange): void {
     const versions = this.versions.get(key) ?? []
     this.versions.set(key, versions)
     versions.push(kv ?? { ...versions[versions.length - 1]!, modRevision: revision, version: 0 })
@@ -70,7 +70,7 @@ export class Truth implements WorkloadModel<Uint8Array, KvResult> {
     return this.versions.get(of) ?? []
   }
 
-  changesAt(revision: number): ReadonlyArray<Change> {
+  changesAt(revision: number): ReadonlyArray<KeyChange> {
     return this.revisions.at(revision) ?? none
   }
 

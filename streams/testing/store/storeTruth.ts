@@ -1,7 +1,7 @@
 import { crc32 } from '../../../src/crc32.js'
 import { logIndex, term } from '../../../src/raft/ids.js'
 import { utf8 } from '../../raft/wire/codec.js'
-import { applyEntries, emptyReplica, type Replica, type Rules, type StoreResult } from '../../store/replica.js'
+import { applyEntries, emptyReplica, type ReplicaState, type Rules, type StoreResult } from '../../store/replica.js'
 import { Reducing, type State } from '../../store/reducing.js'
 import { textOf } from '../../store/text.js'
 import type { WorkloadModel } from '../simulate/workload.js'
@@ -29,7 +29,7 @@ export class StoreTruth implements WorkloadModel<Uint8Array, StoreResult> {
   /** The newest release that ran on any machine. */
   release = 1
   private readonly reducing = new Reducing(slices)
-  private replica: Replica = emptyReplica(this.reducing)
+  private replica: ReplicaState = emptyReplica(this.reducing)
   /** The indexes in the log where a command was reduced, by its token. */
   private readonly indexes = new Map<unknown, number[]>()
 

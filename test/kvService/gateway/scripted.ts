@@ -4,7 +4,7 @@ import type { Caller } from '../../../src/service/caller.js'
 import { revision } from '../../../src/kv/ids.js'
 import { serial, sessionId } from '../../../src/service/ids.js'
 import { key } from '../../../src/service/key.js'
-import { emptyStore, type Store } from '../../../src/kv/store.js'
+import { emptyStore, type KvStore } from '../../../src/kv/store.js'
 import { gateway, type GatewayOptions } from '../../../streams/kv/gateway/gateway.js'
 import type { TransferEnd } from '../../../streams/kv/gateway/peers.js'
 import type { KvReply } from '../../../streams/kv/reply.js'
@@ -55,7 +55,7 @@ export const scripted = (options: Partial<GatewayOptions> = {}) => {
   const attempts: Attempt<never>[] = []
   const batch$ = new Subject<ReadonlyArray<KvReply>>()
   const changes$ = new Subject<Changes>()
-  const store: Store = Object.assign(emptyStore({}), { compactRevision: revision(5) })
+  const store: KvStore = Object.assign(emptyStore({}), { compactRevision: revision(5) })
   const paused: boolean[] = []
 
   const attempt = <T>(at: string): Observable<T> =>

@@ -1,5 +1,5 @@
 import { catchError, first, map, mergeMap, type Observable, of, take, throwError, timeout, withLatestFrom } from 'rxjs'
-import type { Store } from '../../../../src/kv/store.js'
+import type { KvStore } from '../../../../src/kv/store.js'
 import { members } from '../../../../src/raft/state/configuration.js'
 import { type EtcdContext, execute, headerAt, idOf, isLearner } from '../context.js'
 import { type Call, type Method, unary } from '../grpc.js'
@@ -31,7 +31,7 @@ const disarmMs = 5_000
  * servers whose alarms have ended. `memberId`: 0 means all servers.
  */
 const disarmed = ({ server, scheduler }: EtcdContext, memberId: bigint): Observable<ReadonlyArray<string>> => {
-  const standing = ({ alarms }: Pick<Store, 'alarms'>) => alarms.filter((id) => memberId === 0n || idOf(id) === memberId)
+  const standing = ({ alarms }: Pick<KvStore, 'alarms'>) => alarms.filter((id) => memberId === 0n || idOf(id) === memberId)
   const before = standing(server.store())
   return server.store$.pipe(
     first((store) => standing(store).length === 0, null),

@@ -20,7 +20,7 @@ import type { RequestUser } from '../../../../src/kv/auth/commands.js'
 import { refusalToRead } from '../../../../src/kv/auth/rights.js'
 import { revision } from '../../../../src/kv/ids.js'
 import { bytesOfKey } from '../../../../src/service/key.js'
-import { type Change, type KeyValue, pastSizeOf, sizeOf } from '../../../../src/kv/keyValue.js'
+import { type KeyChange, type KeyValue, pastSizeOf, sizeOf } from '../../../../src/kv/keyValue.js'
 import type { Compacted } from '../../../../src/kv/result.js'
 import type { WatchRequest as GatewayWatch } from '../../../kv/gateway/watches.js'
 import { oncePerTurn } from '../../../kv/oncePerTurn.js'
@@ -241,12 +241,12 @@ const inParts = (events: ReadonlyArray<Event>): ReadonlyArray<ReadonlyArray<Even
 }
 
 /** The version before this revision. A transaction may change a key twice, and then the first change knows it. */
-const previousOf = (change: Change, all: ReadonlyArray<Change>): KeyValue | null =>
+const previousOf = (change: KeyChange, all: ReadonlyArray<KeyChange>): KeyValue | null =>
   change.prevKv?.modRevision === change.revision
     ? all.find(({ key, revision }) => key === change.key && revision === change.revision)!.prevKv
     : change.prevKv
 
-const newEvent = (change: Change, previous: KeyValue | null): Event => {
+const newEvent = (change: KeyChange, previous: KeyValue | null): Event => {
   const prevKv = previous === null ? undefined : keyValueOf(previous)
   if (change._tag === 'Put') return { type: 0, kv: keyValueOf(change.kv), prevKv }
   const { key, revision: modRevision } = change
@@ -254,12 +254,12 @@ const newEvent = (change: Change, previous: KeyValue | null): Event => {
 }
 
 /** The event of a change. `all` has the changes of its revision that the watch sees. */
-type EventOf = (change: Change, hasPrevious: boolean, all: ReadonlyArray<Change>) => Event
+type EventOf = (change: KeyChange, hasPrevious: boolean, all: ReadonlyArray<KeyChange>) => Event
 
 /** One event for all watches. */
 const sharedEvents = (scheduler: SchedulerLike): EventOf => {
-  const plain = oncePerTurn<Change, Event>(scheduler)
-  const withPrevious = oncePerTurn<Change, Event>(scheduler)
+  const plain = oncePerTurn<KeyChange, Event>(scheduler)
+  const withPrevious = oncePerTurn<KeyChange, Event>(scheduler)
   return (change, hasPrevious, all) =>
     hasPrevious ? withPrevious(change, () => newEvent(change, previousOf(change, all))) : plain(change, () => newEvent(change, null))
 }

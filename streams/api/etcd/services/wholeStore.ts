@@ -3,7 +3,7 @@ import { revision } from '../../../../src/kv/ids.js'
 import { hashingKeys } from '../../../../src/kv/keysHash.js'
 import { unreadable } from '../../../../src/kv/past.js'
 import { checkedBody, snapshotPieces } from '../../../../src/kv/snapshot.js'
-import type { Store } from '../../../../src/kv/store.js'
+import type { KvStore } from '../../../../src/kv/store.js'
 import { inTimeSlices } from '../../../raft/stateMachine/inTimeSlices.js'
 import { type EtcdContext, headerAt, statusOf } from '../context.js'
 import { type Call, type Method, streaming, unary } from '../grpc.js'
@@ -19,7 +19,7 @@ import { readingSlowly } from '../../../kv/server/defragmenting.js'
 export const wholeStore = (context: EtcdContext): Readonly<Record<string, Method>> => {
   const { server, scheduler } = context
   /** The store of this server, which asks no other: a backup matters most when the others are lost. */
-  const storeFor = (call: Call): Observable<Store> =>
+  const storeFor = (call: Call): Observable<KvStore> =>
     allowedHere(context, call, 'backup').pipe(
       mergeMap(() => server.store$),
       filter(({ historyId }) => historyId !== null),

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util'
 import type { BatchName, LogPosition } from '../../../../src/store/page/messages.js'
 import type { StoreParts } from '../../../store/parts.js'
 import type { State } from '../../../store/reducing.js'
-import type { Replica } from '../../../store/replica.js'
+import type { ReplicaState } from '../../../store/replica.js'
 import type { ReportError } from '../access.js'
 import { Feed, type Feeds, type Follower, sliceText, type SliceText } from '../feed.js'
 import type { TunedServeStore, User } from '../options.js'
@@ -31,7 +31,7 @@ export class UserViews implements Feeds<User | null> {
   private readonly byId = new Map<string | null, Set<Viewer>>()
   private readonly byFeed = new Map<Feed, Viewer>()
   private readonly readers = new Readers<Viewer>()
-  private replica: Replica
+  private replica: ReplicaState
   private hasWarned = false
   private hasWarnedOfSlice = false
 
@@ -69,7 +69,7 @@ export class UserViews implements Feeds<User | null> {
     feed.pump()
   }
 
-  update(replica: Replica): void {
+  update(replica: ReplicaState): void {
     const isReplaced = replica.changes.some(({ command }) => command === null)
     const { state: before } = this.replica
     this.replica = replica
@@ -88,7 +88,7 @@ export class UserViews implements Feeds<User | null> {
   }
 
   /** The new batches, by the viewers whose user has dispatched them. */
-  private batchesIn({ changes }: Replica): ReadonlyMap<Viewer, ReadonlyArray<BatchName>> {
+  private batchesIn({ changes }: ReplicaState): ReadonlyMap<Viewer, ReadonlyArray<BatchName>> {
     const batches = new Map<Viewer, BatchName[]>()
     changes.forEach(({ index, command, session, serial }, i) => {
       if (command === null || changes[i - 1]?.index === index) return
@@ -165,7 +165,7 @@ export class UserViews implements Feeds<User | null> {
 }
 
 /** No entry has term 0, so no ring goes on from here: a page that has a view gets it anew at each connection. */
-const placeOf = ({ appliedIndex }: Replica): LogPosition => ({ index: appliedIndex, term: 0 })
+const placeOf = ({ appliedIndex }: ReplicaState): LogPosition => ({ index: appliedIndex, term: 0 })
 
 /**
  * Two tokens of one user may give different rights. Their ends do not count. An instance of a class may hide its

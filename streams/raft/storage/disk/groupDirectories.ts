@@ -17,7 +17,7 @@ import {
   groupsDirectory,
   isOfFirstReplica,
   removedReplica,
-  type Replica,
+  type ReplicaDirectory,
   replicaDirectory,
   replicasAmong,
   stateDirectory,
@@ -188,7 +188,7 @@ const namesIn = (handles: Handles, directory: string): Observable<ReadonlyArray<
       whileReading(directory),
     )
 
-const replicasIn = (handles: Handles, directory: string): Observable<ReadonlyMap<number, Replica>> =>
+const replicasIn = (handles: Handles, directory: string): Observable<ReadonlyMap<number, ReplicaDirectory>> =>
   namesIn(handles, groupsDirectory(directory)).pipe(map(replicasAmong))
 
 const removeAll = (handles: Handles, path: string): Observable<never> =>

@@ -60,14 +60,14 @@ export const snapshotsAmong = (names: ReadonlyArray<string>): ReadonlyArray<Snap
   names.flatMap((name) => (/^\d{10,}\.snapshot$/.test(name) ? [snapshotRef(Number.parseInt(name, 10))] : []))
 
 /** The latest replica of a group. */
-export interface Replica {
+export interface ReplicaDirectory {
   readonly replica: number
   readonly isHere: boolean
 }
 
 /** The latest replica of each group, from the names in `groups/`. A replica that is being made has none of these. */
-export const replicasAmong = (names: ReadonlyArray<string>): ReadonlyMap<number, Replica> => {
-  const latest = new Map<number, Replica>()
+export const replicasAmong = (names: ReadonlyArray<string>): ReadonlyMap<number, ReplicaDirectory> => {
+  const latest = new Map<number, ReplicaDirectory>()
   for (const name of names) {
     const [, group, number, removed] = /^(\d{1,10})-(\d{1,10})(\.removed)?$/.exec(name) ?? []
     const replica = Number(number)

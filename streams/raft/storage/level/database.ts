@@ -4,7 +4,7 @@ import { resolve } from 'node:path'
 import { concatMap, defer, from, ignoreElements, Observable, switchMap, toArray } from 'rxjs'
 import { Leaving } from '../../../base/rx/leaving.js'
 import { directoryMode } from '../disk/handles.js'
-import type { Change, Range, Records } from '../records/records.js'
+import type { RecordWrite, Range, Records } from '../records/records.js'
 
 type Database = ClassicLevel<string, Uint8Array>
 type Operation = { readonly type: 'put'; readonly key: string; readonly value: Uint8Array } | { readonly type: 'del'; readonly key: string }
@@ -12,7 +12,7 @@ type Operation = { readonly type: 'put'; readonly key: string; readonly value: U
 const isWithin = (key: string, { from, to }: Range): boolean => from <= key && key < to
 
 /** LevelDB removes single keys. `stored` has those of all ranges. Of several changes to a key, the last one counts. */
-const operationsOf = (changes: ReadonlyArray<Change>, stored: ReadonlyArray<string>): Operation[] => {
+const operationsOf = (changes: ReadonlyArray<RecordWrite>, stored: ReadonlyArray<string>): Operation[] => {
   const operations = new Map<string, Operation>()
   for (const change of changes)
     if (change._tag === 'Put') operations.set(change.key, { type: 'put', key: change.key, value: change.record })

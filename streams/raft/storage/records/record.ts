@@ -5,7 +5,7 @@ import { Incarnation, LogIndex, NodeId, SnapshotRef, Term } from '../../../../sr
 import { Configuration } from '../../../../src/raft/state/configuration.js'
 import { writeU32, writeU64, Reader } from '../../wire/bytes.js'
 import { json, utf8 } from '../../wire/codec.js'
-import type { Change } from './records.js'
+import type { RecordWrite } from './records.js'
 
 /*
  * Each record is bytes:
@@ -25,7 +25,7 @@ export interface Sealed {
 
 const checksum = (key: string, bytes: Uint8Array): number => crc32(bytes.subarray(4), crc32(utf8.encode(key)))
 
-export const put = (key: string, { write, payload }: Sealed): Change => {
+export const put = (key: string, { write, payload }: Sealed): RecordWrite => {
   const record = new Uint8Array(headerBytes + payload.length)
   writeU64(write, record, 4)
   record.set(payload, headerBytes)
@@ -58,7 +58,7 @@ export type State = t.TypeOf<typeof State>
 
 const asJson = json<unknown>()
 
-export const putJson = (key: string, write: number, value: unknown): Change => put(key, { write, payload: asJson.encode(value) })
+export const putJson = (key: string, write: number, value: unknown): RecordWrite => put(key, { write, payload: asJson.encode(value) })
 
 /** The JSON value at `key`, if `codec` knows it; else null. */
 export const unsealJson = <A>(

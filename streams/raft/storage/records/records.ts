@@ -10,7 +10,7 @@ export interface Records {
   /** The records of a range, in order. */
   within(range: Range): Observable<ReadonlyArray<unknown>>
   /** Makes all changes, one after another, or none. Completes when they would survive a power loss. */
-  change(changes: ReadonlyArray<Change>): Observable<never>
+  change(changes: ReadonlyArray<RecordWrite>): Observable<never>
 }
 
 /** The keys from `from` on and before `to`. */
@@ -19,10 +19,10 @@ export interface Range {
   readonly to: string
 }
 
-export type Change =
+export type RecordWrite =
   { readonly _tag: 'Put'; readonly key: string; readonly record: Uint8Array } | { readonly _tag: 'Remove'; readonly range: Range }
 
-export const remove = (range: Range): Change => ({ _tag: 'Remove', range })
+export const remove = (range: Range): RecordWrite => ({ _tag: 'Remove', range })
 
 /*
  * The keys of a server: `state`, `runs`, an entry of the log by its index, and a piece of a snapshot by its ref and

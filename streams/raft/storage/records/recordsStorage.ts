@@ -12,7 +12,7 @@ import type { OpenStorage, Storage, StorageError } from '../storage.js'
 import { damagedIn, isStorageError } from './errors.js'
 import { Pieces } from './pieces.js'
 import { put, putJson, type State } from './record.js'
-import { type Change, entries, entryKey, type Records, remove, snapshots } from './records.js'
+import { type RecordWrite, entries, entryKey, type Records, remove, snapshots } from './records.js'
 import { emptyState, type Found, recover } from './recovery.js'
 
 /** A database that can hold the state of a server. */
@@ -129,7 +129,7 @@ class OpenRecords {
   }
 }
 
-const changesOf = ({ snapshot, truncateFrom, firstIndex, entries: added }: Write, write: number): ReadonlyArray<Change> => [
+const changesOf = ({ snapshot, truncateFrom, firstIndex, entries: added }: Write, write: number): ReadonlyArray<RecordWrite> => [
   ...(snapshot === null ? [] : [remove(snapshot.keepsSuffix ? entries(0, snapshot.base.index + 1) : entries(0))]),
   ...(truncateFrom === null ? [] : [remove(entries(truncateFrom))]),
   ...added.map((entry, i) => {

@@ -1,6 +1,6 @@
 import type { BatchId, Restored } from '../../../../src/store/outbox.js'
 import { Unanswered } from '../../../raft/storage/indexedDb/browser.js'
-import { type Change, type Records, remove } from '../../../raft/storage/records/records.js'
+import { type RecordWrite, type Records, remove } from '../../../raft/storage/records/records.js'
 import type { Pending } from '../../outbox.js'
 import { commandKey, commandsOf, put, removeKey, tabKey, write } from './database.js'
 
@@ -78,7 +78,7 @@ export class CommandRecords {
     }
   }
 
-  private async put(records: Records, commands: ReadonlyArray<Pending>, others: ReadonlyArray<Change>): Promise<void> {
+  private async put(records: Records, commands: ReadonlyArray<Pending>, others: ReadonlyArray<RecordWrite>): Promise<void> {
     for (const command of commands) if (!this.keys.has(command)) this.keys.set(command, commandKey(this.tab, this.count++))
     const written = commands.map((command) => [command, this.wanted.get(command) ?? null] as const)
     const puts = written.map(([command, batch]) => put(this.keys.get(command)!, { text: command.text, batch }))

@@ -10,7 +10,7 @@ import {
   timer,
 } from 'rxjs'
 import { connected, Unanswered } from '../../../raft/storage/indexedDb/browser.js'
-import { type Change, type Range, type Records, remove } from '../../../raft/storage/records/records.js'
+import { type RecordWrite, type Range, type Records, remove } from '../../../raft/storage/records/records.js'
 import { utf8 } from '../../../raft/wire/codec.js'
 import { isBytes } from '../../../../src/store/plain.js'
 import { stateTextOf } from '../../text.js'
@@ -71,14 +71,14 @@ export const tabKey = (tab: string): string => `tab ${tab}`
 export const commandsOf = (tab: string): Range => beginningWith(`command ${tab} `)
 export const commandKey = (tab: string, number: number): string => `command ${tab} ${String(number).padStart(16, '0')}`
 
-export const put = (key: string, value: unknown): Change => ({ _tag: 'Put', key, record: utf8.encode(stateTextOf(value)) })
-export const removeKey = (key: string): Change => remove({ from: key, to: `${key} ` })
+export const put = (key: string, value: unknown): RecordWrite => ({ _tag: 'Put', key, record: utf8.encode(stateTextOf(value)) })
+export const removeKey = (key: string): RecordWrite => remove({ from: key, to: `${key} ` })
 
 /** Null if there is no record, or one of another form. */
 export const valueIn = <T>(codec: t.Type<T, unknown>, record: unknown): T | null =>
   isBytes(record) ? messageIn(codec, utf8.decode(record)) : null
 
-export const write = (records: Records, changes: ReadonlyArray<Change>): Promise<unknown> =>
+export const write = (records: Records, changes: ReadonlyArray<RecordWrite>): Promise<unknown> =>
   lastValueFrom(records.change(changes), { defaultValue: null })
 
 /** How long the database may take to answer. A transaction has one more millisecond for each change. */

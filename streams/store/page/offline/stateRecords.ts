@@ -1,7 +1,7 @@
 import { freeze } from 'immer'
 import { concatMap, defer, firstValueFrom, map, retry, type SchedulerLike, timer } from 'rxjs'
 import { locked } from '../../../base/browser/locks.js'
-import { type Change, type Records, remove } from '../../../raft/storage/records/records.js'
+import { type RecordWrite, type Records, remove } from '../../../raft/storage/records/records.js'
 import type { Reducing, State } from '../../reducing.js'
 import { inside, isTable, partAt, type PlacedTable, tablesIn, withPartAt, withTables } from '../../table/inside.js'
 import type { PageState } from '../pageState.js'
@@ -85,7 +85,7 @@ export class StateRecords {
 }
 
 /** The writes that bring the rows of a table from the state `before`, or from none. */
-const changedRows = ({ path, table }: PlacedTable, before: State | null): ReadonlyArray<Change> => {
+const changedRows = ({ path, table }: PlacedTable, before: State | null): ReadonlyArray<RecordWrite> => {
   const former = partAt(before, path)
   const changes = isTable(former) ? table[inside].changesSince(former, Infinity)! : null
   const rows =

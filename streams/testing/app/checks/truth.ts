@@ -3,7 +3,7 @@ import type { Store } from '../../../store/createStore.js'
 import { partsOfStore } from '../../../store/parts.js'
 import { applyPatches } from '../../../store/patched.js'
 import { declined, Reducing, type State } from '../../../store/reducing.js'
-import { digestOf, type Replica } from '../../../store/replica.js'
+import { digestOf, type ReplicaState } from '../../../store/replica.js'
 import { stateTextOf } from '../../../store/text.js'
 import type { AnyApp } from '../application.js'
 import { commandText, stateText, type Story } from '../story.js'
@@ -85,7 +85,7 @@ export class Truth {
     }
   }
 
-  private applied(id: string, before: Replica, after: Replica): void {
+  private applied(id: string, before: ReplicaState, after: ReplicaState): void {
     const { history } = this
     const { changes, appliedIndex } = after
     const known = history.appliedIndex

@@ -11,7 +11,7 @@ import { oneOf, whole } from '../../simulate/random.js'
 import type { AnyApp } from '../application.js'
 import { Truth } from '../checks/truth.js'
 import { type Process, randomFor, type Run } from '../runtime/process.js'
-import { Machine, type Running } from './machine.js'
+import { AppMachine, type Running } from './machine.js'
 
 /** The time without faults after which the cluster must have done what is awaited. */
 export const patienceMs = 120_000
@@ -22,8 +22,8 @@ const quietMs = 12
 const requestMs = { min: 1, max: 20 }
 
 /** The machines of an application, and their network. */
-export class Cluster implements Target<Machine> {
-  readonly machines: Machine[] = []
+export class Cluster implements Target<AppMachine> {
+  readonly machines: AppMachine[] = []
   readonly network: MemoryNetwork
   readonly conditions: Target['conditions']
   readonly observer = { unreachable: 0 }
@@ -49,20 +49,20 @@ export class Cluster implements Target<Machine> {
     this.restWhenIdle()
   }
 
-  get servers(): ReadonlyArray<Machine> {
+  get servers(): ReadonlyArray<AppMachine> {
     return this.machines.filter(({ isInUse }) => isInUse)
   }
 
   /** Takes a further machine into use: one that was used before, or a new one. */
-  add(): Machine {
+  add(): AppMachine {
     const { machines, app } = this
     const [id, release] = [nameOf(machines.length + 1), machines[0]?.release ?? app.previous ?? app]
-    const machine = machines.find(({ isInUse }) => !isInUse) ?? new Machine(id, id, release, this)
+    const machine = machines.find(({ isInUse }) => !isInUse) ?? new AppMachine(id, id, release, this)
     if (!machines.includes(machine)) machines.push(machine)
     return Object.assign(machine, { isInUse: true, release })
   }
 
-  leader(): Machine | null {
+  leader(): AppMachine | null {
     const { servers } = this
     const newest = newestLeader(servers.flatMap(({ server }) => server ?? []))
     return servers.find(({ id }) => id === newest?.id) ?? null

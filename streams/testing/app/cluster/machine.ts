@@ -39,7 +39,7 @@ interface Surroundings {
 const restartMs = 100
 
 /** A host with its disk and its clock, and a supervisor that starts its replica again. */
-export class Machine implements TargetMachine {
+export class AppMachine implements TargetMachine {
   readonly calmWriteMs = { min: 1, max: 4 }
   readonly gate: Gate
   readonly disk: FaultyDisk

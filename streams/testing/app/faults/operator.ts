@@ -4,7 +4,7 @@ import { storeContents } from '../../../open/backup/contents.js'
 import { oneRunning } from '../../simulate/faults/processes.js'
 import { oneOf, some, whole } from '../../simulate/random.js'
 import type { Cluster } from '../cluster/cluster.js'
-import { Machine } from '../cluster/machine.js'
+import { AppMachine } from '../cluster/machine.js'
 import { founders, type SimulatedReplica } from '../cluster/replica.js'
 import { copyOf, recoveredVolume, restoredVolume, type Volume } from '../cluster/volume.js'
 import type { StoreFault } from './fault.js'
@@ -16,21 +16,26 @@ type Act = StoreFault['act']
 const tell = ({ run }: Cluster, what: string): void => run.story.tell('operator', what)
 
 /** The result of a call at a replica; null if it fails, or if the replica dies. */
-const ask = <T>({ running }: Machine, call: (store: SimulatedReplica) => Promise<T>): Promise<T | null> =>
+const ask = <T>({ running }: AppMachine, call: (store: SimulatedReplica) => Promise<T>): Promise<T | null> =>
   new Promise((resolve) => {
     if (running === null) return resolve(null)
     running.process.lifetime.add(() => resolve(null))
     running.process.after(0, () => void call(running.store).then(resolve, () => resolve(null)))
   })
 
-const close = async (cluster: Cluster, machine: Machine, downMs: number): Promise<void> => {
+const close = async (cluster: Cluster, machine: AppMachine, downMs: number): Promise<void> => {
   const { running } = machine
   machine.close(downMs)
   await cluster.waitFor(() => (running?.process.isAlive === true ? [`\`close()\` does not end at ${machine.id}.`] : []))
 }
 
 /** Takes the next machine as soon as all are ready. */
-const oneByOne = async (cluster: Cluster, random: () => number, change: (machine: Machine) => unknown, count = Infinity): Promise<true> => {
+const oneByOne = async (
+  cluster: Cluster,
+  random: () => number,
+  change: (machine: AppMachine) => unknown,
+  count = Infinity,
+): Promise<true> => {
   for (const machine of some(random, cluster.servers, count)) {
     await cluster.allReady()
     await change(machine)
@@ -63,7 +68,7 @@ const deploy: Act = async ({ cluster }, random) => {
 const replacing =
   (count: number): Act =>
   ({ cluster }, random) => {
-    const replace = (machine: Machine): void => {
+    const replace = (machine: AppMachine): void => {
       tell(cluster, `gives ${machine.id} an empty volume`)
       machine.wipe()
     }
@@ -87,7 +92,7 @@ const scale: Act = async ({ cluster }) => {
     machine.isInUse = false
     await close(cluster, machine, 0)
   }
-  const isDemoted = ({ id }: Machine): boolean =>
+  const isDemoted = ({ id }: AppMachine): boolean =>
     cluster.servers.every(({ running, server }) => server !== null && !running!.store.health().voters.includes(id))
   await cluster.waitFor(() => further.flatMap((machine) => (isDemoted(machine) ? [] : `${machine.id} is stopped, and still votes.`)))
   await cluster.allReady()
@@ -126,7 +131,7 @@ const clone: Act = async ({ cluster }, random, forMs) => {
     random,
     cluster.servers.filter((machine) => machine !== cluster.leader()),
   )
-  const copy = new Machine(nodeId(`${original.id}-copy`), original.name, original.release, cluster)
+  const copy = new AppMachine(nodeId(`${original.id}-copy`), original.name, original.release, cluster)
   Object.assign(copy, { volume: copyOf(original.volume), isInUse: false })
   const lastIndex = (): number => original.server?.log.lastIndex ?? 0
   const copiedAt = lastIndex()
@@ -134,7 +139,7 @@ const clone: Act = async ({ cluster }, random, forMs) => {
   await operator.sleep(500)
   tell(cluster, `starts a second ${original.id} on an older copy of its volume`)
   copy.start()
-  const namesCopy = ({ server }: Machine): boolean =>
+  const namesCopy = ({ server }: AppMachine): boolean =>
     server !== null && membersOf(server.log.configuration).some(({ peerAddress }) => peerAddress?.host === copy.id)
   if (await operator.until(() => cluster.servers.some(namesCopy), forMs))
     run.story.fail('members', `The copy has taken the address of ${original.id}.`)
@@ -143,7 +148,7 @@ const clone: Act = async ({ cluster }, random, forMs) => {
 }
 
 /** All replicas stop. One founder gets the volume, and the others start empty. */
-const beginHistory = async (cluster: Cluster, founder: Machine, volume: Volume): Promise<true> => {
+const beginHistory = async (cluster: Cluster, founder: AppMachine, volume: Volume): Promise<true> => {
   for (const machine of cluster.machines) machine.wipe()
   founder.volume = volume
   cluster.truth.beginHistory()
