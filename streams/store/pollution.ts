@@ -8,9 +8,7 @@ const shared: ReadonlyArray<object> = [Object.prototype, Array.prototype, Object
 /** Runs a reducer, and takes back the properties that it has added to these objects. Then it throws, if `mayThrow`. */
 export const withoutPollution = <T>(reduce: () => T, mayThrow: boolean): T => {
   const before = shared.map((object) => Object.keys(object))
-  const cleanUp = (): number =>
-    shared.flatMap((object, i) => Object.keys(object).filter((key) => !before[i]!.includes(key) && Reflect.deleteProperty(object, key)))
-      .length
+  const cleanUp = (): number => shared.reduce((sum: number, object, i) => sum + removeAdded(object, before[i]!), 0)
   let result: T
   try {
     result = reduce()
@@ -21,5 +19,9 @@ export const withoutPollution = <T>(reduce: () => T, mayThrow: boolean): T => {
   if (cleanUp() > 0 && mayThrow) throw new Error(polluted)
   return result
 }
+
+/** Returns the number of properties that it has removed. */
+const removeAdded = (object: object, before: ReadonlyArray<string>): number =>
+  Object.keys(object).filter((key) => !before.includes(key) && Reflect.deleteProperty(object, key)).length
 
 const polluted = 'The reducer wrote to a prototype, through an id such as __proto__. Keep ids that users choose in a table.'

@@ -24,10 +24,10 @@ export const copyOfBytes = (bytes: Uint8Array, isBuffer = NodeBuffer?.isBuffer(b
 }
 
 /** The JSON of a plain value. All bytes in it come back as a `Uint8Array`, and all objects with a prototype. */
-export const textOf = (value: unknown): string => JSON.stringify(value, replaceAll)
+export const textOf = (value: unknown): string => JSON.stringify(value, needsNoMark(value) ? undefined : replaceAll)
 
 /** The JSON of a state, or of a part of it. It comes back as it is, but for its tables. */
-export const stateTextOf = (value: unknown): string => JSON.stringify(value, replaceInState)
+export const stateTextOf = (value: unknown): string => JSON.stringify(value, needsNoMark(value) ? undefined : replaceInState)
 
 /** That JSON as an older release reads it. Inside of a JSON string each quote has a backslash, so no string matches. */
 export const withoutBareMarks = (json: string): string => json.replace(/,"\$bare":true|(?<=\{)"\$bare":true,?/g, '')
@@ -111,6 +111,15 @@ export function* joined(pieces: Iterable<string>): Generator<string, void> {
 }
 
 const escaped = (key: string): string => (key.startsWith('$') ? `$${key}` : key)
+
+/** True if a value surely has nothing that a replacer would change. Without one, JSON is several times as fast. */
+const needsNoMark = (value: unknown, levels = 8): boolean => {
+  if (typeof value !== 'object' || value === null) return typeof value !== 'function'
+  if (levels === 0 || 'toJSON' in value) return false
+  if (Array.isArray(value)) return value.every((item) => needsNoMark(item, levels - 1))
+  if (Object.getPrototypeOf(value) !== Object.prototype) return false
+  return Object.keys(value).every((key) => !key.startsWith('$') && needsNoMark(Reflect.get(value, key), levels - 1))
+}
 
 /** JSON has asked the `toJSON` of a value already, which a `Buffer` has. So look at the value itself. */
 const replacer = (isState: boolean) =>

@@ -50,11 +50,13 @@ export const headOfEntry = (entry: string): string => entry.slice(entry.lastInde
 
 /** The contents with this JSON as the row of this head, or without that row. The same if nothing changes. */
 export const withRow = (contents: Contents, head: string, json: string | undefined): Contents => {
-  const [before, after] = [lineAt(contents.rows, head), json === undefined ? undefined : `${head}${json}\n`]
+  const before = lineAt(contents.rows, head)
+  const after = json === undefined ? undefined : `${head}${json}\n`
   if (before === after) return contents
   const { indexes, bytes } = contents.counted
   const isIndexed = indexes.length > 0 || contents.indexes.some(({ entries }) => entries !== null)
-  const [former, next] = [before, after].map((line) => (isIndexed && line !== undefined ? parsed(line) : undefined))
+  const former = isIndexed && before !== undefined ? parsed(before) : undefined
+  const next: unknown = isIndexed && json !== undefined ? JSON.parse(json) : undefined
   return {
     rows: withLine(contents.rows, head, after),
     rowBytes: contents.rowBytes - bytesOfLine(before) + bytesOfLine(after),
@@ -123,11 +125,19 @@ const parsed = (line: string): unknown => JSON.parse(jsonOfLine(line))
 
 const reindexed = (index: Index, head: string, former: unknown, next: unknown): Index => {
   if (index.entries === null || index.fields.every((field) => valueAt(former, field) === valueAt(next, field))) return index
-  const [before, after] = [new Set(entriesOf(index.fields, head, former)), new Set(entriesOf(index.fields, head, next))]
+  const before = entriesOf(index.fields, head, former)
+  const after = entriesOf(index.fields, head, next)
   let { entries } = index
-  for (const entry of before) if (!after.has(entry)) entries = withLine(entries, entry.slice(0, -1))
-  for (const entry of after) if (!before.has(entry)) entries = withLine(entries, entry.slice(0, -1), entry)
-  return entries === index.entries ? index : { ...index, entries }
+  for (const entry of without(before, after)) entries = withLine(entries, entry.slice(0, -1))
+  for (const entry of without(after, before)) entries = withLine(entries, entry.slice(0, -1), entry)
+  return entries === index.entries ? index : { name: index.name, fields: index.fields, entries }
+}
+
+/** Most rows have one entry in an index, and need no set. */
+const without = (entries: ReadonlyArray<string>, others: ReadonlyArray<string>): ReadonlyArray<string> => {
+  if (others.length <= 1) return entries.filter((entry) => entry !== others[0])
+  const known = new Set(others)
+  return entries.filter((entry) => !known.has(entry))
 }
 
 const bytesInIndexes = (indexes: ReadonlyArray<Fields>, line: string | undefined, row: unknown): number =>

@@ -119,22 +119,34 @@ const endOf = (text: string, start: number): number => text.indexOf('\n', start)
 
 /** The start of the first line that is not below `bound`. */
 const offsetOf = (text: string, bound: string): number => {
-  let [low, high] = [0, text.length]
+  let low = 0
+  let high = text.length
   while (low < high) {
     const next = endOf(text, (low + high) >> 1)
     const start = next < high ? next : low
-    if (text.slice(start) < bound) low = endOf(text, start)
+    if (isBelow(text, start, bound)) low = endOf(text, start)
     else high = start
   }
   return low
 }
 
+/** `text.slice(start) < bound`. An engine compares a slice on its slow path. */
+const isBelow = (text: string, start: number, bound: string): boolean => {
+  const length = Math.min(text.length - start, bound.length)
+  for (let i = 0; i < length; i++) {
+    const difference = text.charCodeAt(start + i) - bound.charCodeAt(i)
+    if (difference !== 0) return difference < 0
+  }
+  return length < bound.length
+}
+
 /** The last child that begins below `bound`, or else the first. */
 const childBelow = (children: ReadonlyArray<Lines>, bound: string): number => {
-  let [low, high] = [0, children.length - 1]
+  let low = 0
+  let high = children.length - 1
   while (low < high) {
     const middle = (low + high + 1) >> 1
-    if (children[middle]!.text < bound) low = middle
+    if (isBelow(children[middle]!.text, 0, bound)) low = middle
     else high = middle - 1
   }
   return low

@@ -48,9 +48,10 @@ const hexDigits = '0123456789abcdef'
 const digitsOf = (value: number): string => {
   float.setFloat64(0, value + 0) // -0 becomes 0.
   let digits = ''
-  for (let i = 0; i < 8; i++) {
-    const byte = float.getUint8(i) ^ (value < 0 ? 0xff : i === 0 ? 0x80 : 0)
-    digits += hexDigits[byte >> 4]! + hexDigits[byte & 0xf]!
+  for (let i = 15; i >= 0; i--) {
+    const byte = float.getUint8(i >> 1) ^ (value < 0 ? 0xff : i < 2 ? 0x80 : 0)
+    const digit = i % 2 === 0 ? byte >> 4 : byte & 0xf
+    if (digit !== 0 || digits !== '') digits = hexDigits[digit]! + digits // Zeros at the end are left out.
   }
-  return digits.replace(/0+$/, '')
+  return digits
 }

@@ -1,4 +1,4 @@
-import { current, freeze, isDraftable } from 'immer'
+import { freeze, isDraftable } from 'immer'
 import { atOnce } from '../../../src/service/timeSlices.js'
 import { bytesOfText, stateIsFull } from '../../../src/store/size.js'
 import { bytesOfContents, type Contents, counting, indexing, noContents, withIndexes, withRow } from '../../../src/store/table/contents.js'
@@ -7,6 +7,7 @@ import { lineAt } from '../../../src/store/table/lines.js'
 import { headOfLine, keyOfHead } from '../../../src/store/table/order.js'
 import type { TableRun } from './inside.js'
 import { Searchable } from './reads.js'
+import { draftRow, type RowDraft } from './rowDraft.js'
 import { headOf, jsonOfRow, rowOfLine } from './rowText.js'
 
 /** The most rows of a table that one command may read or write. It is part of the log's format. */
@@ -17,8 +18,7 @@ const maxEntryFactor = 64
 
 /** A row that a reducer has in its hands. */
 type OpenRow =
-  /** `row` is the draft, behind a proxy that notes each use. */
-  | { readonly _tag: 'Drafted'; readonly row: unknown; readonly draft: object; readonly base: object }
+  | ({ readonly _tag: 'Drafted' } & RowDraft)
   /** The reducer has set it, or it is a value that has no draft. */
   | { readonly _tag: 'Given'; readonly row: unknown }
   | { readonly _tag: 'Deleted'; readonly row?: undefined }
@@ -100,9 +100,8 @@ export class DraftedTable extends Searchable {
     if (line === undefined) return undefined
     const base = rowOfLine(line)
     if (!isDraftable(base)) return base
-    const draft = this.#run.immer.createDraft(base as object)
-    const row = noting(draft, () => this.#used.add(head))
-    return this.#hold(head, { _tag: 'Drafted', row, draft, base: base as object }).row
+    const { row, changed } = draftRow(this.#run.immer, base as object, () => this.#used.add(head))
+    return this.#hold(head, { _tag: 'Drafted', row, changed }).row
   }
 
   #hold(head: string, open: OpenRow): OpenRow {
@@ -115,8 +114,8 @@ export class DraftedTable extends Searchable {
   #writeOpen(head: string, open: OpenRow | undefined): void {
     if (open === undefined) return
     if (open._tag === 'Deleted') return void (this.#contents = withRow(this.#contents, head, undefined))
-    const row = open._tag === 'Given' ? open.row : current(open.draft)
-    if (open._tag === 'Given' || row !== open.base) this.#write(head, row)
+    const row = open._tag === 'Given' ? open.row : open.changed()
+    if (open._tag === 'Given' || row !== undefined) this.#write(head, row)
   }
 
   #write(head: string, row: unknown): void {
@@ -144,11 +143,3 @@ export class DraftedTable extends Searchable {
     if (sum > this.#run.maxGrowth) throw new Error(stateIsFull)
   }
 }
-
-/** The same draft. It calls `note` at each use, because immer does not tell when a draft changes. */
-const noting = (draft: object, note: () => void): object =>
-  new Proxy(draft, {
-    get: (_, key): unknown => (note(), Reflect.get(draft, key)),
-    set: (_, key, value) => (note(), Reflect.set(draft, key, value)),
-    deleteProperty: (_, key) => (note(), Reflect.deleteProperty(draft, key)),
-  })
