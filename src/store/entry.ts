@@ -19,7 +19,7 @@ export interface LoggedCommand extends StoreCommand {
  * The newest format of a store's log. An entry is reduced by the rules of the format that was in force at its index.
  *
  *  - Format 2 brought users, answers and jobs. It comes in force with `Begin` or `Raise`.
- *  - Format 3 brought tables, the limit of size, objects without a prototype, and the full check of depth. It comes in
+ *  - Format 3 brought tables, the limit of size, `now`, objects without a prototype, and the full check of depth. It comes in
  *    force with `Begin` or `Format`, once the cluster's version says that all members know it.
  */
 export const newestLogFormat = 3
@@ -39,7 +39,7 @@ export const Reduce = t.type({ _tag: t.literal('Reduce'), session: t.number, ser
 /**
  * `Reduce` as the log holds it. With users it has a tag of its own, at which an older release stops: it would ignore
  * them, and reach another state. A schema may give another payload at each retry, so `hash` then names the batch as it
- * was before its schemas ran.
+ * was before its schemas ran. `now` is the time at the server that proposed it.
  */
 const LoggedReduce = t.intersection([
   t.type({
@@ -47,7 +47,7 @@ const LoggedReduce = t.intersection([
     _tag: t.keyof({ Reduce: null, ReduceWithUsers: null }),
     commands: t.array(t.intersection([Command, t.partial({ user: t.string })])),
   }),
-  t.partial({ hash: t.number }),
+  t.partial({ hash: t.number, now: t.number }),
 ])
 export type LoggedReduce = t.TypeOf<typeof LoggedReduce>
 

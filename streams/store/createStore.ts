@@ -9,6 +9,7 @@ import type { ChangesOptions } from '../raft/server/changes.js'
 import { createRaft } from '../raft/server/createRaft.js'
 import { defaultTuning } from '../raft/server/options.js'
 import type { Raft, StopReason } from '../raft/server/createRaft.js'
+import { wallNowOf } from '../base/time/clock.js'
 import { warn } from '../base/warn.js'
 import { executor } from './executor.js'
 import { checkUser } from './batch.js'
@@ -24,6 +25,7 @@ import { Reducing } from './reducing.js'
 import { isReduced, type StoreResult } from './replica.js'
 import type { AnySlice, Command, CommandTypeOf, StateOf } from './slice.js'
 import { streamedSnapshotOf } from './snapshots.js'
+import { stamped } from './stamp.js'
 import { stateChecks } from './stateChecks.js'
 import { upkeep } from './upkeep.js'
 import { type Views, viewsOf } from './views.js'
@@ -121,7 +123,10 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
   const { stopped$ } = raft
   const { served$, isStopped$ } = checks
   const readIndex = machine.readIndexOf(raft)
-  const execute = executor((bytes) => raft.propose(bytes), scheduler)
+  const wallNow = wallNowOf(scheduler)
+  // An older release would take a retry with another stamp for another batch.
+  const stamp = (entry: string): string => (store$.value.logFormat >= 3 ? stamped(entry, wallNow()) : entry)
+  const execute = executor((bytes) => raft.propose(bytes), scheduler, stamp)
   const { jobs, resign } = jobsOf({ ...tuned, raft, execute, store$, isStopped$ })
   const close = (): Observable<StopReason> => {
     resign()
@@ -130,7 +135,7 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
   const limits = { maxPending: tuned.maxPending, maxCommandBytes: () => maxCommandBytes }
   const outbox = new Outbox({ ...limits, execute, replica$: store$, isReduced, reducing, scheduler })
   stopped$.subscribe((reason) => outbox.stop('message' in reason ? reason.message : undefined))
-  const views = viewsOf({ store$: served$, stopped$, outbox, reducing, maxHistory }) as Views<StateOf<Slices>>
+  const views = viewsOf({ store$: served$, stopped$, outbox, reducing, scheduler, maxHistory }) as Views<StateOf<Slices>>
   const upkeep$ = upkeep({ ...tuned, raft, replica: () => store$.value, reducing, maxCommandBytes, firstLimit: firstLimitOf(heapBytes) })
   let keeping: Subscription | undefined
   let warning: Subscription | undefined

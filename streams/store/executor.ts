@@ -19,16 +19,15 @@ export type Execute<R = StoreResult> = (entry: string, track?: (mayBeApplied: bo
 /** Between two tries, while there is no leader. */
 export const retryMs = 50
 
-/** Proposes an entry until the log has answered. */
+/** Proposes an entry until the log has answered. `stamp` gives the text of each try. */
 export const executor =
-  (propose: (command: Uint8Array) => Proposal<StoreResult>, scheduler: SchedulerLike): Execute =>
-  (entry, track) => {
-    const bytes = utf8.encode(entry)
-    return defer(() => {
+  (propose: (command: Uint8Array) => Proposal<StoreResult>, scheduler: SchedulerLike, stamp = (entry: string) => entry): Execute =>
+  (entry, track) =>
+    defer(() => {
       let isUnsure = false
       return defer(() => {
         track?.(true)
-        return propose(bytes)
+        return propose(utf8.encode(stamp(entry)))
       }).pipe(
         mergeMap((event) => {
           if (event._tag === 'Applied') return of({ result: event.result, isUnsure })
@@ -40,4 +39,3 @@ export const executor =
         take(1),
       )
     })
-  }

@@ -14,7 +14,10 @@ interface Base {
  * Makes the function that reduces the pending commands on a committed state. While that state stays and commands are
  * only added, it reduces each command once. `pending` lists the commands without the first `skipped`.
  */
-export const optimisticOf = (reducing: Reducing): ((base: Base, pending: (skipped: number) => ReadonlyArray<Pending>) => State) => {
+export const optimisticOf = (
+  reducing: Reducing,
+  wallNow: () => number,
+): ((base: Base, pending: (skipped: number) => ReadonlyArray<Pending>) => State) => {
   let known: { readonly base: Base; readonly state: State; readonly count: number; readonly last: Pending | undefined } | undefined
   return (base, pending) => {
     const { version, user, logFormat = newestTerms.logFormat } = base
@@ -26,7 +29,9 @@ export const optimisticOf = (reducing: Reducing): ((base: Base, pending: (skippe
     const added = pending(from.count)
     const state = added.reduce(
       (on, { command }) =>
-        command === null ? on : reducing.reduce(on, user === null ? command : { ...command, user }, Math.max(1, version), terms).state,
+        command === null
+          ? on
+          : reducing.reduce(on, user === null ? command : { ...command, user }, Math.max(1, version), terms, wallNow()).state,
       from.state,
     )
     known = { base, state, count: from.count + added.length, last: added.at(-1) ?? from.last }

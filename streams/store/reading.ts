@@ -7,11 +7,13 @@ import {
   type MonoTypeOperatorFunction,
   type Observable,
   scan,
+  type SchedulerLike,
   skip,
   takeUntil,
 } from 'rxjs'
 import { fn } from '../base/options/checks.js'
 import { IterableObservable } from '../base/rx/iterable.js'
+import { wallNowOf } from '../base/time/clock.js'
 import { optimisticOf } from './optimistic.js'
 import type { Outbox } from './outbox.js'
 import type { Reducing, State } from './reducing.js'
@@ -63,6 +65,7 @@ export interface ReadingOptions<R> {
   readonly stopped$: Observable<unknown>
   readonly outbox: Pick<Outbox<R & VersionedState>, 'changed$' | 'unsettled'>
   readonly reducing: Reducing
+  readonly scheduler: SchedulerLike
 }
 
 /** The part of a replica that servers and pages have in common. */
@@ -74,14 +77,20 @@ interface VersionedState {
   readonly user?: string | null | undefined
 }
 
-export const readingOf = <R extends VersionedState>({ store$, stopped$, outbox, reducing }: ReadingOptions<R>): Reading<State> => {
+export const readingOf = <R extends VersionedState>({
+  store$,
+  stopped$,
+  outbox,
+  reducing,
+  scheduler,
+}: ReadingOptions<R>): Reading<State> => {
   const { initial } = reducing
   const complete = completed(initial)
   const state$ = store$.pipe(
     map(({ state }) => complete(state)),
     distinctUntilChanged(),
   )
-  const predict = optimisticOf(reducing)
+  const predict = optimisticOf(reducing, wallNowOf(scheduler))
   const getOptimistic = (): State => {
     const replica = store$.value
     const { state, version, user = null } = replica

@@ -17,6 +17,11 @@ export interface ReducerContext {
    * of `dispatch` at a server. Null if there is none.
    */
   readonly user: string | null
+  /**
+   * The time at the server that took the command, in milliseconds since 1970. From one command to the next it can step
+   * back, by the difference of two clocks. An optimistic state estimates it by its own clock.
+   */
+  readonly now: number
 }
 
 /** The things that a recipe may return: nothing, the next state, an `answer` or a `decline`. */
@@ -24,7 +29,7 @@ export type Returned<D> = D | void | Answer<unknown, D> | Decline<unknown>
 
 /**
  * An immer recipe. It changes the draft, or returns another state instead. Its `context` is a `ReducerContext`. A test
- * that calls the recipe may leave out the `user`.
+ * that calls the recipe may leave out `user` and `now`.
  */
 export type Recipe<D, A, R = NoInfer<D> | void> = <Inside extends true = any>(
   draft: D,
@@ -52,7 +57,7 @@ export type AnyReducer<D = any> = Reducer<D, any, any, Returned<D>>
 
 /** How the payload of a command comes about, and from which version on it may be dispatched. */
 export interface ReducerOptions<A, Args extends ReadonlyArray<unknown> = [payload: A]> {
-  /** Makes the payload, once, where the command is made. Clocks and randomness belong here, and never in a reducer. */
+  /** Makes the payload, once, where the command is made. Randomness belongs here, and never in a reducer. */
   readonly prepare?: (...args: Args) => A
   /** The version of the store that brought this reducer. Default 1. */
   readonly since?: number

@@ -13,7 +13,7 @@ import { lazy } from '../base/lazy.js'
 import { InvalidOption } from '../base/options/invalidOption.js'
 import { explain } from '../base/options/explain.js'
 import { validated } from '../base/options/standardSchema.js'
-import type { AnyReducer } from './reducer.js'
+import type { AnyReducer, ReducerContext } from './reducer.js'
 import { type Answer, type Decline, isDecline, isReply } from './reply.js'
 import { type AnySlice, definition, type SliceDefinition } from './slice.js'
 
@@ -132,7 +132,7 @@ export class Reducing {
     return isAsChecked ? checked : { ...checked, text: plainTextOf(given.type, given.payload, maxBytes) }
   }
 
-  readonly reduce = (state: State, { type, payload, user }: LoggedCommand, version: number, terms = newestTerms): Reduced => {
+  readonly reduce = (state: State, { type, payload, user }: LoggedCommand, version: number, terms = newestTerms, now?: number): Reduced => {
     const { codec, recipe } = this.reducerOf(type)!
     const name = type.slice(0, type.indexOf('/'))
     const failed = (problem: string): Reduced => ({ state, patches: noPatches, problem: problem.slice(0, maxProblem) })
@@ -141,7 +141,7 @@ export class Reducing {
       const decoded = codec.decode(payload)
       if (decoded._tag === 'Left') return failed(explain(decoded.left))
       const reduced = (draft: unknown): unknown => {
-        const run = (): unknown => unawaited(recipe(draft, decoded.right, { version, user: user ?? null }))
+        const run = (): unknown => unawaited(recipe(draft, decoded.right, contextOf({ version, user: user ?? null }, now)))
         const returned = withoutPollution(run, terms.logFormat >= 3)
         if (!isReply(returned)) return returned
         replied = { reply: replyOf(returned) }
@@ -154,6 +154,17 @@ export class Reducing {
     }
   }
 }
+
+/** The problem of a command without a time, whose reducer reads `now`. */
+export const lacksTime = 'Commands have no `now` until rxraft is upgraded on every server.'
+
+const refuseTime = (): never => {
+  throw new Error(lacksTime)
+}
+
+/** A missing time is not enumerable, so a reducer that copies its context does what it did in older releases. */
+const contextOf = (known: Omit<ReducerContext, 'now'>, now: number | undefined): ReducerContext =>
+  now === undefined ? (Object.defineProperty(known, 'now', { get: refuseTime }) as ReducerContext) : { ...known, now }
 
 /** The state after a recipe has changed one slice. Throws if it must stay as it was. */
 const changed = (state: State, name: string, recipe: (draft: unknown) => unknown, terms: Terms): Omit<Reduced, 'problem'> => {

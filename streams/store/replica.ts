@@ -22,6 +22,7 @@ import { applyJob, type JobResult, type Jobs, noJobs } from '../../src/store/job
 import { CannotApply, checkFormat, checkVersion, unknownEntry } from './cannotApply.js'
 import { measuring } from './measure.js'
 import { begun, type Code, migrating } from './migration.js'
+import { unstampedChecksum } from './stamp.js'
 import { withCounted } from './table/counted.js'
 import { inside, tablesIn, withPartAt } from './table/inside.js'
 import { partsOf, textOf, valueOf, withoutBareMarks } from './text.js'
@@ -148,9 +149,7 @@ export function* applyingEntries(
   const results: StoreResult[] = []
   for (const msg of msgs) {
     const entry = entryIn(msg.index, msg.command)
-    results.push(
-      isReduce(entry) ? yield* reducingOnce(rules, draft, msg, entry, crc32(msg.command)) : yield* applying(rules, draft, msg, entry),
-    )
+    results.push(isReduce(entry) ? yield* reducingOnce(rules, draft, msg, entry) : yield* applying(rules, draft, msg, entry))
   }
   sealClients(draft.clients)
   return { store: { ...draft, appliedIndex: msgs.at(-1)?.index ?? replica.appliedIndex }, results }
@@ -215,11 +214,12 @@ const entryIn = (index: number, bytes: Uint8Array): StoreEntry => {
 function* reducingOnce(
   rules: Rules,
   draft: Draft,
-  { index, term }: Entry,
+  { index, term, command: bytes }: ApplyMsg,
   { session, serial: first, commands, ...entry }: LoggedReduce,
-  checksum: number,
 ): TimeSliced<StoreResult> {
-  const hash = entry.hash ?? checksum
+  const checksum = crc32(bytes)
+  const now = draft.logFormat >= 3 ? entry.now : undefined
+  const hash = entry.hash ?? (now === undefined ? checksum : unstampedChecksum(bytes))
   const { clients } = draft
   const caller = { _tag: 'Session', session: sessionId(session), serial: serial(first), firstUnanswered: serial(first) } as const
   const known = admit(clients, defaultClientLimits, index, caller, hash)
@@ -231,7 +231,7 @@ function* reducingOnce(
         `The code of this server has no reducer for ${command.type} (entry ${index}), and other servers have one. Install the same code here. A new reducer needs \`since\` and a new version of the store.`,
       )
     }
-    const reduced = (rules.reduce ?? rules.reducing.reduce)(draft.state, command, draft.version, draft)
+    const reduced = (rules.reduce ?? rules.reducing.reduce)(draft.state, command, draft.version, draft, now)
     const { patches, problem, reply = null } = reduced
     const position = positionText({ index, part: i === commands.length - 1 ? Infinity : i, term, checksum })
     change(rules, draft, { index, position, term, command, session, serial: first + i, patches, problem }, reduced)

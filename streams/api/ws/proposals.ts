@@ -43,5 +43,5 @@ export const proposalOf = ({ session, serial, commands }: Batch, user: User | nu
   return { _tag: 'Entry', text: batchText({ session, serial, commands: texts, hasUsers: user !== null, hash }) }
 }
 
-/** The most bytes that an entry has beside its commands. */
-const envelopeBytes = 112
+/** The most bytes that an entry has beside its commands, with its stamp. */
+const envelopeBytes = 128

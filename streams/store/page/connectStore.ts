@@ -93,7 +93,7 @@ export const connectStore = <Slices extends Readonly<Record<string, AnySlice>>>(
     maxPending,
     maxCommandBytes,
   })
-  const reading = readingOf({ store$: page$, stopped$, outbox, reducing }) as Reading<StateOf<Slices>>
+  const reading = readingOf({ store$: page$, stopped$, outbox, reducing, scheduler }) as Reading<StateOf<Slices>>
   const status = statusOf({ page$, outbox, unsaved$: journal?.unsaved$ })
   const ready$: Observable<unknown> = journal?.ready$ ?? of(null)
   const initialConnection: Connection = { _tag: 'Connecting', url: tuned.urls[0]! }

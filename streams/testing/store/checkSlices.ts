@@ -1,9 +1,9 @@
 import { freeze } from 'immer'
 import type { LoggedCommand, StoreCommand } from '../../../src/store/entry.js'
 import { InvalidOption } from '../../base/options/invalidOption.js'
-import { whole } from '../../base/options/checks.js'
+import { optional, whole } from '../../base/options/checks.js'
 import { stateTextOf, valueOf } from '../../store/text.js'
-import { type Reduced, Reducing, type State } from '../../store/reducing.js'
+import { newestTerms, type Reduced, Reducing, type State } from '../../store/reducing.js'
 import type { AnySlice } from '../../store/slice.js'
 import { withTables } from '../../store/table/inside.js'
 import { realClock } from '../../base/time/clock.js'
@@ -22,7 +22,7 @@ export interface SliceFlaw {
  * random numbers, a variable or the identity of an object gives two states. So does one that writes into a
  * `Uint8Array`. Throws `InvalidCommand` for a command that cannot be dispatched, and `InvalidOption` if there is none.
  * A reducer whose commands all throw, are declined or do nothing was not checked, and that is a flaw too. A command may
- * have a `user`.
+ * have a `user`, and a `now`, which is 0 by default.
  *
  * @example
  * import { reducer, slice } from 'rxraft/store'
@@ -33,19 +33,21 @@ export interface SliceFlaw {
  */
 export const checkSlices = (
   slices: Readonly<Record<string, AnySlice>>,
-  commands: ReadonlyArray<LoggedCommand>,
+  commands: ReadonlyArray<LoggedCommand & { readonly now?: number }>,
   { version = 1 } = {},
 ): ReadonlyArray<SliceFlaw> => {
   whole()('version', version)
   if (commands.length === 0) throw new InvalidOption('commands', 'is empty, so nothing would be checked: give some for each reducer')
   const reducing = new Reducing(slices)
   const checked = commands.map((given) => ({ ...reducing.checked(given).command, ...(given.user !== undefined && { user: given.user }) }))
+  for (const { now } of commands) optional(whole(0))('now', now)
+  const reduce = (before: State, at: number): Reduced => reducing.reduce(before, checked[at]!, version, newestTerms, commands[at]!.now ?? 0)
   const found: SliceFlaw[] = []
   const steps: { readonly before: State; readonly after: string; readonly idle: string | null }[] = []
   let state = reducing.initial
   checked.forEach((command, at) => {
     const before = withTables(freeze(valueOf(stateTextOf(state)) as State, true), reducing.tables)
-    const reduced = reducing.reduce(state, command, version)
+    const reduced = reduce(state, at)
     if (stateTextOf(state) !== stateTextOf(before))
       found.push({ at, command, message: 'changes the state before it: copy a Uint8Array, and change the copy' })
     steps.push({ before, after: endOf(reduced), idle: whyIdle(state, reduced) })
@@ -54,7 +56,7 @@ export const checkSlices = (
   letTimePass()
   checked.forEach((command, at) => {
     const { before, after } = steps[at]!
-    if (endOf(reducing.reduce(before, command, version)) !== after)
+    if (endOf(reduce(before, at)) !== after)
       found.push({ at, command, message: 'gives another state the second time: a reducer may use its draft and its payload only' })
   })
   const settled = new Set(

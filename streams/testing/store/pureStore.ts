@@ -7,7 +7,7 @@ import { checkUser } from '../../store/batch.js'
 import { migrating, withOwnIndexes } from '../../store/migration.js'
 import { type StoreOptions, tunedStore } from '../../store/options.js'
 import type { ReducerContext } from '../../store/reducer.js'
-import { InvalidCommand, Reducing, type State } from '../../store/reducing.js'
+import { InvalidCommand, newestTerms, Reducing, type State } from '../../store/reducing.js'
 import type { AnySlice, Command, CommandTypeOf, StateOf } from '../../store/slice.js'
 
 /** The end of a command at a `PureStore`, and the state after it. Only `Reduced` can change the state. */
@@ -20,7 +20,10 @@ export type Reduction<S, V = unknown, E = unknown> = { readonly state: S } & (
 /** The reducers and migrations of an application as pure functions. They freeze the states that they get. */
 export interface PureStore<S, Type extends string = string> {
   readonly initial: S
-  /** By default the command has no user, and the version is that of the application. Throws `InvalidCommand`. */
+  /**
+   * By default the command has no user, `now` is 0, and the version is that of the application. Throws
+   * `InvalidCommand`.
+   */
   readonly reduce: <V = unknown, E = never>(state: S, command: Command<Type, V, E>, context?: Partial<ReducerContext>) => Reduction<S, V, E>
   /** Migrates a state of the version `from` to that of the application. Throws the error that would stop a server. */
   readonly migrate: (state: Readonly<Record<string, unknown>>, from: number) => S
@@ -41,14 +44,20 @@ export const pureStore = <Slices extends Readonly<Record<string, AnySlice>>>(
   const { initial } = reducing
 
   const reduce = (before: State, given: Command, context: Partial<ReducerContext> = {}): Reduction<State> => {
-    const defaults: ReducerContext = { version: newest, user: null }
-    const { version, user } = withDefaults(defaults, context)
-    check({ state: before, version, user }, { state: record, version: whole(1, newest), user: orNull(checkUser) })
+    const defaults: ReducerContext = { version: newest, user: null, now: 0 }
+    const { version, user, now } = withDefaults(defaults, context)
+    check({ state: before, version, user, now }, { state: record, version: whole(1, newest), user: orNull(checkUser), now: whole(0) })
     const { command } = reducing.checked(given)
     const { since } = reducing.reducerOf(command.type)!
     if (since > version) throw new InvalidCommand(command.type, `it came with version ${since}, and version ${version} is in force`)
     const indexed = atOnce(withOwnIndexes(reducing, freeze(before, true)))
-    const { state, patches, problem, reply } = reducing.reduce(indexed, { ...command, ...(user !== null && { user }) }, version)
+    const { state, patches, problem, reply } = reducing.reduce(
+      indexed,
+      { ...command, ...(user !== null && { user }) },
+      version,
+      newestTerms,
+      now,
+    )
     if (reply?.isDeclined === true) return { _tag: 'Declined', state, reason: reply.value }
     return problem === null
       ? { _tag: 'Reduced', state, answer: reply?.value, patches: patches() }
