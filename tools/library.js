@@ -5,6 +5,7 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { build } from 'esbuild'
+import * as rxjs from 'rxjs'
 import { writeLicences } from './licences.js'
 import { markPure } from './pure.js'
 
@@ -23,13 +24,31 @@ const withModulesOfFpTs = (text) =>
       .join(' '),
   )
 
-/** The sources of fp-ts are not in the package, so a map that names one holds its text. */
+/** The sources of fp-ts and the shared import are not in the package, so a map that names one holds its text. */
 const embedLibraries = (path) => {
   const map = JSON.parse(readFileSync(path, 'utf8'))
   const sourcesContent = map.sources.map((source) =>
-    source.includes('node_modules') ? readFileSync(join(path, '..', source), 'utf8') : null,
+    source === 'shared:rxjs' ? sharedRxjs() : source.includes('node_modules') ? readFileSync(join(path, '..', source), 'utf8') : null,
   )
   if (sourcesContent.some(Boolean)) writeFileSync(path, JSON.stringify({ ...map, sourcesContent }))
+}
+
+/** The values of RxJS that the library imports. */
+const namesOfRxjs = () => {
+  const files = readdirSync('streams', { recursive: true }).filter((file) => file.endsWith('.ts'))
+  const imports = files.flatMap((file) => readFileSync(join('streams', file), 'utf8').match(/^import \{[^}]*\} from 'rxjs'$/gm) ?? [])
+  return [...new Set(imports.join().match(/(?<=[{,]\s+)\w+/g))].filter((name) => name in rxjs).sort()
+}
+
+const sharedRxjs = () => `export { ${namesOfRxjs().join(', ')} } from 'rxjs'`
+
+/** One chunk imports RxJS for all. Otherwise each source's import stays, also in a bundle that has none of its code. */
+const oneImportOfRxjs = {
+  name: 'rxjs',
+  setup: ({ onLoad, onResolve }) => {
+    onResolve({ filter: /^rxjs$/, namespace: 'file' }, ({ path }) => ({ path, namespace: 'shared', sideEffects: false }))
+    onLoad({ filter: /^rxjs$/, namespace: 'shared' }, () => ({ contents: sharedRxjs() }))
+  },
 }
 
 const namespace = { in: './src/kv/index.ts', out: 'kvNamespace' }
@@ -65,7 +84,7 @@ export const bundleLibrary = async (folder) => {
     sourcemap: true,
     sourcesContent: false,
     metafile: true,
-    plugins: [sources],
+    plugins: [oneImportOfRxjs, sources],
   })
   writeLicences(`${folder}/esm`, metafile)
   const files = Object.keys(metafile.outputs).filter((path) => path.endsWith('.js'))

@@ -1,5 +1,5 @@
-import * as t from 'io-ts'
-import { Reduce, Register, Reply } from '../entry.js'
+import * as t from './shape.js'
+import { Reduce, Register, type Reply } from '../entry.js'
 
 /*
  * The messages between a page and its server, as JSON with the bytes of `textOf`:
@@ -22,20 +22,20 @@ export const PageMessage = t.union([
     t.type({
       _tag: t.literal('Hello'),
       format: t.literal(1),
-      token: t.union([t.string, t.null]),
-      session: t.union([t.number, t.null]),
+      token: t.nullable(t.string),
+      session: t.nullable(t.number),
       /** The history and the log position that the page already has. */
-      has: t.union([t.type({ history: t.string, place: LogPosition }), t.null]),
+      has: t.nullable(t.type({ history: t.string, place: LogPosition })),
     }),
     /**
      * The slices that the page wants, the proof of its session, and the newest format whose states it can read. Older
      * releases do not send them, and ignore them.
      */
-    t.partial({ slices: t.array(t.string), proof: t.union([t.string, t.null]), logFormat: t.number }),
+    t.partial({ slices: t.array(t.string), proof: t.nullable(t.string), logFormat: t.number }),
   ]),
   /** Proposes an entry. The proof shows that the session is the page's own. */
   t.intersection([
-    t.type({ _tag: t.literal('Propose'), entry: t.union([Register, Reduce]), proof: t.union([t.string, t.null]) }),
+    t.type({ _tag: t.literal('Propose'), entry: t.union([Register, Reduce]), proof: t.nullable(t.string) }),
     /** An earlier try may be in the log, so the answer may be `Fenced`. Older releases neither send nor read it. */
     t.partial({ isRetry: t.boolean }),
   ]),
@@ -45,13 +45,15 @@ export type Hello = Extract<PageMessage, { readonly _tag: 'Hello' }>
 export type Propose = Extract<PageMessage, { readonly _tag: 'Propose' }>
 
 const Patch = t.intersection([
-  t.type({ op: t.keyof({ add: null, remove: null, replace: null }), path: t.array(t.union([t.string, t.number])) }),
+  t.type({ op: t.literal('add', 'remove', 'replace'), path: t.array(t.union([t.string, t.number])) }),
   t.partial({ value: t.unknown }),
 ])
 
 /** The patches that the entry of a batch made. */
 const BatchPatches = t.type({ place: LogPosition, batch: BatchName, patches: t.array(Patch) })
 export type BatchPatches = t.TypeOf<typeof BatchPatches>
+
+const SentReply: t.Shape<Reply> = t.type({ isDeclined: t.boolean })
 
 export const ServerMessage = t.union([
   /** The page is let in. A server that is silent for three heartbeats is lost. */
@@ -61,7 +63,7 @@ export const ServerMessage = t.union([
      * `isResumed`: changes follow, and no snapshot. `isRolledBack`: a majority confirms that the log ends before the
      * state of the page, as it does when all disks were replaced by older copies. Older releases lack these.
      */
-    t.partial({ user: t.union([t.string, t.null]), isResumed: t.boolean, isRolledBack: t.boolean }),
+    t.partial({ user: t.nullable(t.string), isResumed: t.boolean, isRolledBack: t.boolean }),
   ]),
   /** All that the page sees. Its text follows in `parts` messages. */
   t.type({
@@ -69,9 +71,9 @@ export const ServerMessage = t.union([
     history: t.string,
     appliedIndex: t.number,
     version: t.number,
-    place: t.union([LogPosition, t.null]),
+    place: t.nullable(LogPosition),
     /** The last batch of the page's session that is in the state. */
-    reduced: t.union([BatchName, t.null]),
+    reduced: t.nullable(BatchName),
     parts: t.number,
   }),
   t.type({ _tag: t.literal('Changes'), changes: t.array(BatchPatches) }),
@@ -81,8 +83,8 @@ export const ServerMessage = t.union([
     result: t.union([
       t.type({ _tag: t.literal('Registered'), session: t.number, proof: t.string }),
       t.intersection([
-        t.type({ _tag: t.literal('Reduced'), index: t.number, problems: t.readonlyArray(t.union([t.string, t.null])) }),
-        t.partial({ replies: t.readonlyArray(t.union([Reply, t.null])) }),
+        t.type({ _tag: t.literal('Reduced'), index: t.number, problems: t.readonlyArray(t.nullable(t.string)) }),
+        t.partial({ replies: t.readonlyArray(t.nullable(SentReply)) }),
       ]),
       t.type({ _tag: t.literal('Fenced') }),
       t.type({ _tag: t.literal('UnknownSession'), session: t.number }),

@@ -1,13 +1,13 @@
-import type * as t from 'io-ts'
 import type { ClientEvent } from '../../../src/store/page/client.js'
 import { ServerMessage } from '../../../src/store/page/messages.js'
+import type { Shape } from '../../../src/store/page/shape.js'
 import { valueOf } from '../text.js'
 
 /** The message in a text; null if it is none. */
-export const messageIn = <M>(codec: t.Type<M, unknown>, text: string): M | null => {
+export const messageIn = <M>(shape: Shape<M>, text: string): M | null => {
   try {
-    const decoded = codec.decode(valueOf(text))
-    return decoded._tag === 'Right' ? decoded.right : null
+    const value = valueOf(text)
+    return shape.is(value) ? value : null
   } catch {
     return null // Not JSON, or nested too deeply.
   }

@@ -1,4 +1,3 @@
-import * as t from 'io-ts'
 import {
   firstValueFrom,
   lastValueFrom,
@@ -9,6 +8,7 @@ import {
   timeout,
   timer,
 } from 'rxjs'
+import * as t from '../../../../src/store/page/shape.js'
 import { connected, Unanswered } from '../../../raft/storage/indexedDb/browser.js'
 import { type RecordWrite, type Range, type Records, remove } from '../../../raft/storage/records/records.js'
 import { utf8 } from '../../../raft/wire/codec.js'
@@ -29,22 +29,21 @@ import { messageIn } from '../framing.js'
 const position = { history: t.string, appliedIndex: t.number }
 
 /** Older releases name no tab. */
-export const StoredPosition = t.type({ ...position, tab: t.union([t.string, t.undefined]) })
+export const StoredPosition = t.type({ ...position, tab: t.optional(t.string) })
 
 export const StoredState = t.type({
   ...position,
   /** The option `version` of the page that stored it. */
   shape: t.number,
   version: t.number,
-  reduced: t.union([t.type({ session: t.number, serial: t.number }), t.null]),
+  reduced: t.nullable(t.type({ session: t.number, serial: t.number })),
   /** Older releases have none. */
-  recent: t.union([
+  recent: t.optional(
     t.type({ after: t.number, batches: t.readonlyArray(t.type({ session: t.number, serial: t.number, index: t.number })) }),
-    t.undefined,
-  ]),
-  state: t.UnknownRecord,
+  ),
+  state: t.record,
   /** The paths of its tables. Older releases have none. */
-  tables: t.union([t.readonlyArray(t.readonlyArray(t.string)), t.undefined]),
+  tables: t.optional(t.readonlyArray(t.readonlyArray(t.string))),
 })
 
 export const StoredRow = t.tuple([t.string, t.unknown])
@@ -53,10 +52,7 @@ export const StoredCommand = t.type({
   /** The bytes that are sent. */
   text: t.string,
   /** Null: no server has it. Older releases write no `after`. */
-  batch: t.union([
-    t.type({ session: t.number, proof: t.union([t.string, t.null]), first: t.number, after: t.union([t.number, t.undefined]) }),
-    t.null,
-  ]),
+  batch: t.nullable(t.type({ session: t.number, proof: t.nullable(t.string), first: t.number, after: t.optional(t.number) })),
 })
 export type StoredCommand = t.TypeOf<typeof StoredCommand>
 
@@ -75,8 +71,7 @@ export const put = (key: string, value: unknown): RecordWrite => ({ _tag: 'Put',
 export const removeKey = (key: string): RecordWrite => remove({ from: key, to: `${key} ` })
 
 /** Null if there is no record, or one of another form. */
-export const valueIn = <T>(codec: t.Type<T, unknown>, record: unknown): T | null =>
-  isBytes(record) ? messageIn(codec, utf8.decode(record)) : null
+export const valueIn = <T>(shape: t.Shape<T>, record: unknown): T | null => (isBytes(record) ? messageIn(shape, utf8.decode(record)) : null)
 
 export const write = (records: Records, changes: ReadonlyArray<RecordWrite>): Promise<unknown> =>
   lastValueFrom(records.change(changes), { defaultValue: null })

@@ -1,4 +1,4 @@
-import * as t from 'io-ts'
+import * as t from '../../../../src/store/page/shape.js'
 import type { StoreCommand } from '../../../../src/store/entry.js'
 import type { Batch, BatchId, Restored } from '../../../../src/store/outbox.js'
 import { utf8 } from '../../../raft/wire/codec.js'

@@ -1,4 +1,3 @@
-import * as t from 'io-ts'
 import {
   AsyncSubject,
   auditTime,
@@ -16,6 +15,7 @@ import {
   take,
   tap,
 } from 'rxjs'
+import * as t from '../../../../src/store/page/shape.js'
 import type { StoreCommand } from '../../../../src/store/entry.js'
 import { type Batch, type BatchId, type Endings, indeterminate, type Restored } from '../../../../src/store/outbox.js'
 import type { StorageTask } from '../../../../src/store/page/storage.js'
