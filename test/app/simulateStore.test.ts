@@ -4,10 +4,14 @@ import { readFile } from 'node:fs/promises'
 import { setTimeout as realTimeout } from 'node:timers'
 import { promisify } from 'node:util'
 import * as t from 'io-ts'
-import { firstValueFrom, timer } from 'rxjs'
+import { firstValueFrom, throwError, timer } from 'rxjs'
 import { decline, slice } from '../../streams/store.js'
 import { type SimulatedApp, simulateStore, type SimulateStoreOptions, SimulationError } from '../../streams/testing.js'
 import { faultNames } from '../../streams/testing/app/faults/plan.js'
+
+const oh = (): never => {
+  throw new Error('oh')
+}
 
 const counter = slice({
   name: 'counter',
@@ -15,6 +19,7 @@ const counter = slice({
   reducers: (reducer) => ({
     added: reducer(t.number, (sum, n) => sum + n),
     drawn: reducer(() => Math.random()),
+    broken: reducer((): number => oh()),
     refused: reducer(() => decline('no')),
   }),
 })
@@ -95,6 +100,17 @@ describe('ordinary code', () => {
     expect(globals()).toEqual(before)
   })
 
+  it('runs where a global is missing, as in jsdom', async () => {
+    const before = { setImmediate, setTimeout }
+    Reflect.deleteProperty(globalThis, 'setImmediate')
+    try {
+      await run({})
+      expect([setTimeout === before.setTimeout, 'setImmediate' in globalThis]).toEqual([true, false])
+    } finally {
+      Object.assign(globalThis, before)
+    }
+  })
+
   it('does nothing more in a killed replica, and learns of a clean stop', async () => {
     const seen = async (fault: 'blackout' | 'rollingRestart'): Promise<ReadonlyArray<string>> => {
       const [events, newest] = [new Set<string>(), new Map<string, unknown>()]
@@ -136,6 +152,7 @@ describe('each fault can be chosen alone, and has an effect', () => {
 
 describe('a run fails, and says why', () => {
   let outside = 0
+  const ticking: App['replica'] = (store) => store.schedule('tick', { everyMs: 500 }, () => store.dispatch(counter.added(1)))
   const only = (ann: Visit): Partial<App> => ({ users: { ann } })
 
   it.each<readonly [string, string, Partial<App>]>([
@@ -147,6 +164,15 @@ describe('a run fails, and says why', () => {
     ['pages show their view', 'never had', { serve: { view: () => ({ counter: Math.random() }) } }],
     ['no throw', 'The code of ann threw: oh', only(() => Promise.reject(new Error('oh')))],
     ['no throw', 'threw: oh', { replica: (store) => store.singleton('job', () => Promise.reject(new Error('oh'))).subscribe() }],
+    ['no throw', 'the job tick threw: oh', { replica: (store) => store.schedule('tick', { everyMs: 500 }, oh).subscribe() }],
+    ['no throw', 'threw: in a list', { replica: () => [timer(1), throwError(() => new Error('in a list'))] }],
+    ['no throw', 'threw: in a visit', only(() => throwError(() => new Error('in a visit')))],
+    ['no throw', 'threw: in setup', { setup: () => throwError(() => new Error('in setup')) }],
+    ['no throw', 'threw: in a timer', only(() => setTimeout((): unknown => Promise.reject(new Error('in a timer')), 1))],
+    ['no throw', 'throws (oh) at counter/broken', only(({ dispatch }) => dispatch(counter.broken()).result())],
+    ['no throw', '`view` threw: oh', { serve: { view: (state) => (state.counter === 1 ? oh() : state) } }],
+    ['no throw', '`mayDispatch` threw: oh', { serve: { mayDispatch: oh } }],
+    ['checked nothing', 'The servers refuse', { serve: { mayDispatch: () => false }, replica: ticking }],
     ['progress', 'The visit of ann does not end', only(() => new Promise(() => undefined))],
     ['checked nothing', 'No command was reduced', only(({ dispatch }) => dispatch(counter.refused()).outcome())],
     ['real I/O', 'ann waits for a file', only(() => readFile('package.json'))],
@@ -181,6 +207,8 @@ describe('a run fails, and says why', () => {
 
   it.each<readonly [string, object, object]>([
     ['did you mean always?', { allways: () => true }, {}],
+    ['invariant: would never be called', { invariant: () => false }, {}],
+    ['previous.replcia', { previous: { slices, replcia: oh } }, {}],
     ['belongs in the third argument', { faults: [] }, {}],
     ['would check nothing', { pagesAlways: () => true }, {}],
     ['maxPending', { maxPending: 0 }, {}],

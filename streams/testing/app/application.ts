@@ -60,7 +60,7 @@ export interface SimulatedRelease<Slices extends AnySlices> extends Omit<
   StoreOptions<Slices>,
   'id' | 'network' | 'storage' | 'scheduler' | 'random' | 'lost' | 'group'
 > {
-  /** Runs at each start of each replica, such as your jobs. An Observable that it returns is subscribed to. */
+  /** Runs at each start of each replica, such as your jobs. It may return an Observable, or a list of them. */
   readonly replica?: (store: Store<StateOf<NoInfer<Slices>>, CommandTypeOf<NoInfer<Slices>>>) => unknown
   /** Runs once at a replica of the new cluster, before the users and the faults. */
   readonly setup?: (store: Store<StateOf<NoInfer<Slices>>, CommandTypeOf<NoInfer<Slices>>>) => unknown
@@ -74,7 +74,7 @@ export interface SimulatedApp<Slices extends AnySlices, Result extends Authentic
   readonly page?: (store: ConnectedStore<StateOf<NoInfer<Slices>>, CommandTypeOf<NoInfer<Slices>>>, user: string) => unknown
   /**
    * One visit of each user. It is repeated, with pauses, until the faults are over. A `DispatchError` or a `ReadError`
-   * ends the visit, and any other error fails the run.
+   * ends the visit, unless a reducer has thrown. Any other error fails the run.
    */
   readonly users?: Readonly<Record<string, (user: SimulatedUser<StateOf<NoInfer<Slices>>, CommandTypeOf<NoInfer<Slices>>>) => unknown>>
   /** Must hold after each command. */

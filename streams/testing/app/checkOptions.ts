@@ -46,6 +46,16 @@ export const tunedOptions = (options: SimulateStoreOptions): TunedOptions => {
 
 const functions = ['replica', 'setup', 'page', 'always', 'pagesAlways', 'eventually'] as const
 
+/**
+ * Another function would never be called, and it may be meant as a rule. `log` and `random` come with shared options.
+ */
+const checkFunctions = (release: object, path = ''): void => {
+  const known: ReadonlyArray<string> = [...functions, 'onTrouble', 'log', 'random']
+  const [unknown] = Object.entries(release).find(([name, value]) => typeof value === 'function' && !known.includes(name)) ?? []
+  if (unknown !== undefined)
+    throw new InvalidOption(path + unknown, `would never be called: the functions of an application are ${functions.join(', ')}`)
+}
+
 /** The store and `serveStore` check their own options. Throws `InvalidOption`. */
 export const checkApp = (app: AnyApp, { faults = [], visits = {} }: SimulateStoreOptions): void => {
   record('the application', app)
@@ -55,6 +65,8 @@ export const checkApp = (app: AnyApp, { faults = [], visits = {} }: SimulateStor
   for (const name of functions) optional(fn)(name, app[name])
   const { slices, users = {}, serve = {}, previous } = app
   check({ slices, users, serve, previous }, { slices: record, users: each(fn), serve: record, previous: optional(record) })
+  checkFunctions(app)
+  checkFunctions(previous ?? {}, 'previous.')
   checkSpelling(serve, ['tokenOf', 'offline'], 'serve.')
   optional(fn)('serve.tokenOf', serve.tokenOf)
   optional(flag)('serve.offline', serve.offline)

@@ -9,9 +9,10 @@ import { planOf } from './faults/plan.js'
 import type { PlannedStoreFault, TunedOptions } from './options.js'
 import type { SimulatedStore } from './result.js'
 import { withSimulatedGlobals } from './runtime/globals.js'
-import { Process, type Run } from './runtime/process.js'
+import { endOf, Process, type Run } from './runtime/process.js'
 import { drive, Time } from './runtime/time.js'
 import { type Failure, messageOf, stateText, Story } from './story.js'
+import { watchJobs } from './throws.js'
 import { pagesCatchUp } from './users/browser.js'
 import { User } from './users/user.js'
 import type { Web } from './users/web.js'
@@ -41,6 +42,7 @@ export const runOnce = async (seed: number, makeApp: () => AnyApp, options: Tune
     const app = makeApp()
     checkApp(app, options)
     const cluster = new Cluster(app, run, operator)
+    cluster.opened$.subscribe(watchJobs)
     const web = app.serve === undefined ? null : makeWeb(cluster)
     const users = Object.keys(app.users ?? {}).map((name) => new User(name, cluster, web))
     nemesis = new Nemesis({ cluster, users, browsers: users.flatMap(({ browser }) => browser ?? []), options })
@@ -92,7 +94,7 @@ const play = async (nemesis: Nemesis): Promise<void> => {
   for (let i = 0; i < options.replicas; i++) cluster.add().start()
   await cluster.allEqual()
   let isSetUp = false
-  cluster.request(operator, (app.previous ?? app).setup ?? (() => undefined)).then(() => (isSetUp = true), operator.threw)
+  cluster.request(operator, (store) => endOf((app.previous ?? app).setup?.(store))).then(() => (isSetUp = true), operator.threw)
   if (!(await operator.until(() => isSetUp, eventuallyMs))) story.fail('progress', '`setup` does not end.')
   truth.reduced = 0
 
@@ -119,6 +121,9 @@ const play = async (nemesis: Nemesis): Promise<void> => {
 
   if (truth.reduced === 0)
     story.fail('checked nothing', 'No command was reduced after `setup`. Give `users` or jobs whose commands are not all declined.')
+  const ends = new Set(users.flatMap((user) => [...user.ends]))
+  if (ends.has('Refused') && !ends.has('Reduced') && !ends.has('Declined'))
+    story.fail('checked nothing', 'The servers refuse what the users dispatch. Give a user a command that `mayDispatch` allows.')
   if (Object.keys(nemesis.counts).length === 0 && (options.plan ?? options.faults)?.length !== 0)
     story.fail('checked nothing', 'No fault had an effect. Raise `durationMs`, or choose other `faults`.')
 }

@@ -21,8 +21,9 @@ const define = (object: object, name: string, descriptor: PropertyDescriptor): U
   return () => void (before === undefined ? Reflect.deleteProperty(object, name) : Object.defineProperty(object, name, before))
 }
 
-/** Replaces a function for simulated callers. */
+/** Replaces a function for simulated callers. A test environment such as jsdom lacks some. */
 const replace = (object: object, name: string, simulated: (caller: Process, ...args: never) => unknown): Undo => {
+  if (typeof Reflect.get(object, name) !== 'function') return () => undefined
   const apply = (real: Callback, self: unknown, args: ReadonlyArray<unknown>): unknown => {
     const caller = running.getStore()
     return caller === undefined ? Reflect.apply(real, self, args) : Reflect.apply(simulated, undefined, [caller, ...args])

@@ -1,5 +1,13 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
-import { isObservable, type MonoTypeOperatorFunction, Observable, type SchedulerAction, type SchedulerLike, Subscription } from 'rxjs'
+import {
+  isObservable,
+  lastValueFrom,
+  type MonoTypeOperatorFunction,
+  Observable,
+  type SchedulerAction,
+  type SchedulerLike,
+  Subscription,
+} from 'rxjs'
 import type { HeapScheduler } from '../../../base/time/heapScheduler.js'
 import { seeded } from '../../random.js'
 import type { Alarm } from '../../simulate/alarm.js'
@@ -26,6 +34,13 @@ export const randomFor = (seed: number, part: string): (() => number) => {
   const hash = new TraceHash()
   hash.text(`${seed} ${part}`)
   return seeded(Number.parseInt(hash.hex.slice(0, 13), 16))
+}
+
+/** Waits for the end of what the application has returned: a promise, an Observable, or a list of them. */
+export const endOf = async (returned: unknown): Promise<void> => {
+  const work = await returned
+  if (Array.isArray(work)) await Promise.all(work.map(endOf))
+  else if (isObservable(work)) await lastValueFrom(work, { defaultValue: undefined })
 }
 
 /** A gate whose actions run as code of a process. */
@@ -104,9 +119,9 @@ export class Process {
     if (this.isAlive) this.run.story.threw(this.name, error)
   }
 
-  /** Awaits what the application has returned, and subscribes to it if it is an Observable. */
+  /** Lets what the application has returned run, and reports its error. */
   follow(returned: unknown, error = this.threw): void {
-    Promise.resolve(returned).then((work) => isObservable(work) && work.subscribe({ error }), error)
+    endOf(returned).catch(error)
   }
 
   after(ms: number, work: () => void): Subscription {

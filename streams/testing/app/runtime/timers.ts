@@ -1,3 +1,4 @@
+import { isPromise } from 'node:util/types'
 import { Subscription } from 'rxjs'
 import type { Process } from './process.js'
 
@@ -17,7 +18,7 @@ export class Timer {
 
   constructor(
     private readonly owner: Process,
-    private readonly ring: () => void,
+    private readonly ring: () => unknown,
     private readonly ms: number,
     private readonly repeats = false,
   ) {
@@ -33,7 +34,8 @@ export class Timer {
     this.action.unsubscribe()
     this.action = this.owner.clock.schedule(() => {
       if (this.repeats) this.refresh()
-      this.ring()
+      const returned = this.ring()
+      if (isPromise(returned)) returned.catch(this.owner.threw)
     }, this.ms)
     return this
   }

@@ -8,17 +8,18 @@ import { oneOf, whole } from '../../simulate/random.js'
 import type { SimulatedUser } from '../application.js'
 import type { Cluster } from '../cluster/cluster.js'
 import type { TunedOptions } from '../options.js'
-import { Process, randomFor } from '../runtime/process.js'
+import { endOf, Process, randomFor } from '../runtime/process.js'
 import { commandText, stateText } from '../story.js'
+import { isExpected, isNamed } from '../throws.js'
 import { Browser } from './browser.js'
 import type { Web } from './web.js'
-
-const isNamed = (error: unknown, ...names: ReadonlyArray<unknown>): boolean => names.includes((error as Partial<Error> | null)?.name)
 
 /** A person who visits the application again and again, and outlives pages and replicas. */
 export class User {
   readonly browser: Browser | null
   visits = 0
+  /** The ways in which the commands of this user have ended. */
+  readonly ends = new Set<DispatchEvent['_tag']>()
   private isVisiting = false
   private readonly process: Process
   private readonly leaving = new AbortController()
@@ -61,9 +62,9 @@ export class User {
       this.visits++
       this.isVisiting = true
       try {
-        await cluster.app.users![name]!(user)
+        await endOf(cluster.app.users![name]!(user))
       } catch (error) {
-        if (!isNamed(error, 'DispatchError', 'ReadError') && !(user.signal.aborted && isNamed(error, 'AbortError'))) throw error
+        if (!isExpected(error) && !(user.signal.aborted && isNamed(error, 'AbortError'))) throw error
       }
       this.isVisiting = false
     }
@@ -99,6 +100,7 @@ export class User {
     const end = (event: DispatchEvent): void => {
       const detail = 'reason' in event ? ` (${stateText(event.reason ?? null)})` : 'message' in event ? ` (${event.message})` : ''
       if (event._tag !== 'Reduced') story.tell(name, `gets ${event._tag}${detail} for ${commandText(command)}`)
+      this.ends.add(event._tag)
       this.pending.delete(dispatched)
       dispatched.end(event)
     }

@@ -6,20 +6,22 @@ import type { ConnectTuning } from '../../../store/page/options.js'
 import type { Cluster } from '../cluster/cluster.js'
 import type { Running } from '../cluster/machine.js'
 import type { Process } from '../runtime/process.js'
+import { watchedServe } from '../throws.js'
 import type { Link } from './link.js'
 
 /** Runs `serveStore` at each replica, with real HTTP and WebSockets over simulated connections. No port is opened. */
 export class Web {
   private readonly servers = new Map<string, { readonly server: Server; readonly process: Process }>()
 
-  constructor({ app, opened$ }: Cluster) {
-    const serve = ({ host, store, process }: Running): void => {
+  constructor(cluster: Cluster) {
+    const serve = (running: Running): void => {
+      const { host, store, process } = running
       const server = createServer()
-      serveStore(store, { ...app.serve, server, hostNames: [host], scheduler: process.scheduler }).subscribe()
+      serveStore(store, { ...watchedServe(cluster, running), server, hostNames: [host], scheduler: process.scheduler }).subscribe()
       this.servers.set(host, { server, process })
       process.lifetime.add(() => this.servers.delete(host))
     }
-    opened$.subscribe(serve)
+    cluster.opened$.subscribe(serve)
   }
 
   /** The class `WebSocket` of a page. */

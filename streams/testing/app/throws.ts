@@ -1,0 +1,44 @@
+import { tap } from 'rxjs'
+import type { DispatchError } from '../../store/dispatch.js'
+import { partsOfStore } from '../../store/parts.js'
+import type { AnyApp } from './application.js'
+import type { Cluster } from './cluster/cluster.js'
+import type { Running } from './cluster/machine.js'
+
+/* A server survives some throws of the application, and only warns. In a test they fail the run. */
+
+export const isNamed = (error: unknown, name: string): boolean => (error as Partial<Error> | null)?.name === name
+
+/** True for the ends of a command or a read that any caller must expect. A reducer that throws is not among them. */
+export const isExpected = (error: unknown): boolean =>
+  isNamed(error, 'ReadError') || (isNamed(error, 'DispatchError') && (error as DispatchError).reason._tag !== 'Threw')
+
+export const watchJobs = ({ store, process }: Running): void => {
+  const schedule = store.schedule.bind(store)
+  store.schedule = (name, ...rest) =>
+    schedule(name, ...rest).pipe(
+      tap((event) => {
+        if (event._tag === 'Failed' && !isExpected(event.error)) process.run.story.threw(`the job ${name}`, event.error)
+      }),
+    )
+}
+
+/** The options of `serveStore` at a replica. They are not written for the states of the previous release. */
+export const watchedServe = ({ app, run }: Cluster, { store }: Running): AnyApp['serve'] => {
+  const watched =
+    <Args extends ReadonlyArray<unknown>, Result>(name: string, call: (...args: Args) => Result) =>
+    (...args: Args): Result => {
+      try {
+        return call(...args)
+      } catch (error) {
+        if (partsOfStore(store).replica$.value.version === (app.version ?? 1)) run.story.threw(name, error)
+        throw error
+      }
+    }
+  const { view, mayDispatch } = app.serve!
+  return {
+    ...app.serve,
+    ...(typeof view === 'function' && { view: watched('`view`', view) }),
+    ...(typeof mayDispatch === 'function' && { mayDispatch: watched('`mayDispatch`', mayDispatch) }),
+  }
+}
