@@ -8,6 +8,7 @@ import type { AnySlice, CommandTypeOf, StateOf } from '../store/slice.js'
 import { othersIn, type ReplicaOptions } from './options.js'
 import { sizeFamilies } from './probes.js'
 import { openReplica, type Replica } from './replica.js'
+import type { Platform } from './runtime.js'
 import { raftContents, storeContents } from './backup/contents.js'
 
 /** The options that a replica sets by itself. */
@@ -26,9 +27,15 @@ type Own = 'id' | 'network' | 'storage' | 'scheduler' | 'lost' | 'group'
  */
 export const openStore = <Slices extends Readonly<Record<string, AnySlice>>>(
   options: ReplicaOptions & Omit<StoreOptions<Slices>, Own>,
+): Promise<Store<StateOf<Slices>, CommandTypeOf<Slices>> & Replica> => openStoreOn({ createStore }, options)
+
+/** The same on a given platform: `simulateStore` has its own. */
+export const openStoreOn = <Slices extends Readonly<Record<string, AnySlice>>>(
+  platform: Platform & { readonly createStore: typeof createStore<Slices> },
+  options: ReplicaOptions & Omit<StoreOptions<Slices>, Own>,
 ): Promise<Store<StateOf<Slices>, CommandTypeOf<Slices>> & Replica> =>
-  openReplica(options, (parts, onTrouble) => {
-    const server = createStore({ onTrouble, heapBytes: getHeapStatistics().heap_size_limit, ...othersIn(options), ...parts })
+  openReplica(platform, options, (parts, onTrouble) => {
+    const server = platform.createStore({ onTrouble, heapBytes: getHeapStatistics().heap_size_limit, ...othersIn(options), ...parts })
     return {
       server,
       raft: server.raft,
@@ -51,7 +58,7 @@ export const openStore = <Slices extends Readonly<Record<string, AnySlice>>>(
 export const openRaft = <C = Uint8Array, R = undefined>(
   options: ReplicaOptions & Omit<RaftOptions<C, R>, Own>,
 ): Promise<Raft<C, R> & Replica> =>
-  openReplica(options, (parts) => {
+  openReplica({}, options, (parts) => {
     const server = createRaft<C, R>({ forwardProposals: true, ...othersIn(options), ...parts })
     return { server, raft: server, contents: raftContents(server, options.scheduler) }
   })

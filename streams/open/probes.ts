@@ -1,7 +1,6 @@
-import { firstValueFrom, takeUntil } from 'rxjs'
+import { firstValueFrom } from 'rxjs'
 import { gauge, type MetricFamily, raftFamilies, toleranceFamily } from '../raft/server/metricFamilies.js'
 import { prometheusText, prometheusType } from '../raft/server/prometheusText.js'
-import { stall$ } from '../recorder/eventLoop.js'
 import { processText } from '../recorder/processMetrics.js'
 import type { Raft } from '../raft/server/raftServer.js'
 import type { ReplicaHealth } from './health.js'
@@ -42,10 +41,9 @@ export const sizeFamilies = ({
 
 export const probesOf = (
   health: () => ReplicaHealth,
-  raft: Pick<Raft, 'metrics$' | 'stopped$'>,
+  raft: Pick<Raft, 'metrics$'>,
   families: () => ReadonlyArray<MetricFamily> = () => [],
 ): Probes => {
-  stall$.pipe(takeUntil(raft.stopped$)).subscribe()
   const metrics = async (): Promise<string> => {
     const ofRaft = await firstValueFrom(raft.metrics$, { defaultValue: null })
     const { isReady, voters, failureTolerance } = health()

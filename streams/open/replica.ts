@@ -1,5 +1,5 @@
 import type { Readable } from 'node:stream'
-import { firstValueFrom, map, merge } from 'rxjs'
+import { firstValueFrom, map, merge, takeUntil } from 'rxjs'
 import type { NodeId } from '../../src/raft/ids.js'
 import { signalIn, type WaitOptions, whenAborted } from '../base/abort.js'
 import { IterableObservable } from '../base/rx/iterable.js'
@@ -12,13 +12,14 @@ import type { Raft, StopReason } from '../raft/server/createRaft.js'
 import type { MetricFamily } from '../raft/server/metricFamilies.js'
 import { defaultClock } from '../raft/server/options.js'
 import type { Storage } from '../raft/storage/storage.js'
+import { stall$ as realStall$ } from '../recorder/eventLoop.js'
 import { rejectionText, rewordRejections } from './advice.js'
 import { type ReplicaOptions, tunedReplica } from './options.js'
 import { backupStream, type Contents } from './backup/format.js'
 import { healthOf, type ReplicaHealth } from './health.js'
 import { type Probes, probesOf } from './probes.js'
 import { recorded, recordingIn } from './recording.js'
-import { pilotedRuntime, starting } from './runtime.js'
+import { pilotedRuntime, type Platform, starting } from './runtime.js'
 
 /** The members that `openStore` and `openRaft` add to their server. */
 export interface Replica extends Probes {
@@ -73,6 +74,7 @@ interface Made<S> {
 
 /** Makes a server with an autopilot, and starts it. Resolves when its disk is read and its port is open. */
 export const openReplica = async <S extends { start(): void }>(
+  { stall$ = realStall$, ...platform }: Platform,
   options: ReplicaOptions,
   make: (parts: Parts, onTrouble: (warning: string) => void) => Made<S>,
 ): Promise<S & Replica> => {
@@ -80,7 +82,7 @@ export const openReplica = async <S extends { start(): void }>(
   const signal = signalIn({ signal: tuned.signal })
   const { id, data, log, recorderBytes, scheduler = defaultClock } = tuned
   const events = new Events(scheduler)
-  const runtime = pilotedRuntime(tuned, events)
+  const runtime = pilotedRuntime(tuned, events, platform)
   const { network, storage, autopilot } = runtime
   const { server, raft, contents, families, readIndex = () => raft.readIndex() } = make({ id, network, storage }, events.notice)
   autopilot.steer({ ...raft, readIndex })
@@ -104,6 +106,7 @@ export const openReplica = async <S extends { start(): void }>(
     if ('message' in reason) events.report({ _tag: 'Stopped', level: 'error', message: `${id} has stopped. ${reason.message}` })
     events.event$.complete()
   })
+  stall$.pipe(takeUntil(raft.stopped$)).subscribe()
   const health = (): ReplicaHealth => healthOf(autopilot, raft)
   const backup = (how?: WaitOptions): Readable => backupStream(tuned.cluster, contents, signalIn(how))
   return Object.assign(server, { event$: new IterableObservable(events.event$), health, backup, ...probesOf(health, raft, families) })

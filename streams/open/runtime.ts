@@ -36,6 +36,15 @@ export interface RuntimeOptions extends Pick<AutopilotOptions, 'clientPort'> {
   readonly disk: DiskOptions
 }
 
+/** The parts of a machine that a simulation replaces. Each has the real one as its default. */
+export interface Platform {
+  readonly disk?: DiskOptions
+  /** In place of TCP. */
+  readonly port?: PeerPort
+  /** Measures the event loop while it has a subscriber. */
+  readonly stall$?: Observable<unknown>
+}
+
 /** For a directory that an operator has made. It may hold several groups. */
 export const operatedRuntime = (
   data: string,
@@ -52,14 +61,16 @@ export const operatedRuntime = (
 export const pilotedRuntime = (
   options: TunedReplica,
   events: Events,
-  { clientPort, tcp, disk }: Partial<RuntimeOptions> = {},
+  { clientPort, tcp, disk, port: given }: Partial<RuntimeOptions> & Platform = {},
 ): Runtime & { readonly autopilot: Autopilot } => {
   const { id, cluster: clusterId, data, listen, own, secret = null, tls = null, scheduler = defaultClock } = options
   const tcpPort =
-    listen === null ? null : new TcpPort(tcpSettings({ ...tcp, id, clusterId, listen, peers: {}, secret, tls, scheduler }), { ...own })
-  const port = tcpPort ?? noPort(options.peers.get(id)!)
+    listen === null || given !== undefined
+      ? null
+      : new TcpPort(tcpSettings({ ...tcp, id, clusterId, listen, peers: {}, secret, tls, scheduler }), { ...own })
+  const port = given ?? tcpPort ?? noPort(options.peers.get(id)!)
   const files = diskStorage(data, { id, notify: notifying(events), ...disk })
-  const autopilot = new Autopilot({ ...options, clientPort, scheduler, port, ...directoryOf(options, files) }, events)
+  const autopilot = new Autopilot({ ...options, clientPort, scheduler, port, ...directoryOf(options, files, disk) }, events)
   return { network: autopilot.network, storage: autopilot.storage, autopilot, tcp$: tcpPort?.network$ ?? EMPTY }
 }
 
@@ -81,14 +92,18 @@ export const starting = ({ tcp$ }: Runtime, server: { start(): void }, { state$ 
   })
 
 /** The log and the founding in a data directory. Only both together show whether it is that of a founder. */
-const directoryOf = ({ id, cluster: clusterId, data }: TunedReplica, files: Storage): Pick<AutopilotOptions, 'storage' | 'record'> => {
-  const file = clusterRecordOnDisk(data)
+const directoryOf = (
+  { id, cluster: clusterId, data }: TunedReplica,
+  files: Storage,
+  { fileSystem }: DiskOptions = {},
+): Pick<AutopilotOptions, 'storage' | 'record'> => {
+  const file = clusterRecordOnDisk(data, fileSystem)
   let record = noCluster
   const isOfFounder = ({ recovered: { log, incarnation } }: OpenStorage): boolean =>
     members(log.configuration).length > 0 || (record.founding !== null && isFounder({ id, incarnation: incarnation! }, record.founding))
   const opened$ = defer(() => files.open()).pipe(map((opened) => ({ ...opened, isFounder: () => isOfFounder(opened) })))
   return {
-    storage: { open: () => concat(ensureDirectory(data, { id, clusterId }), opened$) },
+    storage: { open: () => concat(ensureDirectory(data, { id, clusterId }, fileSystem), opened$) },
     record: {
       read: () => file.read().pipe(tap((found) => (record = found))),
       write: (next) => file.write((record = next)),

@@ -1,4 +1,3 @@
-import { randomBytes } from 'node:crypto'
 import { createReadStream } from 'node:fs'
 import { concat, lastValueFrom, type Observable, of } from 'rxjs'
 import { snapshotRef } from '../../../src/raft/ids.js'
@@ -16,6 +15,7 @@ import { nodeFileSystem } from '../../raft/storage/disk/fileSystem.js'
 import { newIdentity } from '../../raft/storage/disk/bootstrap.js'
 import { inMemory, type LargeBytes } from '../../raft/storage/disk/largeBytes.js'
 import { makeFilled } from '../../raft/storage/disk/makeFilled.js'
+import { randomHex } from '../../raft/storage/disk/randomHex.js'
 import { directoryIn, type ReplicaOptions } from '../options.js'
 import { BackupError, type BackupSummary, contentsIn, maxBackupBytes, summaryOf, tooLarge } from './format.js'
 
@@ -40,7 +40,7 @@ export const restoreReplica = async (
 }
 
 /** The same for a backup that is open. */
-export const restoreFrom = async (file: LargeBytes, options: RestoreOptions): Promise<BackupSummary> => {
+export const restoreFrom = async (file: LargeBytes, options: RestoreOptions, fileSystem = nodeFileSystem): Promise<BackupSummary> => {
   const { id, data } = directoryIn(options)
   const contents = contentsIn(file)
   const { cluster, base, snapshot, entries, stateMachineVersion } = contents
@@ -51,13 +51,13 @@ export const restoreFrom = async (file: LargeBytes, options: RestoreOptions): Pr
     recovered: { log, commitIndex: log.lastIndex, snapshot: base.index === 0 ? null : { ref: snapshotRef(1), size: snapshot.length } },
     snapshots: { read: (_ref, offset, maxBytes) => of(snapshot.subarray(offset, offset + maxBytes)) },
   }
-  const founding = { clusterId: `${cluster}-${randomBytes(16).toString('hex')}`, founders: [{ id, incarnation: identity.incarnation }] }
+  const founding = { clusterId: `${cluster}-${randomHex(16)}`, founders: [{ id, incarnation: identity.incarnation }] }
   const fill = (disk: OpenDisk): Observable<never> =>
     concat(
       copyInto(disk, source, configuration, [], termOfNewHistory(log.lastTerm, founding.clusterId)),
-      writeClusterRecord(data, { founding, expelled: [] }),
+      writeClusterRecord(data, { founding, expelled: [] }, fileSystem),
     )
-  await lastValueFrom(makeFilled(data, identity, configuration, fill, nodeFileSystem)).catch((cause: unknown) => {
+  await lastValueFrom(makeFilled(data, identity, configuration, fill, fileSystem)).catch((cause: unknown) => {
     throw new BackupError(`The backup was not restored. ${messageOf(cause)}`, { cause })
   })
   return summaryOf(contents)

@@ -1,4 +1,3 @@
-import { randomBytes } from 'node:crypto'
 import { catchError, concat, concatMap, EMPTY, from as each, ignoreElements, map, mergeMap, type Observable, of } from 'rxjs'
 import { rootGroup } from '../../../src/kv/part.js'
 import { Address } from '../../../src/raft/state/address.js'
@@ -22,6 +21,7 @@ import type { Identity } from '../../raft/storage/disk/identity.js'
 import { replicaDirectory, stateDirectory } from '../../raft/storage/disk/layout.js'
 import { lastly } from '../../raft/storage/disk/lastly.js'
 import { makeFilled } from '../../raft/storage/disk/makeFilled.js'
+import { randomHex } from '../../raft/storage/disk/randomHex.js'
 import { termOfNewHistory } from '../../raft/storage/recoveredTerm.js'
 import { kindIn, type LogKind } from './logKind.js'
 import { historyName, newHistory } from './newHistory.js'
@@ -106,8 +106,8 @@ export const recoverCluster = (
     const copy = (disk: OpenDisk, kind: LogKind): Observable<never> =>
       copyInto(disk, old, configuration, commandsOf(old, identity, kind, usable), firstTerm(old, identity, kind))
     const kind$ = usable.sharded === null ? kindIn(old) : of<LogKind>('KeyValue')
-    const fill = (disk: OpenDisk): Observable<never> =>
-      concat(kind$.pipe(mergeMap((kind) => copy(disk, kind))), copyFiles(stateDirectory(old.path), stateDirectory(path), fileSystem), more)
+    const state$ = copyFiles(stateDirectory(old.path), stateDirectory(path), fileSystem, old.fileSystem)
+    const fill = (disk: OpenDisk): Observable<never> => concat(kind$.pipe(mergeMap((kind) => copy(disk, kind))), state$, more)
     return makeFilled(path, identity, configuration, fill, fileSystem)
   }
   const makeEmptyRoot = (former: Holdings, identity: Identity, shards: ShardMap, more: Observable<never>): Observable<Identity> => {
@@ -132,7 +132,7 @@ export const recoverCluster = (
   const makeAll = (old: OpenDisk, former: Holdings, identity: Identity, usable: Usable): Observable<Identity> => {
     const { groups, sharded } = usable
     if (identity.clusterId === former.clusterId) return sameCluster(identity)
-    const others = concat(makeOthers(usable, identity), foundAnew(old.path, directory, identity, fileSystem))
+    const others = concat(makeOthers(usable, identity), foundAnew(old, directory, identity, fileSystem))
     if (sharded === null || groups.includes(rootGroup)) return make(old, directory, identity, usable, others)
     if (!withoutRoot) return noRoot(former, sharded.shards)
     return makeEmptyRoot({ ...former, configuration: sharded.members }, identity, sharded.shards, others)
@@ -157,8 +157,8 @@ const firstTerm = ({ recovered: { log } }: OpenDisk, identity: Identity, kind: L
  * The directory of an autopilot begins a founding of its own. It is the only founder, unless an operator made the old
  * cluster: that one heals only if it is asked to. The old founding is of no use, so it may be damaged.
  */
-const foundAnew = (old: string, directory: string, { id, clusterId, incarnation }: Identity, fileSystem: FileSystem): Observable<never> =>
-  readClusterRecord(old, fileSystem).pipe(
+const foundAnew = (old: OpenDisk, directory: string, { id, clusterId, incarnation }: Identity, fileSystem: FileSystem): Observable<never> =>
+  readClusterRecord(old.path, old.fileSystem).pipe(
     catchError(() => of(noCluster)),
     mergeMap((former) => {
       if (former === null) return EMPTY
@@ -195,7 +195,7 @@ const identityAfter = ({ id, clusterId: old }: Holdings, { clusterId = successor
 /** The digits are random. So two servers of one cluster, both recovered by mistake, belong to different clusters. */
 const successorOf = (clusterId: string): string => {
   const first = clusterId.replace(/-[0-9a-f]{8}$/, '')
-  return `${first.slice(0, 55)}-${randomBytes(4).toString('hex')}`
+  return `${first.slice(0, 55)}-${randomHex(4)}`
 }
 
 /**

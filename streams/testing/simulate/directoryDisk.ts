@@ -1,57 +1,31 @@
-import { map, Observable, type Subscription, tap } from 'rxjs'
+import { map, Observable, tap } from 'rxjs'
 import { votersOnly } from '../../../src/raft/state/configuration.js'
 import { bootstrap } from '../../raft/storage/disk/bootstrap.js'
 import { bootstrapToJoin } from '../../raft/storage/disk/bootstrapToJoin.js'
 import { diskStorage, type OpenDisk } from '../../raft/storage/disk/diskStorage.js'
 import { SimulatedDirectory } from '../../raft/storage/simulated/simulatedDirectory.js'
-import { type DiskCall, type Fate, SimulatedFiles, simulatedPath } from '../../raft/storage/simulated/simulatedFiles.js'
+import { SimulatedFiles, simulatedPath } from '../../raft/storage/simulated/simulatedFiles.js'
 import type { OpenStorage } from '../../raft/storage/storage.js'
 import { atOnce, decayed } from './decay.js'
-import { oneOf, whole } from './random.js'
+import { oneOf } from './random.js'
 import type { Gate } from './gate.js'
 import type { DiskFaults, DiskOwner, MachineDisk, MakeDisk } from './machineDisk.js'
-
-/** A call that the disk has not answered yet. */
-interface InFlight {
-  readonly call: DiskCall
-  /** Rings when it is done. Null while the disk hangs. */
-  timer: Subscription | null
-}
+import { SimulatedDisk } from './simulatedDisk.js'
 
 /** Small sizes: a run of a minute has many segments, and files that grow. */
 const segmentSizes = [1, 2_000, 20_000]
 const growths = [1, 600, 4_096]
 
-/**
- * The data directory of `diskStorage` on a simulated disk. Each call of the file system is answered in virtual time. A
- * crash ends all calls in flight; a loss of power also takes what was not synced.
- */
-class DirectoryDisk implements MachineDisk {
-  readonly stats = { slowed: 0, hung: 0, failed: 0, refused: 0, kept: 0, lost: 0, torn: 0 }
-  onWrite: (() => void) | null = null
+/** The data directory of `diskStorage` on a simulated disk. */
+class DirectoryDisk extends SimulatedDisk implements MachineDisk {
   onClose: (() => void) | null = null
-  private faults: DiskFaults
   private directory = new SimulatedDirectory()
-  private readonly inFlight = new Set<InFlight>()
-  private readonly hasDsync: boolean
   private readonly sizes: { readonly segmentBytes: number; readonly growBytes: number }
 
-  constructor(
-    owner: DiskOwner,
-    private readonly gate: Gate,
-    private readonly random: () => number,
-    faults: Partial<DiskFaults>,
-  ) {
-    this.faults = { writeMs: { min: 0, max: 0 }, hung: false, failing: false, full: false, onCrash: 'kept', ...faults }
-    this.hasDsync = random() < 0.5
+  constructor(owner: DiskOwner, gate: Gate, random: () => number, faults: Partial<DiskFaults>) {
+    super(gate, random, faults)
     this.sizes = { segmentBytes: oneOf(random, segmentSizes), growBytes: oneOf(random, growths) }
     this.replace(owner)
-  }
-
-  setFaults(changed: Partial<DiskFaults>): void {
-    this.faults = { ...this.faults, ...changed }
-    if (this.faults.hung) return
-    for (const each of this.inFlight) each.timer ??= this.finishIn(each, 1)
   }
 
   /** The directory is made at once, before the server begins. */
@@ -68,7 +42,7 @@ class DirectoryDisk implements MachineDisk {
 
   open(): Observable<OpenStorage> {
     return new Observable((subscriber) => {
-      const { fileSystem } = new SimulatedFiles(this.directory, this.hasDsync, (call) => this.begin(call))
+      const fileSystem = this.mount(this.directory)
       const nonce = this.nonce()
       const faultsBefore = this.faultCount
       const opened = diskStorage(simulatedPath, { ...this.sizes, fileSystem, scheduler: this.gate })
@@ -81,7 +55,7 @@ class DirectoryDisk implements MachineDisk {
         .subscribe(subscriber)
       return () => {
         opened.unsubscribe()
-        this.crash()
+        this.crash(this.directory)
       }
     })
   }
@@ -112,44 +86,6 @@ class DirectoryDisk implements MachineDisk {
         .toString(16)
         .padStart(8, '0'),
     ).join('')
-  }
-
-  private begin(call: DiskCall): void {
-    const { writeMs, hung } = this.faults
-    const each: InFlight = { call, timer: null }
-    this.inFlight.add(each)
-    const takesMs = call.kind === 'sync' ? whole(this.random, writeMs) : 0
-    if (call.kind === 'other' || !hung) each.timer = this.finishIn(each, takesMs)
-    else this.stats.hung++
-    if (takesMs > 0) this.stats.slowed++
-    if (takesMs > 0 || each.timer === null) this.onWrite?.()
-  }
-
-  private finishIn(each: InFlight, ms: number): Subscription {
-    return this.gate.schedule(() => {
-      this.inFlight.delete(each)
-      const { error, answer } = each.call.perform(this.fateOf(each.call))
-      if (error === 'EIO') this.stats.failed++
-      if (error === 'ENOSPC') this.stats.refused++
-      answer()
-    }, ms)
-  }
-
-  private fateOf({ kind }: DiskCall): Fate {
-    const { failing, full } = this.faults
-    if (kind === 'other') return 'done'
-    return failing ? 'failed' : full ? 'full' : 'done'
-  }
-
-  /** The process has ended, and perhaps the power has failed. */
-  private crash(): void {
-    const { onCrash } = this.faults
-    const writes = [...this.inFlight].filter(({ call }) => call.kind !== 'other')
-    for (const { timer } of this.inFlight) timer?.unsubscribe()
-    this.inFlight.clear()
-    if (writes.length > 0) this.stats[onCrash]++
-    if (onCrash !== 'lost') for (const { call } of writes) call.perform('killed')
-    if (onCrash !== 'kept') this.directory.losePower(() => onCrash === 'torn' && this.random() < 0.5, this.random)
   }
 }
 

@@ -1,4 +1,3 @@
-import { randomBytes } from 'node:crypto'
 import { concat, defer, type Observable, of } from 'rxjs'
 import { Configuration, members, voterSets, withIncarnations } from '../../../../src/raft/state/configuration.js'
 import { configurationBytes, maxConfigurationBytes } from '../../../../src/raft/state/entry.js'
@@ -10,6 +9,7 @@ import { handlesOn } from './handles.js'
 import type { Identity } from './identity.js'
 import { lastly } from './lastly.js'
 import { begin, makeEmpty, vouch } from './newDirectory.js'
+import { randomHex } from './randomHex.js'
 
 /** The contents of a new data directory. */
 export interface Bootstrap {
@@ -66,11 +66,7 @@ export const identityFor = ({ configuration, ...names }: Bootstrap): Identity =>
 }
 
 /** The identity of a server that begins without a configuration. */
-export const newIdentity = ({
-  id,
-  clusterId,
-  incarnation = randomBytes(16).toString('hex'),
-}: Omit<Bootstrap, 'configuration'>): Identity => ({
+export const newIdentity = ({ id, clusterId, incarnation = randomHex(16) }: Omit<Bootstrap, 'configuration'>): Identity => ({
   id: named(NodeId, 'id', id, aName),
   clusterId: named(NodeId, 'clusterId', clusterId, aName),
   incarnation: named(Incarnation, 'incarnation', incarnation, anIncarnation),

@@ -25,7 +25,7 @@ export class Calls {
   private waiting = 0
 
   constructor(
-    protected readonly fileSystem: FileSystem,
+    readonly fileSystem: FileSystem,
     private readonly notify: Notify,
   ) {}
 

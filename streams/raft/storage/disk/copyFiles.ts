@@ -22,9 +22,9 @@ import { directoryMode, type Handles, handlesOn, sizeOf } from './handles.js'
 const pieceBytes = 1 << 20
 
 /** Copies the files of a directory, if there is one. Completes when the copy would survive a power loss. */
-export const copyFiles = (source: string, target: string, fileSystem: FileSystem): Observable<never> =>
+export const copyFiles = (source: string, target: string, fileSystem: FileSystem, ofSource = nodeFileSystem): Observable<never> =>
   defer(() => {
-    const [reading, writing] = [handlesOn(nodeFileSystem), handlesOn(fileSystem)]
+    const [reading, writing] = [handlesOn(ofSource), handlesOn(fileSystem)]
     const names$ = reading
       .call<string[]>((fs, done) => fs.readdir(source, done))
       .pipe(

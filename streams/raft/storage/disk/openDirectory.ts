@@ -1,4 +1,3 @@
-import { randomBytes } from 'node:crypto'
 import {
   AsyncSubject,
   catchError,
@@ -30,6 +29,7 @@ import { DirectoryLock } from './directoryLock.js'
 import { raiseFormat } from './raiseFormat.js'
 import { type Found, recover } from './recover.js'
 import { snapshotAgainMs, waitingForSpace, writeAgainMs } from './freeSpace.js'
+import { randomHex } from './randomHex.js'
 import { serialQueues } from './serialQueue.js'
 import { SnapshotFiles } from './snapshotFiles.js'
 import { Writer } from './writer.js'
@@ -80,6 +80,8 @@ export interface OpenDisk extends OpenStorage {
   /** The server that the data belongs to. */
   readonly identity: Identity
   readonly path: string
+  /** The file system that has this path. Default: `node:fs`. */
+  readonly fileSystem?: FileSystem
   /**
    * Writes a batch. Acts when it is called, and completes when the batch would survive a power loss. Unsubscribing ends
    * only the wait, not the write.
@@ -161,7 +163,7 @@ const run = (
     slotIsCurrent,
     lastRuns,
   } = found
-  const began = { nonce: randomBytes(16).toString('hex'), found: found.recovered.write }
+  const began = { nonce: randomHex(16), found: found.recovered.write }
   const after = (ms: number): Observable<unknown> => (scheduler === undefined ? quietTimer(ms) : timer(ms, scheduler))
   const newRow = serialQueues()
   const closing$ = new ReplaySubject<null>(1)
@@ -181,6 +183,7 @@ const run = (
   const disk: OpenDisk = {
     identity,
     path: directory,
+    fileSystem: handles.fileSystem,
     recovered: { incarnation: identity.incarnation, currentTerm, votedFor, log, commitIndex, snapshot, lastRuns },
     write: (batch) => {
       if (isFormer) row(raise)

@@ -29,8 +29,8 @@ interface OpenFile {
   readonly durably: boolean
 }
 
-/** The path of the only directory. */
-export const simulatedPath = '/data'
+/** The path of the only directory. No real directory has it. */
+export const simulatedPath = '/simulated-data'
 
 const O_DSYNC = 1 << 12
 
@@ -56,7 +56,11 @@ export class SimulatedFiles {
 
   private readonly operations: Omit<FileSystem, 'O_DSYNC'> = {
     mkdir: (path, _options, done) => this.call<string | undefined>('other', done, () => void this.directories.add(path)),
-    readdir: (_path, done) => this.call('other', done, () => this.directory.list()),
+    readdir: (path, done) =>
+      this.call('other', done, () => {
+        if (!this.directories.has(path)) throw systemError('ENOENT')
+        return this.directory.list()
+      }),
     open: (path, flags, _mode, done) =>
       this.call('other', done, () => {
         const file = this.directories.has(path) ? null : this.directory.open(path, flags)

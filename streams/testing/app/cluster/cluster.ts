@@ -28,7 +28,7 @@ export class Cluster implements Target<AppMachine> {
   readonly conditions: Target['conditions']
   readonly observer = { unreachable: 0 }
   readonly truth: Truth
-  /** Emits each replica at the moment at which `openStore` would resolve. */
+  /** Emits each replica when it is open. */
   readonly opened$ = new Subject<Running>()
   /** The number of faults and acts of the operator that go on. */
   disturbances = 0

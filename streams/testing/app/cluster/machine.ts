@@ -1,27 +1,35 @@
-import { type Subject, Subscription, take } from 'rxjs'
+import { type Subject, type SchedulerLike, Subscription } from 'rxjs'
 import type { NodeId } from '../../../../src/raft/ids.js'
 import type { Server } from '../../../../src/raft/state/server.js'
 import { present } from '../../../base/rx/present.js'
+import { OpenError } from '../../../open/replica.js'
 import type { MemoryNetwork } from '../../../raft/network/memory/memoryNetwork.js'
 import type { StopReason } from '../../../raft/server/stopReason.js'
+import type { Store } from '../../../store/createStore.js'
+import type { State } from '../../../store/reducing.js'
 import type { TargetMachine } from '../../simulate/faults/fault.js'
-import { FaultyDisk } from '../../simulate/faultyDisk.js'
 import type { Gate } from '../../simulate/gate.js'
 import type { DiskFaults } from '../../simulate/machineDisk.js'
 import { MonotonicClock } from '../../simulate/monotonicClock.js'
+import { SimulatedDisk } from '../../simulate/simulatedDisk.js'
 import type { AnySlices, SimulatedRelease } from '../application.js'
 import { falseReadiness } from '../checks/readiness.js'
 import type { Truth } from '../checks/truth.js'
 import { Process, ProcessGate, randomFor, type Run } from '../runtime/process.js'
 import { SimulatedPort } from './port.js'
-import { replicaOf, type SimulatedReplica } from './replica.js'
-import { emptyVolume, type Volume } from './volume.js'
+import { openSimulated, type SimulatedReplica } from './replica.js'
+import { emptyVolume } from './volume.js'
 
-/** A replica that runs. */
+/** A replica that is open. */
 export interface Running {
   readonly host: NodeId
   readonly process: Process
   readonly store: SimulatedReplica
+}
+
+/** The process of a replica, also while it opens. */
+interface Started {
+  readonly process: Process
   /** Those of both timelines. */
   readonly gates: ReadonlyArray<Gate>
   readonly clocks: ReadonlyArray<MonotonicClock>
@@ -42,11 +50,11 @@ const restartMs = 100
 export class AppMachine implements TargetMachine {
   readonly calmWriteMs = { min: 1, max: 4 }
   readonly gate: Gate
-  readonly disk: FaultyDisk
+  readonly disk: SimulatedDisk
   readonly clock = { moved: 0, setRate: (rate: number): void => this.setRate(rate) }
-  volume: Volume
+  volume = emptyVolume()
   running: Running | null = null
-  /** The last state of its Raft server; null while it is down. */
+  /** The last state of its Raft server; null unless it is open. */
   server: Server | null = null
   /** False while the operator does not want it to run. Then it may also stop by itself. */
   isInUse = true
@@ -55,6 +63,7 @@ export class AppMachine implements TargetMachine {
   downMs = restartMs
   clockErrorMs = 0
   private readonly random: () => number
+  private started: Started | null = null
   private standstill = Subscription.EMPTY
 
   /** `id` names the host, and `name` its replica. */
@@ -65,13 +74,12 @@ export class AppMachine implements TargetMachine {
     private readonly around: Surroundings,
   ) {
     this.random = randomFor(around.run.seed, `machine ${id}`)
-    this.volume = emptyVolume(this.random)
-    this.gate = new ProcessGate(around.run.time.protocol, (work) => this.running?.process.enter(work))
-    this.disk = new FaultyDisk({ open: () => this.volume.storage.open() }, this.gate, this.random, { writeMs: this.calmWriteMs })
+    this.gate = new ProcessGate(around.run.time.protocol, (work) => this.started?.process.enter(work))
+    this.disk = new SimulatedDisk(this.gate, this.random, { writeMs: this.calmWriteMs })
   }
 
   get isUp(): boolean {
-    return this.running !== null
+    return this.started !== null
   }
 
   /** The answer of `/readyz`; null if it is ready. */
@@ -87,22 +95,25 @@ export class AppMachine implements TargetMachine {
     const scheduler = new MonotonicClock(gate)
     this.crashAfterSteps = 0
     this.downMs = restartMs
+    this.started = { process, gates: [gate, process.gate], clocks: [scheduler, process.clock] }
+    process.lifetime.add(() => disk.crash(volume.directory))
     process.enter(() => {
       const port = new SimulatedPort(id, host, process, scheduler, around)
-      const store = replicaOf({ id, release, process, scheduler, port, volume, disk, random })
-      this.running = { host, process, store, gates: [gate, process.gate], clocks: [scheduler, process.clock] }
-      this.supervise(this.running)
-      falseReadiness(store, around.truth.history, scheduler).subscribe((why) => around.run.story.fail('members', why))
-      store.start()
+      const fileSystem = disk.mount(volume.directory, process)
+      const watch = (store: Store<State>): void => this.supervise(process, store)
+      openSimulated({ id, release, process, scheduler, port, fileSystem, random, watch }).then(
+        (store) => process.enter(() => this.opened({ host, process, store }, scheduler)),
+        (error: unknown) => error instanceof OpenError || process.threw(error), // The supervisor has its reason.
+      )
     })
   }
 
   crash(onCrash: DiskFaults['onCrash'], downMs: number): void {
-    const { running, starts } = this
-    if (running === null) return
-    this.running = this.server = null
+    const { started, starts } = this
+    if (started === null) return
+    this.started = this.running = this.server = null
     this.disk.setFaults({ onCrash })
-    running.process.end()
+    started.process.end()
     this.goOn()
     this.around.operator.after(downMs, () => this.isInUse && this.starts === starts && this.start())
   }
@@ -112,22 +123,23 @@ export class AppMachine implements TargetMachine {
     this.around.operator.after(ms, () => this.starts === starts && this.crash(onCrash, downMs))
   }
 
-  /** SIGTERM. */
+  /** SIGTERM. A replica that is not open yet has no handler for it. */
   close(downMs: number): void {
     const { running } = this
     this.downMs = downMs
-    running?.process.after(0, () => running.store.close())
+    if (running === null) this.crash('kept', downMs)
+    else running.process.after(0, () => running.store.close())
   }
 
   /** Kills the replica. The next one finds an empty volume. */
   wipe(): void {
     this.crash('lost', restartMs)
-    this.volume = emptyVolume(this.random)
+    this.volume = emptyVolume()
   }
 
   stop(forMs: number): void {
     const { network, operator } = this.around
-    const gates = [this.gate, ...this.running!.gates]
+    const gates = [this.gate, ...this.started!.gates]
     for (const gate of gates) gate.stopUntil(gate.now() + forMs + 1)
     network.hold(this.id)
     this.standstill = operator.after(forMs, () => this.goOn())
@@ -136,7 +148,7 @@ export class AppMachine implements TargetMachine {
 
   suspend(forMs: number): void {
     this.stop(forMs)
-    for (const clock of this.running!.clocks) this.standstill.add(clock.wasSuspendedAt.bind(clock, clock.now()))
+    for (const clock of this.started!.clocks) this.standstill.add(clock.wasSuspendedAt.bind(clock, clock.now()))
   }
 
   goOn(): void {
@@ -149,16 +161,13 @@ export class AppMachine implements TargetMachine {
   }
 
   private setRate(rate: number): void {
-    for (const clock of this.running?.clocks ?? []) clock.setRate(rate)
-    this.running?.process.clock.schedule(() => this.clock.moved++, 10)
+    for (const clock of this.started?.clocks ?? []) clock.setRate(rate)
+    this.started?.process.clock.schedule(() => this.clock.moved++, 10)
   }
 
-  private supervise(running: Running): void {
-    const { process, store } = running
+  private supervise(process: Process, store: Store<State>): void {
     const { run, truth } = this.around
     truth.watch(store, this.volume.reader)
-    store.raft.state$.pipe(process.whileAlive()).subscribe((server) => (this.server = server))
-    store.raft.state$.pipe(take(1)).subscribe(() => process.after(0, () => this.opened(running)))
     store.raft.inspect$.pipe(process.whileAlive()).subscribe(() => {
       run.time.wake()
       if (this.crashAfterSteps > 0 && --this.crashAfterSteps === 0) this.crash('kept', this.downMs)
@@ -167,12 +176,16 @@ export class AppMachine implements TargetMachine {
     store.stopped$.subscribe((reason) => process.after(0, () => this.exit(reason)))
   }
 
-  private opened(running: Running): void {
+  private opened(running: Running, scheduler: SchedulerLike): void {
     const { process, store } = running
+    const { run, truth } = this.around
     /** The calls of a store that stops are rejected, and its process ends anyway. */
     const error = (thrown: unknown): void => {
       if (present(store.stopped$) === null) process.threw(thrown)
     }
+    this.running = running
+    store.raft.state$.pipe(process.whileAlive()).subscribe((server) => (this.server = server))
+    falseReadiness(store, truth.history, scheduler).subscribe((why) => run.story.fail('members', why))
     this.around.opened$.next(running)
     process.follow(this.release.replica?.(store), error)
   }

@@ -5,6 +5,7 @@ import type { NodeId } from '../../../../src/raft/ids.js'
 import type { Message } from '../../../../src/raft/messages.js'
 import type { Address } from '../../../../src/raft/state/address.js'
 import type { Configuration } from '../../../../src/raft/state/configuration.js'
+import { defaultPort } from '../../../open/peers.js'
 import type { PeerPort } from '../../../raft/autopilot/peerPort.js'
 import { addressMap } from '../../../raft/network/addressMap.js'
 import type { MemoryNetwork } from '../../../raft/network/memory/memoryNetwork.js'
@@ -20,8 +21,6 @@ type Content =
 type Packet = Content & { readonly from: NodeId; readonly to: NodeId }
 
 const probeTimeoutMs = 2_000
-
-export const addressOf = (host: string): Address => ({ host, port: 7501 })
 
 /** The port of a replica on a simulated network. Its host has the name of the replica, unless it is a clone. */
 export class SimulatedPort implements PeerPort {
@@ -45,7 +44,7 @@ export class SimulatedPort implements PeerPort {
   }
 
   address(): Address {
-    return addressOf(this.host)
+    return { host: this.host, port: defaultPort }
   }
 
   /** As the handshake of TCP does, it lets a message pass only to its name, and only within a cluster. */

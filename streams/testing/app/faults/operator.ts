@@ -1,6 +1,5 @@
 import { nodeId } from '../../../../src/raft/ids.js'
 import { membersOf } from '../../../../src/raft/state/configuration.js'
-import { storeContents } from '../../../open/backup/contents.js'
 import { oneRunning } from '../../simulate/faults/processes.js'
 import { oneOf, some, whole } from '../../simulate/random.js'
 import type { Cluster } from '../cluster/cluster.js'
@@ -159,12 +158,12 @@ const beginHistory = async (cluster: Cluster, founder: AppMachine, volume: Volum
 const restore: Act = async ({ cluster }, random, forMs) => {
   await cluster.allReady()
   const founder = oneOf(random, cluster.servers.slice(0, founders.length))
-  const backup = await ask(founder, (store) => storeContents(store, {}))
+  const backup = await ask(founder, async (store) => Buffer.concat(await store.backup().toArray()))
   if (backup === null) return false
   tell(cluster, 'makes a backup')
   await cluster.operator.sleep(forMs)
   tell(cluster, `restores the backup at ${founder.id}`)
-  return beginHistory(cluster, founder, restoredVolume(founder.id, backup, random))
+  return beginHistory(cluster, founder, await restoredVolume(founder.id, backup))
 }
 
 /** The only volume that is left was cut off for a while, so it lacks the end of the log. */
@@ -176,7 +175,7 @@ const recover: Act = async ({ cluster }, random, forMs) => {
   await cluster.operator.sleep(forMs)
   cluster.network.rejoin(survivor.id)
   tell(cluster, `has lost all other volumes, and recovers the cluster from ${survivor.id}`)
-  return beginHistory(cluster, survivor, recoveredVolume(survivor.id, survivor.volume, random))
+  return beginHistory(cluster, survivor, await recoveredVolume(survivor.volume))
 }
 
 const forMs = { min: 2_000, max: 8_000 }

@@ -10,7 +10,6 @@ export interface TargetMachine extends Pick<
   | 'starts'
   | 'crashAfterSteps'
   | 'downMs'
-  | 'disk'
   | 'calmWriteMs'
   | 'crash'
   | 'crashIn'
@@ -20,6 +19,7 @@ export interface TargetMachine extends Pick<
   | 'goOn'
   | 'heldMessages'
 > {
+  readonly disk: Pick<SimulatedServer['disk'], 'stats' | 'onWrite' | 'setFaults'>
   readonly gate: Pick<SimulatedServer['gate'], 'isStopped' | 'postponed'>
   readonly clock: Pick<SimulatedServer['clock'], 'setRate' | 'moved'>
 }
