@@ -1,7 +1,7 @@
 import { firstValueFrom, lastValueFrom } from 'rxjs'
-import { createRaft } from '../streams/index.js'
-import { checkedStep, nodeId, votersOnly } from '../streams/core.js'
-import { bootstrap, diskStorage, readIdentity, tcpNetwork } from '../streams/node.js'
+import { createRaft, type Raft } from '../streams/index.js'
+import { nodeId, votersOnly } from '../streams/core.js'
+import { bootstrap, diskStorage, openRaft, readIdentity, tcpNetwork } from '../streams/node.js'
 import { proposeAll } from './memory.js'
 import { perSecond } from './measure.js'
 
@@ -11,28 +11,31 @@ export interface Task {
   readonly total: number
 }
 
-const [id, directory, ports] = process.argv.slice(2) as [string, string, string]
-const peers = JSON.parse(ports) as Record<string, number>
-const configuration = votersOnly(Object.keys(peers).map(nodeId))
-await lastValueFrom(bootstrap(directory, { id, clusterId: 'bench', configuration }))
-const { incarnation } = await firstValueFrom(readIdentity(directory))
-const address = (port: number) => ({ host: '127.0.0.1', port })
+/** The function that makes the server, with its default settings. */
+export type Maker = 'createRaft' | 'openRaft'
 
-const server = createRaft<Uint8Array, unknown>({
-  id,
-  step: checkedStep,
-  storage: diskStorage(directory),
-  network: tcpNetwork({
-    id,
-    clusterId: 'bench',
-    incarnation,
-    listen: address(peers[id] ?? 0),
-    peers: Object.fromEntries(Object.entries(peers).map(([peer, port]) => [peer, address(port)])),
-  }),
-})
+const [id, directory, ports, , maker] = process.argv.slice(2) as [string, string, string, string, Maker]
+const peers = JSON.parse(ports) as Record<string, number>
+
+const created = async (): Promise<Raft<Uint8Array, unknown>> => {
+  const configuration = votersOnly(Object.keys(peers).map(nodeId))
+  await lastValueFrom(bootstrap(directory, { id, clusterId: 'bench', configuration }))
+  const { incarnation } = await firstValueFrom(readIdentity(directory))
+  const addresses = Object.fromEntries(Object.entries(peers).map(([peer, port]) => [peer, { host: '127.0.0.1', port }]))
+  const network = tcpNetwork({ id, clusterId: 'bench', incarnation, listen: addresses[id]!, peers: addresses })
+  const raft = createRaft<Uint8Array, unknown>({ id, storage: diskStorage(directory), network })
+  raft.start()
+  return raft
+}
+
+const opened = (): Promise<Raft<Uint8Array, unknown>> => {
+  const addresses = Object.entries(peers).map(([peer, port]) => `${peer}=127.0.0.1:${port}`)
+  return openRaft<Uint8Array, unknown>({ id, peers: addresses.join(), data: directory, log: null })
+}
+
+const server = await (maker === 'openRaft' ? opened() : created())
 server.role$.subscribe((role) => process.send?.({ role }))
 server.stopped$.subscribe((why) => process.send?.({ why }))
-server.start()
 
 const command = new Uint8Array(256).fill(7)
 process.on('message', ({ concurrency, total }: Task) => {

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { freePorts, killEach, Running } from '../test/e2e/processes.js'
-import type { Task } from './durableServer.js'
+import type { Maker, Task } from './durableServer.js'
 import { keepUnderWay, perSecond } from './measure.js'
 
 /** A file system in memory, where a sync costs only the call; null if there is none. */
@@ -47,12 +47,13 @@ export const threeProcesses = <A>(
   portsEach: number,
   use: (leader: ChildProcess, message: Record<string, unknown>) => Promise<A>,
   within?: string,
+  ...args: ReadonlyArray<string>
 ): Promise<A> =>
   inDirectory(async (directory) => {
     const ports = await freePorts(cluster.length * portsEach)
     const peers = JSON.stringify(Object.fromEntries(cluster.map((id, i) => [id, ports[i]])))
     const file = fileURLToPath(new URL(script, import.meta.url))
-    const children = cluster.map((id) => fork(file, [id, join(directory, id), peers, JSON.stringify(ports)]))
+    const children = cluster.map((id) => fork(file, [id, join(directory, id), peers, JSON.stringify(ports), ...args]))
     const running = children.map((child) => new Running(child))
     try {
       const [leader, message] = await told(children, (said, child) => (said['role'] === 'Leader' ? ([child, said] as const) : undefined))
@@ -68,7 +69,8 @@ export const threeProcesses = <A>(
  */
 export const durable = async (
   operations: Readonly<Record<number, number>>,
-  within?: string,
+  within: string | undefined,
+  maker: Maker,
 ): Promise<{ readonly rates: Record<string, number>; readonly rawFsync: number }> => {
   const rates = await threeProcesses(
     './durableServer.js',
@@ -83,6 +85,7 @@ export const durable = async (
       return measured
     },
     within,
+    maker,
   )
   return { rates, rawFsync: await inDirectory(rawFsync, within) }
 }

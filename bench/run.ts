@@ -30,6 +30,7 @@ const program = tool('bench', 'Benchmarks.')
   .option('--minutes <N>', 'how long the steady load of the parts steady and store lasts', amount, 10)
   .option('--etcd <PATH>', 'the program etcd, for the parts that compare with it; etcd, steady and peers also need Go', 'etcd')
   .option('--postgres <FOLDER>', 'the folder of the programs of PostgreSQL, for the part store; default: the path', '')
+  .option('--valkey <PATH>', 'the program valkey-server, for the part store', 'valkey-server')
   .option('--seconds <N>', 'how long each measurement of the part etcd lasts', amount, 3)
   .option('--keys <N>', 'the largest store of the parts size and store: 100000, 1000000 or 10000000', count, 1_000_000)
   .addOption(

@@ -6,8 +6,11 @@ import { usPerChange } from './pages.js'
 import { withPostgres } from './postgres.js'
 import type { Usage } from './replica.js'
 import { type Replicas, withReplicas } from './replicas.js'
+import { withValkey } from './valkey.js'
 
-/* A service with accounts, on `openStore` and on PostgreSQL. Each request changes an indexed field of a random row. */
+/*
+ * A service with accounts, on `openStore` and on two databases. Each request changes an indexed field of a random row.
+ */
 
 export interface StoreBenchOptions {
   /** The rows of the large store. */
@@ -16,6 +19,8 @@ export interface StoreBenchOptions {
   readonly minutes: number
   /** The folder of PostgreSQL's programs; empty if they are on the path. */
   readonly postgres: string
+  /** The program of Valkey's server. */
+  readonly valkey: string
 }
 
 type Figures = Record<string, number>
@@ -23,11 +28,12 @@ type Figures = Record<string, number>
 const fewRows = 1_000
 const [warmSeconds, seconds] = [10, 20]
 
-export const storeSpeed = async ({ keys: rows, minutes, postgres }: StoreBenchOptions): Promise<Record<string, Figures>> => {
+export const storeSpeed = async ({ keys: rows, minutes, postgres, valkey }: StoreBenchOptions): Promise<Record<string, Figures>> => {
   const all: Record<string, Figures> = {}
   const report = (title: string, figures: Figures): void => table(`store: ${title}`, (all[title] = figures), '')
   const many = rows.toLocaleString('en')
   report(`PostgreSQL, ${many} rows`, await withPostgres(postgres, rows, (port) => speedOf([port], rows)))
+  report(`Valkey, ${many} rows without indexes`, await withValkey(valkey, rows, (port) => speedOf([port], rows)))
   report('openStore, 1,000 rows', await withReplicas(fewRows, (replicas) => speedOf(replicas.ports, fewRows, replicas)))
   tell(`filling ${many} rows`)
   await withReplicas(rows, async (replicas) => {
