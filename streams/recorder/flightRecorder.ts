@@ -3,6 +3,7 @@ import { rootGroup } from '../../src/kv/part.js'
 import type { Server } from '../../src/raft/state/server.js'
 import { mapGroup } from '../../src/shards/map.js'
 import type { Inspection } from '../raft/loop/run.js'
+import { plainSteps } from '../raft/loop/throughImmer.js'
 import { check, scheduler as aScheduler, text, whole } from '../base/options/checks.js'
 import { withDefaults } from '../base/options/given.js'
 import { defaultClock } from '../raft/server/options.js'
@@ -87,7 +88,7 @@ const groupsOf = ({ raft, servers$ }: Pick<ShardedServer, 'raft' | 'servers$'>):
 /** Gives the steps of a server to its recorder until it stops. Emits nothing. */
 const recorded = ({ inspect$, stopped$ }: Recorded, recorder: Recorder): Observable<never> =>
   new Observable((subscriber) => {
-    const steps = inspect$.subscribe((step) => recorder.see(step))
+    const steps = plainSteps(inspect$).subscribe((step) => recorder.see(step))
     steps.add(stopped$.subscribe(() => subscriber.complete()))
     steps.add(() => recorder.end())
     return steps

@@ -27,3 +27,16 @@ export const throughImmer = ({ state$, inspect$ }: States): States => {
     ),
   }
 }
+
+type Steps = States['inspect$']
+
+const plain = new WeakMap<Steps, Steps>()
+
+/** Notes the plain steps behind the `inspect$` of a server. */
+export const withPlainSteps = <Shown extends Steps>(inspect$: Shown, plain$: Steps): Shown => {
+  plain.set(inspect$, plain$)
+  return inspect$
+}
+
+/** The same steps without the cost of immer, for a subscriber inside the library that changes no state. */
+export const plainSteps = (inspect$: Steps): Steps => plain.get(inspect$) ?? inspect$

@@ -4,7 +4,7 @@ import { leaderOf } from '../../../src/raft/state/server.js'
 import { disposing } from '../../base/dispose.js'
 import { changesOf } from '../../base/rx/hotInternals.js'
 import { IterableObservable } from '../../base/rx/iterable.js'
-import type { States } from '../loop/throughImmer.js'
+import { type States, withPlainSteps } from '../loop/throughImmer.js'
 import type { AppliedSink } from '../sinks/applied.js'
 import type { ProposalsSink } from '../sinks/proposals.js'
 import type { ReadsSink } from '../sinks/reads.js'
@@ -62,7 +62,7 @@ export const views = <C>(options: ViewsOptions<C>): Views<C> => {
     restore$: iterable(machine.restore$),
     rejected$: iterable(rejected$),
     metrics$: iterable(metrics(options)),
-    inspect$: iterable(options.states.inspect$),
+    inspect$: withPlainSteps(iterable(options.states.inspect$), observed.inspect$),
     stopped$: iterable(stopped$),
   }
 }
