@@ -8,7 +8,7 @@ import type { TimeSliced } from '../../src/service/timeSlices.js'
 import { Hash, replicaName, Reply, Voters } from '../../src/store/entry.js'
 import { Jobs, noJobs } from '../../src/store/jobs.js'
 import { inTimeSlices } from '../raft/stateMachine/inTimeSlices.js'
-import { type StateInPieces, streamedSnapshot, wholeSnapshot } from '../raft/stateMachine/snapshotInPieces.js'
+import { pieceBytes, type StateInPieces, streamedSnapshot, wholeSnapshot } from '../raft/stateMachine/snapshotInPieces.js'
 import { byTime } from '../raft/stateMachine/timeSlices.js'
 import type { Snapshot } from '../raft/stateMachine/stateMachine.js'
 import { utf8 } from '../raft/wire/codec.js'
@@ -62,24 +62,30 @@ export const streamedSnapshotOf = (replica: ReplicaState, scheduler: SchedulerLi
   streamedSnapshot(inPieces(replica), scheduler)
 
 /** The bytes that are written in one turn. Most of them are only copied. */
-const bytesPerPiece = 1 << 18
+const bytesPerTurn = 1 << 18
 
 const encoder = new TextEncoder()
+const pause = new Uint8Array(0)
 
-/** Many short texts as pieces of UTF-8, without joining them first. Null ends a piece: it stands for much work. */
+/**
+ * Many short texts as pieces of UTF-8, without joining them first. Null stands for much work. The pieces grow to the
+ * size that the storage takes without a copy: each 64 MiB of new buffers cost a full garbage collection.
+ */
 function* encoded(texts: Iterable<string | null>): Generator<Uint8Array, void> {
-  let [free, length] = [new Uint8Array(0), 0]
+  let [piece, length, pausedAt] = [pause, 0, 0]
   for (const text of texts) {
     const maxBytes = 3 * (text?.length ?? 0)
-    const isFull = length + maxBytes > free.length
-    if (text === null || isFull) {
-      yield free.subarray(0, length)
-      free = isFull ? new Uint8Array(Math.max(maxBytes, Math.min(2 * free.length, bytesPerPiece))) : free.subarray(length)
-      length = 0
+    if (length + maxBytes > piece.length) {
+      yield piece.subarray(0, length)
+      piece = new Uint8Array(Math.max(maxBytes, Math.min(2 * piece.length, pieceBytes + bytesPerTurn)))
+      length = pausedAt = 0
+    } else if (text === null || length - pausedAt >= bytesPerTurn) {
+      yield pause
+      pausedAt = length
     }
-    if (text !== null) length += encoder.encodeInto(text, free.subarray(length)).written
+    if (text !== null) length += encoder.encodeInto(text, piece.subarray(length)).written
   }
-  yield free.subarray(0, length)
+  yield piece.subarray(0, length)
 }
 
 const inPieces = (replica: ReplicaState): StateInPieces => ({

@@ -76,9 +76,11 @@ export function* linesIn(tree: Lines, start = 0, end = tree.size, isReversed = f
 }
 
 /** All lines, some at a time. */
-export function* textsIn({ text, children }: Lines): Generator<string, void> {
-  if (children === null) yield text
-  else for (const child of children) yield* textsIn(child)
+export function* textsIn(tree: Lines): Generator<string, void> {
+  const open = [tree]
+  for (let node = open.pop(); node !== undefined; node = open.pop())
+    if (node.children === null) yield node.text
+    else open.push(...node.children.slice().reverse())
 }
 
 /** The tree of lines that are sorted already. Null stands for work that gave no line. The nodes have room to grow. */

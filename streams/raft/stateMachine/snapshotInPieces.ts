@@ -19,7 +19,7 @@ export const wholeSnapshot = ({ index, pieces }: StateInPieces, scheduler: Sched
 
 /** A larger state is streamed, in pieces of `pieceBytes`. So it is never in the memory twice. */
 const streamedFromBytes = 16 << 20
-const pieceBytes = 2 << 20
+export const pieceBytes = 2 << 20
 
 /** The same for the storage of a server alone, since the bytes of a large state are only a placeholder. */
 export const streamedSnapshot = (state: StateInPieces, scheduler: SchedulerLike): Observable<Snapshot> => {
@@ -42,10 +42,11 @@ function* joining(source: Iterator<Uint8Array>, enough = Infinity): Generator<vo
   while (length < enough) {
     const next = source.next()
     if (next.done === true) break
-    pieces.push(next.value)
+    if (next.value.length > 0) pieces.push(next.value)
     length += next.value.length
     yield
   }
+  if (length >= enough && pieces.length === 1) return pieces[0]!
   const whole = new Uint8Array(length)
   let at = 0
   for (const [i, piece] of pieces.entries()) {

@@ -4,8 +4,8 @@ import { recordHeaderBytes } from './record.js'
 import { blockBytes, blocksAtOnce, blocksOf, sealBlock } from './snapshotFormat.js'
 
 /**
- * Writes the bytes of one snapshot. It takes pieces of any length and writes blocks of one length. It holds at most 64
- * KiB: an incomplete block waits for more bytes, and so does a full one, because it may be the last.
+ * Writes the bytes of one snapshot. It takes pieces of any length and writes blocks of one length. It holds back at
+ * most 64 KiB: an incomplete block waits for more bytes, and so does a full one, because it may be the last.
  */
 export class SnapshotWriter {
   /** The number of bytes that were taken. */
@@ -14,6 +14,8 @@ export class SnapshotWriter {
   private number = 0
   private readonly held = Buffer.allocUnsafeSlow(blockBytes)
   private heldBytes = 0
+  /** The blocks of one call. The next call begins after it, and takes the same buffer. */
+  private buffer = Buffer.alloc(0)
 
   constructor(
     private readonly handles: Handles,
@@ -42,9 +44,9 @@ export class SnapshotWriter {
     let isDue = last || this.heldBytes + rest.length > blockBytes
     while (isDue) {
       const left = this.heldBytes + rest.length
-      const target = Buffer.allocUnsafeSlow(
-        Math.min(left, blocksAtOnce * blockBytes) + Math.min(blocksOf(left), blocksAtOnce) * recordHeaderBytes,
-      )
+      const length = Math.min(left, blocksAtOnce * blockBytes) + Math.min(blocksOf(left), blocksAtOnce) * recordHeaderBytes
+      if (this.buffer.length < length) this.buffer = Buffer.allocUnsafeSlow(length)
+      const target = this.buffer.subarray(0, length)
       let end = 0
       while (isDue && end < target.length) {
         const from = end + recordHeaderBytes
