@@ -143,3 +143,19 @@ it('records a blocked event loop, and goes on with the steps', async () => {
   expect(files().filter((file) => repeat(file, () => undefined) !== null)).toEqual([])
   expect(eventLoopTimes.delay.durations.sumMs).toBeGreaterThanOrEqual(250)
 }, 30_000)
+
+describe('the recorder of a server with default settings', () => {
+  it('makes immer freeze no state', async () => {
+    const scheduler = new VirtualScheduler()
+    const server = createRaft({ id: 'n1', network: memoryNetwork({ scheduler }).join('n1'), storage: memoryStorage(['n1']), scheduler })
+    const recording = flightRecorder(server, { directory, scheduler }).subscribe()
+    const freeze = jest.spyOn(Object, 'freeze')
+    server.start()
+    scheduler.runUntil(1_000)
+    const states = freeze.mock.calls.filter(([value]) => Object.hasOwn(value as object, 'commitIndex'))
+    freeze.mockRestore()
+    recording.unsubscribe()
+    await firstValueFrom(interval(1).pipe(filter(() => filesIn(directory).some(({ bytes }) => bytes > 0))))
+    expect(states).toHaveLength(0)
+  })
+})
