@@ -49,3 +49,4 @@ export { type Command, type CommandTypeOf, type Slice, slice, type SliceOptions,
 export { filterRows, mapRows, tableFrom } from './store/table/derived.js'
 export { table } from './store/table/table.js'
 export type { PageOptions, RangeOptions, Rows, Selection, SliceDraft, Table, TableDraft, TableReads } from './store/table/types.js'
+export { type Activation, ActivationError } from './store/versions/activation.js'

@@ -50,6 +50,10 @@ export interface Settings {
   readonly leases: Leases | null
   readonly forwardProposals: boolean
   readonly stateMachineVersion: number
+  /**
+   * @internal True: `stateMachineVersion` of the configuration rises only by a change that names it. A store sets this.
+   */
+  readonly holdsVersion?: boolean
   readonly leaderNoop: boolean
   readonly maxEntriesPerMessage: number
   readonly maxBytesPerMessage: number

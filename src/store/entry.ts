@@ -1,6 +1,7 @@
 import * as t from 'io-ts'
 import type { HashCommand } from '../service/hashCheck/hashCheck.js'
 import { JobEntry } from './jobs.js'
+import { RolloutCommand } from './rollout.js'
 
 /** A command of a store, as a value: `slice` makes functions that make them. */
 export interface StoreCommand<P = unknown> {
@@ -81,6 +82,9 @@ const Hashing = t.union([
  */
 export const hashEntry = (hashCheck: HashCommand): StoreEntry => ({ _tag: 'Expire', unusedSince: 0, limit: 0, hashCheck })
 
+/** The same for a stage of an activation. */
+export const rolloutEntry = (rollout: RolloutCommand): StoreEntry => ({ _tag: 'Expire', unusedSince: 0, limit: 0, rollout })
+
 /**
  * The entry that follows the log in a recovery. That log may have lost sessions, whose names will be given again. So
  * all sessions end, and those of pages get another key. It cannot wait for a format, because it is written into the log
@@ -97,15 +101,15 @@ export const recoveryEntry = (pagesKey: string): StoreEntry => ({
 export const StoreEntry = t.union([
   Register,
   LoggedReduce,
-  /** Ends sessions that were not used since an index, or is a `hashEntry` or a `recoveryEntry`. */
+  /** Ends sessions that were not used since an index, or is a `hashEntry`, a `rolloutEntry` or a `recoveryEntry`. */
   t.intersection([
     t.type({ _tag: t.literal('Expire'), unusedSince: t.number, limit: t.number }),
-    t.partial({ hashCheck: Hashing, pagesKey: t.string }),
+    t.partial({ hashCheck: Hashing, rollout: RolloutCommand, pagesKey: t.string }),
   ]),
   /** Begins the state: later servers may have other initial values. The first one counts. */
   t.intersection([t.type({ _tag: t.literal('Begin') }), Versioned]),
-  /** Raises the version. `initial` has the slices that came since. */
-  t.intersection([t.type({ _tag: t.literal('Raise') }), Versioned]),
+  /** Raises the version. `initial` has the slices that are new. It counts only in the stage that began at `since`. */
+  t.intersection([t.type({ _tag: t.literal('Raise') }), Versioned, t.partial({ since: t.number })]),
   /** Raises the format. The first limit of size is this one, or twice the size of the state if that is more. */
   t.type({ _tag: t.literal('Format'), logFormat: t.number, maxStateBytes: t.number }),
   /** Sets the limit of size. */

@@ -89,7 +89,7 @@ export interface Answered {
     | Refused
     /** The log has an empty batch under this serial, so no try of this one is ever reduced. */
     | { readonly _tag: 'Fenced' }
-    | { readonly _tag: ClientRefusal['_tag'] | JobResult['_tag'] | 'Done' }
+    | { readonly _tag: ClientRefusal['_tag'] | JobResult['_tag'] | 'Done' | 'Paused' }
   /** True if an earlier try may have reached a log. */
   readonly isUnsure: boolean
 }

@@ -5,6 +5,7 @@ import { leaderOf } from '../../src/raft/state/server.js'
 import { present } from '../base/rx/present.js'
 import type { Autopilot } from '../raft/autopilot/autopilot.js'
 import type { Raft } from '../raft/server/raftServer.js'
+import type { Activation } from '../store/versions/activation.js'
 
 /** The condition of a replica, for probes and people. */
 export interface ReplicaHealth {
@@ -20,6 +21,10 @@ export interface ReplicaHealth {
   readonly learners: ReadonlyArray<NodeId>
   /** The number of voters that may still fail. At a follower it is up to two seconds old. */
   readonly failureTolerance: number
+  /** The active version of a store; null before it is known. */
+  readonly version?: number | null
+  /** How far the next version of a store is, or what holds it up. The replica is ready all the same. */
+  readonly activation?: Activation | null
 }
 
 export const healthOf = (autopilot: Autopilot, raft: Pick<Raft, 'id' | 'state$' | 'stopped$'>): ReplicaHealth => {

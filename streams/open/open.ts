@@ -34,13 +34,15 @@ export const openStoreOn = <Slices extends Readonly<Record<string, AnySlice>>>(
   platform: Platform & { readonly createStore: typeof createStore<Slices> },
   options: ReplicaOptions & Omit<StoreOptions<Slices>, Own>,
 ): Promise<Store<StateOf<Slices>, CommandTypeOf<Slices>> & Replica> =>
-  openReplica(platform, options, (parts, onTrouble) => {
-    const server = platform.createStore({ onTrouble, heapBytes: getHeapStatistics().heap_size_limit, ...othersIn(options), ...parts })
+  openReplica(platform, options, (parts, events) => {
+    const reporting = { onTrouble: events.notice, onEvent: events.report.bind(events) }
+    const server = platform.createStore({ ...reporting, heapBytes: getHeapStatistics().heap_size_limit, ...othersIn(options), ...parts })
     return {
       server,
       raft: server.raft,
       readIndex: partsOfStore(server).readIndex,
       contents: (how) => storeContents(server, how),
+      condition: () => ({ version: server.getVersion(), activation: server.activation() }),
       families: () => sizeFamilies(server.size()),
     }
   })

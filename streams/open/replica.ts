@@ -68,6 +68,8 @@ interface Made<S> {
   readonly contents: (options: WaitOptions) => Promise<Contents>
   /** The read that shows its readiness, if that of `raft` is answered too early. */
   readonly readIndex?: Piloted['readIndex']
+  /** The part of its health that its state machine knows. */
+  readonly condition?: () => Partial<ReplicaHealth>
   /** The metrics of its state machine. */
   readonly families?: () => ReadonlyArray<MetricFamily>
 }
@@ -76,7 +78,7 @@ interface Made<S> {
 export const openReplica = async <S extends { start(): void }>(
   { stall$ = realStall$, ...platform }: Platform,
   options: ReplicaOptions,
-  make: (parts: Parts, onTrouble: (warning: string) => void) => Made<S>,
+  make: (parts: Parts, events: Events) => Made<S>,
 ): Promise<S & Replica> => {
   const tuned = tunedReplica(options)
   const signal = signalIn({ signal: tuned.signal })
@@ -84,7 +86,7 @@ export const openReplica = async <S extends { start(): void }>(
   const events = new Events(scheduler)
   const runtime = pilotedRuntime(tuned, events, platform)
   const { network, storage, autopilot } = runtime
-  const { server, raft, contents, families, readIndex = () => raft.readIndex() } = make({ id, network, storage }, events.notice)
+  const { server, raft, contents, families, condition, readIndex = () => raft.readIndex() } = make({ id, network, storage }, events)
   autopilot.steer({ ...raft, readIndex })
   rewordRejections(raft, autopilot)
   if (log !== null) events.event$.subscribe(log ?? (({ level, message }) => warn(`${id} ${level}: ${message}`)))
@@ -107,7 +109,7 @@ export const openReplica = async <S extends { start(): void }>(
     events.event$.complete()
   })
   stall$.pipe(takeUntil(raft.stopped$)).subscribe()
-  const health = (): ReplicaHealth => healthOf(autopilot, raft)
+  const health = (): ReplicaHealth => ({ ...healthOf(autopilot, raft), ...condition?.() })
   const backup = (how?: WaitOptions): Readable => backupStream(tuned.cluster, contents, signalIn(how))
   return Object.assign(server, { event$: new IterableObservable(events.event$), health, backup, ...probesOf(health, raft, families) })
 }

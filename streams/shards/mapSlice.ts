@@ -123,5 +123,7 @@ export const mapSlice = slice({
 export const mapStore = {
   slices: { shards: mapSlice },
   version: mapVersion,
+  // Machines read the configuration's version as the promise that all of them know it, also absent learners.
+  holdsVersion: false,
   migrations: { [checkedSince]: (state: State): State => ({ shards: withoutUnfitGroups(state['shards'] as ShardMap) }) },
 }

@@ -17,5 +17,8 @@ export const checkFormat = (index: number, logFormat = 1): void => {
 /** Throws if this server's code is too old for the state. */
 export const checkVersion = ({ version: known }: { readonly version: number }, version: number): void => {
   if (version > known)
-    throw new CannotApply(`The store is at version ${version}, and the code of this server knows version ${known}: install the newer code.`)
+    throw new CannotApply(
+      `The store is at version ${version}, and the code of this server knows version ${known}: install the newer code. ` +
+        `Run a build of your program whose option version is at least ${version}.`,
+    )
 }

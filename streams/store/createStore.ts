@@ -28,6 +28,10 @@ import { streamedSnapshotOf } from './snapshots.js'
 import { stamped } from './stamp.js'
 import { stateChecks } from './stateChecks.js'
 import { upkeep } from './upkeep.js'
+import type { Activating } from './versions/activation.js'
+import { newHeadStart } from './versions/headStart.js'
+import { outlastingPauses } from './versions/pause.js'
+import { versionsOf } from './versions/versions.js'
 import { type Views, viewsOf } from './views.js'
 import { firstLimitOf, sizeWarnings, timed } from './warnings.js'
 
@@ -43,7 +47,7 @@ import { firstLimitOf, sizeWarnings, timed } from './warnings.js'
  *   store.start()
  * }
  */
-export interface Store<S, Type extends string = string> extends Views<S>, LinearizableReads<S>, StoreJobs, Disposing {
+export interface Store<S, Type extends string = string> extends Views<S>, LinearizableReads<S>, StoreJobs, Activating, Disposing {
   readonly id: string
   /** The Raft server that holds the log. */
   readonly raft: Raft<Uint8Array, StoreResult>
@@ -110,7 +114,8 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
   const { maxCommandBytes = defaultTuning.maxCommandBytes, maxReads = defaultTuning.maxReads } = tuned
   const reducing = new Reducing(slices)
   const rules = { reducing, version, migrations }
-  const machine = machineOf({ ...rules, reduce: timed(reducing, scheduler, onTrouble) }, scheduler)
+  const headStart = newHeadStart()
+  const machine = machineOf({ ...rules, migrate: headStart.finish, reduce: timed(reducing, scheduler, onTrouble) }, scheduler)
   const { stateMachine, store$, take, check, isRestoring } = machine
   const { raft, checks } = replicatedService(
     { ...tuned, stateMachineVersion: version, stateMachine, snapshots: { ...snapshots, take, check } },
@@ -126,7 +131,11 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
   const wallNow = wallNowOf(scheduler)
   // An older release would take a retry with another stamp for another batch.
   const stamp = (entry: string): string => (store$.value.logFormat >= 3 ? stamped(entry, wallNow()) : entry)
-  const execute = executor((bytes) => raft.propose(bytes), scheduler, stamp)
+  const execute = outlastingPauses(
+    executor((bytes) => raft.propose(bytes), scheduler, stamp),
+    store$,
+  )
+  const versions = versionsOf({ ...tuned, raft, reducing, store$, execute, readIndex, headStart, maxCommandBytes })
   const { jobs, resign } = jobsOf({ ...tuned, raft, execute, store$, isStopped$ })
   const close = (): Observable<StopReason> => {
     resign()
@@ -147,7 +156,14 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
     start: () => {
       warning?.unsubscribe()
       raft.start()
-      keeping ??= merge(outbox.run$, upkeep$, checks.run$, machine.boundReplay(raft), sizeWarnings(raft, store$, heapBytes, scheduler))
+      keeping ??= merge(
+        outbox.run$,
+        upkeep$,
+        versions.run$,
+        checks.run$,
+        machine.boundReplay(raft),
+        sizeWarnings(raft, store$, heapBytes, scheduler),
+      )
         .pipe(takeUntil(stopped$))
         .subscribe(onTrouble)
     },
@@ -163,8 +179,9 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
     },
     changes: (how) => stateChanges({ raft, rules, store$, isStopped$, scheduler }, how) as IterableObservable<StateChange<StateOf<Slices>>>,
     ...views,
-    ...linearizableReads({ raft: { readIndex }, state: () => (isStopped$.value ? null : views.getState()), scheduler, maxReads }),
+    ...linearizableReads({ raft: versions, state: () => (isStopped$.value ? null : views.getState()), scheduler, maxReads }),
     ...jobs,
+    ...versions.activating,
     ...disposing(close),
   }
   return withParts(store, { replica$: served$, reducing, execute, readIndex, maxCommandBytes, scheduler, stopped$, isStopped$ })

@@ -1,15 +1,17 @@
 import type { TimeSliced } from '../../src/service/timeSlices.js'
-import type { Versioned } from '../../src/store/entry.js'
+import { newestLogFormat, type StoreEntry, type Versioned } from '../../src/store/entry.js'
+import { resultIsTooLarge } from '../../src/store/size.js'
 import { indexing, withIndexes } from '../../src/store/table/contents.js'
+import { utf8 } from '../raft/wire/codec.js'
 import { CannotApply } from './cannotApply.js'
 import { measuring } from './measure.js'
-import { frozen, type Reducing, type State } from './reducing.js'
+import { frozen, type Reducing, type State, type Terms } from './reducing.js'
 import { settle } from './settle.js'
-import { withCounted } from './table/counted.js'
+import { indexesOf, withCounted } from './table/counted.js'
 import { tableFrom } from './table/derived.js'
 import { inside, isRecord, isTable, partAt, type PlacedTable, tablesIn, withPartAt } from './table/inside.js'
 import { tableOf } from './table/table.js'
-import { stateTextOf } from './text.js'
+import { stateTextOf, textOf } from './text.js'
 import { unawaited } from './unawaited.js'
 
 /* The entries that replace the whole state: the one that begins it, and those that raise its version. */
@@ -38,36 +40,87 @@ export function* begun(reducing: Reducing, entry: Versioned): TimeSliced<State> 
   return yield* withOwnIndexes(reducing, yield* withCounted(entry.indexes ?? [], isOwn ? reducing.initial : initialIn(entry)))
 }
 
-/** The state after the migrations up to the version of an entry. Throws `CannotApply`. */
-export function* migrating(
-  { reducing, migrations }: Code,
-  { version, logFormat, state }: { readonly version: number; readonly logFormat: number; readonly state: State },
+/** The part of a replica from which a migration begins. */
+interface Before {
+  readonly version: number
+  readonly logFormat: number
+  readonly state: State
+}
+
+/**
+ * The state after the migrations up to the version of an entry. Throws `CannotApply`, also as soon as the result has
+ * more than `maxBytes`.
+ */
+export function* migrating(code: Code, before: Before, raised: Versioned, maxBytes = Infinity): TimeSliced<State> {
+  return yield* withOwnIndexes(code.reducing, yield* migratingRows(code, before, raised, maxBytes))
+}
+
+/** All of that which can fail. It builds no index. */
+export function* migratingRows(
+  { migrations }: Code,
+  { version, logFormat, state }: Before,
   raised: Versioned,
+  maxBytes: number,
 ): TimeSliced<State> {
   // Else `settle` would measure in one turn all that a migration replaces.
   yield* measuring(state)
   let next = state
-  for (let to = version + 1; to <= raised.version; to++) next = yield* step(migrations[to], next, to)
+  for (let to = version + 1; to <= raised.version; to++) next = yield* step(migrations[to], next, to, maxBytes)
   const slices = Object.entries({ ...initialIn(raised), ...next }).map(([name, slice]) => {
     const settled = settle(state[name], slice, { name: `state.${name}`, logFormat, mayAddTables: logFormat >= 3 })
     if ('value' in settled) return [name, settled.value] as const
     throw new CannotApply(`After the migration to version ${raised.version}, ${settled.path} is ${settled.what}: mend it.`)
   })
   const migrated = Object.freeze(Object.fromEntries(slices))
-  return logFormat < 3 ? frozen(migrated) : yield* withOwnIndexes(reducing, yield* withCounted(raised.indexes ?? [], migrated))
+  if (logFormat < 3) return frozen(migrated)
+  const counted = yield* withCounted(raised.indexes ?? [], migrated)
+  if ((yield* measuring(counted)).bytes > maxBytes) throw new CannotApply(resultIsTooLarge)
+  return counted
 }
 
-function* step(migration: Migration | undefined, state: State, to: number): TimeSliced<State> {
+function* step(migration: Migration | undefined, state: State, to: number, maxBytes: number): TimeSliced<State> {
   try {
     const next: unknown = unawaited(migration?.(state)) ?? state
     // The parts of a promise or of an array are no slices: all of the state would be lost.
     if (!isRecord(next)) throw new TypeError('A migration must return the next state.')
-    for (const { table } of tablesIn(next)) yield* table[inside].making()
+    let room = maxBytes
+    for (const { table } of tablesIn(next)) room -= (yield* table[inside].making(room)).rowBytes
     return next
   } catch (cause) {
     throw new CannotApply(`The migration to version ${to} failed: mend it, and start this server again. Nothing is lost.`, { cause })
   }
 }
+
+/** As with a command, a state beyond its limit may stay as large as it is. */
+export const limitOfMigration = ({ stateBytes, maxStateBytes }: Terms): number => Math.max(stateBytes, maxStateBytes ?? Infinity)
+
+/** The longest problem of a migration that is written into the log. */
+const maxProblem = 500
+
+/** What a trial has thrown, without the advice for a server that has stopped. */
+export const problemOfMigration = (error: unknown): string => {
+  const thrown = error instanceof CannotApply ? (error.cause ?? error) : error
+  const { message = thrown } = Object(thrown) as { readonly message?: unknown }
+  return typeof message === 'string' ? message.slice(0, maxProblem) : 'It threw a value that is no error.'
+}
+
+/** The fields of a `Begin` or a `Raise` of this code. */
+export const versionedOf = ({ initial, tables }: Reducing, version: number, hasFormat3: boolean): Versioned =>
+  hasFormat3
+    ? {
+        version,
+        initial,
+        logFormat: newestLogFormat,
+        tables: tables.map(({ path }) => path as ReadonlyArray<string>),
+        indexes: indexesOf(tables),
+      }
+    : { version, initial, logFormat: 2 }
+
+export const bytesOfEntry = (entry: StoreEntry): Uint8Array => utf8.encode('tables' in entry ? stateTextOf(entry) : textOf(entry))
+
+export const initialTooLarge = (bytes: number): string =>
+  `The store cannot begin or raise its version: \`initial\` takes ${bytes} bytes in the log, which is more than maxCommandBytes. ` +
+  'Raise that option on every server, or begin with less and fill the state by commands.'
 
 const initialIn = ({ initial, tables = [] }: Versioned): State =>
   tables.reduce((state: State, given) => {

@@ -1,5 +1,6 @@
 import { defaultHashCheckMs } from '../service/hashCheck/checking.js'
-import { check, type Check, flag, fn, optional, orNull, record, whole } from '../base/options/checks.js'
+import { check, type Check, flag, fn, oneOf, optional, orNull, record, whole } from '../base/options/checks.js'
+import type { ReplicaEvent } from '../../src/raft/autopilot/events.js'
 import { checkedStep } from '../../src/raft/invariants.js'
 import { withDefaults } from '../base/options/given.js'
 import { InvalidOption } from '../base/options/invalidOption.js'
@@ -42,6 +43,11 @@ export interface StoreOptions<Slices extends Readonly<Record<string, AnySlice>>>
    * the log.
    */
   readonly migrations?: Readonly<Record<number, Migration>>
+  /**
+   * `'manual'`: a new version waits for `activate()`, so its code can run everywhere with a way back. Default
+   * `'automatic'`.
+   */
+  readonly activation?: 'automatic' | 'manual'
   /** The most commands that were dispatched here and have not ended. The next one is `Overloaded`. Default 1,000. */
   readonly maxPending?: number
   /** The changes that `history$` keeps. Default 100. */
@@ -66,6 +72,10 @@ export interface StoreOptions<Slices extends Readonly<Record<string, AnySlice>>>
   readonly maxStateBytes?: number
   /** Gets warnings, such as that of a slow reducer or of a state that is nearly full. Default: the console. */
   readonly onTrouble?: (warning: string) => void
+  /** @internal Gets the reports of an activation. Default: `onTrouble` gets those that are warnings. */
+  readonly onEvent?: (event: ReplicaEvent) => void
+  /** @internal False: the version rises without a trial, as soon as every member knows it. */
+  readonly holdsVersion?: boolean
   /** @internal The most memory that the engine gives to objects. */
   readonly heapBytes?: number
   /**
@@ -90,6 +100,8 @@ export const tunedStore = <Slices extends Readonly<Record<string, AnySlice>>>(op
   const defaults = {
     version: 1,
     migrations: {},
+    activation: 'automatic' as const,
+    holdsVersion: true,
     maxPending: 1_000,
     maxHistory: 100,
     sessionTtlMs: 600_000,
@@ -110,6 +122,7 @@ export const tunedStore = <Slices extends Readonly<Record<string, AnySlice>>>(op
   )
   orNull(whole())('hashCheckMs', tuned.hashCheckMs)
   optional(whole())('maxStateBytes', tuned.maxStateBytes)
+  oneOf('automatic', 'manual')('activation', tuned.activation)
   fn('onTrouble', tuned.onTrouble)
   flag('stopIfOutvoted', tuned.stopIfOutvoted)
   migrationsOf(version)('migrations', migrations)

@@ -1,6 +1,7 @@
 import {
   type BehaviorSubject,
   distinctUntilChanged,
+  filter,
   map,
   merge,
   mergeMap,
@@ -49,6 +50,14 @@ export const externalStore = <T>(value$: Observable<T>, getState: () => T, initi
 export interface Reading<S> extends ExternalStore<S> {
   /** The state that is committed and reduced here; replays the last. Emits the initial one at first. */
   readonly state$: IterableObservable<S>
+  /**
+   * The version that is active in the cluster, as far as it is known here. Null at first, while the state is the
+   * initial one. At a server the state has the shape of this version, which may be older than the code
+   * (docs/versions.md).
+   */
+  readonly getVersion: () => number | null
+  /** The same, from the first that is known; replays the last. */
+  readonly version$: IterableObservable<number>
   /** A part of the state; replays the last. Emits when `isEqual` says that it differs. Default: `shallow`. */
   select<T>(part: (state: S) => T, isEqual?: (a: T, b: T) => boolean): IterableObservable<T>
   /**
@@ -98,7 +107,14 @@ export const readingOf = <R extends VersionedState>({
     return predict({ state: complete(state), version, user, logFormat }, (skipped) => outbox.unsettled(replica, skipped))
   }
   const optimistic$ = merge(store$, outbox.changed$).pipe(map(getOptimistic), distinctUntilChanged())
+  const version$ = store$.pipe(
+    map(({ version }) => version),
+    filter((version) => version > 0),
+    distinctUntilChanged(),
+  )
   return {
+    getVersion: () => store$.value.version || null,
+    version$: untilStopped(version$, stopped$),
     state$: untilStopped(state$, stopped$),
     select: (part, isEqual = shallow) => {
       fn('select', part)

@@ -19,6 +19,7 @@ import {
 import { atOnce, type TimeSliced } from '../../src/service/timeSlices.js'
 import { type LoggedCommand, type LoggedReduce, type Reply, StoreEntry, type Versioned } from '../../src/store/entry.js'
 import { applyJob, type JobResult, type Jobs, noJobs } from '../../src/store/jobs.js'
+import { applyRollout, isPaused, noRollout, type Rollout } from '../../src/store/rollout.js'
 import { CannotApply, checkFormat, checkVersion, unknownEntry } from './cannotApply.js'
 import { measuring } from './measure.js'
 import { begun, type Code, migrating } from './migration.js'
@@ -74,13 +75,20 @@ export interface BatchAnswer {
 
 /** The answers of the state machine. */
 export type StoreResult =
-  BatchAnswer | ClientRefusal | JobResult | { readonly _tag: 'Registered'; readonly session: SessionId } | { readonly _tag: 'Done' }
+  | BatchAnswer
+  | ClientRefusal
+  | JobResult
+  | { readonly _tag: 'Registered'; readonly session: SessionId }
+  | { readonly _tag: 'Done' }
+  /** The state is being migrated, so this try of a batch was not reduced. */
+  | { readonly _tag: 'Paused' }
 
 /** The replicated state after the command at `appliedIndex`. It is the same on every server. */
 export interface ReplicaState extends Terms {
   readonly appliedIndex: number
   /** The version in force. 0: the first leader has not begun the state yet. */
   readonly version: number
+  readonly rollout: Rollout
   readonly state: State
   readonly clients: Clients<BatchAnswer>
   /** Signs the sessions of pages; null before the first server has served pages. */
@@ -108,6 +116,7 @@ export const emptyClients = (): Clients<BatchAnswer> => noClients(sizeOfAnswer, 
 export const emptyReplica = ({ initial: state }: Pick<Reducing, 'initial'>): ReplicaState => ({
   appliedIndex: 0,
   version: 0,
+  rollout: noRollout,
   logFormat: 1,
   stateBytes: 0,
   maxStateBytes: null,
@@ -124,6 +133,8 @@ export const emptyReplica = ({ initial: state }: Pick<Reducing, 'initial'>): Rep
 export interface Rules extends Code {
   /** Runs a reducer in the place of `reducing`, so that it can be timed. */
   readonly reduce?: Reducing['reduce']
+  /** Migrates in the place of `migrating`, with the same result. */
+  readonly migrate?: typeof migrating
   /** Gets each change, with the state after it and the reply of its reducer. */
   readonly onChange?: (change: ReplicaChange, end: Pick<Reduced, 'state' | 'reply'>) => void
 }
@@ -166,18 +177,20 @@ function* applying(rules: Rules, draft: Draft, msg: ApplyMsg, entry: Exclude<Sto
       expire(draft.clients, entry)
       draft.pagesKey = entry.pagesKey ?? draft.pagesKey
       if (entry.hashCheck !== undefined) check(draft, index, entry.hashCheck)
+      if (entry.rollout !== undefined) draft.rollout = applyRollout(draft.rollout, entry.rollout, index, draft.version)
       return { _tag: 'Done' }
     case 'Begin':
       if (draft.version === 0) yield* beginning(rules, draft, msg, entry)
       return { _tag: 'Done' }
     case 'Raise':
-      if (entry.version > draft.version) yield* raising(rules, draft, msg, entry)
+      if (entry.version > draft.version && isTried(entry, draft)) yield* raising(rules, draft, msg, entry)
       return { _tag: 'Done' }
     case 'Format':
       if (entry.logFormat > draft.logFormat) yield* reformatting(draft, index, entry)
       return { _tag: 'Done' }
     case 'Limit':
       draft.maxStateBytes = entry.maxStateBytes
+      if (draft.rollout.stage?._tag === 'Failed') draft.rollout = noRollout // The migration may fit now.
       return { _tag: 'Done' }
     case 'Indexes':
       draft.state = yield* withCounted(entry.indexes, draft.state)
@@ -195,6 +208,10 @@ function* applying(rules: Rules, draft: Draft, msg: ApplyMsg, entry: Exclude<Sto
     }
   }
 }
+
+/** False if commands may have changed the state since the last trial. Older releases raise all the same. */
+const isTried = ({ since }: { readonly since?: number | undefined }, { rollout, logFormat }: Draft): boolean =>
+  since === undefined || logFormat < 3 || since === rollout.since
 
 /** The state with the hash of each table in its place. A whole table would stay in the memory until the next check. */
 export const digestOf = (state: State): State =>
@@ -224,6 +241,7 @@ function* reducingOnce(
   const caller = { _tag: 'Session', session: sessionId(session), serial: serial(first), firstUnanswered: serial(first) } as const
   const known = admit(clients, defaultClientLimits, index, caller, hash)
   if (known !== null) return known
+  if (isPaused(draft)) return { _tag: 'Paused' }
   const ends: { readonly problem: string | null; readonly reply: Reply | null }[] = []
   for (const [i, command] of commands.entries()) {
     if (rules.reducing.reducerOf(command.type) === undefined) {
@@ -263,11 +281,12 @@ function* beginning(rules: Rules, draft: Draft, msg: ApplyMsg, entry: Versioned)
 function* raising(rules: Rules, draft: Draft, msg: ApplyMsg, entry: Versioned): TimeSliced<void> {
   checkVersion(rules, entry.version)
   checkFormat(msg.index, entry.logFormat)
-  yield* replacing(rules, draft, msg, entry, yield* migrating(rules, draft, entry))
+  yield* replacing(rules, draft, msg, entry, yield* (rules.migrate ?? migrating)(rules, draft, entry))
 }
 
 function* replacing(rules: Rules, draft: Draft, { index, term }: Entry, to: Versioned, state: State): TimeSliced<void> {
   draft.version = to.version
+  draft.rollout = noRollout
   draft.logFormat = Math.max(draft.logFormat, to.logFormat ?? 1)
   draft.stateBytes = (yield* measuring(state)).bytes
   change(rules, draft, replaced(index, term, state), { state })
@@ -278,6 +297,7 @@ function* reformatting(draft: Draft, index: number, { logFormat, maxStateBytes }
   checkFormat(index, logFormat)
   if (draft.logFormat === 1) draft.state = valueOf(withoutBareMarks((yield* partsOf(draft.state, 4)).join(''))) as State
   draft.logFormat = logFormat
+  draft.rollout = noRollout // The snapshots of older releases lack it, so the members may differ in it.
   draft.stateBytes = (yield* measuring(draft.state)).bytes
   draft.maxStateBytes ??= Math.max(maxStateBytes, 2 * draft.stateBytes)
 }

@@ -7,6 +7,7 @@ import { sealClients } from '../../src/service/sessions.js'
 import type { TimeSliced } from '../../src/service/timeSlices.js'
 import { Hash, replicaName, Reply, Voters } from '../../src/store/entry.js'
 import { Jobs, noJobs } from '../../src/store/jobs.js'
+import { noRollout, Rollout } from '../../src/store/rollout.js'
 import { inTimeSlices } from '../raft/stateMachine/inTimeSlices.js'
 import { pieceBytes, type StateInPieces, streamedSnapshot, wholeSnapshot } from '../raft/stateMachine/snapshotInPieces.js'
 import { byTime } from '../raft/stateMachine/timeSlices.js'
@@ -46,6 +47,7 @@ const Header = t.type({
   pagesKey: t.union([t.string, t.null, t.undefined]),
   /** Undefined before the first job. */
   jobs: t.union([Jobs, t.undefined]),
+  rollout: t.union([Rollout, t.undefined]),
   hashCheck: t.union([HashCheck, t.null, t.undefined]),
   /** True if the state has not changed since that check. */
   isChecked: t.union([t.boolean, t.undefined]),
@@ -104,7 +106,7 @@ const inPieces = (replica: ReplicaState): StateInPieces => ({
 })
 
 const headerOf = (replica: ReplicaState): Partial<Header> => {
-  const { appliedIndex, version, logFormat, maxStateBytes, clients, pagesKey, jobs, hashCheck, isChecked } = replica
+  const { appliedIndex, version, logFormat, maxStateBytes, clients, pagesKey, jobs, rollout, hashCheck, isChecked } = replica
   const sessions = [...clients.sessions.inOrderOfUse().entries].map(
     ([id, { usedAt, value: firstUnanswered }]): t.TypeOf<typeof Session> => {
       const answers: t.TypeOf<typeof Answer>[] = []
@@ -124,6 +126,7 @@ const headerOf = (replica: ReplicaState): Partial<Header> => {
     sessions,
     pagesKey,
     ...(jobs !== noJobs && { jobs }),
+    ...(rollout !== noRollout && { rollout }),
     ...(hashCheck && { hashCheck, isChecked }),
   }
 }
@@ -154,6 +157,7 @@ export function* restoring(snapshot: Snapshot, rules: Rules): TimeSliced<Replica
     clients: clientsOf(header),
     pagesKey,
     jobs,
+    rollout: header.rollout ?? noRollout,
     hashCheck,
     checkedState: isChecked ? digestOf(state) : null,
     isChecked,

@@ -21,10 +21,9 @@ import { repeatWhile } from '../base/rx/repeating.js'
 import { expiry } from '../service/expiry.js'
 import { whileLeading } from '../service/whileLeading.js'
 import type { Raft } from '../raft/server/raftServer.js'
-import { utf8 } from '../raft/wire/codec.js'
+import { bytesOfEntry, initialTooLarge, versionedOf } from './migration.js'
 import type { ReplicaState, Rules, StoreResult } from './replica.js'
 import { areCounted, indexesOf } from './table/counted.js'
-import { stateTextOf, textOf } from './text.js'
 
 export interface UpkeepOptions extends Pick<Rules, 'reducing' | 'version'> {
   readonly raft: Pick<Raft<Uint8Array, StoreResult>, 'role$' | 'propose' | 'state$'>
@@ -59,7 +58,7 @@ const retryMs = 100
 const patienceMs = 5_000
 
 /**
- * The leader's background work. It begins the state, raises its format and its version, sets its limit, names its
+ * The leader's background work. It begins the state, raises its format, sets its limit, names its
  * indexes, and ends unused sessions. Emits nothing.
  */
 export const upkeep = (options: UpkeepOptions): Observable<never> => {
@@ -73,9 +72,8 @@ export const upkeep = (options: UpkeepOptions): Observable<never> => {
   const perform = (duty: Duty): Observable<unknown> => {
     if (duty._tag === 'None') return EMPTY
     if (duty._tag === 'AwaitFormat') return reporting(() => awaitsFormat(present(raft.state$)!))
-    const { entry } = duty
-    const bytes = utf8.encode('tables' in entry ? stateTextOf(entry) : textOf(entry))
-    return bytes.length > maxCommandBytes ? reporting(() => tooLarge(bytes.length), 0) : raft.propose(bytes)
+    const bytes = bytesOfEntry(duty.entry)
+    return bytes.length > maxCommandBytes ? reporting(() => initialTooLarge(bytes.length), 0) : raft.propose(bytes)
   }
   /** Says why the work stands still, at once or after some time, and again each minute. */
   const reporting = (why: () => string, afterMs = patienceMs): Observable<unknown> =>
@@ -94,17 +92,16 @@ export const upkeep = (options: UpkeepOptions): Observable<never> => {
 
 const dutyOf = ({ reducing, version, maxStateBytes, firstLimit }: UpkeepOptions, replica: ReplicaState, known: Known): Duty => {
   const propose = (entry: StoreEntry): Duty => ({ _tag: 'Propose', entry })
-  const { initial } = reducing
   const indexes = indexesOf(reducing.tables)
   const isBegun = replica.version > 0
   const limit = { maxStateBytes: maxStateBytes ?? firstLimit }
   if (isBegun && known.hasFormat3 && replica.logFormat < 3) return propose({ _tag: 'Format', logFormat: newestLogFormat, ...limit })
   const next = isBegun ? Math.min(known.version, version) : version
   if (next > replica.version) {
-    const entry = { _tag: isBegun ? 'Raise' : 'Begin', version: next, initial } as const
-    const tables = reducing.tables.map(({ path }) => path as ReadonlyArray<string>)
-    if (known.hasFormat3) return propose({ ...entry, logFormat: newestLogFormat, tables, indexes, ...(!isBegun && limit) })
-    return tables.length > 0 ? { _tag: 'AwaitFormat' } : propose({ ...entry, logFormat: 2 })
+    if (!known.hasFormat3 && reducing.tables.length > 0) return { _tag: 'AwaitFormat' }
+    const versioned = versionedOf(reducing, next, known.hasFormat3)
+    // A configuration is ahead of the state if a leader that does not hold its version has raised it. That is final.
+    return propose(isBegun ? { _tag: 'Raise', ...versioned } : { _tag: 'Begin', ...versioned, ...(known.hasFormat3 && limit) })
   }
   if (version === replica.version && !areCounted(indexes, replica.state)) return propose({ _tag: 'Indexes', indexes })
   const isOther = maxStateBytes !== undefined && replica.maxStateBytes !== null && replica.maxStateBytes !== maxStateBytes
@@ -119,7 +116,3 @@ const awaitsFormat = ({ id, log, lastRuns }: Server): string => {
   const advice = older.length === 0 ? 'A change of members must end first.' : `Upgrade or start ${older.map((one) => one.id).join(', ')}.`
   return `The store has tables, and waits until every member runs a release of rxraft that knows them. ${advice}`
 }
-
-const tooLarge = (bytes: number): string =>
-  `The store cannot begin or raise its version: \`initial\` takes ${bytes} bytes in the log, which is more than maxCommandBytes. ` +
-  'Raise that option on every server, or begin with less and fill the state by commands.'

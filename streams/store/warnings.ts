@@ -13,6 +13,13 @@ const heapPerByte = 6
 /** The limit of a store whose program names none. */
 export const firstLimitOf = (heapBytes: number): number => Math.min(512 << 20, Math.floor(heapBytes / heapPerByte))
 
+/** Leaves out the entries that a restart replays, which say nothing about today. */
+export const afterReplay = (raft: Pick<Raft, 'state$'>, replica$: Observable<ReplicaState>): Observable<ReplicaState> =>
+  raft.state$.pipe(
+    take(1),
+    switchMap(({ log }) => replica$.pipe(skipWhile(({ appliedIndex }) => appliedIndex <= log.lastIndex))),
+  )
+
 const nearlyFull = 0.8
 const repeatMs = 600_000
 
@@ -23,11 +30,7 @@ export const sizeWarnings = (
   heapBytes: number,
   scheduler: SchedulerLike,
 ): Observable<string> => {
-  // The entries that a restart replays say nothing about today.
-  const replica$ = raft.state$.pipe(
-    take(1),
-    switchMap(({ log }) => store$.pipe(skipWhile(({ appliedIndex }) => appliedIndex <= log.lastIndex))),
-  )
+  const replica$ = afterReplay(raft, store$)
   const when = (isSo: (replica: ReplicaState) => boolean, say: (replica: ReplicaState) => string): Observable<string> =>
     replica$.pipe(filter(isSo), throttleTime(repeatMs, scheduler), map(say))
   return merge(

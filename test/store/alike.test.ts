@@ -93,15 +93,18 @@ it.each([...Object.keys(values).map(box.made), box.used('a'), box.counted('const
   },
 )
 
-it('a migration that returns a promise stops its server, and does not empty the state', () => {
+it('a migration that returns a promise is not activated, and does not empty the state', () => {
   const cluster = storeCluster({ counter })
   cluster.startAll()
   cluster.store('n1').dispatch(counter.added(5))
   cluster.run(3_000)
   const migrations = { 2: (state: State) => Promise.resolve(state) as never }
-  const stopped = ['n1', 'n2', 'n3'].map((id) => (cluster.crash(id), record(cluster.start(id, { version: 2, migrations }).stopped$)))
+  const said: string[] = []
+  const onTrouble = (warning: string): void => void said.push(warning)
+  const stores = ['n1', 'n2', 'n3'].map((id) => (cluster.crash(id), cluster.start(id, { version: 2, migrations, onTrouble })))
   cluster.run(5_000)
-  expect(stopped.flatMap(({ values }) => values)[0]).toMatchObject({ message: expect.stringContaining('migration to version 2 failed') })
+  expect(said[0]).toMatch(/migration to version 2 failed.*must return the next state/)
+  expect(stores.map((store) => store.getVersion())).toEqual([1, 1, 1])
 })
 
 it.each([

@@ -20,6 +20,7 @@ import type { Log } from '../state/log.js'
 import { changed, type MembershipChange } from '../state/membershipChange.js'
 import type { Progress } from '../state/progress.js'
 import { leaderOf, type LeaderDraft, type ServerDraft } from '../state/server.js'
+import { commonVersions, newestVersion } from '../state/version.js'
 import { answers } from './checkQuorum.js'
 import { becomeFollower } from './followers.js'
 import { scheduleFlush, transferInProgress } from './shared.js'
@@ -37,7 +38,7 @@ export const changeMembership = (leader: LeaderDraft, request: RequestId, change
   if (inFlight !== null) return [membershipRefused(request, inFlight)]
   const early = tooEarly(leader)
   if (early !== null) return [membershipRefused(request, early), ...openTerm(leader)]
-  const next = changed(configuration as Simple, change, leader.role.followers)
+  const next = changed(configuration as Simple, permitted(change, leader.settings), leader.role.followers)
   if (either.isLeft(next)) return [membershipRefused(request, next.left)]
   // A member can be added only to replace its former data directory.
   const isReplaced = change.add?.some(({ id }) => id === leader.id) === true
@@ -52,6 +53,12 @@ export const changeMembership = (leader: LeaderDraft, request: RequestId, change
   leader.role = leader.role.forgetting(change.remove ?? []).following(others(leader), after(log.lastIndex), at)
   return [{ _tag: 'ConfigurationAppended', request, term, index: log.lastIndex, configuration: next.right }, scheduleFlush]
 }
+
+/** Only a service that holds its version may name versions, and none at which the leader itself would stop. */
+const permitted = ({ versions, ...change }: MembershipChange, { holdsVersion, stateMachineVersion }: Settings): MembershipChange =>
+  versions === undefined || holdsVersion !== true
+    ? change
+    : { ...change, versions: commonVersions([versions, { version: newestVersion, stateMachineVersion }]) }
 
 /** A server that does not lead changes no members. */
 export const refuseMembership = (server: ServerDraft, request: RequestId): Decisions => [

@@ -26,11 +26,11 @@ export const mustBeKnown = (log: Log, first: LogIndex, entries: ReadonlyArray<En
  * The same for the versions of a configuration: this build does not know the rules of the one, and its state machine
  * does not know the commands of the other.
  */
-export const versionsMustBeKnown = (index: LogIndex, configuration: Configuration, { stateMachineVersion }: Settings): void => {
+export const versionsMustBeKnown = (index: LogIndex, configuration: Configuration, settings: Settings): void => {
   const version = versionOf(configuration)
   if (version > newestVersion) throw unknown(index, `belongs to a cluster of version ${version}`, version)
   const ofCommands = stateMachineVersionOf(configuration)
-  if (ofCommands > stateMachineVersion) throw olderStateMachine(index, ofCommands, stateMachineVersion)
+  if (ofCommands > settings.stateMachineVersion) throw olderStateMachine(index, ofCommands, settings)
 }
 
 const unknown = (index: LogIndex, what: string, version: number): InvariantViolation =>
@@ -41,11 +41,11 @@ const unknown = (index: LogIndex, what: string, version: number): InvariantViola
     index,
   )
 
-const olderStateMachine = (index: LogIndex, needed: number, version: number): InvariantViolation =>
+const olderStateMachine = (index: LogIndex, needed: number, { stateMachineVersion: version, holdsVersion }: Settings): InvariantViolation =>
   new InvariantViolation(
     'every committed entry is known',
     `Entry ${index} belongs to a cluster whose commands have version ${needed}, and the state machine here knows version ${version}: ` +
-      `run a build of your program whose option stateMachineVersion is at least ${needed}. Nothing is lost: this server goes on from here. ` +
-      'If the directory belongs to another program, give yours its own.',
+      `run a build of your program whose option ${holdsVersion === true ? 'version' : 'stateMachineVersion'} is at least ${needed}. ` +
+      'Nothing is lost: this server goes on from here. If the directory belongs to another program, give yours its own.',
     index,
   )

@@ -1,8 +1,9 @@
 import type { Decisions } from '../decision.js'
 import { incarnationOf, membersOf, type Simple, stateMachineVersionOf, versionOf, withIncarnations } from '../state/configuration.js'
+import { raised } from '../state/membershipChange.js'
 import { lastRunOf } from '../state/runs.js'
 import type { LeaderDraft } from '../state/server.js'
-import { allows, commonVersions, newestVersion, type Versions } from '../state/version.js'
+import { commonVersions, newestVersion, type Versions } from '../state/version.js'
 import { appendConfiguration, fitsInLog, tooEarly } from './membership.js'
 import { scheduleFlush, transferInProgress } from './shared.js'
 
@@ -20,7 +21,11 @@ export const areNewest = ({ log: { configuration }, settings }: LeaderDraft): bo
 export const raiseVersions = (leader: LeaderDraft): Decisions => {
   const { configuration } = leader.log
   if (configuration._tag === 'Joint' || tooEarly(leader) !== null || transferInProgress(leader) !== null) return []
-  const next = raised(withLearned(leader, configuration), commonVersions(versionsOfAll(leader)))
+  const common = commonVersions(versionsOfAll(leader))
+  const next = raised(
+    withLearned(leader, configuration),
+    leader.settings.holdsVersion === true ? { ...common, stateMachineVersion: 1 } : common,
+  )
   if (next === configuration || !fitsInLog(leader, next)) return []
   appendConfiguration(leader, next)
   return [scheduleFlush]
@@ -36,15 +41,6 @@ const versionsOfAll = ({ id, incarnation, log, lastRuns, settings: { stateMachin
       ? { version: newestVersion, stateMachineVersion }
       : (lastRunOf(lastRuns, member.id, member.incarnation) ?? {}),
   )
-
-/** `configuration` itself if nothing is raised. */
-const raised = (configuration: Simple, common: Required<Versions>): Simple => {
-  const version = Math.max(configuration.version, common.version)
-  const before = stateMachineVersionOf(configuration)
-  const stateMachineVersion = allows(version, 'stateMachineVersion') ? Math.max(before, common.stateMachineVersion) : before
-  if (stateMachineVersion !== before) return { ...configuration, version, stateMachineVersion }
-  return version === configuration.version ? configuration : { ...configuration, version }
-}
 
 /**
  * A learner that was added by its name alone has reported its data directory by now. Its run counts once the

@@ -10,10 +10,11 @@ import {
   memberOf,
   membersOf,
   type Simple,
+  stateMachineVersionOf,
   withIncarnations,
 } from './configuration.js'
 import { configurationBytes, maxConfigurationBytes } from './entry.js'
-import { allows } from './version.js'
+import { allows, KnownVersion, type Versions } from './version.js'
 
 /**
  * A server that is to be added: its name, and where it is reached. Its `incarnation` may be left out. The leader then
@@ -45,6 +46,7 @@ const names = t.readonlyArray(NodeId)
  *    that `add` does not give;
  *  - `move`: these members have new addresses;
  *  - `mayReturn`: the data directories in `remove` are not recorded as `expelled`;
+ *  - `versions`: the configuration gets at least these. Its sender knows that the members can follow;
  *  - `force`: make the change even if no majority answers after it.
  */
 export const MembershipChange = t.readonly(
@@ -56,6 +58,7 @@ export const MembershipChange = t.readonly(
       remove: names,
       move: t.readonlyArray(Moved),
       mayReturn: t.boolean,
+      versions: t.strict({ version: KnownVersion, stateMachineVersion: KnownVersion }),
       force: t.boolean,
     }),
   ),
@@ -105,7 +108,7 @@ export const changed = (
   const rejection = rejectionOf(before, change)
   if (rejection !== null) return either.left(rejection)
   const { add = [], promote = [], demote = [], remove = [], move = [] } = change
-  const old = withIncarnations(before, learned) as Simple
+  const old = withIncarnations(change.versions ? raised(before, change.versions) : before, learned) as Simple
   const gone = new Set(remove)
   const isPromoted = ({ id }: Member): boolean => promote.includes(id)
   const isDemoted = ({ id }: Member): boolean => demote.includes(id)
@@ -122,6 +125,15 @@ export const changed = (
   if (!isSmall && remove.some((id) => add.some((member) => member.id === id))) return invalid('ReplacedWithOthers')
   const next: Configuration = isSmall ? after : { _tag: 'Joint', old, new: after }
   return configurationBytes(next).length > maxConfigurationBytes ? invalid('TooLarge') : either.right(next)
+}
+
+/** The configuration with at least these versions; itself if nothing is raised. */
+export const raised = (configuration: Simple, common: Required<Versions>): Simple => {
+  const version = Math.max(configuration.version, common.version)
+  const before = stateMachineVersionOf(configuration)
+  const stateMachineVersion = allows(version, 'stateMachineVersion') ? Math.max(before, common.stateMachineVersion) : before
+  if (stateMachineVersion !== before) return { ...configuration, version, stateMachineVersion }
+  return version === configuration.version ? configuration : { ...configuration, version }
 }
 
 const invalid = (why: InvalidChange['why'], id: NodeId | null = null) => either.left<InvalidChange>({ _tag: 'InvalidChange', why, id })
@@ -146,11 +158,12 @@ const onlyIn = (a: Simple, b: Simple): number => a.voters.filter(({ id }) => !b.
 
 const rejectionOf = (
   before: Simple,
-  { add = [], promote = [], demote = [], remove = [], move = [] }: MembershipChange,
+  { add = [], promote = [], demote = [], remove = [], move = [], versions }: MembershipChange,
 ): InvalidChange | null => {
   const added = add.map(({ id }) => id)
   const kept = [...promote, ...demote, ...move.map(({ id }) => id)]
-  if (added.length + kept.length + remove.length === 0) return { _tag: 'InvalidChange', why: 'NothingToChange', id: null }
+  if (added.length + kept.length + remove.length === 0 && versions === undefined)
+    return { _tag: 'InvalidChange', why: 'NothingToChange', id: null }
   const votes = (id: NodeId): boolean => before.voters.some((voter) => voter.id === id)
   const isGone = (id: NodeId): boolean => remove.includes(id)
   const isSame = ({ id, incarnation = null }: NewMember): boolean =>

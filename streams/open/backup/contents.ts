@@ -2,6 +2,7 @@ import { defaultIfEmpty, filter, firstValueFrom, map, mergeMap, type Observable,
 import { after, type LogIndex } from '../../../src/raft/ids.js'
 import { stateMachineVersionOf } from '../../../src/raft/state/configuration.js'
 import type { Log } from '../../../src/raft/state/log.js'
+import { noRollout } from '../../../src/store/rollout.js'
 import type { WaitOptions } from '../../base/abort.js'
 import { present } from '../../base/rx/present.js'
 import { defaultClock } from '../../base/time/defaultClock.js'
@@ -24,7 +25,7 @@ import { stopped } from '../../raft/sinks/stopped.js'
 export const storeContents = async (store: Pick<Store<unknown>, 'read' | 'raft'>, options: WaitOptions): Promise<Contents> => {
   const { replica$, scheduler } = partsOfStore(store)
   const [replica, { log }] = await store.read(() => [replica$.value, present(store.raft.state$)!] as const, options)
-  const kept = { ...replica, clients: emptyClients(), pagesKey: null, hashCheck: null }
+  const kept = { ...replica, clients: emptyClients(), pagesKey: null, hashCheck: null, rollout: noRollout }
   const snapshot = await firstValueFrom(snapshotOf(kept, scheduler))
   return contentsOf(log, snapshot, snapshot.index)
 }

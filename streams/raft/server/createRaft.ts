@@ -2,7 +2,7 @@ import type { Observable } from 'rxjs'
 import { frozen } from '../../../src/raft/immerStep.js'
 import { checkedStep } from '../../../src/raft/invariants.js'
 import { maxFirstMessage } from '../../../src/raft/ids.js'
-import { settingsOf } from '../../../src/raft/settings.js'
+import { type Settings, settingsOf } from '../../../src/raft/settings.js'
 import { type Recovered, restart, type Server } from '../../../src/raft/state/server.js'
 import { raft } from '../loop/raft.js'
 import type { Inspection } from '../loop/run.js'
@@ -64,7 +64,7 @@ export function createRaft<C = Uint8Array, R = undefined>(
 ): [C] extends [Uint8Array] ? Raft<C, R> : Uint8Array extends C ? Raft<C, R> : NeedsCodec
 /** Makes a Raft server (§5) of options whose type does not say if they have a codec. `propose` checks each command. */
 export function createRaft<C = Uint8Array, R = undefined>(options: RaftOptions<C, R>): Raft<C, R>
-export function createRaft<C, R>(options: RaftOptions<C, R>): Raft<C, R> | NeedsCodec {
+export function createRaft<C, R>(options: RaftOptions<C, R> & Pick<Settings, 'holdsVersion'>): Raft<C, R> | NeedsCodec {
   checkNames(options)
   const { network, snapshots, step = checkedStep, random = Math.random } = options
   const scheduler = clockOf(options.scheduler ?? defaultClock)
@@ -92,7 +92,8 @@ export function createRaft<C, R>(options: RaftOptions<C, R>): Raft<C, R> | Needs
   const stateMachine = [policy.sink, lastRuns({ storage: () => lifecycle.storage!, scheduler }), machine.sink]
 
   const loop = (recovered: Recovered, opened: LoopStorage): Observable<Inspection> => {
-    const restarted = restart(id, settingsOf(tuning), recovered, { firstMessage: drawnFrom(random), lost: options.lost })
+    const settings = { ...settingsOf(tuning), ...(options.holdsVersion === true && { holdsVersion: true }) }
+    const restarted = restart(id, settings, recovered, { firstMessage: drawnFrom(random), lost: options.lost })
     const initial = step === checkedStep ? restarted : frozen(restarted)
     observed.state$.next(initial)
     return raft(givenAway(initial), {

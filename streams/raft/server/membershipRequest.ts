@@ -1,5 +1,7 @@
 import { isIncarnation, isNodeId, type NodeId } from '../../../src/raft/ids.js'
 import { type Address, isAddress } from '../../../src/raft/state/address.js'
+import { MembershipChange } from '../../../src/raft/state/membershipChange.js'
+import type { Versions } from '../../../src/raft/state/version.js'
 import { InvalidOption } from '../../base/options/invalidOption.js'
 import { checkSpelling } from '../../base/options/misspelt.js'
 import type { MembershipRequest, NewServer } from '../sinks/membershipPlan.js'
@@ -44,11 +46,15 @@ export interface Membership {
   readonly move?: ReadonlyArray<MovedServer>
   readonly mayReturn?: boolean
   readonly force?: boolean
+  /** @internal See `holdsVersion`. */
+  readonly versions?: Required<Versions>
 }
 
 /** The same request with checked names. Throws `InvalidOption`. */
 export const membershipRequest = (membership: Membership): MembershipRequest => {
   if (typeof membership !== 'object' || (membership as unknown) === null) throw new InvalidOption('membership', 'must be an object')
+  const { versions } = membership
+  if (versions !== undefined && MembershipChange.is({ versions })) return { versions }
   const names = Object.keys(membership).filter((name) => !flags.includes(name))
   if (Array.isArray(membership) || (names.length > 0 && !names.some((name) => lists.includes(name))))
     throw new InvalidOption('membership', `must have one of ${lists.join(', ')}`)

@@ -194,8 +194,13 @@ export class MembershipPlan {
   }
 
   private ask(change: MembershipChange): void {
-    const { mayReturn, force } = this.request
-    this.context.ask({ ...change, ...(mayReturn === true && { mayReturn }), ...(force === true && { force }) })
+    const { mayReturn, force, versions } = this.request
+    this.context.ask({
+      ...change,
+      ...(mayReturn === true && { mayReturn }),
+      ...(force === true && { force }),
+      ...(versions && { versions }),
+    })
   }
 
   private giveUp(): void {

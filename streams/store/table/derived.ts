@@ -1,4 +1,5 @@
 import type { TimeSliced } from '../../../src/service/timeSlices.js'
+import { bytesOfText, resultIsTooLarge } from '../../../src/store/size.js'
 import { type Contents, filling } from '../../../src/store/table/contents.js'
 import { linesIn } from '../../../src/store/table/lines.js'
 import { headOfLine, keyOfHead } from '../../../src/store/table/order.js'
@@ -28,7 +29,7 @@ export const tableFrom = <Row>(rows: Readonly<Record<string, Row>> | Iterable<re
   const isIterable = typeof rows === 'object' && (rows as unknown) !== null && Symbol.iterator in rows
   if (!isIterable && !isRecord(rows)) throw new InvalidOption('rows', 'must be a record, or pairs of a key and a row')
   const pairs = (): Iterable<unknown> => (isIterable ? rows : pairsOf(rows as Readonly<Record<string, Row>>))
-  return tableOf(() => fillingFrom(pairs())) as unknown as Table<Row>
+  return tableOf((maxBytes) => fillingFrom(pairs(), maxBytes)) as unknown as Table<Row>
 }
 
 /**
@@ -68,10 +69,21 @@ export const filterRows = <Row>(table: Table<Row>, keeps: (row: Row, key: string
 
 const derived = <Row>(table: unknown, lineFor: (line: string, key: string) => string | null): Table<Row> => {
   if (!isTable(table)) throw new InvalidOption('table', 'must be a table: `tableFrom` makes one of a record')
-  return tableOf(function* () {
-    const { rows } = yield* table[inside].making()
-    return yield* filling(mapped(linesIn(rows), (line) => lineFor(line, keyOfHead(headOfLine(line)))))
+  return tableOf(function* (maxBytes) {
+    const { rows } = yield* table[inside].making(maxBytes)
+    const counted = within(maxBytes)
+    return yield* filling(mapped(linesIn(rows), (line) => counted(lineFor(line, keyOfHead(headOfLine(line))))))
   }) as unknown as Table<Row>
+}
+
+/** Hands lines through, and throws when they have more than `maxBytes` together. */
+const within = (maxBytes: number) => {
+  let bytes = 0
+  return <Line extends string | null>(line: Line): Line => {
+    if (line !== null) bytes += bytesOfText(line)
+    if (bytes > maxBytes) throw new RangeError(resultIsTooLarge)
+    return line
+  }
 }
 
 function* mapped<T>(items: Iterable<T>, project: (item: T) => string | null): Generator<string | null, void> {
@@ -82,12 +94,13 @@ function* pairsOf(record: Readonly<Record<string, unknown>>): Generator<readonly
   for (const key of Object.keys(record)) yield [key, record[key]]
 }
 
-function* fillingFrom(pairs: Iterable<unknown>): TimeSliced<Contents> {
+function* fillingFrom(pairs: Iterable<unknown>, maxBytes: number): TimeSliced<Contents> {
+  const counted = within(maxBytes)
   const sorted = yield* sorting(pairs, (pair) => {
     if (!Array.isArray(pair) || pair.length !== 2)
       throw new TypeError('`tableFrom` takes pairs of a key and a row, such as `list.map((row) => [row.id, row])`.')
     const [key, row] = pair as [string, unknown]
-    return [`${headOf(key)}${jsonOfRow('rows', key, row)}\n`]
+    return [counted(`${headOf(key)}${jsonOfRow('rows', key, row)}\n`)]
   })
   let last = ''
   return yield* filling(

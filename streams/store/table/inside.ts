@@ -36,8 +36,11 @@ export interface TableRun {
 
 export interface TableInside {
   readonly contents: Contents
-  /** The same in time slices, for a table of a migration whose rows are not made yet. */
-  making(): TimeSliced<Contents>
+  /**
+   * The same in time slices, for a table of a migration whose rows are not made yet. Throws as soon as those have more
+   * than `maxBytes`.
+   */
+  making(maxBytes?: number): TimeSliced<Contents>
   /** The size that counts for the limit of a store. */
   readonly bytes: number
   /** The contents, in which the index with this name is built. */

@@ -50,7 +50,7 @@ export const table = <Row>(...rows: []): Table<Row> => {
 }
 
 /** The contents, or the work that makes them. */
-export type Source = Contents | (() => TimeSliced<Contents>)
+export type Source = Contents | ((maxBytes: number) => TimeSliced<Contents>)
 
 export const tableOf = (source: Source): AnyTable => new FrozenTable(new Inside(source))
 
@@ -103,8 +103,8 @@ class Inside implements TableInside {
     return typeof this.source === 'function' ? atOnce(this.making()) : this.source
   }
 
-  *making(): TimeSliced<Contents> {
-    if (typeof this.source === 'function') this.source = yield* this.source()
+  *making(maxBytes = Infinity): TimeSliced<Contents> {
+    if (typeof this.source === 'function') this.source = yield* this.source(maxBytes)
     return this.source
   }
 
@@ -124,10 +124,10 @@ class Inside implements TableInside {
         throw new InvalidOption('name', `must be new, and the table has an index ${definition.name} already`)
       return withIndexes(contents, [...contents.indexes, definition])
     }
-    const making = (): TimeSliced<Contents> => this.making()
+    const making = (maxBytes: number): TimeSliced<Contents> => this.making(maxBytes)
     if (typeof this.source !== 'function') return tableOf(added(this.source))
-    return tableOf(function* () {
-      return added(yield* making())
+    return tableOf(function* (maxBytes) {
+      return added(yield* making(maxBytes))
     })
   }
 

@@ -42,7 +42,14 @@ const TraceConfiguration = t.union([Half, t.type({ _tag: t.literal('Joint'), old
 /** The members of the cluster (§6). */
 export type TraceConfiguration = t.TypeOf<typeof TraceConfiguration>
 
-const TraceChange = t.partial({ add: list(TraceMember), promote: list(name), demote: list(name), remove: list(name), mayReturn: t.boolean })
+const TraceChange = t.partial({
+  add: list(TraceMember),
+  promote: list(name),
+  demote: list(name),
+  remove: list(name),
+  mayReturn: t.boolean,
+  versions: t.type({ version: index, stateMachineVersion: index }),
+})
 /** A change of the members. */
 export type TraceChange = t.TypeOf<typeof TraceChange>
 

@@ -32,7 +32,7 @@ export const membershipRequested = (
   if (termAt(log, commitIndex) !== currentTerm) return done([], append(server, { term: currentTerm, kind: 'noop', command: '' }))
   const before = configurationAt(log, lastIndex(log))
   must(before._tag === 'Simple' && configurationIndex(log) <= commitIndex, 'a change of members begins before the last one is done')
-  const named = withDisks(before, server.disks)
+  const named = withDisks(server.settings.holdsVersion ? withVersions(before, change) : before, server.disks)
   const next = changed(named, change)
   const votersChanged = only(named, next).length + only(next, named).length
   const { remove = [] } = change
@@ -83,6 +83,14 @@ const forget = (server: ModelServer, gone: string): void => {
 export const withDisks = (configuration: Simple, disks: ReadonlyMap<string, string>): Simple => {
   const named = (member: TraceMember): TraceMember => ({ ...member, incarnation: member.incarnation ?? disks.get(member.id) ?? null })
   return { ...configuration, voters: configuration.voters.map(named), learners: configuration.learners.map(named) }
+}
+
+/** A service may raise the versions by a change. They never go down. */
+const withVersions = (before: Simple, { versions }: TraceEventOf<'MembershipRequested'>['change']): Simple => {
+  if (versions === undefined) return before
+  const { stateMachineVersion } = versions
+  const version = Math.max(before.version ?? 1, versions.version)
+  return { ...before, version, ...(stateMachineVersion > (before.stateMachineVersion ?? 1) && { stateMachineVersion }) }
 }
 
 /** For each member, its state after the change. */

@@ -55,6 +55,7 @@ export interface ThesisSettings {
   readonly diskStallMs: number
   /** The version of commands that its state machine knows. */
   readonly stateMachineVersion: number
+  readonly holdsVersion: boolean
 }
 
 /**

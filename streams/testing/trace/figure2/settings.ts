@@ -15,11 +15,13 @@ export const thesisSettings = ({
   electionTimeoutMs,
   diskStallMs,
   stateMachineVersion,
+  holdsVersion,
 }: TraceEventOf<'Started'>['settings']): ThesisSettings => ({
   preVote: preVote === true,
   checkQuorum: checkQuorum === true,
   leases: (leases ?? null) !== null,
   diskStallMs: typeof diskStallMs === 'number' ? diskStallMs : Number.POSITIVE_INFINITY,
   stateMachineVersion: typeof stateMachineVersion === 'number' ? stateMachineVersion : 1,
+  holdsVersion: holdsVersion === true,
   ...(isSpan(electionTimeoutMs) ? electionTimeoutMs : { min: 0, max: 0 }),
 })

@@ -26,7 +26,7 @@ export const versionsRaised = (server: ModelServer, { after }: TraceLine): Done 
   })
   const version = Math.max(before.version ?? 1, Math.min(...runs.map((run) => run?.version ?? 1)))
   const now = before.stateMachineVersion ?? 1
-  const known = version < 2 ? now : Math.max(now, Math.min(...runs.map((run) => run?.stateMachineVersion ?? 1)))
+  const known = version < 2 || settings.holdsVersion ? now : Math.max(now, Math.min(...runs.map((run) => run?.stateMachineVersion ?? 1)))
   const next = { ...withDisks(before, disks), version, ...(known > now && { stateMachineVersion: known }) }
   return done([], { _tag: 'Entries', from: lastIndex(log) + 1, entries: [configurationEntry(next, term)] })
 }

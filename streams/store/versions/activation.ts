@@ -1,0 +1,107 @@
+import {
+  concatMap,
+  distinctUntilChanged,
+  firstValueFrom,
+  ignoreElements,
+  map,
+  merge,
+  NEVER,
+  type Observable,
+  of,
+  switchMap,
+  timer,
+} from 'rxjs'
+import { members } from '../../../src/raft/state/configuration.js'
+import { rolloutEntry } from '../../../src/store/entry.js'
+import { isUnderWay, sentenceOf, type Stage } from '../../../src/store/rollout.js'
+import { type Aborted, aborted, signalIn, type WaitOptions, whenAborted } from '../../base/abort.js'
+import { optional, whole } from '../../base/options/checks.js'
+import { present } from '../../base/rx/present.js'
+import { type Stopped, stopped } from '../../raft/sinks/stopped.js'
+import type { ReplicaState } from '../replica.js'
+import { textOf } from '../text.js'
+import { newsWithinMs } from './leading.js'
+import type { VersionParts } from './parts.js'
+
+/** How far the activation of the next version is, or what holds it up. `message` says the same for people. */
+export type Activation = Stage & { readonly message: string }
+
+/** The means by which an operator brings a new version into force (docs/versions.md). */
+export interface Activating {
+  /** The activation of the next version, as far as this server has the log. Null if no member has newer code. */
+  activation(): Activation | null
+  /**
+   * Activates a version, by default that of this server's code, or tries its failed migration again. Any server can do
+   * that. Resolves with the active version, once that is this one or a later one. Rejects with an `ActivationError`.
+   */
+  activate(version?: number, options?: WaitOptions): Promise<number>
+}
+
+/**
+ * Why `activate` has ended without its version. After `Aborted` and `Stopped`, an activation that has begun goes on.
+ *
+ * @example
+ * await store.activate(2).catch((error) => {
+ *   if (error instanceof ActivationError && error.reason._tag === 'Waiting') console.log(error.reason.members)
+ * })
+ */
+export class ActivationError extends Error {
+  override readonly name = 'ActivationError'
+  constructor(
+    /** The stage that holds the version up. `NotDeployed`: it is not the next version of the members. */
+    readonly reason: Stage | { readonly _tag: 'NotDeployed' } | Aborted | Stopped,
+    message: string,
+    options?: { readonly cause?: unknown },
+  ) {
+    super(message, options)
+  }
+}
+
+export const activationOf = ({ rollout: { stage }, version }: ReplicaState): Activation | null =>
+  stage && { ...stage, message: sentenceOf(stage, version) }
+
+export const activatingOf = (parts: VersionParts): Activating => ({
+  activation: () => activationOf(parts.store$.value),
+  activate: async (version, options) => {
+    optional(whole())('version', version)
+    const goesOn = 'An activation that has begun goes on.'
+    const end = await firstValueFrom(
+      merge(
+        whenAborted(signalIn(options)).pipe(map((cause) => new ActivationError(aborted, `Aborted. ${goesOn}`, { cause }))),
+        parts.raft.stopped$.pipe(map(() => new ActivationError(stopped, `This store has stopped. ${goesOn}`))),
+        parts.caughtUp$.pipe(concatMap(() => activating(parts, version ?? parts.version))),
+      ),
+    )
+    if (typeof end !== 'number') throw end
+    return end
+  },
+})
+
+/**
+ * Begins the trial, and waits for its end. `given` is the stage at the call: only a failure before it is tried again.
+ */
+const activating = (parts: VersionParts, version: number, given = parts.store$.value.rollout): Observable<number | ActivationError> => {
+  const { raft, store$, execute, scheduler } = parts
+  const endIn = ({ rollout: { stage, since }, version: active }: ReplicaState): Observable<number | ActivationError> => {
+    // The leader's news of a member that has just started may be on its way.
+    const unlessNews = (error: ActivationError): Observable<ActivationError> => timer(newsWithinMs, scheduler).pipe(map(() => error))
+    if (active >= version) return of(active)
+    if (isUnderWay(stage)) return NEVER
+    if (stage?.version !== version) return unlessNews(notDeployed(version, active))
+    const heldUp = new ActivationError(stage, sentenceOf(stage, active))
+    if (stage._tag === 'Waiting') return unlessNews(heldUp)
+    if (stage._tag === 'Failed' && since !== given.since) return of(heldUp)
+    const trying: Stage = { _tag: 'Trying', version, members: members(present(raft.state$)!.log.configuration) }
+    return execute(textOf(rolloutEntry({ _tag: 'Enter', since, stage: trying }))).pipe(ignoreElements())
+  }
+  return store$.pipe(
+    distinctUntilChanged((a, b) => a.rollout === b.rollout && a.version === b.version),
+    switchMap(endIn),
+  )
+}
+
+const notDeployed = (version: number, active: number): ActivationError =>
+  new ActivationError(
+    { _tag: 'NotDeployed' },
+    `Version ${version} is not the next version of all members: deploy it first. Version ${active} stays active.`,
+  )

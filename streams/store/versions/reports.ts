@@ -1,0 +1,45 @@
+import { distinctUntilChanged, EMPTY, filter, map, merge, mergeMap, type Observable, skip, switchMap, timer } from 'rxjs'
+import type { ReplicaEvent } from '../../../src/raft/autopilot/events.js'
+import { sentenceOf, type Stage } from '../../../src/store/rollout.js'
+import { afterReplay } from '../warnings.js'
+import type { VersionParts } from './parts.js'
+
+/** A deployment takes a while. Only a longer wait is reported. */
+const patienceMs = 5_000
+const repeatMs = 60_000
+
+const levels: Readonly<Record<Stage['_tag'], ReplicaEvent['level']>> = {
+  Waiting: 'warn',
+  Ready: 'info',
+  Trying: 'info',
+  Migrating: 'info',
+  Failed: 'error',
+}
+
+/** Emits each stage of an activation, again each minute while it lasts, and the end. */
+export const reports = ({ raft, store$, caughtUp$, scheduler }: VersionParts): Observable<ReplicaEvent> => {
+  const event = (level: ReplicaEvent['level'], message: string): ReplicaEvent => ({ _tag: 'Notice', level, message })
+  const stage$ = store$.pipe(
+    distinctUntilChanged(
+      (a, b) => a === b,
+      ({ rollout }) => rollout.since,
+    ),
+    switchMap(({ rollout: { stage }, version }) =>
+      stage === null
+        ? EMPTY
+        : caughtUp$.pipe(
+            mergeMap(() => timer(stage._tag === 'Waiting' ? patienceMs : 0, repeatMs, scheduler)),
+            map(() => event(levels[stage._tag], sentenceOf(store$.value.rollout.stage ?? stage, version))),
+          ),
+    ),
+  )
+  const raised$ = store$.pipe(
+    distinctUntilChanged(
+      (a, b) => a === b,
+      ({ version }) => version,
+    ),
+    filter(({ version }) => version > 0),
+    skip(1),
+  )
+  return merge(stage$, afterReplay(raft, raised$).pipe(map(({ version }) => event('info', `The store has activated version ${version}.`))))
+}

@@ -1,0 +1,91 @@
+import {
+  AsyncSubject,
+  defer,
+  distinctUntilChanged,
+  EMPTY,
+  filter,
+  ignoreElements,
+  map,
+  merge,
+  type Observable,
+  of,
+  switchMap,
+  take,
+  tap,
+  timer,
+} from 'rxjs'
+import type { ReplicaEvent } from '../../../src/raft/autopilot/events.js'
+import { isUnderWay } from '../../../src/store/rollout.js'
+import { repeatAfter } from '../../base/rx/repeating.js'
+import { defaultTuning } from '../../raft/server/options.js'
+import { retryMs } from '../executor.js'
+import type { ReadIndex } from '../machine.js'
+import { type Activating, activatingOf } from './activation.js'
+import type { HeadStart } from './headStart.js'
+import { leading, newsWithinMs } from './leading.js'
+import type { VersionParts } from './parts.js'
+import { reports } from './reports.js'
+import { trying } from './trying.js'
+
+interface Options extends Omit<VersionParts, 'caughtUp$' | 'heartbeatMs'> {
+  readonly readIndex: ReadIndex
+  readonly headStart: HeadStart
+  readonly holdsVersion: boolean
+  readonly heartbeatMs?: number
+  readonly onTrouble: (warning: string) => void
+  readonly onEvent?: (event: ReplicaEvent) => void
+}
+
+export interface Versions {
+  readonly activating: Activating
+  /** Emits once, when jobs and first reads need not wait for an activation any more; replays. */
+  readonly settled$: Observable<unknown>
+  /** A read that waits for that. */
+  readonly readIndex: ReadIndex
+  readonly run$: Observable<never>
+}
+
+/** All that a server does for new versions. */
+export const versionsOf = (options: Options): Versions => {
+  const { readIndex, headStart, holdsVersion, onTrouble, scheduler, version, heartbeatMs = defaultTuning.heartbeatMs } = options
+  const { onEvent = ({ level, message }) => (level === 'info' ? undefined : onTrouble(message)) } = options
+  const caughtUp$ = defer(readIndex).pipe(
+    filter(({ _tag }) => _tag === 'Read'),
+    repeatAfter(retryMs, scheduler),
+    take(1),
+  )
+  const parts = { ...options, heartbeatMs, caughtUp$ }
+  const mayWait = holdsVersion && version > 1
+  const settled = new AsyncSubject<unknown>()
+  const settled$ = mayWait ? merge(settled, options.raft.stopped$).pipe(take(1)) : of(null)
+  const work$ = merge(
+    leading(parts),
+    trying(parts, headStart),
+    reports(parts).pipe(tap(onEvent)),
+    mayWait ? settling(parts).pipe(tap(settled)) : EMPTY,
+  )
+  return {
+    activating: activatingOf(parts),
+    settled$,
+    readIndex: () => settled$.pipe(switchMap(readIndex)),
+    run$: holdsVersion ? work$.pipe(ignoreElements()) : EMPTY,
+  }
+}
+
+/** A member whose disk hangs never ends its trial. */
+const maxWaitMs = 60_000
+
+/** Emits once, when the version of this code is active, or no activation is under way. */
+const settling = ({ store$, caughtUp$, version, scheduler }: VersionParts): Observable<unknown> =>
+  merge(
+    store$.pipe(filter((replica) => replica.version === version)),
+    caughtUp$.pipe(
+      switchMap(() => store$),
+      map(({ rollout }) => isUnderWay(rollout.stage)),
+      distinctUntilChanged(),
+      switchMap((isBusy) => timer(isBusy ? maxWaitMs : newsWithinMs, scheduler)),
+    ),
+  ).pipe(
+    take(1),
+    map(() => null),
+  )
