@@ -28,6 +28,7 @@ export {
   type DevToolsOptions,
 } from './store/devTools.js'
 export { fromSlice, type FromSliceOptions, type ReduxSlice } from './store/fromSlice.js'
+export type { DueEvent, DueOptions, DueRun } from './store/jobs/due/options.js'
 export type { ScheduleEvent, ScheduleOptions, Tick } from './store/jobs/schedule.js'
 export type { Holder } from './store/jobs/singleton.js'
 export type { StoreOptions } from './store/options.js'

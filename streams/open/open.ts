@@ -2,6 +2,7 @@ import { getHeapStatistics } from 'node:v8'
 import { createRaft, type Raft } from '../raft/server/createRaft.js'
 import type { RaftOptions } from '../raft/server/options.js'
 import { createStore, type Store } from '../store/createStore.js'
+import { dueFamilies } from '../store/jobs/due/metrics.js'
 import type { StoreOptions } from '../store/options.js'
 import { partsOfStore } from '../store/parts.js'
 import type { AnySlice, CommandTypeOf, StateOf } from '../store/slice.js'
@@ -43,7 +44,7 @@ export const openStoreOn = <Slices extends Readonly<Record<string, AnySlice>>>(
       readIndex: partsOfStore(server).readIndex,
       contents: (how) => storeContents(server, how),
       condition: () => ({ version: server.getVersion(), activation: server.activation() }),
-      families: () => sizeFamilies(server.size()),
+      families: () => [...sizeFamilies(server.size()), ...dueFamilies(partsOfStore(server))],
     }
   })
 

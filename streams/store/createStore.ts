@@ -47,7 +47,7 @@ import { firstLimitOf, sizeWarnings, timed } from './warnings.js'
  *   store.start()
  * }
  */
-export interface Store<S, Type extends string = string> extends Views<S>, LinearizableReads<S>, StoreJobs, Activating, Disposing {
+export interface Store<S, Type extends string = string> extends Views<S>, LinearizableReads<S>, StoreJobs<S, Type>, Activating, Disposing {
   readonly id: string
   /** The Raft server that holds the log. */
   readonly raft: Raft<Uint8Array, StoreResult>
@@ -62,7 +62,7 @@ export interface Store<S, Type extends string = string> extends Views<S>, Linear
   size(): { readonly bytes: number; readonly maxBytes: number | null }
   /** Opens the storage and joins the cluster. */
   start(): void
-  /** Stops its jobs, hands over if it leads, finishes the write in flight, and closes the storage. */
+  /** Lets the runs of its jobs end, hands over if it leads, finishes the write in flight, and closes the storage. */
   close(): Observable<StopReason>
   /** Ends at once, like a killed process. */
   kill(): void
@@ -136,11 +136,9 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
     store$,
   )
   const versions = versionsOf({ ...tuned, raft, reducing, store$, execute, readIndex, headStart, maxCommandBytes })
-  const { jobs, resign } = jobsOf({ ...tuned, raft, execute, store$, isStopped$ })
-  const close = (): Observable<StopReason> => {
-    resign()
-    return raft.close()
-  }
+  const working = jobsOf({ ...tuned, raft, execute, reducing, store$, isStopped$, dispatch: (command) => store.dispatch(command) })
+  const { jobs, dueReports } = working
+  const close = (): Observable<StopReason> => working.raft.close()
   const limits = { maxPending: tuned.maxPending, maxCommandBytes: () => maxCommandBytes }
   const outbox = new Outbox({ ...limits, execute, replica$: store$, isReduced, reducing, scheduler })
   stopped$.subscribe((reason) => outbox.stop('message' in reason ? reason.message : undefined))
@@ -150,7 +148,7 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
   let warning: Subscription | undefined
   const store: Store<StateOf<Slices>> = {
     id: raft.id,
-    raft,
+    raft: working.raft,
     stopped$,
     hashAlarm$: checks.alarm$,
     start: () => {
@@ -180,9 +178,9 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
     changes: (how) => stateChanges({ raft, rules, store$, isStopped$, scheduler }, how) as IterableObservable<StateChange<StateOf<Slices>>>,
     ...views,
     ...linearizableReads({ raft: versions, state: () => (isStopped$.value ? null : views.getState()), scheduler, maxReads }),
-    ...jobs,
+    ...(jobs as StoreJobs<StateOf<Slices>>),
     ...versions.activating,
     ...disposing(close),
   }
-  return withParts(store, { replica$: served$, reducing, execute, readIndex, maxCommandBytes, scheduler, stopped$, isStopped$ })
+  return withParts(store, { replica$: served$, reducing, execute, readIndex, maxCommandBytes, scheduler, stopped$, isStopped$, dueReports })
 }

@@ -50,6 +50,8 @@ export interface StoreOptions<Slices extends Readonly<Record<string, AnySlice>>>
   readonly activation?: 'automatic' | 'manual'
   /** The most commands that were dispatched here and have not ended. The next one is `Overloaded`. Default 1,000. */
   readonly maxPending?: number
+  /** How long `close()` and a hand-over wait for the runs of `due` and of schedules. Default 5,000. */
+  readonly drainMs?: number
   /** The changes that `history$` keeps. Default 100. */
   readonly maxHistory?: number
   /** How long a session may be unused. Then it ends. Default 600,000: ten minutes. */
@@ -103,6 +105,7 @@ export const tunedStore = <Slices extends Readonly<Record<string, AnySlice>>>(op
     activation: 'automatic' as const,
     holdsVersion: true,
     maxPending: 1_000,
+    drainMs: 5_000,
     maxHistory: 100,
     sessionTtlMs: 600_000,
     hashCheckMs: defaultHashCheckMs,
@@ -123,6 +126,7 @@ export const tunedStore = <Slices extends Readonly<Record<string, AnySlice>>>(op
   orNull(whole())('hashCheckMs', tuned.hashCheckMs)
   optional(whole())('maxStateBytes', tuned.maxStateBytes)
   oneOf('automatic', 'manual')('activation', tuned.activation)
+  whole(0)('drainMs', tuned.drainMs)
   fn('onTrouble', tuned.onTrouble)
   flag('stopIfOutvoted', tuned.stopIfOutvoted)
   migrationsOf(version)('migrations', migrations)

@@ -1,6 +1,7 @@
 import type { BehaviorSubject, Observable, SchedulerLike } from 'rxjs'
 import { InvalidOption } from '../base/options/invalidOption.js'
 import type { Execute } from './executor.js'
+import type { DueReport } from './jobs/due/report.js'
 import type { ReadIndex } from './machine.js'
 import type { Reducing } from './reducing.js'
 import type { ReplicaState } from './replica.js'
@@ -16,6 +17,7 @@ export interface StoreParts {
   readonly stopped$: Observable<unknown>
   /** True while the server is outvoted, and serves no page. */
   readonly isStopped$: BehaviorSubject<boolean>
+  readonly dueReports: ReadonlySet<DueReport>
 }
 
 /**

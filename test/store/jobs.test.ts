@@ -69,7 +69,7 @@ describe('a singleton', () => {
 
 describe('a schedule', () => {
   const scheduled = (options: ScheduleOptions, work: (tick: Tick) => Observable<unknown> = () => of(1)) => {
-    const cluster = storeCluster({ counter }, { snapshots: { everyEntries: 3 } })
+    const cluster = storeCluster({ counter }, { snapshots: { everyEntries: 3 }, onTrouble: () => undefined })
     let behindMs = 0
     Object.assign(cluster.scheduler, { wallNow: () => cluster.scheduler.now() - behindMs })
     const setBack = (ms: number) => (behindMs += ms)

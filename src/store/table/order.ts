@@ -55,3 +55,10 @@ const digitsOf = (value: number): string => {
   }
   return digits
 }
+
+/** The number of which `headOfValue` made this head. */
+export const numberOfHead = (head: string): number => {
+  const bits = BigInt(`0x${head.slice(1, -1).padEnd(16, '0')}`)
+  float.setBigUint64(0, bits >> 63n === 1n ? bits ^ (1n << 63n) : ~bits)
+  return float.getFloat64(0)
+}

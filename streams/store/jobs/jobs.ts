@@ -1,4 +1,4 @@
-import { type BehaviorSubject, firstValueFrom, map, merge, type Observable, type SchedulerLike } from 'rxjs'
+import { type BehaviorSubject, defer, finalize, firstValueFrom, map, merge, Observable, type SchedulerLike, tap } from 'rxjs'
 import { signalIn, type WaitOptions, whenAborted } from '../../base/abort.js'
 import { fn, whole } from '../../base/options/checks.js'
 import { InvalidOption } from '../../base/options/invalidOption.js'
@@ -9,13 +9,19 @@ import { randomId } from '../../service/randomId.js'
 import type { Raft } from '../../raft/server/raftServer.js'
 import { DispatchError } from '../dispatch.js'
 import type { Execute } from '../executor.js'
-import type { ReplicaState } from '../replica.js'
-import { checkJobName, jobLog } from './log.js'
+import type { Reducing, State } from '../reducing.js'
+import type { ReplicaState, StoreResult } from '../replica.js'
+import { draining } from './draining.js'
+import { type DueParts, dueRuns, indexIn } from './due/due.js'
+import { type AnyDueOptions, type DueEvent, type DueOptions, tunedDue } from './due/options.js'
+import { DueReport } from './due/report.js'
+import { checkJobName, jobLog, type ProposeJob } from './log.js'
+import { Runs } from './runs.js'
 import { isAhead, type ScheduleEvent, type ScheduleOptions, type Tick, Ticking, tunedSchedule } from './schedule.js'
-import { type Holder, Singletons, type Work } from './singleton.js'
+import { type Holder, type Holding, Singletons, type Work } from './singleton.js'
 
 /** Jobs that run on one replica at a time (docs/jobs.md). Every replica makes the same calls. */
-export interface StoreJobs {
+export interface StoreJobs<S = unknown, Type extends string = string> {
   /**
    * Runs `work` while this replica leads, and emits its values (cold). It unsubscribes from the work and aborts its
    * signal before the replica hands over or reports that it leads no more. A suspended holder may run beside the next
@@ -28,6 +34,12 @@ export interface StoreJobs {
    */
   schedule(name: string, options: ScheduleOptions, work: (tick: Tick) => Work<unknown>): Observable<ScheduleEvent>
   /**
+   * A singleton that runs `work` for each row of a table whose time has come, and dispatches the command that it
+   * returns (cold). Work runs at least once, so give its `key` to the system that it calls (docs/due.md). Throws
+   * `InvalidOption`.
+   */
+  due<Row, Indexes>(name: string, options: DueOptions<S, Row, Indexes, Type>): Observable<DueEvent>
+  /**
    * For a scheduler that runs on every replica: resolves with true at the one replica whose claim of the planned time
    * is the first in the log, unless a later time is claimed. It waits for a leader. Rejects with a `DispatchError`.
    */
@@ -35,54 +47,100 @@ export interface StoreJobs {
 }
 
 interface Parts {
-  readonly raft: Pick<Raft<never>, 'state$' | 'stopped$'>
+  readonly raft: Raft<Uint8Array, StoreResult>
   readonly execute: Execute
-  readonly store$: Observable<ReplicaState>
+  readonly dispatch: DueParts['dispatch']
+  readonly reducing: Reducing
+  readonly store$: BehaviorSubject<ReplicaState>
   readonly isStopped$: BehaviorSubject<boolean>
   readonly version: number
   readonly maxPending: number
+  readonly drainMs: number
+  readonly onTrouble: (warning: string) => void
   readonly scheduler: SchedulerLike
   readonly random?: (() => number) | undefined
 }
 
-/** `resign` stops the jobs before the store closes. */
-export const jobsOf = (parts: Parts): { readonly jobs: StoreJobs; readonly resign: () => void } => {
-  const { raft, execute, store$, isStopped$, version, maxPending, scheduler, random = Math.random } = parts
+interface Jobs {
+  readonly jobs: StoreJobs<State>
+  /** The server that programs get: it lets runs end before it closes or hands over. */
+  readonly raft: Parts['raft']
+  /** One for each `due` that is subscribed. */
+  readonly dueReports: ReadonlySet<DueReport>
+}
+
+export const jobsOf = (parts: Parts): Jobs => {
+  const { raft, execute, store$, isStopped$, version, scheduler, onTrouble } = parts
   const propose = jobLog(execute, store$, version)
-  const wallNow = wallNowOf(scheduler)
-  const singletons = new Singletons(raft, propose, wallNow, isStopped$)
-  const unsure = (cause: unknown): never => {
-    throw new DispatchError({ _tag: 'Indeterminate' }, { cause })
-  }
-  let claims = 0
-  const jobs: StoreJobs = {
+  const singletons = new Singletons(raft, propose, wallNowOf(scheduler), isStopped$)
+  const runs = new Runs(parts.drainMs, scheduler)
+  const dueReports = new Set<DueReport>()
+  /** A singleton that can still emit while it is stopped. */
+  const reporting = <T>(name: string, work: (holding: Holding, emit: (event: T) => void) => Observable<T>): Observable<T> =>
+    new Observable((subscriber) =>
+      singletons.run(name, (holding) => work(holding, (event) => subscriber.next(event))).subscribe(subscriber),
+    )
+
+  const jobs: StoreJobs<State> = {
     singleton: (name, work) => {
       checkJobName(name)
       fn('work', work)
-      return singletons.run(name, ({ token, signal }) => work({ token, signal }))
+      return singletons.run(name, (holding) => work(holderOf(holding)), runs.isDraining$)
     },
     schedule: (name, options, work) => {
       checkJobName(name)
       const tuned = tunedSchedule(options)
       fn('work', work)
-      return singletons.run(name, (holding) => new Ticking(name, tuned, work, holding, propose, scheduler).event$)
+      return reporting<ScheduleEvent>(name, (holding, emit) => {
+        const onCutOff = (at: number): void => {
+          onTrouble(`The run of the schedule ${JSON.stringify(name)} for the time ${at} was cut off.`)
+          emit({ _tag: 'CutOff', at })
+        }
+        return new Ticking(name, tuned, work, holding, propose, scheduler, runs, onCutOff).event$
+      })
     },
-    claimTick: async (name, time, options) => {
+    due: (name, options) => {
       checkJobName(name)
-      const at = typeof time === 'number' ? time : millisecondsOf(time)
-      whole(0)('at', at)
-      const signal = signalIn(options)
-      if (present(raft.stopped$) !== null) throw new DispatchError({ _tag: 'Stopped' })
-      if (claims >= maxPending) throw new DispatchError({ _tag: 'Overloaded', limit: 'maxPending' })
-      claims++
-      const claimed$ = propose({ _tag: 'ClaimTick', term: null, tick: { name, at, by: randomId(random), hasEnded: true } })
-      const ended$ = merge(whenAborted(signal), raft.stopped$).pipe(map(unsure))
-      const { verdict, last } = await firstValueFrom(merge(ended$, claimed$)).finally(() => claims--)
-      if (verdict === 'Late') isAhead(last, wallNow())
-      return verdict === 'Granted'
+      const tuned = tunedDue(options as unknown as AnyDueOptions, parts.reducing, parts.maxPending)
+      return defer(() => {
+        const report = new DueReport(name, () => indexIn(store$.value.state, tuned), onTrouble, scheduler)
+        dueReports.add(report)
+        return reporting<DueEvent>(name, (holding, emit) => {
+          const onCutOff = (event: DueEvent): void => {
+            report.add(event)
+            emit(event)
+          }
+          return dueRuns(name, tuned, { ...parts, holder: holderOf(holding), runs, onCutOff }).pipe(tap((event) => report.add(event)))
+        }).pipe(finalize(() => dueReports.delete(report)))
+      })
     },
+    claimTick: claiming(parts, propose),
   }
-  return { jobs, resign: () => singletons.resign() }
+  return { jobs, dueReports, raft: draining(raft, runs, () => singletons.resign()) }
+}
+
+const holderOf = ({ token, signal }: Holding): Holder => ({ token, signal })
+
+const claiming = ({ raft, maxPending, scheduler, random = Math.random }: Parts, propose: ProposeJob): StoreJobs['claimTick'] => {
+  const wallNow = wallNowOf(scheduler)
+  const unsure = (cause: unknown): never => {
+    throw new DispatchError({ _tag: 'Indeterminate' }, { cause })
+  }
+  let claims = 0
+  return async (name, time, options) => {
+    checkJobName(name)
+    const at = typeof time === 'number' ? time : millisecondsOf(time)
+    whole(0)('at', at)
+    const signal = signalIn(options)
+    if (present(raft.stopped$) !== null) throw new DispatchError({ _tag: 'Stopped' })
+    if (claims >= maxPending) throw new DispatchError({ _tag: 'Overloaded', limit: 'maxPending' })
+    claims++
+    const claimed$ = propose({ _tag: 'ClaimTick', term: null, tick: { name, at, by: randomId(random), hasEnded: true } })
+    const ended$ = merge(whenAborted(signal), raft.stopped$).pipe(map(unsure))
+    const { verdict, last } = await firstValueFrom(merge(ended$, claimed$)).finally(() => claims--)
+    if (verdict === 'Late') isAhead(last, wallNow())
+    return verdict === 'Granted'
+  }
 }
 
 /** Throws `InvalidOption` for anything but a `Date`. */

@@ -22,6 +22,7 @@ import { checkSpelling } from '../../base/options/misspelt.js'
 import { wallNowOf } from '../../base/time/clock.js'
 import { warn } from '../../base/warn.js'
 import type { ProposeJob } from './log.js'
+import type { Runs } from './runs.js'
 import type { Holder, Holding, Work } from './singleton.js'
 import { kindOf } from '../../base/options/kind.js'
 
@@ -51,11 +52,13 @@ export interface Tick extends Holder {
   readonly isRepeat: boolean
 }
 
-/** `Failed` and `Ahead` are shown on the console too. */
+/** `Failed` and `Ahead` are shown on the console too, and `CutOff` is logged. */
 export type ScheduleEvent =
   | { readonly _tag: 'Done'; readonly at: number }
   /** The run has ended, and is not repeated. */
   | { readonly _tag: 'Failed'; readonly at: number; readonly error: unknown }
+  /** This replica has lost the job during the run. Only with `atLeastOnce` does the next holder repeat it. */
+  | { readonly _tag: 'CutOff'; readonly at: number }
   /** So many ticks up to `at` do not run. */
   | { readonly _tag: 'Missed'; readonly at: number; readonly count: number }
   /** A tick in the future is claimed, because a clock was wrong or was set back. Nothing runs until then. */
@@ -84,7 +87,7 @@ export const tunedSchedule = (options: ScheduleOptions) => {
 
 const graceMs = 5_000
 /** The wall clock may jump, so a long wait is cut into such parts. */
-const maxWaitMs = 10_000
+export const maxWaitMs = 10_000
 /** The missed ticks that are passed in one turn. */
 const maxSteps = 10_000
 
@@ -116,13 +119,15 @@ export class Ticking {
     private readonly holding: Holding,
     private readonly propose: ProposeJob,
     private readonly scheduler: SchedulerLike,
+    private readonly runs: Runs,
+    private readonly onCutOff: (at: number) => void,
   ) {
     this.now = wallNowOf(scheduler)
   }
 
   readonly event$: Observable<ScheduleEvent> = concat(
-    defer(() => this.begin()),
-    defer(() => this.next()).pipe(repeat({ delay: () => timer(0, this.scheduler) })),
+    defer(() => this.runs.whenAllowed(() => this.begin())),
+    defer(() => this.runs.whenAllowed(() => this.next())).pipe(repeat({ delay: () => timer(0, this.scheduler) })),
   )
 
   /** A new schedule records its beginning, so that the next holder knows which ticks it has missed. */
@@ -130,7 +135,8 @@ export class Ticking {
     const { last } = this.holding
     this.cursor = last?.at ?? Math.floor(this.now())
     if (last === null) return this.claim(this.cursor, true).pipe(ignoreElements())
-    return last.hasEnded ? EMPTY : this.run(last.at, true)
+    const repeated$: Observable<ScheduleEvent> = last.hasEnded ? EMPTY : this.run(last.at, true)
+    return repeated$.pipe(this.runs.counted(() => this.onCutOff(last.at)))
   }
 
   private next(): Observable<ScheduleEvent> {
@@ -158,7 +164,10 @@ export class Ticking {
     const claimed$ = this.claim(at, runs === 'atMostOnce')
     return concat(
       missed$,
-      claimed$.pipe(concatMap(({ verdict, last }) => (verdict === 'Granted' ? this.run(at, false) : this.goOnAfter(last)))),
+      claimed$.pipe(
+        concatMap(({ verdict, last }) => (verdict === 'Granted' ? this.run(at, false) : this.goOnAfter(last))),
+        this.runs.counted(() => this.onCutOff(at)),
+      ),
     )
   }
 

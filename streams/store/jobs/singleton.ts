@@ -1,5 +1,6 @@
 import {
   BehaviorSubject,
+  combineLatest,
   concat,
   concatMap,
   defer,
@@ -7,9 +8,11 @@ import {
   EMPTY,
   filter,
   finalize,
+  map,
   NEVER,
   type Observable,
   type ObservableInput,
+  of,
   switchMap,
   takeUntil,
 } from 'rxjs'
@@ -74,16 +77,19 @@ export class Singletons {
   }
 
   /**
+   * Holds a job while this server leads, unless `isPaused$` says true.
+   *
    *   leads     --1------x---2----
    *   token     ---a----------b---     from the log
    *   work      ---^-----!----^---
    */
-  run<T>(name: string, work: (holding: Holding) => Work<T>): Observable<T> {
+  run<T>(name: string, work: (holding: Holding) => Work<T>, isPaused$ = of(false)): Observable<T> {
     return defer(() => {
       if (this.running.has(name))
         throw new InvalidOption('name', `${JSON.stringify(name)} runs at this store already: subscribe once, or share()`)
       this.running.add(name)
-      return this.term$.pipe(
+      return combineLatest([this.term$, isPaused$]).pipe(
+        map(([term, isPaused]) => (isPaused ? null : term)),
         distinctUntilChanged(),
         switchMap((term) => (term === null ? EMPTY : this.hold(name, term, work))),
         takeUntil(this.raft.stopped$),

@@ -1,0 +1,31 @@
+import { signalIn, type WaitOptions } from '../../base/abort.js'
+import { disposing } from '../../base/dispose.js'
+import { Abortable } from '../../raft/server/abortable.js'
+import { checkedId } from '../../raft/server/options.js'
+import type { Raft } from '../../raft/server/raftServer.js'
+import { LeadershipTransfer, transferKind } from '../../raft/sinks/leadershipTransfer.js'
+import type { Runs } from './runs.js'
+
+/** The same server, which lets runs end before it closes or hands over. `resign` stops all jobs for good. */
+export const draining = <C, R>(raft: Raft<C, R>, runs: Runs, resign: () => void): Raft<C, R> => {
+  const closeNow: Raft['close'] = () => {
+    resign()
+    return raft.close()
+  }
+  const close: Raft['close'] = () => {
+    runs.drain(closeNow).subscribe()
+    return raft.stopped$
+  }
+  const transferLeadership = (to?: string, how?: WaitOptions): unknown => {
+    if (runs.isIdle) return raft.transferLeadership(to, how)
+    const signal = signalIn(how)
+    if (to !== undefined) checkedId(to, 'to')
+    const begin = (): LeadershipTransfer => {
+      const transfer = new LeadershipTransfer()
+      runs.drain(() => raft.transferLeadership(to)).subscribe((event) => transfer.tell(event))
+      return transfer
+    }
+    return signal === undefined ? begin() : new Abortable(signal, transferKind, begin)
+  }
+  return { ...raft, close, ...disposing(close), transferLeadership: transferLeadership as Raft['transferLeadership'] }
+}

@@ -1,0 +1,87 @@
+import {
+  catchError,
+  concat,
+  concatMap,
+  defer,
+  EMPTY,
+  filter,
+  finalize,
+  from,
+  ignoreElements,
+  map,
+  type Observable,
+  type ObservableInput,
+  of,
+  type SchedulerLike,
+  takeUntil,
+  tap,
+  timer,
+} from 'rxjs'
+import { DispatchError, type DispatchEvent } from '../../dispatch.js'
+import type { Command } from '../../slice.js'
+import type { HostSignal } from '../singleton.js'
+
+export interface Failure {
+  readonly error: unknown
+  /** If the work is done: the command that was not reduced, and those after it. */
+  readonly unsent?: Command[]
+}
+
+export interface AttemptParts {
+  readonly dispatch: (command: Command) => Observable<DispatchEvent>
+  /** False once the row has another time, or none. A reducer may then decline. */
+  readonly isDue: () => boolean
+  readonly timeoutMs: number
+  readonly scheduler: SchedulerLike
+}
+
+/** Runs work, and dispatches its commands one after the other. Emits once, at the end: its failure, or null. */
+export const attempt = (
+  work: (signal: HostSignal) => unknown,
+  { dispatch, isDue, timeoutMs, scheduler }: AttemptParts,
+): Observable<Failure | null> =>
+  defer(() => {
+    const controller = new AbortController()
+    let ofWork: Failure | undefined
+    let ofCommand: Required<Failure> | undefined
+    let isDone = false
+
+    const overdue$ = timer(timeoutMs, scheduler).pipe(
+      map(() => {
+        throw new Error(`The work took longer than timeoutMs, ${timeoutMs}.`)
+      }),
+    )
+    const command$ = defer(() => commandsIn(work(controller.signal))).pipe(
+      tap({ complete: () => (isDone = true) }),
+      takeUntil(overdue$),
+      catchError((error: unknown) => {
+        ofWork = { error }
+        return EMPTY
+      }),
+      finalize(() => isDone || controller.abort()),
+    )
+    const send = (command: Command): Observable<unknown> => {
+      if (ofCommand !== undefined) return of(ofCommand.unsent.push(command))
+      return defer(() => dispatch(command)).pipe(
+        tap((event) => {
+          if (event._tag !== 'Reduced' && (event._tag !== 'Declined' || isDue())) throw new DispatchError(event)
+        }),
+        catchError((error: unknown) => {
+          ofCommand = { error, unsent: [command] }
+          return EMPTY
+        }),
+      )
+    }
+    return concat(
+      command$.pipe(concatMap(send), ignoreElements()),
+      defer(() => of(ofWork ?? ofCommand ?? null)),
+    )
+  })
+
+/** A value that is no stream counts as a command. `dispatch` checks it. */
+const commandsIn = (returned: unknown): Observable<Command> => {
+  const isStream = ['then', 'subscribe', Symbol.iterator, Symbol.asyncIterator].some((key) => key in Object(returned))
+  return from(isStream ? (returned as ObservableInput<unknown>) : [returned]).pipe(
+    filter((value): value is Command => value !== undefined && value !== null),
+  )
+}

@@ -1,0 +1,78 @@
+import { check, fn, span, text, whole } from '../../../base/options/checks.js'
+import { withDefaults } from '../../../base/options/given.js'
+import { InvalidOption } from '../../../base/options/invalidOption.js'
+import type { Reducing, State } from '../../reducing.js'
+import type { Command } from '../../slice.js'
+import { inside } from '../../table/inside.js'
+import type { TableOf } from '../../table/types.js'
+import type { Holder, Work } from '../singleton.js'
+
+/** Which rows have a time, and what happens then. */
+export interface DueOptions<S, Row, Indexes, Type extends string = string> {
+  /** Names a table of the state. */
+  readonly rows: (state: S) => TableOf<Row, Indexes>
+  /** An index of that table. Its field has the time in milliseconds since 1970, a list of times, or null for never. */
+  readonly at: { [Name in keyof Indexes & string]: [Extract<Indexes[Name], number>] extends [never] ? never : Name }[keyof Indexes & string]
+  /** Returns a command that clears or moves the time of the row, a promise of one, or a stream of commands. */
+  // eslint-disable-next-line @typescript-eslint/no-invalid-void-type -- work may dispatch by itself
+  readonly work: (run: DueRun<Row>) => Command<Type> | Work<Command<Type> | void>
+  /**
+   * The most runs at a time. Default 16. It is at most half of the store's `maxPending`, so that other commands pass.
+   */
+  readonly concurrency?: number
+  /** The pause after a failure. It doubles from `min` to `max`. Default 1,000 to 60,000. */
+  readonly retryMs?: { readonly min: number; readonly max: number }
+  /** Work that takes longer fails, and its signal is aborted. Default 60,000. */
+  readonly timeoutMs?: number
+}
+
+/** One time of one row. */
+export interface DueTime {
+  /** The key of the row in its table. */
+  readonly id: string
+  /** The time that has come. */
+  readonly at: number
+  /** An idempotency key in ASCII, made of the job's name, `id` and `at`. So each repeat has the same one. */
+  readonly key: string
+}
+
+/** One run for a row whose time has come. */
+export interface DueRun<Row> extends DueTime, Holder {
+  /** The row, as it is at the start of the run. */
+  readonly row: Row
+  /** 1, and one more after each failure. A new holder begins with 1 again. */
+  readonly attempt: number
+}
+
+/** The end of a run. All but `Done` are logged too. */
+export type DueEvent = DueTime &
+  (
+    | { readonly _tag: 'Done' }
+    /** The work has failed, or its command. That one is repeated after a pause, while the row has this time. */
+    | { readonly _tag: 'Failed'; readonly error: unknown; readonly attempt: number }
+    /** The work is done, and the row has the same time still. This holder does not run it again. */
+    | { readonly _tag: 'StillDue' }
+    /** This replica has lost the job during the run. The next holder repeats it. */
+    | { readonly _tag: 'CutOff' }
+  )
+
+export type AnyDueOptions = DueOptions<State, unknown, Record<string, number>>
+
+/** The options with their defaults, and the `path` of the table. Throws `InvalidOption`. */
+export const tunedDue = (options: AnyDueOptions, { initial, tables }: Reducing, maxPending: number) => {
+  const most = Math.ceil(maxPending / 2)
+  const tuned: Required<AnyDueOptions> = withDefaults(
+    { concurrency: Math.min(16, most), retryMs: { min: 1_000, max: 60_000 }, timeoutMs: 60_000 },
+    options,
+  )
+  check(tuned, { rows: fn, at: text, work: fn, concurrency: whole(1, most), retryMs: span(), timeoutMs: whole() })
+  const rows: unknown = tuned.rows(initial)
+  const [placed, twin] = tables.filter(({ table }) => table === rows)
+  if (placed === undefined || twin !== undefined)
+    throw new InvalidOption('rows', 'must return a whole table of the state, which has its own call of `table()`')
+  if (placed.table[inside].contents.indexes.find(({ name }) => name === tuned.at)?.fields.length !== 1)
+    throw new InvalidOption('at', `must name an index of one field: add .index(${JSON.stringify(tuned.at)}) to the table`)
+  return { ...tuned, path: placed.path }
+}
+
+export type TunedDue = ReturnType<typeof tunedDue>

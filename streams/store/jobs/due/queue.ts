@@ -1,0 +1,130 @@
+import { headOfEntry } from '../../../../src/store/table/contents.js'
+import { difference } from '../../../../src/store/table/difference.js'
+import { lineAt, type Lines, linesIn, noLines, withLine } from '../../../../src/store/table/lines.js'
+import { headOfLine, headOfValue, numberOfHead } from '../../../../src/store/table/order.js'
+
+/** The present by two clocks. The times of rows follow the wall clock, which may jump, and pauses do not. */
+export interface Now {
+  readonly wall: number
+  readonly steady: number
+}
+
+/** A larger change, such as a migration, would take too long to follow. The queue begins anew, as at a new holder. */
+const [maxLeaves, maxChanges] = [2_048, 10_000]
+
+/**
+ * The order in which a holder runs the entries of an index. An entry is a line with a time and the key of a row. The
+ * queue begins as the index itself, and shares its nodes. So it costs nothing for the rows that wait, and it never
+ * walks over those that have failed.
+ */
+export class DueQueue<Note> {
+  private index = noLines
+  /** The index without the entries that run, pause or have stayed due. */
+  private waiting = noLines
+  /** The entries that pause, each after the steady time at which its pause ends. */
+  private pausing = noLines
+  /** By entry: what its next run must know, and its line in `pausing`. */
+  private readonly failed = new Map<string, { readonly note: Note; readonly line: string }>()
+  /** By the head of a row that runs: its entries that have come due meanwhile. */
+  private readonly running = new Map<string, string[]>()
+
+  get runs(): number {
+    return this.running.size
+  }
+
+  has(entry: string): boolean {
+    return lineAt(this.index, entry.slice(0, -1)) !== undefined
+  }
+
+  noteOf(entry: string): Note | undefined {
+    return this.failed.get(entry)?.note
+  }
+
+  /** Takes in a newer index. */
+  follow(index: Lines): void {
+    const isUntouched = this.waiting.size === this.index.size && this.failed.size === 0
+    const changes = isUntouched ? null : difference(this.index, index, maxLeaves)
+    this.index = index
+    if (changes === null || changes.removed.length + changes.added.length > maxChanges) {
+      this.waiting = index
+      this.pausing = noLines
+      return this.failed.clear()
+    }
+    for (const entry of changes.removed) this.forget(entry)
+    for (const entry of changes.added) this.putBack(entry)
+  }
+
+  /** The time until `take` may give an entry. */
+  waitMs(now: Now): number {
+    return Math.min(msUntil(firstOf(this.waiting), now.wall), msUntil(firstOf(this.pausing), now.steady))
+  }
+
+  /** The entry that is due for the longest time, which then runs until `end`. Null if none may run. */
+  take(now: Now): string | null {
+    while (this.waitMs(now) <= 0) {
+      const entry = this.shift(now)
+      const behind = this.running.get(headOfEntry(entry))
+      if (timeOf(entry) > now.wall)
+        this.putBack(entry) // The clock was set back during its pause.
+      else if (behind !== undefined) behind.push(entry)
+      else {
+        this.running.set(headOfEntry(entry), [])
+        return entry
+      }
+    }
+    return null
+  }
+
+  /** Ends a run. Its entry comes again only after `retry` or `putBack`. */
+  end(entry: string): void {
+    for (const other of this.running.get(headOfEntry(entry))!) this.putBack(other)
+    this.running.delete(headOfEntry(entry))
+    this.forget(entry)
+  }
+
+  retry(entry: string, steadyAt: number, note: Note): void {
+    if (!this.has(entry)) return
+    const line = headOfValue(steadyAt) + entry
+    this.pausing = plus(this.pausing, line)
+    this.failed.set(entryIn(line), { note, line }) // `entry` would keep a former leaf in the memory.
+  }
+
+  putBack(entry: string): void {
+    if (this.has(entry)) this.waiting = plus(this.waiting, entry)
+  }
+
+  private shift(now: Now): string {
+    const [entry, line] = [firstOf(this.waiting), firstOf(this.pausing)]
+    if (msUntil(entry, now.wall) <= msUntil(line, now.steady)) {
+      this.waiting = minus(this.waiting, entry!)
+      return entry!
+    }
+    this.pausing = minus(this.pausing, line!)
+    return entryIn(line!)
+  }
+
+  private forget(entry: string): void {
+    const failed = this.failed.get(entry)
+    if (failed !== undefined) this.pausing = minus(this.pausing, failed.line)
+    this.failed.delete(entry)
+    this.waiting = minus(this.waiting, entry)
+  }
+}
+
+export const hasTime = (line: string): boolean => line.startsWith('n')
+
+/** A text or a boolean is due at once, so that it is reported. */
+export const timeOf = (line: string): number => (hasTime(line) ? numberOfHead(headOfLine(line)) : 0)
+
+/** The line with the lowest `timeOf`. An index has its texts last. */
+export const firstOf = (lines: Lines): string | undefined => {
+  if (lines.size === 0) return undefined
+  const [last] = linesIn(lines, lines.size - 1)
+  const [first] = linesIn(lines, 0, 1)
+  return hasTime(last!) ? first : last
+}
+
+const msUntil = (line: string | undefined, now: number): number => (line === undefined ? Infinity : timeOf(line) - now)
+const entryIn = (pausing: string): string => pausing.slice(headOfLine(pausing).length)
+const plus = (lines: Lines, line: string): Lines => withLine(lines, line.slice(0, -1), line)
+const minus = (lines: Lines, line: string): Lines => withLine(lines, line.slice(0, -1))
