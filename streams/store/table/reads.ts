@@ -143,6 +143,8 @@ export abstract class Searchable extends AnyRows {
   }
 
   #select(contents: Contents, index: Index | null, query: Query): Selected {
+    if (index !== null && query.after !== null && query.after.split('\t').length !== index.fields.length + 1)
+      throw new InvalidOption('after', 'must be the `next` of the page before')
     return new Selected(spanOf(contents, index, query), (line, position) => this.rowAt(line, position))
   }
 }
