@@ -4,6 +4,8 @@ import { z } from 'zod'
 export interface Show {
   title: string
   isOnSale: boolean
+  /** How long a seat is held for a customer who has not paid. */
+  holdSeconds: number
 }
 
 /** Everyone may see a seat, so it does not say who has it. Only a show that is on sale has seats. */
@@ -20,6 +22,10 @@ export interface Booking {
   seat: number
   owner: string
   status: 'held' | 'paid'
+  /** When a hold ends. */
+  expiresAt?: number
+  /** Since when a paid booking waits for its mail. */
+  mailAt?: number
 }
 
 /** A command that opens, closes or imports a show changes a row for each seat, and must end long before an election. */
@@ -43,7 +49,7 @@ const title = z.string().trim().min(1).max(100)
 const seatNumber = z.int().min(1).max(maxSeats)
 const bookingId = z.string().max(64)
 
-export const opening = z.object({ id: showId, title, seats: seatNumber })
+export const opening = z.object({ id: showId, title, seats: seatNumber, holdSeconds: z.int().min(1).max(86_400).default(600) })
 export const pastShow = z.object({ id: showId, title, owners: z.array(userName).max(maxSeats) })
 export const hold = z.object({ id: z.uuid(), show: showId, seat: seatNumber })
 
@@ -55,32 +61,35 @@ export const box = slice({
   initial: {
     shows: table<Show>().index('isOnSale'),
     seats: table<Seat>().index('place', ['show', 'number']),
-    bookings: table<Booking>().index('owner').index('status', ['owner', 'status']),
+    bookings: table<Booking>().index('owner').index('status', ['owner', 'status']).index('expiresAt').index('mailAt'),
   },
   reducers: (reducer) => ({
     /** The caller chooses the id. So it can repeat a hold whose answer was lost, and gets the same booking. */
-    held: reducer(hold, ({ shows, seats, bookings }, { id, show, seat }, { user }) => {
+    held: reducer(hold, ({ shows, seats, bookings }, { id, show, seat }, { user, now }) => {
       if (user === null) return decline('no-user')
       const known = bookings.get(id)
       if (known?.owner === user && known.show === show && known.seat === seat) return answer({ id, ...known })
       if (known !== undefined) return decline('id-in-use')
 
-      const [title, place] = [shows.get(show)?.title, seats.get(seatKey(show, seat))]
-      if (title === undefined || place === undefined) return decline('not-on-sale')
+      const [sale, place] = [shows.get(show), seats.get(seatKey(show, seat))]
+      if (sale === undefined || place === undefined) return decline('not-on-sale')
       if (!place.isFree) return decline('seat-taken')
       if (bookings.by('status', [user, 'held']).size >= maxHolds) return decline('too-many-holds')
 
-      const booking: Booking = { show, title, seat, owner: user, status: 'held' }
+      const booking: Booking = { show, title: sale.title, seat, owner: user, status: 'held', expiresAt: now + 1_000 * sale.holdSeconds }
       place.isFree = false
       bookings.set(id, booking)
       return answer({ id, ...booking })
     }),
 
-    paid: reducer(bookingId, ({ seats, bookings }, id, { user }) => {
+    paid: reducer(bookingId, ({ seats, bookings }, id, { user, now }) => {
       const booking = bookings.get(id)
       if (booking?.owner !== user) return decline('no-booking')
-      if (booking.status === 'held' && !seats.has(seatKey(booking.show, booking.seat))) return decline('not-on-sale')
+      if (booking.status === 'paid') return answer({ id, ...booking })
+      if (!seats.has(seatKey(booking.show, booking.seat))) return decline('not-on-sale')
       booking.status = 'paid'
+      booking.mailAt = now
+      delete booking.expiresAt
       return answer({ id, ...booking })
     }),
 
@@ -94,9 +103,22 @@ export const box = slice({
       return answer({ id })
     }),
 
-    opened: reducer(opening, ({ shows, seats }, { id, title, seats: count }) => {
+    /** A payment may have come first. */
+    expired: reducer(bookingId, ({ seats, bookings }, id, { now }) => {
+      const booking = bookings.get(id)
+      if (booking?.expiresAt === undefined || booking.expiresAt > now) return
+      const place = seats.get(seatKey(booking.show, booking.seat))
+      if (place !== undefined) place.isFree = true
+      bookings.delete(id)
+    }),
+
+    confirmed: reducer(bookingId, ({ bookings }, id) => {
+      delete bookings.get(id)?.mailAt
+    }),
+
+    opened: reducer(opening, ({ shows, seats }, { id, title, seats: count, holdSeconds }) => {
       if (shows.has(id)) return decline('id-in-use')
-      shows.set(id, { title, isOnSale: true })
+      shows.set(id, { title, isOnSale: true, holdSeconds })
       for (let number = 1; number <= count; number++) seats.set(seatKey(id, number), { show: id, number, isFree: true })
       return answer({ id })
     }),
@@ -112,7 +134,7 @@ export const box = slice({
     /** Adds a show of the past, with the owner of each seat. */
     imported: reducer(pastShow, ({ shows, bookings }, { id, title, owners }) => {
       if (shows.has(id)) return decline('id-in-use')
-      shows.set(id, { title, isOnSale: false })
+      shows.set(id, { title, isOnSale: false, holdSeconds: 0 })
       for (const [i, owner] of owners.entries()) bookings.set(seatKey(id, i + 1), { show: id, title, seat: i + 1, owner, status: 'paid' })
       return answer({ id })
     }),

@@ -1,4 +1,5 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
+import { InvalidOption } from 'rxraft'
 import { DispatchError, InvalidCommand } from 'rxraft/store'
 import { z, ZodError } from 'zod'
 
@@ -54,7 +55,7 @@ const answerOf = async (routes: ReadonlyArray<Route>, request: IncomingMessage, 
 const httpErrorOf = (error: unknown, signal: AbortSignal): HttpError => {
   if (error instanceof HttpError) return error
   if (error instanceof ZodError) return new HttpError(400, 'invalid', z.prettifyError(error))
-  if (error instanceof InvalidCommand) return new HttpError(400, 'invalid', error.message)
+  if (error instanceof InvalidCommand || error instanceof InvalidOption) return new HttpError(400, 'invalid', error.message)
   if (error instanceof DispatchError && error.mayBeApplied)
     return new HttpError(503, 'unknown', 'This may still take effect. Send the same request again, to any replica.')
   if (error instanceof DispatchError && error.reason._tag !== 'Threw') return new HttpError(503, 'unavailable', error.message)

@@ -6,15 +6,19 @@ import { mayDispatch, view } from './access.js'
 import { app } from './app.js'
 import { pageFiles } from './files.js'
 import { respond, timeLimitMs } from './http.js'
+import { jobs } from './jobs.js'
+import { mailTo } from './mail.js'
 import { routesOf } from './routes.js'
 import type { Settings } from './settings.js'
 import { userOf } from './users.js'
 
 /** One replica: the store, and one port for the probes, the API, the page and its WebSocket. */
-export const runReplica = async ({ ID, PEERS, SECRET, DATA, MAY_FOUND, HOST, PORT, ORIGINS, ADMIN_TOKEN }: Settings): Promise<void> => {
+export const runReplica = async (settings: Settings): Promise<void> => {
+  const { ID, PEERS, SECRET, DATA, MAY_FOUND, HOST, PORT, ORIGINS, ADMIN_TOKEN, MAIL_URL } = settings
   const files = await pageFiles(ORIGINS)
   const store = await openStore({ ...app, id: ID, peers: PEERS, secret: SECRET, data: DATA, mayFound: MAY_FOUND })
   const routes = routesOf(store, ADMIN_TOKEN)
+  jobs(store, mailTo(MAIL_URL)).subscribe()
 
   // A replica also stops by itself, for example when its disk fails. It logs why, and the platform starts it again.
   store.stopped$.subscribe(({ _tag }) => process.exit(_tag === 'Closed' ? 0 : 1))
@@ -39,7 +43,8 @@ export const runReplica = async ({ ID, PEERS, SECRET, DATA, MAY_FOUND, HOST, POR
     mayDispatch,
   }).subscribe()
 
-  // Pages go on at another replica, and the requests in flight get their answers. Then a leader hands over.
+  // Pages go on at another replica, and the requests in flight get their answers. Then a leader lets its mails
+  // end, and hands over.
   const stop = (): void => {
     if (!server.listening) return
     pages.unsubscribe()

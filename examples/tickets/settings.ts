@@ -9,6 +9,7 @@ const schema = z.object({
   PEERS: z.string().default('local'),
   SECRET: z.string().optional(),
   MAY_FOUND: z.stringbool().default(true),
+  MAIL_URL: z.url({ protocol: /^https?$/ }).optional(),
   ORIGINS: z.string().optional(),
 })
 

@@ -4,11 +4,13 @@ import type { SimulatedApp, SimulatedUser } from 'rxraft/testing'
 import { mayDispatch, view } from './access.js'
 import { app, type CommandType, type State } from './app.js'
 import { box } from './box.js'
+import { jobs } from './jobs.js'
+import type { SendMail } from './mail.js'
 import { tokenOf, userOf } from './users.js'
 
 export type Customer = SimulatedUser<State, CommandType>
 
-const show = { id: 'hamlet', title: 'Hamlet', seats: 12 }
+const show = { id: 'hamlet', title: 'Hamlet', seats: 12, holdSeconds: 20 }
 
 export const isIndeterminate = (error: unknown): boolean => error instanceof DispatchError && error.mayBeApplied
 
@@ -31,6 +33,14 @@ const assertDistinct = (values: ReadonlyArray<string>, what: string): void =>
 export const simulation = (booking = book): SimulatedApp<typeof app.slices, string | undefined> => {
   /** The click for which each id of a booking was made. */
   const clicks = new Map<string, string>()
+  /** The text of each mail, by its key. */
+  const mails = new Map<string, string>()
+
+  const send: SendMail = async ({ text }, { key }) => {
+    if (Math.random() < 0.2) throw new Error('The mail service is down.')
+    mails.set(key, text)
+    await new Promise((resolve) => setTimeout(resolve, 300))
+  }
 
   const visit = async (customer: Customer): Promise<unknown> => {
     const { name, dispatch, getState, pick, random } = customer
@@ -46,6 +56,7 @@ export const simulation = (booking = book): SimulatedApp<typeof app.slices, stri
 
   return {
     ...app,
+    replica: (store) => jobs(store, send),
     setup: (store) => store.dispatch(box.opened(show)).result(),
     serve: { authenticate: userOf, tokenOf, view, mayDispatch, offline: true },
     users: { ann: visit, ben: visit, Zoë: visit },
@@ -56,6 +67,9 @@ export const simulation = (booking = book): SimulatedApp<typeof app.slices, stri
       assertDistinct(clicked, 'has booked two seats')
       for (const { number, isFree } of seats.values()) assert.equal(isFree, !booked.includes(`Seat ${number}`))
     },
+    // Each hold is paid or has expired, and each paid booking has one mail.
+    eventually: ({ box: { bookings } }) =>
+      [...bookings].every(([id, { status }]) => status === 'paid' && [...mails.values()].filter((text) => text.includes(id)).length === 1),
     pagesAlways: ({ box: { bookings } }, user) => {
       for (const { owner } of bookings.values()) assert.ok(owner === user, `${user} sees a booking of ${owner}`)
     },

@@ -171,6 +171,7 @@ export class World {
     })
     const { network, storage } = autopilot
     const store = createStore({
+      onTrouble: () => undefined, // Faults cut runs off.
       id,
       network,
       storage,

@@ -60,6 +60,7 @@ it('three processes serve the API and a page, go on when one is killed, and end 
   expect(first['bookings']).toHaveLength(60)
   const rest = await ask(2, 'guest-1', 'GET', `/bookings?after=${encodeURIComponent(String(first['next']))}`)
   expect(rest).toMatchObject({ bookings: { length: 40 }, next: null })
+  expect(await ask(2, 'guest-1', 'GET', '/bookings?after=junk')).toMatchObject({ code: 400, reason: 'invalid' })
 
   const pid = /\d+$/.exec(await cluster.says(/^n1 listens/))![0]
   process.kill(Number(pid), 'SIGKILL')

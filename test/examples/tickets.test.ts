@@ -5,6 +5,7 @@ import { app, type AppStore } from '../../examples/tickets/app.js'
 import { box, maxHolds } from '../../examples/tickets/box.js'
 import { memoryNetwork, memoryStorage } from '../../streams/index.js'
 import { createStore } from '../../streams/store.js'
+import { pureStore } from '../../streams/testing/store/pureStore.js'
 
 /* The rules of examples/tickets. test/e2e/tickets.test.ts runs its processes. */
 
@@ -36,6 +37,17 @@ it('only the owner pays and cancels, and then the seat is free', async () => {
   expect(await store.dispatch(box.paid(id), ann).outcome()).toMatchObject({ answer: { status: 'paid' } })
   await store.dispatch(box.cancelled(id), ann).result()
   expect(await hold(1, ben)).toMatchObject({ _tag: 'Reduced' })
+})
+
+it('a hold expires at its time, unless it is paid, and a repeated payment gives no second mail', () => {
+  const { reduce } = pureStore(app)
+  const held = store.getState()
+  const now = held.box.bookings.get(id)!.expiresAt!
+  expect(reduce(held, box.expired(id), { now: now - 1 }).state.box.bookings.size).toBe(1)
+  expect(reduce(held, box.expired(id), { now }).state.box.seats.get('gull.1')).toMatchObject({ isFree: true })
+  const paid = reduce(held, box.paid(id), { ...ann, now }).state
+  expect(reduce(paid, box.expired(id), { now }).state.box.bookings.get(id)).toMatchObject({ status: 'paid', mailAt: now })
+  expect(reduce(reduce(paid, box.confirmed(id)).state, box.paid(id), ann).state.box.bookings.range('mailAt').size).toBe(0)
 })
 
 it('the holds of a user have a limit, and paid seats do not count', async () => {

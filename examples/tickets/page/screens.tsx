@@ -54,6 +54,7 @@ const Ticket = ({ id, booking, isOnSale, actions }: { id: string; booking: Booki
   <li>
     <span>
       <bdi>{booking.title}</bdi>, seat {booking.seat}: {booking.status}
+      {booking.expiresAt !== undefined && ` until ${new Date(booking.expiresAt).toLocaleTimeString()}`}
     </span>
     {booking.status === 'held' && <button onClick={() => actions.pay(id)}>Pay</button>}
     {(booking.status === 'held' || isOnSale) && <button onClick={() => actions.cancel(id)}>Cancel</button>}
