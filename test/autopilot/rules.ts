@@ -1,7 +1,7 @@
 import { deepStrictEqual as equal, match, ok } from 'node:assert'
 import { defaultHealing } from '../../src/raft/autopilot/healing.js'
 import { nodeId } from '../../src/raft/ids.js'
-import { members, noMembers, versionOf, votersOnly } from '../../src/raft/state/configuration.js'
+import { memberOf, members, noMembers, versionOf, votersOnly } from '../../src/raft/state/configuration.js'
 import { newestVersion } from '../../src/raft/state/version.js'
 import { present } from '../../streams/base/rx/present.js'
 import type { AutopilotOptions } from '../../streams/raft/autopilot/autopilot.js'
@@ -14,6 +14,23 @@ const five = [...founders, 'n4', 'n5']
 
 const startAll = (world: World, ids: ReadonlyArray<string>, options: Partial<AutopilotOptions> = {}) =>
   ids.map((id) => world.start(world.add(id, options)))
+
+/** An operator removes n4, and adds it again. When healing has removed it for its silence, it may return. */
+const expectReturn = (world: World): void => {
+  const [n4] = startAll(world, ['n4']) as [Machine]
+  ok(world.until(() => world.isReady(n4)) !== null)
+  const { raft } = world.leader()!.store!
+  const { id, incarnation, peerAddress } = memberOf(world.committed!.configuration, nodeId('n4'))!
+  raft.changeMembership({ remove: [id] })
+  world.run(5_000)
+  world.crash(n4)
+  raft.changeMembership({ add: [{ id, incarnation: incarnation!, peerAddress: peerAddress!, learner: true }] })
+  ok(world.until(() => world.isMember(n4)) !== null, 'it is not added')
+  ok(world.until(() => !world.isMember(n4)) !== null, 'it is not removed')
+  world.run(3_000)
+  world.start(n4)
+  ok(world.until(() => world.isMember(n4) && world.isReady(n4)) !== null, 'it does not return')
+}
 
 /** The voters become these within `ms`, and are ready. */
 const expectVoters = (world: World, ids: ReadonlyArray<string>, ms = 15_000): void => {
@@ -358,6 +375,16 @@ export const rules: Readonly<Record<string, (world: World) => void>> = {
     const { configuration } = world.committed!
     equal([hasLeft(n4), versionOf(configuration), 'expelled' in configuration], [true, 2, false])
     match(said(world, 'Notice').join(), /^The log cannot record that n4 must stay out, because n\d, n\d and n4 did not report/)
+  },
+
+  'a replica that an operator has added again is no longer expelled': (world) => {
+    running(world, founders, { healing: { ...defaultHealing, removeAfterMs: 8_000 } })
+    expectReturn(world)
+  },
+
+  'before cluster version 3, a replica that an operator has added again is no longer expelled': (world) => {
+    madeByHand(world, 2, { heals: true, healing: { ...defaultHealing, removeAfterMs: 8_000 } })
+    expectReturn(world)
   },
 
   'a former directory that healing has replaced is not expelled': (world) => {

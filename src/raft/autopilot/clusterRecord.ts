@@ -6,7 +6,7 @@ import { Founding } from './status.js'
 /** The durable state of the autopilot: `cluster.json` in the data directory. */
 export const ClusterRecord = t.type({
   founding: t.union([Founding, t.null]),
-  /** The data directories that an operator has removed, as far as statuses have told. */
+  /** The data directories that an operator has removed, as far as only statuses have told. */
   expelled: t.readonlyArray(Incarnation),
 })
 export type ClusterRecord = t.TypeOf<typeof ClusterRecord>

@@ -18,6 +18,14 @@ export const expelledAt = ({ log, commitIndex }: Server, rumored: ReadonlyArray<
   return [...new Set([...expelledIn(committed), ...rumored])].filter((incarnation) => !named.includes(incarnation))
 }
 
+/** Those of `rumored` on which the log is silent: it lists them neither as expelled nor as members. */
+export const unrecorded = ({ log, commitIndex }: Server, rumored: ReadonlyArray<Incarnation>): ReadonlyArray<Incarnation> =>
+  rumored.filter((one) => {
+    const committed = log.configurationAt(commitIndex)
+    const isMemberOf = (configuration: Configuration): boolean => membersOf(configuration).some(({ incarnation }) => incarnation === one)
+    return !expelledIn(committed).includes(one) && ![log.configuration, committed].every(isMemberOf)
+  })
+
 /** True if the entry after this configuration records a removal. */
 export const recordsRemovals = (configuration: Configuration): boolean => allows(versionOf(configuration), 'expelled')
 

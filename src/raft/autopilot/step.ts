@@ -6,7 +6,7 @@ import { type ClusterRecord, withExpelled } from './clusterRecord.js'
 import { afterProbe, hurried, isRoutine, probeDueAt, probeOf, withStatus } from './discovery.js'
 import { awaitVote, doDuties, wakeBy } from './duties.js'
 import { type AutopilotEvent, type Decision, inOrder, report, type Rule, warn } from './events.js'
-import { expelledText, recordsRemovals, removedBetween, unrecordedText } from './expulsion.js'
+import { expelledText, recordsRemovals, removedBetween, unrecorded, unrecordedText } from './expulsion.js'
 import type { Repair } from './healing.js'
 import { notDue, readEveryMs, served } from './readiness.js'
 import { type AutopilotState, hasData, heals, type Phase, type Sample } from './state.js'
@@ -21,7 +21,9 @@ import { gatherMs, retryMs } from './timing.js'
 export const step = (state: AutopilotState, [event, sample]: readonly [AutopilotEvent, Sample]): Decision => {
   if (state.phase._tag === 'Expelled') return [state, []]
   const { server: before } = state
-  return inOrder({ ...state, ...sample }, spreadRemovals(before), enterPhase, noteLeader(before), (next) => handle(next, event))
+  return inOrder({ ...state, ...sample }, spreadRemovals(before), forgetRecorded, enterPhase, noteLeader(before), (next) =>
+    handle(next, event),
+  )
 }
 
 const handle = (state: AutopilotState, event: AutopilotEvent): Decision => {
@@ -83,6 +85,14 @@ const spreadRemovals =
     return [next, [...effects, report('Notice', 'warn', unrecordedText(server, before, removed))]]
   }
 
+/** An operator may add a data directory again. A rumor that outlived that would expel it once more. */
+const forgetRecorded: Rule = (state) => {
+  const expelled = unrecorded(state.server, state.record.expelled)
+  if (expelled.length === state.record.expelled.length) return [state, []]
+  const record = { ...state.record, expelled }
+  return [{ ...state, record }, [{ _tag: 'Persist', record }]]
+}
+
 /* What the others say. */
 
 const hear = (before: AutopilotState, other: Status): Decision => {
@@ -110,7 +120,9 @@ const hearInCluster = (state: AutopilotState, other: Status): Decision => {
   const { id, incarnation } = state.server
   if (other.failureTolerance !== null && other.expelled.includes(incarnation!))
     return [{ ...state, phase: { _tag: 'Expelled' } }, [{ _tag: 'Stop', message: expelledText(id) }]]
-  const [next, effects] = expel(state, other.expelled)
+  // Where the log records removals, a follower can only add what is out of date.
+  const isCredible = other.failureTolerance !== null || !recordsRemovals(state.server.log.configuration)
+  const [next, effects] = expel(state, isCredible ? unrecorded(state.server, other.expelled) : [])
   return next !== state || isRoutine(state, other) ? [next, effects] : reconsider(state)
 }
 
