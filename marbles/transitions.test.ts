@@ -25,6 +25,19 @@ describe('transitions', () => {
     expect(performed).toEqual(['store 1', 'send 1', 'store 11', 'send 11', 'end'])
   })
 
+  it('says when no event waits, and then takes the next one at once', () => {
+    const event$ = new Subject<number>()
+    const seen: Array<number | string> = []
+    const onIdle = () => {
+      if (seen.push('idle') > 3) return
+      event$.next(100)
+      seen.push('taken')
+    }
+    event$.pipe(transitions(add, 0, onIdle)).subscribe(([sum]) => seen.push(sum) === 1 && event$.next(10))
+    event$.next(1)
+    expect(seen).toEqual([1, 11, 'idle', 111, 'idle', 'taken'])
+  })
+
   it('fails if the step throws', async () => {
     const broken = (): never => {
       throw new Error('broken')

@@ -94,15 +94,12 @@ export class Outbox<R extends { readonly version: number; readonly appliedIndex?
   )
 
   constructor(private readonly options: OutboxOptions<R>) {
-    let isPerforming = false
-    this.event$.pipe(transitions(stepOutbox<Pending>, this.state)).subscribe(([state, effects]) => {
+    const callBack = (): void => {
+      for (const call of this.callbacks.splice(0)) call()
+    }
+    this.event$.pipe(transitions(stepOutbox<Pending>, this.state, callBack)).subscribe(([state, effects]) => {
       this.state = state
-      isPerforming = true
       for (const effect of effects) this.perform(effect)
-      isPerforming = false
-    })
-    this.event$.subscribe(() => {
-      if (!isPerforming) for (const call of this.callbacks.splice(0)) call()
     })
   }
 

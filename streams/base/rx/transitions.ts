@@ -4,11 +4,13 @@ import type { Transition } from '../../../src/transition.js'
 /**
  * A `scan` for a pure step with effects. It emits each transition, and runs to completion: an event that a subscriber
  * causes while it performs the effects waits until all of them are performed. So does the end of the events.
+ * `onIdle` is called when no event waits any more. An event that it causes is taken at once.
  */
 export const transitions =
   <State, Event, Effect>(
     step: (state: State, event: Event) => Transition<State, Effect>,
     initial: State,
+    onIdle?: () => void,
   ): OperatorFunction<Event, Transition<State, Effect>> =>
   (event$) =>
     new Observable((subscriber) => {
@@ -22,6 +24,7 @@ export const transitions =
           subscriber.error(error)
         }
         queue.length = 0
+        onIdle?.()
       }
       const take = (event: Event): void => {
         const transition = step(state, event)

@@ -1,10 +1,7 @@
 import { anonymous, apply, emptyStore, encodeRequest, key, type KvCommand, type Store, withPrefix } from '../../../src/kv/index.js'
 import { revision } from '../../../src/kv/ids.js'
 
-/*
- * What a store on the disk does in `npm run harness -- disk-faults state`. The command at index `i` is `commands[i -
- * 1]`.
- */
+/* The commands of a store on the disk in `npm run harness -- disk-faults state`. The first one has log index 1. */
 
 const put = (name: string, bytes: number): KvCommand => ({
   _tag: 'Put',
