@@ -1,7 +1,7 @@
 import { ok } from 'node:assert/strict'
 import * as t from 'io-ts'
 import { tap } from 'rxjs'
-import { decline, type RestoredCommand, slice, type StateOf, table, type WaitOptions } from '../../streams/store.js'
+import { decline, slice, type StateOf, table } from '../../streams/store.js'
 import type { SimulatedApp, SimulatedUser } from '../../streams/testing/app/application.js'
 import { seeded } from '../../streams/testing/random.js'
 import { oneOf } from '../../streams/testing/simulate/random.js'
@@ -54,23 +54,9 @@ const photographer: typeof customer = ({ dispatch, pick }) => dispatch(bank.pict
 /** Its page sends nothing. */
 const reader: typeof customer = ({ read }) => read()
 
-/** A page that has lost its session cannot know whether the state has a command. Only that one may be shown twice. */
 const page: App['page'] = (store) => {
-  const shownTwice = new Set<string | undefined>()
-  const judge = ({ command, event }: RestoredCommand): void =>
-    ok(
-      event._tag === 'Indeterminate' || !shownTwice.has((command.payload as { id?: string } | undefined)?.id),
-      'A transfer was shown twice.',
-    )
-  const dispatch = store.dispatch.bind(store)
-  store.dispatch = (command: Parameters<typeof dispatch>[0], options?: WaitOptions) => {
-    const dispatched = dispatch(command, options)
-    dispatched.subscribe((event) => judge({ command, event }))
-    return dispatched as never
-  }
-  store.restored$.subscribe(judge)
   store.optimistic$.subscribe(({ bank: { accounts } }) => {
-    for (const { recent } of accounts.values()) for (const [i, id] of recent.entries()) if (recent.indexOf(id) < i) shownTwice.add(id)
+    for (const { recent } of accounts.values()) ok(new Set(recent).size === recent.length, 'A transfer was shown twice.')
   })
 }
 

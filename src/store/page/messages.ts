@@ -66,16 +66,20 @@ export const ServerMessage = t.union([
     t.partial({ user: t.nullable(t.string), isResumed: t.boolean, isRolledBack: t.boolean }),
   ]),
   /** All that the page sees. Its text follows in `parts` messages. */
-  t.type({
-    _tag: t.literal('Snapshot'),
-    history: t.string,
-    appliedIndex: t.number,
-    version: t.number,
-    place: t.nullable(LogPosition),
-    /** The last batch of the page's session that is in the state. */
-    reduced: t.nullable(BatchName),
-    parts: t.number,
-  }),
+  t.intersection([
+    t.type({
+      _tag: t.literal('Snapshot'),
+      history: t.string,
+      appliedIndex: t.number,
+      version: t.number,
+      place: t.nullable(LogPosition),
+      /** The last batch of the page's session that is in the state. */
+      reduced: t.nullable(BatchName),
+      parts: t.number,
+    }),
+    /** False if the state does not know the page's session, so that `reduced` says nothing. Older releases lack it. */
+    t.partial({ hasSession: t.boolean }),
+  ]),
   t.type({ _tag: t.literal('Changes'), changes: t.array(BatchPatches) }),
   t.type({
     _tag: t.literal('Answer'),
@@ -108,6 +112,8 @@ export const closeCodes = {
   tokenRefused: 4401,
   pageRefused: 4403,
   tokenEnded: 4408,
+  /** The page's state is that of a server that differs from the majority. */
+  outvoted: 4409,
   full: 4429,
   noMajority: 4503,
 } as const

@@ -10,7 +10,7 @@ import type { PagesContext } from './context.js'
 import type { Feed } from './feed.js'
 import { majorityMs } from './freshness.js'
 import type { User } from './options.js'
-import { proposalOf } from './proposals.js'
+import { isLogged, proposalOf } from './proposals.js'
 import { isProof, proofOf } from './signing.js'
 
 /**
@@ -48,7 +48,7 @@ export const answerTo = (
     const first = isRetry && result._tag === 'DifferentCommand' ? rememberedAnswer(replica$.value, batch) : result
     if (first?._tag !== 'Reduced') return unknownSession(batch.session, isUnsure || result._tag !== 'UnknownSession')
     if (isRetry && isFence(first)) return answer({ _tag: 'Fenced' }, false)
-    if (first.problems.length !== entry.commands.length) return unknownSession(batch.session, true)
+    if (first !== result && !isLogged(entry, user, store, access)) return unknownSession(batch.session, true)
     const { index, replies } = first
     const problems = options.view === undefined ? first.problems : withheld(first)
     feeds.confirm(page.feed!, batch, index)

@@ -4,6 +4,7 @@ import {
   concatMap,
   defer,
   EMPTY,
+  filter,
   finalize,
   fromEvent,
   ignoreElements,
@@ -49,7 +50,8 @@ export const servePage = (socket: WebSocket, wire: EventEmitter, context: PagesC
       case 'Admit':
         sender = new Sender(socket, effect.hello, context, (why) => outcome$.next(failed(why)))
         sender.welcome(effect.user, effect.log)
-        return failed$
+        // Without a majority each server sends its pages on, again and again. A long snapshot must still arrive.
+        return failed$.pipe(filter(({ why }) => why !== 'noMajority' || !sender!.isInTransfer))
       case 'Propose':
         return answerTo(effect.propose, effect.user, sender!, context)
       case 'Renew':

@@ -1,5 +1,5 @@
 import { crc32 } from '../../../src/crc32.js'
-import { Serial, sessionId } from '../../../src/service/ids.js'
+import { Serial, serial as serialOf, sessionId } from '../../../src/service/ids.js'
 import { defaultClientLimits } from '../../../src/service/limits.js'
 import { batchText, whyNoUsers, withUser } from '../../store/batch.js'
 import type { Refused } from '../../../src/store/outbox.js'
@@ -39,9 +39,19 @@ export const proposalOf = ({ session, serial, commands }: Batch, user: User | nu
     texts.push(text)
   }
   const hasSchema = commands.some(({ type }) => reducing.reducerOf(type)!.schema !== undefined)
-  const hash = hasSchema ? crc32(Buffer.from(textOf(commands))) : undefined
+  const hash = hasSchema ? hashOf(textOf(commands)) : undefined
   return { _tag: 'Entry', text: batchText({ session, serial, commands: texts, hasUsers: user !== null, hash }) }
 }
+
+/** True if the log has reduced this very batch under its name. After a rollback, two pages may have one session. */
+export const isLogged = (batch: Batch, user: User | null, store: StoreParts, access: Access): boolean => {
+  const hash = store.replica$.value.clients.answers.get({ session: sessionId(batch.session), serial: serialOf(batch.serial) })?.hash
+  if (hash === hashOf(textOf(batch.commands))) return true
+  const proposal = proposalOf(batch, user, store, access)
+  return proposal._tag === 'Entry' && hash === hashOf(proposal.text)
+}
+
+const hashOf = (text: string): number => crc32(Buffer.from(text))
 
 /** The most bytes that an entry has beside its commands, with its stamp. */
 const envelopeBytes = 128

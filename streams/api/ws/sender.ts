@@ -59,6 +59,11 @@ export class Sender implements Follower {
     this.isLegacy = (hello.logFormat ?? 2) < 3
   }
 
+  /** True while a snapshot or another long message is on its way. A page that leaves now loses all of it. */
+  get isInTransfer(): boolean {
+    return this.snapshot !== null || this.parts.length > 0 || this.socket.bufferedAmount > partLength
+  }
+
   welcome(user: User | null, log: CaughtUp['log']): void {
     const { options, store, feeds } = this.context
     const { has, session, proof = null } = this.hello
@@ -188,6 +193,7 @@ const headerOf = ({ replica, place }: StateText, session: number | null): Omit<S
   version: replica.version,
   place,
   reduced: session === null ? null : lastBatch(replica, session),
+  hasSession: session !== null && replica.clients.sessions.get(sessionId(session)) !== undefined,
 })
 
 /** The last batch of a session that the replica has: an outbox sends one at a time, so the others are forgotten. */

@@ -115,10 +115,13 @@ const update = ({ feeds, reportBug }: PagesContext, replica: ReplicaState, bug$:
 
 const outvoted = 'The state of this server differs from that of the majority: ask another one.'
 
-/** A page of any release that cannot read a message asks the next server for the whole state. Its own is wrong. */
+/**
+ * The page's state is wrong, so it must ask the next server for a whole one. A page of an older release does not know
+ * the code, but does so after a message that it cannot read.
+ */
 const sendAway = (socket: WebSocket): void => {
   socket.send('{"_tag":"Outvoted"}', () => undefined)
-  refuse(socket, closeCodes.noMajority, outvoted)
+  refuse(socket, closeCodes.outvoted, outvoted)
 }
 
 /** Pages that were refused and have not left. Beyond that, a page gets no reason. */

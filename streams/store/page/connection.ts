@@ -17,7 +17,7 @@ import {
 } from 'rxjs'
 import { newestLogFormat } from '../../../src/store/entry.js'
 import type { Batch, BatchId } from '../../../src/store/outbox.js'
-import { type ClientEffect, type ClientEvent, connecting, stepClient } from '../../../src/store/page/client.js'
+import { type ClientEffect, type ClientEvent, connecting, stepClient, type WholeSnapshot } from '../../../src/store/page/client.js'
 import type { Answer, Hello, Welcome } from '../../../src/store/page/messages.js'
 import { repeatAfter } from '../../base/rx/repeating.js'
 import { transitions } from '../../base/rx/transitions.js'
@@ -27,8 +27,8 @@ import type { Reducing } from '../reducing.js'
 import { textOf } from '../text.js'
 import { reader } from './framing.js'
 import type { ConnectTuning } from './options.js'
-import { changed, loading, type PageState, received } from './pageState.js'
-import { Cut, textsFrom } from './socket.js'
+import { assumedBatch, changed, loading, type PageState, received } from './pageState.js'
+import { Cut, textsFrom, WrongState } from './socket.js'
 
 /**
  * The state of a page's connection to the servers.
@@ -64,6 +64,8 @@ export class PageConnection {
   private readonly answer$ = new Subject<Answer>()
   private readonly backoff: Backoff
   private lastBatch: BatchId | undefined
+  /** The last batch that a log may have. */
+  private lastSent: BatchId | undefined
   /** The session that the present server was told last. Its snapshots speak of that one. */
   private session: number | null = null
   private acknowledgedIndex = 0
@@ -89,8 +91,10 @@ export class PageConnection {
       let tries = batch?.isRestored === true ? 1 : 0
       track?.(tries > 0)
       this.lastBatch = batch?.id
+      if (tries > 0) this.lastSent = batch?.id
       const send = (): void => {
         track?.(true)
+        this.lastSent = batch?.id
         this.session = batch?.id.session ?? null
         this.outgoing$.next(
           `{"_tag":"Propose","proof":${JSON.stringify(batch?.id.proof ?? null)},"isRetry":${tries++ > 0},"entry":${entry}}`,
@@ -143,10 +147,7 @@ export class PageConnection {
       case 'Welcome':
         return this.welcome(effect)
       case 'Snapshot':
-        this.backoff.reset()
-        // In another history, another page may have a session of that name.
-        if (effect.history !== (page$.value.history ?? effect.history)) [this.session, this.lastBatch] = [null, undefined]
-        return page$.next(received(page$.value, effect, this.session, reducing.tables))
+        return this.receive(effect)
       case 'Changes':
         return page$.next(changed(page$.value, effect.changes, this.session, reducing.tables))
       case 'Answer':
@@ -164,6 +165,16 @@ export class PageConnection {
     if (known.user !== user && known.phase !== 'Unidentified') onOtherUser(user)
     this.maxCommandBytes = maxCommandBytes
     if (known.user !== user || known.phase === 'Unidentified') page$.next(loading(reducing.initial, user))
+  }
+
+  private receive(snapshot: WholeSnapshot): void {
+    const { page$, reducing } = this.options
+    this.backoff.reset()
+    const isOtherHistory = snapshot.history !== (page$.value.history ?? snapshot.history)
+    // In another history, another page may have a session of that name.
+    if (isOtherHistory) [this.session, this.lastBatch] = [null, undefined]
+    const reduced = isOtherHistory || snapshot.hasSession === false ? assumedBatch(snapshot, this.lastSent) : snapshot.reduced
+    page$.next(received(page$.value, { ...snapshot, reduced }, this.session, reducing.tables))
   }
 
   private token(): Observable<string | null> {
@@ -190,7 +201,7 @@ export class PageConnection {
     const { page$, urls } = this.options
     this.turn = (this.turn + 1) % urls.length
     // A message that could not be read or applied would fail again after the same changes: begin with a snapshot.
-    if (!(error instanceof Cut)) page$.next({ ...page$.value, place: null })
+    if (!(error instanceof Cut) || error instanceof WrongState) page$.next({ ...page$.value, place: null })
     else if (error.isRefused) this.backoff.exhaust()
     this.connection$.next({ _tag: 'Waiting', reason: reasonOf(error) })
     return EMPTY

@@ -1,5 +1,6 @@
 import { freeze } from 'immer'
 import type { SessionId } from '../../../src/service/ids.js'
+import type { BatchId } from '../../../src/store/outbox.js'
 import { applyPatches } from '../patched.js'
 import type { State } from '../reducing.js'
 import { type PlacedTable, withTables } from '../table/inside.js'
@@ -51,6 +52,10 @@ export const received = (
   const reduced = snapshot.reduced ?? (session === null ? null : { session, serial: -1 })
   return { phase: 'Received', user, history, appliedIndex, version, place, reduced, state, recent: { after: appliedIndex, batches: [] } }
 }
+
+/** A state that has lost the page's session may have the last batch that was sent. That must not be shown twice. */
+export const assumedBatch = ({ appliedIndex }: WholeSnapshot, sent: BatchId | undefined): BatchName | null =>
+  sent !== undefined && appliedIndex > Math.max(sent.session, sent.after) ? { session: sent.session, serial: sent.first } : null
 
 /** After some changes, which become one new state. */
 export const changed = (

@@ -12,6 +12,9 @@ export class Cut extends Error {
   }
 }
 
+/** The server has found that the state which it has sent is wrong. */
+export class WrongState extends Cut {}
+
 /**
  * The texts that arrive. Subscribing connects, unsubscribing closes. It fails with a `Cut` when the connection ends.
  */
@@ -19,6 +22,7 @@ export const textsFrom = (connect: () => PageSocket, hello: () => string, outgoi
   new Observable((subscriber) => {
     const socket = connect()
     const cut = (code: number, reason = ''): void => {
+      if (code === closeCodes.outvoted) return subscriber.error(new WrongState(reason))
       const isRefused = code === closeCodes.tokenRefused || code === closeCodes.pageRefused
       subscriber.error(new Cut(reason === '' ? `The connection was cut (${code}).` : reason, isRefused))
     }

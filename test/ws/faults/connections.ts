@@ -34,7 +34,7 @@ const holdUpBatch = async (site: Site) => {
   }
   for (const text of 'abc') page.add(text)
   await site.run(5_000, () => entry !== '')
-  return { page, arrive: () => partsOfStore(site.cluster.store('n1')).execute(entry).subscribe() }
+  return { page, arrive: (rewrite = (text: string) => text) => partsOfStore(site.cluster.store('n1')).execute(rewrite(entry)).subscribe() }
 }
 
 /** It takes five seconds on a slow link. Some of its surrogate pairs lie where a part would end. */
@@ -44,6 +44,27 @@ const slowPage = (site: Site) => {
   const page = site.open(['n1'])
   page.link.bytesPerTick = 2_000
   return page
+}
+
+/** A command is applied, and the page hears nothing of it. Then this entry ends its session, and it gets a snapshot. */
+const loseSession = async (site: Site, expiry: object): Promise<void> => {
+  site.start()
+  const page = site.open(['n1'])
+  page.add('a')
+  await page.settle()
+  page.link.isDeaf = true
+  page.add('b')
+  await site.run(500)
+  page.add('c')
+  const shown = new Set<string>()
+  page.optimistic$.subscribe((state) => shown.add(state.list.join('')))
+  partsOfStore(site.cluster.store('n1'))
+    .execute(JSON.stringify({ _tag: 'Expire', limit: 10, ...expiry }))
+    .subscribe()
+  await site.run(500)
+  Object.assign(page.link, { isDeaf: false, rewrite: (text: string) => text.replace(/"term":\d+/, '"term":0') }).cut()
+  await page.settle()
+  equal([page.endings, [...shown]], [{ a: 'Reduced', b: 'Indeterminate', c: 'Reduced' }, ['abc']])
 }
 
 export const connectionStories: Readonly<Record<string, Story>> = {
@@ -98,6 +119,42 @@ export const connectionStories: Readonly<Record<string, Story>> = {
     site.cluster.network.heal()
     await page.settle()
     equal([page.endings, site.texts()], [{ a: 'Reduced', b: 'Reduced', c: 'Reduced' }, ['a', 'b', 'c']])
+  },
+
+  'a retry does not get the answer of another batch with its name, as after a rollback of all disks': async (site) => {
+    const { page, arrive } = await holdUpBatch(site)
+    arrive((entry) => entry.replace('"a"', '"other"'))
+    await page.settle()
+    equal(page.endings, { a: 'Indeterminate', b: 'Indeterminate', c: 'Indeterminate' })
+  },
+
+  'a command in flight is shown once after a recovery': (site) => loseSession(site, { unusedSince: 0, pagesKey: 'new' }),
+
+  'a command in flight is shown once after its session has expired': (site) => loseSession(site, { unusedSince: 1_000 }),
+
+  'a page asks for the whole state if its server is outvoted within a long message': async (site) => {
+    site.start(() => ({ maxBufferedBytes: 1 }))
+    const page = site.open(['n1', 'n2'])
+    page.add('a')
+    await page.settle()
+    const sent: string[] = []
+    Object.assign(page.link, { hasBuffer: false, rewrite: (text: string) => (sent.push(text), text) })
+    site.cluster.store('n1').dispatch(list.added(large))
+    await site.run(200)
+    partsOfStore(site.cluster.store('n1')).isStopped$.next(true)
+    await site.run(5_000, () => sent.length > 0)
+    equal(/"term":\d+/.exec(sent.join())?.[0], '"term":0')
+  },
+
+  'a server that is cut off completes a long snapshot, and then sends the page on': async (site) => {
+    site.start(() => ({ maxBufferedBytes: 1_000 }))
+    site.cluster.store('n1').dispatch(list.added(large))
+    await site.run(200)
+    site.cluster.network.isolate('n1')
+    const page = site.open(['n1'])
+    Object.assign(page.link, { hasBuffer: false, bytesPerTick: 700 })
+    await site.run(26_000)
+    equal([page.getState().list[0] === large, page.reasons], [true, ['This server reaches no majority: ask another one.']])
   },
 
   'a batch whose fence was not heard goes again at a server that takes it': async (site) => {

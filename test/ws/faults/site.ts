@@ -56,6 +56,7 @@ export class Site {
       bytesPerTick: Infinity,
       isDeaf: false,
       isStalled: false,
+      hasBuffer: true,
       cut: (): void => undefined,
       rewrite: (text: string): string | null => text,
     }
@@ -97,16 +98,19 @@ export class Site {
   }
 
   /**
-   * The link takes all bytes at once, as a proxy does, and hands them on at its own speed. Stalled, it fills up.
+   * With a buffer, the link takes all bytes at once, as a proxy does. It hands them on at its own speed. Stalled, it
+   * fills up.
    */
-  private pair(link: { readonly bytesPerTick: number; readonly isStalled: boolean }): ReadonlyArray<Duplex> {
+  private pair(link: { readonly bytesPerTick: number; readonly isStalled: boolean; readonly hasBuffer: boolean }): ReadonlyArray<Duplex> {
     const ends: Duplex[] = [1, 0].map((other) => {
       let waiting = Buffer.alloc(0)
+      const writes: Array<() => void> = []
       const end = new Duplex({
         read: () => undefined,
         write: (bytes: Buffer, _, done) => {
           waiting = Buffer.concat([waiting, bytes])
-          if (!link.isStalled || bytes.length < 1_000) done()
+          if (!link.hasBuffer) writes.push(done)
+          else if (!link.isStalled || bytes.length < 1_000) done()
         },
       })
       const ticking = interval(tickMs, this.cluster.scheduler).subscribe(() => {
@@ -114,6 +118,7 @@ export class Site {
         waiting = waiting.subarray(bytes.length)
         if (bytes.length > 0) ends[other]!.push(bytes)
         else if (end.destroyed || end.writableEnded) ticking.unsubscribe()
+        if (waiting.length === 0) writes.shift()?.()
       })
       ticking.add(() => ends[other]!.destroy())
       this.lifetime.add(ticking)
