@@ -18,7 +18,7 @@ export const bytesOfText = (text: string): number => 24 + text.length * widthOf(
 export const bytesOfBytes = ({ length }: Uint8Array): number => 128 + length
 
 /** The problem of a command that would take the state beyond its limit. */
-export const stateIsFull = 'The state has reached maxStateBytes: delete something, or raise that option.'
+export const stateIsFull = 'The command would take the state beyond maxStateBytes: add less, make room, or raise that option.'
 
 /** The same for a migration. */
 export const resultIsTooLarge = 'The migrated state would be larger than maxStateBytes: delete something, or raise that option.'

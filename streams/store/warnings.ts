@@ -41,7 +41,8 @@ export const sizeWarnings = (
     ),
     when(
       ({ changes }) => changes.some(({ problem }) => problem === stateIsFull),
-      () => `Commands are refused. ${stateIsFull}`,
+      ({ stateBytes, maxStateBytes }) =>
+        `Commands are refused that add too much. The state has ${inMiB(stateBytes)} of ${inMiB(maxStateBytes!)} (maxStateBytes).`,
     ),
     when(
       ({ stateBytes }) => stateBytes * heapPerByte > heapBytes,

@@ -1,6 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import * as t from 'io-ts'
 import { slice, type Table, table, tableFrom } from '../../streams/store.js'
+import { Reducing } from '../../streams/store/reducing.js'
 import { last } from '../kvService/cluster.js'
 import { ids, todos } from '../store/cluster.js'
 import { Booking, booking, box } from './box.js'
@@ -62,6 +63,30 @@ it('a restart does not warn again of a store that was full once', () => {
   expect(warnings).toEqual([])
 })
 
+it('a command that is larger than the limit is not told to delete from an empty store', async () => {
+  const { store, run, warnings } = running({ todos }, { maxStateBytes: 2 ** 17 })
+  const result = store('n1')
+    .dispatch(todos.added({ id: 'a', text: text(2 ** 17) }))
+    .result()
+  run(300)
+  await expect(result).rejects.toThrow('would take the state beyond maxStateBytes: add less')
+  expect(warnings[0]).toMatch(/The state has 0\.0000\d+ MiB of 0\.125 MiB/)
+})
+
+it('rows that need no draft count for the most rows of a command', () => {
+  const numbers = slice({
+    name: 'numbers',
+    initial: table<number>(),
+    reducers: (reducer) => ({
+      filled: reducer((draft) => {
+        for (let i = 0; i <= 100_000; i++) draft.set(`${i}`, i)
+      }),
+    }),
+  })
+  const { reduce, initial } = new Reducing({ numbers })
+  expect(reduce(initial, numbers.filled(), 1).problem).toContain('A command may use 100000 rows of numbers')
+})
+
 describe('indexes', () => {
   const Row = t.tuple([t.string, Booking])
   const rowsWith = (initial: Table<Booking>) =>
@@ -77,13 +102,29 @@ describe('indexes', () => {
   const rows = rowsWith(table<Booking>().index('tagged', ['show', 'tags']))
   const tagged = (count: number, show = 'a'): Booking => booking('ann', 1, { show, tags: Array.from({ length: count }, (_, i) => `${i}`) })
 
-  it.each([
-    { what: 'key', id: text(300_000), row: tagged(30_000) },
-    { what: 'field', id: 'a', row: tagged(30_000, text(300_000)) },
-  ])('get no 9 GB from one row with a long $what and many items', ({ id, row }) => {
-    const { endOf } = running({ rows })
-    expect(endOf(rows.put([id, row]))).toMatchObject({ _tag: 'Threw', message: expect.stringContaining('in the index of show, tags') })
-    expect(endOf(rows.replaced([id, row]))).toEqual(full)
+  describe.each([
+    { what: 'a long key and many items, which would take 3 GB', id: text(300_000), row: tagged(10_000) },
+    { what: 'a long field and many items, which would take 3 GB', id: 'x', row: tagged(10_000, text(300_000)) },
+    { what: 'more items than one turn can index', id: 'x', row: tagged(10_001) },
+  ])('and a row with $what', ({ id, row }) => {
+    const why = /^The row "x+" does not fit in the index of show, tags/
+
+    it('no command writes it', () => {
+      const { endOf } = running({ rows })
+      for (const command of [rows.put([id, row]), rows.replaced([id, row])])
+        expect(endOf(command)).toMatchObject({ _tag: 'Threw', message: expect.stringMatching(why) })
+    })
+
+    it.each([1, 2])('a new index of version %i names it at each search, until it is shorter', (version) => {
+      const { endOf, restart, store, sizes } = running({ rows: plain }, { snapshots: { everyEntries: 1 } })
+      endOf(plain.put([id, row]))
+      for (const one of ids) restart(one, { slices: { rows }, version })
+      const found = () => (store('n2').getState().rows as Table<Booking, { tagged: [string] }>).by('tagged', ['a']).size
+      expect(found).toThrow(why)
+      expect(endOf(rows.put(['other', tagged(1)]))._tag).toBe('Reduced')
+      endOf(rows.put([id, tagged(2)]))
+      expect([found(), sizes().length]).toEqual([3, 1])
+    })
   })
 
   it('count for the limit, and for the warning about the heap', () => {

@@ -2,7 +2,6 @@ import type { TimeSliced } from '../../service/timeSlices.js'
 import { bytesOfText } from '../size.js'
 import { bytesOfEntries, entriesOf, type Fields, valueAt } from './entries.js'
 import { building, lineAt, type Lines, linesIn, noLines, pacer, withLine } from './lines.js'
-import { headOfLine } from './order.js'
 import { sorting } from './sorting.js'
 
 /*
@@ -62,7 +61,7 @@ export const withRow = (contents: Contents, head: string, json: string | undefin
     rowBytes: contents.rowBytes - bytesOfLine(before) + bytesOfLine(after),
     counted: { indexes, bytes: bytes - bytesInIndexes(indexes, before, former) + bytesInIndexes(indexes, after, next) },
     hash: (contents.hash - hashOfLine(before) + hashOfLine(after)) >>> 0,
-    indexes: contents.indexes.map((index) => reindexed(index, head, former, next)),
+    indexes: contents.indexes.map((index) => reindexed(index, [before, former], [after, next])),
   }
 }
 
@@ -118,15 +117,17 @@ export function* indexing(contents: Contents, name?: string): TimeSliced<Content
 }
 
 /** The entries that an index has for a row. */
-export const entriesOfLine = (index: IndexDefinition, line: string): ReadonlyArray<string> =>
-  entriesOf(index.fields, headOfLine(line), parsed(line))
+export const entriesOfLine = (index: IndexDefinition, line: string): ReadonlyArray<string> => entriesOf(index.fields, line, parsed(line))
 
 const parsed = (line: string): unknown => JSON.parse(jsonOfLine(line))
 
-const reindexed = (index: Index, head: string, former: unknown, next: unknown): Index => {
+/** Both are undefined where there is no row. */
+type ParsedLine = readonly [line: string | undefined, row: unknown]
+
+const reindexed = (index: Index, [formerLine, former]: ParsedLine, [nextLine, next]: ParsedLine): Index => {
   if (index.entries === null || index.fields.every((field) => valueAt(former, field) === valueAt(next, field))) return index
-  const before = entriesOf(index.fields, head, former)
-  const after = entriesOf(index.fields, head, next)
+  const before = formerLine === undefined ? [] : entriesOf(index.fields, formerLine, former)
+  const after = nextLine === undefined ? [] : entriesOf(index.fields, nextLine, next)
   let { entries } = index
   for (const entry of without(before, after)) entries = withLine(entries, entry.slice(0, -1))
   for (const entry of without(after, before)) entries = withLine(entries, entry.slice(0, -1), entry)

@@ -1,11 +1,11 @@
 import { freeze, isDraftable } from 'immer'
 import { atOnce } from '../../../src/service/timeSlices.js'
-import { bytesOfText, stateIsFull } from '../../../src/store/size.js'
+import { stateIsFull } from '../../../src/store/size.js'
 import { bytesOfContents, type Contents, counting, indexing, noContents, withIndexes, withRow } from '../../../src/store/table/contents.js'
-import { bytesOfEntries } from '../../../src/store/table/entries.js'
 import { lineAt } from '../../../src/store/table/lines.js'
 import { headOfLine, keyOfHead } from '../../../src/store/table/order.js'
 import type { TableRun } from './inside.js'
+import { checkRow } from './oversized.js'
 import { Searchable } from './reads.js'
 import { draftRow, type RowDraft } from './rowDraft.js'
 import { headOf, jsonOfRow, rowOfLine } from './rowText.js'
@@ -13,14 +13,13 @@ import { headOf, jsonOfRow, rowOfLine } from './rowText.js'
 /** The most rows of a table that one command may read or write. It is part of the log's format. */
 export const maxRowsPerCommand = 100_000
 
-/** The entries of a row in one index may be so many times as large as the row. It is part of the log's format. */
-const maxEntryFactor = 64
-
 /** A row that a reducer has in its hands. */
 type OpenRow =
   | ({ readonly _tag: 'Drafted' } & RowDraft)
-  /** The reducer has set it, or it is a value that has no draft. */
+  /** The reducer has set it, and may still change it. */
   | { readonly _tag: 'Given'; readonly row: unknown }
+  /** It cannot change, and the contents have it. */
+  | { readonly _tag: 'Written'; readonly row?: undefined }
   | { readonly _tag: 'Deleted'; readonly row?: undefined }
 
 /**
@@ -58,8 +57,8 @@ export class DraftedTable extends Searchable {
     const head = headOf(key)
     // A frozen row is written at once. So `get` makes a draft of it, which the reducer can change.
     if (!Object.isFrozen(row)) return void this.#hold(head, { _tag: 'Given', row })
-    this.#open.delete(head)
     this.#write(head, row)
+    this.#hold(head, { _tag: 'Written' })
   }
 
   delete(key: string): boolean {
@@ -95,7 +94,7 @@ export class DraftedTable extends Searchable {
 
   #rowOf(head: string): unknown {
     const open = this.#open.get(head)
-    if (open !== undefined) return this.#hold(head, open).row
+    if (open !== undefined && open._tag !== 'Written') return this.#hold(head, open).row
     const line = lineAt(this.#contents.rows, head)
     if (line === undefined) return undefined
     const base = rowOfLine(line)
@@ -112,7 +111,7 @@ export class DraftedTable extends Searchable {
   }
 
   #writeOpen(head: string, open: OpenRow | undefined): void {
-    if (open === undefined) return
+    if (open === undefined || open._tag === 'Written') return
     if (open._tag === 'Deleted') return void (this.#contents = withRow(this.#contents, head, undefined))
     const row = open._tag === 'Given' ? open.row : open.changed()
     if (open._tag === 'Given' || row !== undefined) this.#write(head, row)
@@ -120,26 +119,8 @@ export class DraftedTable extends Searchable {
 
   #write(head: string, row: unknown): void {
     const json = jsonOfRow(this.#path, keyOfHead(head), row)
-    if (json.includes('[')) this.#checkEntries(head, json)
+    if (json.includes('[')) checkRow(this.#contents, `${head}${json}\n`)
     this.#contents = withRow(this.#contents, head, json)
     if (bytesOfContents(this.#contents) - this.#bytesBefore > this.#run.maxGrowth) throw new Error(stateIsFull)
-  }
-
-  /** The entries of a row with an array could fill the heap. So they are measured before they are made. */
-  #checkEntries(head: string, json: string): void {
-    const { indexes } = this.#contents.counted
-    if (indexes.length === 0) return
-    const [line, row] = [head + json, JSON.parse(json) as unknown]
-    let sum = 0
-    for (const fields of indexes) {
-      const bytes = bytesOfEntries(fields, line, row)
-      if (bytes > maxEntryFactor * bytesOfText(line))
-        throw new Error(
-          `A row of ${this.#path} would take more than ${maxEntryFactor} times its size in the index of ${fields.join(', ')}. ` +
-            'Each item of an array repeats the key and the other fields there: shorten them, or the array.',
-        )
-      sum += bytes
-    }
-    if (sum > this.#run.maxGrowth) throw new Error(stateIsFull)
   }
 }

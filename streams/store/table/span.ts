@@ -2,6 +2,7 @@ import { type Contents, headOfEntry, type Index, isSameIndex } from '../../../sr
 import { above, lineAt, type Lines, linesIn, rankOf } from '../../../src/store/table/lines.js'
 import { headOfKey, headOfLine, keyOfHead } from '../../../src/store/table/order.js'
 import { sharedChangesBetween } from './changes.js'
+import { checkIndex } from './oversized.js'
 
 /** Lines that follow each other in a table, or in one of its indexes: from the rank `start` on, and before `end`. */
 export interface Span {
@@ -34,6 +35,7 @@ export const wholeSpan = (contents: Contents): Span => ({
 })
 
 export const spanOf = (contents: Contents, index: Index | null, { low, high, after, limit, isReversed }: Query): Span => {
+  if (index !== null) checkIndex(index)
   const tree = treeOf({ contents, index })
   let [start, end] = [low === null ? 0 : rankOf(tree, low), high === null ? tree.size : rankOf(tree, high)]
   if (after !== null) {

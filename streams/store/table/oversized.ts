@@ -1,0 +1,26 @@
+import { type Contents, headOfEntry, type Index, jsonOfLine } from '../../../src/store/table/contents.js'
+import { type Fields, isOversized, oversizedAdvice, oversizedHead } from '../../../src/store/table/entries.js'
+import { linesOf } from '../../../src/store/table/lines.js'
+import { headOfLine, keyOfHead } from '../../../src/store/table/order.js'
+
+/* Rows whose array would have too many entries in an index. */
+
+/** Throws if a command may not write this line. Only the indexes that the log names count, so all servers agree. */
+export const checkRow = ({ counted: { indexes } }: Contents, line: string): void => {
+  if (indexes.length === 0) return
+  const row: unknown = JSON.parse(jsonOfLine(line))
+  const fields = indexes.find((one) => isOversized(one, line, row))
+  if (fields !== undefined) throw oversized(headOfLine(line), fields)
+}
+
+/** Throws if an index lacks such a row. A search would miss it. */
+export const checkIndex = ({ fields, entries }: Index): void => {
+  if (entries?.text.startsWith(oversizedHead) === true) throw oversized(headOfEntry(linesOf(entries.text)[0]!), fields)
+}
+
+const maxShownKey = 200
+
+const oversized = (head: string, fields: Fields): Error => {
+  const key = JSON.stringify(keyOfHead(head).slice(0, maxShownKey))
+  return new RangeError(`The row ${key} does not fit in the index of ${fields.join(', ')}. ${oversizedAdvice}`)
+}
