@@ -4,31 +4,35 @@ import type { Migration } from '../../store/migration.js'
 import { type Answer, answer, decline } from '../../store/reply.js'
 import { reducer, type ReducerContext } from '../../store/reducer.js'
 import { type Command, slice } from '../../store/slice.js'
+import type { SliceDraft } from '../../store/table/types.js'
 import { utf8 } from '../../raft/wire/codec.js'
 import { oneOf } from '../simulate/random.js'
+import { type Cards, migratedCards, noCards, play } from './cards.js'
 
 /** What the store of a simulation holds. It stays small, and yet shows every command and their order. */
 export interface Journal {
   /** How many commands were reduced. */
   count: number
-  /** A checksum of all of them in their order, each with the version in which it was reduced. */
+  /** A checksum of all of them in their order, each with the version in which it was reduced, and its searches. */
   checksum: number
   /** The last ten. */
   last: string[]
   /** The versions to which the state was migrated. */
   versions: number[]
+  cards: Cards
 }
 
 /** Answers with the number of the command. */
-const note = (draft: Journal, token: string, { version, user }: ReducerContext): Answer<number> => {
+const note = (draft: SliceDraft<Journal>, token: string, { version, user }: ReducerContext): Answer<number> => {
   draft.count++
-  draft.checksum = crc32(utf8.encode(`${draft.checksum} ${version} ${user} ${token}`))
+  const found = play(draft.cards, draft.checksum, user)
+  draft.checksum = crc32(utf8.encode(`${draft.checksum} ${version} ${user} ${token} ${found.join()}`))
   draft.last.push(token)
   if (draft.last.length > 10) draft.last.shift()
   return answer(draft.count)
 }
 
-const initial: Journal = { count: 0, checksum: 0, last: [], versions: [] }
+const initial: Journal = { count: 0, checksum: 0, last: [], versions: [], cards: noCards }
 
 const journal = slice({
   name: 'journal',
@@ -38,11 +42,11 @@ const journal = slice({
     /** It came with the second release. */
     addedLater: reducer(t.string, note, { since: 2 }),
     /** It throws when it has changed its draft. Nothing of that may stay. */
-    failed: reducer(t.string, (draft: Journal, token, context) => {
+    failed: reducer(t.string, (draft: SliceDraft<Journal>, token, context) => {
       note(draft, token, context)
       throw new Error('a reducer that fails')
     }),
-    declined: reducer(t.string, (draft: Journal, token, context) => {
+    declined: reducer(t.string, (draft: SliceDraft<Journal>, token, context) => {
       note(draft, token, context)
       return decline(token)
     }),
@@ -64,5 +68,5 @@ const migrationTo =
   (version: number): Migration =>
   (state) => {
     const before = state['journal'] as Journal
-    return { ...state, journal: { ...before, versions: [...before.versions, version] } }
+    return { ...state, journal: { ...before, versions: [...before.versions, version], cards: migratedCards(before.cards) } }
   }

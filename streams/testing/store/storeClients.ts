@@ -11,12 +11,13 @@ import { oneOf, whole } from '../simulate/random.js'
 import type { Asked } from '../simulate/observer.js'
 import type { ClientsOptions, SimulatedMachine, SimulatedClients } from '../simulate/software.js'
 import type { BrokenProperty } from '../simulate/violation.js'
+import { wrongSearchIn } from './cards.js'
 import { ChangesReader } from './changesReader.js'
 import { drawCommand, type Journal } from './journal.js'
 import type { StoreTruth } from './storeTruth.js'
 
 /** The stores that run, or ran last, by the names of their machines. */
-export type Stores = ReadonlyMap<NodeId, Pick<Store<unknown>, 'dispatch' | 'getState' | 'read$' | 'changes'>>
+export type Stores = ReadonlyMap<NodeId, Pick<Store<unknown>, 'dispatch' | 'getState' | 'read$' | 'changes' | 'size'>>
 
 /**
  * Programs that dispatch commands, each at its own pace and each time at any server. Like a page, they do not wait for
@@ -85,7 +86,7 @@ export class StoreClients implements SimulatedClients {
   private read(store: Pick<Store<unknown>, 'read$'>): void {
     const least = this.newest
     store
-      .read$((state) => (state as { readonly journal: Journal }).journal.count)
+      .read$((state) => journalIn(state).count)
       .pipe(catchError(() => EMPTY)) // Its server has stopped.
       .subscribe((count) => {
         if (count < least) this.staleRead ??= `a read saw ${count} commands, and ${least} were acknowledged before it began`
@@ -127,8 +128,12 @@ export class StoreClients implements SimulatedClients {
     const current = machines().filter(({ id, running }) => running !== null && servers.get(id)?.now.lastApplied === committed.last)
     if (current.length === 0) return { name, message: `no server has applied entry ${committed.last}, so no state can be compared` }
     for (const { id } of current) {
-      const state = textOf(stores.get(id)!.getState())
+      const store = stores.get(id)!
+      const [state, { bytes }] = [textOf(store.getState()), store.size()]
       if (state !== right) return { name, message: `${id} has ${state}, and the log gives ${right}` }
+      if (bytes !== truth.stateBytes) return { name, message: `${id} counts ${bytes} bytes, and the log gives ${truth.stateBytes}` }
+      const wrong = wrongSearchIn(journalIn(store.getState()).cards)
+      if (wrong !== null) return { name: 'an index finds the rows that have its value', message: `at ${id}, ${wrong}` }
     }
     return this.reader.scan(
       truth,
@@ -136,6 +141,8 @@ export class StoreClients implements SimulatedClients {
     )
   }
 }
+
+const journalIn = (state: unknown): Journal => (state as { readonly journal: Journal }).journal
 
 const isRight = (end: DispatchEvent | null, indexes: ReadonlyArray<number>): boolean => {
   switch (end?._tag) {

@@ -61,6 +61,10 @@ export class StoreTruth implements WorkloadModel<Uint8Array, StoreResult> {
     return this.replica.state
   }
 
+  get stateBytes(): number {
+    return this.replica.stateBytes
+  }
+
   indexesOf(token: unknown): ReadonlyArray<number> {
     return this.indexes.get(token) ?? []
   }
