@@ -35,13 +35,23 @@ export const changesBetween = (before: Contents, after: Contents, maxLeaves: num
 /** So many leaves are read in some 20 ms. Two tables share none after a snapshot or a migration. */
 const maxSharedLeaves = 8_192
 
+/** Their readers parse the changed lines in one turn. After a migration these may be all. */
+const [maxSharedLines, maxSharedCharacters] = [10_000, 8 << 20]
+
+const fewChangesBetween = (before: Contents, after: Contents): TableChanges | null => {
+  const lines = difference(before.rows, after.rows, maxSharedLeaves)
+  if (lines === null || lines.removed.length + lines.added.length > maxSharedLines) return null
+  const characters = [...lines.removed, ...lines.added].reduce((sum, { length }) => sum + length, 0)
+  return characters > maxSharedCharacters ? null : new TableChanges(lines)
+}
+
 /** By the later tree, and then by the earlier one. So no tree keeps another one in the memory. */
 const shared = new WeakMap<Lines, WeakMap<Lines, TableChanges | null>>()
 
-/** The same for selectors and views, which all ask for the same changes. */
+/** The same for selectors and views, which all ask for the same changes. Null: there are too many. */
 export const sharedChangesBetween = (before: Contents, after: Contents): TableChanges | null => {
   const known = shared.get(after.rows) ?? new WeakMap<Lines, TableChanges | null>()
-  if (!known.has(before.rows)) shared.set(after.rows, known.set(before.rows, changesBetween(before, after, maxSharedLeaves)))
+  if (!known.has(before.rows)) shared.set(after.rows, known.set(before.rows, fewChangesBetween(before, after)))
   return known.get(before.rows) ?? null
 }
 

@@ -89,7 +89,10 @@ type FieldDrafts<S> = {
 }
 
 /** `unknown` for a table, and for an object that has one. Else `never`. */
-export type HasTable<S> = 0 extends 1 & S ? never : true extends IsTable<S> | IsTable<S[keyof S]> ? unknown : never
+export type HasTable<S> = 0 extends 1 & S ? never : true extends IsTable<S> | IsTableAt<S, keyof S> ? unknown : never
+
+/** Each field by itself: in their union, one of the type `unknown` would hide the others. */
+type IsTableAt<S, Field extends keyof S> = Field extends unknown ? IsTable<S[Field]> : never
 
 type IsTable<T> = 0 extends 1 & T ? false : T extends TableOf<unknown, unknown> ? true : false
 
