@@ -6,7 +6,7 @@ import type { Shards } from '../../streams/kv/json/shards.js'
 import { groupEndpoint } from '../../streams/kv/transport.js'
 import { columns } from '../view/columns.js'
 import { count } from '../view/format.js'
-import { listed } from '../view/holdings.js'
+import { listed } from '../view/directory.js'
 import { printable } from '../view/printable.js'
 import { alarmLines, ask, type Asked, copiesIn, hashAlarmsIn, type ServerStatus } from './status.js'
 

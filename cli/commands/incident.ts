@@ -10,7 +10,7 @@ import { type Collected, fromServers, inDirectories, type Part } from '../incide
 import { type Election, electionsIn, type Run, sentencesOf, slownessIn } from '../incident/timeline.js'
 import { summarize, type IncidentSummary } from '../incident/summary.js'
 import { linesOf, stepsWithin, type Window, type WindowStep } from '../incident/window.js'
-import { listed } from '../view/holdings.js'
+import { listed } from '../view/directory.js'
 import { done, type Outcome, refused, usage } from '../outcome.js'
 
 /** How much is shown around an election. */

@@ -25,7 +25,7 @@ import type { Settings } from '../config/settings.js'
 import { done, type Outcome, refused } from '../outcome.js'
 import { clusterOf } from '../server/clusterOf.js'
 import { count } from '../view/format.js'
-import { holdingsDetails, holdingsText, listed, votersIn } from '../view/holdings.js'
+import { directoryDetails, directoryText, listed, votersIn } from '../view/directory.js'
 
 /** How long to wait for the answer of a machine that is probably gone. */
 const answerMs = 2_000
@@ -63,7 +63,7 @@ export const recover: Command = async ({ args: [from = '', directory = ''], sett
     const details = { id, cluster: clusterId, incarnation, directory, from, groups, mayLackWritesOf: machines ?? others(former) }
     const named = { ...recovered, former: { ...recovered.former, clusterId: root.clusterId } }
     return done(
-      { ...details, former: holdingsDetails(root) },
+      { ...details, former: directoryDetails(root) },
       summaryOf(from, directory, named, { configuration: former.configuration, machines, moved, kind }),
     )
   } catch (error) {
@@ -128,7 +128,7 @@ const summaryOf = (from: string, directory: string, recovered: RecoveredCluster,
   const { lastIndex, commitIndex } = former
   const gone = others(former)
   const ofRoot = [
-    `${holdingsText(from, former)} It has not changed.`,
+    `${directoryText(from, former)} It has not changed.`,
     gone.length === 0
       ? `No acknowledged write is lost: ${id} was the only voter.`
       : `WRITES MAY BE LOST: those after entry ${count(lastIndex)} that ${listed(gone)} acknowledged without ${id}. ${id} cannot know how many.`,

@@ -26,7 +26,7 @@ import { setAsideReplica } from '../server/damagedReplica.js'
 import { setAside } from '../server/setAside.js'
 import { stateIn } from '../server/state.js'
 import { groupName } from '../view/stepText.js'
-import { votersIn } from '../view/holdings.js'
+import { votersIn } from '../view/directory.js'
 
 /** `rxraft repair DIR`: brings back a server whose data directory is damaged. */
 export const repair: Command = async (call) => {

@@ -26,7 +26,7 @@ import { clusterNameOf, configurationOf } from '../server/directories.js'
 import { membershipOf } from '../server/member.js'
 import { restoreReplicaBackup } from '../server/replicaBackup.js'
 import { size } from '../view/format.js'
-import { listed } from '../view/holdings.js'
+import { listed } from '../view/directory.js'
 
 /** `rxraft restore FILE`: the data directory of a server whose cluster begins with a backup. */
 export const restore: Command = (call) => withScratch(call.io, (scratch) => restoreWith(call, scratch))

@@ -4,7 +4,7 @@ import { text } from 'node:stream/consumers'
 import { either } from 'fp-ts'
 import * as t from 'io-ts'
 import { isMachineName } from '../../src/shards/checks.js'
-import { standingOf } from '../../src/shards/standing.js'
+import { groupRoleOf } from '../../src/shards/groupRole.js'
 import type { ShardStep } from '../../src/shards/steps.js'
 import { Problem } from '../../streams/kv/json/problem.js'
 import { Shards } from '../../streams/kv/json/shards.js'
@@ -93,7 +93,7 @@ const table = ({ machines, groups }: Shards): string => {
     ...groups.map((group) => [
       String(group.group),
       `${group.prefix === '' ? 'all others' : group.prefix}${group.keys === 'Held' ? '' : ' (waits)'}`,
-      ...names.map((name) => standingOf(group, name) ?? ''),
+      ...names.map((name) => groupRoleOf(group, name) ?? ''),
     ]),
   ])
 }

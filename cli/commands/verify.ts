@@ -16,7 +16,7 @@ import { refusedAtDirectory, refusedBy } from '../commandError.js'
 import type { Io } from '../io.js'
 import { done, type Outcome } from '../outcome.js'
 import { count } from '../view/format.js'
-import { groupText, holdingsDetails, holdingsText } from '../view/holdings.js'
+import { groupText, directoryDetails, directoryText } from '../view/directory.js'
 
 /** `rxraft verify`: reads and checks all of a data directory or of a backup, and reports what it holds. */
 export const verify: Command = async ({ args: [path = ''], io }) => {
@@ -37,10 +37,10 @@ const verifyDirectory = async (path: string, io: Io): Promise<Outcome> => {
     const states = await lastValueFrom(checkStates(storage, checkingStore(io)))
     const damaged = states.map(({ found }) => found).find(either.isLeft)
     if (damaged !== undefined) return refusedBy(damaged.left)
-    const lines = [holdingsText(path, holdings), ...groups.map(groupText), ...states.flatMap(stateText), ...notices]
+    const lines = [directoryText(path, holdings), ...groups.map(groupText), ...states.flatMap(stateText), ...notices]
     const text = [...lines, 'Every checksum is right.', ''].join('\n')
-    const others = groups.length === 0 ? {} : { groups: groups.map((one) => ({ group: one.group ?? 0, ...holdingsDetails(one) })) }
-    return done({ ...holdingsDetails(holdings), ...others, notices }, text)
+    const others = groups.length === 0 ? {} : { groups: groups.map((one) => ({ group: one.group ?? 0, ...directoryDetails(one) })) }
+    return done({ ...directoryDetails(holdings), ...others, notices }, text)
   } catch (error) {
     return refusedAtDirectory(error)
   }

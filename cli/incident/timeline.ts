@@ -1,5 +1,5 @@
 import { mapGroup } from '../../src/shards/map.js'
-import { listed } from '../view/holdings.js'
+import { listed } from '../view/directory.js'
 import type { Fact } from './facts.js'
 
 /** A fact in the common time of all servers, in milliseconds since 1970. */

@@ -14,7 +14,7 @@ const maxRemembered = 1_000
 export const lines = (events$: Observable<ViewEvent>, format: LogFormat = 'text'): Observable<string> => {
   const printed = new Map<string, { readonly since: number; readonly times: number }>()
   const last = new Map<string, string>()
-  const isNews = ({ at, server, text }: Happened): boolean => {
+  const isNew = ({ at, server, text }: Happened): boolean => {
     const name = `${server} ${text}`
     const { since, times } = printed.get(name) ?? { since: at, times: 0 }
     const isRecent = times > 0 && at - since < againMs
@@ -25,7 +25,7 @@ export const lines = (events$: Observable<ViewEvent>, format: LogFormat = 'text'
     return true
   }
   return events$.pipe(
-    mergeMap((event) => (event._tag === 'Happened' && isNews(event) ? [event] : EMPTY)),
+    mergeMap((event) => (event._tag === 'Happened' && isNew(event) ? [event] : EMPTY)),
     map((happened) => logLine(format, happened)),
   )
 }

@@ -6,12 +6,12 @@ import { printable } from './printable.js'
 export type LogFormat = 'text' | 'json'
 
 /** `info`, or `warn` if an operator should look. */
-const levelOf = ({ mood }: Pick<Happened, 'mood'>): string => (mood === 'Bad' ? 'warn' : 'info')
+const levelOf = ({ severity }: Pick<Happened, 'severity'>): string => (severity === 'Bad' ? 'warn' : 'info')
 
 /** An event as one line of the log. */
-export const logLine = (format: LogFormat, { at, server, mood, text }: Omit<Happened, '_tag'>): string => {
+export const logLine = (format: LogFormat, { at, server, severity, text }: Omit<Happened, '_tag'>): string => {
   const time = new Date(at).toISOString()
-  const level = levelOf({ mood })
+  const level = levelOf({ severity })
   return format === 'json'
     ? `${printable(JSON.stringify({ time, level, server, message: text }))}\n`
     : `${time}  ${level}  ${server}  ${harmless(text)}\n`

@@ -41,10 +41,10 @@ const cellsOf = (server: Server): Partial<Row> => ({
 })
 
 /** A line of the log, with the present time. */
-export const happened = (server: string, mood: Severity, text: string): ViewEvent => ({
+export const happened = (server: string, severity: Severity, text: string): ViewEvent => ({
   _tag: 'Happened',
   at: Date.now(),
   server,
-  mood,
+  severity,
   text,
 })

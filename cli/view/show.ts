@@ -51,11 +51,11 @@ const showView = (
 const showLines = (events$: Observable<ViewEvent>, beginning: Beginning, { io, json, log: format = 'text' }: Showing): Subscription => {
   const { title, hint, servers, at } = beginning
   const out = json ? io.stderr : io.stdout
-  const note = (text: string): string => logLine('json', { at: Date.now(), server: servers[0]?.server ?? '', mood: 'Bad', text })
+  const note = (text: string): string => logLine('json', { at: Date.now(), server: servers[0]?.server ?? '', severity: 'Bad', text })
   const log = new Log(out, format === 'json' ? { note } : {})
   if (format === 'json') {
     for (const { server, endpoint } of servers)
-      log.write(logLine('json', { at, server, mood: 'Plain', text: `takes requests at ${endpoint}` }))
+      log.write(logLine('json', { at, server, severity: 'Plain', text: `takes requests at ${endpoint}` }))
   } else {
     const endpoints = servers.map(({ server, endpoint }) => `${server} takes requests at ${endpoint}\n`)
     log.write(`rxraft  ${title}\n${endpoints.join('')}try: ${hint}\n`)

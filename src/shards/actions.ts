@@ -187,7 +187,9 @@ export interface GroupRecovery {
   readonly force?: boolean
 }
 
-/** Founds a group again that has lost its majority, with the log of one replica. All other replicas are made anew. */
+/**
+ * Bootstraps a group again that has lost its majority, with the log of one replica. All other replicas are made anew.
+ */
 export const recover = (map: ShardMap, { group: number, from, force = false }: GroupRecovery): Acted => {
   const group = groupIn(map, number)
   if (group === undefined) return noGroup(map, number)

@@ -17,7 +17,7 @@ export type CopyReport =
 /** The most call-offs that the map keeps, for those who wait for the end of a division. */
 const maxCalledOff = 16
 
-/** The map after such a report. The same map if it is no news. */
+/** The map after such a report. The same map if it changes nothing. */
 export const copyReported = (map: ShardMap, report: CopyReport): ShardMap => {
   const one = groupIn(map, report.group)
   if (one === undefined) return map

@@ -18,8 +18,8 @@ export interface Kept {
   readonly group: number
   /** The group begins here. Otherwise the replica begins empty, and gets the log from the others. */
   readonly isFounder: boolean
-  /** The term in which it has to found the group again, with the log that it has. */
-  readonly refoundsIn?: number
+  /** The term in which it has to bootstrap the group again, with the log that it has. */
+  readonly rebootstrapTerm?: number
 }
 
 /** The replicas that a machine has to keep. It deletes all others. */
@@ -33,11 +33,11 @@ export const keptBy = (map: ShardMap, machine: string): ReadonlyArray<Kept> => {
   return [...present, ...waiting.slice(0, Math.max(0, maxArriving - arriving))].map(({ group, replicas, refounded }) => ({
     group,
     isFounder: replicas[machine] === 'Founder',
-    ...(replicas[machine] === 'Founder' && refounded !== undefined && { refoundsIn: refounded.term }),
+    ...(replicas[machine] === 'Founder' && refounded !== undefined && { rebootstrapTerm: refounded.term }),
   }))
 }
 
-/** True if a machine may have a replica from before the group was founded again. */
+/** True if a machine may have a replica from before the group was bootstrapped again. */
 export const isStale = ({ refounded }: ShardGroup, machine: string): boolean => refounded?.stale.includes(machine) === true
 
 const isUnborn = ({ replicas }: ShardGroup): boolean => Object.values(replicas).includes('Founder')
@@ -97,7 +97,7 @@ export const isComplete = ({ wanted, replicas }: ShardGroup): boolean =>
 
 /**
  * A new group begins with one voter, and gets the others one by one. If it loses its majority meanwhile, the leader of
- * the map founds it again: it has served no key, so nothing is lost. Undefined if there is no such group.
+ * the map bootstraps it again: it has served no key, so nothing is lost. Undefined if there is no such group.
  */
 export const dueRecovery = (map: ShardMap): GroupRecovery | undefined => {
   const isStuck = (group: ShardGroup): boolean => {

@@ -88,11 +88,11 @@ export interface ShardGroup {
    * serve while its keys are still `Wanted` here. `isUnwanted`: an operator has asked for the call-off.
    */
   readonly copy?: { readonly keys: number; readonly of: number; readonly isUnwanted?: true }
-  /** Left out: it was founded only once. */
+  /** Left out: it was bootstrapped only once. */
   readonly refounded?: Refounded
 }
 
-/** A group lost its majority, and was founded again with the log of one replica. */
+/** A group lost its majority, and was bootstrapped again with the log of one replica. */
 export interface Refounded {
   /** The term in which it began again, far above all former ones. */
   readonly term: number

@@ -19,7 +19,7 @@ export type Report =
       readonly members: ReadonlyArray<string>
       readonly epoch: number
     }
-  /** This machine has no replica from before the group was founded again in `term`. */
+  /** This machine has no replica from before the group was bootstrapped again in `term`. */
   | { readonly _tag: 'Discarded'; readonly group: number; readonly machine: string; readonly term: number }
   /** The parent has given up the keys. */
   | { readonly _tag: 'Given'; readonly group: number }
@@ -31,7 +31,7 @@ export type Report =
   /** This edition of them counts in the group. */
   | { readonly _tag: 'UsersTaken'; readonly group: number; readonly edition: number }
 
-/** The map after a report. The same map if it is no news. */
+/** The map after a report. The same map if it changes nothing. */
 export const reported = (map: ShardMap, report: Report): ShardMap => {
   if (report._tag === 'Users') {
     const { edition, request } = report
@@ -43,14 +43,14 @@ export const reported = (map: ShardMap, report: Report): ShardMap => {
   return next === null ? map : withGroup(map, next)
 }
 
-/** Null if it is no news. */
+/** Null if it changes nothing. */
 const groupAfter = (group: ShardGroup, report: Exclude<Report, { _tag: 'Users' } | CopyReport>): ShardGroup | null => {
   switch (report._tag) {
     case 'Ready': {
       const { machine, epoch } = report
       // A machine with an older map may learn next that it is to delete this replica.
-      const isNews = epoch >= group.wantedAt && group.wanted.includes(machine) && group.replicas[machine] === undefined
-      return isNews ? { ...group, replicas: { ...group.replicas, [machine]: 'Ready' } } : null
+      const isNew = epoch >= group.wantedAt && group.wanted.includes(machine) && group.replicas[machine] === undefined
+      return isNew ? { ...group, replicas: { ...group.replicas, [machine]: 'Ready' } } : null
     }
     case 'Settled':
       return isOlder(report, group.toldAt) ? null : settled(group, report)
@@ -70,7 +70,7 @@ const groupAfter = (group: ShardGroup, report: Exclude<Report, { _tag: 'Users' }
 
 /**
  * A replica that is neither wanted nor a member is forgotten. Its machine then deletes it, so no leader may add it any
- * more. It stays if this leader may still want it. A later leader reads the map first, because a new term is news.
+ * more. It stays if this leader may still want it. A later leader reads the map first, because a new term changes it.
  */
 const settled = (group: ShardGroup, { leader, term, index, members, epoch }: Extract<Report, { _tag: 'Settled' }>): ShardGroup | null => {
   const { wanted, replicas } = group

@@ -45,13 +45,13 @@ export interface ReplicaOptions extends WaitOptions {
   /** Where it listens. Default: the port of `address`, on all interfaces unless that address is loopback. */
   readonly listen?: string | Address | undefined
   /**
-   * False forbids founding. Set it after the first deployment: then the loss of all volumes is no first day. Default
-   * true.
+   * False forbids bootstrapping. Set it after the first deployment: then the loss of all volumes is no first day.
+   * Default true.
    */
   readonly mayFound?: boolean | undefined
   /**
    * Whether the leader changes the members by itself, or the limits with which it does. Default: true for a cluster
-   * that has founded itself, false for one of `rxraft init` or `bootstrap`.
+   * that has bootstrapped itself, false for one of `rxraft init` or `bootstrap`.
    */
   readonly heal?: boolean | Partial<Healing> | undefined
   /** Gets each value of `event$`. Null: nothing is logged. Default: a line on the console's standard error. */

@@ -108,8 +108,8 @@ export const dividing = (options: DividingOptions): Observable<never> => {
     if (lost !== undefined) return slowly(execute({ _tag: 'ConcedeKeys', prefix: lost.prefix, group: lost.group }))
     // Writes wait for the rest, so it does not wait for the map.
     const step$ = outgoing && goOn(outgoing)
-    const news = step$ === null ? reportsOf(store()).filter((one) => reported(shards(), one) !== shards()) : []
-    return step$ ?? (news.length > 0 ? merge(...news.map(report)) : outgoing === null ? begin() : null)
+    const reports = step$ === null ? reportsOf(store()).filter((one) => reported(shards(), one) !== shards()) : []
+    return step$ ?? (reports.length > 0 ? merge(...reports.map(report)) : outgoing === null ? begin() : null)
   }
 
   const changed$ = merge(later(map$), later(server.store$.pipe(map(({ divisions, shard }) => divisions.outgoing?._tag ?? shard))))

@@ -16,16 +16,16 @@ export const keeping = (store: Store<{ readonly shards: ShardMap }>, replicas: R
     if (shards.epoch === 0) return null
     const settling = replicas.settle(keptBy(shards, store.id))
     if (settling !== null) return settling
-    const news = newsOf(shards, store.id)
-    return news.length === 0 ? null : merge(...news.map((one) => store.dispatch(mapSlice.reported(one))))
+    const reports = dueReports(shards, store.id)
+    return reports.length === 0 ? null : merge(...reports.map((one) => store.dispatch(mapSlice.reported(one))))
   }
   const changed$ = merge(later(store.state$), later(store.raft.stateMachineVersion$))
-  // A map of long ago could name a founder that has founded already. The map that has this command is newer.
+  // A map of long ago could name a founder that has bootstrapped already. The map that has this command is newer.
   return concat(defer(() => store.dispatch(mapSlice.seen())).pipe(ignoreElements()), stepwise(next, changed$, scheduler))
 }
 
 /** What a machine reports when it has the replicas that it should have, and no others. */
-const newsOf = (shards: ShardMap, machine: string): ReadonlyArray<Report> => {
+const dueReports = (shards: ShardMap, machine: string): ReadonlyArray<Report> => {
   const ready = keptBy(shards, machine).map(({ group }): Report => ({ _tag: 'Ready', group, machine, epoch: shards.epoch }))
   const stale = shards.groups.filter((one) => isStale(one, machine))
   const discarded = stale.map(({ group, refounded }): Report => ({ _tag: 'Discarded', group, machine, term: refounded!.term }))

@@ -39,7 +39,7 @@ export const leading = ({ group, server, map$, memberOf, report, maxCommandBytes
   const { handOver, changeMembers } = moving({ server, memberOf, scheduler })
   const slowly = (step$: Observable<unknown>): Observable<unknown> => concat(step$, timer(retryMs, scheduler))
 
-  const news = (shards: ShardMap, { currentTerm: term, log }: Server, { voters: members }: Members): ReadonlyArray<Report> => {
+  const dueReports = (shards: ShardMap, { currentTerm: term, log }: Server, { voters: members }: Members): ReadonlyArray<Report> => {
     const settled: Report = { _tag: 'Settled', group, leader: raft.id, term, index: log.configurationIndex, members, epoch: shards.epoch }
     const { historyId, auth } = server.store()
     const held: ReadonlyArray<Report> = historyId === null ? [] : [{ _tag: 'Held', group }]
@@ -52,10 +52,10 @@ export const leading = ({ group, server, map$, memberOf, report, maxCommandBytes
     const [shards, state] = [present(map$), present(raft.state$)]
     const configuration = state && settledIn(state)
     if (shards === null || configuration === null || groupIn(shards, group) === undefined) return null
-    // A later leader has reported, perhaps of a group that was founded again.
+    // A later leader has reported, perhaps of a group that was bootstrapped again.
     if (state!.currentTerm < groupIn(shards, group)!.toldAt.term) return null
     const members = membersIn(configuration)
-    const reports = news(shards, state!, members)
+    const reports = dueReports(shards, state!, members)
     if (reports.length > 0) return merge(...reports.map(report))
     const users = usersFor(shards, server.store().auth)
     if (users !== null) return raft.propose(users)

@@ -56,7 +56,8 @@ export const mapLeading = ({ store, copies, lostAfterMs, silentAfterMs, schedule
   }
   const changed$ = merge(later(store.state$), later(raft.state$.pipe(map(settledIn))))
   /**
-   * Tells the map who has not answered for `afterMs`, and who answers again. `commandOf` gives null if that is no news.
+   * Tells the map who has not answered for `afterMs`, and who answers again. `commandOf` gives null if that changes
+   * nothing.
    */
   const judging = (afterMs: number, mark: keyof Machine, commandOf: (id: string, isSilent: boolean) => StoreCommand | null) =>
     defer(() => silence({ raft, afterMs, wasSilent: (id) => store.getState().shards.machines[id]?.[mark] === true, scheduler })).pipe(
@@ -71,14 +72,14 @@ export const mapLeading = ({ store, copies, lostAfterMs, silentAfterMs, schedule
       ignoreElements(),
     )
   const heard = (machine: string, isSilent: boolean): StoreCommand | null =>
-    isRecent() && isNews(store, (shards) => hear(shards, { machine, isSilent })) ? mapSlice.heard({ machine, isSilent }) : null
+    isRecent() && changesMap(store, (shards) => hear(shards, { machine, isSilent })) ? mapSlice.heard({ machine, isSilent }) : null
   const lost = (id: string, isSilent: boolean): StoreCommand | null =>
-    isNews(store, (shards) => (isSilent ? lose : regain)(shards, id)) ? (isSilent ? mapSlice.lost : mapSlice.regained)(id) : null
+    changesMap(store, (shards) => (isSilent ? lose : regain)(shards, id)) ? (isSilent ? mapSlice.lost : mapSlice.regained)(id) : null
   const judging$ = merge(judging(silentAfterMs, 'isSilent', heard), lostAfterMs === null ? EMPTY : judging(lostAfterMs, 'isLost', lost))
   return whileLeading(raft.role$, merge(stepwise(next, changed$, scheduler), judging$))
 }
 
-const isNews = ({ getState }: MapLeadingOptions['store'], act: (shards: ShardMap) => Acted): boolean => {
+const changesMap = ({ getState }: MapLeadingOptions['store'], act: (shards: ShardMap) => Acted): boolean => {
   const { shards } = getState()
   const acted = act(shards)
   return either.isRight(acted) && acted.right !== shards

@@ -9,13 +9,13 @@ import type { Group, Host } from '../raft/host/host.js'
 import type { Founders } from '../raft/storage/hostStorage.js'
 import type { StorageError } from '../raft/storage/storage.js'
 import type { KvServer } from '../kv/server/kvServer.js'
-import type { Refounding } from './recovery/refounding.js'
+import type { Rebootstrap } from './recovery/rebootstrap.js'
 
 export interface ReplicasOptions {
   readonly host: Host
   /** The configuration of a group that begins here. */
-  readonly founding: () => Founders
-  readonly refounding: (group: number) => Refounding
+  readonly founders: () => Founders
+  readonly rebootstrap: (group: number) => Rebootstrap
   readonly serverOf: (group: number, parts: Group) => KvServer
   /** Called with each server before it starts. */
   readonly onServer: (group: number, server: KvServer) => void
@@ -34,8 +34,8 @@ export class Replicas {
   readonly trouble$ = new ReplaySubject<string>(1)
   /** The groups that have no server here any more, and still have data. */
   private readonly undeleted = new Set<number>()
-  /** The term in which each group was last founded again here. */
-  private readonly refounded = new Map<number, number>()
+  /** The term in which each group was last bootstrapped again here. */
+  private readonly bootstrapped = new Map<number, number>()
 
   /** Each machine has a storage for the root, so its server is there at once. */
   constructor(private readonly options: ReplicasOptions) {
@@ -61,14 +61,14 @@ export class Replicas {
     const steps = [
       ...[...servers.keys()].filter(isGone).map((group) => this.close(group)),
       ...[...this.undeleted].filter((group) => this.isDeletable(group)).map((group) => this.delete(group)),
-      ...kept.flatMap(({ group, refoundsIn: term }) =>
-        term !== undefined && this.isBefore(group, term) ? [this.refound(group, term)] : [],
+      ...kept.flatMap(({ group, rebootstrapTerm: term }) =>
+        term !== undefined && this.isBefore(group, term) ? [this.bootstrapAgain(group, term)] : [],
       ),
     ]
     const startable = missing.filter(({ group }) => !this.isDeletable(group))
     if (startable.length + steps.length === 0) return null
     return defer(() => {
-      for (const { group, isFounder } of startable) this.make(group, isFounder ? this.options.founding() : []).start()
+      for (const { group, isFounder } of startable) this.make(group, isFounder ? this.options.founders() : []).start()
       return concat(...steps)
     })
   }
@@ -113,27 +113,27 @@ export class Replicas {
     return this.orLater(deleted$, `The replica of group ${group} cannot be deleted.`)
   }
 
-  /** True for a replica that was not founded again in `term` yet. */
+  /** True for a replica that was not bootstrapped again in `term` yet. */
   private isBefore(group: number, term: number): boolean {
-    return this.servers$.value.has(group) && this.refounded.get(group) !== term
+    return this.servers$.value.has(group) && this.bootstrapped.get(group) !== term
   }
 
-  private refound(group: number, term: number): Observable<never> {
-    const { host, refounding } = this.options
+  private bootstrapAgain(group: number, term: number): Observable<never> {
+    const { host, rebootstrap } = this.options
     const server = this.servers$.value.get(group)!
     const replaced$ = defer(() => {
       // It was replaced before a restart.
       if ((present(server.raft.state$)?.currentTerm ?? 0) >= term) return EMPTY
-      const { configuration, fill } = refounding(group)
+      const { configuration, fill } = rebootstrap(group)
       const started$ = done(() => this.make(group).start())
       return concat(server.close().pipe(ignoreElements()), host.replace(group, configuration, fill), started$)
     })
-    const refounded$ = concat(
+    const bootstrapped$ = concat(
       opened(server),
       replaced$,
-      done(() => this.refounded.set(group, term)),
+      done(() => this.bootstrapped.set(group, term)),
     )
-    return this.orLater(refounded$, `Group ${group} cannot be founded again here.`)
+    return this.orLater(bootstrapped$, `Group ${group} cannot be founded again here.`)
   }
 
   private orLater(step$: Observable<never>, what: string): Observable<never> {

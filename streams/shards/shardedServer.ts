@@ -27,7 +27,7 @@ import { mapSlice, mapStore } from './mapSlice.js'
 import { type ShardedServerOptions, tunedShardedServer } from './options.js'
 import { aboutLeases, answerAboutLeases, otherGroups } from './otherGroups.js'
 import { rearranging, stepsOf } from './rearranging.js'
-import { refounding } from './recovery/refounding.js'
+import { rebootstrap } from './recovery/rebootstrap.js'
 import { Replicas } from './replicas.js'
 import { SharedQuota } from './sharedQuota.js'
 
@@ -97,8 +97,8 @@ export interface ShardedServer extends Disposing {
   /** The same as a callback of `map` or `concatMap`. */
   move(replica: { readonly group: number; readonly from?: string; readonly to: string }): IterableObservable<ShardStep>
   /**
-   * Founds a group again that has lost its majority for good, with the replica on `from`. Writes that only the others
-   * had are lost. It needs `force` if a majority of its machines answer, or if no replica is left.
+   * Bootstraps a group again that has lost its majority for good, with the replica on `from`. Writes that only the
+   * others had are lost. It needs `force` if a majority of its machines answer, or if no replica is left.
    */
   recover(replica: Omit<GroupRecovery, 'force'>, options?: ForceOptions): IterableObservable<ShardStep>
   /** Has the map's group take a new replica on a machine, in place of its damaged one. */
@@ -135,7 +135,7 @@ export const createShardedServer = (options: ShardedServerOptions): ShardedServe
   const store = createStore({ ...tuned, answer, ...host.group(mapGroup, foundersOfMap(machines)), ...mapStore })
   const map$ = store.select(({ shards }) => shards, Object.is)
   const shards = (): ShardMap => store.getState().shards
-  const report = (news: Report): Observable<unknown> => store.dispatch(mapSlice.reported(news))
+  const report = (one: Report): Observable<unknown> => store.dispatch(mapSlice.reported(one))
   /** Each machine is a member of the map's group, whose log has the addresses. */
   const memberOf = (id: string): NewMachine => {
     const { incarnation: _, ...member } = memberIn(present(store.raft.configuration$)!, id as NodeId) ?? { id, incarnation: null }
@@ -158,8 +158,8 @@ export const createShardedServer = (options: ShardedServerOptions): ShardedServe
     host,
     serverOf,
     onServer,
-    founding: () => votersOnly([memberOf(host.id) as NewVoter]),
-    refounding: (group) => refounding(shards(), group, memberOf(host.id) as NewVoter, random),
+    founders: () => votersOnly([memberOf(host.id) as NewVoter]),
+    rebootstrap: (group) => rebootstrap(shards(), group, memberOf(host.id) as NewVoter, random),
     mayDeleteRoot: () => present(store.raft.stateMachineVersion$)! >= mapVersion,
     scheduler,
   })

@@ -55,7 +55,7 @@ describe('refusals', () => {
     )
     const happened = reported.filter((one) => typeof one !== 'string')
     expect(happened).toHaveLength(11)
-    expect(happened.at(-1)).toMatchObject({ mood: 'Bad', text: 'refused 4,561 more within 10 s: 4,561 of kind handshake' })
+    expect(happened.at(-1)).toMatchObject({ severity: 'Bad', text: 'refused 4,561 more within 10 s: 4,561 of kind handshake' })
     const view = happened.reduce(reduce, initialView({ title: '', hint: '', at: 0, servers: [] }))
     expect(view.notes).toHaveLength(11)
   })

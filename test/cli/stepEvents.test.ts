@@ -180,7 +180,7 @@ describe('of snapshots', () => {
 })
 
 describe('lines, without a terminal', () => {
-  const happened = (at: number, text: string): ViewEvent => ({ _tag: 'Happened', at, server: 'n1', mood: 'Plain', text })
+  const happened = (at: number, text: string): ViewEvent => ({ _tag: 'Happened', at, server: 'n1', severity: 'Plain', text })
 
   it('repeat an event only once a minute, unless something else has happened between', async () => {
     const linesAfter = [
@@ -207,7 +207,7 @@ describe('lines, without a terminal', () => {
   })
 
   it('are objects with --log json, and have a level', async () => {
-    const bad = { ...happened(0, 'a "word"\n'), mood: 'Bad' } as ViewEvent
+    const bad = { ...happened(0, 'a "word"\n'), severity: 'Bad' } as ViewEvent
     const printed = await lastValueFrom(lines(from([bad]), 'json'))
     expect(printed).toBe('{"time":"1970-01-01T00:00:00.000Z","level":"warn","server":"n1","message":"a \\"word\\"\\n"}\n')
   })

@@ -10,11 +10,11 @@ const servers = ['n1', 'n2', 'n3'].map((server, i) => ({ server, endpoint: `http
 const beginning = initialView({ title: 'three servers, data in ./data', hint: 'npx rxraft put greeting hello', at: 0, servers })
 
 const changed = (server: string, row: Partial<Row>): ViewEvent => ({ _tag: 'RowChanged', server, cells: row })
-const happened = (server: string, text: string, mood: 'Plain' | 'Good' | 'Bad' = 'Plain'): ViewEvent => ({
+const happened = (server: string, text: string, severity: 'Plain' | 'Good' | 'Bad' = 'Plain'): ViewEvent => ({
   _tag: 'Happened',
   at: 0,
   server,
-  mood,
+  severity,
   text,
 })
 const second = (at: number): ViewEvent => ({ _tag: 'Second', at })

@@ -22,7 +22,7 @@ it('a group of a sharded store outvotes its preferred leader, and does not hand 
   cluster.run(10_000)
   expect(leaders.values).toEqual([expect.not.stringMatching(wrong)])
   expect([0, 2].map((group) => cluster.server(wrong).server(group)!.isOutvoted())).toEqual([false, true])
-  expect(events!.values.flatMap(({ mood, text }) => (mood === 'Bad' ? [text] : []))).toEqual([
+  expect(events!.values.flatMap(({ severity, text }) => (severity === 'Bad' ? [text] : []))).toEqual([
     expect.stringContaining(`group 2: hash alarm: The keys of group 2 at ${wrong} differ`),
   ])
 })

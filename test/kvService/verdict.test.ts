@@ -29,8 +29,8 @@ describe('a client judges what came of a batch', () => {
     [{ _tag: 'Overloaded', limit: 'maxReads' }, again, { _tag: 'Busy' }],
     [notLeader, again, { _tag: 'DoesNotLead', leader: 'n2', why: replyMessage(notLeader) }],
     [indeterminate, { _tag: 'InDoubt' }, { _tag: 'DoesNotLead', leader: null, why: replyMessage(indeterminate) }],
-  ] as const)('by its replies: %j', (reply, verdict, standing) => {
-    expect(judge(2, answered(written, reply))).toMatchObject({ verdicts: [{ _tag: 'Ended' }, verdict], standing })
+  ] as const)('by its replies: %j', (reply, verdict, condition) => {
+    expect(judge(2, answered(written, reply))).toMatchObject({ verdicts: [{ _tag: 'Ended' }, verdict], condition })
   })
 
   const message = 'why'
@@ -46,16 +46,16 @@ describe('a client judges what came of a batch', () => {
       { _tag: 'Fails', why: message },
     ],
     [answered(), { _tag: 'InDoubt' }, { _tag: 'InDoubt' }, { _tag: 'Fails' }],
-  ] as const)('without replies: %j', (delivery, alone, together, standing) => {
-    expect(judge(1, delivery)).toMatchObject({ verdicts: [alone], standing })
-    expect(judge(2, delivery)).toMatchObject({ verdicts: [together, together], standing })
+  ] as const)('without replies: %j', (delivery, alone, together, condition) => {
+    expect(judge(1, delivery)).toMatchObject({ verdicts: [alone], condition })
+    expect(judge(2, delivery)).toMatchObject({ verdicts: [together, together], condition })
   })
 
   it('one refusal may be about another command of the batch, so each goes alone', () => {
-    expect(judge(1, denied)).toEqual({ verdicts: [{ _tag: 'Ended', outcome: denied }], standing: { _tag: 'Leads' } })
-    expect(judge(2, denied)).toEqual({ verdicts: [again, again], standing: { _tag: 'TakesLess' } })
+    expect(judge(1, denied)).toEqual({ verdicts: [{ _tag: 'Ended', outcome: denied }], condition: { _tag: 'Leads' } })
+    expect(judge(2, denied)).toEqual({ verdicts: [again, again], condition: { _tag: 'TakesLess' } })
     const tooLarge: Delivery = { _tag: 'TooLarge', message }
-    expect(judge(2, tooLarge)).toEqual({ verdicts: [again, again], standing: { _tag: 'TakesLess' } })
+    expect(judge(2, tooLarge)).toEqual({ verdicts: [again, again], condition: { _tag: 'TakesLess' } })
     expect(judge(1, tooLarge).verdicts).toMatchObject([{ _tag: 'Ended', outcome: { _tag: 'Refused', message } }])
   })
 })

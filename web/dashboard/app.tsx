@@ -27,12 +27,12 @@ export const App = () => {
 
   useEffect(() => {
     const leaving = new AbortController()
-    void follow(authorization, leaving.signal, (news) => {
-      setHeard(news)
-      if (news._tag !== 'Live') return
-      setDashboard(news.dashboard)
-      const shown = groupsIn(news.dashboard).filter(({ group }) => group === (groupOfPage ?? group))
-      setMoments((before) => remembered(before, news.dashboard.at, shown))
+    void follow(authorization, leaving.signal, (update) => {
+      setHeard(update)
+      if (update._tag !== 'Live') return
+      setDashboard(update.dashboard)
+      const shown = groupsIn(update.dashboard).filter(({ group }) => group === (groupOfPage ?? group))
+      setMoments((before) => remembered(before, update.dashboard.at, shown))
     })
     return () => leaving.abort()
   }, [authorization])

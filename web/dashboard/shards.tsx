@@ -1,4 +1,4 @@
-import { type GroupRole, standingOf } from '../../src/shards/standing.js'
+import { type GroupRole, groupRoleOf } from '../../src/shards/groupRole.js'
 import { count } from '../../streams/api/eventLog/format.js'
 import type { Dashboard, Group } from '../../streams/kv/dashboard/state.js'
 import type { Shards as ShardMap } from '../../streams/kv/json/shards.js'
@@ -74,4 +74,4 @@ const Shard = ({ dashboard, planned, group }: { readonly dashboard: Dashboard; r
 const replicaAt = (machine: string, planned: Planned, group: Group): GroupRole | 'down' | null =>
   group.members.some(({ id, figures }) => id === machine && figures === null)
     ? 'down'
-    : standingOf({ ...planned, leader: leaderIn(group)?.id ?? null }, machine)
+    : groupRoleOf({ ...planned, leader: leaderIn(group)?.id ?? null }, machine)

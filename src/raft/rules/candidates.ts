@@ -64,7 +64,7 @@ const countVote = (server: ServerDraft, vote: Member, at: number): Decisions => 
   if (role._tag !== 'Candidate' || role.hasVoteOf(vote.id)) return []
   const isFirst = isFirstElection(server)
   if (isFirst && vote.incarnation === null) return []
-  const standing = new Candidate(role.ownVote, [...role.votes, vote])
-  server.role = standing
-  return isElected(server, standing.votes) ? becomeLeader(server, isFirst ? standing.votes : null, at) : []
+  const candidate = new Candidate(role.ownVote, [...role.votes, vote])
+  server.role = candidate
+  return isElected(server, candidate.votes) ? becomeLeader(server, isFirst ? candidate.votes : null, at) : []
 }

@@ -149,7 +149,7 @@ export const receiveAppendEntriesReply = (leader: LeaderDraft, reply: AppendEntr
   // A leader that is no longer a member has stepped down (§6).
   if (!leads(leader)) return commits
   if (next.flow === 'Snapshot') return [...commits, ...answeredOtherwise(leader, reply.from, reply.re)]
-  // A heartbeat found that the follower's log has caught up by itself. Or it brought the news that an answer to the
+  // A heartbeat found that the follower's log has caught up by itself. Or it showed that an answer to the
   // last chunk would have brought.
   if (progress.flow === 'Snapshot') leader.role = leader.role.withoutSending(reply.from)
   const hasMore =

@@ -105,7 +105,7 @@ export class Progress {
     return this.probing(maxIndex(nextIndex, after(this.matchIndex))).with({ silentHeartbeats: 0, answered })
   }
 
-  /** The follower lacks entries that it had acknowledged. The same news again changes nothing. */
+  /** The follower lacks entries that it had acknowledged. The same report again changes nothing. */
   lost(request: Inflight): Progress {
     const answered = newest(this.answered, request)
     if (this.hasLost && this.answered === answered) return this

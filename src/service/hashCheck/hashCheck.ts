@@ -46,7 +46,7 @@ export interface HashCheck extends Pick<CheckHashes, 'voters'> {
 export const isSameReplica = (a: ReplicaName, b: ReplicaName): boolean =>
   a.id === b.id && (a.incarnation === null || b.incarnation === null || a.incarnation === b.incarnation)
 
-/** The next check. A replica keeps its standing until its hash says otherwise, or until it is replaced. */
+/** The next check. A replica keeps its status until its hash says otherwise, or until it is replaced. */
 export const beginCheck = (last: HashCheck | null, index: number, { voters, members }: CheckHashes): HashCheck => ({
   index,
   voters,

@@ -19,8 +19,8 @@ export const alarmEvents = (
       map((servers): Happened => {
         const happened = { _tag: 'Happened', at: now(), server } as const
         return servers === ''
-          ? { ...happened, mood: 'Good', text: 'every disk has room again: writes are taken' }
-          : { ...happened, mood: 'Bad', text: `the disk is nearly full at ${servers}: only deletes are taken until there is room` }
+          ? { ...happened, severity: 'Good', text: 'every disk has room again: writes are taken' }
+          : { ...happened, severity: 'Bad', text: `the disk is nearly full at ${servers}: only deletes are taken until there is room` }
       }),
     ),
     hashEvents(server, hashAlarm$, '', now),
@@ -28,7 +28,7 @@ export const alarmEvents = (
 
 /** The events of all replicas on a machine of a sharded store, each with its group, and the hash alarms of its map. */
 export const eventsOfGroups = (machine: ShardedServer, now: () => number, scheduler?: SchedulerLike): Observable<Happened> => {
-  const bad = (text: string): Happened => ({ _tag: 'Happened', at: now(), server: machine.id, mood: 'Bad', text })
+  const bad = (text: string): Happened => ({ _tag: 'Happened', at: now(), server: machine.id, severity: 'Bad', text })
   const eventsOf = (server: KvServer): Observable<Happened> =>
     merge(
       merge(happenings(server.raft, now, scheduler), alarmEvents(server, now)).pipe(takeUntil(server.raft.stopped$)),
@@ -47,7 +47,7 @@ const hashEvents = (server: string, alarm$: Observable<HashAlarm | null>, ofWhat
     map((alarm): Happened => {
       const happened = { _tag: 'Happened', at: now(), server } as const
       return alarm === null
-        ? { ...happened, mood: 'Good', text: `the hash alarm${ofWhat} has ended` }
-        : { ...happened, mood: 'Bad', text: `hash alarm${ofWhat}: ${alarm.message}` }
+        ? { ...happened, severity: 'Good', text: `the hash alarm${ofWhat} has ended` }
+        : { ...happened, severity: 'Bad', text: `hash alarm${ofWhat}: ${alarm.message}` }
     }),
   )

@@ -11,11 +11,11 @@ export const happenings = <C, R>(
   now: () => number,
   scheduler: SchedulerLike = defaultClock,
 ): Observable<Happened> => {
-  const happened = (mood: Happened['mood'], text: string): Happened => ({ _tag: 'Happened', at: now(), server, mood, text })
+  const happened = (severity: Happened['severity'], text: string): Happened => ({ _tag: 'Happened', at: now(), server, severity, text })
   return merge(
     state$.pipe(
       scan(afterStep, emptyEventLog),
-      mergeMap(({ events }) => (events.length === 0 ? EMPTY : events.map(({ mood, text }) => happened(mood, text)))),
+      mergeMap(({ events }) => (events.length === 0 ? EMPTY : events.map(({ severity, text }) => happened(severity, text)))),
     ),
     rejected$.pipe(
       refusals({ scheduler }),

@@ -9,7 +9,7 @@ import type { Severity } from '../../kv/dashboard/event.js'
 
 /** The events of a step, for a reader at the screen. */
 export interface StepEvent {
-  readonly mood: Severity
+  readonly severity: Severity
   readonly text: string
 }
 
@@ -54,18 +54,18 @@ const nothing: ReadonlyArray<StepEvent> = []
 
 const recovered = ({ currentTerm, log }: Server): StepEvent =>
   log.lastIndex === 0 && currentTerm === 0
-    ? { mood: 'Plain', text: 'starts with an empty log' }
-    : { mood: 'Plain', text: `starts in term ${currentTerm} with ${held(log)}` }
+    ? { severity: 'Plain', text: 'starts with an empty log' }
+    : { severity: 'Plain', text: `starts in term ${currentTerm} with ${held(log)}` }
 
 const compaction = (before: Server, { log, snapshots: { current } }: Server): StepEvent => ({
-  mood: 'Plain',
+  severity: 'Plain',
   text: `${before.snapshots.taking?.ref === current?.ref ? 'took' : 'was sent'} a snapshot up to ${count(log.base.index)}`,
 })
 
 const transfers = (before: Leader, now: Leader): ReadonlyArray<StepEvent> => {
   if (before.sendings === now.sendings) return nothing
   const begun = now.sendings.filter(({ to, snapshot }) => before.sending(to)?.snapshot.ref !== snapshot.ref)
-  return begun.map(({ to, base }) => ({ mood: 'Plain', text: `sends ${to} a snapshot up to ${count(base.index)}` }))
+  return begun.map(({ to, base }) => ({ severity: 'Plain', text: `sends ${to} a snapshot up to ${count(base.index)}` }))
 }
 
 /** The first leader of a cluster needs the votes of all. */
@@ -78,29 +78,31 @@ const question = ({ configuration }: Server['log'], incarnation: Server['incarna
 
 /** Why a leader has stepped down. */
 const abdication = (before: Server, after: Server): StepEvent => {
-  if (before.currentTerm !== after.currentTerm) return { mood: 'Bad', text: `leads no more: it saw term ${after.currentTerm}` }
+  if (before.currentTerm !== after.currentTerm) return { severity: 'Bad', text: `leads no more: it saw term ${after.currentTerm}` }
   return isVoter(after.log.configuration, after)
-    ? { mood: 'Bad', text: 'leads no more: no majority answers' }
-    : { mood: 'Plain', text: 'leads no more: it is no voter now' }
+    ? { severity: 'Bad', text: 'leads no more: no majority answers' }
+    : { severity: 'Plain', text: 'leads no more: it is no voter now' }
 }
 
 const elections = (before: Server, after: Server): ReadonlyArray<StepEvent> => {
   const { role, currentTerm, log, incarnation } = after
   switch (role._tag) {
     case 'PreCandidate':
-      return before.role._tag === 'PreCandidate' ? nothing : [{ mood: 'Plain', text: `hears no leader, and ${question(log, incarnation)}` }]
+      return before.role._tag === 'PreCandidate'
+        ? nothing
+        : [{ severity: 'Plain', text: `hears no leader, and ${question(log, incarnation)}` }]
     case 'Candidate':
       return before.currentTerm === currentTerm && before.role._tag === 'Candidate'
         ? nothing
-        : [{ mood: 'Plain', text: `stands for election in term ${currentTerm}` }]
+        : [{ severity: 'Plain', text: `stands for election in term ${currentTerm}` }]
     case 'Leader':
-      return [{ mood: 'Good', text: `won term ${currentTerm}, and leads with ${held(log)}` }]
+      return [{ severity: 'Good', text: `won term ${currentTerm}, and leads with ${held(log)}` }]
     case 'Follower':
       if (before.role._tag === 'Leader') return [abdication(before, after)]
       // Its role changes also when it asks the leader about a read.
       return role.leader === null || (before.currentTerm === currentTerm && leaderOf(before) === role.leader)
         ? nothing
-        : [{ mood: 'Plain', text: `follows ${role.leader} in term ${currentTerm}` }]
+        : [{ severity: 'Plain', text: `follows ${role.leader} in term ${currentTerm}` }]
   }
 }
 
@@ -130,14 +132,14 @@ const paceOf = (pace: Pace, { silentHeartbeats, flow, matchIndex }: Progress, la
 const changed = (was: Pace, now: Pace, { id, matchIndex }: Progress, lastIndex: number): StepEvent => {
   switch (now._tag) {
     case 'Silent':
-      return { mood: 'Bad', text: `${id} does not answer` }
+      return { severity: 'Bad', text: `${id} does not answer` }
     case 'Behind':
       return {
-        mood: was._tag === 'Silent' ? 'Plain' : 'Bad',
+        severity: was._tag === 'Silent' ? 'Plain' : 'Bad',
         text: `${id} ${was._tag === 'Silent' ? 'answers again,' : 'fell behind:'} ${entries(lastIndex - matchIndex)} to go`,
       }
     case 'Level':
-      return { mood: 'Good', text: was._tag === 'Silent' ? `${id} answers again and has all entries` : `${id} has caught up` }
+      return { severity: 'Good', text: was._tag === 'Silent' ? `${id} answers again and has all entries` : `${id} has caught up` }
   }
 }
 

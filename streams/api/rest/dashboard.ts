@@ -124,8 +124,8 @@ export const onPage =
     reply(context, res, dashboard === null ? noSuchPath : pageAnswer(file, req))
 
 /**
- * Sends the news at each call, unless the client has not read the last ones. So a slow client gets later what it missed
- * in one piece, or the whole state. A client that reads nothing is disconnected after `watchStallMs`.
+ * Sends the updates at each call, unless the client has not read the last ones. So a slow client gets later what it
+ * missed in one piece, or the whole state. A client that reads nothing is disconnected after `watchStallMs`.
  */
 const senderFor = ({ options }: HttpContext, { headers }: IncomingMessage, res: ServerResponse, feed: Feed<Dashboard>): (() => void) => {
   const lastSeen = headers['last-event-id']
@@ -137,19 +137,19 @@ const senderFor = ({ options }: HttpContext, { headers }: IncomingMessage, res: 
     isFull = false
   })
   return () => {
-    const news = isFull ? null : feed.since(seen)
-    if (news === null) return
-    seen = news.id
+    const update = isFull ? null : feed.since(seen)
+    if (update === null) return
+    seen = update.id
     if (!res.headersSent) res.writeHead(200, eventHeaders)
-    isFull = !res.write(eventOf(news))
+    isFull = !res.write(eventOf(update))
     if (isFull) client.begin()
   }
 }
 
-const eventOf = (news: FeedEvent<Dashboard>): string =>
-  news._tag === 'State'
-    ? `event: state\nid: ${news.id}\ndata: ${JSON.stringify(news.state)}\n\n`
-    : `event: patches\nid: ${news.id}\ndata: ${JSON.stringify(news.patches)}\n\n`
+const eventOf = (update: FeedEvent<Dashboard>): string =>
+  update._tag === 'State'
+    ? `event: state\nid: ${update.id}\ndata: ${JSON.stringify(update.state)}\n\n`
+    : `event: patches\nid: ${update.id}\ndata: ${JSON.stringify(update.patches)}\n\n`
 
 const tooMany: HttpAnswer = problem(
   429,

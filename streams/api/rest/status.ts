@@ -65,7 +65,7 @@ export const statusOf = ({ context }: Pick<Asked, 'context'>): Observable<HttpAn
 
 const groupsOf = (machine: ShardedServer) => {
   const servers = [...present(machine.servers$)!.values()].sort((a, b) => a.group - b.group)
-  const standingOf = (group: number, raft: Pick<Raft, 'state$' | 'leader$'>) => ({
+  const raftStatusOf = (group: number, raft: Pick<Raft, 'state$' | 'leader$'>) => ({
     group,
     term: present(raft.state$)?.currentTerm ?? 0,
     leader: present(raft.leader$),
@@ -74,9 +74,9 @@ const groupsOf = (machine: ShardedServer) => {
     const failure = failureOf(server)
     if (failure !== null) return { group: server.group, term: 0, leader: null, revision: 0, keys: 0, failure }
     const { revision, keys } = server.store()
-    return { ...standingOf(server.group, server.raft), revision, keys: keys.size }
+    return { ...raftStatusOf(server.group, server.raft), revision, keys: keys.size }
   })
-  const ofMap: ReplicaStatus = { ...standingOf(mapGroup, machine.raft), revision: 0, keys: 0 }
+  const ofMap: ReplicaStatus = { ...raftStatusOf(mapGroup, machine.raft), revision: 0, keys: 0 }
   return { alarms: alarmsOf(servers), shards: shardsOf(present(machine.map$)!), replicas: [ofMap, ...replicas] }
 }
 

@@ -233,12 +233,12 @@ export class Operations {
   private onDelivery(to: string, batch: ReadonlyArray<Operation>, delivery: Delivery): void {
     this.batches--
     for (const operation of batch) operation.isAway = false
-    const { verdicts, standing } = judge(batch.length, delivery)
+    const { verdicts, condition } = judge(batch.length, delivery)
     batch.forEach((operation, i) => this.conclude(operation, verdicts[i]!))
     if (verdicts.some(({ _tag }) => _tag === 'HistoryEnded')) this.leaveHistory()
-    if ('why' in standing) this.lastFailure = standing.why
-    if (standing._tag === 'TakesLess') this.queue.halve(batch.length)
-    else this.pause(this.choice.report(to, standing))
+    if ('why' in condition) this.lastFailure = condition.why
+    if (condition._tag === 'TakesLess') this.queue.halve(batch.length)
+    else this.pause(this.choice.report(to, condition))
     this.schedule()
   }
 

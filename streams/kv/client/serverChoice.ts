@@ -38,10 +38,10 @@ export class ServerChoice {
     return this.target$.value
   }
 
-  report(by: string, standing: Exclude<ServerCondition, { readonly _tag: 'TakesLess' }>): number {
-    if (standing._tag === 'Leads') return this.answered()
-    if (standing._tag === 'Fails') this.failed.add(by)
-    return standing._tag === 'Busy' ? this.backoffMs(growthWhileBusy) : this.leave(by, standing.leader)
+  report(by: string, condition: Exclude<ServerCondition, { readonly _tag: 'TakesLess' }>): number {
+    if (condition._tag === 'Leads') return this.answered()
+    if (condition._tag === 'Fails') this.failed.add(by)
+    return condition._tag === 'Busy' ? this.backoffMs(growthWhileBusy) : this.leave(by, condition.leader)
   }
 
   answered(): number {

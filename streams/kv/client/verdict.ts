@@ -29,7 +29,7 @@ export type ServerCondition =
 
 export interface Judged {
   readonly verdicts: ReadonlyArray<Verdict>
-  readonly standing: ServerCondition
+  readonly condition: ServerCondition
 }
 
 const again: Verdict = { _tag: 'Again' }
@@ -42,21 +42,24 @@ export const judge = (count: number, delivery: Delivery): Judged => {
       if (delivery.replies.length === count) return judgeReplies(delivery.replies)
       return judge(count, { _tag: 'Lost', message: `the server answered ${delivery.replies.length} of ${count} requests` })
     case 'Misdirected':
-      return { verdicts: all(again), standing: { ...delivery, _tag: 'DoesNotLead', why: replyMessage({ ...delivery, _tag: 'NotLeader' }) } }
+      return {
+        verdicts: all(again),
+        condition: { ...delivery, _tag: 'DoesNotLead', why: replyMessage({ ...delivery, _tag: 'NotLeader' }) },
+      }
     case 'Busy':
-      return { verdicts: all(again), standing: { _tag: 'Busy', why: delivery.message } }
+      return { verdicts: all(again), condition: { _tag: 'Busy', why: delivery.message } }
     case 'Denied':
       // A server refuses a whole batch because of one command. The others may be allowed.
       return {
         verdicts: all(count > 1 ? again : { _tag: 'Ended', outcome: delivery }),
-        standing: count > 1 ? { _tag: 'TakesLess' } : leads,
+        condition: count > 1 ? { _tag: 'TakesLess' } : leads,
       }
     case 'NeverSent':
-      return { verdicts: all(again), standing: { _tag: 'Fails', why: delivery.message } }
+      return { verdicts: all(again), condition: { _tag: 'Fails', why: delivery.message } }
     case 'Lost':
-      return { verdicts: all({ _tag: 'InDoubt', why: delivery.message }), standing: { _tag: 'Fails', why: delivery.message } }
+      return { verdicts: all({ _tag: 'InDoubt', why: delivery.message }), condition: { _tag: 'Fails', why: delivery.message } }
     case 'TooLarge':
-      return { verdicts: all(count > 1 ? again : tooLarge(delivery.message)), standing: { _tag: 'TakesLess' } }
+      return { verdicts: all(count > 1 ? again : tooLarge(delivery.message)), condition: { _tag: 'TakesLess' } }
   }
 }
 
@@ -68,7 +71,7 @@ const tooLarge = (message: string): Verdict => ({
 
 const judgeReplies = (replies: ReadonlyArray<KvReply>): Judged => ({
   verdicts: replies.map(verdictOf),
-  standing: replies.map(standingOf).find(({ _tag }) => _tag !== 'Leads') ?? leads,
+  condition: replies.map(conditionOf).find(({ _tag }) => _tag !== 'Leads') ?? leads,
 })
 
 const verdictOf = (reply: KvReply): Verdict => {
@@ -84,7 +87,7 @@ const verdictOf = (reply: KvReply): Verdict => {
 
 const leads: ServerCondition = { _tag: 'Leads' }
 
-const standingOf = (reply: KvReply): ServerCondition => {
+const conditionOf = (reply: KvReply): ServerCondition => {
   switch (reply._tag) {
     case 'NotLeader':
       return { _tag: 'DoesNotLead', leader: reply.leader, why: replyMessage(reply) }

@@ -33,7 +33,7 @@ export class Feed<State extends object> {
     this.last++
   }
 
-  /** The news for a reader who has seen `id`, or nothing. Null if there are none. */
+  /** The updates for a reader who has seen `id`, or nothing. Null if there are none. */
   since(id: string | null): FeedEvent<State> | null {
     const now = `${this.name}-${this.last}`
     if (id === now) return null

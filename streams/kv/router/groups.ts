@@ -49,8 +49,8 @@ export class KnownParts {
 
   learn(parts: ReadonlyArray<Part>): void {
     const known = new Set(this.all.map(({ group }) => group))
-    const news = parts.filter(({ group }) => group !== rootGroup && !known.has(group))
-    if (news.length > 0) this.all = [...this.all, ...news].sort((a, b) => b.prefix.length - a.prefix.length)
+    const added = parts.filter(({ group }) => group !== rootGroup && !known.has(group))
+    if (added.length > 0) this.all = [...this.all, ...added].sort((a, b) => b.prefix.length - a.prefix.length)
   }
 
   /** The group to ask after `asked` has given this result; null if the result is final. */

@@ -58,7 +58,7 @@ export const flush = ({ scheduler, commitNoticeMs = 0 }: FlushOptions): Sink =>
       }),
   )
 
-/** True if a leader has more to send than the news of a commit. */
+/** True if a leader has more to send than a new commit index. */
 const hasToSend = ({ role, log }: Server): boolean =>
   role._tag === 'Leader' &&
   role.followers.some(({ flow, inflight, nextIndex }) => (flow === 'Probe' ? inflight.length === 0 : nextIndex <= log.lastIndex))

@@ -7,7 +7,7 @@ import { type Sink, sinkOf } from '../loop/sink.js'
 import { Following } from '../../base/rx/following.js'
 import { LeadershipTransfer, type TransferEvent } from './leadershipTransfer.js'
 
-/** How long a former leader waits for news of the new leader. */
+/** How long a former leader waits to hear of the new leader. */
 export interface TransfersOptions {
   readonly scheduler: SchedulerLike
   /** After this time the outcome is `Indeterminate`. */
@@ -45,14 +45,14 @@ export const transfers = (options: TransfersOptions): TransfersSink => {
 interface InFlight {
   readonly to: NodeId
   readonly transfer: LeadershipTransfer
-  /** Set when this server no longer leads. It bounds the wait for news of a leader. */
+  /** Set when this server no longer leads. It bounds the wait to hear of a leader. */
   patience: Subscription | null
 }
 
 class Operators {
   private requests = 0
   private readonly asked = new Map<RequestId, LeadershipTransfer>()
-  /** The transfer in progress, and those of earlier terms that wait for news of a leader. */
+  /** The transfer in progress, and those of earlier terms that wait to hear of a leader. */
   private readonly inFlight = new Map<RequestId, InFlight>()
   private state$: Observable<Server> = EMPTY
   private readonly states = new Following<Server>((now) => this.onState(now))

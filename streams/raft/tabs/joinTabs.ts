@@ -45,7 +45,7 @@ const raftOf = (server: TabServer): TabRaft => ('raft' in server ? server.raft :
  * Starts a server in this tab, and makes it a member of the cluster of all tabs that say the same `site`. They need no
  * server elsewhere. Emits the server once it has started. Unsubscribing closes it.
  *
- *  - The first tab founds the cluster. Each later one joins as a learner, and votes once it has the log.
+ *  - The first tab bootstraps the cluster. Each later one joins as a learner, and votes once it has the log.
  *  - A leader in a hidden tab hands over to one that the user can see. A tab that is closed is removed.
  *  - The log is in IndexedDB, so it is there when all tabs were closed. If the open tabs are no majority, one of them
  *    runs the servers of closed tabs too, until these are removed. So `make` may be called more than once.
@@ -119,7 +119,7 @@ export const joinSite = <S extends TabServer>(site: Site, make: (tab: TabOptions
 /** A page that is loaded again is best the same server as before. */
 const byPreference = (last: string | null): ReadonlyArray<string> => [...names].sort((a, b) => Number(b === last) - Number(a === last))
 
-/** A server that was never a member knows only who founded the cluster. */
+/** A server that was never a member knows only who bootstrapped the cluster. */
 const votersOf = (configuration: Configuration): ReadonlyArray<string> => {
   const voters = new Set<string>(voterSets(configuration).flat())
   return voters.size === 0 ? [founder] : [...voters]

@@ -12,7 +12,7 @@ import { clockWith } from '../../base/time/clock.js'
 /** The names of the servers. So many tabs can be open, and the next one waits until one is closed. */
 export const names: ReadonlyArray<string> = ['n1', 'n2', 'n3', 'n4', 'n5', 'n6', 'n7', 'n8', 'n9']
 
-/** The server that founds the cluster. All others join it. */
+/** The server that bootstraps the cluster. All others join it. */
 export const founder = names[0]!
 
 /** The resources that the tabs of a site share, as one tab sees them. */

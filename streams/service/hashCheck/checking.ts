@@ -104,12 +104,12 @@ export const checking = <S extends HashChecked>(options: CheckingOptions<S>): Ob
     return hashCheck?.replicas.find((one) => isSameReplica(one, self))
   }
   const report = (index: number, hashed: number | null): Observable<unknown> => {
-    const isNews = (): boolean => {
+    const isUnreported = (): boolean => {
       const own = ownIn(store$.value)
       return own !== undefined && (!own.hasReported || (hashed !== null && hashed !== own.hash))
     }
-    return defer(() => (isNews() ? raft.propose(encode({ _tag: 'ReportHash', index, server: raft.id, hash: hashed })) : EMPTY)).pipe(
-      repeatWhile(isNews, retryMs, scheduler),
+    return defer(() => (isUnreported() ? raft.propose(encode({ _tag: 'ReportHash', index, server: raft.id, hash: hashed })) : EMPTY)).pipe(
+      repeatWhile(isUnreported, retryMs, scheduler),
       filter(({ _tag }) => _tag === 'Applied'),
       take(1),
     )

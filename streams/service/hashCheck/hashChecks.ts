@@ -71,11 +71,11 @@ export const hashChecks = <S extends HashChecked>(options: HashChecksOptions<S>)
     return alarmOf(check(), [self(), ...others], advice)
   }
   const alarm$ = new BehaviorSubject<HashAlarm | null>(null)
-  const isNews = (): boolean => alarm()?.message !== alarm$.value?.message
+  const hasChanged = (): boolean => alarm()?.message !== alarm$.value?.message
   const announcing$ = change$.pipe(
-    filter(isNews),
+    filter(hasChanged),
     auditTime(settleMs, scheduler),
-    filter(isNews),
+    filter(hasChanged),
     map(alarm),
     tap((found) => {
       if (found !== null && !alarm$.observed) warn(found.message)
@@ -94,7 +94,7 @@ export const hashChecks = <S extends HashChecked>(options: HashChecksOptions<S>)
     alarm,
     alarm$: new IterableObservable(alarm$.pipe(takeUntil(raft.stopped$))),
     isStopped$,
-    // A server that has not read its own snapshot yet does not know its standing.
+    // A server that has not read its own snapshot yet does not know its status.
     withholds: () => isStopped$.value || (stopIfOutvoted && store$.value.appliedIndex === 0),
     run$: merge(announcing$, keeping$, handingOver$, checking(options)).pipe(ignoreElements()),
   }

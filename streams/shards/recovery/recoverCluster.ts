@@ -25,7 +25,7 @@ import { randomHex } from '../../raft/storage/disk/randomHex.js'
 import { termOfNewHistory } from '../../raft/storage/recoveredTerm.js'
 import { kindIn, type LogKind } from './logKind.js'
 import { historyName, newHistory } from './newHistory.js'
-import { knownToMap } from './refounding.js'
+import { knownToMap } from './rebootstrap.js'
 import { type Usable, usableGroups } from './usableGroups.js'
 
 /** The source of a recovered cluster, and what is to be different. */

@@ -22,8 +22,8 @@ export const observed = (history: ClusterHistory, sites: ReadonlyArray<Site>): C
     for (let index = commitIndex; index > log.base.index && !committed.has(index); index = after(index, -1))
       committed.set(index, { entry: log.at(index)!, inTerm: currentTerm })
   }
-  const isNews = leaders.size > history.leaders.size || committed.size > history.committed.size
-  return isNews ? { leaders, committed } : history
+  const isNew = leaders.size > history.leaders.size || committed.size > history.committed.size
+  return isNew ? { leaders, committed } : history
 }
 
 /** The same text for equal histories, and different texts for different ones. */

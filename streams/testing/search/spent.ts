@@ -55,8 +55,8 @@ export const isSpent = (m: Message, receiver: Site, sender: Site, outlook: Outlo
     case 'AppendEntriesReply': {
       if (m.term > sure.currentTerm) return false
       if (role._tag !== 'Leader' || currentTerm !== m.term) return true
-      const isNews = m.success && m.matchIndex > (role.follower(m.from)?.matchIndex ?? 0)
-      return m.re === 0 && !isNews && !outlook.silenceMatters
+      const isNew = m.success && m.matchIndex > (role.follower(m.from)?.matchIndex ?? 0)
+      return m.re === 0 && !isNew && !outlook.silenceMatters
     }
     case 'PreVote':
       return knowsLastTerm

@@ -36,14 +36,14 @@ export class Offers {
   /** Says what is wrong after everything was applied, or null. */
   scan(committed: Window<Committed>): BrokenProperty | null {
     if (this.open > 0) return { name: 'the story of every proposal ends', message: `${this.open} have not ended, and all is applied` }
-    const standing = new Map<string, number>()
+    const timesOffered = new Map<string, number>()
     for (let index = committed.lowest; index <= committed.last; index++) {
       const entry = committed.at(index)?.entry
       if (entry?.kind !== 'command') continue
       const key = entry.command.join()
-      const times = (standing.get(key) ?? 0) + 1
+      const times = (timesOffered.get(key) ?? 0) + 1
       const offered = this.mayStand.get(key) ?? 0
-      standing.set(key, times)
+      timesOffered.set(key, times)
       if (times > offered)
         return {
           name: 'a refused command was not appended (§8)',

@@ -31,10 +31,10 @@ const disarmMs = 5_000
  * servers whose alarms have ended. `memberId`: 0 means all servers.
  */
 const disarmed = ({ server, scheduler }: EtcdContext, memberId: bigint): Observable<ReadonlyArray<string>> => {
-  const standing = ({ alarms }: Pick<KvStore, 'alarms'>) => alarms.filter((id) => memberId === 0n || idOf(id) === memberId)
-  const before = standing(server.store())
+  const raised = ({ alarms }: Pick<KvStore, 'alarms'>) => alarms.filter((id) => memberId === 0n || idOf(id) === memberId)
+  const before = raised(server.store())
   return server.store$.pipe(
-    first((store) => standing(store).length === 0, null),
+    first((store) => raised(store).length === 0, null),
     timeout({ first: disarmMs, scheduler, with: () => throwError(() => failure('NoSpace')) }),
     map(() => before),
   )

@@ -46,8 +46,8 @@ export interface Link {
 }
 
 /**
- * A message on its way over `link`. Without a message it is news for the sender: the other process has `ended`, or is
- * `Unreachable`.
+ * A message on its way over `link`. Without a message it is a notice for the sender: the other process has `ended`, or
+ * is `Unreachable`.
  */
 export interface Parcel {
   readonly link: Link

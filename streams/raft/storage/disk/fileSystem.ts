@@ -21,7 +21,7 @@ export interface FileSystem {
   fsync(fd: number, done: Done): void
   /**
    * A flag for `open`: a write to that file then returns when it is durable, as after `fdatasync`. So a write needs one
-   * visit to the thread pool, not two. 0 if the system has no such flag, or none that reaches the disk.
+   * trip to the thread pool, not two. 0 if the system has no such flag, or none that reaches the disk.
    */
   readonly O_DSYNC: number
   rename(from: string, to: string, done: Done): void

@@ -10,14 +10,14 @@ import { copyInto } from '../../raft/storage/copyInto.js'
 import type { Fill } from '../../raft/storage/hostStorage.js'
 import { usersFor } from '../users.js'
 
-/** How a machine founds a group again, while all other groups run. */
-export interface Refounding {
+/** How a machine bootstraps a group again, while all other groups run. */
+export interface Rebootstrap {
   readonly configuration: Configuration
   readonly fill: Fill
 }
 
 /** The replica keeps its whole log, and is the only member. */
-export const refounding = (shards: ShardMap, group: number, founder: NewVoter, random: () => number): Refounding => {
+export const rebootstrap = (shards: ShardMap, group: number, founder: NewVoter, random: () => number): Rebootstrap => {
   const { keys, prefix, refounded } = groupIn(shards, group)!
   const configuration = votersOnly([founder])
   // The log may have lost entries. So the revisions and sessions that clients know get no second meaning.

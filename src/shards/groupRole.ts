@@ -1,4 +1,4 @@
-/** The fields of a group that `standingOf` reads. */
+/** The fields of a group that `groupRoleOf` reads. */
 interface Placement {
   readonly wanted: ReadonlyArray<string>
   readonly leader: string | null
@@ -9,7 +9,7 @@ interface Placement {
 export type GroupRole = 'leads' | 'follows' | 'receives' | 'wanted' | 'leaves'
 
 /** The role of a machine in a group; null if it has none. */
-export const standingOf = ({ wanted, leader, replicas }: Placement, machine: string): GroupRole | null => {
+export const groupRoleOf = ({ wanted, leader, replicas }: Placement, machine: string): GroupRole | null => {
   const stage = replicas[machine]
   if (stage === undefined) return wanted.includes(machine) ? 'wanted' : null
   if (stage !== 'Member') return 'receives'

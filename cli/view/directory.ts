@@ -10,7 +10,7 @@ export const votersIn = ({ configuration }: Holdings): ReadonlyArray<string> => 
 }
 
 /** A data directory in one sentence. */
-export const holdingsText = (directory: string, holdings: Holdings): string => {
+export const directoryText = (directory: string, holdings: Holdings): string => {
   const { id, clusterId, lastIndex, lastTerm, bytes } = holdings
   const voters = votersIn(holdings)
   const of = voters.length === 0 ? '' : `, whose voters are ${listed(voters)}`
@@ -24,7 +24,7 @@ export const groupText = (holdings: Holdings): string => {
 }
 
 /** The same for `--json`. */
-export const holdingsDetails = (holdings: Holdings): Details => {
+export const directoryDetails = (holdings: Holdings): Details => {
   const { id, clusterId, incarnation, lastIndex, lastTerm, commitIndex, bytes } = holdings
   return { id, cluster: clusterId, incarnation, voters: votersIn(holdings), lastIndex, lastTerm, commitIndex, bytes }
 }
