@@ -179,14 +179,15 @@ const clientPorts = (
   const { server, groups } = service
   const users = setup.users === undefined ? null : userFile(setup.users, onTrouble).pipe(shareReplay({ bufferSize: 1, refCount: true }))
   const tls = clientTls === null ? null : credentialFiles(clientTls, { onTrouble })
-  const forClients = { users, host, hostNames, onTrouble, tls, peers: urlsOf(setup) }
-  const forHttp = { server, groups, steps: recordingOf(setup).directory, port: self.httpPort, corsOrigins, dashboard }
   const health = (): ReplicaHealth | null => autopilot && healthOf(autopilot, server.raft)
-  const forProbes = { failureTolerance: () => health()?.failureTolerance ?? null, whyNotReady: () => health()?.reason ?? null }
+  const whyNotReady = (): string | null => health()?.reason ?? null
+  const forClients = { whyNotReady, users, host, hostNames, onTrouble, tls, peers: urlsOf(setup) }
+  const forHttp = { server, groups, steps: recordingOf(setup).directory, port: self.httpPort, corsOrigins, dashboard }
+  const failureTolerance = (): number | null => health()?.failureTolerance ?? null
   const http$ = readIdentity(setup.directory).pipe(
     map(({ clusterId }) => clusterId),
     catchError(() => of(setup.cluster)), // An autopilot may not have made its directory yet.
-    mergeMap((cluster) => kvHttp({ ...forClients, ...forHttp, ...forProbes, cluster })),
+    mergeMap((cluster) => kvHttp({ ...forClients, ...forHttp, failureTolerance, cluster })),
   )
   return combineLatest([http$, etcd === undefined ? of(null) : servingEtcd(etcd, service, forClients, onTrouble)]).pipe(
     map(([http, grpc]) => ({ url: http.url, close: () => merge(http.close(), grpc?.close() ?? EMPTY) })),

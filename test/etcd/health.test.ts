@@ -1,10 +1,12 @@
 import { expect, it } from '@jest/globals'
-import { firstValueFrom, of } from 'rxjs'
+import { firstValueFrom, NEVER, of } from 'rxjs'
 import { votersOnly } from '../../src/raft/state/configuration.js'
 import type { EtcdContext } from '../../streams/api/etcd/context.js'
 import { healthAt } from '../../streams/api/etcd/health.js'
+import { serverHealth } from '../../streams/api/health.js'
 
 interface Asked {
+  readonly reason?: string
   readonly leader?: string | null
   readonly alarms?: ReadonlyArray<string>
   /** False: no majority answers. */
@@ -15,14 +17,20 @@ interface Asked {
 
 const askedAt = async (
   path: string,
-  { leader = 'n1', alarms = [], isListed = true, learner = false, isOutvoted = false }: Asked,
+  { leader = 'n1', alarms = [], isListed = true, learner = false, isOutvoted = false, reason }: Asked,
 ): Promise<string> => {
   const gateway = { leader: () => leader, members: () => of({ _tag: isListed ? 'Listed' : 'NoAnswer' }) }
   const voters = votersOnly(['n1', 'n2'] as never)
   const configuration = learner ? { ...voters, voters: voters.voters.slice(1), learners: voters.voters.slice(0, 1) } : voters
-  const server = { id: 'n1', store: () => ({ alarms }), isOutvoted: () => isOutvoted, raft: { configuration$: of(configuration) } }
+  const server = {
+    id: 'n1',
+    store: () => ({ alarms }),
+    isOutvoted: () => isOutvoted,
+    raft: { configuration$: of(configuration), stopped$: NEVER },
+  }
+  const health = () => serverHealth({ server: server as never, whyNotReady: () => reason ?? null }, gateway)
   const [root = '', query] = path.split('?')
-  const health$ = healthAt({ server, gateway, timeoutMs: 1 } as unknown as EtcdContext, root, new URLSearchParams(query))
+  const health$ = healthAt({ health, gateway, timeoutMs: 1 } as unknown as EtcdContext, root, new URLSearchParams(query))
   if (health$ === null) return 'nothing'
   const { isWell, text } = await firstValueFrom(health$)
   return `${isWell ? 200 : 503} ${text}`
@@ -55,6 +63,7 @@ it.each<readonly [string, Asked, string]>([
   ['/readyz', { learner: true }, `503 ${damage}${local}${leader}[-]non_learner failed: not supported for learner\n\n`],
   ['/readyz/linearizable_read', { leader: null }, '503 [-]linearizable_read failed: etcdserver: no leader\n\n'],
   ['/readyz/linearizable_read', { isListed: false }, '503 [-]linearizable_read failed: etcdserver: request timed out\n\n'],
+  ['/readyz/linearizable_read', { reason: 'n1 is behind.' }, '503 [-]linearizable_read failed: n1 is behind.\n\n'],
   ['/readyz/nothing', {}, 'nothing'],
   ['/constructor', {}, 'nothing'],
 ])('%s with %j answers %j, as etcd', async (path, asked, answer) => {

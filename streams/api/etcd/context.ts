@@ -4,14 +4,13 @@ import type { RequestUser } from '../../../src/kv/auth/commands.js'
 import { anonymous, isQuery, type KvCommand, type KvRequest } from '../../../src/kv/command.js'
 import { isAnswer, type KvAnswer, type KvRefusal, type KvResult, refusalMessage } from '../../../src/kv/result.js'
 import { versionOf } from '../../../src/kv/versions.js'
-import { isVoter, membersOf, noMembers } from '../../../src/raft/state/configuration.js'
 import { type Access, type Right, rightsFor } from '../../kv/auth/access.js'
 import type { Gateway } from '../../kv/gateway/gateway.js'
 import type { GatewayOutcome } from '../../kv/gateway/outcome.js'
 import type { StoreUsers } from '../../kv/auth/storeUsers.js'
 import type { KvServer } from '../../kv/server/kvServer.js'
-import { present } from '../../base/rx/present.js'
 import type { ReadOptions } from '../../raft/sinks/reads.js'
+import type { ServerHealth } from '../health.js'
 import type { ClientUrls } from './clientUrls.js'
 import type { Call } from './grpc.js'
 import type { ChangeMembers } from './memberChanges.js'
@@ -23,6 +22,7 @@ import { refusalOfRights, tokenIn, userOf } from './users.js'
 export interface EtcdContext {
   readonly server: KvServer
   readonly gateway: Gateway
+  readonly health: () => ServerHealth
   /** The users in the store. */
   readonly users: StoreUsers
   /** The operator's users. They count until users are enabled in the store. */
@@ -43,12 +43,6 @@ export interface EtcdContext {
  * members with one number are as good as impossible, and `Members` would find them.
  */
 export const idOf = (name: string): bigint => createHash('sha256').update(name).digest().readBigUInt64BE()
-
-/** True if this server gets the log, and does not vote. */
-export const isLearner = ({ server }: Pick<EtcdContext, 'server'>): boolean => {
-  const configuration = present(server.raft.configuration$) ?? noMembers
-  return membersOf(configuration).some((member) => member.id === server.id && !isVoter(configuration, member))
-}
 
 /** In front of every response. `revision` is that of the store when the request was applied. */
 export const headerAt = ({ server, term, ids }: EtcdContext, revision: number = server.store().revision): Header => {

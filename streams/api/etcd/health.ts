@@ -1,17 +1,17 @@
 import { forkJoin, map, type Observable, of } from 'rxjs'
-import { type EtcdContext, isLearner } from './context.js'
+import type { EtcdContext } from './context.js'
 import { failure } from './status.js'
 
 /** The answer to a health check. */
-export interface Health {
+export interface ProbeAnswer {
   readonly isWell: boolean
   readonly text: string
 }
 
 /** The answer to `/health`, `/livez`, `/readyz`, or a check such as `/readyz/linearizable_read`; null elsewhere. */
-export const healthAt = (context: EtcdContext, path: string, query: URLSearchParams): Observable<Health> | null => {
+export const healthAt = (context: EtcdContext, path: string, query: URLSearchParams): Observable<ProbeAnswer> | null => {
   if (path === '/health')
-    return ailmentOf(context, query).pipe(
+    return problemOf(context, query).pipe(
       map((reason) => ({ isWell: reason === '', text: JSON.stringify({ health: String(reason === ''), reason }) })),
     )
   const [, probe = '', single] = /^(\/[^/]+)(?:\/([^/]+))?$/u.exec(path) ?? []
@@ -20,12 +20,13 @@ export const healthAt = (context: EtcdContext, path: string, query: URLSearchPar
 }
 
 /** Why this server cannot serve, in the words of etcd; an empty text if it can. */
-const ailmentOf = (context: EtcdContext, query: URLSearchParams): Observable<string> => {
+const problemOf = (context: EtcdContext, query: URLSearchParams): Observable<string> => {
+  const { isOutvoted, alarms, leader } = context.health()
   const isLocal = query.get('serializable') === 'true'
-  if (context.server.isOutvoted() && !query.getAll('exclude').includes('CORRUPT')) return of('ALARM CORRUPT')
-  if (context.server.store().alarms.length > 0 && !query.getAll('exclude').includes('NOSPACE')) return of('ALARM NOSPACE')
-  if (!isLocal && context.gateway.leader() === null) return of('RAFT NO LEADER')
-  return isLocal ? of('') : reading(context).pipe(map((ailment) => (ailment === '' ? '' : `RANGE ERROR:${ailment}`)))
+  if (isOutvoted && !query.getAll('exclude').includes('CORRUPT')) return of('ALARM CORRUPT')
+  if (alarms.length > 0 && !query.getAll('exclude').includes('NOSPACE')) return of('ALARM NOSPACE')
+  if (!isLocal && leader === null) return of('RAFT NO LEADER')
+  return isLocal ? of('') : reading(context).pipe(map((problem) => (problem === '' ? '' : `RANGE ERROR:${problem}`)))
 }
 
 /** Asks the leader and a majority, and needs no user. */
@@ -36,10 +37,14 @@ const reading = ({ gateway, timeoutMs }: EtcdContext): Observable<string> =>
 type Check = (context: EtcdContext) => Observable<string>
 
 const checks = {
-  data_corruption: ({ server }) => of(server.isOutvoted() ? 'alarm activated: CORRUPT' : ''),
+  data_corruption: ({ health }) => of(health().isOutvoted ? 'alarm activated: CORRUPT' : ''),
   serializable_read: () => of(''),
-  linearizable_read: (context) => (context.gateway.leader() === null ? of(failure('NoLeader').message) : reading(context)),
-  non_learner: (context) => of(isLearner(context) ? 'not supported for learner' : ''),
+  linearizable_read: (context) => {
+    const { leader, reason } = context.health()
+    if (leader === null) return of(failure('NoLeader').message)
+    return reason === null ? reading(context) : of(reason)
+  },
+  non_learner: ({ health }) => of(health().isLearner ? 'not supported for learner' : ''),
 } as const satisfies Readonly<Record<string, Check>>
 
 /** The checks behind the probes of Kubernetes, under etcd's names. */
@@ -48,11 +53,11 @@ const probes: Readonly<Record<string, ReadonlyArray<keyof typeof checks>>> = {
   '/readyz': ['data_corruption', 'serializable_read', 'linearizable_read', 'non_learner'],
 }
 
-const probed = (context: EtcdContext, names: ReadonlyArray<keyof typeof checks>, query: URLSearchParams): Observable<Health> => {
+const probed = (context: EtcdContext, names: ReadonlyArray<keyof typeof checks>, query: URLSearchParams): Observable<ProbeAnswer> => {
   const results = names.map((name) =>
     query.getAll('exclude').includes(name)
       ? of('')
-      : checks[name](context).pipe(map((ailment) => (ailment === '' ? `[+]${name} ok\n` : `[-]${name} failed: ${ailment}\n`))),
+      : checks[name](context).pipe(map((problem) => (problem === '' ? `[+]${name} ok\n` : `[-]${name} failed: ${problem}\n`))),
   )
   return forkJoin(results).pipe(
     map((lines) => {

@@ -37,6 +37,7 @@ import { maintenanceService } from './services/maintenance.js'
 import { electionService, lockService } from './services/concurrency.js'
 import { watchService } from './services/watch.js'
 import { failure } from './status.js'
+import { type ServerHealth, serverHealth } from '../health.js'
 import { bugReporter } from '../../base/http/bugs.js'
 import type { Handle } from '../../base/http/pipelining.js'
 import { scoped } from '../../base/http/requestScope.js'
@@ -191,7 +192,20 @@ const contextOf = (
   const users = storeUsers(options)
   lifetime.add(users.known$.subscribe())
   const changeMembers = memberChanges({ ...options, gateway: through, users })
-  return { server, gateway: through, users, access, timeoutMs, scheduler, clientUrls, term: () => term, ids: idsOf(server), changeMembers }
+  const health = (): ServerHealth => serverHealth(options, through)
+  return {
+    server,
+    gateway: through,
+    health,
+    users,
+    access,
+    timeoutMs,
+    scheduler,
+    clientUrls,
+    term: () => term,
+    ids: idsOf(server),
+    changeMembers,
+  }
 }
 
 const methodsOf = (context: EtcdContext, { random, tokenTtlMs, scheduler }: TunedEtcd): Methods => {

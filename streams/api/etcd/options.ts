@@ -35,7 +35,7 @@ export interface KvEtcdOptions extends Partial<KvEtcdTuning> {
  *   maxRequestBytes: 1 << 20, maxBufferedBytes: 32 << 20, maxConnections: 1_024, maxConnectionsPerAddress: 256,
  *   maxRequests: 1_024, maxWatches: 1_000, maxCallsPerConnection: 100, progressMs: 5_000, hostNames: ['kv.example.org'],
  *   users: [{ name: 'grafana', token: 'f1a7c1e0b9d24d6e', may: ['read'] }], tokenTtlMs: 3_600_000, scheduler, random,
- *   onTrouble: (warning) => console.error(warning),
+ *   whyNotReady: () => null, onTrouble: (warning) => console.error(warning),
  * }
  * kvEtcd({ server: kvServer, port: 7601, ...tuning }).subscribe()
  */
@@ -102,6 +102,8 @@ export interface KvEtcdTuning {
    * day.
    */
   readonly tokenTtlMs: number
+  /** A further reason for 503 at `/readyz`, the same as that of `kvHttp`. Default: null, for none. */
+  readonly whyNotReady?: () => string | null
   /** Gets a sentence if a request fails because of a bug. The server goes on. Default: a warning on the console. */
   readonly onTrouble: (warning: string) => void
   readonly scheduler: SchedulerLike
@@ -109,7 +111,7 @@ export interface KvEtcdTuning {
   readonly random: () => number
 }
 
-export type TunedEtcd = KvEtcdOptions & KvEtcdTuning
+export type TunedEtcd = KvEtcdOptions & Required<KvEtcdTuning>
 
 const defaults = {
   host: '127.0.0.1',
@@ -129,6 +131,7 @@ const defaults = {
   maxCallsPerConnection: 10_000,
   progressMs: 600_000,
   tokenTtlMs: 86_400_000,
+  whyNotReady: () => null,
   onTrouble: warn,
 }
 
@@ -155,6 +158,7 @@ export const tunedEtcd = (options: KvEtcdOptions): TunedEtcd => {
     maxCallsPerConnection: whole(1, 2 ** 32 - 1),
     progressMs: whole(),
     tokenTtlMs: whole(),
+    whyNotReady: fn,
     onTrouble: fn,
     scheduler,
     random: fn,

@@ -87,7 +87,7 @@ export interface KvHttpTuning {
   /** The value of the gauge `rxraft_failure_tolerance`, as an autopilot knows it. Default: null, for no gauge. */
   readonly failureTolerance: () => number | null
   /** A further reason for 503 at `/readyz`, as an autopilot knows it. Default: null, for none. */
-  readonly whyNotReady: () => string | null
+  readonly whyNotReady?: () => string | null
   /** How long a request waits for a leader before it gets 503. Default 4,000. */
   readonly leaderWaitMs: number
   /** How long a request may take in all. Then a write gets 504, and a read 503. Default 10,000. */
@@ -160,7 +160,7 @@ export interface KvHttpTuning {
 
 const MiB = 1 << 20
 
-const defaults: KvHttpTuning = {
+const defaults: Required<KvHttpTuning> = {
   groups: null,
   host: '127.0.0.1',
   tls: null,
@@ -199,7 +199,7 @@ const defaults: KvHttpTuning = {
   scheduler: defaultClock,
 }
 
-export type TunedHttp = KvHttpOptions & KvHttpTuning
+export type TunedHttp = KvHttpOptions & Required<KvHttpTuning>
 
 /** Fills in the defaults and checks the options. Throws `InvalidOption`. */
 export const tunedHttp = (options: KvHttpOptions): TunedHttp => {

@@ -12,6 +12,7 @@ import { isFailure } from '../../kv/reply.js'
 import type { KvServer } from '../../kv/server/kvServer.js'
 import { alarmsOf, failureOf } from '../../shards/health.js'
 import type { ShardedServer } from '../../shards/shardedServer.js'
+import { serverHealth } from '../health.js'
 import type { HttpContext } from './httpContext.js'
 import { noLeader, notRunning, refused } from './refused.js'
 import { answerOf } from './outcome.js'
@@ -22,8 +23,18 @@ export const isProbe = ({ method, url = '' }: IncomingMessage): boolean =>
   (method === 'GET' || method === 'HEAD') && ['/livez', '/readyz'].includes(splitUrl(url).path)
 
 /** True until the server has stopped. One without a leader is live: a restart would not help it. */
-export const liveOf = ({ context: { options } }: Asked): Observable<HttpAnswer> =>
-  of(present((options.groups ?? options.server).raft.stopped$) === null ? json(200, { ok: true }) : notRunning())
+export const liveOf = ({ context: { options, gateway } }: Asked): Observable<HttpAnswer> =>
+  of(serverHealth(options, gateway).isLive ? json(200, { ok: true }) : notRunning())
+
+/** True if this server can serve clients: it knows a leader. */
+export const healthyOf = ({ context: { options, gateway } }: Asked): Observable<HttpAnswer> => {
+  const { leader } = serverHealth(options, gateway)
+  return of(
+    leader === null
+      ? problem(503, 'NoLeader', 'No leader is known here: check that a majority runs.', soon)
+      : json(200, { ok: true, leader }),
+  )
+}
 
 /** A probe gives up soon, so the answer must not come later. */
 const readyWithinMs = 1_000
@@ -42,10 +53,8 @@ export const readyOf = ({ context }: Asked): Observable<HttpAnswer> => {
   if (server.store().historyId === null) return of(notRunning())
   const answer = (read: KvResult): HttpAnswer => {
     if (!isRead(read)) return refused(read)
-    const why = options.whyNotReady()
-    return why === null
-      ? json(200, { ok: true, leader: gateway.leader(), alarms: server.store().alarms })
-      : problem(503, 'NotReady', why, soon)
+    const { reason, leader, alarms } = serverHealth(options, gateway)
+    return reason === null ? json(200, { ok: true, leader, alarms }) : problem(503, 'NotReady', reason, soon)
   }
   return gateway.execute({ request: aRead, token: null, timeoutMs: readyWithinMs }).pipe(map((outcome) => answerOf(outcome, answer)))
 }

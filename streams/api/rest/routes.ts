@@ -7,11 +7,11 @@ import { onAppend, onDelete, onGet, onPut, onRange, onSession } from './keys.js'
 import { onLease } from './leases.js'
 import { membersNow, onChangeMembers } from './members.js'
 import { partsNow } from './router/parts.js'
-import { liveOf, readyOf } from './ready.js'
+import { healthyOf, liveOf, readyOf } from './ready.js'
 import { noSuchPath } from './refused.js'
 import { answerWith, type Route } from './route.js'
 import { onRearrange, shardsNow } from './shards.js'
-import { healthOf, metricsOf, statusOf } from './status.js'
+import { metricsOf, statusOf } from './status.js'
 import { onSteps } from './steps.js'
 import { onTransfer } from './transfer.js'
 import { onTxn } from './txn.js'
@@ -56,7 +56,7 @@ export const routes: ReadonlyArray<Route> = [
   { method: 'GET', path: '/v1/status', right: 'read', isLocal: true, answer: answerWith(statusOf) },
   { method: 'GET', path: '/v1/steps', right: 'operate', isLocal: true, answer: onSteps },
   { method: 'GET', path: '/metrics', right: 'read', isLocal: true, answer: answerWith(metricsOf) },
-  { method: 'GET', path: '/healthz', right: null, answer: answerWith(healthOf) },
+  { method: 'GET', path: '/healthz', right: null, answer: answerWith(healthyOf) },
   { method: 'GET', path: '/livez', right: null, answer: answerWith(liveOf) },
   { method: 'GET', path: '/readyz', right: null, answer: answerWith(readyOf) },
 

@@ -1,4 +1,4 @@
-import { defaultIfEmpty, forkJoin, map, type Observable, of, race, take, timer } from 'rxjs'
+import { defaultIfEmpty, forkJoin, map, type Observable, race, take, timer } from 'rxjs'
 import { rootGroup } from '../../../src/kv/part.js'
 import { emptyStore } from '../../../src/kv/store.js'
 import { anonymousVoters } from '../../../src/raft/state/configuration.js'
@@ -10,15 +10,13 @@ import type { ShardedServer } from '../../shards/shardedServer.js'
 import { present } from '../../base/rx/present.js'
 import type { Metrics } from '../../raft/server/metrics.js'
 import type { Raft } from '../../raft/server/raftServer.js'
-import { type HttpAnswer, json, problem } from '../../base/http/answer.js'
+import { type HttpAnswer, json } from '../../base/http/answer.js'
 import { notRunning } from './refused.js'
 import type { HttpContext } from './httpContext.js'
 import { metricsText } from './metrics.js'
 import { hashAlarmsOf } from './outvoted.js'
 import type { Asked } from './route.js'
 import { prometheusType } from '../../raft/server/prometheusText.js'
-
-const soon = { 'retry-after': '1' }
 
 /** How long a server that is opening its storage may take to answer its status. */
 const metricsWaitMs = 1_000
@@ -88,15 +86,5 @@ export const metricsOf = ({ context }: Asked): Observable<HttpAnswer> => {
   const headers = { 'content-type': prometheusType }
   return metricsIn(rafts, context).pipe(
     map((all) => (all.length === 0 ? notRunning() : { status: 200, headers, body: metricsText(all, stores, context) })),
-  )
-}
-
-/** True if this server can serve clients: it knows a leader. */
-export const healthOf = ({ context: { gateway } }: Asked): Observable<HttpAnswer> => {
-  const leader = gateway.leader()
-  return of(
-    leader === null
-      ? problem(503, 'NoLeader', 'No leader is known here: check that a majority runs.', soon)
-      : json(200, { ok: true, leader }),
   )
 }

@@ -1,5 +1,4 @@
 import { combineLatest, concat, distinctUntilChanged, map, mergeMap, NEVER, of, take } from 'rxjs'
-import { present } from '../../../base/rx/present.js'
 import type { EtcdContext } from '../context.js'
 import { type Method, streaming, unary } from '../grpc.js'
 import { field, message, text, uint32 } from '../protobuf.js'
@@ -16,17 +15,16 @@ const unknownService = { status: 3 }
  * gRPC's own service Health, which load balancers and Kubernetes ask. A server serves while it knows a leader and
  * is not outvoted. As in etcd, only the server as a whole has a health: its name is empty.
  */
-export const healthService = ({ server }: EtcdContext): Readonly<Record<string, Method>> => {
-  const { leader$ } = server.raft
-  const healthWith = (leader: string | null) => (leader === null || server.isOutvoted() ? notServing : serving)
-  const health$ = combineLatest([leader$, server.hashAlarm$]).pipe(
-    map(([leader]) => healthWith(leader)),
-    distinctUntilChanged(),
-  )
+export const healthService = ({ server, health }: EtcdContext): Readonly<Record<string, Method>> => {
+  const status = (): typeof serving => {
+    const { leader, isOutvoted } = health()
+    return leader === null || isOutvoted ? notServing : serving
+  }
+  const health$ = combineLatest([server.raft.leader$, server.hashAlarm$]).pipe(map(status), distinctUntilChanged())
   return {
     Check: unary(healthRequest, healthResponse, ({ service }) => {
       if (service !== '') throw other('NotFound', 'unknown service')
-      return of(healthWith(present(leader$)))
+      return of(status())
     }),
     Watch: streaming(healthRequest, healthResponse, (request$) =>
       request$.pipe(

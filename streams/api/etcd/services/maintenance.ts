@@ -1,7 +1,7 @@
 import { catchError, first, map, mergeMap, type Observable, of, take, throwError, timeout, withLatestFrom } from 'rxjs'
 import type { KvStore } from '../../../../src/kv/store.js'
 import { members } from '../../../../src/raft/state/configuration.js'
-import { type EtcdContext, execute, headerAt, idOf, isLearner } from '../context.js'
+import { type EtcdContext, execute, headerAt, idOf } from '../context.js'
 import { type Call, type Method, unary } from '../grpc.js'
 import { headerResponse } from '../messages/kv.js'
 import { alarmRequest, alarmResponse, empty, moveLeaderRequest, statusResponse } from '../messages/maintenance.js'
@@ -89,7 +89,7 @@ export const maintenanceService = (context: EtcdContext): Readonly<Record<string
             ...server.store().alarms.map((id) => `memberID:${idOf(id)} alarm:NOSPACE`),
             ...differing(context).map((id) => `memberID:${idOf(id)} alarm:CORRUPT`),
           ],
-          isLearner: isLearner(context),
+          isLearner: context.health().isLearner,
           storageVersion: apiVersion,
         })),
       ),
