@@ -1,6 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import { pbkdf2 } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
+import { mock } from 'node:test'
 import { setTimeout as realTimeout } from 'node:timers'
 import { promisify } from 'node:util'
 import * as t from 'io-ts'
@@ -109,6 +110,11 @@ describe('ordinary code', () => {
     } finally {
       Object.assign(globalThis, before)
     }
+  })
+
+  it('is refused while the timers of Node are mocked', async () => {
+    mock.timers.enable({ apis: ['setInterval'] })
+    await expect(run({}).finally(() => mock.timers.reset())).rejects.toThrow('mock.timers.reset()')
   })
 
   it('does nothing more in a killed replica, and learns of a clean stop', async () => {

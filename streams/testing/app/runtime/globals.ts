@@ -1,6 +1,7 @@
 import { createHook } from 'node:async_hooks'
 import nodeCrypto from 'node:crypto'
 import { syncBuiltinESMExports } from 'node:module'
+import nodeTimers from 'node:timers'
 import timerPromises from 'node:timers/promises'
 import { Subscription } from 'rxjs'
 import { type Process, running } from './process.js'
@@ -119,11 +120,21 @@ const realInputAndOutput = (): ReadonlyArray<Undo> => {
   return [() => void hook.disable(), replace(globalThis, 'fetch', (caller) => new Promise(() => refuse(caller, '`fetch`')))]
 }
 
+/**
+ * `mock.timers` of `node:test` puts bound methods into Node's modules. They would stop the run, and
+ * `syncBuiltinESMExports` would leave them in the imports of all later tests.
+ */
+const refuseMockedTimers = (): void => {
+  if ([nodeTimers.setTimeout, nodeTimers.setInterval, nodeTimers.setImmediate].some(({ name }) => name.startsWith('bound ')))
+    throw new Error("simulateStore has its own clocks, and Node's timers are mocked. Call `mock.timers.reset()` before it.")
+}
+
 let runs = 0
 let installed = Subscription.EMPTY
 
 /** Puts everything back after the last of the runs that overlap, also after a throw. */
 export const withSimulatedGlobals = async <T>(run: () => Promise<T>): Promise<T> => {
+  refuseMockedTimers()
   try {
     if (runs++ === 0) {
       installed = new Subscription(() => running.disable())
