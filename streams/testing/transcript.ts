@@ -43,7 +43,7 @@ import { ascii } from './words.js'
  *     ended n1 n2                         n1 is notified that the process of n2 has ended
  *     unreachable n1 n2                   n1 is notified that what it sent to n2 may be lost
  *     crash n1 #3                         it is gone, with all it wrote after #3; after the acknowledged, without one
- *     restart n1                          from its disk
+ *     restart n1 [commit 0]               from its disk, or with an older commit hint
  *     wipe n1                             it loses its disk, and starts with a new, empty one
  *     cut n1 n2 | n3                      nothing passes between the two sides …
  *     heal                                … until now

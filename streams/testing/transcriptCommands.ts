@@ -130,7 +130,11 @@ export const commands: Readonly<Record<string, Command>> = {
     return []
   },
   wipe: (cluster, [id]) => printed({ _tag: 'Started' }, cluster.wipe(server(id))),
-  restart: (cluster, [id]) => printed({ _tag: 'Started' }, cluster.restart(server(id))),
+  restart: (cluster, [id, word, hint]) => {
+    const { disk } = cluster.at(server(id))
+    const recovered = word === 'commit' ? { ...disk, commitIndex: logIndex(count(hint)) } : disk
+    return printed({ _tag: 'Started' }, cluster.restart(server(id), recovered))
+  },
   cut: (cluster, words) => {
     const bar = words.indexOf('|')
     if (bar < 0) throw new Error('write a | between the two sides: cut n1 n2 | n3')

@@ -17,3 +17,8 @@ describe('the transcripts on disk match the present results', () => {
     expect(played).toBe(readFileSync(path, 'utf8'))
   })
 })
+
+it('a demoted server that has kept its commit index catches up if the next leader lives', () => {
+  const [untilCrash] = readFileSync(join(folder, 'section-6-demoted-leader.txt'), 'utf8').split('crash n2')
+  expect(transcript(`${untilCrash}settle`)).toMatch(/n4 Follower {2}T3 vote - commit 3 log \[1 1 3\]\s*$/)
+})

@@ -41,13 +41,10 @@ describe('random walks', () => {
   it.each([
     { seed: 141_597, what: 'an entry stays committed when the configuration that committed it is lost in the same round' },
     { seed: 18_110, what: 'a group that a late change of members turns into a minority needs no leader' },
+    { seed: 105_231, what: 'a demoted server that has led, and is left with the best log, stands again' },
     { seed: 115_650, what: 'without pre-vote, a removed server that runs may hold up the others' },
   ])('$what', ({ seed }) => {
     expect(walk(seed).counterexample).toBeNull()
-  })
-
-  it('they find a known limit: a demoted server with the best log does not stand (docs/guarantees.md)', () => {
-    expect(walk(105_231).counterexample?.violation.invariant).toBe(liveness)
   })
 
   it('they find servers that never stand', () => {

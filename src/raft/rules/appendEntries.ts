@@ -5,6 +5,7 @@ import type { Log } from '../state/log.js'
 import { leads, type ServerDraft } from '../state/server.js'
 import { applyCommitted } from './allServers.js'
 import { becomeFollower, disbelieveLeader } from './followers.js'
+import { isStillNeeded } from './membership.js'
 import { hearLeader } from './shared.js'
 
 /**
@@ -46,7 +47,7 @@ export const receiveAppendEntries = (server: ServerDraft, rpc: AppendEntries, at
 
   // 5. If leaderCommit > commitIndex, set commitIndex = min(leaderCommit, index of last new entry).
   const commitIndex = minIndex(rpc.leaderCommit, lastNew)
-  if (commitIndex > server.commitIndex) server.commitIndex = commitIndex
+  if (commitIndex > server.commitIndex && !isStillNeeded(server, rpc.leaderCommit)) server.commitIndex = commitIndex
 
   return [
     armed,

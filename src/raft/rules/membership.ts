@@ -1,7 +1,7 @@
 import * as either from '../../either.js'
 import type { Decision, Decisions } from '../decision.js'
 import type { RequestId } from '../event.js'
-import { after, type Incarnation, logIndex, type NodeId } from '../ids.js'
+import { after, before, type Incarnation, logIndex, type LogIndex, type NodeId } from '../ids.js'
 import type { MembershipRefusal } from '../membershipRefusal.js'
 import { isQuorum } from '../quorum.js'
 import type { Settings } from '../settings.js'
@@ -143,8 +143,28 @@ export const appendConfiguration = (leader: LeaderDraft, configuration: Configur
  * start new elections, as it might still be needed until the Cnew entry is committed." If its log is the longest one,
  * the others cannot win without it. It does not count its own vote.
  */
-export const isElectable = (server: ServerDraft): boolean =>
-  isVoter(server.log.configuration, server) || isVoter(server.log.configurationAt(server.commitIndex), server)
+export const isElectable = (server: ServerDraft): boolean => isVoter(server.log.configuration, server) || isLosingVote(server)
+
+/**
+ * True if the latest configuration takes this server's vote, and is not known to be committed. The one before it is
+ * committed, also if a restart has left commitIndex below it: leaders make one change at a time.
+ */
+const isLosingVote = (server: ServerDraft): boolean => {
+  const { log, commitIndex } = server
+  if (log.configurationIndex <= commitIndex || isVoter(log.configuration, server)) return false
+  return isVoter(log.configurationAt(before(log.configurationIndex)), server)
+}
+
+/**
+ * Not in the thesis. A server that is losing its vote may win, append entries that reach no voter, and so be left with
+ * the best log. A voter with an uncommitted promotion of it would need its vote and never get it. So it stays
+ * electable: it does not adopt a `leaderCommit` between its demotion and those entries. The next entry of a leader
+ * replaces them or commits them. A commitIndex that lags is safe, and no snapshot passes it.
+ */
+export const isStillNeeded = (server: ServerDraft, leaderCommit: LogIndex): boolean => {
+  const { log } = server
+  return isLosingVote(server) && log.configurationIndex <= leaderCommit && leaderCommit < log.firstIndexOf(log.lastTerm)
+}
 
 /**
  * The other members of the latest configuration. It includes another data directory under this server's name, which the

@@ -1,4 +1,4 @@
-import type { NodeId } from '../../../src/raft/ids.js'
+import { before as previous, type NodeId } from '../../../src/raft/ids.js'
 import { isDiskStalled } from '../../../src/raft/rules/stalledDisk.js'
 import { isCopy, lastRunOf } from '../../../src/raft/state/runs.js'
 import type { Server } from '../../../src/raft/state/server.js'
@@ -93,8 +93,11 @@ export const standsInTime = (longestMs: (id: NodeId) => number): CheckOf => {
  * A server that is removed by a configuration that may not be committed yet must still stand: its log may be the
  * longest (thesis §4.2.2).
  */
-const mustStand = (server: Server): boolean =>
-  votesIn(server.log.configuration, server) || votesIn(server.log.configurationAt(server.commitIndex), server)
+const mustStand = (server: Server): boolean => {
+  const { log, commitIndex } = server
+  const committed = commitIndex < log.configurationIndex ? previous(log.configurationIndex) : commitIndex
+  return votesIn(log.configuration, server) || votesIn(log.configurationAt(committed), server)
+}
 
 /**
  * True if the server stands for election in this step, or asks whether it may (thesis §9.6), because its timer elapsed

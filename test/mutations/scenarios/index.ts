@@ -2,6 +2,7 @@ import { application } from './application.js'
 import { autopilotRules, replicas } from './autopilot.js'
 import { byHand, membersByHand } from './byHand.js'
 import { copies } from './copies.js'
+import { demotedLeader } from './demotedLeader.js'
 import { differingReplica } from './differingReplica.js'
 import { disk } from './disk.js'
 import { dividing } from './dividing.js'
@@ -59,6 +60,7 @@ export const scenarios: ReadonlyArray<Scenario> = [
   removals,
   unknownVoter,
   lostPromotion,
+  demotedLeader,
   walks,
   shortLife,
   disk,

@@ -18,6 +18,8 @@ interface WalkPlan {
   readonly settings: Pick<Settings, 'preVote' | 'checkQuorum' | 'leaderNoop' | 'maxEntriesPerMessage'>
   /** The seed of each round, so that a round does much the same when others are left out. */
   readonly rounds: ReadonlyArray<number>
+  /** True: after each round, a server starts again without its commit hint. */
+  readonly losesHints: boolean
 }
 
 export interface WalkResult {
@@ -49,6 +51,7 @@ const planOf = (seed: number): WalkPlan => {
       maxEntriesPerMessage: oneOf(random, [1, defaultSettings.maxEntriesPerMessage]),
     },
     rounds: Array.from({ length: oneOf(random, [6, 6, 6, 30]) }, subSeed),
+    losesHints: random() < 0.2,
   }
 }
 
@@ -69,6 +72,7 @@ const follow = (plan: WalkPlan, step: typeof checkedStep, tell?: Tell): Followed
       const random = seeded(seed)
       tell?.('state\n')
       playRound(walker, random)
+      if (plan.losesHints) walker.loseHint(oneOf(random, walker.ids))
       for (const running of majoritiesOf(walker)) {
         if (hasFavourite(running.map((id) => walker.server(id))) && random() > sampled) continue
         checkLiveness(walker, running, random)

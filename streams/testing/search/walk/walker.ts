@@ -1,6 +1,6 @@
 import { InvariantViolation } from '../../../../src/raft/error.js'
 import type { RaftEvent } from '../../../../src/raft/event.js'
-import type { NodeId } from '../../../../src/raft/ids.js'
+import { logIndex, type NodeId } from '../../../../src/raft/ids.js'
 import type { checkedStep } from '../../../../src/raft/invariants.js'
 import type { Message } from '../../../../src/raft/messages.js'
 import type { Settings } from '../../../../src/raft/settings.js'
@@ -106,6 +106,14 @@ export class Walker {
   /** The server loses what is not on its disk, and starts again. */
   crash(id: NodeId): void {
     this.tell?.(`crash ${id}\nrestart ${id}`)
+    this.turn(id, { _tag: 'Crashes', survive: 0 })
+  }
+
+  /** A crash after which the disk has no commit hint. A torn write may leave the hint behind its entries. */
+  loseHint(id: NodeId): void {
+    const site = this.sites.get(id)!
+    this.tell?.(`crash ${id}\nrestart ${id} commit 0`)
+    this.sites.set(id, { ...site, disk: { ...site.disk, commitIndex: logIndex(0) } })
     this.turn(id, { _tag: 'Crashes', survive: 0 })
   }
 

@@ -1,5 +1,5 @@
 import type { TraceEventOf, TraceLine, TraceMessageOf } from '../line.js'
-import { configurationAt, diskNameOf, isMajority, lastIndex, voterLists, votersOf } from './log.js'
+import { configurationAt, configurationIndex, diskNameOf, isMajority, lastIndex, voterLists, votersOf } from './log.js'
 import { type Done, done, type Model, type ModelServer } from './model.js'
 import { must } from './must.js'
 import { hearsLeader, lacksLeader } from './thesis.js'
@@ -54,9 +54,11 @@ export const timeoutNow = (model: Model, server: ModelServer, message: TraceMess
 const mayStand = (server: ModelServer): void => {
   must(server.role !== 'Leader', 'a leader does not stand for election')
   // "A server that is not part of its own latest configuration should still start new elections, as it might still be
-  // needed until the Cnew entry is committed" (thesis §4.2.2).
+  // needed until the Cnew entry is committed" (thesis §4.2.2). The configuration before the latest one is committed.
   const { log, commitIndex, id, incarnation } = server
-  const configurations = [configurationAt(log, lastIndex(log)), configurationAt(log, commitIndex)]
+  const configurations = [lastIndex(log), commitIndex, Math.max(commitIndex, configurationIndex(log) - 1)].map((index) =>
+    configurationAt(log, index),
+  )
   must(
     configurations.some((it) => votersOf(it).some((voter) => voter.id === id && [null, incarnation].includes(voter.incarnation ?? null))),
     'one who has no vote, or who lost its disk, does not stand for election',

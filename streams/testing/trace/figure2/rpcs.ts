@@ -1,6 +1,19 @@
 import type { TraceLine, TraceMessage, TraceMessageOf } from '../line.js'
 import { durableIndex } from './disk.js'
-import { configurationAt, entryAt, isMember, lastIndex, lastTerm, type ModelLog, termAt, voterLists } from './log.js'
+import {
+  changed,
+  configurationAt,
+  configurationIndex,
+  entryAt,
+  isMember,
+  lastIndex,
+  lastTerm,
+  type LogChange,
+  type ModelLog,
+  termAt,
+  voterLists,
+  votersOf,
+} from './log.js'
 import { type Done, done, type ModelServer } from './model.js'
 import { must } from './must.js'
 
@@ -82,8 +95,21 @@ export const appendEntries = (server: ModelServer, rpc: TraceMessageOf<'AppendEn
   must(change === null || change.from > server.commitIndex, 'what is committed would be deleted')
 
   // 5. "If leaderCommit > commitIndex, set commitIndex = min(leaderCommit, index of last new entry)."
-  server.commitIndex = Math.max(server.commitIndex, Math.min(rpc.leaderCommit, lastNew))
+  const waits = line.after.commitIndex === server.commitIndex && mayStayElectable(server, change, rpc.leaderCommit)
+  if (!waits) server.commitIndex = Math.max(server.commitIndex, Math.min(rpc.leaderCommit, lastNew))
   return done(actions, change, { ...answer, success: true, matchIndex: said.matchIndex, conflict: null })
+}
+
+/** A server need not learn that it has lost its vote, while no entry of the last term in its log is committed. */
+const mayStayElectable = (server: ModelServer, change: LogChange | null, leaderCommit: number): boolean => {
+  const { id, incarnation, commitIndex } = server
+  if (leaderCommit <= commitIndex) return false
+  const log = change === null ? server.log : changed(server.log, change)
+  const latest = configurationIndex(log)
+  const votesAt = (index: number): boolean =>
+    votersOf(configurationAt(log, index)).some((voter) => voter.id === id && [null, incarnation].includes(voter.incarnation ?? null))
+  const isDemoted = commitIndex < latest && latest <= leaderCommit && votesAt(latest - 1) && !votesAt(latest)
+  return isDemoted && (termAt(log, leaderCommit) ?? Infinity) < lastTerm(log)
 }
 
 /** §5.3: "the follower can include the term of the conflicting entry and the first index it stores for that term". */
