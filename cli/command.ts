@@ -36,4 +36,6 @@ export interface CommandSpec {
   readonly endsWithout: ReadonlyArray<Output>
   /** The command itself. It is loaded only when it runs. */
   readonly load: () => Promise<Command>
+  /** The same command for replicas of `openStore` and `openRaft`, if it serves key/value servers too. */
+  readonly loadForReplicas?: () => Promise<Command>
 }

@@ -28,7 +28,7 @@ export const run = async (
 ): Promise<Outcome | null> => {
   let outcome: Outcome | null = null
   const program = new Commander('rxraft')
-    .description('A replicated key/value store on Raft: servers, and a client for them.')
+    .description('A replicated key/value store on Raft: servers, and a client for them and for the replicas of `openStore`.')
     .version(version, '-v, --version')
     .exitOverride()
     .configureOutput({
@@ -99,20 +99,35 @@ const call = async (spec: CommandSpec, parsed: ReadonlyArray<unknown>, given?: I
   const { refusedBy } = await import('./commandError.js')
   const io = given ?? (await import('./io.js')).processIo()
   const settings = await settingsFor({ file: textOf(options['config']), env: io.env, flags: flagsIn(options) })
-  if (settings._tag === 'Left') return usage('Configuration', settings.left.join('\n'))
-  const command: Command = await spec.load()
+  if (settings._tag === 'Left') {
+    const mayMeanReplicas = spec.loadForReplicas !== undefined && options['peers'] !== undefined
+    return usage('Configuration', [...settings.left, ...(mayMeanReplicas ? [useReplicas] : [])].join('\n'))
+  }
   const call = { args, options, settings: settings.right, json: options['json'] === true, io }
   try {
-    const outcome = await asUser(spec, command, call)
+    if (spec.loadForReplicas !== undefined) {
+      const choice = (await import('./replicas/choice.js')).isForReplicas(call)
+      if (choice !== false) return choice === true ? await (await spec.loadForReplicas())(call) : choice
+    }
+    const outcome = await asUser(spec, await spec.load(), call)
     const isUnanswered = spec.settings.includes('endpoints') && [unansweredCode, unknownCode].includes(exitCodeOf(outcome))
     if (outcome._tag === 'Done') return outcome
     if (!isUnanswered) return { ...outcome, message: withFlags(outcome.message) }
     const { schemeHint } = await import('./client/schemes.js')
-    const hint = await schemeHint(settings.right)
-    return hint === null ? outcome : { ...outcome, message: `${outcome.message} ${hint}` }
+    const sentences = [outcome.message, await schemeHint(settings.right), replicasHint(spec, call, outcome.reason)]
+    return { ...outcome, message: sentences.filter((sentence) => sentence !== null).join(' ') }
   } catch (error) {
     return refusedBy(error)
   }
+}
+
+const useReplicas = 'For `openStore` and `openRaft`, give their `peers` in --replicas.'
+
+/** Replicas do not speak HTTP, so they look like servers that do not answer. */
+const replicasHint = ({ loadForReplicas }: CommandSpec, { settings }: CommandCall, reason: string): string | null => {
+  if (reason !== 'Unavailable') return null
+  if (loadForReplicas !== undefined) return useReplicas
+  return settings.replicas === undefined ? null : 'This command does not ask replicas: they have `rxraft state`, `follow` and `dispatch`.'
 }
 
 const asUser = async (spec: CommandSpec, command: Command, call: CommandCall): Promise<Outcome> => {

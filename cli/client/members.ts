@@ -5,7 +5,7 @@ import type { ShardStep } from '../../src/shards/steps.js'
 import { Problem } from '../../streams/kv/json/problem.js'
 import type { Membership } from '../../streams/raft/server/membershipRequest.js'
 import type { CommandCall } from '../command.js'
-import { type Details, done, type Outcome } from '../outcome.js'
+import { done, type Outcome } from '../outcome.js'
 import { print } from '../print.js'
 import { asking, failed } from './asking.js'
 import { decoded, detailsOf, Members, memberTable, Stage, stageText } from './memberLines.js'
@@ -14,18 +14,16 @@ import { Waits } from './waits.js'
 const path = '/v1/members'
 const shownBy = 'rxraft member list'
 /** The time limit for a list. */
-const listMs = 10_000
+export const listMs = 10_000
 /** The time limit for a whole change. A new server may have to receive a large store. */
-const changeMs = 3_600_000
+export const changeMs = 3_600_000
 
 /** The members, from the first server that answers. */
 export const listMembers = ({ settings }: Pick<CommandCall, 'settings'>): Promise<Outcome> => {
   const request = { method: 'GET', path, headers: {}, body: new Uint8Array(0), shownBy: null }
   return asking(settings, request, settings.timeoutMs ?? listMs, async (body) => {
-    const listed = decoded(Members, await text(body))
-    if (listed === null) return failed(null, null)
-    const { leader, joint, members } = listed
-    return done({ leader, joint, members: detailsOf(members) }, memberTable(members, leader))
+    const members = decoded(Members, await text(body))
+    return members === null ? failed(null, null) : listed(members)
   })
 }
 
@@ -47,15 +45,17 @@ const follow = async (body: Readable, report: (stage: Stage) => Promise<void>): 
   for await (const line of createInterface({ input: body })) {
     if (line === '') continue
     const stage = decoded(Stage, line)
-    if (stage?.stage === 'Committed') return done(committed(stage), `${stageText(stage)}\n${memberTable(stage.members)}`)
+    if (stage?.stage === 'Committed') return committed(stage)
     if (stage === null) return failed(shownBy, decoded(Problem, line))
     await report(stage)
   }
   return failed(shownBy, null)
 }
 
-const committed = ({ index, joint, members }: Extract<Stage, { readonly stage: 'Committed' }>): Details => ({
-  index,
-  joint,
-  members: detailsOf(members),
-})
+export const listed = ({ leader, joint, members }: Members): Outcome =>
+  done({ leader, joint, members: detailsOf(members) }, memberTable(members, leader))
+
+export const committed = (stage: Extract<Stage, { readonly stage: 'Committed' }>): Outcome => {
+  const { index, joint, members } = stage
+  return done({ index, joint, members: detailsOf(members) }, `${stageText(stage)}\n${memberTable(members)}`)
+}

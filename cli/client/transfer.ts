@@ -6,8 +6,11 @@ import { exchange } from '../../streams/base/http/exchange.js'
 import { type Details, done, type Json, type Outcome, refused, unknown } from '../outcome.js'
 import { decoded } from './memberLines.js'
 
-const Transferred = t.type({ leader: t.string, term: t.number })
+export const Transferred = t.type({ leader: t.string, term: t.number })
 const maxAnswerBytes = 64 << 10
+
+export const transferred = ({ leader, term }: t.TypeOf<typeof Transferred>): Outcome =>
+  done({ leader, term }, `${leader} leads in term ${term}\n`)
 
 /** The outcome from that server; null if it does not answer, so that another one can be asked. */
 export const askTransfer = async (
@@ -24,8 +27,7 @@ export const askTransfer = async (
   if (asked._tag === 'Lost')
     return unknown('Indeterminate', `${endpoint} took the request and did not answer. \`rxraft status\` tells who leads.`)
   const body = decoded(t.UnknownRecord, asked.body.toString())
-  if (asked.status === 200 && Transferred.is(body))
-    return done({ leader: body.leader, term: body.term }, `${body.leader} leads in term ${body.term}\n`)
+  if (asked.status === 200 && Transferred.is(body)) return transferred(body)
   if (!Problem.is(body)) return refused('NotUnderstood', `The server at ${endpoint} is no rxraft of this version.`)
   const { error, ...details } = body as typeof body & Readonly<Record<string, Json>>
   const failure = asked.status === 504 ? unknown : refused

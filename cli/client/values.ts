@@ -31,6 +31,12 @@ interface Bounds {
 /** The flag for `firstSeed`: `--first-seed`. */
 export const flagOf = (name: string): string => `--${name.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`
 
+/** The text of an option; null if it is left out. */
+export const textOption = ({ options }: CommandCall, name: string): string | null => {
+  const text = options[name]
+  return typeof text === 'string' ? text : null
+}
+
 /** The whole number in an option; `fallback` if the option is left out. */
 export const wholeOption = <A>(
   { options }: CommandCall,

@@ -1,7 +1,4 @@
 import { either } from 'fp-ts'
-import { fstatSync, type Stats } from 'node:fs'
-import { open, rename, rm, stat, writeFile } from 'node:fs/promises'
-import { dirname } from 'node:path'
 import { type Part, rootGroup } from '../../src/kv/part.js'
 import { snapshotPieces } from '../../src/kv/snapshot.js'
 import { emptyStore, type KvStore } from '../../src/kv/store.js'
@@ -10,36 +7,18 @@ import { prefixFrom } from '../../streams/kv/prefix.js'
 import { textOfKey } from '../../streams/kv/text.js'
 import type { LargeBytes } from '../../streams/raft/storage/disk/largeBytes.js'
 import { asking } from '../client/asking.js'
-import { type Backup, backupFrom, messageOf, piecesOf, type Source } from '../client/backupFile.js'
+import { backupFrom, messageOf, piecesOf, type Source } from '../client/backupFile.js'
 import { backupDetails, backupText } from '../client/backupText.js'
 import { groupsAt, type ShardGroup } from '../client/eachGroup.js'
 import { type Scratch, withScratch } from '../client/scratch.js'
-import type { Command, CommandCall } from '../command.js'
+import { backupCommand, backupMs, type WithBackup } from '../client/savingBackup.js'
 import type { Settings } from '../config/settings.js'
-import { behindLinks } from '../links.js'
-import { done, exitCodeOf, type Outcome, refused, unansweredCode, usage } from '../outcome.js'
-import { print } from '../print.js'
-import { syncDirectory } from '../../streams/raft/storage/disk/sync.js'
-
-/** The time limit for all of a large group. */
-const backupMs = 3_600_000
-
-/** `rxraft backup FILE`: the store of a cluster that serves, as a file. */
-export const backup: Command = async (call) => {
-  const [file = ''] = call.args
-  const there = await stat(file).catch(() => null)
-  return there === null || there.isFile() ? save(call, file) : hand(call, file, there)
-}
+import { done, exitCodeOf, type Outcome, refused, unansweredCode } from '../outcome.js'
 
 const noBackupSent = refused('NoSnapshot', 'What the server sent is no backup: check that --endpoints names HTTP ports of rxraft.')
 
 /** Gets all groups and checks them, before `use` sees any. */
-const withBackup = (
-  { settings, options, io }: CommandCall,
-  name: string,
-  use: (backup: Backup) => Promise<Outcome>,
-  folder?: string,
-): Promise<Outcome> => {
+const withBackup: WithBackup = ({ settings, options, io }, name, use, folder) => {
   const fetch = async (scratch: Scratch): Promise<Outcome> => {
     const ofGroup = (group: number): ReturnType<typeof groupFrom> =>
       groupFrom(group === rootGroup ? settings : { ...settings, group }, scratch)
@@ -57,7 +36,8 @@ const withBackup = (
       })
     }
     const found = await backupFrom({ name, isWhole: settings.group === undefined, read }, scratch, 'outline')
-    if (either.isRight(found)) return use(found.right)
+    if (either.isRight(found))
+      return use({ pieces: piecesOf(found.right.groups), details: backupDetails(found.right), text: backupText(name, found.right) })
     return found.left._tag === 'Refused' && found.left.reason === 'NoSnapshot' ? noBackupSent : found.left
   }
   return withScratch(io, fetch, folder)
@@ -92,9 +72,6 @@ const standIn = async (
   return either.right({ bytes: await scratch.keep(snapshotPieces(empty), 'Writing an empty group'), isMissing: true })
 }
 
-const saved = (file: string, backup: Backup, text = `${backupText(file, backup)}\n`): Outcome =>
-  done({ file, ...backupDetails(backup) }, text)
-
 /** Asks the servers for the backup of one group. */
 const groupFrom = async (settings: Settings, scratch: Scratch): Promise<either.Either<Outcome, LargeBytes>> => {
   const question = { method: 'GET', path: '/v1/backup', headers: {}, body: new Uint8Array(0), shownBy: null } as const
@@ -113,40 +90,5 @@ const groupFrom = async (settings: Settings, scratch: Scratch): Promise<either.E
   return bytes === null ? either.left(outcome) : either.right(bytes)
 }
 
-/** Writes into a pipe or a device. */
-const hand = async (call: CommandCall, file: string, there: Stats): Promise<Outcome> => {
-  const stdout = fstatSync(1)
-  const isStdout = there.dev === stdout.dev && there.ino === stdout.ino
-  if (isStdout && call.json) return usage('Usage', `${file} has the answer of --json: leave that out, or name another file`)
-  const write = async (backup: Backup): Promise<Outcome> => {
-    if (isStdout) for (const piece of piecesOf(backup.groups)) await print(call.io.stdout, piece)
-    else await writeFile(file, piecesOf(backup.groups))
-    return isStdout ? saved(file, backup, '') : saved(file, backup)
-  }
-  return withBackup(call, file, write).catch((error: unknown) =>
-    refused('NotWritten', `${file} did not take all of the backup (${messageOf(error)}).`),
-  )
-}
-
-/** An older file of that name stays until the new one is complete, checked and durable. */
-const save = async (call: CommandCall, name: string): Promise<Outcome> => {
-  try {
-    const file = await behindLinks(name)
-    const part = `${file}.part`
-    const handle = await open(part, 'w', 0o600)
-    const write = async (backup: Backup): Promise<Outcome> => {
-      await writeFile(handle, piecesOf(backup.groups))
-      await handle.sync()
-      await handle.close()
-      await rename(part, file)
-      await syncDirectory(dirname(file))
-      return saved(name, backup)
-    }
-    return await withBackup(call, name, write, dirname(file)).finally(() => handle.close().then(() => rm(part, { force: true })))
-  } catch (error) {
-    return refused(
-      'NotWritten',
-      `There is no new backup (${messageOf(error)}). An older ${name} has not changed. Check that its directory exists, and has room.`,
-    )
-  }
-}
+/** `rxraft backup FILE`: the store of a cluster that serves, as a file. */
+export const backup = backupCommand(withBackup)

@@ -2,6 +2,7 @@ import { either } from 'fp-ts'
 import type { NodeId } from '../../src/raft/ids.js'
 import type { Address } from '../../src/raft/state/address.js'
 import { type WrittenAddress, writtenAddress, writtenPeer } from '../../streams/open/notation.js'
+import { defaultPort } from '../../streams/open/peers.js'
 
 /** A server of the cluster and its addresses. */
 export interface Peer {
@@ -36,6 +37,23 @@ export const ownAddress = (text: string): either.Either<string, Omit<Peer, 'id'>
  * peer('n1=[::1]:7501/7401') // { id: 'n1', host: '::1', peerPort: 7501, httpPort: 7401 }
  */
 export const peer = (text: string): Peer | null => either.getOrElseW(() => null)(readPeer(text))
+
+/** A replica of `openStore` or `openRaft`. Without an `id`, any replica may answer there. */
+export interface ReplicaAddress {
+  readonly id: NodeId | null
+  readonly address: Address
+}
+
+export const peerAddressOf = ({ host, peerPort: port = defaultPort }: WrittenAddress): Address => ({ host, port })
+
+/** Reads an entry of the option `peers`, or an address alone. Left: what is wrong with it. */
+export const readReplica = (text: string): either.Either<string, ReplicaAddress> => {
+  if (text === 'local') return either.left("a replica with `peers: 'local'` has no port, so give it 'n1=127.0.0.1:7501'")
+  const read: either.Either<string, WrittenAddress & { readonly id?: NodeId }> = text.includes('=')
+    ? writtenPeer(text)
+    : writtenAddress(text)
+  return either.isLeft(read) ? read : either.right({ id: read.right.id ?? null, address: peerAddressOf(read.right) })
+}
 
 /** Its addresses as they stand in the configuration. */
 export const addressesOf = ({ host, peerPort, httpPort }: Peer): { readonly peerAddress: Address; readonly clientAddress: Address } => ({

@@ -5,7 +5,7 @@ import { maxPrefixBytes } from '../../src/shards/checks.js'
 import { entriesOf } from '../../streams/open/notation.js'
 import { hostName } from '../../streams/base/net/hostName.js'
 import type { SettingName } from './names.js'
-import { ownAddress, peerNotation, readPeer } from './peer.js'
+import { ownAddress, peerNotation, readPeer, readReplica } from './peer.js'
 
 /*
  * Each setting once, as a codec whose name ends the sentence "… is X, not …". Files hold these values as JSON.
@@ -64,11 +64,23 @@ const origin = (text: string): string | null => {
   return URL.canParse(ascii) && new URL(ascii).origin === ascii ? ascii : null
 }
 
-const peers = t.refinement(
-  t.readonlyArray(explained(peerNotation, readPeer)),
-  (list) => list.length > 0 && new Set(list.map((one) => one.id)).size === list.length,
-  'a list of servers in which each has a name of its own',
-)
+/** A list of servers. Of a name that it has twice, the second entry is the mistake. */
+const servers = <A extends { readonly id: NodeId | null }>(entry: t.Type<A>): t.Type<ReadonlyArray<A>> => {
+  const list = t.refinement(t.readonlyArray(entry), ({ length }) => length > 0, 'a list of servers in which each has a name of its own')
+  const validate: t.Validate<unknown, ReadonlyArray<A>> = (given, context) => {
+    const read = list.validate(given, context)
+    const ids = either.isLeft(read) ? [] : read.right.map((one) => one.id)
+    const at = ids.findIndex((name, i) => name !== null && ids.indexOf(name) < i)
+    if (at === -1) return read
+    const second = t.appendContext(
+      context,
+      String(at),
+      parsed('another server', () => null),
+    )
+    return t.failure((given as ReadonlyArray<unknown>)[at], second, `the list names ${ids[at]!} twice. Give each server a name of its own`)
+  }
+  return new t.Type(list.name, list.is, validate, t.identity)
+}
 
 const hostNames = t.readonlyArray(
   parsed('a host name without scheme and port', (text) => {
@@ -93,7 +105,7 @@ const electionTimeoutMs = t.refinement(
 export const codecs = {
   id,
   cluster: id,
-  peers,
+  peers: servers(explained(peerNotation, readPeer)),
   autopilot: t.boolean,
   mayFound: t.boolean,
   heal: t.boolean,
@@ -126,6 +138,7 @@ export const codecs = {
   lost: t.readonlyArray(id),
   insecure: t.boolean,
   endpoints,
+  replicas: servers(explained('NAME=HOST:PORT or HOST:PORT', readReplica)),
   portBase: whole('a port from 1 to 65,000', 1, 65_000),
   group: whole('the number of a group', 0, 2 ** 32 - 1),
   timeoutMs: duration,
@@ -162,6 +175,7 @@ const range = (text: string): unknown => {
 
 const shapes: Partial<Record<SettingName, (text: string) => unknown>> = {
   peers: entriesOf,
+  replicas: entriesOf,
   hostNames: list,
   endpoints: list,
   lost: list,

@@ -23,10 +23,11 @@ export const restoreReplicaBackup = (name: string, file: LargeBytes, { id, data 
     return done({ id, directory, ...summary }, `${described(name, summary)}\n${next}\n`)
   })
 
-const described = (name: string, { cluster, index }: BackupSummary): string =>
+export const described = (name: string, { cluster, index }: BackupSummary): string =>
   `${name} is the backup of a replica of ${cluster}, up to entry ${count(index)}.`
 
-const refusing = async (name: string, work: () => Outcome | Promise<Outcome>): Promise<Outcome> => {
+/** Turns a `BackupError` into a refusal that names the file. */
+export const refusing = async (name: string, work: () => Outcome | Promise<Outcome>): Promise<Outcome> => {
   try {
     return await work()
   } catch (error) {

@@ -1,5 +1,5 @@
 import type { CommandSpec } from '../command.js'
-import { client, identity, ofGroup } from './settings.js'
+import { client, identity, ofGroup, ofReplicas } from './settings.js'
 
 /** The commands that look after a cluster and its data. */
 export const operating: ReadonlyArray<CommandSpec> = [
@@ -10,11 +10,16 @@ export const operating: ReadonlyArray<CommandSpec> = [
       'Exits with 5 if no server answers or none knows a leader.',
       'With shards it prints each group, and exits with 5 if one has no leader, or with 1 if a replica has stopped.',
     ],
-    examples: ['rxraft status', 'rxraft status --endpoints 10.0.0.1:7401,10.0.0.2:7401 --json'],
-    settings: ofGroup,
+    examples: [
+      'rxraft status',
+      'rxraft status --endpoints 10.0.0.1:7401,10.0.0.2:7401 --json',
+      'rxraft status --replicas 10.0.0.1:7501   # openStore or openRaft',
+    ],
+    settings: [...ofGroup, ...ofReplicas],
     options: [],
     endsWithout: ['stdout'],
     load: async () => (await import('../commands/status.js')).status,
+    loadForReplicas: async () => (await import('../replicas/status.js')).status,
   },
   {
     usage: 'incident [directory...]',
@@ -43,11 +48,12 @@ export const operating: ReadonlyArray<CommandSpec> = [
       'Writes wait for a few round trips, which is less than an election timeout.',
       'A leader that is stopped with SIGTERM transfers the leadership automatically.',
     ],
-    examples: ['rxraft transfer --to n2', 'rxraft transfer --json'],
-    settings: ofGroup,
+    examples: ['rxraft transfer --to n2', 'rxraft transfer --json', 'rxraft transfer --replicas 10.0.0.1:7501   # openStore or openRaft'],
+    settings: [...ofGroup, ...ofReplicas],
     options: [['--to <ID>', 'the new leader (default: the server with the longest log)']],
     endsWithout: ['stdout'],
     load: async () => (await import('../commands/transfer.js')).transfer,
+    loadForReplicas: async () => (await import('../replicas/transfer.js')).transfer,
   },
   {
     usage: 'shards [action] [name]',
@@ -106,17 +112,22 @@ export const operating: ReadonlyArray<CommandSpec> = [
   },
   {
     usage: 'backup <file>',
-    summary: 'save all keys of a running cluster to a file',
+    summary: 'save all data of a running cluster to a file',
     notes: [
       'The backup is consistent: it has every write that was acknowledged before it began. Writes continue meanwhile.',
       'A sharded store is saved whole, one group after another. --group saves one of them alone.',
       'It is read back and checked before it replaces an older FILE. FILE may be a link or a pipe: /dev/stdout.',
     ],
-    examples: ['rxraft backup monday.rxraft --endpoints 10.0.0.2:7401', 'rxraft backup /dev/stdout | gzip > monday.rxraft.gz'],
-    settings: ofGroup,
+    examples: [
+      'rxraft backup monday.rxraft --endpoints 10.0.0.2:7401',
+      'rxraft backup /dev/stdout | gzip > monday.rxraft.gz',
+      'rxraft backup monday.backup --replicas 10.0.0.1:7501   # openStore or openRaft',
+    ],
+    settings: [...ofGroup, ...ofReplicas],
     options: [['--partial', 'with shards: go on without the groups that do not answer. The file says which keys it lacks']],
     endsWithout: ['stdout'],
     load: async () => (await import('../commands/backup.js')).backup,
+    loadForReplicas: async () => (await import('../replicas/backup.js')).backup,
   },
   {
     usage: 'restore <file>',

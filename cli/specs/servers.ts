@@ -1,6 +1,6 @@
 import type { CommandSpec } from '../command.js'
 import { certSpec } from './cert.js'
-import { ofGroup, server } from './settings.js'
+import { ofGroup, ofReplicas, server } from './settings.js'
 
 /** The commands that make and run servers. */
 export const servers: ReadonlyArray<CommandSpec> = [
@@ -110,13 +110,15 @@ export const servers: ReadonlyArray<CommandSpec> = [
       'rxraft member add n4=10.0.0.4:7501/7401 n5=10.0.0.5:7501/7401 --learner',
       'rxraft member remove n1',
       'rxraft member readmit n2',
+      'rxraft member list --replicas 10.0.0.1:7501   # openStore or openRaft',
     ],
-    settings: ofGroup,
+    settings: [...ofGroup, ...ofReplicas],
     options: [
       ['--learner', 'with add and readmit: they receive the log, but never vote'],
       ['--force', 'make the change even if too few voters respond afterwards. The cluster then cannot serve'],
     ],
     endsWithout: [],
     load: async () => (await import('../commands/member.js')).member,
+    loadForReplicas: async () => (await import('../replicas/member.js')).member,
   },
 ]

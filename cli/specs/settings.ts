@@ -7,6 +7,9 @@ export const client = ['endpoints', 'peers', 'portBase', 'timeoutMs', 'user', 'p
 /** The settings of the commands that are about a whole store: one for each group, if it has shards. */
 export const ofGroup = [...client, 'group'] as const
 
+/** The settings that lead to the replicas of `openStore` or `openRaft`. */
+export const ofReplicas = ['replicas', 'secretFile', 'cluster'] as const
+
 /** The settings of a server that runs. */
 export const server = [
   'data',

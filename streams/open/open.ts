@@ -6,6 +6,8 @@ import { dueFamilies } from '../store/jobs/due/metrics.js'
 import type { StoreOptions } from '../store/options.js'
 import { partsOfStore } from '../store/parts.js'
 import type { AnySlice, CommandTypeOf, StateOf } from '../store/slice.js'
+import { raftAnswers } from './admin/raftAnswers.js'
+import { storeAnswers } from './admin/storeAnswers.js'
 import { othersIn, type ReplicaOptions } from './options.js'
 import { sizeFamilies } from './probes.js'
 import { openReplica, type Replica } from './replica.js'
@@ -43,6 +45,7 @@ export const openStoreOn = <Slices extends Readonly<Record<string, AnySlice>>>(
       raft: server.raft,
       readIndex: partsOfStore(server).readIndex,
       contents: (how) => storeContents(server, how),
+      answers: (replica) => storeAnswers(replica, server),
       condition: () => ({ version: server.getVersion(), activation: server.activation() }),
       families: () => [...sizeFamilies(server.size()), ...dueFamilies(partsOfStore(server))],
     }
@@ -63,5 +66,5 @@ export const openRaft = <C = Uint8Array, R = undefined>(
 ): Promise<Raft<C, R> & Replica> =>
   openReplica({}, options, (parts) => {
     const server = createRaft<C, R>({ forwardProposals: true, ...othersIn(options), ...parts })
-    return { server, raft: server, contents: raftContents(server, options.scheduler) }
+    return { server, raft: server, contents: raftContents(server, options.scheduler), answers: raftAnswers }
   })

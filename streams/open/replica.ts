@@ -13,6 +13,11 @@ import type { MetricFamily } from '../raft/server/metricFamilies.js'
 import { defaultClock } from '../raft/server/options.js'
 import type { Storage } from '../raft/storage/storage.js'
 import { stall$ as realStall$ } from '../recorder/eventLoop.js'
+import type { AdmitAdmin } from '../raft/network/tcp/options.js'
+import { accessOf } from './admin/access.js'
+import type { Answers } from './admin/answers.js'
+import type { Administered } from './admin/raftAnswers.js'
+import { serveAdmin } from './admin/serve.js'
 import { rejectionText, rewordRejections } from './advice.js'
 import { type ReplicaOptions, tunedReplica } from './options.js'
 import { backupStream, type Contents } from './backup/format.js'
@@ -66,6 +71,8 @@ interface Made<S> {
   readonly server: S
   readonly raft: AnyRaft
   readonly contents: (options: WaitOptions) => Promise<Contents>
+  /** Its answers to the command line. */
+  readonly answers: (replica: Administered) => Answers
   /** The read that shows its readiness, if that of `raft` is answered too early. */
   readonly readIndex?: Piloted['readIndex']
   /** The part of its health that its state machine knows. */
@@ -84,14 +91,31 @@ export const openReplica = async <S extends { start(): void }>(
   const signal = signalIn({ signal: tuned.signal })
   const { id, data, log, recorderBytes, scheduler = defaultClock } = tuned
   const events = new Events(scheduler)
-  const runtime = pilotedRuntime(tuned, events, platform)
+  const runtime = pilotedRuntime(tuned, events, { ...platform, admitAdmin: (socket, mayBe) => admitAdmin(socket, mayBe) })
   const { network, storage, autopilot } = runtime
-  const { server, raft, contents, families, condition, readIndex = () => raft.readIndex() } = make({ id, network, storage }, events)
+  const {
+    server,
+    raft,
+    contents,
+    families,
+    answers,
+    condition,
+    readIndex = () => raft.readIndex(),
+  } = make({ id, network, storage }, events)
   autopilot.steer({ ...raft, readIndex })
   rewordRejections(raft, autopilot)
   if (log !== null) events.event$.subscribe(log ?? (({ level, message }) => warn(`${id} ${level}: ${message}`)))
   raft.rejected$.subscribe((rejected) => events.holds({ _tag: 'Rejected', level: 'warn', message: rejectionText(rejected) }, 0))
   recorded(raft, recordingIn(data, recorderBytes)).subscribe(events.notice)
+  const health = (): ReplicaHealth => ({ ...healthOf(autopilot, raft), ...condition?.() })
+  const backup = (how?: WaitOptions): Readable => backupStream(tuned.cluster, contents, signalIn(how))
+  const admitAdmin: AdmitAdmin = serveAdmin({
+    welcome: { id, cluster: tuned.cluster },
+    access: () => accessOf(tuned, health()),
+    answers: answers({ raft, readIndex, health, backup, scheduler }),
+    events,
+    scheduler,
+  })
 
   const error = await firstValueFrom(
     merge(
@@ -109,7 +133,5 @@ export const openReplica = async <S extends { start(): void }>(
     events.event$.complete()
   })
   stall$.pipe(takeUntil(raft.stopped$)).subscribe()
-  const health = (): ReplicaHealth => ({ ...healthOf(autopilot, raft), ...condition?.() })
-  const backup = (how?: WaitOptions): Readable => backupStream(tuned.cluster, contents, signalIn(how))
   return Object.assign(server, { event$: new IterableObservable(events.event$), health, backup, ...probesOf(health, raft, families) })
 }

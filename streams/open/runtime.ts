@@ -7,7 +7,7 @@ import { noCluster } from '../../src/raft/autopilot/clusterRecord.js'
 import type { Events } from '../raft/autopilot/events.js'
 import type { PeerPort } from '../raft/autopilot/peerPort.js'
 import type { Network } from '../raft/network/network.js'
-import { type TcpNetworkOptions, tcpSettings } from '../raft/network/tcp/options.js'
+import { type TcpHooks, type TcpNetworkOptions, tcpSettings } from '../raft/network/tcp/options.js'
 import { type TcpNetwork, tcpNetwork } from '../raft/network/tcp/tcpNetwork.js'
 import { defaultClock } from '../raft/server/options.js'
 import type { Raft } from '../raft/server/raftServer.js'
@@ -61,13 +61,13 @@ export const operatedRuntime = (
 export const pilotedRuntime = (
   options: TunedReplica,
   events: Events,
-  { clientPort, tcp, disk, port: given }: Partial<RuntimeOptions> & Platform = {},
+  { clientPort, tcp, disk, port: given, admitAdmin }: Partial<RuntimeOptions> & Platform & Pick<TcpHooks, 'admitAdmin'> = {},
 ): Runtime & { readonly autopilot: Autopilot } => {
   const { id, cluster: clusterId, data, listen, own, secret = null, tls = null, scheduler = defaultClock } = options
   const tcpPort =
     listen === null || given !== undefined
       ? null
-      : new TcpPort(tcpSettings({ ...tcp, id, clusterId, listen, peers: {}, secret, tls, scheduler }), { ...own })
+      : new TcpPort({ ...tcpSettings({ ...tcp, id, clusterId, listen, peers: {}, secret, tls, scheduler }), admitAdmin }, { ...own })
   const port = given ?? tcpPort ?? noPort(options.peers.get(id)!)
   const files = diskStorage(data, { id, notify: notifying(events), ...disk })
   const autopilot = new Autopilot({ ...options, clientPort, scheduler, port, ...directoryOf(options, files, disk) }, events)

@@ -139,11 +139,11 @@ export const replicaOf = (snapshot: Snapshot, rules: Rules, scheduler: Scheduler
 
 /** Fails as `replicaOf` would. It builds no index. */
 export const checkSnapshot = (snapshot: Snapshot, rules: Rules, scheduler: SchedulerLike): Observable<unknown> =>
-  inTimeSlices(scheduler, () => byTime(scheduler, reading(snapshot, rules)))
+  inTimeSlices(scheduler, () => byTime(scheduler, readingSnapshot(snapshot, rules)))
 
 /** The work of `replicaOf`. */
 export function* restoring(snapshot: Snapshot, rules: Rules): TimeSliced<ReplicaState> {
-  const [header, read] = yield* reading(snapshot, rules)
+  const [header, read] = yield* readingSnapshot(snapshot, rules)
   const { appliedIndex, version, logFormat = 1, maxStateBytes = null, pagesKey = null, jobs = noJobs, hashCheck = null } = header
   const state = yield* withOwnIndexes(rules.reducing, read)
   const isChecked = header.isChecked === true
@@ -167,7 +167,8 @@ export function* restoring(snapshot: Snapshot, rules: Rules): TimeSliced<Replica
 
 const [format2, lineFeed] = ['{"format":2,', 0x0a]
 
-function* reading({ index, data }: Snapshot, rules: Rules): TimeSliced<readonly [Header, State]> {
+/** The first line of a snapshot, and its state, whose tables have no indexes. Throws `CannotApply`. */
+export function* readingSnapshot({ index, data }: Snapshot, rules: Pick<Rules, 'version'>): TimeSliced<readonly [Header, State]> {
   const unfit = (cause?: unknown): CannotApply =>
     new CannotApply(`The snapshot of index ${index} holds no store: take it from another server.`, { cause })
   const hasLines = utf8.decode(data.subarray(0, format2.length)) === format2

@@ -110,7 +110,8 @@ export function* joined(pieces: Iterable<string>): Generator<string, void> {
   yield part
 }
 
-const escaped = (key: string): string => (key.startsWith('$') ? `$${key}` : key)
+/** A key of a user, as it stands in the JSON. */
+export const escaped = (key: string): string => (key.startsWith('$') ? `$${key}` : key)
 
 /** True if a value surely has nothing that a replacer would change. Without one, JSON is several times as fast. */
 const needsNoMark = (value: unknown, levels = 8): boolean => {

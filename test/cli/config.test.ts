@@ -120,7 +120,9 @@ describe('configuration', () => {
       '--election-timeout-ms is {"min":600,"max":300}, not MIN-MAX in milliseconds, with MIN not above MAX',
     ],
     [{ flags: { endpoints: 'localhost' } }, '--endpoints/0 is "localhost", not HOST:PORT, http://HOST:PORT or https://HOST:PORT'],
-    [{ flags: { peers: 'n1=h:1/2,n1=h:3/4' } }, /^--peers is \[.*, not a list of servers in which each has a name of its own$/],
+    [{ flags: { peers: 'n1=h:1/2,n1=h:3/4' } }, '--peers/1 is "n1=h:3/4", not another server: the list names n1 twice'],
+    [{ flags: { replicas: 'h:1 h:2 n1=h n1=g' } }, '--replicas/3 is "n1=g", not another server: the list names n1 twice'],
+    [{ flags: { replicas: 'local' } }, /has no port, so give it 'n1=127.0.0.1:7501'$/],
   ] as const)('%j is refused', (sources, sentence) => {
     const config = configOf({ ...nothing, ...sources })
     const [told = '', ...more] = either.isLeft(config) ? config.left : []

@@ -21,7 +21,7 @@ const typeable = texts.filter((text) => !/[\0\ud800]/u.test(text))
 /** They start workers from the build, and no server is involved. */
 const leftOut = /^(sim|lab)\b/
 /** A wrong address would reach another program. */
-const addresses = /^--(endpoints|peers|listen|port-base|servers|etcd-port|etcd-shards|timeout-ms)\b/
+const addresses = /^--(endpoints|replicas|peers|listen|port-base|servers|etcd-port|etcd-shards|timeout-ms)\b/
 
 const actions: Readonly<Record<string, ReadonlyArray<string>>> = {
   shards: ['divide', 'join', 'drain', 'leave', 'move'],

@@ -1,15 +1,8 @@
 import { either } from 'fp-ts'
 import type { IncomingMessage } from 'node:http'
 import type { NodeId } from '../../../../src/raft/ids.js'
-import {
-  type Greeting,
-  type GreetingSettings,
-  greetingTo,
-  checkGreeting,
-  type HandshakeRejection,
-  readGreeting,
-} from '../../../raft/network/tcp/greeting.js'
-import { readClose, type RefusalCode } from '../../../raft/network/tcp/refusal.js'
+import { type Greeting, type GreetingSettings, greetingTo, checkGreeting, readGreeting } from '../../../raft/network/tcp/greeting.js'
+import { type HandshakeRejection, readClose, type RefusalCode } from '../../../raft/network/tcp/refusal.js'
 
 /*
  * The handshake is in the headers of the request for a WebSocket. So a stranger gets an HTTP response, and never a

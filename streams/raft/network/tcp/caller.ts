@@ -9,19 +9,11 @@ import { Backoff } from './backoff.js'
 import type { PeerCounts } from './counts.js'
 import { unnamed } from './dataDirectories.js'
 import { FrameReader, frameType } from './frame.js'
-import {
-  commonVersion,
-  helloFrame,
-  knowsGroups,
-  maxGreetingBytes,
-  checkGreeting,
-  type HandshakeRejection,
-  protocolVersions,
-} from './greeting.js'
+import { commonVersion, helloFrame, knowsGroups, maxGreetingBytes, checkGreeting, protocolVersions } from './greeting.js'
 import { type FirstServer, firstServerOf, processOf, readGreeting, versionsOf } from './greeting.js'
 import type { Outbox } from './outbox.js'
 import { PeerServers } from './peerServers.js'
-import { readClose } from './refusal.js'
+import { type HandshakeRejection, readClose } from './refusal.js'
 import { sendFrom } from './sendFrom.js'
 import type { TcpSession } from './session.js'
 import type { Sockets } from './sockets.js'

@@ -17,7 +17,7 @@ import {
 } from './greeting.js'
 import { unreachableStranger, welcomeFrame } from './greeting.js'
 import { PeerServers } from './peerServers.js'
-import { readClose, type RefusalCode } from './refusal.js'
+import { type HandshakeRejection, readClose, type RefusalCode } from './refusal.js'
 import { sendFrom } from './sendFrom.js'
 import type { TcpSession } from './session.js'
 import type { Sockets } from './sockets.js'
@@ -115,9 +115,11 @@ class Conversation {
   private onFrame(type: number, payload: Uint8Array): boolean {
     const { caller, servers, session, socket, subscriber } = this
     if (caller === null || servers === null) {
+      const { answerProbe, admitAdmin } = session.settings
+      const mayBe = (peer: NodeId): boolean => this.sockets.rejection(socket, peer) === null
       if (type === frameType.hello) this.greeted(payload)
-      else if (type === frameType.probe && session.settings.answerProbe !== undefined)
-        this.probed(session.settings.answerProbe(payload, socket, (peer) => this.sockets.rejection(socket, peer) === null))
+      else if (type === frameType.probe && answerProbe !== undefined) this.probed(answerProbe(payload, socket, mayBe))
+      else if (type === frameType.admin && admitAdmin !== undefined) this.handedOver(admitAdmin(socket.removeAllListeners('data'), mayBe))
       else this.refuse('frame', `frame ${type} has no place before a hello`)
     } else if (type === frameType.close) {
       subscriber.next(session.rejectedBy(caller.from, readClose(payload)))
@@ -133,6 +135,13 @@ class Conversation {
   private probed(answer: Uint8Array | null): void {
     if (answer === null) return this.refuse('frame', 'its probe is not understood, or its certificate has another name')
     this.socket.removeAllListeners('data').resume().end(frameOf(frameType.probe, answer))
+    this.reader.maxBytes = 0
+  }
+
+  /** The command line says no hello. So its connection makes room if a server needs one. */
+  private handedOver(rejection: HandshakeRejection | null): void {
+    if (rejection !== null) return this.refuse(rejection.code, rejection.reason)
+    this.deadline.unsubscribe()
     this.reader.maxBytes = 0
   }
 

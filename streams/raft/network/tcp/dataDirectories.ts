@@ -3,8 +3,8 @@ import { type Configuration, incarnationOf, isNamed, memberOf } from '../../../.
 import type { Incarnation, NodeId } from '../../../../src/raft/ids.js'
 import { isCopy, type LastRun, lastRunOf } from '../../../../src/raft/state/runs.js'
 import { isReplicaIn } from '../../storage/replica.js'
-import type { FirstServer, HandshakeRejection } from './greeting.js'
-import { keepOne, readmit } from './refusal.js'
+import type { FirstServer } from './greeting.js'
+import { type HandshakeRejection, keepOne, readmit } from './refusal.js'
 
 /** The data directory that answered at each peer's configured address. A caller's own claim is not recorded. */
 export type Reached = BehaviorSubject<ReadonlyMap<NodeId, Incarnation>>

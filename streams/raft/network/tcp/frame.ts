@@ -36,6 +36,10 @@ export const frameType = {
   packed: 7,
   /** In place of a hello: a question, or its answer, after which the connection ends (probe.ts). */
   probe: 8,
+  /** In place of a hello: the command line calls a replica. Then its request and the end of that (open/admin). */
+  admin: 9,
+  /** A piece of the answer to the command line. */
+  output: 10,
 } as const
 
 export const frameHeaderBytes = 5

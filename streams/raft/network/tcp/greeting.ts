@@ -6,7 +6,7 @@ import { explain } from '../../../base/options/explain.js'
 import { differingConstant, quoted, type SharedConstants } from '../constants.js'
 import { frameOf, frameType } from './frame.js'
 import type { TcpSettings } from './options.js'
-import type { RefusalCode } from './refusal.js'
+import type { HandshakeRejection } from './refusal.js'
 import { isReplicaIn } from '../../storage/replica.js'
 
 /*
@@ -157,12 +157,6 @@ export const unreachableStranger = (id: NodeId, peer: NodeId): HandshakeRejectio
   code: 'name',
   reason: `${id} has no address of ${peer}, whose data directory no leader has named yet: add ${peer} to the peers of ${id}.`,
 })
-
-/** Why a server refuses another. The other end gets only `code`; `reason` is for the operator here. */
-export interface HandshakeRejection {
-  readonly code: RefusalCode
-  readonly reason: string
-}
 
 /**
  * Why `greeting` is refused; null if it is accepted. Data directories are checked in dataDirectories.ts, because a

@@ -11,6 +11,7 @@ import { InvalidOption } from '../../../base/options/invalidOption.js'
 import type { NetworkError, NetworkUser } from '../network.js'
 import { checkPeerName } from '../port/options.js'
 import { checkSecret, type Secret } from '../../../base/tls/secret.js'
+import type { HandshakeRejection } from './refusal.js'
 
 /** The settings that must be the same on every server of a cluster, by name. */
 export type Constants = Readonly<Record<string, number | string | boolean>>
@@ -100,12 +101,16 @@ export interface TcpNetworkOptions {
   readonly scheduler?: SchedulerLike
 }
 
-/** The hooks by which the autopilot uses the port. */
+/** Takes over a connection of the command line and returns null, or says why it is refused. */
+export type AdmitAdmin = (socket: Socket, mayBe: (peer: NodeId) => boolean) => HandshakeRejection | null
+
+/** The hooks by which a replica uses the port. */
 export interface TcpHooks {
   /** Replaces `peers` while the network runs. */
   readonly peers$?: Observable<TcpNetworkOptions['peers']>
   /** Answers the question of a probe. `mayBe` is false for a name that the caller has not proved. Null: no answer. */
   readonly answerProbe?: (question: Uint8Array, socket: Socket, mayBe: (peer: NodeId) => boolean) => Uint8Array | null
+  readonly admitAdmin?: AdmitAdmin | undefined
 }
 
 export interface TcpSettings extends Required<TcpNetworkOptions>, TcpHooks {

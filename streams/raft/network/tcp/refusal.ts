@@ -31,6 +31,12 @@ const RefusalCode = t.keyof(codes, 'RefusalCode')
  */
 export type RefusalCode = t.TypeOf<typeof RefusalCode>
 
+/** Why a server refuses another. The other end gets only `code`; `reason` is for the operator here. */
+export interface HandshakeRejection {
+  readonly code: RefusalCode
+  readonly reason: string
+}
+
 const Close = t.readonly(t.type({ code: RefusalCode }), 'Close')
 
 export const closeFrame = (code: RefusalCode): Uint8Array => frameOf(frameType.close, Buffer.from(JSON.stringify({ code })))

@@ -3,7 +3,7 @@ import { type Observable, of } from 'rxjs'
 import type { Address } from '../../../../src/raft/state/address.js'
 import type { NodeId } from '../../../../src/raft/ids.js'
 import { lookup } from '../../../base/net/lookups.js'
-import type { HandshakeRejection } from './greeting.js'
+import type { HandshakeRejection } from './refusal.js'
 
 /** How the connections of a network are made, and what proves which server is at the other end. */
 export interface Sockets {

@@ -8,7 +8,7 @@ import { lookup } from '../../../base/net/lookups.js'
 import { type Credentials, renewals } from '../../../base/tls/credentials.js'
 import { secretsIn } from '../../../base/tls/secret.js'
 import type { NetworkError } from '../network.js'
-import type { HandshakeRejection } from './greeting.js'
+import type { HandshakeRejection } from './refusal.js'
 import type { TcpSettings } from './options.js'
 import { plainSockets, type Sockets } from './sockets.js'
 import { secretSockets } from './secretSockets.js'
@@ -44,7 +44,7 @@ const unusable = (id: NodeId, error: unknown): NetworkError => ({
  * Node is configured to refuse no certificate, because it would hang up without a word. We refuse it ourselves, before
  * we read or write anything, with a code that becomes advice at the other end.
  */
-class TlsSockets implements Sockets {
+export class TlsSockets implements Sockets {
   readonly ready = 'secureConnect'
   private readonly acceptor = new TlsAcceptor({ requestCert: true, rejectUnauthorized: false }, 'it does not speak TLS 1.3')
   private context!: SecureContext

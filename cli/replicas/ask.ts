@@ -1,0 +1,119 @@
+import { either } from 'fp-ts'
+import type * as t from 'io-ts'
+import { addAbortSignal } from 'node:stream'
+import { setTimeout as pause } from 'node:timers/promises'
+import { addressText, isSameAddress } from '../../src/raft/state/address.js'
+import { decodedFrame } from '../../streams/open/admin/frames.js'
+import { adminFrame, Ending, isChange, maxRequestBytes, type Request } from '../../streams/open/admin/protocol.js'
+import { frameType } from '../../streams/raft/network/tcp/frame.js'
+import type { ReplicaAddress } from '../config/peer.js'
+import { type Details, type Failure, type Outcome, refused, unknown, usage } from '../outcome.js'
+import { size } from '../view/format.js'
+import type { Cluster } from './cluster.js'
+import { connect, type Connection } from './connection.js'
+
+/** A replica sends a keep-alive each second, unless its application blocks it. */
+const silenceMs = 30_000
+/** The replicas are asked again for so long while they elect a leader. */
+const searchMs = 10_000
+const retryMs = 200
+/** A cluster has at most so many members. */
+const maxReplicas = 32
+
+export interface Question<A> {
+  readonly request: Request
+  /** The time limit for the answer, unless the settings have one. Null: it may take any time. */
+  readonly timeoutMs: number | null
+  /** Takes each piece of output. The replica waits meanwhile. An outcome ends the request. */
+  readonly onOutput?: (piece: Buffer) => Promise<Outcome | null>
+  readonly result: t.Type<A, unknown>
+  readonly onResult: (result: A) => Outcome | Promise<Outcome>
+  /** Ends the request, as if the connection broke. */
+  readonly signal?: AbortSignal
+}
+
+/** Asks one replica after another, and the leader that they name. A request that one has taken is never sent again. */
+export const ask = async <A>(cluster: Cluster, question: Question<A>): Promise<Outcome> => {
+  if (adminFrame(question.request).length > maxRequestBytes)
+    return usage('Usage', `A request has at most ${size(maxRequestBytes)}: split it.`)
+  const replicas = [...cluster.replicas]
+  const searching = AbortSignal.timeout(cluster.timeoutMs ?? searchMs)
+  for (;;) {
+    const passed: Passed[] = []
+    for (const replica of replicas) {
+      const answer = await askOne(cluster, replica, question)
+      if (answer._tag !== 'Elsewhere') return answer
+      passed.push({ ...answer, replica })
+      const { leader } = answer
+      if (leader !== null && replicas.length < maxReplicas && !replicas.some(({ address }) => isSameAddress(address, leader)))
+        replicas.push({ id: null, address: leader })
+    }
+    if (searching.aborted || question.signal?.aborted === true || !passed.some(({ reason }) => reason === 'NoLeader'))
+      return nowhere(passed)
+    await pause(retryMs)
+  }
+}
+
+type Elsewhere = Extract<Ending, { readonly _tag: 'Elsewhere' }>
+type Passed = Elsewhere & { readonly replica: ReplicaAddress }
+
+/** The reason that says most about replicas of which none has helped. */
+export const reasonOf = (failures: ReadonlyArray<{ readonly reason: string }>): string =>
+  (failures.find(({ reason }) => reason === 'NoLeader') ?? failures.find(({ reason }) => reason !== 'Unavailable'))?.reason ?? 'Unavailable'
+
+const nowhere = (passed: ReadonlyArray<Passed>): Failure<'Refused'> => {
+  const lines = passed.map(({ replica, message }) => `${addressText(replica.address)}: ${message}`)
+  return refused(reasonOf(passed), ['No replica takes the request, and nothing was done.', ...lines].join('\n'))
+}
+
+/** Asks one replica, and never another one instead. */
+export const askOne = async <A>(cluster: Cluster, replica: ReplicaAddress, question: Question<A>): Promise<Outcome | Elsewhere> => {
+  const connection = await connect(cluster, replica)
+  if (either.isLeft(connection)) return { ...connection.left, _tag: 'Elsewhere', leader: null }
+  const { socket } = connection.right
+  const timeoutMs = cluster.timeoutMs ?? question.timeoutMs
+  const deadline = timeoutMs === null ? undefined : setTimeout(() => socket.destroy(new Timeout(`it took over ${timeoutMs} ms`)), timeoutMs)
+  if (question.signal !== undefined) addAbortSignal(question.signal, socket)
+  try {
+    socket.write(adminFrame(question.request))
+    return await answerOn(connection.right, question)
+  } finally {
+    clearTimeout(deadline)
+    socket.destroy()
+  }
+}
+
+class Timeout extends Error {}
+
+const answerOn = async <A>({ socket, frames }: Connection, question: Question<A>): Promise<Outcome | Elsewhere> => {
+  for (;;) {
+    const silence = setTimeout(() => socket.destroy(new Timeout(`it was silent for ${silenceMs} ms`)), silenceMs)
+    const frame = await frames.next().then(
+      ({ value }) => value ?? null,
+      () => null,
+    )
+    clearTimeout(silence)
+    if (frame?.type !== frameType.output) {
+      const ending = frame === null ? null : decodedFrame(Ending, frame)
+      if (ending === null) return brokenOff(question.request, socket.errored)
+      return ending._tag === 'Elsewhere' ? ending : outcomeOf(ending, question)
+    }
+    const outcome = frame.payload.length === 0 ? null : ((await question.onOutput?.(frame.payload)) ?? null)
+    if (outcome !== null) return outcome
+  }
+}
+
+const brokenOff = (request: Request, error: Error | null): Outcome => {
+  const [reason, cause] = error instanceof Timeout ? ['Timeout', error.message] : ['Disconnected', 'the connection has ended']
+  const message = `The answer of the replica is not complete: ${cause}.`
+  if (isChange(request)) return unknown(reason, `${message} It may have been done, or may yet be: look before you ask again.`)
+  return refused(reason, `${message} A replica also hangs up if its output is not read for a minute.`)
+}
+
+export const notUnderstood = refused('NotUnderstood', 'The answer is not understood: use the command of the release that the replica runs.')
+
+export const outcomeOf = <A>(ending: Ending, { result, onResult }: Question<A>): Outcome | Promise<Outcome> => {
+  if (ending._tag === 'Done') return result.is(ending.result) ? onResult(ending.result) : notUnderstood
+  if (ending._tag === 'Unknown') return unknown(ending.reason, ending.message)
+  return refused(ending.reason, ending.message, ending._tag === 'Refused' ? (ending.details as Details) : {})
+}

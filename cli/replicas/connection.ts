@@ -1,0 +1,83 @@
+import { either } from 'fp-ts'
+import { once } from 'node:events'
+import type { Socket } from 'node:net'
+import { decodedFrame, type Frame, framesOf } from '../../streams/open/admin/frames.js'
+import { Welcome } from '../../streams/open/admin/protocol.js'
+import { frameOf, frameType } from '../../streams/raft/network/tcp/frame.js'
+import { readClose } from '../../streams/raft/network/tcp/refusal.js'
+import { plainSockets } from '../../streams/raft/network/tcp/sockets.js'
+import type { ReplicaAddress } from '../config/peer.js'
+import { type Failure, refused } from '../outcome.js'
+import type { Cluster } from './cluster.js'
+
+/** A piece of output has whole rows, and a row may be large. */
+const maxFrameBytes = 256 << 20
+const welcomeMs = 3_000
+
+/** A connection on which a replica waits for a request. */
+export interface Connection {
+  readonly socket: Socket
+  readonly frames: AsyncGenerator<Frame, void>
+}
+
+/** Calls a replica, and checks who answers. Left: why it takes no request. */
+export const connect = async (cluster: Cluster, replica: ReplicaAddress): Promise<either.Either<Failure<'Refused'>, Connection>> => {
+  const { sockets, timeoutMs = welcomeMs } = cluster
+  const socket = sockets.connect(replica.address).on('error', () => undefined)
+  const connection = { socket, frames: framesOf(socket, maxFrameBytes) }
+  const patienceMs = Math.min(timeoutMs, welcomeMs)
+  const late = new Error(`no answer within ${patienceMs} ms`)
+  const deadline = setTimeout(() => socket.destroy(late), patienceMs)
+  let isConnected = false
+  socket.once('connect', () => (isConnected = true))
+  const refusal = await greet(cluster, replica, connection).catch((error: unknown) => {
+    const { code, message } = error as NodeJS.ErrnoException
+    return isConnected && error !== late ? hungUp(cluster) : refused('Unavailable', `It is not reached (${code ?? message}).`)
+  })
+  clearTimeout(deadline)
+  if (refusal === null) return either.right(connection)
+  socket.destroy()
+  return either.left(refusal)
+}
+
+const greet = async (cluster: Cluster, { id }: ReplicaAddress, { socket, frames }: Connection): Promise<Failure<'Refused'> | null> => {
+  const { sockets, name } = cluster
+  const unproven = (peer: typeof id): Failure<'Refused'> | null => {
+    const rejection = sockets.rejection(socket, peer)
+    return rejection === null ? null : refused('Denied', `It is not trusted, since ${rejection.reason}`)
+  }
+  await once(socket, sockets.ready)
+  const stranger = unproven(id)
+  if (stranger !== null) return stranger
+  socket.write(frameOf(frameType.admin, new Uint8Array(0)))
+  const { value: frame } = await frames.next()
+  if (frame?.type === frameType.close) return closed(cluster, frame)
+  const welcome = frame === undefined ? null : decodedFrame(Welcome, frame)
+  if (welcome === null) return hungUp(cluster)
+  if (id !== null && welcome.id !== id) return refused('OtherReplica', `It is ${welcome.id}, not ${id}: correct --replicas.`)
+  if (name !== undefined && welcome.cluster !== name)
+    return refused('OtherReplica', `It belongs to the cluster ${welcome.cluster}, not to ${name}: correct --replicas or --cluster.`)
+  return unproven(welcome.id)
+}
+
+const hungUp = ({ sockets }: Cluster): Failure<'Refused'> => {
+  const cause =
+    sockets === plainSockets
+      ? 'It needs its secret (RXRAFT_SECRET or --secret-file) or a certificate (--ca, --cert and --key)'
+      : 'It has another secret or other certificates, or none'
+  return refused('Denied', `${cause}. Or this is not the port in the \`peers\` of a replica.`)
+}
+
+const closed = ({ sockets }: Cluster, { payload }: Frame): Failure<'Refused'> => {
+  const code = readClose(payload)
+  if (code === 'limit') return refused('Overloaded', 'It takes no more commands at a time: end one, or try later.')
+  if (code === 'timeout') return refused('Unavailable', 'It was too busy to answer: try again.')
+  if (code !== 'certificate')
+    return refused(
+      'NotUnderstood',
+      'It runs a release of rxraft without this command line: upgrade it. If it is `rxraft serve`, name its HTTP port in --endpoints.',
+    )
+  return sockets === plainSockets
+    ? refused('Denied', 'It has neither a secret nor certificates, so it answers only on loopback.')
+    : refused('Denied', "It takes only a valid certificate that names a present member: give that of a replica, not a client's.")
+}

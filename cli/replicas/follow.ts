@@ -1,0 +1,55 @@
+import { either } from 'fp-ts'
+import * as t from 'io-ts'
+import { decoded } from '../client/memberLines.js'
+import { wholeOption } from '../client/values.js'
+import type { Command } from '../command.js'
+import { done, type Outcome } from '../outcome.js'
+import { print } from '../print.js'
+import { printable } from '../view/printable.js'
+import { ask, notUnderstood } from './ask.js'
+import { withCluster } from './cluster.js'
+
+const Change = t.intersection([
+  t.type({ index: t.number, outcome: t.string }),
+  t.partial({ type: t.string, user: t.string, payload: t.unknown, problem: t.string, patches: t.UnknownArray }),
+])
+const Line = t.union([Change, t.type({ after: t.number })])
+
+/** `rxraft follow [TYPE]`: the commands of a store as they are reduced. */
+export const follow: Command = async (call) => {
+  const { args, options, json, io } = call
+  const limit = wholeOption(call, 'limit', Infinity, { min: 1 })
+  if (either.isLeft(limit)) return limit.left
+  let commands = 0
+  const onResult = (): Outcome => done({ commands })
+  const onOutput = async (piece: Buffer): Promise<Outcome | null> => {
+    for (const text of piece.toString().slice(0, -1).split('\n')) {
+      const line = decoded(Line, text)
+      if (line === null) return notUnderstood
+      if ('after' in line) await print(io.stderr, `rxraft: following the commands after entry ${line.after}\n`)
+      else await print(io.stdout, `${json ? text : textOf(line)}\n`)
+      if ('type' in line && ++commands === limit.right) return onResult()
+    }
+    return null
+  }
+  const interrupting = new AbortController()
+  const { signal } = interrupting
+  const listening = io.interrupt$.subscribe(() => interrupting.abort())
+  const request = { _tag: 'Follow', prefix: args[0] ?? '', withPatches: options['patches'] === true } as const
+  const question = { request, timeoutMs: null, onOutput, result: t.unknown, onResult, signal }
+  const outcome = await withCluster(call, (cluster) => ask(cluster, question)).finally(() => listening.unsubscribe())
+  return signal.aborted ? onResult() : outcome
+}
+
+const textOf = ({ index, outcome, type, user = '–', payload, problem, patches = [] }: t.TypeOf<typeof Change>): string => {
+  if (type === undefined) return `${index}\t${outcome}\tA migration or a snapshot has replaced the state. A snapshot skips commands.`
+  const fields = [
+    String(index),
+    outcome,
+    type,
+    user,
+    payload === undefined ? '–' : JSON.stringify(payload),
+    ...(problem === undefined ? [] : [problem]),
+  ]
+  return [fields.map(printable).join('\t'), ...patches.map((patch) => `\t${JSON.stringify(patch)}`)].join('\n')
+}

@@ -1,0 +1,74 @@
+import { addressText, isSameAddress } from '../../src/raft/state/address.js'
+import { Status } from '../../streams/open/admin/protocol.js'
+import type { Command } from '../command.js'
+import type { ReplicaAddress } from '../config/peer.js'
+import { type Details, done, refused } from '../outcome.js'
+import { print } from '../print.js'
+import { columns } from '../view/columns.js'
+import { count, size } from '../view/format.js'
+import { printable } from '../view/printable.js'
+import { askOne, reasonOf } from './ask.js'
+import { type Cluster, withCluster } from './cluster.js'
+
+type Asked = ReplicaAddress & ({ readonly status: Status } | { readonly status: null; readonly reason: string; readonly message: string })
+
+/** `rxraft status --replicas`. It also asks the members that the named replicas know. */
+export const status: Command = (call) =>
+  withCluster(call, async (cluster) => {
+    const named = await askAll(cluster, cluster.replicas)
+    const asked = [...named, ...(await askAll(cluster, othersOf(named)))]
+    // Replicas that were cut off may name an old leader.
+    const leader = newestFirst(asked).find((one) => one.leader !== null)?.leader ?? null
+    const details = { leader, servers: asked.map(detailsOf) }
+    const text =
+      columns([titles, ...asked.map(cellsOf)]) + [...new Set(asked.flatMap(notesOf))].map((note) => `${printable(note)}\n`).join('')
+    if (leader !== null) return done(details, text)
+    const failures = asked.filter((one) => one.status === null)
+    if (failures.length === asked.length)
+      return refused(reasonOf(failures), ['No replica gives its status.', ...asked.flatMap(notesOf)].join('\n'), details)
+    if (!call.json) await print(call.io.stdout, text)
+    return refused('NoLeader', 'No leader is known: check that a majority of the replicas runs, and that they reach each other.', details)
+  })
+
+const askAll = (cluster: Cluster, replicas: ReadonlyArray<ReplicaAddress>): Promise<ReadonlyArray<Asked>> =>
+  Promise.all(
+    replicas.map(async (replica): Promise<Asked> => {
+      const answer = await askOne(cluster, replica, { request: { _tag: 'Status' }, timeoutMs: 2_000, result: Status, onResult: done })
+      return answer._tag === 'Done'
+        ? { ...replica, status: answer.details as Status }
+        : { ...replica, status: null, reason: answer.reason, message: answer.message }
+    }),
+  )
+
+const newestFirst = (asked: ReadonlyArray<Asked>): ReadonlyArray<Status> =>
+  asked.flatMap((one) => one.status ?? []).sort((a, b) => b.term - a.term || b.commitIndex - a.commitIndex)
+
+const othersOf = (asked: ReadonlyArray<Asked>): ReadonlyArray<ReplicaAddress> =>
+  (newestFirst(asked)[0]?.addresses ?? []).filter(
+    ({ id, address }) => !asked.some((one) => one.status?.id === id || isSameAddress(one.address, address)),
+  )
+
+const detailsOf = (one: Asked): Details => ({ endpoint: addressText(one.address), ...(one.status ?? { error: one.message }) })
+
+const cells: Readonly<Record<string, (status: Status) => string | null>> = {
+  ROLE: ({ id, role, learners }) => (learners.includes(id) ? 'learner' : (role?.toLowerCase() ?? null)),
+  TERM: ({ term }) => count(term),
+  LEADER: ({ leader }) => leader,
+  COMMIT: ({ commitIndex }) => count(commitIndex),
+  APPLIED: ({ lastApplied }) => count(lastApplied),
+  READY: ({ reason }) => (reason === null ? 'yes' : 'no'),
+  VERSION: ({ version }) => version?.toString() ?? null,
+  STATE: ({ store }) => store && size(store.bytes),
+}
+const titles = ['ADDRESS', 'REPLICA', ...Object.keys(cells)]
+
+const cellsOf = (one: Asked): ReadonlyArray<string> =>
+  [addressText(one.address), one.status?.id ?? one.id, ...Object.values(cells).map((cell) => one.status && cell(one.status))].map(
+    (text) => text ?? '–',
+  )
+
+const notesOf = (one: Asked): ReadonlyArray<string> => {
+  if (one.status === null) return [`${addressText(one.address)}: ${one.message}`]
+  const { id, reason, activation, store } = one.status
+  return [reason && `${id} is not ready. ${reason}`, activation?.message, store?.hashAlarm].flatMap((note) => note ?? [])
+}

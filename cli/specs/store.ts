@@ -1,0 +1,86 @@
+import type { CommandSpec } from '../command.js'
+import { ofReplicas } from './settings.js'
+
+const settings = [...ofReplicas, 'ca', 'cert', 'key', 'timeoutMs'] as const
+
+/** The commands for the replicas of `openStore`. */
+export const store: ReadonlyArray<CommandSpec> = [
+  {
+    usage: 'state [key...]',
+    summary: 'print a part of the state of `openStore`, or rows of a table',
+    notes: [
+      'The keys are a path: a slice, a field, a row, and so on. Exits with 4 if there is no such part.',
+      'A table is printed as lines of key, tab and row. Any other value is JSON, with a summary in the place of each table.',
+      'The output shows one moment, and has every command that was acknowledged before (docs/store-cli.md).',
+    ],
+    examples: [
+      'rxraft state --replicas 10.0.0.1:7501',
+      'rxraft state box bookings b17',
+      'rxraft state box bookings --by owner --is ann',
+      `rxraft state box bookings --by owner,status --is '["ann","held"]' --count`,
+      'rxraft state box bookings --all --json --backup monday.backup',
+    ],
+    settings,
+    options: [
+      ['--by <FIELDS>', 'use the index that begins with these fields: owner,status (default: the order of the keys)'],
+      ['--is <VALUE>', 'with --by: only rows with this value. It is JSON, or else a text'],
+      ['--from <VALUE>', 'the lowest key, or with --by the lowest value'],
+      ['--to <VALUE>', 'the lowest key or value above the range'],
+      ['--reverse', 'the last row comes first'],
+      ['--limit <N>', 'at most N rows (default: 100)'],
+      ['--after <NEXT>', 'go on after the page that has printed NEXT'],
+      ['--all', 'all rows of the range'],
+      ['--count', 'only the number of rows in the range'],
+      ['--stale', 'read from the first replica that answers, also without a leader. The state may be old'],
+      ['--backup <FILE>', 'read this backup, and ask no replica'],
+    ],
+    endsWithout: ['stdout'],
+    load: async () => (await import('../replicas/state.js')).state,
+  },
+  {
+    usage: 'follow [type]',
+    summary: 'print the commands of `openStore` whose type begins with TYPE, as they happen',
+    notes: ['Each command is a line: index, outcome, type, user, payload. Exits with 5 if its replica stops or is cut off.'],
+    examples: ['rxraft follow --replicas 10.0.0.1:7501', 'rxraft follow box/paid --patches --limit 1 --json'],
+    settings,
+    options: [
+      ['--patches', 'also print what each command has changed'],
+      ['--limit <N>', 'end after N commands'],
+    ],
+    endsWithout: ['stdout'],
+    load: async () => (await import('../replicas/follow.js')).follow,
+  },
+  {
+    usage: 'dispatch <type> [payload]',
+    summary: 'dispatch a command to `openStore`. The payload is JSON, and - means stdin',
+    notes: [
+      'The replica checks the payload with the schema of the reducer. It prints the answer, or exits with 1 if the reducer declines.',
+      'It never sends a command twice. If the outcome is unknown, look at `rxraft state` before you retry.',
+    ],
+    examples: [
+      'rxraft dispatch counter/added 5 --replicas 10.0.0.1:7501',
+      `rxraft dispatch box/cancelled '"b17"' --as ann`,
+      'rxraft dispatch box/opened - < show.json',
+    ],
+    settings,
+    options: [
+      ['--as <USER>', 'the `user` that the reducer gets (default: null)'],
+      ['--lines', 'each line of stdin is the payload of one command. Only a decline does not end them'],
+    ],
+    endsWithout: [],
+    load: async () => (await import('../replicas/dispatch.js')).dispatch,
+  },
+  {
+    usage: 'activate <version>',
+    summary: 'activate a version of the application at `openStore`, or try its migration again',
+    notes: [
+      'Every member must run the code of that version. It prints each stage, and exits with 1 if the version is held up.',
+      'An active version cannot be taken back. `rxraft status` prints the active one, and what holds the next up.',
+    ],
+    examples: ['rxraft activate 2 --replicas 10.0.0.1:7501'],
+    settings,
+    options: [],
+    endsWithout: [],
+    load: async () => (await import('../replicas/activate.js')).activate,
+  },
+]

@@ -1,0 +1,117 @@
+import { filter, firstValueFrom, map, merge, type Observable, type SchedulerLike, takeUntil, timer } from 'rxjs'
+import { membersOf } from '../../../src/raft/state/configuration.js'
+import { type WaitOptions, whenAborted } from '../../base/abort.js'
+import { iterate } from '../../base/rx/iterable.js'
+import { present } from '../../base/rx/present.js'
+import { isFailure, lineOfStage } from '../../kv/json/members.js'
+import { jsonOfMembers, reportedStage } from '../../kv/reportedStage.js'
+import type { Raft } from '../../raft/server/raftServer.js'
+import { transferSentence } from '../../raft/sinks/leadershipTransfer.js'
+import { membershipFailure } from '../../raft/sinks/membershipProgress.js'
+import type { ReplicaHealth } from '../health.js'
+import type { Answer, Answers, Caller } from './answers.js'
+import { done, elsewhere, type Ending, refused, type Status, unknown } from './protocol.js'
+
+/** A replica, as the command line needs it. */
+export interface Administered {
+  readonly raft: Pick<Raft, 'id' | 'state$' | 'changeMembership' | 'transferLeadership'>
+  readonly readIndex: () => Observable<{ readonly _tag: string }>
+  readonly health: () => ReplicaHealth
+  readonly backup: (options: WaitOptions) => AsyncIterable<Uint8Array>
+  readonly scheduler: SchedulerLike
+}
+
+/** The requests that every replica answers. `store` gives the status of its store. */
+export const raftAnswers = (replica: Administered, store: () => Status['store'] = () => null): Answers => ({
+  Status: () => {
+    const { currentTerm: term, commitIndex, lastApplied } = serverOf(replica)
+    const { version = null, activation = null, ...health } = replica.health()
+    const progress = { term, commitIndex, lastApplied, version, activation }
+    return done({ id: replica.raft.id, ...health, ...progress, addresses: addressesOf(replica), store: store() } satisfies Status)
+  },
+  Members: async () =>
+    (await behind(replica)) ?? done({ leader: replica.health().leader, ...jsonOfMembers(serverOf(replica).log.configuration) }),
+  ChangeMembers: changingMembers(replica),
+  Transfer: transferring(replica),
+  Backup: backingUp(replica),
+})
+
+const readMs = 2_000
+
+/**
+ * Null as soon as the replica has all that was acknowledged before. Else the ending that sends the caller to another
+ * replica, since this one may be cut off.
+ */
+export const behind = async ({ raft, readIndex, health, scheduler }: Administered): Promise<Ending | null> => {
+  const read = await firstValueFrom(merge(readIndex(), timer(readMs, scheduler).pipe(map(() => null))))
+  return read?._tag === 'Read' ? null : elsewhere('NoLeader', health().reason ?? `${raft.id} gets no answer from a leader.`)
+}
+
+const serverOf = ({ raft }: Administered) => present(raft.state$)!
+
+const addressesOf = (replica: Administered): Status['addresses'] =>
+  membersOf(serverOf(replica).log.configuration).flatMap(({ id, peerAddress: address }) => (address === undefined ? [] : [{ id, address }]))
+
+/** Null at the leader. */
+const notLeading = (replica: Administered): Ending | null => {
+  const { role, leader, reason } = replica.health()
+  if (role === 'Leader') return null
+  if (leader === null) return elsewhere('NoLeader', reason ?? `${replica.raft.id} knows no leader.`)
+  return elsewhere(
+    'NoLeader',
+    `Only the leader does this, which is ${leader}.`,
+    addressesOf(replica).find(({ id }) => id === leader)?.address,
+  )
+}
+
+const failed = (reason: string, message: string): Ending => {
+  if (reason === 'Indeterminate') return unknown(message)
+  return ['NotLeader', 'TermNotCommitted', 'Stopped'].includes(reason) ? elsewhere('NoLeader', message) : refused(reason, message)
+}
+
+const transferring =
+  (replica: Administered): Answer<'Transfer'> =>
+  async ({ to }, { log }) => {
+    const other = notLeading(replica)
+    if (other !== null) return other
+    const transfer = replica.raft.transferLeadership(to ?? undefined)
+    log('asks for a transfer of the leadership')
+    const end = await firstValueFrom(transfer.pipe(filter((event) => event._tag !== 'Started')))
+    return end._tag === 'Transferred' ? done({ leader: end.leader, term: end.term }) : failed(end._tag, transferSentence(end))
+  }
+
+/** Each stage is a line of output. If the caller leaves, the change goes on. */
+const changingMembers =
+  (replica: Administered): Answer<'ChangeMembers'> =>
+  async ({ change }, { signal, write, log }) => {
+    const other = notLeading(replica)
+    if (other !== null) return other
+    const stage$ = replica.raft.changeMembership(change).pipe(map(reportedStage), takeUntil(whenAborted(signal)))
+    log('asks for a change of the members')
+    for await (const stage of iterate(stage$)) {
+      const { _tag, ...details } = stage
+      if (_tag === 'Committed') return done({ stage: _tag, ...details })
+      if (isFailure(stage) && stage._tag !== 'NotRearranged') return failed(_tag, membershipFailure(stage))
+      await write(lineOfStage(stage))
+    }
+    return unknown('The change goes on.')
+  }
+
+/** A backup passes through the memory, so a replica makes one at a time. */
+const backingUp = (replica: Administered): Answer<'Backup'> => {
+  let isRunning = false
+  const send = async ({ signal, write, log }: Caller): Promise<Ending> => {
+    log('takes a backup')
+    for await (const piece of replica.backup({ signal })) await write(piece)
+    return done()
+  }
+  return async (_, caller) => {
+    if (isRunning) return elsewhere('BackupRunning', `${replica.raft.id} makes another backup: wait for its end.`)
+    isRunning = true
+    try {
+      return (await behind(replica)) ?? (await send(caller))
+    } finally {
+      isRunning = false
+    }
+  }
+}

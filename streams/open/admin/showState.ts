@@ -1,0 +1,64 @@
+import { measureOf } from '../../store/measure.js'
+import type { ReplicaState } from '../../store/replica.js'
+import { inside, isRecord, isTable } from '../../store/table/inside.js'
+import { escaped, joined, piecesOf, textOf } from '../../store/text.js'
+import type { Caller } from './answers.js'
+import { done, type Ending, refused, type RequestOf, type Shown } from './protocol.js'
+import { indexesOf, showRows } from './showRows.js'
+
+/** The state of a replica, or of a backup. */
+export type StateAt = Pick<ReplicaState, 'state' | 'appliedIndex' | 'version'>
+
+/**
+ * Writes a part of a state in short pieces: the rows of a table as lines, and any other value as JSON without a line
+ * break. The state is immutable, so all pieces show the same moment. Throws `InvalidOption` if the range does not fit.
+ */
+export const showState = async (
+  { state, appliedIndex: index, version }: StateAt,
+  { path, range }: RequestOf<'State'>,
+  write: Caller['write'],
+): Promise<Ending> => {
+  let part: unknown = state
+  for (const key of path) {
+    const child = childOf(part, key)
+    if (child === undefined) return refused('NotFound', `There is no ${JSON.stringify(key)} ${placeOf(part, key)}`)
+    part = child
+  }
+  if (isTable(part)) return done({ index, version, page: await showRows(part[inside].contents, range, write) } satisfies Shown)
+  if (Object.keys(range).length > 0) return refused('NoTable', 'This part of the state is no table: leave out the options for rows.')
+  for (const piece of joined(outlineOf(part))) await write(piece)
+  return done({ index, version, page: null } satisfies Shown)
+}
+
+const childOf = (parent: unknown, key: string): unknown => {
+  if (isTable(parent)) return parent[inside].rowAt(key)
+  const hasKeys = Array.isArray(parent) || isRecord(parent)
+  return hasKeys && Object.hasOwn(parent, key) ? Reflect.get(parent, key) : undefined
+}
+
+const maxNamedKeys = 12
+
+/** The end of the sentence about a missing key. */
+const placeOf = (parent: unknown, key: string): string => {
+  if (isTable(parent)) return 'among the keys of this table.'
+  if (Array.isArray(parent)) return `in a list of length ${parent.length}.`
+  if (!isRecord(parent)) return 'in a value that has no parts.'
+  const keys = Object.keys(parent)
+  const named = keys.slice(0, maxNamedKeys).map((one) => JSON.stringify(one.slice(0, 64)))
+  const hint = keys.includes(key.split(/[./]/, 1)[0]!) ? ' Write spaces between the keys of a path.' : ''
+  return `among the keys [${named.join(', ')}${keys.length > maxNamedKeys ? ', …' : ''}].${hint}`
+}
+
+/** The JSON of a value, with a summary in the place of each table. */
+function* outlineOf(value: unknown): Generator<string, void> {
+  if (isTable(value))
+    yield JSON.stringify({ $table: { rows: value.size, indexes: indexesOf(value[inside].contents).map(({ fields }) => fields.join()) } })
+  else if (!isRecord(value) || !measureOf(value).hasTable) yield* piecesOf(value, Infinity, textOf)
+  else {
+    for (const [i, [key, part]] of Object.entries(value).entries()) {
+      yield `${i === 0 ? '{' : ','}${JSON.stringify(escaped(key))}:`
+      yield* outlineOf(part)
+    }
+    yield '}'
+  }
+}

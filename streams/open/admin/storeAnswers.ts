@@ -1,0 +1,79 @@
+import { concatMap, distinctUntilChanged, firstValueFrom, ignoreElements, merge, mergeMap } from 'rxjs'
+import * as either from '../../../src/either.js'
+import { isUnderWay, sentenceOf } from '../../../src/store/rollout.js'
+import { present } from '../../base/rx/present.js'
+import type { Store } from '../../store/createStore.js'
+import { DispatchError } from '../../store/dispatch.js'
+import { partsOfStore } from '../../store/parts.js'
+import { InvalidCommand } from '../../store/reducing.js'
+import type { AnyReducer } from '../../store/reducer.js'
+import { textOf, valueOf } from '../../store/text.js'
+import { ActivationError } from '../../store/versions/activation.js'
+import type { Answers, Caller } from './answers.js'
+import { follow } from './follow.js'
+import { done, elsewhere, type Ending, refused, type RequestOf, unknown } from './protocol.js'
+import { type Administered, behind, raftAnswers } from './raftAnswers.js'
+import { showState } from './showState.js'
+
+type AnyStore = Pick<Store<unknown>, 'id' | 'dispatch' | 'activate' | 'size' | 'hashAlarm$'>
+
+/** The requests that a replica of `openStore` answers. */
+export const storeAnswers = (replica: Administered, store: AnyStore): Answers => {
+  const { replica$, isStopped$ } = partsOfStore(store)
+  const outvoted = (): Ending | null =>
+    isStopped$.value ? elsewhere('Unavailable', `The state of ${store.id} differs from that of the majority: see \`rxraft status\`.`) : null
+  const unfit = async (): Promise<Ending | null> => (await behind(replica)) ?? outvoted()
+  return {
+    ...raftAnswers(replica, () => ({ ...store.size(), hashAlarm: present(store.hashAlarm$)?.message ?? null })),
+    State: async (request, { write }) => (request.isStale ? outvoted() : await unfit()) ?? showState(replica$.value, request, write),
+    Follow: async (request, caller) => (await unfit()) ?? follow({ replica$, unfit, scheduler: replica.scheduler }, request, caller),
+    Activate: async (request, caller) => (await unfit()) ?? activate(store, request, caller),
+    Dispatch: async (request, caller) => (await unfit()) ?? dispatch(store, request, caller),
+  }
+}
+
+/** Each stage is a piece of output. If the caller leaves, the activation goes on. */
+const activate = async (store: AnyStore, { version }: RequestOf<'Activate'>, { signal, write, log }: Caller): Promise<Ending> => {
+  const reporting$ = partsOfStore(store).replica$.pipe(
+    mergeMap(({ rollout: { stage }, version: active }) => (isUnderWay(stage) ? [sentenceOf(stage, active)] : [])),
+    distinctUntilChanged(),
+    concatMap((sentence) => write(sentence)),
+    ignoreElements(),
+  )
+  log(`asks for the activation of version ${version}`)
+  try {
+    const active = await firstValueFrom(merge(store.activate(version, { signal }), reporting$))
+    return active === version ? done({ version }) : refused('NotActivated', `Version ${active} is active, and a store never goes back.`)
+  } catch (error) {
+    if (!(error instanceof ActivationError)) throw error
+    const stage = error.reason._tag
+    return stage === 'Aborted' || stage === 'Stopped' ? unknown(error.message) : refused('NotActivated', error.message, { stage })
+  }
+}
+
+const dispatch = async (store: AnyStore, { type, payload, user }: RequestOf<'Dispatch'>, { signal, log }: Caller): Promise<Ending> => {
+  try {
+    const command = { type, payload: payloadIn(type, payload, partsOfStore(store).reducing.reducerOf(type)) }
+    const dispatched = store.dispatch<unknown, unknown>(command, { signal, user: user ?? undefined })
+    log(`dispatches ${type}`)
+    const outcome = await dispatched.outcome()
+    const { index } = outcome
+    return outcome._tag === 'Reduced'
+      ? done(asJson({ index, answer: outcome.answer }))
+      : refused(outcome._tag, new DispatchError(outcome).message, asJson({ index, declinedWith: outcome.reason }))
+  } catch (error) {
+    if (error instanceof InvalidCommand) return refused(error.name, error.message)
+    if (!(error instanceof DispatchError)) throw error
+    return error.mayBeApplied ? unknown(error.message) : refused(error.reason._tag, error.message)
+  }
+}
+
+/** The payload as a program would give it. A codec of io-ts may have another form in JSON. Throws `InvalidCommand`. */
+const payloadIn = (type: string, json: string | null, reducer: AnyReducer | undefined): unknown => {
+  const read = either.tryCatch(() => (json === null ? undefined : valueOf(json)), String)
+  if (either.isLeft(read)) throw new InvalidCommand(type, `the payload cannot be read (${read.left})`)
+  const decoded = reducer === undefined || reducer.schema !== undefined ? read : reducer.codec.decode(read.right)
+  return decoded._tag === 'Right' ? decoded.right : read.right
+}
+
+const asJson = (facts: object): Record<string, unknown> => JSON.parse(textOf(facts)) as Record<string, unknown>
