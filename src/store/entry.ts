@@ -14,14 +14,17 @@ export interface StoreCommand<P = unknown> {
 export interface LoggedCommand extends StoreCommand {
   /** The id of the user who dispatched it. Only a server writes this. */
   readonly user?: string
+  /** The version of the store that it was made for, if its dispatcher names one. */
+  readonly version?: number | undefined
 }
 
 /**
  * The newest format of a store's log. An entry is reduced by the rules of the format that was in force at its index.
  *
  *  - Format 2 brought users, answers and jobs. It comes in force with `Begin` or `Raise`.
- *  - Format 3 brought tables, the limit of size, `now`, objects without a prototype, and the full check of depth. It comes in
- *    force with `Begin` or `Format`, once the cluster's version says that all members know it.
+ *  - Format 3 brought tables, the limit of size, `now`, the versions of commands, the pause of a migration, objects
+ *    without a prototype, and the full check of depth. It comes in force with `Begin` or `Format`, once the cluster's
+ *    version says that all members know it.
  */
 export const newestLogFormat = 3
 
@@ -29,7 +32,7 @@ export const newestLogFormat = 3
 export const Reply = t.intersection([t.type({ isDeclined: t.boolean }), t.partial({ value: t.unknown })])
 export type Reply = t.TypeOf<typeof Reply>
 
-const Command = t.intersection([t.type({ type: t.string }), t.partial({ payload: t.unknown })])
+const Command = t.intersection([t.type({ type: t.string }), t.partial({ payload: t.unknown, version: t.number })])
 
 /** Opens a session. Its name is the index of this entry. */
 export const Register = t.type({ _tag: t.literal('Register') })

@@ -34,7 +34,7 @@ export interface QueuedCommand {
   /** As the optimistic state reduces it. Null: this code cannot. */
   readonly command: LoggedCommand | null
   readonly bytes: number
-  /** The version that its reducer came with. */
+  /** The version that its reducer came with, or that it was made for. */
   readonly since: number
 }
 
@@ -101,7 +101,7 @@ export type Ending =
   | { readonly _tag: 'Threw'; readonly index: number; readonly message: string }
   | { readonly _tag: 'Overloaded'; readonly limit: 'maxPending' | 'maxCommandBytes' | 'maxStateBytes' }
   | { readonly _tag: 'NotInForce'; readonly since: number }
-  | { readonly _tag: 'Refused'; readonly message: string }
+  | { readonly _tag: 'Refused'; readonly message: string; readonly isOutdated?: true }
   | { readonly _tag: 'Stopped'; readonly message?: string }
   | { readonly _tag: 'Aborted' }
   | { readonly _tag: 'Indeterminate' }
@@ -144,6 +144,11 @@ type Next<C> = Transition<OutboxState<C>, OutboxEffect<C>>
 export const emptyOutbox: OutboxState<never> = { phase: { _tag: 'Idle' }, session: null, batches: [], waiting: queueOf([]) }
 
 export const indeterminate: Ending = { _tag: 'Indeterminate' }
+
+/** The problem of a command whose version is not the active one. */
+export const outdated = 'It was made for another version of the store.'
+
+export const refusal = (message: string): Ending => ({ _tag: 'Refused', message, ...(message === outdated && { isOutdated: true }) })
 
 /** The bytes that a batch needs beside its commands. */
 const envelopeBytes = 128
@@ -253,7 +258,7 @@ const settle = <C extends QueuedCommand>(state: OutboxState<C>, { result, isUnsu
   if (result._tag === 'Refused' && !isUnsure) {
     const { at, message, isFull = false } = result
     if (isFull) return sendNext(...unbatch(state), conditions, at)
-    return gather(...endWaiting(...unbatch(state), (command) => (command === commands[at] ? { _tag: 'Refused', message } : null)))
+    return gather(...endWaiting(...unbatch(state), (command) => (command === commands[at] ? refusal(message) : null)))
   }
   const session = result._tag === 'Reduced' || isRestored ? state.session : null
   if (result._tag === 'UnknownSession' && !isUnsure) return gather(...unbatch({ ...state, session }))
@@ -302,6 +307,7 @@ const endingIn = ({ index, problems, replies }: Reduced, i: number): Ending => {
     return reply.isDeclined ? { _tag: 'Declined', index, reason: reply.value } : { _tag: 'Reduced', index, answer: reply.value }
   const message = problems[i] ?? null
   if (message === stateIsFull) return { _tag: 'Overloaded', limit: 'maxStateBytes' }
+  if (message === outdated) return refusal(message)
   return message === null ? { _tag: 'Reduced', index } : { _tag: 'Threw', index, message }
 }
 

@@ -44,14 +44,14 @@ export const RolloutCommand = t.union([
 ])
 export type RolloutCommand = t.TypeOf<typeof RolloutCommand>
 
-export const isUnderWay = (stage: Stage | null): stage is Extract<Stage, { readonly _tag: 'Trying' | 'Migrating' }> =>
+export const isInProgress = (stage: Stage | null): stage is Extract<Stage, { readonly _tag: 'Trying' | 'Migrating' }> =>
   stage?._tag === 'Trying' || stage?._tag === 'Migrating'
 
 export const applyRollout = (rollout: Rollout, command: RolloutCommand, index: number, active: number): Rollout => {
   const { stage, since } = rollout
   if (command.since !== since) return rollout
   if (command._tag === 'Enter') return (command.stage?.version ?? Infinity) > active ? { stage: command.stage, since: index } : rollout
-  return isUnderWay(stage) ? { since, stage: { ...stage, members: stage.members.filter((id) => id !== command.member) } } : rollout
+  return isInProgress(stage) ? { since, stage: { ...stage, members: stage.members.filter((id) => id !== command.member) } } : rollout
 }
 
 /** True while the log reduces no command. Older releases know no such pause, so it needs format 3. */
@@ -80,7 +80,7 @@ export const nextMove = ({ stage, since }: Rollout, { leader, active, isManual, 
   const missing = members.filter((member) => member.version < version || !member.isAble).map(({ id }) => id)
   if (missing.length > 0) return enter({ _tag: 'Waiting', version, members: missing })
   if (stage?.version === version && stage._tag === 'Failed' && triers.includes(stage.member)) return null
-  if (stage?.version !== version || !isUnderWay(stage))
+  if (stage?.version !== version || !isInProgress(stage))
     return enter(isManual ? { _tag: 'Ready', version } : { _tag: 'Trying', version, members: triers })
   const busy = triers.filter((id) => stage.members.includes(id))
   if (stage._tag === 'Trying') return busy.length === 0 ? enter({ _tag: 'Migrating', version, members: triers }) : null

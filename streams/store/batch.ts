@@ -18,6 +18,10 @@ export const whyNoUsers = ({ version, logFormat = 1 }: { readonly version: numbe
 /** The JSON of a command, with its user. */
 export const withUser = (command: string, user: string): string => `${command.slice(0, -1)},"user":${JSON.stringify(user)}}`
 
+/** The same with the version that it was made for, if there is one. */
+export const withVersion = (command: string, version: number | undefined): string =>
+  version === undefined ? command : `${command.slice(0, -1)},"version":${version}}`
+
 interface Batch {
   readonly session: number
   readonly serial: number

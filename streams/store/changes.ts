@@ -123,7 +123,7 @@ function* changesIn({ changes, state: last }: ReplicaState, before: State, from:
     state = change === changes.at(-1) ? last : applyPatches(state, patches)
     if (command === null) yield { _tag: 'State', position, index, state }
     else {
-      const { user = null, ...dispatched } = command
+      const { user = null, version: _, ...dispatched } = command
       const outcome = problem === null ? 'Reduced' : problem === declined ? 'Declined' : 'Threw'
       yield { _tag: 'Command', position, index, command: dispatched, user, outcome, patches, state }
     }

@@ -1,7 +1,8 @@
-import { merge, type Observable, type SchedulerLike, type Subscription, takeUntil, timer } from 'rxjs'
+import { type BehaviorSubject, merge, type Observable, type SchedulerLike, type Subscription, takeUntil, timer } from 'rxjs'
+import { outdated, refusal } from '../../src/store/outbox.js'
 import { signalIn } from '../base/abort.js'
 import { disposing, type Disposing } from '../base/dispose.js'
-import { optional } from '../base/options/checks.js'
+import { optional, whole } from '../base/options/checks.js'
 import type { HashAlarm } from '../service/hashCheck/alarm.js'
 import { replicatedService } from '../service/replicatedService.js'
 import type { IterableObservable } from '../base/rx/iterable.js'
@@ -11,7 +12,7 @@ import { defaultTuning } from '../raft/server/options.js'
 import type { Raft, StopReason } from '../raft/server/createRaft.js'
 import { wallNowOf } from '../base/time/clock.js'
 import { warn } from '../base/warn.js'
-import { executor } from './executor.js'
+import { type Execute, executor } from './executor.js'
 import { checkUser } from './batch.js'
 import { type StateChange, stateChanges } from './changes.js'
 import { Dispatched, type DispatchOptions } from './dispatch.js'
@@ -22,13 +23,14 @@ import { type StoreOptions, tunedStore } from './options.js'
 import { Outbox } from './outbox.js'
 import { withParts } from './parts.js'
 import { Reducing } from './reducing.js'
-import { isReduced, type StoreResult } from './replica.js'
+import { isReduced, type ReplicaState, type StoreResult } from './replica.js'
 import type { AnySlice, Command, CommandTypeOf, StateOf } from './slice.js'
 import { streamedSnapshotOf } from './snapshots.js'
 import { stamped } from './stamp.js'
 import { stateChecks } from './stateChecks.js'
 import { upkeep } from './upkeep.js'
 import type { Activating } from './versions/activation.js'
+import { isOutdated } from './versions/commands.js'
 import { newHeadStart } from './versions/headStart.js'
 import { outlastingPauses } from './versions/pause.js'
 import { versionsOf } from './versions/versions.js'
@@ -104,6 +106,25 @@ const warnOfStart = ({ id, stopped$ }: Pick<Raft, 'id' | 'stopped$'>, scheduler:
     .pipe(takeUntil(stopped$))
     .subscribe(() => warn(`A command waits at ${id}, and that store was never started: call \`start()\`.`))
 
+const executorOf = (raft: Raft<Uint8Array, StoreResult>, store$: BehaviorSubject<ReplicaState>, scheduler: SchedulerLike): Execute => {
+  const wallNow = wallNowOf(scheduler)
+  // An older release would take a retry with another stamp for another batch.
+  const stamp = (entry: string): string => (store$.value.logFormat >= 3 ? stamped(entry, wallNow()) : entry)
+  const execute = executor((bytes) => raft.propose(bytes), scheduler, stamp)
+  return outlastingPauses(execute, store$)
+}
+
+/** Throws `InvalidOption`. */
+const checkedDispatch = (options: DispatchOptions | undefined): DispatchOptions => {
+  const signal = signalIn(options, 'user', 'version')
+  const { user, version } = options ?? {}
+  optional(checkUser)('user', user)
+  optional(checkMadeFor)('version', version)
+  return { signal, user, version }
+}
+
+const checkMadeFor = whole()
+
 /** The same over a Raft server that `makeRaft` makes, such as one whose state machine is slow. */
 export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
   makeRaft: typeof createRaft<Uint8Array, StoreResult>,
@@ -113,7 +134,7 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
   const { slices, version, migrations, scheduler, snapshots, maxHistory, onTrouble, heapBytes } = tuned
   const { maxCommandBytes = defaultTuning.maxCommandBytes, maxReads = defaultTuning.maxReads } = tuned
   const reducing = new Reducing(slices)
-  const rules = { reducing, version, migrations }
+  const rules = { reducing, version, migrations, commandMigrations: tuned.commandMigrations }
   const headStart = newHeadStart()
   const machine = machineOf({ ...rules, migrate: headStart.finish, reduce: timed(reducing, scheduler, onTrouble) }, scheduler)
   const { stateMachine, store$, take, check, isRestoring } = machine
@@ -128,15 +149,10 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
   const { stopped$ } = raft
   const { served$, isStopped$ } = checks
   const readIndex = machine.readIndexOf(raft)
-  const wallNow = wallNowOf(scheduler)
-  // An older release would take a retry with another stamp for another batch.
-  const stamp = (entry: string): string => (store$.value.logFormat >= 3 ? stamped(entry, wallNow()) : entry)
-  const execute = outlastingPauses(
-    executor((bytes) => raft.propose(bytes), scheduler, stamp),
-    store$,
-  )
-  const versions = versionsOf({ ...tuned, raft, reducing, store$, execute, readIndex, headStart, maxCommandBytes })
-  const working = jobsOf({ ...tuned, raft, execute, reducing, store$, isStopped$, dispatch: (command) => store.dispatch(command) })
+  const execute = executorOf(raft, store$, scheduler)
+  const parts = { ...tuned, raft, reducing, store$, execute }
+  const versions = versionsOf({ ...parts, readIndex, headStart, maxCommandBytes })
+  const working = jobsOf({ ...parts, settled$: versions.settled$, isStopped$, dispatch: (command) => store.dispatch(command) })
   const { jobs, dueReports } = working
   const close = (): Observable<StopReason> => working.raft.close()
   const limits = { maxPending: tuned.maxPending, maxCommandBytes: () => maxCommandBytes }
@@ -154,14 +170,8 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
     start: () => {
       warning?.unsubscribe()
       raft.start()
-      keeping ??= merge(
-        outbox.run$,
-        upkeep$,
-        versions.run$,
-        checks.run$,
-        machine.boundReplay(raft),
-        sizeWarnings(raft, store$, heapBytes, scheduler),
-      )
+      const work$ = merge(outbox.run$, upkeep$, versions.run$, checks.run$, machine.boundReplay(raft))
+      keeping ??= merge(work$, sizeWarnings(raft, store$, heapBytes, scheduler))
         .pipe(takeUntil(stopped$))
         .subscribe(onTrouble)
     },
@@ -169,11 +179,11 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
     close,
     kill: () => raft.kill(),
     dispatch: <V, E>(command: Command, how?: DispatchOptions) => {
-      const signal = signalIn(how, 'user')
-      optional(checkUser)('user', how?.user)
+      const { signal, user, version: madeFor } = checkedDispatch(how)
       if (keeping === undefined) warning ??= warnOfStart(raft, scheduler)
       if (isStopped$.value) return new Dispatched<V, E>().end({ _tag: 'Stopped', message: checks.alarm()!.message })
-      return outbox.add(reducing.checked(command, maxCommandBytes), signal, how?.user) as Dispatched<V, E>
+      if (isOutdated(rules, madeFor, store$.value)) return new Dispatched<V, E>().end(refusal(outdated))
+      return outbox.add(reducing.checked(command, maxCommandBytes), signal, user, madeFor) as Dispatched<V, E>
     },
     changes: (how) => stateChanges({ raft, rules, store$, isStopped$, scheduler }, how) as IterableObservable<StateChange<StateOf<Slices>>>,
     ...views,
@@ -182,5 +192,5 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
     ...versions.activating,
     ...disposing(close),
   }
-  return withParts(store, { replica$: served$, reducing, execute, readIndex, maxCommandBytes, scheduler, stopped$, isStopped$, dueReports })
+  return withParts(store, { ...rules, replica$: served$, execute, readIndex, maxCommandBytes, scheduler, stopped$, isStopped$, dueReports })
 }

@@ -31,6 +31,8 @@ export type DispatchOutcome<V = unknown, E = unknown> = Reduced<V> | Declined<E>
 export interface DispatchOptions extends WaitOptions {
   /** The id of the user on whose behalf the server dispatches. The reducer gets it as `user`. */
   readonly user?: string | undefined
+  /** The version that the command is made for. Under a later one it is converted or `Refused`. Default: it fits any. */
+  readonly version?: number | undefined
 }
 
 /** Why a command changed nothing, or perhaps nothing. */
@@ -38,10 +40,13 @@ export type DispatchFailure<E = unknown> =
   | Declined<E>
   | { readonly _tag: 'Threw'; readonly index: number; readonly message: string }
   | { readonly _tag: 'Overloaded'; readonly limit: 'maxPending' | 'maxCommandBytes' | 'maxStateBytes' }
-  /** The reducer came with version `since`, and some servers run older code still. */
+  /** The reducer came with version `since`, and that is not active yet: see `activation()`. */
   | { readonly _tag: 'NotInForce'; readonly since: number }
-  /** The server does not take this command: it does not fit the server's code, or its user may not dispatch it. */
-  | { readonly _tag: 'Refused'; readonly message: string }
+  /**
+   * The server does not take this command: it does not fit the server's code, or its user may not dispatch it.
+   * `isOutdated`: it was made for a version that is not active any more.
+   */
+  | { readonly _tag: 'Refused'; readonly message: string; readonly isOutdated?: true }
   | { readonly _tag: 'Indeterminate' }
   /** Its signal was aborted before any server could take it. */
   | Aborted

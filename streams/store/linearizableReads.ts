@@ -1,6 +1,7 @@
 import {
   defer,
   EMPTY,
+  filter,
   finalize,
   firstValueFrom,
   map,
@@ -64,5 +65,13 @@ export const linearizableReads = <S>({ raft, state, scheduler, maxReads }: Parts
       firstValueFrom(merge(whenAborted(signalIn(options)).pipe(mergeMap((cause) => failing(aborted, { cause }))), read$(select))),
   }
 }
+
+/** Emits once, when this server has all that was committed at the subscription (thesis §6.4). */
+export const fresh = ({ readIndex, scheduler }: Parts<unknown>['raft'] & { readonly scheduler: SchedulerLike }): Observable<unknown> =>
+  defer(readIndex).pipe(
+    filter(({ _tag }) => _tag === 'Read'),
+    repeatAfter(retryMs, scheduler),
+    take(1),
+  )
 
 const failing = (...args: ConstructorParameters<typeof ReadError>): Observable<never> => throwError(() => new ReadError(...args))

@@ -13,6 +13,7 @@ import { inside, isRecord, isTable, partAt, type PlacedTable, tablesIn, withPart
 import { tableOf } from './table/table.js'
 import { stateTextOf, textOf } from './text.js'
 import { unawaited } from './unawaited.js'
+import type { Converting } from './versions/commands.js'
 
 /* The entries that replace the whole state: the one that begins it, and those that raise its version. */
 
@@ -26,8 +27,7 @@ import { unawaited } from './unawaited.js'
 export type Migration = (state: State) => State
 
 /** The program's part of a store. */
-export interface Code {
-  readonly reducing: Reducing
+export interface Code extends Converting {
   /** The version of this server's code. */
   readonly version: number
   readonly migrations: Readonly<Record<number, Migration>>

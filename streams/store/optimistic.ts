@@ -28,8 +28,8 @@ export const optimisticOf = (
     const from = isValid ? known! : { state: base.state, count: 0, last: undefined }
     const added = pending(from.count)
     const state = added.reduce(
-      (on, { command }) =>
-        command === null
+      (on, { command, version: madeFor = version }) =>
+        command === null || madeFor !== version
           ? on
           : reducing.reduce(on, user === null ? command : { ...command, user }, Math.max(1, version), terms, wallNow()).state,
       from.state,

@@ -12,6 +12,7 @@ import { warn } from '../base/warn.js'
 import type { Migration } from './migration.js'
 import type { StoreResult } from './replica.js'
 import type { AnySlice } from './slice.js'
+import type { CommandMigration } from './versions/commands.js'
 
 /**
  * The options of `createRaft`, which has the store as its state machine, and those of the store.
@@ -43,6 +44,11 @@ export interface StoreOptions<Slices extends Readonly<Record<string, AnySlice>>>
    * the log.
    */
   readonly migrations?: Readonly<Record<number, Migration>>
+  /**
+   * By version: converts a command that was made for the version before, such as that of an old page. Default: it is
+   * refused.
+   */
+  readonly commandMigrations?: Readonly<Record<number, CommandMigration>>
   /**
    * `'manual'`: a new version waits for `activate()`, so its code can run everywhere with a way back. Default
    * `'automatic'`.
@@ -102,6 +108,7 @@ export const tunedStore = <Slices extends Readonly<Record<string, AnySlice>>>(op
   const defaults = {
     version: 1,
     migrations: {},
+    commandMigrations: {},
     activation: 'automatic' as const,
     holdsVersion: true,
     maxPending: 1_000,
@@ -130,5 +137,6 @@ export const tunedStore = <Slices extends Readonly<Record<string, AnySlice>>>(op
   fn('onTrouble', tuned.onTrouble)
   flag('stopIfOutvoted', tuned.stopIfOutvoted)
   migrationsOf(version)('migrations', migrations)
+  migrationsOf(version)('commandMigrations', tuned.commandMigrations)
   return tuned
 }

@@ -34,7 +34,7 @@ import { aborted, type Signal } from '../base/abort.js'
 import { transitions } from '../base/rx/transitions.js'
 import { stopped } from '../raft/sinks/stopped.js'
 import { utf8 } from '../raft/wire/codec.js'
-import { batchText, whyNoUsers, withUser } from './batch.js'
+import { batchText, whyNoUsers, withUser, withVersion } from './batch.js'
 import { Dispatched } from './dispatch.js'
 import type { Checked, Reducing } from './reducing.js'
 
@@ -57,6 +57,8 @@ export type Send = (entry: string, track?: (mayBeApplied: boolean) => void, batc
 export interface Pending extends QueuedCommand {
   /** The command as it is sent. */
   readonly text: string
+  /** The version that it was made for. */
+  readonly version?: number | undefined
   readonly dispatched: Dispatched
 }
 
@@ -108,14 +110,15 @@ export class Outbox<R extends { readonly version: number; readonly appliedIndex?
     return sizeOf(this.state)
   }
 
-  add({ text: given, command }: Checked, signal?: Signal, user?: string): Dispatched {
+  add({ text: given, command }: Checked, signal?: Signal, user?: string, version?: number): Dispatched {
     if (signal?.aborted === true && this.state.phase._tag !== 'Stopped') return abortedWith(signal)
-    const text = given === null || user === undefined ? given : withUser(given, user)
+    const text = given && withVersion(user === undefined ? given : withUser(given, user), version)
     const pending: Pending = {
       command: user === undefined ? command : { ...command, user },
+      version,
       text: text ?? '',
       bytes: text === null ? Infinity : utf8.encode(text).length,
-      since: this.options.reducing.reducerOf(command.type)!.since,
+      since: Math.max(this.options.reducing.reducerOf(command.type)!.since, version ?? 1),
       dispatched: new Dispatched(() => this.event$.next({ _tag: 'Withdrawn', commands: [pending], ending: aborted })),
     }
     this.event$.next({ _tag: 'Dispatched', command: pending, conditions: this.conditions() })

@@ -3,13 +3,12 @@ import { InvalidOption } from '../base/options/invalidOption.js'
 import type { Execute } from './executor.js'
 import type { DueReport } from './jobs/due/report.js'
 import type { ReadIndex } from './machine.js'
-import type { Reducing } from './reducing.js'
 import type { ReplicaState } from './replica.js'
+import type { Converting } from './versions/commands.js'
 
 /** The internals of a store that `serveStore` needs. */
-export interface StoreParts {
+export interface StoreParts extends Converting {
   readonly replica$: BehaviorSubject<ReplicaState>
-  readonly reducing: Reducing
   readonly execute: Execute
   readonly readIndex: ReadIndex
   readonly maxCommandBytes: number

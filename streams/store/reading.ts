@@ -74,6 +74,8 @@ export interface ReadingOptions<R> {
   readonly stopped$: Observable<unknown>
   readonly outbox: Pick<Outbox<R & VersionedState>, 'changed$' | 'unsettled'>
   readonly reducing: Reducing
+  /** At a page that names its version. Its state never has another one. */
+  readonly builtFor?: number | undefined
   readonly scheduler: SchedulerLike
 }
 
@@ -92,6 +94,7 @@ export const readingOf = <R extends VersionedState>({
   outbox,
   reducing,
   scheduler,
+  builtFor,
 }: ReadingOptions<R>): Reading<State> => {
   const { initial } = reducing
   const complete = completed(initial)
@@ -102,7 +105,8 @@ export const readingOf = <R extends VersionedState>({
   const predict = optimisticOf(reducing, wallNowOf(scheduler))
   const getOptimistic = (): State => {
     const replica = store$.value
-    const { state, version, user = null } = replica
+    const { state, user = null } = replica
+    const version = builtFor ?? replica.version
     const logFormat = version > 0 ? replica.logFormat : undefined
     return predict({ state: complete(state), version, user, logFormat }, (skipped) => outbox.unsettled(replica, skipped))
   }
@@ -146,7 +150,7 @@ export const untilStopped = <T>(stream$: Observable<T>, stopped$: Observable<unk
  * The state, with the initial values of slices that are only in the code so far. The same state gives the same value
  * again, because React compares them.
  */
-const completed = (initial: State): ((state: State) => State) => {
+export const completed = (initial: State): ((state: State) => State) => {
   let last: State = initial
   let whole: State = initial
   return (state) => {

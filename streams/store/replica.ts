@@ -19,6 +19,7 @@ import {
 import { atOnce, type TimeSliced } from '../../src/service/timeSlices.js'
 import { type LoggedCommand, type LoggedReduce, type Reply, StoreEntry, type Versioned } from '../../src/store/entry.js'
 import { applyJob, type JobResult, type Jobs, noJobs } from '../../src/store/jobs.js'
+import { outdated } from '../../src/store/outbox.js'
 import { applyRollout, isPaused, noRollout, type Rollout } from '../../src/store/rollout.js'
 import { CannotApply, checkFormat, checkVersion, unknownEntry } from './cannotApply.js'
 import { measuring } from './measure.js'
@@ -27,6 +28,7 @@ import { unstampedChecksum } from './stamp.js'
 import { withCounted } from './table/counted.js'
 import { inside, tablesIn, withPartAt } from './table/inside.js'
 import { partsOf, textOf, valueOf, withoutBareMarks } from './text.js'
+import { inVersion } from './versions/commands.js'
 import type { ApplyMsg } from '../raft/stateMachine/stateMachine.js'
 import { positionText, statePosition } from '../raft/server/position.js'
 import { utf8 } from '../raft/wire/codec.js'
@@ -243,13 +245,18 @@ function* reducingOnce(
   if (known !== null) return known
   if (isPaused(draft)) return { _tag: 'Paused' }
   const ends: { readonly problem: string | null; readonly reply: Reply | null }[] = []
-  for (const [i, command] of commands.entries()) {
-    if (rules.reducing.reducerOf(command.type) === undefined) {
+  for (const [i, logged] of commands.entries()) {
+    const fitting = draft.logFormat < 3 ? logged : inVersion(rules, logged, draft.version)
+    const command = fitting ?? logged
+    if (fitting !== null && rules.reducing.reducerOf(command.type) === undefined) {
       throw new CannotApply(
         `The code of this server has no reducer for ${command.type} (entry ${index}), and other servers have one. Install the same code here. A new reducer needs \`since\` and a new version of the store.`,
       )
     }
-    const reduced = (rules.reduce ?? rules.reducing.reduce)(draft.state, command, draft.version, draft, now)
+    const reduced: Reduced =
+      fitting === null
+        ? { state: draft.state, patches: () => [], problem: outdated }
+        : (rules.reduce ?? rules.reducing.reduce)(draft.state, command, draft.version, draft, now)
     const { patches, problem, reply = null } = reduced
     const position = positionText({ index, part: i === commands.length - 1 ? Infinity : i, term, checksum })
     change(rules, draft, { index, position, term, command, session, serial: first + i, patches, problem }, reduced)

@@ -4,45 +4,14 @@ import { logIndex, term } from '../../src/raft/ids.js'
 import { rolloutEntry, type StoreEntry } from '../../src/store/entry.js'
 import { type Deployment, nextMove } from '../../src/store/rollout.js'
 import { defaultClock } from '../../streams/base/time/defaultClock.js'
-import { memoryStorage } from '../../streams/raft/storage/memory/memoryStorage.js'
-import { bytesOfEntry, type Migration, versionedOf } from '../../streams/store/migration.js'
-import type { StoreOptions } from '../../streams/store/options.js'
+import { bytesOfEntry, versionedOf } from '../../streams/store/migration.js'
 import { Reducing } from '../../streams/store/reducing.js'
 import { applyEntries, emptyReplica, type ReplicaState } from '../../streams/store/replica.js'
 import { replicaOf, snapshotOf } from '../../streams/store/snapshots.js'
 import { mapRows, tableFrom } from '../../streams/store/table/derived.js'
 import { last, record } from '../kvService/cluster.js'
-import { counter, ids, storeCluster } from './cluster.js'
-
-const slices = { counter }
-type Code = Partial<StoreOptions<typeof slices>>
-
-const toCents: Migration = (state) => ({ counter: Number(state['counter']) * 100 })
-const withMigration = (migration: Migration): Code => ({ version: 2, migrations: { 2: migration } })
-const mended = withMigration(toCents)
-const broken = withMigration(() => {
-  throw new Error('A row has no price.')
-})
-
-/** Three servers of version 1 that report their versions, with a counter of 3. */
-const running = (options: Code = {}) => {
-  const said: string[] = []
-  const cluster = storeCluster(slices, { onEvent: ({ message }) => said.push(message), ...options })
-  const disks = new Map(ids.map((id) => [id, memoryStorage(ids, { incarnation: id[1]!.repeat(32) })]))
-  const start = (id: string, code: Code = {}) => cluster.start(id, { storage: disks.get(id)!, ...code })
-  const deploy = (code: Code, to = ids): void => {
-    for (const id of to) {
-      cluster.crash(id)
-      start(id, code)
-      cluster.run(2_000)
-    }
-  }
-  const each = <T>(part: (store: ReturnType<typeof start>) => T): T[] => ids.map((id) => part(cluster.store(id)))
-  const after = <T>(ms: number, promise: Promise<T>): Promise<T> => (cluster.run(ms), promise)
-  ids.map((id) => start(id))[0]!.dispatch(counter.added(3))
-  cluster.run(2_000)
-  return { ...cluster, said, start, deploy, each, after, counters: () => each((store) => store.getState().counter) }
-}
+import { counter, ids } from './cluster.js'
+import { broken, mended, onlyForThree, running, slices, toCents, withMigration } from './deployment.js'
 
 describe('an activation', () => {
   it('names at every server who holds it up, and is reported', async () => {
@@ -117,6 +86,53 @@ describe('an activation', () => {
   })
 })
 
+describe('the new code', () => {
+  it('begins its jobs on the migrated state after a restart of all', () => {
+    const { crash, start, run } = running()
+    ids.forEach(crash)
+    const seen: unknown[] = []
+    for (const store of ids.map((id) => start(id, mended)))
+      store.singleton('mail', ({ version }) => void seen.push([version, store.getState().counter])).subscribe()
+    run(3_000)
+    expect(seen).toEqual([[2, 300]])
+  })
+
+  it('runs its jobs on the active version meanwhile, unless they declare a later one', () => {
+    const { deploy, leader, run } = running({ activation: 'manual' })
+    deploy(mended)
+    const seen = new Set<string>()
+    const work = (name: string) => (holder: { readonly version: number }) => void seen.add(`${name} ${holder.version}`)
+    for (const since of [1, 2]) {
+      leader()
+        .singleton(`a${since}`, work(`a${since}`), { since })
+        .subscribe()
+      leader()
+        .schedule(`b${since}`, { everyMs: 500, since }, work(`b${since}`))
+        .subscribe()
+    }
+    run(2_000)
+    void leader().activate()
+    run(2_000)
+    expect([...seen].sort()).toEqual(['a1 1', 'a1 2', 'a2 2', 'b1 1', 'b1 2', 'b2 2'])
+    expect(() => leader().singleton('c', work('c'), { since: 3 })).toThrow('since: must be')
+    expect(() => leader().singleton('c', work('c'), { sinse: 2 } as object)).toThrow('did you mean since?')
+  })
+
+  it('refuses a command of version 1 that is dispatched before the activation and reduced after it', () => {
+    const { deploy, leader, followers, network, run, counters } = running({ activation: 'manual' })
+    deploy(mended)
+    const follower = followers()[0]!
+    void leader().activate()
+    for (let ms = 0; ms < 1_000 && follower.activation()?._tag !== 'Migrating'; ms++) run(1)
+    network.isolate(follower.id)
+    const { values } = record(follower.dispatch(counter.added(5), { version: 1 }))
+    run(1_000)
+    network.rejoin(follower.id)
+    run(3_000)
+    expect([values, counters()]).toMatchObject([[{ _tag: 'Refused', isOutdated: true }], [300, 300, 300]])
+  })
+})
+
 describe('a migration that throws', () => {
   it('leaves the former version in force, with the new code and with the former one', async () => {
     const { deploy, store, after, counters } = running()
@@ -144,7 +160,7 @@ describe('a migration that throws', () => {
 
   it.each([10, 30, 60, 90, 120, 150, 180, 210, 240])('only for a command that comes after %i ms stops no server', (ms) => {
     const { deploy, store, run, counters, each } = running({ activation: 'manual' })
-    deploy(withMigration((state) => (state['counter'] === 3 ? toCents : broken.migrations![2]!)(state)))
+    deploy(onlyForThree)
     store('n1')
       .activate()
       .catch(() => undefined)

@@ -42,9 +42,9 @@ describe('a view', () => {
   })
 
   it('that throws ends the pages of its user, is reported, and says nothing to them', async () => {
-    const view: typeof access.view & {} = (state, user) => {
+    const view: typeof access.view & {} = (state, user, context) => {
       if (user!.id === 'ben' && state.notes.length > 0) throw new Error(`cannot show\n${state.notes[0]!.text}`)
-      return access.view!(state, user)
+      return access.view!(state, user, context)
     }
     const { open, warnings } = await app({ view })
     const [ann, ben] = [open('ann'), open('ben')]
@@ -248,7 +248,7 @@ it('a page is loading until its state has arrived, and its values fit React', as
   const whenFollowing: unknown[] = []
   ann.connection$.subscribe(({ _tag }) => _tag === 'Following' && whenFollowing.push(textsOf(ann.getState()), ann.status.getState()))
   await ann.is('Following')
-  expect(whenFollowing).toEqual([['a'], { phase: 'Received', user: 'ann', pending: 0, isSaved: true }])
+  expect(whenFollowing).toEqual([['a'], { phase: 'Received', user: 'ann', pending: 0, isSaved: true, version: 1, fit: 'Current' }])
   ann.dispatch(notes.added('b'))
   expect(calls.size).toBe(4)
   stores.forEach(({ getState, getInitialState }, i) => {

@@ -28,10 +28,10 @@ export const PageMessage = t.union([
       has: t.nullable(t.type({ history: t.string, place: LogPosition })),
     }),
     /**
-     * The slices that the page wants, the proof of its session, and the newest format whose states it can read. Older
-     * releases do not send them, and ignore them.
+     * The slices that the page wants, the proof of its session, the newest format whose states it can read, and its
+     * version. Older releases do not send them, and ignore them.
      */
-    t.partial({ slices: t.array(t.string), proof: t.nullable(t.string), logFormat: t.number }),
+    t.partial({ slices: t.array(t.string), proof: t.nullable(t.string), logFormat: t.number, version: t.optional(t.number) }),
   ]),
   /** Proposes an entry. The proof shows that the session is the page's own. */
   t.intersection([

@@ -1,7 +1,9 @@
-import { map, type Observable, of, timeout } from 'rxjs'
+import { filter, interval, map, type Observable, of, race, take } from 'rxjs'
 import { serial, sessionId } from '../../../src/service/ids.js'
 import type { Answer, BatchName, Propose } from '../../../src/store/page/messages.js'
 import { failed, type Failed } from '../../../src/store/page/server.js'
+import { outdated } from '../../../src/store/outbox.js'
+import { isPaused } from '../../../src/store/rollout.js'
 import { stateIsFull } from '../../../src/store/size.js'
 import { batchText } from '../../store/batch.js'
 import type { Executed } from '../../store/executor.js'
@@ -23,13 +25,18 @@ export const answerTo = (
   { entry, proof, isRetry = false }: Propose,
   user: User | null,
   page: { session: number | null; readonly feed: Feed | null },
-  { store, options, access, feeds }: PagesContext,
+  context: PagesContext,
 ): Observable<Answer | Failed> => {
+  const { store, options, feeds } = context
   const { replica$ } = store
+  // A migration may take longer, and another server would wait for it too.
+  const tooLate$ = interval(majorityMs, options.scheduler).pipe(
+    filter(() => !isPaused(replica$.value)),
+    take(1),
+    map(() => failed('noMajority')),
+  )
   const execute = (text: string, answerOf: (executed: Executed) => Answer): Observable<Answer | Failed> =>
-    store
-      .execute(text)
-      .pipe(map(answerOf), timeout({ first: majorityMs, scheduler: options.scheduler, with: () => of(failed('noMajority')) }))
+    race(store.execute(text).pipe(map(answerOf)), tooLate$)
 
   if (entry._tag === 'Register')
     return execute('{"_tag":"Register"}', ({ result, isUnsure }) => {
@@ -41,14 +48,14 @@ export const answerTo = (
   const batch = { session: entry.session, serial: entry.serial }
   if (!isProof(replica$.value.pagesKey!, batch.session, proof, user?.id)) return of(unknownSession(batch.session, false))
   page.session = batch.session
-  const proposal = proposalOf(entry, user, store, access)
+  const proposal = proposalOf(entry, user, context)
   if (proposal._tag === 'Unfit') return of(failed('badBatch'))
   if (proposal._tag === 'Refused' && !isRetry) return of(answer(proposal, false))
   return execute(proposal._tag === 'Entry' ? proposal.text : batchText({ ...batch, commands: [] }), ({ result, isUnsure }) => {
     const first = isRetry && result._tag === 'DifferentCommand' ? rememberedAnswer(replica$.value, batch) : result
     if (first?._tag !== 'Reduced') return unknownSession(batch.session, isUnsure || result._tag !== 'UnknownSession')
     if (isRetry && isFence(first)) return answer({ _tag: 'Fenced' }, false)
-    if (first !== result && !isLogged(entry, user, store, access)) return unknownSession(batch.session, true)
+    if (first !== result && !isLogged(entry, user, context)) return unknownSession(batch.session, true)
     const { index, replies } = first
     const problems = options.view === undefined ? first.problems : withheld(first)
     feeds.confirm(page.feed!, batch, index)
@@ -68,7 +75,7 @@ const unknownSession = (session: number, isUnsure: boolean): Answer => answer({ 
 /** The message of an error may quote any part of the state. */
 const withheld = ({ problems }: BatchAnswer): BatchAnswer['problems'] =>
   problems.map((problem) =>
-    problem === null || problem === stateIsFull
+    problem === null || problem === stateIsFull || problem === outdated
       ? problem
       : 'The server keeps the message to itself. A reducer gives a page a reason with `decline`.',
   )

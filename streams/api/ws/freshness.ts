@@ -1,6 +1,5 @@
 import {
   concatMap,
-  defer,
   filter,
   ignoreElements,
   map,
@@ -16,8 +15,7 @@ import {
 } from 'rxjs'
 import type { Hello } from '../../../src/store/page/messages.js'
 import { type CaughtUp, failed, type Failed } from '../../../src/store/page/server.js'
-import { repeatAfter } from '../../base/rx/repeating.js'
-import { retryMs } from '../../store/executor.js'
+import { fresh } from '../../store/linearizableReads.js'
 import type { StoreParts } from '../../store/parts.js'
 
 /** How long a majority may take to answer. Then the page is sent to another server, which may reach one. */
@@ -28,14 +26,6 @@ const behindMs = 5_000
 
 /** The pause before a server asks a majority whether its state is fresh. */
 const probeMs = 2_000
-
-/** Emits once, when this server has all that was committed at the subscription (thesis §6.4). */
-const fresh = ({ readIndex, scheduler }: Pick<StoreParts, 'readIndex' | 'scheduler'>): Observable<unknown> =>
-  defer(readIndex).pipe(
-    filter(({ _tag }) => _tag === 'Read'),
-    repeatAfter(retryMs, scheduler),
-    take(1),
-  )
 
 /**
  * Emits each time that no majority has answered for too long. One probe runs while there are pages.

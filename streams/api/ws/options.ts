@@ -32,14 +32,24 @@ export interface ServeStoreOptions<S = unknown, Type extends string = string, Re
   readonly server?: HttpServer | HttpsServer
   /**
    * The part of the state that a user sees. Nothing else leaves the server. It runs again when a part that it has read
-   * changes; find the items of a user with `where`. Needed with users. Default: the whole state.
+   * changes; find the items of a user with `where`. `version` is the active one, whose shape the state has. Needed with
+   * users. Default: the whole state.
    */
-  readonly view?: (state: S, user: UserOf<Result>) => PartOf<S>
+  readonly view?: (state: S, user: UserOf<Result>, context: { readonly version: number }) => PartOf<S>
   /**
    * True if the user may dispatch the command. Else it ends as `Refused`, with the sentence that this returns. The
-   * payload is the one that will be replicated. Needed with users. Default: true.
+   * payload is the one that will be replicated, and `version` is the one that it was made for. Needed with users.
+   * Default: true.
    */
-  readonly mayDispatch?: (command: StoreCommand & { readonly type: Type }, user: UserOf<Result>) => boolean | string
+  readonly mayDispatch?: (
+    command: StoreCommand & { readonly type: Type; readonly version?: number },
+    user: UserOf<Result>,
+  ) => boolean | string
+  /**
+   * The version of the pages that name none. Their commands count as made for it, and they are disconnected while
+   * another one is active. Default: they fit any version.
+   */
+  readonly defaultVersion?: number
 }
 
 /**
@@ -116,7 +126,7 @@ export type TunedServeStore = ReturnType<typeof tunedServeStore>
 /** The options with defaults. Throws `InvalidOption`. */
 export const tunedServeStore = (options: AnyServeStoreOptions) => {
   const tuned = withDefaults({ ...defaults, scheduler: defaultClock }, options)
-  checkSpelling(options, ['authenticate', 'reauthenticateMs', 'view', 'mayDispatch'])
+  checkSpelling(options, ['authenticate', 'reauthenticateMs', 'view', 'mayDispatch', 'defaultVersion'])
   if ((tuned.port === undefined) === (tuned.server === undefined))
     throw new InvalidOption('port', 'must be given, or else `server`, and never both')
   check<AnyServeStoreOptions>(tuned, {
@@ -128,6 +138,7 @@ export const tunedServeStore = (options: AnyServeStoreOptions) => {
     reauthenticateMs: whole(),
     view: optional(fn),
     mayDispatch: optional(fn),
+    defaultVersion: optional(whole()),
     hostNames: list(text),
     corsOrigins: list(text),
     maxConnections: whole(),

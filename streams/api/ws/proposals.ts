@@ -1,24 +1,26 @@
 import { crc32 } from '../../../src/crc32.js'
+import { KnownVersion } from '../../../src/raft/state/version.js'
 import { Serial, serial as serialOf, sessionId } from '../../../src/service/ids.js'
 import { defaultClientLimits } from '../../../src/service/limits.js'
-import { batchText, whyNoUsers, withUser } from '../../store/batch.js'
-import type { Refused } from '../../../src/store/outbox.js'
+import { batchText, whyNoUsers, withUser, withVersion } from '../../store/batch.js'
+import { outdated, type Refused } from '../../../src/store/outbox.js'
 import type { PageMessage } from '../../../src/store/page/messages.js'
-import type { StoreParts } from '../../store/parts.js'
 import { admitted } from '../../store/reducing.js'
 import { isReduced } from '../../store/replica.js'
 import { textOf } from '../../store/text.js'
-import type { Access } from './access.js'
+import { isOutdated } from '../../store/versions/commands.js'
+import type { PagesContext } from './context.js'
 import type { User } from './options.js'
 
 type Batch = Extract<Extract<PageMessage, { readonly _tag: 'Propose' }>['entry'], { readonly _tag: 'Reduce' }>
 
-export type Proposal = { readonly _tag: 'Entry'; readonly text: string } | Refused | { readonly _tag: 'Unfit' }
+export type Proposal =
+  { readonly _tag: 'Entry'; readonly text: string; readonly hash: number | undefined } | Refused | { readonly _tag: 'Unfit' }
 
 /**
  * The batch of a page as an entry of the log: with the outputs of its schemas, and with the user that the server knows.
  */
-export const proposalOf = ({ session, serial, commands }: Batch, user: User | null, store: StoreParts, access: Access): Proposal => {
+export const proposalOf = ({ session, serial, commands }: Batch, user: User | null, { store, access, options }: PagesContext): Proposal => {
   if (!Serial.is(serial) || commands.length > defaultClientLimits.maxUnanswered) return { _tag: 'Unfit' }
   const { reducing, replica$, maxCommandBytes } = store
   const replica = replica$.value
@@ -26,29 +28,42 @@ export const proposalOf = ({ session, serial, commands }: Batch, user: User | nu
   // The retry of a batch that was reduced only fetches its answer, whatever the user may do by now.
   const isRetry = isReduced(replica, sessionId(session), serial)
   const texts: string[] = []
+  const bareTexts: string[] = []
   let bytes = envelopeBytes
   for (const [at, command] of commands.entries()) {
+    const { version = options.defaultVersion } = command
+    if (version !== undefined && !KnownVersion.is(version)) return { _tag: 'Refused', at, message: 'A version is a whole number from 1.' }
+    if (!isRetry && isOutdated(store, version, replica)) return { _tag: 'Refused', at, message: outdated }
+    if (version !== undefined && version > replica.version) return { _tag: 'Refused', at, message: `Version ${version} is not active yet.` }
     const logged = admitted(reducing, command, replica.version)
     if (logged._tag === 'Left') return { _tag: 'Refused', at, message: logged.left }
-    const text = user === null ? textOf(logged.right) : withUser(textOf(logged.right), user.id)
-    const message = noUsers ?? (isRetry ? null : access.whyNot(logged.right, user))
+    const bare = user === null ? textOf(logged.right) : withUser(textOf(logged.right), user.id)
+    const text = replica.logFormat < 3 ? bare : withVersion(bare, version)
+    const message = noUsers ?? (isRetry ? null : access.whyNot({ ...logged.right, ...(version !== undefined && { version }) }, user))
     if (message !== null) return { _tag: 'Refused', at, message }
     bytes += Buffer.byteLength(text) + 1
     if (bytes > maxCommandBytes)
       return { _tag: 'Refused', at, message: `${command.type}: with it, the batch is longer than maxCommandBytes`, isFull: at > 0 }
     texts.push(text)
+    bareTexts.push(bare)
   }
   const hasSchema = commands.some(({ type }) => reducing.reducerOf(type)!.schema !== undefined)
-  const hash = hasSchema ? hashOf(textOf(commands)) : undefined
-  return { _tag: 'Entry', text: batchText({ session, serial, commands: texts, hasUsers: user !== null, hash }) }
+  const entry = { session, serial, hasUsers: user !== null }
+  // Versions are no part of what makes a retry the same batch: another server may log none, or have another default.
+  const hasVersions = texts.some((text, i) => text !== bareTexts[i])
+  const hash = hasSchema ? hashOf(textOf(commands)) : hasVersions ? hashOf(batchText({ ...entry, commands: bareTexts })) : undefined
+  return { _tag: 'Entry', text: batchText({ ...entry, commands: texts, hash }), hash }
 }
 
 /** True if the log has reduced this very batch under its name. After a rollback, two pages may have one session. */
-export const isLogged = (batch: Batch, user: User | null, store: StoreParts, access: Access): boolean => {
-  const hash = store.replica$.value.clients.answers.get({ session: sessionId(batch.session), serial: serialOf(batch.serial) })?.hash
-  if (hash === hashOf(textOf(batch.commands))) return true
-  const proposal = proposalOf(batch, user, store, access)
-  return proposal._tag === 'Entry' && hash === hashOf(proposal.text)
+export const isLogged = (batch: Batch, user: User | null, context: PagesContext): boolean => {
+  const { clients } = context.store.replica$.value
+  const hash = clients.answers.get({ session: sessionId(batch.session), serial: serialOf(batch.serial) })?.hash
+  // A page may have given a version to the commands that it has restored.
+  const bare = batch.commands.map(({ version: _, ...command }) => command)
+  if (hash === hashOf(textOf(batch.commands)) || hash === hashOf(textOf(bare))) return true
+  const proposal = proposalOf(batch, user, context)
+  return proposal._tag === 'Entry' && hash === (proposal.hash ?? hashOf(proposal.text))
 }
 
 const hashOf = (text: string): number => crc32(Buffer.from(text))

@@ -4,6 +4,7 @@ import { isAlarmed } from '../../../src/service/hashCheck/hashCheck.js'
 import { sessionId } from '../../../src/service/ids.js'
 import type { BatchName, Hello, ServerMessage, Snapshot } from '../../../src/store/page/messages.js'
 import type { CaughtUp, Closing } from '../../../src/store/page/server.js'
+import { fits } from '../../store/page/pageState.js'
 import type { ReplicaState } from '../../store/replica.js'
 import { textOf, withoutBareMarks } from '../../store/text.js'
 import { isFence, rememberedAnswer } from './answers.js'
@@ -165,6 +166,8 @@ export class Sender implements Follower {
 
   private takeSnapshot({ texts }: Feed, isPresent: boolean): null {
     const next = (text: StateText): void => {
+      if (this.hello.version === undefined && !fits(text.replica.version, this.context.options.defaultVersion))
+        return this.close('otherVersion')
       this.position = text.position
       this.parts.push(this.partsOf(text))
       this.pump()

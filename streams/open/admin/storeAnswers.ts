@@ -1,6 +1,6 @@
 import { concatMap, distinctUntilChanged, firstValueFrom, ignoreElements, merge, mergeMap } from 'rxjs'
 import * as either from '../../../src/either.js'
-import { isUnderWay, sentenceOf } from '../../../src/store/rollout.js'
+import { isInProgress, sentenceOf } from '../../../src/store/rollout.js'
 import { present } from '../../base/rx/present.js'
 import type { Store } from '../../store/createStore.js'
 import { DispatchError } from '../../store/dispatch.js'
@@ -35,7 +35,7 @@ export const storeAnswers = (replica: Administered, store: AnyStore): Answers =>
 /** Each stage is a piece of output. If the caller leaves, the activation goes on. */
 const activate = async (store: AnyStore, { version }: RequestOf<'Activate'>, { signal, write, log }: Caller): Promise<Ending> => {
   const reporting$ = partsOfStore(store).replica$.pipe(
-    mergeMap(({ rollout: { stage }, version: active }) => (isUnderWay(stage) ? [sentenceOf(stage, active)] : [])),
+    mergeMap(({ rollout: { stage }, version: active }) => (isInProgress(stage) ? [sentenceOf(stage, active)] : [])),
     distinctUntilChanged(),
     concatMap((sentence) => write(sentence)),
     ignoreElements(),

@@ -63,7 +63,7 @@ export const restoreFrom = async (file: LargeBytes, options: RestoreOptions, fil
   return summaryOf(contents)
 }
 
-const bytesOf = async (backup: unknown): Promise<Uint8Array> => {
+export const bytesOf = async (backup: unknown): Promise<Uint8Array> => {
   if (ArrayBuffer.isView(backup)) return new Uint8Array(backup.buffer, backup.byteOffset, backup.byteLength)
   const stream: unknown = typeof backup === 'string' ? createReadStream(backup) : backup
   if (typeof stream !== 'object' || stream === null || !(Symbol.asyncIterator in stream))

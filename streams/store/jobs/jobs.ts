@@ -1,6 +1,22 @@
-import { type BehaviorSubject, defer, finalize, firstValueFrom, map, merge, Observable, type SchedulerLike, tap } from 'rxjs'
+import {
+  type BehaviorSubject,
+  combineLatest,
+  concatMap,
+  defer,
+  distinctUntilChanged,
+  filter,
+  finalize,
+  firstValueFrom,
+  map,
+  merge,
+  Observable,
+  type SchedulerLike,
+  take,
+  tap,
+} from 'rxjs'
 import { signalIn, type WaitOptions, whenAborted } from '../../base/abort.js'
 import { fn, whole } from '../../base/options/checks.js'
+import { withDefaults } from '../../base/options/given.js'
 import { InvalidOption } from '../../base/options/invalidOption.js'
 import { kindOf } from '../../base/options/kind.js'
 import { present } from '../../base/rx/present.js'
@@ -18,16 +34,17 @@ import { DueReport } from './due/report.js'
 import { checkJobName, jobLog, type ProposeJob } from './log.js'
 import { Runs } from './runs.js'
 import { isAhead, type ScheduleEvent, type ScheduleOptions, type Tick, Ticking, tunedSchedule } from './schedule.js'
-import { type Holder, type Holding, Singletons, type Work } from './singleton.js'
+import { type Holder, type Holding, type JobOptions, Singletons, type Work } from './singleton.js'
 
 /** Jobs that run on one replica at a time (docs/jobs.md). Every replica makes the same calls. */
 export interface StoreJobs<S = unknown, Type extends string = string> {
   /**
    * Runs `work` while this replica leads, and emits its values (cold). It unsubscribes from the work and aborts its
    * signal before the replica hands over or reports that it leads no more. A suspended holder may run beside the next
-   * one, so fence with the token. An error of the work is that of the stream. Completes when the store stops.
+   * one, so fence with the token. It begins anew when another version is activated. An error of the work is that of the
+   * stream. Completes when the store stops.
    */
-  singleton<T = never>(name: string, work: (holder: Holder) => Work<T>): Observable<T>
+  singleton<T = never>(name: string, work: (holder: Holder) => Work<T>, options?: JobOptions): Observable<T>
   /**
    * A singleton that runs `work` at planned times (cold). Each tick is claimed in the log, once. Throws
    * `InvalidOption`.
@@ -53,6 +70,8 @@ interface Parts {
   readonly reducing: Reducing
   readonly store$: BehaviorSubject<ReplicaState>
   readonly isStopped$: BehaviorSubject<boolean>
+  /** Emits once, when no activation is in progress. */
+  readonly settled$: Observable<unknown>
   readonly version: number
   readonly maxPending: number
   readonly drainMs: number
@@ -72,26 +91,31 @@ interface Jobs {
 export const jobsOf = (parts: Parts): Jobs => {
   const { raft, execute, store$, isStopped$, version, scheduler, onTrouble } = parts
   const propose = jobLog(execute, store$, version)
-  const singletons = new Singletons(raft, propose, wallNowOf(scheduler), isStopped$)
+  const singletons = new Singletons(raft, propose, wallNowOf(scheduler), () => store$.value.version, isStopped$)
   const runs = new Runs(parts.drainMs, scheduler)
   const dueReports = new Set<DueReport>()
-  /** A singleton that can still emit while it is stopped. */
-  const reporting = <T>(name: string, work: (holding: Holding, emit: (event: T) => void) => Observable<T>): Observable<T> =>
+  /** A singleton that can still emit while it is stopped. A new version cuts no run off. */
+  const reporting = <T>(
+    name: string,
+    version$: Observable<number>,
+    work: (holding: Holding, emit: (event: T) => void) => Observable<T>,
+  ): Observable<T> =>
     new Observable((subscriber) =>
-      singletons.run(name, (holding) => work(holding, (event) => subscriber.next(event))).subscribe(subscriber),
+      singletons.run(name, (holding) => work(holding, (event) => subscriber.next(event)), version$.pipe(take(1))).subscribe(subscriber),
     )
 
   const jobs: StoreJobs<State> = {
-    singleton: (name, work) => {
+    singleton: (name, work, options = {}) => {
       checkJobName(name)
       fn('work', work)
-      return singletons.run(name, (holding) => work(holderOf(holding)), runs.isDraining$)
+      const turn$ = combineLatest([versionsFor(options, parts), runs.isDraining$], (active, isDraining) => (isDraining ? null : active))
+      return singletons.run(name, ({ holder }) => work(holder()), turn$)
     },
     schedule: (name, options, work) => {
       checkJobName(name)
       const tuned = tunedSchedule(options)
       fn('work', work)
-      return reporting<ScheduleEvent>(name, (holding, emit) => {
+      return reporting<ScheduleEvent>(name, versionsFor(options, parts), (holding, emit) => {
         const onCutOff = (at: number): void => {
           onTrouble(`The run of the schedule ${JSON.stringify(name)} for the time ${at} was cut off.`)
           emit({ _tag: 'CutOff', at })
@@ -102,15 +126,16 @@ export const jobsOf = (parts: Parts): Jobs => {
     due: (name, options) => {
       checkJobName(name)
       const tuned = tunedDue(options as unknown as AnyDueOptions, parts.reducing, parts.maxPending)
+      const version$ = versionsFor(options, parts)
       return defer(() => {
         const report = new DueReport(name, () => indexIn(store$.value.state, tuned), onTrouble, scheduler)
         dueReports.add(report)
-        return reporting<DueEvent>(name, (holding, emit) => {
+        return reporting<DueEvent>(name, version$, (holding, emit) => {
           const onCutOff = (event: DueEvent): void => {
             report.add(event)
             emit(event)
           }
-          return dueRuns(name, tuned, { ...parts, holder: holderOf(holding), runs, onCutOff }).pipe(tap((event) => report.add(event)))
+          return dueRuns(name, tuned, { ...parts, holder: holding.holder, runs, onCutOff }).pipe(tap((event) => report.add(event)))
         }).pipe(finalize(() => dueReports.delete(report)))
       })
     },
@@ -119,7 +144,17 @@ export const jobsOf = (parts: Parts): Jobs => {
   return { jobs, dueReports, raft: draining(raft, runs, () => singletons.resign()) }
 }
 
-const holderOf = ({ token, signal }: Holding): Holder => ({ token, signal })
+/** Emits each active version under which a job may run. Throws `InvalidOption`. */
+const versionsFor = (options: JobOptions, { settled$, store$, version: own }: Parts): Observable<number> => {
+  const { since } = withDefaults({ since: 1 }, options)
+  whole(1, own)('since', since)
+  return settled$.pipe(
+    concatMap(() => store$),
+    map(({ version }) => version),
+    distinctUntilChanged(),
+    filter((version) => version >= since),
+  )
+}
 
 const claiming = ({ raft, maxPending, scheduler, random = Math.random }: Parts, propose: ProposeJob): StoreJobs['claimTick'] => {
   const wallNow = wallNowOf(scheduler)

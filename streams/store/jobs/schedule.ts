@@ -23,11 +23,11 @@ import { wallNowOf } from '../../base/time/clock.js'
 import { warn } from '../../base/warn.js'
 import type { ProposeJob } from './log.js'
 import type { Runs } from './runs.js'
-import type { Holder, Holding, Work } from './singleton.js'
+import type { Holder, Holding, JobOptions, Work } from './singleton.js'
 import { kindOf } from '../../base/options/kind.js'
 
 /** When a job runs, and how often each tick. Give `everyMs` or `next`. Times are milliseconds since 1970. */
-export interface ScheduleOptions {
+export interface ScheduleOptions extends JobOptions {
   /** A tick at each multiple of this time. */
   readonly everyMs?: number
   /** The first planned time after this one, for example from a library for cron expressions. Null: there is none. */
@@ -74,7 +74,7 @@ export const tunedSchedule = (options: ScheduleOptions) => {
     Required<Pick<ScheduleOptions, 'missed' | 'runs'>>,
     ScheduleOptions
   >(defaults, options)
-  check(tuned, {
+  check<Omit<ScheduleOptions, 'since'>>(tuned, {
     everyMs: optional(whole()),
     next: optional(fn),
     missed: oneOf('last', 'all', 'skip'),
@@ -192,13 +192,10 @@ export class Ticking {
   }
 
   private run(at: number, isRepeat: boolean): Observable<ScheduleEvent> {
-    const {
-      name,
-      holding: { token, signal },
-    } = this
+    const { name, holding } = this
     const recorded$: Observable<unknown> =
       isRepeat || this.options.runs === 'atLeastOnce' ? this.propose({ _tag: 'EndTick', name, at }) : of(null)
-    return defer(() => untilEnd(this.work({ at, isRepeat, token, signal }))).pipe(
+    return defer(() => untilEnd(this.work({ at, isRepeat, ...holding.holder() }))).pipe(
       ignoreElements(),
       endWith<never, [ScheduleEvent]>({ _tag: 'Done', at }),
       catchError((error: unknown) => {

@@ -12,7 +12,6 @@ import {
   NEVER,
   type Observable,
   type ObservableInput,
-  of,
   switchMap,
   takeUntil,
 } from 'rxjs'
@@ -33,13 +32,23 @@ export interface Holder {
   readonly token: number
   /** It is aborted when this replica no longer holds the job. */
   readonly signal: HostSignal
+  /** The version of the store that is active when the work begins. It may be older than the code. */
+  readonly version: number
+}
+
+/** The options of each kind of job. */
+export interface JobOptions {
+  /** The version of the store that brought this job. It waits until that is active. Default 1. */
+  readonly since?: number
 }
 
 /** A job returns a stream, a promise, or nothing. */
 // eslint-disable-next-line @typescript-eslint/no-invalid-void-type -- work may end with its signal alone
 export type Work<T> = ObservableInput<T> | void
 
-export interface Holding extends Holder {
+export interface Holding extends Omit<Holder, 'version'> {
+  /** The holder for a run that begins now. */
+  readonly holder: () => Holder
   readonly term: number
   /** The last claimed tick of the schedule with this name. */
   readonly last: Claimed | null
@@ -58,6 +67,7 @@ export class Singletons {
     private readonly raft: Pick<Raft<never>, 'state$' | 'stopped$'>,
     private readonly propose: ProposeJob,
     private readonly wallNow: () => number,
+    private readonly version: () => number,
     isStopped$: BehaviorSubject<boolean>,
   ) {
     const { term$ } = this
@@ -77,21 +87,19 @@ export class Singletons {
   }
 
   /**
-   * Holds a job while this server leads, unless `isPaused$` says true.
+   * Holds a job while this server leads, and `turn$` is not null. With each other turn it begins anew.
    *
    *   leads     --1------x---2----
    *   token     ---a----------b---     from the log
    *   work      ---^-----!----^---
    */
-  run<T>(name: string, work: (holding: Holding) => Work<T>, isPaused$ = of(false)): Observable<T> {
+  run<T>(name: string, work: (holding: Holding) => Work<T>, turn$: Observable<unknown>): Observable<T> {
     return defer(() => {
       if (this.running.has(name))
         throw new InvalidOption('name', `${JSON.stringify(name)} runs at this store already: subscribe once, or share()`)
       this.running.add(name)
-      return combineLatest([this.term$, isPaused$]).pipe(
-        map(([term, isPaused]) => (isPaused ? null : term)),
-        distinctUntilChanged(),
-        switchMap((term) => (term === null ? EMPTY : this.hold(name, term, work))),
+      return combineLatest([this.term$, turn$.pipe(distinctUntilChanged())]).pipe(
+        switchMap(([term, turn]) => (term === null || turn === null ? EMPTY : this.hold(name, term, work))),
         takeUntil(this.raft.stopped$),
         finalize(() => this.running.delete(name)),
       )
@@ -100,10 +108,12 @@ export class Singletons {
 
   private hold<T>(name: string, term: number, work: (holding: Holding) => Work<T>): Observable<T> {
     const controller = new AbortController()
+    const { signal } = controller
     return this.propose({ _tag: 'Hold', term, name, wallMs: Math.floor(this.wallNow()) }).pipe(
       filter(({ verdict }) => verdict === 'Granted'),
+      map(({ token, last }): Holding => ({ token, signal, term, last, holder: () => ({ token, signal, version: this.version() }) })),
       // Work that has completed holds on, so that its signal ends what it has started.
-      concatMap(({ token, last }) => concat(work({ token, signal: controller.signal, term, last }) ?? EMPTY, NEVER)),
+      concatMap((holding) => concat(work(holding) ?? EMPTY, NEVER)),
       finalize(() => controller.abort()),
     )
   }

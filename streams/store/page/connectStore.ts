@@ -64,7 +64,7 @@ export const connectStore = <Slices extends Readonly<Record<string, AnySlice>>>(
 ): ConnectedStore<StateOf<Slices>, CommandTypeOf<Slices>> => {
   const { slices, maxPending, offline, ...tuned } = tunedConnect(options)
   record('slices', slices)
-  const { scheduler } = tuned
+  const { scheduler, builtFor } = tuned
   const reducing = new Reducing(slices)
   const page$ = new BehaviorSubject<PageState>(loading(reducing.initial, offline?.user))
   const stopped$ = new AsyncSubject<void>()
@@ -81,7 +81,7 @@ export const connectStore = <Slices extends Readonly<Record<string, AnySlice>>>(
   }
   const connection = new PageConnection({ ...tuned, page$, reducing, onOtherUser, store: (batch) => journal?.store(batch) ?? of(null) })
   const { connection$, execute } = connection
-  const journal: PageJournal | undefined = offline?.visit({ page$, reducing, scheduler, maxPending, outbox: () => outbox, close })
+  const journal: PageJournal | undefined = offline?.visit({ page$, reducing, scheduler, maxPending, builtFor, outbox: () => outbox, close })
   const maxCommandBytes = (): number => connection.maxCommandBytes
   const outbox: Outbox<PageState> = new Outbox({
     execute,
@@ -93,8 +93,8 @@ export const connectStore = <Slices extends Readonly<Record<string, AnySlice>>>(
     maxPending,
     maxCommandBytes,
   })
-  const reading = readingOf({ store$: page$, stopped$, outbox, reducing, scheduler }) as Reading<StateOf<Slices>>
-  const status = statusOf({ page$, outbox, unsaved$: journal?.unsaved$ })
+  const reading = readingOf({ store$: page$, stopped$, outbox, reducing, scheduler, builtFor }) as Reading<StateOf<Slices>>
+  const status = statusOf({ page$, outbox, builtFor, unsaved$: journal?.unsaved$ })
   const ready$: Observable<unknown> = journal?.ready$ ?? of(null)
   const initialConnection: Connection = { _tag: 'Connecting', url: tuned.urls[0]! }
   ready$
@@ -111,7 +111,7 @@ export const connectStore = <Slices extends Readonly<Record<string, AnySlice>>>(
     status: status.store,
     restored$: untilStopped(journal?.restored$ ?? EMPTY, stopped$),
     dispatch: (command: Command, how?: WaitOptions) =>
-      outbox.add(reducing.checkedAtPage(command, maxCommandBytes()), signalAtPage(how)) as Dispatched<never, never>,
+      outbox.add(reducing.checkedAtPage(command, maxCommandBytes()), signalAtPage(how), undefined, builtFor) as Dispatched<never, never>,
     close: () => void close(),
     ...disposing(close),
   }
@@ -119,5 +119,6 @@ export const connectStore = <Slices extends Readonly<Record<string, AnySlice>>>(
 
 const signalAtPage = (options: DispatchOptions | undefined): Signal | undefined => {
   if (options?.user !== undefined) throw new InvalidOption('user', 'is no option at a page: its server takes the user from the token')
+  if (options?.version !== undefined) throw new InvalidOption('version', 'is no option at a page: give it to `connectStore`')
   return signalIn(options)
 }

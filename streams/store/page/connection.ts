@@ -27,7 +27,7 @@ import type { Reducing } from '../reducing.js'
 import { textOf } from '../text.js'
 import { reader } from './framing.js'
 import type { ConnectTuning } from './options.js'
-import { assumedBatch, changed, loading, type PageState, received } from './pageState.js'
+import { assumedBatch, changed, fits, loading, type PageState, received } from './pageState.js'
 import { Cut, textsFrom, WrongState } from './socket.js'
 
 /**
@@ -50,6 +50,7 @@ export interface PageConnectionOptions extends Omit<ConnectTuning, 'maxPending'>
   readonly onOtherUser: (user: string | null) => void
   /** Emits when the batch may be sent. */
   readonly store: (batch: Batch<Pending>) => Observable<unknown>
+  readonly builtFor?: number | undefined
   readonly urls: ReadonlyArray<string>
   readonly page$: BehaviorSubject<PageState>
   readonly reducing: Reducing
@@ -142,13 +143,14 @@ export class PageConnection {
   }
 
   private perform(effect: Exclude<ClientEffect, { readonly _tag: 'ArmTimer' }>, url: string): void {
-    const { page$, reducing } = this.options
+    const { page$, reducing, builtFor } = this.options
     switch (effect._tag) {
       case 'Welcome':
         return this.welcome(effect)
       case 'Snapshot':
         return this.receive(effect)
       case 'Changes':
+        if (!fits(page$.value.version, builtFor)) return
         return page$.next(changed(page$.value, effect.changes, this.session, reducing.tables))
       case 'Answer':
         return this.answer$.next(effect)
@@ -168,11 +170,13 @@ export class PageConnection {
   }
 
   private receive(snapshot: WholeSnapshot): void {
-    const { page$, reducing } = this.options
+    const { page$, reducing, builtFor } = this.options
     this.backoff.reset()
     const isOtherHistory = snapshot.history !== (page$.value.history ?? snapshot.history)
     // In another history, another page may have a session of that name.
     if (isOtherHistory) [this.session, this.lastBatch] = [null, undefined]
+    // Without a place, each connection begins with a snapshot.
+    if (!fits(snapshot.version, builtFor)) return page$.next({ ...page$.value, version: snapshot.version, place: null })
     const reduced = isOtherHistory || snapshot.hasSession === false ? assumedBatch(snapshot, this.lastSent) : snapshot.reduced
     page$.next(received(page$.value, { ...snapshot, reduced }, this.session, reducing.tables))
   }
@@ -189,12 +193,22 @@ export class PageConnection {
 
   /** No entry has term 0. So with that term the server catches up with the page, and then sends a snapshot. */
   private hello(token: string | null): Hello {
-    const { page$, reducing } = this.options
+    const { page$, reducing, builtFor: version } = this.options
     const { history, place, appliedIndex } = page$.value
     const has = history === null ? null : { history, place: place ?? { index: appliedIndex, term: 0 } }
     const { session = null, proof = null } = this.lastBatch ?? {}
     this.session = session
-    return { _tag: 'Hello', format: 1, token, session, has, proof, slices: Object.keys(reducing.initial), logFormat: newestLogFormat }
+    return {
+      _tag: 'Hello',
+      format: 1,
+      token,
+      session,
+      has,
+      proof,
+      slices: Object.keys(reducing.initial),
+      logFormat: newestLogFormat,
+      version,
+    }
   }
 
   private lost(error: unknown): Observable<never> {

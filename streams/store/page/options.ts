@@ -2,6 +2,7 @@ import type { SchedulerLike } from 'rxjs'
 import { check, fn, scheduler, span, text, webSocketUrl, whole } from '../../base/options/checks.js'
 import { withDefaults } from '../../base/options/given.js'
 import { InvalidOption } from '../../base/options/invalidOption.js'
+import { checkSpelling } from '../../base/options/misspelt.js'
 import { defaultClock, withClock } from '../../base/time/defaultClock.js'
 import type { OfflineStorage } from './offline/types.js'
 import type { AnySlice } from '../slice.js'
@@ -39,6 +40,11 @@ export interface ConnectOptions<Slices extends Readonly<Record<string, AnySlice>
   readonly url: string | ReadonlyArray<string>
   /** The slices of the servers, or some of them. The page gets no others. */
   readonly slices: Slices
+  /**
+   * The version of the store that this page was built for. It shows no state of another one, and its commands carry it
+   * (docs/versions.md). Default: the page takes any version.
+   */
+  readonly version?: number | undefined
   /** Keeps the state and the pending commands when the page is closed: see `offlineStorage`. Default: they are lost. */
   readonly offline?: OfflineStorage | undefined
 }
@@ -84,10 +90,12 @@ export const tunedConnect = <Slices extends Readonly<Record<string, AnySlice>>>(
     scheduler: defaultClock,
     random: Math.random,
   }
-  const { url, slices, offline, ...tuning } = withClock(withDefaults(defaults, options))
+  const { url, slices, offline, version, ...tuning } = withClock(withDefaults(defaults, options))
   const urls = typeof url === 'string' ? [url] : url
   if (!Array.isArray(urls) || urls.length === 0) throw new InvalidOption('url', 'must be an address, or an array with some')
   for (const one of urls) webSocketUrl('url', one)
+  checkSpelling(options, ['version'])
+  if (version !== undefined) whole()('version', version)
   if (offline !== undefined && typeof (offline as Partial<OfflineStorage> | null)?.visit !== 'function')
     throw new InvalidOption('offline', 'must be made by `offlineStorage({ name, user })`')
   if (tuning.webSocket === undefined)
@@ -101,5 +109,5 @@ export const tunedConnect = <Slices extends Readonly<Record<string, AnySlice>>>(
     scheduler,
     random: fn,
   })
-  return { ...(tuning as ConnectTuning), urls: urls as ReadonlyArray<string>, slices, offline }
+  return { ...(tuning as ConnectTuning), urls: urls as ReadonlyArray<string>, slices, offline, builtFor: version }
 }

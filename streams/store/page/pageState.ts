@@ -18,6 +18,7 @@ export interface PageState {
   readonly history: string | null
   /** The state has every command up to this index. */
   readonly appliedIndex: number
+  /** The active version. The state of a page that was built for another one stays as it was. */
   readonly version: number
   readonly state: State
   readonly place: LogPosition | null
@@ -77,6 +78,9 @@ export const changed = (
     recent: { after: batches.at(-maxRecent - 1)?.index ?? before.recent.after, batches: batches.slice(-maxRecent) },
   }
 }
+
+/** True unless the page was built for another version than this one. */
+export const fits = (version: number, builtFor = version): boolean => version === builtFor
 
 /** True if the state has the batch that begins with this serial. */
 export const hasBatch = ({ reduced }: PageState, session: SessionId, first: number): boolean =>

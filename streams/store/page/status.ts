@@ -2,7 +2,7 @@ import { type BehaviorSubject, distinctUntilChanged, EMPTY, map, merge, type Obs
 import type { Outbox } from '../outbox.js'
 import { type ExternalStore, externalStore } from '../reading.js'
 import { shallow } from '../shallow.js'
-import type { PageState } from './pageState.js'
+import { fits, type PageState } from './pageState.js'
 
 /**
  * The phase, the user and the pending commands of a page.
@@ -22,11 +22,19 @@ export interface PageStatus {
   readonly pending: number
   /** True if closing the page now loses no command: none is pending, or `offline` has stored them all. */
   readonly isSaved: boolean
+  /** The active version of the store. Null before it is known. */
+  readonly version: number | null
+  /**
+   * How the option `version` compares with that. `Outdated`: the page must be loaded again. `Early`: its version is not
+   * active yet. In both cases its state stays as it is.
+   */
+  readonly fit: 'Current' | 'Outdated' | 'Early'
 }
 
 export interface StatusOptions {
   readonly page$: BehaviorSubject<PageState>
   readonly outbox: Pick<Outbox<PageState>, 'changed$' | 'size'>
+  readonly builtFor: number | undefined
   /** Undefined if nothing is stored. */
   readonly unsaved$: BehaviorSubject<number> | undefined
 }
@@ -34,16 +42,19 @@ export interface StatusOptions {
 export const statusOf = ({
   page$,
   outbox,
+  builtFor,
   unsaved$,
 }: StatusOptions): { readonly status$: Observable<PageStatus>; readonly store: ExternalStore<PageStatus> } => {
   let last: PageStatus | undefined
   const present = (): PageStatus => {
-    const { phase, user } = page$.value
-    const status = {
+    const { phase, user, version } = page$.value
+    const status: PageStatus = {
       phase: phase === 'Unidentified' ? 'Loading' : phase,
       user,
       pending: outbox.size,
       isSaved: outbox.size === 0 || unsaved$?.value === 0,
+      version: version || null,
+      fit: version === 0 || fits(version, builtFor) ? 'Current' : version > builtFor! ? 'Outdated' : 'Early',
     }
     return last !== undefined && shallow(last, status) ? last : (last = status)
   }

@@ -13,7 +13,7 @@ import {
 } from 'rxjs'
 import { members } from '../../../src/raft/state/configuration.js'
 import { rolloutEntry } from '../../../src/store/entry.js'
-import { isUnderWay, sentenceOf, type Stage } from '../../../src/store/rollout.js'
+import { isInProgress, sentenceOf, type Stage } from '../../../src/store/rollout.js'
 import { type Aborted, aborted, signalIn, type WaitOptions, whenAborted } from '../../base/abort.js'
 import { optional, whole } from '../../base/options/checks.js'
 import { present } from '../../base/rx/present.js'
@@ -86,7 +86,7 @@ const activating = (parts: VersionParts, version: number, given = parts.store$.v
     // The leader's news of a member that has just started may be on its way.
     const unlessNews = (error: ActivationError): Observable<ActivationError> => timer(newsWithinMs, scheduler).pipe(map(() => error))
     if (active >= version) return of(active)
-    if (isUnderWay(stage)) return NEVER
+    if (isInProgress(stage)) return NEVER
     if (stage?.version !== version) return unlessNews(notDeployed(version, active))
     const heldUp = new ActivationError(stage, sentenceOf(stage, active))
     if (stage._tag === 'Waiting') return unlessNews(heldUp)

@@ -1,7 +1,7 @@
 import { catchError, distinctUntilKeyChanged, EMPTY, ignoreElements, map, mergeMap, type Observable, of, switchMap } from 'rxjs'
 import type { TimeSliced } from '../../../src/service/timeSlices.js'
 import { rolloutEntry } from '../../../src/store/entry.js'
-import { isPaused, isUnderWay, type Rollout, type RolloutCommand } from '../../../src/store/rollout.js'
+import { isPaused, isInProgress, type Rollout, type RolloutCommand } from '../../../src/store/rollout.js'
 import { inTimeSlices } from '../../raft/stateMachine/inTimeSlices.js'
 import { byTime } from '../../raft/stateMachine/timeSlices.js'
 import { bytesOfEntry, initialTooLarge, limitOfMigration, migratingRows, problemOfMigration, versionedOf } from '../migration.js'
@@ -21,7 +21,7 @@ export const trying = (parts: VersionParts, headStart: HeadStart): Observable<ne
     // An earlier process has failed, and this one may have mended code.
     if (stage?._tag === 'Failed' && stage.member === member && !hasFailed)
       return caughtUp$.pipe(map(() => ({ _tag: 'Enter', since, stage: null })))
-    if (!isUnderWay(stage) || !stage.members.includes(member)) return EMPTY
+    if (!isInProgress(stage) || !stage.members.includes(member)) return EMPTY
     const { version } = stage
     return caughtUp$.pipe(
       mergeMap(() => inTimeSlices(scheduler, () => byTime(scheduler, trial(parts, version, headStart)))),

@@ -1,6 +1,5 @@
 import {
   AsyncSubject,
-  defer,
   distinctUntilChanged,
   EMPTY,
   filter,
@@ -15,10 +14,9 @@ import {
   timer,
 } from 'rxjs'
 import type { ReplicaEvent } from '../../../src/raft/autopilot/events.js'
-import { isUnderWay } from '../../../src/store/rollout.js'
-import { repeatAfter } from '../../base/rx/repeating.js'
+import { isInProgress } from '../../../src/store/rollout.js'
 import { defaultTuning } from '../../raft/server/options.js'
-import { retryMs } from '../executor.js'
+import { fresh } from '../linearizableReads.js'
 import type { ReadIndex } from '../machine.js'
 import { type Activating, activatingOf } from './activation.js'
 import type { HeadStart } from './headStart.js'
@@ -47,14 +45,9 @@ export interface Versions {
 
 /** All that a server does for new versions. */
 export const versionsOf = (options: Options): Versions => {
-  const { readIndex, headStart, holdsVersion, onTrouble, scheduler, version, heartbeatMs = defaultTuning.heartbeatMs } = options
+  const { readIndex, headStart, holdsVersion, onTrouble, version, heartbeatMs = defaultTuning.heartbeatMs } = options
   const { onEvent = ({ level, message }) => (level === 'info' ? undefined : onTrouble(message)) } = options
-  const caughtUp$ = defer(readIndex).pipe(
-    filter(({ _tag }) => _tag === 'Read'),
-    repeatAfter(retryMs, scheduler),
-    take(1),
-  )
-  const parts = { ...options, heartbeatMs, caughtUp$ }
+  const parts = { ...options, heartbeatMs, caughtUp$: fresh(options) }
   const mayWait = holdsVersion && version > 1
   const settled = new AsyncSubject<unknown>()
   const settled$ = mayWait ? merge(settled, options.raft.stopped$).pipe(take(1)) : of(null)
@@ -75,13 +68,13 @@ export const versionsOf = (options: Options): Versions => {
 /** A member whose disk hangs never ends its trial. */
 const maxWaitMs = 60_000
 
-/** Emits once, when the version of this code is active, or no activation is under way. */
+/** Emits once, when the version of this code is active, or no activation is in progress. */
 const settling = ({ store$, caughtUp$, version, scheduler }: VersionParts): Observable<unknown> =>
   merge(
     store$.pipe(filter((replica) => replica.version === version)),
     caughtUp$.pipe(
       switchMap(() => store$),
-      map(({ rollout }) => isUnderWay(rollout.stage)),
+      map(({ rollout }) => isInProgress(rollout.stage)),
       distinctUntilChanged(),
       switchMap((isBusy) => timer(isBusy ? maxWaitMs : newsWithinMs, scheduler)),
     ),

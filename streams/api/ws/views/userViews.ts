@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { BatchName, LogPosition } from '../../../../src/store/page/messages.js'
 import type { StoreParts } from '../../../store/parts.js'
+import { completed } from '../../../store/reading.js'
 import type { State } from '../../../store/reducing.js'
 import type { ReplicaState } from '../../../store/replica.js'
 import type { ReportError } from '../access.js'
@@ -31,6 +32,7 @@ export class UserViews implements Feeds<User | null> {
   private readonly byId = new Map<string | null, Set<Viewer>>()
   private readonly byFeed = new Map<Feed, Viewer>()
   private readonly readers = new Readers<Viewer>()
+  private readonly complete: (state: State) => State
   private replica: ReplicaState
   private hasWarned = false
   private hasWarnedOfSlice = false
@@ -40,7 +42,8 @@ export class UserViews implements Feeds<User | null> {
     private readonly options: TunedServeStore,
     private readonly report: ReportError,
   ) {
-    this.replica = store.replica$.value
+    this.complete = completed(store.reducing.initial)
+    this.replica = this.withAllSlices(store.replica$.value)
   }
 
   /** The view runs anew, also for a page that has joined before: the program may have changed its user in place. */
@@ -72,8 +75,8 @@ export class UserViews implements Feeds<User | null> {
   update(replica: ReplicaState): void {
     const isReplaced = replica.changes.some(({ command }) => command === null)
     const { state: before } = this.replica
-    this.replica = replica
-    const concerned = isReplaced ? new Set(this.byFeed.values()) : this.readers.concerned(before, replica.state)
+    this.replica = this.withAllSlices(replica)
+    const concerned = isReplaced ? new Set(this.byFeed.values()) : this.readers.concerned(before, this.replica.state)
     const batches = this.batchesIn(replica)
     const write = sharing(sliceText)
     let inVain = 0
@@ -85,6 +88,12 @@ export class UserViews implements Feeds<User | null> {
         else inVain++
       })
     if (inVain >= manyViews && !this.hasWarned) this.warn(inVain)
+  }
+
+  /** A view gets the state that `getState` gives: with the slices of a version that is not active yet. */
+  private withAllSlices(replica: ReplicaState): ReplicaState {
+    const state = this.complete(replica.state)
+    return state === replica.state ? replica : { ...replica, state }
   }
 
   /** The new batches, by the viewers whose user has dispatched them. */
@@ -101,8 +110,9 @@ export class UserViews implements Feeds<User | null> {
 
   /** The last run of the view is right for the state `before`, if there is one. */
   private run(viewer: Viewer, before: State | null): State {
+    const { version } = this.replica
     const earlier = before && { state: before, picks: viewer.picks }
-    const { seen, reads, picks } = runView((state) => this.options.view!(state, viewer.user), this.replica.state, earlier)
+    const { seen, reads, picks } = runView((state) => this.options.view!(state, viewer.user, { version }), this.replica.state, earlier)
     this.setReads(viewer, reads)
     viewer.picks = picks
     if (!this.hasWarnedOfSlice) this.checkSlices(seen)

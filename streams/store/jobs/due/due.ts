@@ -28,7 +28,7 @@ import { DueQueue, hasTime, type Now, timeOf } from './queue.js'
 
 export interface DueParts extends Pick<AttemptParts, 'dispatch' | 'scheduler'> {
   readonly store$: Observable<unknown> & Pick<BehaviorSubject<{ readonly state: State }>, 'value'>
-  readonly holder: Holder
+  readonly holder: () => Holder
   readonly runs: Runs
   /** Gets `CutOff`, which comes when the stream is unsubscribed. */
   readonly onCutOff: (event: DueEvent) => void
@@ -82,7 +82,7 @@ export const dueRuns = (name: string, options: TunedDue, parts: DueParts): Obser
     const work = (signal: HostSignal): unknown => {
       if (!hasTime(entry)) throw new TypeError(`${options.at} must be milliseconds since 1970, or null.`)
       const row = (partAt(store$.value.state, path) as AnyTable)[inside].rowAt(time.id)
-      return unsent ?? options.work({ ...holder, ...time, row, signal, attempt: count })
+      return unsent ?? options.work({ ...holder(), ...time, row, signal, attempt: count })
     }
     const end = (failure: Failure | null): DueEvent => {
       const isStillDue = isDue()

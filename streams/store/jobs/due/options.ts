@@ -5,10 +5,10 @@ import type { Reducing, State } from '../../reducing.js'
 import type { Command } from '../../slice.js'
 import { inside } from '../../table/inside.js'
 import type { TableOf } from '../../table/types.js'
-import type { Holder, Work } from '../singleton.js'
+import type { Holder, JobOptions, Work } from '../singleton.js'
 
 /** Which rows have a time, and what happens then. */
-export interface DueOptions<S, Row, Indexes, Type extends string = string> {
+export interface DueOptions<S, Row, Indexes, Type extends string = string> extends JobOptions {
   /** Names a table of the state. */
   readonly rows: (state: S) => TableOf<Row, Indexes>
   /** An index of that table. Its field has the time in milliseconds since 1970, a list of times, or null for never. */
@@ -61,7 +61,7 @@ export type AnyDueOptions = DueOptions<State, unknown, Record<string, number>>
 /** The options with their defaults, and the `path` of the table. Throws `InvalidOption`. */
 export const tunedDue = (options: AnyDueOptions, { initial, tables }: Reducing, maxPending: number) => {
   const most = Math.ceil(maxPending / 2)
-  const tuned: Required<AnyDueOptions> = withDefaults(
+  const tuned: Required<Omit<AnyDueOptions, 'since'>> = withDefaults(
     { concurrency: Math.min(16, most), retryMs: { min: 1_000, max: 60_000 }, timeoutMs: 60_000 },
     options,
   )

@@ -2,6 +2,7 @@ import * as t from '../../../../src/store/page/shape.js'
 import type { StoreCommand } from '../../../../src/store/entry.js'
 import type { Batch, BatchId, Restored } from '../../../../src/store/outbox.js'
 import { utf8 } from '../../../raft/wire/codec.js'
+import { withVersion } from '../../batch.js'
 import { Dispatched } from '../../dispatch.js'
 import type { Pending } from '../../outbox.js'
 import { admitted, type Reducing } from '../../reducing.js'
@@ -9,7 +10,7 @@ import { messageIn } from '../framing.js'
 import type { PageState } from '../pageState.js'
 import { StoredCommand, valueIn } from './database.js'
 
-const Command = t.intersection([t.type({ type: t.string }), t.partial({ payload: t.unknown })])
+const Command = t.intersection([t.type({ type: t.string }), t.partial({ payload: t.unknown, version: t.number })])
 
 interface Found extends Restored<Pending> {
   /** The commands that were never sent and do not fit this code, each with the reason. */
@@ -17,8 +18,11 @@ interface Found extends Restored<Pending> {
   readonly isDamaged: boolean
 }
 
-/** The commands in the records of a tab. One that was sent goes again even if this code does not know it. */
-export const commandsIn = (records: ReadonlyArray<unknown>, reducing: Reducing): Found => {
+/**
+ * The commands in the records of a tab. One that was sent goes again even if this code does not know it.
+ * `formerVersion` is for those that name none.
+ */
+export const commandsIn = (records: ReadonlyArray<unknown>, reducing: Reducing, formerVersion?: number): Found => {
   const batches = new Map<string, Batch<Pending> & { readonly commands: Pending[] }>()
   const waiting: Pending[] = []
   const refused: [StoreCommand, string][] = []
@@ -28,11 +32,13 @@ export const commandsIn = (records: ReadonlyArray<unknown>, reducing: Reducing):
     const given = stored && messageIn(Command, stored.text)
     isDamaged ||= given === null
     if (stored === null || given === null) continue
-    const { text, batch } = stored
+    const { batch } = stored
+    const { version = formerVersion } = given
+    const text = version === given.version ? stored.text : withVersion(stored.text, version)
     const logged = admitted(reducing, given, Infinity)
     const command = logged._tag === 'Left' ? null : logged.right
     const since = reducing.reducerOf(given.type)?.since ?? 1
-    const pending = { command, text, bytes: utf8.encode(text).length, since, dispatched: new Dispatched() }
+    const pending = { command, version, text, bytes: utf8.encode(text).length, since, dispatched: new Dispatched() }
     if (batch !== null) {
       const key = JSON.stringify(batch)
       if (!batches.has(key)) batches.set(key, { id: { ...batch, after: batch.after ?? batch.session }, commands: [], isRestored: true })

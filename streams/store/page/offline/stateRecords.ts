@@ -4,15 +4,16 @@ import { locked } from '../../../base/browser/locks.js'
 import { type RecordWrite, type Records, remove } from '../../../raft/storage/records/records.js'
 import type { Reducing, State } from '../../reducing.js'
 import { inside, isTable, partAt, type PlacedTable, tablesIn, withPartAt, withTables } from '../../table/inside.js'
-import type { PageState } from '../pageState.js'
+import { fits, type PageState } from '../pageState.js'
 import { put, removeKey, rowKey, rowsOf, StoredPosition, StoredRow, StoredState, valueIn, write } from './database.js'
 
 export interface StateRecordsOptions {
   /** The name of the database. */
   readonly name: string
   readonly tab: string
-  /** The option `version` of the page. */
+  /** The option `version` of `offlineStorage`. */
   readonly shape: number
+  readonly builtFor?: number | undefined
   readonly reducing: Pick<Reducing, 'tables'>
   readonly scheduler: SchedulerLike
 }
@@ -22,6 +23,8 @@ const [lockRetryMs, maxLockRetries] = [20, 250]
 
 /** The state in the database. Each row of a table is a record, so a change writes only its rows. */
 export class StateRecords {
+  /** The version of a stored state that other code has left, and that was not restored. */
+  formerVersion: number | undefined
   /** The state that this tab has stored last. */
   private stored: State | null = null
 
@@ -36,7 +39,10 @@ export class StateRecords {
       const [record] = await firstValueFrom(records.get(['state']))
       const stored = valueIn(StoredState, record)
       if (record !== undefined && stored === null) damaged()
-      if (stored?.shape !== this.options.shape) return null
+      if (stored?.shape !== this.options.shape || !fits(stored.version, this.options.builtFor)) {
+        this.formerVersion = stored?.version
+        return null
+      }
       const { history, appliedIndex, version, reduced, recent = { after: appliedIndex, batches: [] }, tables = [] } = stored
       let state: State = freeze(Object.fromEntries(Object.entries(stored.state).filter(([name]) => Object.hasOwn(page.state, name))), true)
       for (const path of tables as ReadonlyArray<PlacedTable['path']>) {
@@ -51,7 +57,7 @@ export class StateRecords {
 
   /** Stores the state, unless another tab has stored a later one. */
   async store(records: Records, { history, appliedIndex, version, reduced, recent, state }: PageState): Promise<void> {
-    if (state === this.stored) return
+    if (state === this.stored || !fits(version, this.options.builtFor)) return
     const { tab, shape } = this.options
     await this.alone(async () => {
       const other = valueIn(StoredPosition, (await firstValueFrom(records.get(['position'])))[0])

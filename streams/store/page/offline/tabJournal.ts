@@ -169,7 +169,7 @@ export class TabJournal implements PageJournal {
       .restore(records, page$.value)
       .catch(this.survive('The stored state cannot be read, so the page waits for a server'))
     if (restored !== null) page$.next(restored)
-    await this.adopt(records, true)
+    await this.adopt(records, true, this.state.formerVersion)
   }
 
   /** A database may open and still answer no write, so one is tried. */
@@ -216,7 +216,7 @@ export class TabJournal implements PageJournal {
   }
 
   /** Takes the commands of closed tabs, while there is room for more. */
-  private async adopt(records: Records, goFirst: boolean): Promise<void> {
+  private async adopt(records: Records, goFirst: boolean, version?: number): Promise<void> {
     const outbox = this.page.outbox()
     const maxSize = this.page.maxPending + (goFirst ? outbox.size : 0)
     try {
@@ -224,7 +224,7 @@ export class TabJournal implements PageJournal {
         if (tab === null || tab === this.tab || outbox.size >= maxSize || this.closing !== undefined) continue
         const taken$ = locked(this.lockOf(tab)).pipe(
           inTime(this.page.scheduler),
-          concatMap((lock) => (lock === 'held' ? this.takeFrom(records, tab) : of(null))),
+          concatMap((lock) => (lock === 'held' ? this.takeFrom(records, tab, version) : of(null))),
         )
         const taken = await firstValueFrom(taken$)
         if (taken !== null) outbox.restore(taken, goFirst)
@@ -234,8 +234,12 @@ export class TabJournal implements PageJournal {
     }
   }
 
-  private async takeFrom(records: Records, tab: string): Promise<Restored<Pending>> {
-    const { refused, isDamaged, ...restored } = commandsIn(await firstValueFrom(records.within(commandsOf(tab))), this.page.reducing)
+  private async takeFrom(records: Records, tab: string, version?: number): Promise<Restored<Pending>> {
+    const { refused, isDamaged, ...restored } = commandsIn(
+      await firstValueFrom(records.within(commandsOf(tab))),
+      this.page.reducing,
+      version,
+    )
     await this.commands.takeFrom(records, tab, restored)
     if (isDamaged) this.report('A stored command is lost', 'It is damaged, or a later release has written it.')
     for (const [command, message] of refused) this.announce(command, { _tag: 'Refused', message })

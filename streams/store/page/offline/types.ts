@@ -41,6 +41,7 @@ export interface OfflinePage {
   readonly reducing: Reducing
   readonly scheduler: SchedulerLike
   readonly maxPending: number
+  readonly builtFor: number | undefined
   readonly outbox: () => Pick<Outbox<PageState>, 'restore' | 'event$' | 'size'>
   readonly close: () => Promise<void>
 }

@@ -1,0 +1,43 @@
+import { firstValueFrom } from 'rxjs'
+import { inTimeSlices } from '../../raft/stateMachine/inTimeSlices.js'
+import { byTime } from '../../raft/stateMachine/timeSlices.js'
+import { inMemory } from '../../raft/storage/disk/largeBytes.js'
+import type { App, AppState } from '../../store/app.js'
+import { limitOfMigration, migrating, problemOfMigration, versionedOf } from '../../store/migration.js'
+import { type StoreOptions, tunedStore } from '../../store/options.js'
+import { Reducing } from '../../store/reducing.js'
+import { replicaOf } from '../../store/snapshots.js'
+import { newestLogFormat } from '../../../src/store/entry.js'
+import { BackupError, contentsIn } from './format.js'
+import { bytesOf } from './restore.js'
+
+/**
+ * Tries the migrations of an application on a backup of its store: a path, bytes or a stream. It writes nothing, and
+ * resolves with the migrated state. Rejects with a `BackupError` where an activation would fail, or with
+ * `InvalidOption`.
+ *
+ * @example
+ * const state = await tryMigration('monday.backup', { slices: { counter }, version: 2, migrations: { 2: (former) => former } })
+ * console.log(state.counter)
+ */
+export const tryMigration = async <A extends App & { readonly maxStateBytes?: number }>(
+  backup: string | Uint8Array | AsyncIterable<Uint8Array>,
+  app: A,
+): Promise<AppState<A>> => {
+  const { slices, version, migrations, maxStateBytes, scheduler } = tunedStore(app as App as StoreOptions<App['slices']>)
+  const code = { reducing: new Reducing(slices), version, migrations }
+  const { base, snapshot } = contentsIn(inMemory(await bytesOf(backup)))
+  const data = snapshot.subarray(0, snapshot.length)
+  const read = await firstValueFrom(replicaOf({ index: base.index, data }, code, scheduler)).catch(failing('The backup cannot be read.'))
+  if (read.version === version) throw new BackupError(`The backup has version ${version} already: raise \`version\`, or take an older one.`)
+  const before = { ...read, logFormat: newestLogFormat, maxStateBytes: maxStateBytes ?? read.maxStateBytes }
+  const work = migrating(code, before, versionedOf(code.reducing, version, true), limitOfMigration(before))
+  const migrated = firstValueFrom(inTimeSlices(scheduler, () => byTime(scheduler, work)))
+  return (await migrated.catch(failing(`The migration from version ${read.version} to ${version} failed.`))) as AppState<A>
+}
+
+const failing =
+  (what: string) =>
+  (error: Error): never => {
+    throw new BackupError(`${what} ${problemOfMigration(error)}`, { cause: error.cause ?? error })
+  }
