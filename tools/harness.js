@@ -10,6 +10,7 @@ const harnesses = {
   bench: { file: 'bench/run.ts', needsBuild, does: 'measures speed and memory' },
   bundles: { file: 'tools/bundleParts.js', needsBuild, does: 'lists the contents of the bundles for web pages' },
   cluster: { file: 'test/cluster/main.ts', needsBuild, does: 'runs real processes under load and faults' },
+  deploy: { file: 'test/web/deploy/main.ts', needsBuild, does: 'takes examples/tickets to version 2 under load, with pages in Chromium' },
   'disk-faults': { file: 'test/storage/main.ts', needsBuild, does: 'crashes and damages disks' },
   'etcd-compare': { file: 'test/etcd/differential/main.ts', does: 'compares the etcd API with a real etcd' },
   figure16: { file: 'bench/figure16.ts', does: 'measures elections as Figure 16 of the paper does' },

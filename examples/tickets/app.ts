@@ -1,12 +1,9 @@
-import type { CommandTypeOf, Migration, StateOf, Store } from 'rxraft/store'
+import type { AppCommand, AppState, AppStore as StoreOf } from 'rxraft/store'
 import { box } from './box.js'
 
-/** `migrations[n]` turns the state of version `n - 1` into that of version `n`. */
-const migrations: Record<number, Migration> = {}
-
 /** The one definition of the application, for servers, pages and tests. */
-export const app = { slices: { box }, version: 1, migrations }
+export const app = { slices: { box }, version: 1 }
 
-export type State = StateOf<typeof app.slices>
-export type CommandType = CommandTypeOf<typeof app.slices>
-export type AppStore = Store<State, CommandType>
+export type State = AppState<typeof app>
+export type CommandType = AppCommand<typeof app>['type']
+export type AppStore = StoreOf<typeof app>

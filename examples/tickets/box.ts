@@ -15,11 +15,18 @@ export interface Seat {
   isFree: boolean
 }
 
+export interface Place {
+  row: string
+  seat: number
+}
+
 /** Only its owner may see a booking. It has all that is printed on the ticket. */
 export interface Booking {
   show: string
   title: string
   seat: number
+  /** Each booking has it from version 2 on. */
+  place?: Place
   owner: string
   status: 'held' | 'paid'
   /** When a hold ends. */
@@ -55,6 +62,17 @@ export const hold = z.object({ id: z.uuid(), show: showId, seat: seatNumber })
 
 const seatKey = (show: string, seat: number): string => `${show}.${seat}`
 
+const seatsPerRow = 12
+
+/** The rows are A to Z, and then AA, BB and so on. */
+export const placeOf = (number: number): Place => {
+  const row = Math.floor((number - 1) / seatsPerRow)
+  return { row: String.fromCharCode(65 + (row % 26)).repeat(1 + Math.floor(row / 26)), seat: number - row * seatsPerRow }
+}
+
+/** Until version 2 is active, its code must reduce as that of version 1 does. */
+const seatIn = (version: number, seat: number): Pick<Booking, 'seat' | 'place'> => (version < 2 ? { seat } : { seat, place: placeOf(seat) })
+
 /** The box office. Its tables change together, so they are one slice. */
 export const box = slice({
   name: 'box',
@@ -65,7 +83,7 @@ export const box = slice({
   },
   reducers: (reducer) => ({
     /** The caller chooses the id. So it can repeat a hold whose answer was lost, and gets the same booking. */
-    held: reducer(hold, ({ shows, seats, bookings }, { id, show, seat }, { user, now }) => {
+    held: reducer(hold, ({ shows, seats, bookings }, { id, show, seat }, { user, now, version }) => {
       if (user === null) return decline('no-user')
       const known = bookings.get(id)
       if (known?.owner === user && known.show === show && known.seat === seat) return answer({ id, ...known })
@@ -76,7 +94,14 @@ export const box = slice({
       if (!place.isFree) return decline('seat-taken')
       if (bookings.by('status', [user, 'held']).size >= maxHolds) return decline('too-many-holds')
 
-      const booking: Booking = { show, title: sale.title, seat, owner: user, status: 'held', expiresAt: now + 1_000 * sale.holdSeconds }
+      const booking: Booking = {
+        show,
+        title: sale.title,
+        ...seatIn(version, seat),
+        owner: user,
+        status: 'held',
+        expiresAt: now + 1_000 * sale.holdSeconds,
+      }
       place.isFree = false
       bookings.set(id, booking)
       return answer({ id, ...booking })
@@ -132,10 +157,11 @@ export const box = slice({
     }),
 
     /** Adds a show of the past, with the owner of each seat. */
-    imported: reducer(pastShow, ({ shows, bookings }, { id, title, owners }) => {
+    imported: reducer(pastShow, ({ shows, bookings }, { id, title, owners }, { version }) => {
       if (shows.has(id)) return decline('id-in-use')
       shows.set(id, { title, isOnSale: false, holdSeconds: 0 })
-      for (const [i, owner] of owners.entries()) bookings.set(seatKey(id, i + 1), { show: id, title, seat: i + 1, owner, status: 'paid' })
+      for (const [i, owner] of owners.entries())
+        bookings.set(seatKey(id, i + 1), { show: id, title, ...seatIn(version, i + 1), owner, status: 'paid' })
       return answer({ id })
     }),
   }),

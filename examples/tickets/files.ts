@@ -8,13 +8,18 @@ export interface File {
   readonly text: string
 }
 
-/** The files of the page by their paths. The script has the origins of all replicas, so it can change to another one. */
-export const pageFiles = async (origins: ReadonlyArray<string>): Promise<ReadonlyMap<string, File>> => {
+/**
+ * The files of the page by their paths, with a script for each version up to this one. That has the origins of all
+ * replicas, so it can change to another one.
+ */
+export const pageFiles = async (origins: ReadonlyArray<string>, version: number): Promise<ReadonlyMap<string, File>> => {
   const [define, entryPoints] = [{ ORIGINS: JSON.stringify(origins) }, [`${folder}/main.tsx`]]
   const { outputFiles } = await build({ entryPoints, define, bundle: true, minify: true, format: 'esm', write: false })
+  const script = outputFiles.map(({ text }) => text).join('')
+  const scriptFor = (n: number): [string, File] => [`/v${n}.js`, { type: 'text/javascript', text: `const VERSION = ${n};${script}` }]
   return new Map([
     ['/', { type: 'text/html', text: await readFile(`${folder}/index.html`, 'utf8') }],
-    ['/main.js', { type: 'text/javascript', text: outputFiles.map(({ text }) => text).join('') }],
+    ...Array.from({ length: version }, (_, i) => scriptFor(i + 1)),
     ['/worker.js', { type: 'text/javascript', text: await readFile(`${folder}/worker.js`, 'utf8') }],
   ])
 }

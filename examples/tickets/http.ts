@@ -1,10 +1,12 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { InvalidOption } from 'rxraft'
 import { DispatchError, InvalidCommand } from 'rxraft/store'
+import { elementAt, filter, interval, type Observable } from 'rxjs'
 import { z, ZodError } from 'zod'
 
 const maxBodyBytes = 256 * 1024
 export const timeLimitMs = 5_000
+const maxMigrationMs = 120_000
 
 export interface Call {
   /** What the group in the route's path has matched. */
@@ -64,14 +66,30 @@ const httpErrorOf = (error: unknown, signal: AbortSignal): HttpError => {
   return new HttpError(500, 'failed', 'The request failed. The log of the server says why.')
 }
 
+/** Commands wait while the state is migrated, so those seconds do not count, up to `maxMigrationMs`. */
+const timeIsUp = (isMigrating: () => boolean): Observable<unknown> =>
+  interval(1_000).pipe(
+    filter((seconds) => !isMigrating() || 1_000 * seconds >= maxMigrationMs),
+    elementAt(timeLimitMs / 1_000 - 1),
+  )
+
 /** Answers a request with the JSON of its route, or with `{ reason, message }`. */
-export const respond = async (routes: ReadonlyArray<Route>, request: IncomingMessage, response: ServerResponse): Promise<void> => {
-  const signal = AbortSignal.timeout(timeLimitMs)
+export const respond = async (
+  routes: ReadonlyArray<Route>,
+  request: IncomingMessage,
+  response: ServerResponse,
+  isMigrating: () => boolean,
+): Promise<void> => {
+  const limit = new AbortController()
+  const { signal } = limit
+  const timing = timeIsUp(isMigrating).subscribe(() => limit.abort())
   response.setHeader('content-type', 'application/json; charset=utf-8')
   try {
     response.end(`${JSON.stringify(await answerOf(routes, request, signal))}\n`)
   } catch (error) {
     const { status, reason, message } = httpErrorOf(error, signal)
     response.writeHead(status).end(`${JSON.stringify({ reason, message })}\n`)
+  } finally {
+    timing.unsubscribe()
   }
 }

@@ -11,12 +11,13 @@ import { mailTo } from './mail.js'
 import { routesOf } from './routes.js'
 import type { Settings } from './settings.js'
 import { userOf } from './users.js'
+import { version2 } from './version2.js'
 
 /** One replica: the store, and one port for the probes, the API, the page and its WebSocket. */
-export const runReplica = async (settings: Settings): Promise<void> => {
+export const runReplica = async (settings: Settings, release = settings.VERSION === '1' ? app : version2): Promise<void> => {
   const { ID, PEERS, SECRET, DATA, MAY_FOUND, HOST, PORT, ORIGINS, ADMIN_TOKEN, MAIL_URL } = settings
-  const files = await pageFiles(ORIGINS)
-  const store = await openStore({ ...app, id: ID, peers: PEERS, secret: SECRET, data: DATA, mayFound: MAY_FOUND })
+  const files = await pageFiles(ORIGINS, release.version ?? 1)
+  const store = await openStore({ ...release, id: ID, peers: PEERS, secret: SECRET, data: DATA, mayFound: MAY_FOUND })
   const routes = routesOf(store, ADMIN_TOKEN)
   jobs(store, mailTo(MAIL_URL)).subscribe()
 
@@ -26,8 +27,10 @@ export const runReplica = async (settings: Settings): Promise<void> => {
   const server = createServer({ requestTimeout: timeLimitMs, connectionsCheckingInterval: 1_000 }, (request, response) => {
     if (!server.listening) response.setHeader('connection', 'close')
     if (store.handle(request, response)) return // /livez, /readyz and /metrics
-    const file = files.get(request.url?.split('?')[0] ?? '')
-    if (file === undefined) void respond(routes, request, response)
+    const [path = ''] = (request.url ?? '').split('?')
+    // A visitor gets the page of the active version, however long the next one is held up.
+    const file = files.get(path === '/main.js' ? `/v${store.getVersion() ?? 1}.js` : path)
+    if (file === undefined) void respond(routes, request, response, () => store.activation()?._tag === 'Migrating')
     else response.setHeader('content-type', `${file.type}; charset=utf-8`).end(file.text)
   })
   await once(server.listen(PORT, HOST), 'listening')

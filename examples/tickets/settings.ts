@@ -10,6 +10,7 @@ const schema = z.object({
   SECRET: z.string().optional(),
   MAY_FOUND: z.stringbool().default(true),
   MAIL_URL: z.url({ protocol: /^https?$/ }).optional(),
+  VERSION: z.enum(['1', '2']).default('1'),
   ORIGINS: z.string().optional(),
 })
 

@@ -7,6 +7,7 @@ import { tokenOf, userOf } from '../users.js'
 import { type Actions, Login, Tickets } from './screens.js'
 
 declare const ORIGINS: ReadonlyArray<string>
+declare const VERSION: number
 
 const sentences = new Map<unknown, string>(Object.entries(declines))
 
@@ -17,9 +18,9 @@ const logIn = (name: string): void => {
 
 const showTickets = (user: string): void => {
   const alert$ = new BehaviorSubject('')
-  const offline = offlineStorage({ name: 'tickets', user, version: app.version, onTrouble: (warning) => alert$.next(warning) })
+  const offline = offlineStorage({ name: 'tickets', user, onTrouble: (warning) => alert$.next(warning) })
   const url = ORIGINS.map((origin) => `${origin.replace('http', 'ws')}/store`)
-  const page = connectStore({ slices: app.slices, url, token: tokenOf(user), offline })
+  const page = connectStore({ slices: app.slices, version: VERSION, url, token: tokenOf(user), offline })
 
   const showEnd = (event: DispatchEvent): void => {
     if (event._tag === 'Declined') alert$.next(sentences.get(event.reason) ?? 'This was declined. Reload the page.')

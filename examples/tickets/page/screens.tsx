@@ -3,6 +3,8 @@ import type { Connection, PageStatus } from 'rxraft/store'
 import type { State } from '../app.js'
 import type { Booking } from '../box.js'
 
+declare const VERSION: number
+
 export interface Actions {
   readonly hold: (show: string, seat: number) => void
   readonly pay: (id: string) => void
@@ -50,10 +52,22 @@ const Hall = ({ show, box: { shows, seats, bookings }, actions }: State & { show
   )
 }
 
+/** A page gets only states of the version that it was built for. */
+const seatOf = ({ seat, place }: Booking): string => (VERSION < 2 ? `seat ${seat}` : `row ${place!.row}, seat ${place!.seat}`)
+
+const OtherVersion = ({ fit, isSaved }: PageStatus): VNode => (
+  <p role="status">
+    {fit === 'Early' ? 'This version is not active yet.' : 'There is a new version, and this page shows no more changes.'}{' '}
+    <button disabled={!isSaved} onClick={() => location.reload()}>
+      Reload
+    </button>
+  </p>
+)
+
 const Ticket = ({ id, booking, isOnSale, actions }: { id: string; booking: Booking; isOnSale: boolean; actions: Actions }): VNode => (
   <li>
     <span>
-      <bdi>{booking.title}</bdi>, seat {booking.seat}: {booking.status}
+      <bdi>{booking.title}</bdi>, {seatOf(booking)}: {booking.status}
       {booking.expiresAt !== undefined && ` until ${new Date(booking.expiresAt).toLocaleTimeString()}`}
     </span>
     {booking.status === 'held' && <button onClick={() => actions.pay(id)}>Pay</button>}
@@ -84,6 +98,7 @@ export const Tickets = ({ user, state: { box }, status, connection, alert, actio
         </output>
         <button onClick={actions.logOut}>Log out</button>
       </header>
+      {status.fit !== 'Current' && <OtherVersion {...status} />}
       <p role="alert">{alert}</p>
       <div class="columns">
         <div>
