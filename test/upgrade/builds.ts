@@ -1,9 +1,13 @@
 import { execFileSync } from 'node:child_process'
-import { readFileSync, symlinkSync } from 'node:fs'
+import { existsSync, readFileSync, symlinkSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 
-/** Builds another commit of this repository in `directory`, which is empty. Gives the path of its command. */
+/**
+ * Builds another commit of this repository in `directory`, which is empty. Gives the path of its command. `commit` may
+ * also be a folder that has a build.
+ */
 export const buildOf = (commit: string, directory: string): string => {
+  if (existsSync(join(commit, 'dist'))) return resolve(commit, 'bin/rxraft.js')
   const files = execFileSync('git', ['archive', commit], { maxBuffer: 1 << 30 })
   execFileSync('tar', ['-x', '-C', directory], { input: files })
   const lockOf = (root: string): string => readFileSync(join(root, 'package-lock.json'), 'utf8')

@@ -1,3 +1,4 @@
+import { Option } from 'commander'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -6,8 +7,9 @@ import { count, tool } from '../../bench/tool.js'
 import { bin, killAll } from '../e2e/processes.js'
 import { buildOf } from './builds.js'
 import { runUpgrade } from './run.js'
+import { runStoreUpgrade } from './stores.js'
 
-/* `npm run harness -- upgrade`: see run.ts. Progress goes to stderr, and the report to stdout. */
+/* `npm run harness -- upgrade`: see run.ts and stores.ts. Progress goes to stderr, and the report to stdout. */
 
 interface Asked {
   readonly from: string
@@ -16,17 +18,21 @@ interface Asked {
   readonly betweenMs: number
   readonly electionTimeoutMs: string
   readonly shards?: true
+  readonly store?: true
+  readonly portBase?: number
 }
-const { from, ...asked } = tool(
+const { from, store, ...asked } = tool(
   'upgrade',
   'Replaces real servers of an older commit by this build, under load. Exits with 1 if something is wrong.',
 )
-  .requiredOption('--from <COMMIT>', 'a commit or tag of this repository')
+  .requiredOption('--from <COMMIT>', 'a commit or tag of this repository, or a folder in which one is built')
   .option('--clients <N>', 'clients, each with one operation in flight', count, 16)
   .option('--seed <N>', 'decides what is asked', count, 1)
   .option('--between-ms <MS>', 'time from one replacement to the next', count, 10_000)
   .option('--election-timeout-ms <MIN-MAX>', 'as of `rxraft serve`', '1000-2000')
   .option('--shards', 'four machines with shards, whose replicas move between the replacements')
+  .addOption(new Option('--store', 'replicas of `openStore`, and not of the key/value service').conflicts('shards'))
+  .option('--port-base <PORT>', 'the servers take ports among the next 300. Default: free ones', count)
   .parse()
   .opts<Asked>()
 
@@ -34,8 +40,8 @@ const directory = await mkdtemp(join(tmpdir(), 'rxraft-upgrade-'))
 process.once('SIGINT', () => void killAll().then(() => process.exit(130)))
 
 try {
-  tell(`Builds ${from}.`)
-  const report = await runUpgrade({ ...asked, from: buildOf(from, directory), to: bin, tell })
+  tell(`Prepares ${from}.`)
+  const report = await (store ? runStoreUpgrade : runUpgrade)({ ...asked, from: buildOf(from, directory), to: bin, tell })
   console.log(JSON.stringify({ from, ...report }, null, 2))
   process.exitCode = report.violations.length === 0 ? 0 : 1
 } finally {

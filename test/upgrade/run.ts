@@ -23,6 +23,8 @@ export interface UpgradeOptions {
   readonly electionTimeoutMs: string
   /** The store has shards and a fourth machine. Each second one is drained before its replacement, and joins again. */
   readonly shards?: true
+  /** Default: any free one. */
+  readonly portBase?: number
   readonly tell: (line: string) => void
 }
 
@@ -57,7 +59,7 @@ export const runUpgrade = async (options: UpgradeOptions): Promise<UpgradeReport
   try {
     const ids = shards ? ['n1', 'n2', 'n3', 'n4'] : ['n1', 'n2', 'n3']
     const flags = ['--election-timeout-ms', options.electionTimeoutMs, ...(shards ? ['--shards', prefixes.join()] : [])]
-    const servers = new Servers(directory, await freePortBase(4), () => flags, from)
+    const servers = new Servers(directory, options.portBase ?? (await freePortBase(4)), () => flags, from)
     await servers.found(ids)
     await follow(servers, () => true)
     if (shards) await settled(servers, prefixes.length + 1)

@@ -1,0 +1,66 @@
+// A replica of a store, for stores.ts. `BUILD` is the folder of any build of rxraft.
+import { createServer } from 'node:http'
+import { createRequire } from 'node:module'
+import { join } from 'node:path'
+import process from 'node:process'
+
+const { BUILD, ID, PEERS, PORT, VERSION, ELECTION_TIMEOUT_MS } = process.env
+const load = createRequire(join(BUILD, 'package.json'))
+const { openStore } = load('rxraft/node')
+const { answer, slice, table, tableFrom } = load('rxraft/store')
+const { z } = load('zod')
+
+// A count for each key. Version 1 has them in a record, and version 2 in a table.
+const counts = slice({
+  name: 'counts',
+  initial: VERSION === '1' ? {} : table().index('count'),
+  reducers: (reducer) => ({
+    raised: reducer(z.string(), (draft, key, { version, user }) => {
+      const row = { count: countIn(draft, key) + 1, user }
+      if (version < 2) draft[key] = row
+      else draft.set(key, row)
+      return answer(row.count)
+    }),
+  }),
+})
+
+const isTable = (rows) => typeof rows.get === 'function'
+const countIn = (rows, key) => (isTable(rows) ? rows.get(key) : rows[key])?.count ?? 0
+
+const [min, max] = ELECTION_TIMEOUT_MS.split('-').map(Number)
+const store = await openStore({
+  id: ID,
+  peers: PEERS,
+  data: ID,
+  slices: { counts },
+  ...(VERSION === '2' && { version: 2, migrations: { 2: (state) => ({ counts: tableFrom(state.counts) }) } }),
+  electionTimeoutMs: { min, max },
+  snapshots: { everyEntries: 100 },
+  hashCheckMs: 1_000,
+})
+
+store.hashAlarm$.subscribe((alarm) => {
+  if (alarm !== null) throw new Error(alarm.message)
+})
+store.stopped$.subscribe(({ _tag }) => process.exit(_tag === 'Closed' ? 0 : 1))
+
+const routes = {
+  raise: async (key) => (await store.dispatch(counts.raised(key), { user: ID }).outcome()).answer,
+  read: (key) => store.read((state) => countIn(state.counts, key)),
+  transfer: (id) => store.raft.transferLeadership(id).result(),
+  status: () => ({ ...store.health(), hasLimit: (store.size?.().maxBytes ?? null) !== null, hasTable: isTable(store.getState().counts) }),
+}
+
+const server = createServer(async ({ url }, res) => {
+  const [, route, argument] = url.split('/')
+  const [status, value] = await Promise.resolve(routes[route](argument)).then(
+    (result) => [200, result ?? null],
+    (error) => [503, error.message],
+  )
+  res.writeHead(status).end(JSON.stringify(value))
+}).listen(Number(PORT), '127.0.0.1')
+
+process.once('SIGTERM', () => {
+  server.close()
+  store.close()
+})
