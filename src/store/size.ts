@@ -17,6 +17,8 @@ export const bytesOfText = (text: string): number => 24 + text.length * widthOf(
 /** A `Uint8Array` is two objects beside its bytes. */
 export const bytesOfBytes = ({ length }: Uint8Array): number => 128 + length
 
+export const inMiB = (bytes: number): string => `${Number((bytes / 2 ** 20).toPrecision(3))} MiB`
+
 /** The problem of a command that would take the state beyond its limit. */
 export const stateIsFull = 'The command would take the state beyond maxStateBytes: add less, make room, or raise that option.'
 

@@ -136,7 +136,7 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
   const reducing = new Reducing(slices)
   const rules = { reducing, version, migrations, commandMigrations: tuned.commandMigrations }
   const headStart = newHeadStart()
-  const machine = machineOf({ ...rules, migrate: headStart.finish, reduce: timed(reducing, scheduler, onTrouble) }, scheduler)
+  const machine = machineOf({ ...rules, heapBytes, migrate: headStart.finish, reduce: timed(reducing, scheduler, onTrouble) }, scheduler)
   const { stateMachine, store$, take, check, isRestoring } = machine
   const { raft, checks } = replicatedService(
     { ...tuned, stateMachineVersion: version, stateMachine, snapshots: { ...snapshots, take, check } },

@@ -10,6 +10,7 @@ import { settle } from './settle.js'
 import { indexesOf, withCounted } from './table/counted.js'
 import { tableFrom } from './table/derived.js'
 import { inside, isRecord, isTable, partAt, type PlacedTable, tablesIn, withPartAt } from './table/inside.js'
+import { checkingRows } from './table/oversized.js'
 import { tableOf } from './table/table.js'
 import { stateTextOf, textOf } from './text.js'
 import { unawaited } from './unawaited.js'
@@ -75,6 +76,9 @@ export function* migratingRows(
   if (logFormat < 3) return frozen(migrated)
   const counted = yield* withCounted(raised.indexes ?? [], migrated)
   if ((yield* measuring(counted)).bytes > maxBytes) throw new CannotApply(resultIsTooLarge)
+  // Only a trial has a limit. An entry that is in the log already must not fail for one row.
+  const made = maxBytes === Infinity ? [] : tablesIn(counted).filter(({ path, table }) => table !== partAt(state, path))
+  for (const { table } of made) yield* checkingRows(table[inside].contents)
   return counted
 }
 

@@ -133,6 +133,8 @@ export const emptyReplica = ({ initial: state }: Pick<Reducing, 'initial'>): Rep
 })
 
 export interface Rules extends Code {
+  /** The heap of this process, if it is known. */
+  readonly heapBytes?: number
   /** Runs a reducer in the place of `reducing`, so that it can be timed. */
   readonly reduce?: Reducing['reduce']
   /** Migrates in the place of `migrating`, with the same result. */

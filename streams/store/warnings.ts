@@ -1,5 +1,5 @@
 import { filter, map, merge, type Observable, type SchedulerLike, skipWhile, switchMap, take, throttleTime } from 'rxjs'
-import { stateIsFull } from '../../src/store/size.js'
+import { inMiB, stateIsFull } from '../../src/store/size.js'
 import { wallNowOf } from '../base/time/clock.js'
 import type { Raft } from '../raft/server/raftServer.js'
 import type { Reducing } from './reducing.js'
@@ -52,8 +52,6 @@ export const sizeWarnings = (
     ),
   )
 }
-
-const inMiB = (bytes: number): string => `${Number((bytes / 2 ** 20).toPrecision(3))} MiB`
 
 /** A reducer is slow if each of its last runs took `slowMs`, and together they took an election timeout. */
 const [slowMs, slowTogetherMs] = [15, 300]

@@ -115,6 +115,13 @@ describe('indexes', () => {
         expect(endOf(command)).toMatchObject({ _tag: 'Threw', message: expect.stringMatching(why) })
     })
 
+    it('no migration writes it', () => {
+      const { restart, store, warnings } = running({ rows })
+      for (const one of ids) restart(one, { version: 2, migrations: { 2: () => ({ rows: tableFrom([[id, row]]) }) } })
+      expect(store('n1').getState().rows.size).toBe(0)
+      expect(warnings).toContainEqual(expect.stringContaining('does not fit in the index of show, tags'))
+    })
+
     it.each([1, 2])('a new index of version %i names it at each search, until it is shorter', (version) => {
       const { endOf, restart, store, sizes } = running({ rows: plain }, { snapshots: { everyEntries: 1 } })
       endOf(plain.put([id, row]))
@@ -137,6 +144,15 @@ describe('indexes', () => {
       ['Reduced', 'Reduced', false],
       ['Reduced', 'Overloaded', true],
     ])
+  })
+
+  it('are not built if they are new and could fill the heap: the server says so, and starts again without them', () => {
+    const { endOf, restart, store } = running({ rows: plain }, { heapBytes: 60_000, snapshots: { everyEntries: 1 } })
+    endOf(plain.put([text(100), tagged(500)]))
+    restart('n2', { slices: { rows } })
+    expect(last(store('n2').stopped$)).toMatchObject({ message: expect.stringContaining('With the new indexes of this code') })
+    restart('n2')
+    expect(store('n2').getState().rows.size).toBe(1)
   })
 
   it('count as the leader has them, also at servers with other ones', () => {

@@ -16,8 +16,8 @@ type Values = ReadonlyArray<ReadonlyArray<IndexValue>>
 const [maxEntries, maxFactor] = [10_000, 64]
 
 /**
- * A command cannot write a row beyond these limits, but a new index or a migration may find one. It then has one entry
- * with this head, which is below those of all values.
+ * A command cannot write a row beyond these limits, but a new index may find one. It then has one entry with this
+ * head, which is below those of all values.
  */
 export const oversizedHead = 'a\t'
 

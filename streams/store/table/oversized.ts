@@ -1,6 +1,7 @@
+import type { TimeSliced } from '../../../src/service/timeSlices.js'
 import { type Contents, headOfEntry, type Index, jsonOfLine } from '../../../src/store/table/contents.js'
 import { type Fields, isOversized, oversizedAdvice, oversizedHead } from '../../../src/store/table/entries.js'
-import { linesOf } from '../../../src/store/table/lines.js'
+import { type Lines, linesIn, linesOf, pacer } from '../../../src/store/table/lines.js'
 import { headOfLine, keyOfHead } from '../../../src/store/table/order.js'
 
 /* Rows whose array would have too many entries in an index. */
@@ -11,6 +12,15 @@ export const checkRow = ({ counted: { indexes } }: Contents, line: string): void
   const row: unknown = JSON.parse(jsonOfLine(line))
   const fields = indexes.find((one) => isOversized(one, line, row))
   if (fields !== undefined) throw oversized(headOfLine(line), fields)
+}
+
+/** The same for many lines. */
+export function* checkingRows(contents: Contents, rows: Lines = contents.rows): TimeSliced<void> {
+  const isPauseDue = pacer()
+  for (const line of linesIn(rows)) {
+    if (line.includes('[')) checkRow(contents, line)
+    if (isPauseDue(line.length)) yield
+  }
 }
 
 /** Throws if an index lacks such a row. A search would miss it. */

@@ -1,10 +1,9 @@
 import { atOnce } from '../../../src/service/timeSlices.js'
 import { stateIsFull } from '../../../src/store/size.js'
 import { bytesOfContents, type Contents, counting, indexing, withIndexes } from '../../../src/store/table/contents.js'
-import { linesIn } from '../../../src/store/table/lines.js'
 import { DraftedTable } from './draft.js'
 import { type AnyTable, inside, isTable, partAt, type TableRun, tablesOfSlice, withPartAt } from './inside.js'
-import { checkRow } from './oversized.js'
+import { checkingRows } from './oversized.js'
 
 type State = Readonly<Record<string, unknown>>
 
@@ -34,7 +33,7 @@ export const produceWithTables = (slice: unknown, run: TableRun): unknown => {
       const part = partAt(state, path)
       const contents = isTable(part) ? part[inside].contents : finished.get(part)
       if (contents === undefined) throw new Error(`${path.join('.')} must stay a table. Does the reducer return a value by mistake?`)
-      if (isTable(part)) for (const line of linesIn(contents.rows)) checkRow(table[inside].contents, line)
+      if (isTable(part)) atOnce(checkingRows(table[inside].contents, contents.rows))
       return withPartAt(state, path, sameOr(table, contents, run))
     },
     { [name]: produced },
