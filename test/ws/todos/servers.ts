@@ -3,7 +3,7 @@ import type { AddressInfo } from 'node:net'
 import { memoryNetwork, memoryStorage } from 'rxraft'
 import { createStore } from 'rxraft/store'
 import { serveStore, where } from 'rxraft/ws'
-import { servePage } from '../servePage.js'
+import { servePage } from '../../../examples/servePage.js'
 import { todos } from './todos.js'
 import { userOf } from './users.js'
 
@@ -13,7 +13,7 @@ const cluster = ['n1', 'n2', 'n3']
 export const startServers = async (ports: ReadonlyArray<number>) => {
   const network = memoryNetwork()
   const origins: string[] = []
-  const servers = cluster.map((_, i) => servePage('examples/todos-page', { ORIGINS: origins }).listen(ports[i], '127.0.0.1'))
+  const servers = cluster.map((_, i) => servePage('test/ws/todos', { ORIGINS: origins }).listen(ports[i], '127.0.0.1'))
   await Promise.all(servers.map((server) => once(server, 'listening')))
   origins.push(...servers.map((server) => `http://127.0.0.1:${(server.address() as AddressInfo).port}`))
 

@@ -1,8 +1,8 @@
 import { afterAll, expect, it } from '@jest/globals'
 import { WebSocket } from 'ws'
-import { startServers } from '../../examples/todos-page/servers.js'
-import { todos } from '../../examples/todos-page/todos.js'
-import { tokens } from '../../examples/todos-page/users.js'
+import { startServers } from './todos/servers.js'
+import { todos } from './todos/todos.js'
+import { tokens } from './todos/users.js'
 import { connectStore } from '../../streams/store.js'
 import { until } from './cluster.js'
 
@@ -18,7 +18,7 @@ afterAll(() => {
   for (const { kill } of servers) kill()
 })
 
-it('in examples/todos-page, a user ticks a todo of another only while it is shared, and never removes it', async () => {
+it('a user ticks a todo of another only while it is shared, and never removes it', async () => {
   await ann.dispatch(todos.added(' write ')).result()
   const { id } = ann.getState().todos[0]!
   await expect(ben.dispatch(todos.ticked({ id, done: true })).outcome()).resolves.toMatchObject({ _tag: 'Declined' })
