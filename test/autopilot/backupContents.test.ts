@@ -5,6 +5,7 @@ import { logFrom } from '../../src/raft/state/chunkedLog.js'
 import { votersOnly } from '../../src/raft/state/configuration.js'
 import { commandEntry, noopEntry } from '../../src/raft/state/entry.js'
 import { raftContents } from '../../streams/open/backup/contents.js'
+import { backupStream } from '../../streams/open/backup/format.js'
 
 const entries = [noopEntry(term(1)), commandEntry(term(1), Uint8Array.of(7))]
 const log = logFrom({ index: logIndex(0), term: term(0), configuration: votersOnly([nodeId('n1')]) }, entries)
@@ -26,4 +27,15 @@ it('the backup fails if the server stops before that', async () => {
   const { state$, contents } = behindItsRead()
   state$.complete()
   await expect(contents).rejects.toMatchObject({ reason: { _tag: 'Stopped' } })
+})
+
+it('a large backup lets other work run, also if its reader never waits', async () => {
+  const contents = { base: log.base, snapshot: new Uint8Array(32 << 20), entries, stateMachineVersion: 1 }
+  let [inThisTurn, most] = [0, 0]
+  for await (const piece of backupStream('shop', () => Promise.resolve(contents), undefined) as AsyncIterable<Uint8Array>) {
+    most = Math.max(most, (inThisTurn += piece.length))
+    setImmediate(() => (inThisTurn = 0))
+  }
+  expect(most).toBeGreaterThan(0)
+  expect(most).toBeLessThan(contents.snapshot.length / 2)
 })

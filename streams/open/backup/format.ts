@@ -1,6 +1,7 @@
 import * as t from 'io-ts'
 import { createHash } from 'node:crypto'
 import { Readable } from 'node:stream'
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import { LogIndex, Term, term } from '../../../src/raft/ids.js'
 import { commandEntry, type Entry, noopEntry } from '../../../src/raft/state/entry.js'
 import type { Signal, WaitOptions } from '../../base/abort.js'
@@ -70,6 +71,8 @@ export const backupStream = (
       if ((size += piece.length) > maxBackupBytes) throw tooLarge()
       hash.update(piece)
       yield piece
+      // A reader that never waits would else hash all of the state in one turn.
+      await nextTurn()
     }
     yield hash.digest()
   }
