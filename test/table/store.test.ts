@@ -101,10 +101,10 @@ it('migrations make a table of a record, map it and filter it, and a restart giv
   const bookings = { a: booking('ann', 1), b: booking('ben', 2), c: booking('ann', 3) }
   const former = slice({ name: 'box', initial: { bookings, sold: 0 }, reducers: {} })
   const changing =
-    <From>(change: (rows: From) => Table<Booking>): Migration =>
-    (state) => ({ box: { sold: 0, bookings: change((state['box'] as { bookings: From }).bookings) } })
+    (change: (rows: never) => Table<Booking>): Migration =>
+    (state) => ({ box: { sold: 0, bookings: change((state['box'] as { bookings: never }).bookings) } })
   const migrations = {
-    2: changing<typeof bookings>(tableFrom),
+    2: changing((rows: typeof bookings) => tableFrom(rows)),
     3: changing((rows: Table<Booking>) => mapRows(rows, (row, id) => ({ ...row, seat: 10 - row.seat, tags: [id] }))),
     4: changing((rows: Table<Booking>) => filterRows(rows, ({ owner }) => owner === 'ann')),
   }

@@ -144,10 +144,12 @@ class Replicas {
   async until(isWanted = (_: Status): boolean => true): Promise<ReadonlyArray<Status>> {
     const fits = (status: Status | null): status is Status =>
       status?.isReady === true && status.voters.length === ids.length && isWanted(status)
-    for (const giveUpAt = performance.now() + backMs; ; await pause(100)) {
+    const giveUpAt = performance.now() + backMs
+    for (;;) {
       const all = await Promise.all(ids.map((id) => this.ask<Status>(id, 'status')))
       if (all.every(fits)) return all
       if (performance.now() > giveUpAt) throw new Error(`the replicas are not ready: ${JSON.stringify([all, this.report.violations])}`)
+      await pause(100)
     }
   }
 
