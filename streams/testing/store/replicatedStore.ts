@@ -1,3 +1,4 @@
+import { noop } from 'rxjs'
 import type { NodeId } from '../../../src/raft/ids.js'
 import { type Store, storeOver } from '../../store/createStore.js'
 import { partsOfStore } from '../../store/parts.js'
@@ -52,5 +53,7 @@ const storeOn = (host: Host, sessionTtlMs: number): Store<unknown> => {
     migrations: migrationsTo(version),
     sessionTtlMs,
     hashCheckMs,
+    // The faults give reasons for warnings, such as an upgrade that waits for a machine.
+    onTrouble: noop,
   })
 }
