@@ -1,7 +1,7 @@
 import { isIncarnation, isNodeId, type NodeId } from '../../../src/raft/ids.js'
 import { type Address, isAddress } from '../../../src/raft/state/address.js'
-import { MembershipChange } from '../../../src/raft/state/membershipChange.js'
 import type { Versions } from '../../../src/raft/state/version.js'
+import { isWhole } from '../../base/options/checks.js'
 import { InvalidOption } from '../../base/options/invalidOption.js'
 import { checkSpelling } from '../../base/options/misspelt.js'
 import type { MembershipRequest, NewServer } from '../sinks/membershipPlan.js'
@@ -50,11 +50,15 @@ export interface Membership {
   readonly versions?: Required<Versions>
 }
 
+/** The codec of a change would bring io-ts into a page's bundle. */
+const areVersions = (given: Versions | null | undefined): given is Required<Versions> =>
+  [given?.version, given?.stateMachineVersion].every((version) => isWhole(version) && version >= 1)
+
 /** The same request with checked names. Throws `InvalidOption`. */
 export const membershipRequest = (membership: Membership): MembershipRequest => {
   if (typeof membership !== 'object' || (membership as unknown) === null) throw new InvalidOption('membership', 'must be an object')
   const { versions } = membership
-  if (versions !== undefined && MembershipChange.is({ versions })) return { versions }
+  if (areVersions(versions)) return { versions }
   const names = Object.keys(membership).filter((name) => !flags.includes(name))
   if (Array.isArray(membership) || (names.length > 0 && !names.some((name) => lists.includes(name))))
     throw new InvalidOption('membership', `must have one of ${lists.join(', ')}`)

@@ -34,7 +34,7 @@ export class TcpSession {
   /** Emits when a configuration has changed, and when a group has joined or left. */
   private readonly changed$ = new BehaviorSubject(null)
   /** Emits an endpoint that must be announced on the open connections. */
-  private readonly news$ = new Subject<GroupEndpoint>()
+  private readonly toAnnounce$ = new Subject<GroupEndpoint>()
   private firstRun: number | undefined
   /** Group 0's record of data directories, and of servers that run from a copy. The core knows it for the others. */
   readonly directories: DataDirectories
@@ -59,7 +59,7 @@ export class TcpSession {
     const endpoint = this.endpointAt(group)
     endpoint.take(user, listener)
     if (group === 0) this.settings = { ...this.settings, first: user.constants ?? {} }
-    this.news$.next(endpoint)
+    this.toAnnounce$.next(endpoint)
     return endpoint
   }
 
@@ -71,7 +71,7 @@ export class TcpSession {
     endpoint.leave()
     if (endpoint.group !== 0) return
     this.settings = { ...this.settings, first: null }
-    if (this.isUsed) this.news$.next(endpoint)
+    if (this.isUsed) this.toAnnounce$.next(endpoint)
   }
 
   /** The server of group 0, which a greeting describes. */
@@ -158,7 +158,7 @@ export class TcpSession {
     }
     if (this.first !== greetedFor) announce(this.endpointAt(0))
     for (const endpoint of this.taken) if (endpoint.group !== 0) announce(endpoint)
-    return this.news$.subscribe(announce)
+    return this.toAnnounce$.subscribe(announce)
   }
 
   /** The address at which `peer` is called now; null if none is known. */

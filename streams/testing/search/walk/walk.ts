@@ -67,7 +67,7 @@ interface Followed extends Pick<WalkResult, 'majorities'> {
 const follow = (plan: WalkPlan, step: typeof checkedStep, tell?: Tell): Followed => {
   let majorities = 0
   try {
-    const walker = founded(plan, step, tell)
+    const walker = bootstrapped(plan, step, tell)
     for (const seed of plan.rounds) {
       const random = seeded(seed)
       tell?.('state\n')
@@ -87,7 +87,7 @@ const follow = (plan: WalkPlan, step: typeof checkedStep, tell?: Tell): Followed
 }
 
 /** A cluster after its first election, whose leader has added the learners. */
-const founded = ({ voters, learners, settings }: WalkPlan, step: typeof checkedStep, tell?: Tell): Walker => {
+const bootstrapped = ({ voters, learners, settings }: WalkPlan, step: typeof checkedStep, tell?: Tell): Walker => {
   const walker = new Walker(step, tell)
   const ids = Array.from({ length: voters + learners }, (_, i) => nodeId(`n${i + 1}`))
   const [founders, newcomers, leader] = [ids.slice(0, voters), ids.slice(voters), ids[0]!]
