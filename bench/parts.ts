@@ -25,6 +25,7 @@ type Part = (options: PartOptions) => unknown
 
 export interface PartOptions extends EtcdOptions, StoreBenchOptions {
   readonly kills: number
+  readonly largestOnly?: true
   readonly stores: ReadonlyArray<StoreName>
 }
 
@@ -174,7 +175,8 @@ export const parts = {
     withEach(options, async (servers, store) => {
       const rows: SizeRow[] = []
       // Ten million keys do not fit into the heap.
-      for (const keys of [1e5, 1e6, 1e7].filter((size) => size <= Math.min(options.keys, store === 'memory' ? 1e6 : Infinity))) {
+      const sizes = [1e5, 1e6, 1e7].filter((size) => size <= Math.min(options.keys, store === 'memory' ? 1e6 : Infinity))
+      for (const keys of options.largestOnly ? sizes.slice(-1) : sizes) {
         rows.push(await grown(servers, rows.at(-1)?.keys ?? 0, keys))
         const { putsPerSecond, memoryMiB, firstGetMs, firstPutMs, feedMs } = rows.at(-1)!
         const title = `size: ${titleOf(store)}, three processes, ${inEnglish(keys)} keys with values of 256 bytes`

@@ -46,6 +46,11 @@ export class Writer {
     // A text would become zeros.
     if (!(ArrayBuffer.isView(bytes) || isListOfBytes(bytes))) throw new TypeError('A value must be a Uint8Array: encode it first.')
     this.number(bytes.length)
+    this.append(bytes)
+  }
+
+  /** Bytes without their length. */
+  append(bytes: Uint8Array): void {
     this.reserve(bytes.length)
     this.buffer.set(bytes, this.length)
     this.length += bytes.length
@@ -87,8 +92,6 @@ export class Writer {
 
 /** Some short fields follow most values, and they need no second buffer. */
 const spareBytes = 32
-
-const nothing = new Uint8Array(0)
 
 /** The deepest nesting that is read. It bounds the stack that hostile bytes can use. */
 const deepest = 128
@@ -194,13 +197,19 @@ export class Reader {
     return this.fault === null ? either.right(value) : either.left(this.fault)
   }
 
-  protected view(): Uint8Array {
+  /** Passes bytes or a key without making an object, and gives their length. */
+  passBytes(): number {
     const length = this.number()
     if (!this.has(length)) {
       this.fail(`${length} bytes are announced, ${this.remaining} are left`)
-      return nothing
+      return 0
     }
     this.at += length
+    return length
+  }
+
+  protected view(): Uint8Array {
+    const length = this.passBytes()
     return this.source.subarray(this.at - length, this.at)
   }
 

@@ -1,16 +1,16 @@
 import type { Auth } from './auth/state.js'
 import { authCodec } from './auth/codec.js'
 import type { Base } from './base.js'
-import { flag, natural, struct } from './codec.js'
+import { array, ascii, type Codec, flag, historyIdCodec, keyCodec, natural, nullable, struct } from './codec.js'
 import type { Divisions } from './division/state.js'
 import type { KeysCheck } from './keysCheck.js'
 import { emptyHistory } from './history.js'
 import { type HistoryId, nextRevision, type Revision } from './ids.js'
 import { Layer } from './layer.js'
 import type { KvLimits } from './limits.js'
-import type { Shard } from './part.js'
+import { limitsCodec } from './limitsCodec.js'
+import type { Part, Shard } from './part.js'
 import { PersistentTree } from '../service/persistentTree.js'
-import { alarmsCodec, allLimits, historyIdOrNull, shardCodec } from './snapshot.js'
 import { type Draft, emptyDraft, type KvStore } from './store.js'
 
 /** The fields of a store other than its keys, history, clients and leases. */
@@ -35,6 +35,11 @@ export const headOf = ({ history, leases, ...store }: KvStore): StoreHead => ({
   historyBytes: history.bytes,
   isLeased: leases.isUsed,
 })
+
+export const historyIdOrNull: Codec<HistoryId | null> = nullable(historyIdCodec)
+export const alarmsCodec = array(ascii)
+export const shardCodec = struct<Shard>({ prefix: keyCodec, given: array(struct<Part>({ prefix: keyCodec, group: natural() })) })
+export const allLimits = limitsCodec<KvLimits>()
 
 /** Fields may only be added at the end, with another format of the state that holds them. */
 export const headCodec = struct<StoreHead>({

@@ -1,5 +1,6 @@
+import type { Reader } from './bytes.js'
 import { type Codec, leaseIdCodec } from './codec.js'
-import { revision } from './ids.js'
+import { type LeaseId, revision } from './ids.js'
 import { between, from, isSingle, type Key, type KeyRange, single } from '../service/key.js'
 import type { KeyValue } from './keyValue.js'
 
@@ -28,6 +29,9 @@ export const keyRangeCodec: Codec<KeyRange> = {
 /** No key of a store is empty. So a 0 in place of its length says that a lease comes first. */
 const leased = 0
 
+/** Reads what comes before the key of a version. */
+export const readLease = (reader: Reader): LeaseId | undefined => (reader.skip(leased) ? leaseIdCodec.read(reader) : undefined)
+
 /** Every version on a disk and in a snapshot passes here. `struct` would look up each field by its name. */
 export const keyValueCodec: Codec<KeyValue> = {
   write: (writer, kv) => {
@@ -42,7 +46,7 @@ export const keyValueCodec: Codec<KeyValue> = {
     writer.number(kv.version)
   },
   read: (reader) => {
-    const lease = reader.skip(leased) ? leaseIdCodec.read(reader) : undefined
+    const lease = readLease(reader)
     const kv = {
       key: reader.key(),
       value: reader.bytes(),

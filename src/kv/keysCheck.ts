@@ -27,3 +27,5 @@ export const keysCheckCodec = struct<KeysCheck>({
     }),
   ),
 })
+
+export const checkOrNull = nullable(keysCheckCodec)

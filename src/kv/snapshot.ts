@@ -2,21 +2,24 @@ import { either } from 'fp-ts'
 import { authCodec } from './auth/codec.js'
 import { isUsed, noAuth } from './auth/state.js'
 import { type BadBytes, Reader, Writer } from './bytes.js'
-import { array, ascii, type Codec, historyIdCodec, keyCodec, natural, nullable, struct } from './codec.js'
 import { crc32 } from '../crc32.js'
 import { divisionsCodec, noDivisions } from './division/state.js'
-import { type KeysCheck, keysCheckCodec } from './keysCheck.js'
-import type { HistoryId } from './ids.js'
+import { checkOrNull, type KeysCheck, keysCheckCodec } from './keysCheck.js'
+import { alarmsCodec, allLimits, historyIdOrNull, shardCodec } from './head.js'
+import { layoutOf, magic, readImageHeader } from './image.js'
 import { type KvLimits, limitsFrom } from './limits.js'
-import { limitsCodec } from './limitsCodec.js'
-import { allKeys, isDivided, type Part, type Shard } from './part.js'
+import { allKeys, isDivided } from './part.js'
 import { readBody, type SnapshotPart } from './snapshotReading.js'
 import { snapshotBody } from './snapshotWriting.js'
 import { atOnce } from '../service/timeSlices.js'
 import { seal, type KvStore } from './store.js'
+import { imageReading } from './packed/imageReading.js'
+import { blocksLayout } from './packed/imageWriting.js'
 import { needsPacking, packingDraft } from './packed/packing.js'
 
 /*
+ * The portable snapshot, which every server reads. A large store also has an image (image.ts).
+ *
  *   'R' 'X' 'K' 'V'
  *   9, the last hash check or nothing, and the divisions; only since the first division
  *   else 8 and the last hash check; only since the first one
@@ -40,7 +43,6 @@ import { needsPacking, packingDraft } from './packed/packing.js'
  * reads the snapshots without them.
  */
 
-const magic = 0x564b5852
 const version = 9
 const versionWithoutDivisions = 8
 const versionWithoutCheck = 7
@@ -51,11 +53,6 @@ const versionWithoutLeases = 3
 const versionWithoutAlarms = 2
 const versionWithoutHistory = 1
 const checksumBytes = 4
-export const historyIdOrNull: Codec<HistoryId | null> = nullable(historyIdCodec)
-export const checkOrNull = nullable(keysCheckCodec)
-export const alarmsCodec = array(ascii)
-export const shardCodec = struct<Shard>({ prefix: keyCodec, given: array(struct<Part>({ prefix: keyCodec, group: natural() })) })
-export const allLimits = limitsCodec<KvLimits>()
 const bytesPerTimeSlice = 64 * 1024
 
 /** Why this version cannot restore a snapshot from these bytes. */
@@ -146,6 +143,7 @@ export function* snapshotReading(
   bytes: Uint8Array,
   limits: Partial<KvLimits> = {},
 ): Generator<void, either.Either<SnapshotError, KvStore>> {
+  if (layoutOf(bytes) === blocksLayout) return either.mapLeft(damaged)(yield* imageReading(bytes, limitsFrom(limits)))
   const end = Math.max(0, bytes.length - checksumBytes)
   const reader = new Reader(bytes.subarray(0, end))
   const itsVersion = readVersion(reader)
@@ -185,6 +183,9 @@ const readCheck = (reader: Reader, itsVersion: number): KeysCheck | null => {
 
 /** The hash check in the first bytes of a snapshot; null if they have none. */
 export const hashCheckIn = (beginning: Uint8Array): KeysCheck | null => {
+  const image = new Reader(beginning)
+  const header = readImageHeader(image)
+  if (header !== null) return image.sound ? header.hashCheck : null
   const reader = new Reader(beginning)
   const itsVersion = readVersion(reader)
   const found = either.isLeft(itsVersion) ? null : readCheck(reader, itsVersion.right)
@@ -209,10 +210,10 @@ export function* readStore(
   const areLimitsSet = itsVersion > versionWithoutLimits
   const limitsInForce = areLimitsSet ? allLimits.read(reader) : body.limits
   const draft = { ...body, limits: limitsInForce, areLimitsSet, historyId, alarms, hashCheck, auth, shard, divisions }
-  return either.mapLeft(({ reason, at }: BadBytes): SnapshotError => ({ _tag: 'DamagedSnapshot', reason: `${reason} (at byte ${at})` }))(
-    reader.done(seal(draft)),
-  )
+  return either.mapLeft(damaged)(reader.done(seal(draft)))
 }
+
+const damaged = ({ reason, at }: BadBytes): SnapshotError => ({ _tag: 'DamagedSnapshot', reason: `${reason} (at byte ${at})` })
 
 /** A snapshot without its checksum, in pieces. Returns the checksum. */
 export function* checkedBody(store: KvStore): Generator<Uint8Array, number> {

@@ -81,7 +81,7 @@ export function* readBody(reader: Reader, limits: KvLimits, hasLeases: boolean, 
   return draft
 }
 
-function* readLeases(reader: Reader, { appliedIndex, leases: table }: Draft): Generator<void, void> {
+export function* readLeases(reader: Reader, { appliedIndex, leases: table }: Draft): Generator<void, void> {
   table.isUsed = true
   for (let rest = reader.number(), former = 0; rest > 0 && reader.sound; rest--) {
     const id = leaseIdCodec.read(reader)
@@ -98,7 +98,7 @@ function* readLeases(reader: Reader, { appliedIndex, leases: table }: Draft): Ge
 const isVersionBefore = (first: Revision, { createRevision, modRevision, version: v }: KeyValue): boolean =>
   createRevision >= 1 && createRevision <= modRevision && modRevision < first && v >= 1
 
-function* readClients(reader: Reader, { appliedIndex, clients }: Draft): Generator<void, void> {
+export function* readClients(reader: Reader, { appliedIndex, clients }: Draft): Generator<void, void> {
   const { sessions, idempotencyKeys } = clients
   const readAnswer = (): RememberedAnswer<KvResult> => ({ hash: reader.word(), result: resultCodec.read(reader) })
   const checkUse = (usedAt: number, former: number) => {

@@ -21,7 +21,7 @@ const pieceBytes = 64 * 1024
 const pieceRecords = 256
 
 /** Writes one piece after another. */
-class PieceWriter extends Writer {
+export class PieceWriter extends Writer {
   private records = 0
 
   /** Counts a record that was written. */
@@ -46,9 +46,8 @@ export const leftCodec = naturalOrNull<number>()
 export function* snapshotBody(store: KvStore): Generator<Uint8Array, void> {
   const { appliedIndex, compactRevision, history } = store
   const base = stateAt(store, revision(compactRevision - 1), everything)
-  const clients = clientsInOrder(store.clients)
   const hasLeases = store.leases.isUsed || isUsed(store.auth) || isDivided(store.shard) || store.areLimitsSet
-  const leases = store.leases.leases.inOrderOfUse()
+  const writeTables = tablesWriter(store, hasLeases)
 
   const writer = new PieceWriter()
   writer.number(appliedIndex)
@@ -76,9 +75,17 @@ export function* snapshotBody(store: KvStore): Generator<Uint8Array, void> {
       if (page.length < count) yield writer.take()
     }
   }
-  yield* writeClients(writer, clients)
-  if (hasLeases) yield* writeLeases(writer, leases)
+  yield* writeTables(writer)
   yield writer.take()
+}
+
+/** Takes the sessions, idempotency keys and leases of a store now, and gives the function that writes them later. */
+export const tablesWriter = (store: KvStore, hasLeases: boolean): ((writer: PieceWriter) => Generator<Uint8Array, void>) => {
+  const [clients, leases] = [clientsInOrder(store.clients), store.leases.leases.inOrderOfUse()]
+  return function* (writer) {
+    yield* writeClients(writer, clients)
+    if (hasLeases) yield* writeLeases(writer, leases)
+  }
 }
 
 const writeChange = (writer: Writer, { key, kv }: Write): void => {

@@ -22,6 +22,8 @@ export type Question =
   | { readonly _tag: 'Transfer'; readonly user: RequestUser | null; readonly to: string | null }
   /** The metrics of that server. */
   | { readonly _tag: 'ShowFigures' }
+  /** The layout of the images that the server takes, or null. A leader asks this for itself. */
+  | { readonly _tag: 'ShowLayout' }
 
 const encoder = new TextEncoder()
 const decoder = new TextDecoder()
@@ -54,6 +56,7 @@ const questionCodec = tagged<Question>('question', {
   NextStages: [2, { name: ascii }],
   Transfer: [3, { user, to: nullable(ascii) }],
   ShowFigures: [4, {}],
+  ShowLayout: [5, {}],
 })
 
 export const encodeQuestion = (question: Question): Uint8Array => {

@@ -14,6 +14,7 @@ import type { KeyValue } from '../../src/kv/keyValue.js'
 import { eventsSince, range } from '../../src/kv/query.js'
 import { encodeRequest } from '../../src/kv/requestCodec.js'
 import type { KvResult } from '../../src/kv/result.js'
+import { imagePieces } from '../../src/kv/packed/imageWriting.js'
 import { decodeSnapshot, digest, encodeSnapshot, snapshotErrorMessage } from '../../src/kv/snapshot.js'
 import { emptyStore, type KvStore } from '../../src/kv/store.js'
 import { atOnce } from '../../src/service/timeSlices.js'
@@ -44,6 +45,7 @@ export const limits = { maxHistoryRevisions: 40 }
 
 const logInMemory = (say: Say): Log => {
   let store = emptyStore(limits)
+  let restarts = 0
   return {
     store: () => store,
     execute: (command, caller = anonymous) => {
@@ -52,7 +54,7 @@ const logInMemory = (say: Say): Log => {
       return Promise.resolve(applied.result)
     },
     restart: () => {
-      const read = decodeSnapshot(encodeSnapshot(store), limits)
+      const read = decodeSnapshot(restarts++ % 2 === 0 ? encodeSnapshot(store) : Buffer.concat([...imagePieces(store)]), limits)
       if (either.isLeft(read)) say('snapshot', snapshotErrorMessage(read.left))
       else if (digest(read.right) !== digest(store)) say('snapshot', 'a snapshot gives another store')
       else store = read.right

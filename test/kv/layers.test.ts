@@ -31,6 +31,7 @@ import { aKeyCommand, aLimitCommand, aRange, aSetAlarm } from './arbitraries.js'
 import { memoryBase } from './memoryBase.js'
 import { right } from './right.js'
 import { leaseId } from '../../src/kv/ids.js'
+import { imagePieces } from '../../src/kv/packed/imageWriting.js'
 import { PackedStore } from '../../src/kv/packed/packedStore.js'
 import { needsPacking, packing } from '../../src/kv/packed/packing.js'
 import { atOnce } from '../../src/service/timeSlices.js'
@@ -140,17 +141,22 @@ describe('a store that is packed', () => {
   const heldBytes = (store: Store) => [...recordsOf(store).blocks.values()].reduce((sum, block) => sum + block.heldBytes, 0)
 
   it.each([Infinity, 0])('answers, changes and remembers like one that has it as objects, with sweeps from %d bytes', (sweepsFromBytes) => {
-    const aPackingStep = fc.record({ request: aRequest, packs: fc.constantFrom(false, false, true) })
+    const aPackingStep = fc.record({
+      request: aRequest,
+      packs: fc.constantFrom(false, false, true),
+      restarts: fc.constantFrom(false, false, false, true),
+    })
     fc.assert(
       fc.property(fc.array(aPackingStep, { maxLength: 60, size: 'max' }), fc.array(aRange, { maxLength: 4 }), (steps, ranges) => {
         const queries = ranges.map((range, i) => ({ range, limit: i === 0 ? null : i }))
         let whole = emptyStore({ maxHistoryRevisions: 16, maxHistoryBytes: 6_000 })
         let packed = emptyStore(whole.limits)
-        steps.forEach(({ request, packs }, i) => {
+        steps.forEach(({ request, packs, restarts }, i) => {
           const [ours, theirs] = [packed, whole].map((store) => apply(store, i + 1, encodeRequest(request)))
           expect([ours!.result, ours!.events]).toEqual([theirs!.result, theirs!.events])
           whole = theirs!.store
           packed = packs ? atOnce(packing(ours!.store)) : ours!.store
+          if (restarts) packed = right(decodeSnapshot(Buffer.concat([...imagePieces(packed)]), whole.limits))
           Object.assign(packed.history.base ?? {}, { sweepsFromBytes })
           expect(view(packed, queries)).toEqual(view(whole, queries))
         })

@@ -26,6 +26,7 @@ import {
   snapshotReading,
   type Store,
 } from '../../src/kv/index.js'
+import { imagePieces } from '../../src/kv/packed/imageWriting.js'
 import { aChangeAuth, aHashCommand, aKeyCommand, aLimitCommand, aSetAlarm } from './arbitraries.js'
 import { right } from './right.js'
 
@@ -95,6 +96,7 @@ describe('a snapshot', () => {
         const restored = right(decodeSnapshot(encodeSnapshot(store), limits))
         expect(view(restored)).toEqual(view(store))
         expect(encodeSnapshot(restored)).toEqual(encodeSnapshot(store))
+        expect(digest(right(decodeSnapshot(Buffer.concat([...imagePieces(store)]), limits)))).toBe(digest(store))
       }),
       { numRuns: 300 },
     )

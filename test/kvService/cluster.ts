@@ -40,10 +40,10 @@ export const virtualCluster = (
   const start = (id: string): KvServer => {
     const server = createKvServer({
       ...serverOptions,
+      storage: disks.get(id)!,
       ...optionsOf(id),
       id,
       network: network.join(id),
-      storage: disks.get(id)!,
       scheduler,
       random,
     })

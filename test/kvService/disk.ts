@@ -8,6 +8,7 @@ import type { KvResult, Store } from '../../src/kv/index.js'
 import { logIndex, term } from '../../src/raft/ids.js'
 import { realClock } from '../../streams/index.js'
 import { diskState } from '../../streams/kv/disk/diskState.js'
+import type { Images } from '../../streams/kv/server/images.js'
 import type { DurableStateMachine, OpenStateMachine } from '../../streams/raft/stateMachine/durableStateMachine.js'
 import { done, opened } from '../../streams/testing/conformance/use.js'
 
@@ -31,15 +32,17 @@ export class Disk {
   private life = new Subscription()
   private state!: OpenStateMachine<Uint8Array, KvResult>
   private read!: () => Store
+  images!: NonNullable<Images['onDisk']>
   usedBytes!: () => number
 
   async open(scheduler = hasty()): Promise<void> {
-    const { stateMachine, store$, usedBytes } = diskState(this.directory, { notify: ({ message }) => this.told.push(message) })({
+    const { stateMachine, store$, usedBytes, images } = diskState(this.directory, { notify: ({ message }) => this.told.push(message) })({
       limits,
       scheduler,
     })
     const { open, abandon } = await opened(stateMachine as DurableStateMachine<Uint8Array, KvResult>)
     this.state = open
+    this.images = images!.onDisk!
     this.usedBytes = usedBytes!
     this.read = () => store$.value
     this.life = new Subscription(abandon)
@@ -56,6 +59,7 @@ export class Disk {
 
   sync = (): Promise<unknown> => done(this.state.sync())
   replace = (bytes: Uint8Array): Promise<unknown> => done(this.state.replace(inPieces(bytes)))
+  check = (bytes: Uint8Array, index = 0): Promise<unknown> => done(this.images.check(inPieces(bytes), index))
   copy = () => this.state.read() as AsyncIterable<Uint8Array>
   close = (): void => this.life.unsubscribe()
 }

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, it } from '@jest/globals'
 import { filter, firstValueFrom, lastValueFrom, skip } from 'rxjs'
+import { layoutOf } from '../../src/kv/image.js'
 import { anonymous, digest, key, type KvCommand, unlimited } from '../../src/kv/index.js'
 import { leaderAmong, memoryNetwork, memoryStorage } from '../../streams/index.js'
 import { diskState } from '../../streams/kv/disk/diskState.js'
@@ -13,9 +14,8 @@ const root = mkdtempSync(join(tmpdir(), 'rxraft-cluster-'))
 afterAll(() => rm(root, { recursive: true }))
 const ids = ['n1', 'n2', 'n3']
 
-const clusterOf = (name: string, places: ReadonlyArray<string>) => {
+const clusterOf = (name: string, places: ReadonlyArray<string>, storages = ids.map(() => memoryStorage(ids))) => {
   const network = memoryNetwork()
-  const storages = ids.map(() => memoryStorage(ids))
   return (i: number): KvServer => {
     const server = createKvServer({
       id: ids[i]!,
@@ -69,6 +69,32 @@ it.each([
     await Promise.all(servers.map((server) => lastValueFrom(server.close())))
   },
   30_000,
+)
+
+it.each([
+  { leaders: 'disk', follower: 'memory', form: 'portable' },
+  { leaders: 'memory', follower: 'disk', form: 'portable' },
+  { leaders: 'memory', follower: 'memory', form: 'blocks' },
+  { leaders: 'disk', follower: 'disk', form: 'pages' },
+])(
+  'a $follower follower gets a large store of a $leaders leader in the form $form',
+  async ({ leaders, follower, form }) => {
+    const storages = ids.map(() => memoryStorage(ids))
+    const start = clusterOf(`large-${leaders}-${follower}`, [leaders, leaders, follower], storages)
+    const servers = [start(0), start(1)]
+    for (let i = 0; i < 10; i++) await put(servers, i, 1 << 18)
+    await states(servers)
+    await Promise.all(servers.map((server) => lastValueFrom(server.shrink())))
+    servers.push(start(2))
+    expect((await states(servers)).size).toBe(1)
+    expect(layoutOf(storages[2]!.storedSnapshot()!) ?? 'portable').toMatch(form)
+    await put(servers, 10)
+    servers[2]!.kill()
+    servers[2] = start(2)
+    expect((await states(servers)).size).toBe(1)
+    await Promise.all(servers.map((server) => lastValueFrom(server.close())))
+  },
+  60_000,
 )
 
 it('a large state that was sent stays neither in the storage of the leader nor in that of the follower', async () => {

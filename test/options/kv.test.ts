@@ -129,6 +129,7 @@ const tables = [
       network: network.join('n1'),
       storage: memoryStorage(['n1']),
       state: kvStateMachine,
+      imagesFromBytes: 1_000,
       scheduler: realClock,
       random,
       step: checkedStep,

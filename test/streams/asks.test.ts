@@ -1,5 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
-import { NEVER, of, throwError } from 'rxjs'
+import { filter, from, NEVER, of, throwError } from 'rxjs'
+import { noMembers } from '../../src/raft/state/configuration.js'
 import { memoryNetwork } from '../../streams/raft/network/memory/memoryNetwork.js'
 import type { Answering } from '../../streams/raft/server/asks.js'
 import { createRaft } from '../../streams/raft/server/createRaft.js'
@@ -29,7 +30,7 @@ const started = (answers: Readonly<Record<string, Answering | null>> = {}) => {
     asked!.subscribe({ next: (answer) => events.push([...answer]), complete: () => events.push('end') })
     return events
   }
-  return { network, run, said, servers, n1, n2, n3 }
+  return { network, scheduler, run, said, servers, n1, n2, n3 }
 }
 
 const roleOf = ({ role$ }: ReturnType<typeof createRaft>): string => {
@@ -70,6 +71,23 @@ describe('a server asks another', () => {
     network.reset('n1', 'n2')
     run(50)
     expect(answer).toEqual(['end'])
+  })
+
+  it('also a new server that has no entry yet, if that follows it', () => {
+    const { network, scheduler, run, said, servers } = started()
+    const leader = servers.find((server) => roleOf(server) === 'Leader')!
+    const joined = network.join('n4')
+    const withoutEntries: typeof joined = (message$, user) =>
+      from(joined(message$, user)).pipe(
+        filter((event) => event._tag !== 'Received' || event.message._tag !== 'AppendEntries' || event.message.prevLogIndex > 0),
+      )
+    const storage = memoryStorage(noMembers, { incarnation: '4'.repeat(32) })
+    createRaft({ id: 'n4', network: withoutEntries, storage, scheduler, random: seededRandom(4), answer: doubled }).start()
+    leader.changeMembership({ add: ['n4'] })
+    run(150)
+    const answer = said(leader.ask('n4', Uint8Array.of(4)))
+    run(50)
+    expect([storage.stored().log.lastIndex, answer]).toEqual([0, [[8], 'end']])
   })
 
   it('or itself, in the same way', () => {

@@ -1,3 +1,4 @@
+import { crc32 } from '../../crc32.js'
 import { Reader, type Writer } from '../bytes.js'
 import { leaseIdCodec } from '../codec.js'
 import { revision } from '../ids.js'
@@ -10,6 +11,8 @@ import type { KeyChange, KeyValue } from '../keyValue.js'
  */
 export interface Block {
   readonly bytes: Uint8Array
+  /** The CRC-32 of `bytes` when they were packed. */
+  readonly checksum: number
   /** The first byte of each record. */
   readonly offsets: Uint32Array
   /** The bytes of the key and the new version of each record; 0 for a delete. */
@@ -57,18 +60,30 @@ export const packBlock = (records: ReadonlyArray<Versions>, writer: Writer): Blo
     write(prevKv, 2 * position + 1)
   })
   const bytes = writer.take()
-  return { bytes, offsets, sizes, longValues, heldBytes: overheadBytes + bytes.length + longBytes }
+  return { bytes, checksum: crc32(bytes), offsets, sizes, longValues, heldBytes: overheadBytes + bytes.length + longBytes }
+}
+
+/** The length of the key with which the record at `offset` begins. */
+const keyLength = (bytes: Uint8Array, offset: number): number => {
+  let length = 0
+  for (let at = offset, scale = 1; ; scale *= 0x80) {
+    const byte = bytes[at++]!
+    length += (byte & 0x7f) * scale
+    if (byte < 0x80) return length
+  }
+}
+
+/** The first byte of that key. */
+const keyStart = (bytes: Uint8Array, offset: number): number => {
+  let at = offset
+  while (bytes[at]! >= 0x80) at++
+  return at + 1
 }
 
 /** Compares the key of a record with `key`, as `byString` does. It makes no object, since a search calls it often. */
 export const byKey = ({ bytes, offsets }: Block, position: number, key: Key): number => {
-  let at = offsets[position]!
-  let length = 0
-  for (let scale = 1; ; scale *= 0x80) {
-    const byte = bytes[at++]!
-    length += (byte & 0x7f) * scale
-    if (byte < 0x80) break
-  }
+  const at = keyStart(bytes, offsets[position]!)
+  const length = keyLength(bytes, offsets[position]!)
   const shorter = Math.min(length, key.length)
   for (let i = 0; i < shorter; i++) {
     const difference = bytes[at + i]! - key.charCodeAt(i)
@@ -76,6 +91,23 @@ export const byKey = ({ bytes, offsets }: Block, position: number, key: Key): nu
   }
   return length - key.length
 }
+
+/** The same for the keys of two records. */
+export const byKeys = (a: Block, inA: number, b: Block, inB: number): number => {
+  const atA = keyStart(a.bytes, a.offsets[inA]!)
+  const atB = keyStart(b.bytes, b.offsets[inB]!)
+  const lengthA = keyLength(a.bytes, a.offsets[inA]!)
+  const lengthB = keyLength(b.bytes, b.offsets[inB]!)
+  for (let i = 0; i < lengthA && i < lengthB; i++) {
+    const difference = a.bytes[atA + i]! - b.bytes[atB + i]!
+    if (difference !== 0) return difference
+  }
+  return lengthA - lengthB
+}
+
+/** True if the new version of a record has a lease. */
+export const isLeased = ({ bytes, offsets }: Block, position: number): boolean =>
+  bytes[keyStart(bytes, offsets[position]!) + keyLength(bytes, offsets[position]!)] === codes.leased
 
 /** Reads the parts of a record in their order: its key, `kv`, and `prevKv`. */
 export class RecordReader extends Reader {
@@ -105,4 +137,66 @@ export class RecordReader extends Reader {
     const kv = { key: this.changed, value, createRevision, modRevision, version }
     return lease === undefined ? kv : { ...kv, lease }
   }
+}
+
+/** The part of a block that an image has. The rest follows from it. */
+export type BlockContents = Pick<Block, 'bytes' | 'checksum' | 'longValues'>
+
+/** It keeps the position of a record that is needed no more: no key, and no versions. */
+const emptyRecord = Uint8Array.of(0, codes.none, codes.none)
+
+/**
+ * A block without the versions that its store has forgotten. The history begins at the position `firstKept`. Of the
+ * records before it, only those that are `present` stay, and only with their new versions.
+ */
+export const withoutGarbage = (block: Block, firstKept: number, present: Uint8Array, writer: Writer): BlockContents => {
+  const { offsets, sizes } = block
+  const startOf = (position: number): number => offsets[position] ?? block.bytes.length
+  const longValues = new Map(block.longValues)
+  let copiedTo = 0
+  for (let position = 0; position < Math.min(firstKept, offsets.length); position++) {
+    const isPresent = present[position] === 1
+    const keptTo = startOf(position) + (isPresent ? sizes[position]! - (longValues.get(2 * position)?.length ?? 0) : 0)
+    if (isPresent && block.bytes[keptTo] === codes.none) continue
+    writer.append(block.bytes.subarray(copiedTo, keptTo))
+    copiedTo = startOf(position + 1)
+    longValues.delete(2 * position + 1)
+    if (isPresent) writer.byte(codes.none)
+    else {
+      writer.append(emptyRecord)
+      longValues.delete(2 * position)
+    }
+  }
+  if (copiedTo === 0) return block
+  writer.append(block.bytes.subarray(copiedTo))
+  const bytes = writer.take()
+  return { bytes, checksum: crc32(bytes), longValues }
+}
+
+/** The block with these contents, or null if they are damaged. From the position `firstKept` on no record is empty. */
+export const blockFrom = ({ bytes, checksum, longValues }: BlockContents, firstKept: number): Block | null => {
+  if (crc32(bytes) !== checksum) return null
+  const reader = new Reader(bytes)
+  const [offsets, sizes] = [new Uint32Array(recordsPerBlock), new Uint32Array(recordsPerBlock)]
+  let [count, longBytes] = [0, 0]
+  /** False if there is no version. */
+  const passVersion = (slot: number): boolean => {
+    const code = reader.byte()
+    if (code === codes.none) return false
+    if (code === codes.leased) leaseIdCodec.read(reader)
+    if (code > codes.leased || reader.number() > reader.number() || reader.number() < 1) reader.fail('it is no version')
+    if (!reader.flag()) reader.passBytes()
+    else if (longValues.has(slot)) longBytes += longValues.get(slot)!.length
+    else reader.fail('a long value is missing')
+    return true
+  }
+  for (; reader.remaining > 0; count++) {
+    const before = longBytes + (offsets[count] = reader.offset)
+    const hasKey = reader.passBytes() > 0
+    if (passVersion(2 * count)) sizes[count] = longBytes + reader.offset - before
+    const hasVersion = passVersion(2 * count + 1) || sizes[count]! > 0
+    if (!reader.sound || count === recordsPerBlock || hasKey !== hasVersion || (!hasKey && count >= firstKept)) return null
+  }
+  const heldBytes = overheadBytes + bytes.length + longBytes
+  return { bytes, checksum, offsets: offsets.slice(0, count), sizes: sizes.slice(0, count), longValues, heldBytes }
 }

@@ -94,7 +94,9 @@ export function* packingDraft(draft: Draft): TimeSliced<void> {
   draft.changesSinceCheckpoint = 0
 }
 
-const firstKeptChange = (oldest: Segment | undefined, first: number): number | undefined => oldest?.starts[first - oldest.firstRevision]
+/** The number of the first change of the revision `first`. */
+export const firstKeptChange = (oldest: Segment | undefined, first: number): number | undefined =>
+  oldest?.starts[first - oldest.firstRevision]
 
 /** The keys that are objects, with null for a packed one that was deleted. */
 const unpackedKeys = (store: KvStore): Iterable<readonly [Key, KeyValue | null]> => {

@@ -25,7 +25,7 @@ export const KnownVersion = t.refinement(t.number, isVersion, 'Version')
 
 /**
  * A feature that came with a cluster version. `stateMachineVersion` and `expelled` are fields of configurations.
- * `storeFormat3` is a format of a store's log.
+ * `storeFormat3` is a format of a store's log, and `images` are snapshots of the key/value store.
  */
 const cameWith = {
   command: 1,
@@ -34,6 +34,7 @@ const cameWith = {
   stateMachineVersion: 2,
   expelled: 3,
   storeFormat3: 3,
+  images: 3,
 } as const
 /** A kind of entry, or a field in one, that came with a cluster version. */
 export type Feature = keyof typeof cameWith

@@ -2,9 +2,10 @@ import { statSync } from 'node:fs'
 import { crc32 } from 'node:zlib'
 import type { StoreHead } from '../../../src/kv/head.js'
 import { Damage } from './damage.js'
+import type { Page } from './page.js'
 import { PagesFile, readingPages, type Row } from './pages.js'
-import { versionOf } from './record.js'
-import { checkVersion, readRow } from './row.js'
+import { lendVersionOf, versionOf } from './record.js'
+import { checksumBytes, checkVersion, readRow } from './row.js'
 import { decodeState, isState } from './stateRow.js'
 import { checkTables } from './tables.js'
 
@@ -50,11 +51,13 @@ export function* checking(path: string): Generator<number, StateHoldings | null>
     // Each change has one row in both tables. So these are the same sums, in any order.
     let [sum, rows, bytes] = [0, 0, 0]
     for (const table of historyTables) {
-      for (const row of file.rowsOf(table)) {
-        sum ^= crc32(checkedVersion(table, row))
-        if (++rows % perChunk.rows !== 0 && (bytes += row.value.length) < perChunk.bytes) continue
-        bytes = 0
-        yield rows
+      for (const leaf of file.leavesOf(table)) {
+        for (let i = 0; i < leaf.count; i++) {
+          sum ^= checkRow(file, table, leaf, i)
+          if (++rows % perChunk.rows !== 0 && (bytes += leaf.valueBytes(i)) < perChunk.bytes) continue
+          bytes = 0
+          yield rows
+        }
       }
     }
     if (sum !== 0) throw otherChanges()
@@ -66,14 +69,33 @@ export function* checking(path: string): Generator<number, StateHoldings | null>
 
 export const historyTables = ['versions', 'changes'] as const
 
-/** Checks a row of the history by itself. Gives the row that its change has in `versions`. */
-export const checkedVersion = (table: (typeof historyTables)[number], { key, value }: Row): Buffer => {
+/** Checks a row of the history by itself. Gives the CRC-32 of the row that its change has in `versions`. */
+export const checkRow = (file: PagesFile, table: (typeof historyTables)[number], leaf: Page, i: number): number =>
+  sumOfUsualRow(table, leaf, i) ?? crc32(checkedVersion(table, { key: leaf.key(i), value: file.valueOf(leaf, i) }))
+
+const checkedVersion = (table: (typeof historyTables)[number], { key, value }: Row): Buffer => {
   if (table === 'versions') {
     checkVersion(key, value)
     return key
   }
   readRow(value)
   return versionOf(key, value)
+}
+
+/**
+ * The CRC-32 of what `checkedVersion` gives, several times as fast. Null for a row that needs that function: a damaged
+ * one, one of a former release, or one with a large value or a long key.
+ */
+const sumOfUsualRow = (table: (typeof historyTables)[number], leaf: Page, i: number): number | null => {
+  const dataAt = leaf.dataAt(i)
+  const sumAt = leaf.endOf(i) - checksumBytes
+  if (leaf.flags(i) !== 0 || sumAt < dataAt) return null
+  const key = leaf.view(leaf.keyAt(i), dataAt)
+  const sum = leaf.bytes.readUInt32LE(sumAt)
+  if (table === 'versions') return sumAt === dataAt && crc32(key) === sum ? sum : null
+  const record = leaf.view(dataAt, sumAt)
+  const row = crc32(record) === sum ? lendVersionOf(key, record) : null
+  return row && crc32(row)
 }
 
 /** Checks what does not grow with the keys and their history. */

@@ -1,6 +1,6 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { Subject } from 'rxjs'
-import { type EngineFile, type FileSize, openEngineFile, type Rows, type RowWrite, type TableName } from './engineFile.js'
+import { type EngineFile, type FileSize, openEngineFile, type Pinned, type Rows, type RowWrite, type TableName } from './engineFile.js'
 import type { UntilSpace } from './fullDisk.js'
 
 /** A table of a database. Its writes belong into a batch of `write`. */
@@ -56,6 +56,16 @@ export class Database {
 
   size(): FileSize {
     return this.file.size()
+  }
+
+  get pageBytes(): number {
+    return this.file.pageBytes
+  }
+
+  /** Calls `use` between two writes, when the headers of the file stand still. It gets the pages of that moment. */
+  async pin<A>(use: (pinned: Pinned) => A): Promise<A> {
+    while (this.isWriting()) await Promise.allSettled(this.commits)
+    return use(this.file.pin())
   }
 
   /** No write begins while `work` runs. Reads go on. */

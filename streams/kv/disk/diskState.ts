@@ -1,4 +1,4 @@
-import { BehaviorSubject, Observable, ReplaySubject, tap } from 'rxjs'
+import { BehaviorSubject, defer, Observable, ReplaySubject, tap } from 'rxjs'
 import type { KvResult } from '../../../src/kv/result.js'
 import { emptyStore } from '../../../src/kv/store.js'
 import type { LogIndex } from '../../../src/raft/ids.js'
@@ -56,6 +56,14 @@ export const diskState =
       stateMachine: { open },
       store$,
       snapshot,
+      images: {
+        layout: () => state!.image.layout,
+        onDisk: {
+          pieces$: defer(() => state!.readImage()),
+          check: (pieces, index) => state!.check(pieces, index),
+          discard: () => void state!.image.discard(),
+        },
+      },
       isRestoring: () => false,
       usedBytes: () => state?.usedBytes() ?? 0,
       defragment: async (hasSlowReader) => (await state?.defragment(hasSlowReader)) ?? null,

@@ -34,7 +34,15 @@ export interface EngineFile {
   /** Executes these writes as a whole. */
   commit(writes: ReadonlyArray<RowWrite>): Promise<void>
   size(): FileSize
+  readonly pageBytes: number
+  /** Keeps the present pages as they are, until `release`. Later writes use other pages. */
+  pin(): Pinned
   close(): Promise<void>
+}
+
+export interface Pinned {
+  readonly path: string
+  readonly release: () => void
 }
 
 export interface FileSize {
@@ -69,6 +77,7 @@ interface Root {
   openDB(options: object): EngineTable
   batch(writes: () => void): Promise<unknown>
   resetReadTxn(): void
+  useReadTransaction(): { done(): void }
   close(): Promise<void>
 }
 
@@ -90,8 +99,18 @@ const fileOver = (root: Root, path: string): EngineFile => {
   const length = (): number => statSync(path, { throwIfNoEntry: false })?.size ?? 0
   let fileBytes = length()
   let lost: { readonly reason: unknown } | null = null
+  const releases = new Set<() => void>()
   return {
     tables,
+    pageBytes: tables.others.getStats().pageSize,
+    pin: () => {
+      const transaction = root.useReadTransaction()
+      const release = (): void => {
+        if (releases.delete(release)) transaction.done()
+      }
+      releases.add(release)
+      return { path, release }
+    },
     commit: async (writes) => {
       if (lost !== null) throw lost.reason
       try {
@@ -107,7 +126,10 @@ const fileOver = (root: Root, path: string): EngineFile => {
       const sum = (of: (stats: Stats) => number): number => all.reduce((total, stats) => total + of(stats), 0)
       return { fileBytes, usedBytes: sum(usedBy), rows: sum(({ entryCount }) => entryCount) }
     },
-    close: () => root.close(),
+    close: () => {
+      for (const release of releases) release()
+      return root.close()
+    },
   }
 }
 

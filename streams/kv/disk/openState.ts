@@ -1,7 +1,9 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { type BehaviorSubject, concat, defer, firstValueFrom, ignoreElements, type Observable, type Subscription, timer } from 'rxjs'
+import { type BehaviorSubject, concat, defer, firstValueFrom, ignoreElements, Observable, type Subscription, timer } from 'rxjs'
 import { applying } from '../../../src/kv/apply.js'
 import { type Edit, isChange } from '../../../src/kv/edit.js'
+import { layoutOf } from '../../../src/kv/image.js'
+import { blocksLayout } from '../../../src/kv/packed/imageWriting.js'
 import { beginLayer, withBase } from '../../../src/kv/layers.js'
 import { sizeOfChange } from '../../../src/kv/keyValue.js'
 import type { KvResult } from '../../../src/kv/result.js'
@@ -14,17 +16,22 @@ import { type ApplyMsg, stateMachineFailed } from '../../raft/stateMachine/state
 import { messageOf } from '../../raft/storage/disk/errors.js'
 import { inTimeSlices } from '../../raft/stateMachine/inTimeSlices.js'
 import type { KvStateOptions } from '../server/state.js'
+import { unfit } from '../server/storeSnapshots.js'
 import { batchFrom } from './commandBatch.js'
 import { damageInRead, isDamage, unreadable } from './damage.js'
 import { Defragmenter } from './defragmenter.js'
+import type { Pinned } from './engineFile.js'
 import { Idle } from './idle.js'
+import { imageOf } from './imageWriting.js'
 import type { Lifetime } from './lifetime.js'
+import { PagesFile } from './pages.js'
 import { periodMs, Readers } from './readers.js'
-import { build, receive } from './receive.js'
+import { build, checkPortable, portableOf, receive, withBeginning } from './receive.js'
+import { ReceivedImage } from './receivedImage.js'
 import { mark, scrubbing } from './scrub.js'
-import { fileOf, openState, removeState } from './stateFiles.js'
+import { fileOf, openState, receivedFile, removeState } from './stateFiles.js'
 import { tablesOf } from './tables.js'
-import { type Moment, WrittenStore } from './writtenStore.js'
+import { type Moment, type Opened, WrittenStore } from './writtenStore.js'
 
 /** Changes are written after this time, or when there are so many of them. Clients feel a long write as a pause. */
 const writeAfterMs = 1_000
@@ -62,6 +69,7 @@ export class OpenState implements OpenStateMachine<Uint8Array, KvResult> {
   private compacting: Subscription | undefined
   private scrub: Subscription | undefined
   private readonly defragmenter: Defragmenter
+  readonly image: ReceivedImage
   /** Someone asked for space that readers still hold. */
   private owesSpace = false
 
@@ -78,6 +86,7 @@ export class OpenState implements OpenStateMachine<Uint8Array, KvResult> {
     this.writtenIndex = this.lastWritten.appliedIndex
     const now = (): number => options.scheduler.now()
     this.defragmenter = new Defragmenter({ directory, lifetime, now, file: () => this.written.file, onMoved: () => this.leaveFile() })
+    this.image = new ReceivedImage(directory, written.file.database.pageBytes, lifetime, () => this.mustBeOpen())
     void this.compact()
   }
 
@@ -155,41 +164,102 @@ export class OpenState implements OpenStateMachine<Uint8Array, KvResult> {
     }
   }
 
+  /** Emits the pieces of an image with all that was applied. Writes go on while they are read. */
+  readImage(): Observable<Iterator<Uint8Array>> {
+    return new Observable((subscriber) => {
+      const begin = ({ path, release }: Pinned): void => {
+        const pieces = this.copyingPages(path)
+        subscriber.add(() => void pieces.return())
+        subscriber.add(release)
+        pieces.next()
+        subscriber.next(pieces)
+      }
+      this.writeAll()
+        .then(() => (subscriber.closed ? undefined : this.written.file.database.pin(begin)))
+        .catch((error: unknown) => subscriber.error(error))
+    })
+  }
+
+  /** Its first step only reads the headers, which fix the state. */
+  private *copyingPages(path: string): Generator<Uint8Array, void> {
+    const report = this.lifetime.progress('Copying the store for a follower')
+    let file: PagesFile | undefined
+    let bytes = 0
+    try {
+      file = PagesFile.open(path)
+      yield new Uint8Array(0)
+      for (const piece of imageOf(file)) {
+        yield piece
+        report(`${Math.round((bytes += piece.length) / 2 ** 20)} MiB`)
+      }
+    } catch (error) {
+      throw this.fail(error)
+    } finally {
+      file?.close()
+    }
+  }
+
+  /** Fails for a leader's snapshot of `index` that is damaged, and says why. */
+  async check(snapshot: AsyncIterable<Uint8Array>, index: number): Promise<void> {
+    try {
+      const { beginning, pieces } = await withBeginning(snapshot)
+      await (layoutOf(beginning) === null ? checkPortable(pieces) : this.image.check(pieces, index))
+    } catch (error) {
+      if (isDamage(error)) this.lifetime.warn(`The leader's snapshot was refused: ${messageOf(error)}. Run \`rxraft verify\` on its data.`)
+      throw error
+    }
+  }
+
   /** A database beside the present one takes the new state. It counts as soon as it is complete. */
   replace(pieces: AsyncIterable<Uint8Array>): Observable<unknown> {
     return defer(async () => {
       await this.writeAll()
-      await receive(pieces, this.directory, this.lifetime.untilSpace)
+      const make = await this.receive(pieces)
       this.mustBeOpen()
       await (this.building = this.defragmenter
         .pause()
-        .then(() => this.takeOver())
+        .then(() => this.takeOver(make))
         .finally(() => this.isClosed || this.defragmenter.resume()))
     })
+  }
+
+  /** Gives the function that makes a database of a snapshot, whatever its form. */
+  private async receive(snapshot: AsyncIterable<Uint8Array>): Promise<(number: number) => Promise<Opened>> {
+    const { directory, options, readers, lifetime } = this
+    const { beginning, pieces } = await withBeginning(snapshot)
+    const layout = layoutOf(beginning)
+    if (layout !== null && layout !== blocksLayout) {
+      const failed = (error: unknown): never => {
+        throw isDamage(error) ? unfit({ _tag: 'DamagedSnapshot', reason: messageOf(error) }) : error
+      }
+      return async (number) => WrittenStore.open(await this.image.install(beginning, pieces, number).catch(failed), readers, options.limits)
+    }
+    await receive(layout === null ? pieces : portableOf(pieces, options), receivedFile(directory), lifetime.untilSpace)
+    return (number) => this.build(number)
   }
 
   private mustBeOpen(): void {
     if (this.isClosed) throw new Error('it was closed')
   }
 
-  private async takeOver(): Promise<void> {
-    const {
-      directory,
-      readers,
-      written: former,
-      lifetime: { untilSpace, progress },
-      options: { limits },
-    } = this
+  private build(number: number): Promise<Opened> {
+    const { directory, readers } = this
+    const { untilSpace, progress } = this.lifetime
     const report = progress('Building the store from a snapshot')
     const onProgress = (part: number): void => {
       this.mustBeOpen()
       report(`${Math.floor(part * 100)} %`)
     }
-    const { written, store } = await build({ directory, number: former.file.number + 1, readers, limits, untilSpace, onProgress })
+    return build({ directory, number, readers, limits: this.options.limits, untilSpace, onProgress })
+  }
+
+  private async takeOver(make: (number: number) => Promise<Opened>): Promise<void> {
+    const { directory, written: former } = this
+    const { written, store, term } = await make(former.file.number + 1)
     this.scrub?.unsubscribe()
     this.lastWritten = store
     this.written = written
-    this.term = 0 as Term
+    this.term = term
     this.edits = []
     this.unwrittenBytes = 0
     this.writtenIndex = store.appliedIndex
@@ -198,6 +268,8 @@ export class OpenState implements OpenStateMachine<Uint8Array, KvResult> {
     await removeState(directory, former.file.number).catch(() => undefined)
     this.closing?.unsubscribe()
     this.closing = this.options.scheduler.schedule(() => void this.closeFormer(), closeAfterMs)
+    // An image may have versions that its sender had not removed yet.
+    this.compactLater()
   }
 
   sizeBytes(): number {
@@ -249,6 +321,7 @@ export class OpenState implements OpenStateMachine<Uint8Array, KvResult> {
     this.scrub?.unsubscribe()
     this.timer?.unsubscribe()
     await this.defragmenter.pause()
+    await this.image.close()
     await this.building?.catch(() => undefined)
     this.closing?.unsubscribe()
     this.compacting?.unsubscribe()

@@ -1,6 +1,6 @@
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs'
 import { Damage } from './damage.js'
-import { headerBytes, kinds, nodeFlags, nodesOf, numberAt, type PageNode } from './page.js'
+import { headerBytes, kinds, nodeFlags, numberAt, Page, setNumberAt } from './page.js'
 
 /*
  * Reads the file of a database without its engine. LMDB maps the file into memory and trusts each byte, so damage could
@@ -16,20 +16,26 @@ import { headerBytes, kinds, nodeFlags, nodesOf, numberAt, type PageNode } from 
 const [magic, version] = [0xbeefc0de, 2]
 const [mapSizeAt, freeAt, tablesAt, lastPageAt, transactionAt] = [40, 48, 96, 144, 152]
 const treeBytes = 48
+export const rootAt = 40
+/** The first page after the headers. */
+export const firstPage = 2
+/** The transaction of all pages of an image. */
+export const firstTransaction = 1
 const smallestPage = 4_096
+const maxReadAhead = 128 << 10
 const maxDepth = 32
 const headerKind = 8
 /** A process cannot map more. */
 const maxMapBytes = 2 ** 46
 /** The keys of the free pages are numbers. Their other flags are those of the whole file. */
-const [integerKeys, treeFlags] = [0x08, 0x7e]
+const [integerKeys, treeFlags, isOneFile] = [0x08, 0x7e, 0x4000]
 
 export interface Row {
   readonly key: Buffer
   readonly value: Buffer
 }
 
-interface Tree {
+export interface Tree {
   readonly root: number
   readonly depth: number
   readonly rows: number
@@ -45,15 +51,18 @@ interface Bounds {
   readonly high: Buffer | undefined
 }
 
-/** A file that is not written while it is read. All that it gives is checked; else it throws `Damage`. */
+/** A file whose pages stay as they are while it is read. All that it gives is checked; else it throws `Damage`. */
 export class PagesFile {
   readonly size: number
-  private readonly pageBytes: number
+  readonly pageBytes: number
   private readonly header: Buffer
   private readonly lastPage: number
   /** A bit for each page that was read, or is free. No page may be met twice. */
   private readonly met = new Map<number, number>()
   private tables: ReadonlyMap<string, Tree> | undefined
+  /** The bytes that were read last, and their position. */
+  private read = Buffer.alloc(0)
+  private readAt = 0
 
   private constructor(private readonly fd: number) {
     this.size = fstatSync(fd).size
@@ -95,10 +104,40 @@ export class PagesFile {
     return this.trees().get(table)?.rows ?? 0
   }
 
-  /** The rows of a table in order: all, or those after a key. */
-  *rowsOf(table: string, after?: Buffer): Generator<Row, void> {
+  /** The rows of a table in order. */
+  *rowsOf(table: string): Generator<Row, void> {
     const tree = this.trees().get(table)
-    if (tree !== undefined) yield* this.rowsIn(tree, after)
+    if (tree !== undefined) yield* this.rowsIn(tree)
+  }
+
+  /** The pages with the rows of a table in order: all, or those from the one with a key on. */
+  *leavesOf(table: string, after?: Buffer): Generator<Page, void> {
+    const tree = this.trees().get(table)
+    if (tree !== undefined) yield* this.leavesIn(tree, after)
+  }
+
+  /** The value of a row in one of these pages. */
+  valueOf(leaf: Page, i: number): Buffer {
+    return leaf.flags(i) === nodeFlags.isElsewhere ? this.overflow(leaf, i).subarray(headerBytes) : leaf.data(i)
+  }
+
+  /** The whole pages of a large value, with zeros after it. */
+  overflowPages(leaf: Page, i: number): Buffer {
+    return Buffer.concat([this.overflow(leaf, i)], numberAt(leaf.data(i), 16) * this.pageBytes)
+  }
+
+  treePage(number: number, isLeaf: boolean): Page {
+    return new Page(this.pageAt(number, 1, isLeaf ? kinds.leaf : kinds.branch), isLeaf)
+  }
+
+  listOfTables(): Tree {
+    return this.treeAt(this.header, tablesAt, { nodeFlags: nodeFlags.isTable })
+  }
+
+  /** The table that a value of that list describes. */
+  tableIn(value: Buffer): Tree {
+    if (value.length !== treeBytes) throw noHeader()
+    return this.treeAt(value, 0)
   }
 
   /** Checks the list of free pages. The engine would write over a page of a table that stands in it. */
@@ -120,12 +159,8 @@ export class PagesFile {
   }
 
   private trees(): ReadonlyMap<string, Tree> {
-    const trees = (): ReadonlyArray<readonly [string, Tree]> =>
-      Array.from(this.rowsIn(this.treeAt(this.header, tablesAt, { nodeFlags: nodeFlags.isTable })), ({ key, value }) => {
-        if (value.length !== treeBytes) throw noHeader()
-        return [key.toString('latin1').replace(/\0$/, ''), this.treeAt(value, 0)]
-      })
-    return (this.tables ??= new Map(trees()))
+    const entryOf = ({ key, value }: Row): readonly [string, Tree] => [key.toString('latin1').replace(/\0$/, ''), this.tableIn(value)]
+    return (this.tables ??= new Map(Array.from(this.rowsIn(this.listOfTables()), entryOf)))
   }
 
   private headerAt(number: number): Buffer {
@@ -140,8 +175,8 @@ export class PagesFile {
   private treeAt(bytes: Buffer, at: number, different: Partial<Tree> = {}): Tree {
     const [flags, depth] = [bytes.readUInt16LE(at + 4), bytes.readUInt16LE(at + 6)]
     const isFreePages = different.compare !== undefined
-    const root = numberAt(bytes, at + 40)
-    const isEmpty = bytes.readBigInt64LE(at + 40) === -1n
+    const root = numberAt(bytes, at + rootAt)
+    const isEmpty = bytes.readBigInt64LE(at + rootAt) === -1n
     if ((isFreePages ? flags & treeFlags : flags) !== (isFreePages ? integerKeys : 0) || depth > maxDepth || isEmpty !== (depth === 0))
       throw noHeader()
     const pages = numberAt(bytes, at + 8) + numberAt(bytes, at + 16) + numberAt(bytes, at + 24)
@@ -151,50 +186,46 @@ export class PagesFile {
       pages,
       rows: numberAt(bytes, at + 32),
       nodeFlags: nodeFlags.isElsewhere,
-      compare: (a, b) => a.compare(b),
+      compare: byBytes,
       ...different,
     }
   }
 
-  private *rowsIn(tree: Tree, after?: Buffer): Generator<Row, void> {
+  private *rowsIn(tree: Tree): Generator<Row, void> {
+    for (const leaf of this.leavesIn(tree)) for (let i = 0; i < leaf.count; i++) yield { key: leaf.key(i), value: this.valueOf(leaf, i) }
+  }
+
+  private *leavesIn(tree: Tree, after?: Buffer): Generator<Page, void> {
     let rows = 0
     if (tree.pages > this.lastPage) throw noHeader()
-    for (const nodes of tree.depth === 0 ? [] : this.leavesUnder(tree, tree.root, tree.depth, { low: undefined, high: undefined }, after)) {
-      rows += nodes.length
-      for (const node of nodes)
-        if (after === undefined || tree.compare(node.key, after) > 0) yield { key: node.key, value: this.valueOf(node, tree) }
+    for (const leaf of tree.depth === 0 ? [] : this.leavesUnder(tree, tree.root, tree.depth, { low: undefined, high: undefined }, after)) {
+      if (!hasKnownFlags(leaf, tree)) throw new Damage('a row has unknown flags')
+      rows += leaf.count
+      yield leaf
     }
     if (after === undefined && rows !== tree.rows) throw new Damage(`a table has ${rows} of its ${tree.rows} rows`)
   }
 
-  private *leavesUnder(
-    tree: Tree,
-    number: number,
-    depth: number,
-    bounds: Bounds,
-    after?: Buffer,
-  ): Generator<ReadonlyArray<PageNode>, void> {
-    const isLeaf = depth === 1
-    const nodes = nodesOf(this.pageAt(number, 1, isLeaf ? kinds.leaf : kinds.branch), isLeaf)
-    // The first key of a branch does not count.
-    const keys = nodes.slice(isLeaf ? 0 : 1).map(({ key }) => key)
-    if (!isSorted(keys, bounds, tree.compare)) throw new Damage(`the keys of page ${number} are out of order`)
-    if (isLeaf) yield nodes
-    for (const [i, node] of isLeaf ? [] : nodes.entries()) {
-      const [low, high] = [keys[i - 1] ?? bounds.low, keys[i] ?? bounds.high]
+  private *leavesUnder(tree: Tree, number: number, depth: number, bounds: Bounds, after?: Buffer): Generator<Page, void> {
+    const page = this.treePage(number, depth === 1)
+    if (!isSorted(page, bounds, tree.compare)) throw new Damage(`the keys of page ${number} are out of order`)
+    if (page.isLeaf) return void (yield page)
+    for (let i = 0, { low } = bounds; i < page.count; i++) {
+      const high = i + 1 < page.count ? page.key(i + 1) : bounds.high
       if (after === undefined || high === undefined || tree.compare(high, after) > 0)
-        yield* this.leavesUnder(tree, node.number, depth - 1, { low, high }, after)
+        yield* this.leavesUnder(tree, page.child(i), depth - 1, { low, high }, after)
+      low = high
     }
   }
 
-  private valueOf({ data, number: size, flags }: PageNode, tree: Tree): Buffer {
-    if (flags !== tree.nodeFlags && (flags !== 0 || tree.nodeFlags === nodeFlags.isTable)) throw new Damage('a row has unknown flags')
-    if (flags !== nodeFlags.isElsewhere) return data
+  /** The pages of a large value, up to its end. */
+  private overflow(leaf: Page, i: number): Buffer {
+    const data = leaf.data(i)
     const count = numberAt(data, 16)
-    const pages = this.pageAt(numberAt(data, 0), count, kinds.overflow, headerBytes + size)
+    const pages = this.pageAt(numberAt(data, 0), count, kinds.overflow, headerBytes + leaf.valueBytes(i))
     if (pages.readUInt32LE(20) !== count || pages.length > count * this.pageBytes || !this.isCommitted(data))
       throw new Damage('a large value does not have its pages')
-    return pages.subarray(headerBytes)
+    return pages
   }
 
   /** The first `length` bytes of `count` pages. */
@@ -224,9 +255,16 @@ export class PagesFile {
   private bytesAt(position: number, length: number): Buffer {
     // A damaged length must not take memory that the file does not bear out.
     if (position + length > this.size) throw new Damage(`it ends before byte ${position + length}`)
-    const bytes = Buffer.allocUnsafe(length)
-    if (readSync(this.fd, bytes, 0, length, position) < length) throw new Damage(`it cannot be read at byte ${position}`)
-    return bytes
+    const gap = position - this.readAt - this.read.length
+    if (position < this.readAt || gap + length > 0) {
+      // Pages that follow each other are read together, in runs that grow.
+      const ahead = gap >= 0 && gap <= this.read.length ? Math.min(2 * this.read.length, maxReadAhead, this.size - position) : 0
+      const bytes = Buffer.allocUnsafe(Math.max(length, ahead))
+      if (readSync(this.fd, bytes, 0, bytes.length, position) < bytes.length) throw new Damage(`it cannot be read at byte ${position}`)
+      this.read = bytes
+      this.readAt = position
+    }
+    return this.read.subarray(position - this.readAt, position - this.readAt + length)
   }
 }
 
@@ -240,9 +278,47 @@ export const readingPages = <A>(path: string, read: (file: PagesFile) => A): A =
   }
 }
 
-const isSorted = (keys: ReadonlyArray<Buffer>, { low, high }: Bounds, compare: Tree['compare']): boolean =>
-  keys.every((key, i) => key.length > 0 && (i === 0 ? low === undefined || compare(low, key) <= 0 : compare(keys[i - 1]!, key) < 0)) &&
-  (high === undefined || keys.length === 0 || compare(keys.at(-1)!, high) < 0)
+/** The two headers of a file with so many pages. None of them is free, and the last one lists the tables. */
+export const headersFor = (pageBytes: number, pages: number, tables: number): Buffer => {
+  const headerOf = (number: number): Buffer => {
+    const header = Buffer.alloc(pageBytes)
+    setNumberAt(header, 0, number)
+    header.writeUInt16LE(headerKind, 18)
+    header.writeUInt32LE(magic, headerBytes)
+    header.writeUInt32LE(version, headerBytes + 4)
+    setNumberAt(header, mapSizeAt, pages * pageBytes)
+    header.writeUInt32LE(pageBytes, freeAt)
+    header.writeUInt16LE(integerKeys | isOneFile, freeAt + 4)
+    header.writeBigInt64LE(-1n, freeAt + rootAt)
+    // Its depth, its leaves, and its rows.
+    header.writeUInt16LE(1, tablesAt + 6)
+    setNumberAt(header, tablesAt + 16, 1)
+    setNumberAt(header, tablesAt + 32, tables)
+    setNumberAt(header, tablesAt + rootAt, pages - 1)
+    setNumberAt(header, lastPageAt, pages - 1)
+    setNumberAt(header, transactionAt, firstTransaction + 1 + number)
+    return header
+  }
+  return Buffer.concat([headerOf(0), headerOf(1)])
+}
+
+const byBytes = (a: Buffer, b: Buffer): number => a.compare(b)
+
+const isSorted = (page: Page, { low, high }: Bounds, compare: Tree['compare']): boolean => {
+  // The first key of a branch does not count.
+  const first = page.isLeaf ? 0 : 1
+  if (first === page.count) return true
+  for (let i = first + 1; i < page.count; i++)
+    if (compare === byBytes ? !page.rises(i) : compare(page.key(i - 1), page.key(i)) >= 0) return false
+  const [lowest, highest] = [page.key(first), page.key(page.count - 1)]
+  return lowest.length > 0 && (low === undefined || compare(low, lowest) <= 0) && (high === undefined || compare(highest, high) < 0)
+}
+
+const hasKnownFlags = (leaf: Page, tree: Tree): boolean => {
+  const plain = tree.nodeFlags === nodeFlags.isTable ? nodeFlags.isTable : 0
+  for (let i = 0; i < leaf.count; i++) if (leaf.flags(i) !== plain && leaf.flags(i) !== tree.nodeFlags) return false
+  return true
+}
 
 const noHeader = (): Damage => new Damage('its header is no header of a database')
 const noFreePages = (): Damage => new Damage('its list of free pages is wrong')

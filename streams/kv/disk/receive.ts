@@ -1,9 +1,14 @@
 import { type FileHandle, open, rm } from 'node:fs/promises'
+import { crc32 } from 'node:zlib'
 import { either } from 'fp-ts'
+import { lastValueFrom } from 'rxjs'
 import type { KvLimits } from '../../../src/kv/limits.js'
+import { snapshotPieces } from '../../../src/kv/snapshot.js'
 import { inFile } from '../../raft/storage/disk/largeBytes.js'
-import { unfit } from '../server/storeSnapshots.js'
+import type { KvStateOptions } from '../server/state.js'
+import { storeOf, unfit } from '../server/storeSnapshots.js'
 import { filterFor } from './bloomFilter.js'
+import { Damage } from './damage.js'
 import { fill } from './fill.js'
 import type { UntilSpace } from './fullDisk.js'
 import type { Readers } from './readers.js'
@@ -22,9 +27,8 @@ export interface Building {
   readonly onProgress: (part: number) => void
 }
 
-/** Keeps the snapshot in these pieces as a file, for `build`. */
-export const receive = async (pieces: AsyncIterable<Uint8Array>, directory: string, untilSpace: UntilSpace): Promise<void> => {
-  const path = receivedFile(directory)
+/** Keeps the snapshot in these pieces as a file. */
+export const receive = async (pieces: AsyncIterable<Uint8Array>, path: string, untilSpace: UntilSpace): Promise<void> => {
   const handle = await untilSpace(() => open(path, 'w', 0o600))
   try {
     let end = 0
@@ -36,6 +40,38 @@ export const receive = async (pieces: AsyncIterable<Uint8Array>, directory: stri
   } finally {
     await handle.close()
   }
+}
+
+/** The first of some pieces, and all of them. */
+export const withBeginning = async (
+  all: AsyncIterable<Uint8Array>,
+): Promise<{ beginning: Uint8Array; pieces: AsyncIterable<Uint8Array> }> => {
+  const rest = all[Symbol.asyncIterator]()
+  const first = await rest.next()
+  async function* pieces(): AsyncGenerator<Uint8Array, void> {
+    for (let next = first; next.done !== true; next = await rest.next()) yield next.value
+  }
+  return { beginning: first.done === true ? new Uint8Array(0) : first.value, pieces: pieces() }
+}
+
+/** The CRC-32 of any bytes that end with their own. */
+const residue = 0x2144df1c
+
+/** Throws `Damage` unless a portable snapshot is as it was written. */
+export const checkPortable = async (pieces: AsyncIterable<Uint8Array>): Promise<void> => {
+  let sum = 0
+  for await (const piece of pieces) sum = crc32(piece, sum)
+  if (sum !== residue) throw new Damage('its checksum does not match')
+}
+
+/** The portable form of the image with which a server comes from the memory to the disk. That store fits into it. */
+export async function* portableOf(
+  image: AsyncIterable<Uint8Array>,
+  { limits, scheduler }: KvStateOptions,
+): AsyncGenerator<Uint8Array, void> {
+  const pieces: Uint8Array[] = []
+  for await (const piece of image) pieces.push(piece)
+  yield* snapshotPieces(await lastValueFrom(storeOf({ data: Buffer.concat(pieces.splice(0)) }, limits, scheduler)))
 }
 
 /** Makes a database of the snapshot that was received. It counts when all of it is on the disk, and was checked. */
@@ -60,6 +96,6 @@ export const build = async ({ directory, number, readers, limits, untilSpace, on
   }
 }
 
-const writeAll = async (handle: FileHandle, bytes: Uint8Array, position: number): Promise<void> => {
+export const writeAll = async (handle: FileHandle, bytes: Uint8Array, position: number): Promise<void> => {
   for (let at = 0; at < bytes.length;) at += (await handle.write(bytes, at, bytes.length - at, position + at)).bytesWritten
 }

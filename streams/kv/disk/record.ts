@@ -1,8 +1,8 @@
 import { Reader, Writer } from '../../../src/kv/bytes.js'
 import type { Key } from '../../../src/service/key.js'
-import { keyValueCodec } from '../../../src/kv/keyCodec.js'
+import { keyValueCodec, readLease } from '../../../src/kv/keyCodec.js'
 import type { KeyValue, Write } from '../../../src/kv/keyValue.js'
-import { rowOf } from './rowKeys.js'
+import { lendRow, rowOf } from './rowKeys.js'
 import { readRow, takeRow } from './row.js'
 
 /** Sums over all changes before one of them. */
@@ -52,6 +52,16 @@ const recordIn = (reader: Reader): ChangeRecord => {
 export const versionOf = (position: Buffer, row: Uint8Array): Buffer => {
   const { key, kv } = recordIn(new Lending(row))
   return rowOf(key, position, kv !== null)
+}
+
+/** The same without a text for the key. It is valid until the next call. Null for a long key, or for no record. */
+export const lendVersionOf = (position: Uint8Array, record: Uint8Array): Uint8Array | null => {
+  const reader = new Reader(record)
+  sumsIn(reader)
+  const isThere = reader.flag()
+  if (isThere) readLease(reader)
+  const length = reader.passBytes()
+  return reader.sound ? lendRow(record, reader.offset - length, reader.offset, position, isThere) : null
 }
 
 class Lending extends Reader {

@@ -2,7 +2,7 @@ import { crc32 } from 'node:zlib'
 import { Reader, type Writer } from '../../../src/kv/bytes.js'
 import { Damage } from './damage.js'
 
-const checksumBytes = 4
+export const checksumBytes = 4
 
 /** The written bytes, as the value of a row. It ends with a checksum, because the engine has none. */
 export const takeRow = (writer: Writer): Buffer => {

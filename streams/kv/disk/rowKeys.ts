@@ -82,6 +82,25 @@ export const rowOf = (key: Key, position: Buffer, isThere: boolean): Buffer => {
   return row
 }
 
+const lent = new Uint8Array(2 * longBytes + 2 + tailBytes)
+/** The beginnings of `lent`, by their lengths. */
+const lentRows: Uint8Array[] = []
+
+/** The same for the key from `start` to `end` of some bytes. It is valid until the next call. Null for a long key. */
+export const lendRow = (bytes: Uint8Array, start: number, end: number, position: Uint8Array, isThere: boolean): Uint8Array | null => {
+  if (end - start > longBytes || position.length !== positionBytes) return null
+  let length = 0
+  for (let at = start; at < end; at++) {
+    lent[length++] = bytes[at]!
+    if (bytes[at] === 0) lent[length++] = 0xff
+  }
+  lent[length++] = 0
+  lent[length++] = 0
+  for (let i = 0; i < positionBytes; i++) lent[length++] = position[i]! ^ 0xff
+  lent[length++] = isThere ? flags.isThere : 0
+  return (lentRows[length] ??= lent.subarray(0, length))
+}
+
 /** Where the versions of a name begin that are not newer than `position`. */
 export const rowsFrom = (name: Uint8Array, position: Buffer): Buffer => {
   const row = Buffer.allocUnsafe(name.length + tailBytes)

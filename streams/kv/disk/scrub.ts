@@ -1,7 +1,7 @@
 import { existsSync, rmSync, writeFileSync } from 'node:fs'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { filter, interval, map, type Observable, of, retry, type SchedulerLike, takeWhile, throwError } from 'rxjs'
-import { checkAllButHistory, checkedVersion, checking, type historyTables, type OnChecked, perChunk } from './checkFile.js'
+import { checkAllButHistory, checking, checkRow, type historyTables, type OnChecked, perChunk } from './checkFile.js'
 import type { Database } from './database.js'
 import { type PagesFile, readingPages } from './pages.js'
 
@@ -64,9 +64,12 @@ interface Position {
  */
 const checkChunk = (file: PagesFile, { table, after }: Position): Position | null => {
   let [rows, bytes] = [0, 0]
-  for (const row of file.rowsOf(table, after)) {
-    checkedVersion(table, row)
-    if (++rows === perChunk.rows || (bytes += row.value.length) >= perChunk.bytes) return { table, after: row.key }
+  for (const leaf of file.leavesOf(table, after)) {
+    for (let i = 0; i < leaf.count; i++) {
+      if (rows === 0 && after !== undefined && leaf.key(i).compare(after) <= 0) continue
+      checkRow(file, table, leaf, i)
+      if (++rows === perChunk.rows || (bytes += leaf.valueBytes(i)) >= perChunk.bytes) return { table, after: leaf.key(i) }
+    }
   }
   return table === 'versions' ? { table: 'changes' } : null
 }

@@ -18,6 +18,7 @@ import { readState, type StateRow } from './stateRow.js'
  *   0000000001.state-lock        belongs to the engine
  *   0000000001.state-unchecked   the next start checks all of the database first (scrub.ts)
  *   received                     the snapshot of a leader, while it is being read
+ *   image                        the database of a leader, until it is checked and the log begins after it
  *   unfinished                   the next database, until it is complete and on the disk
  *   probe                        tests whether the disk has space, for a moment
  *
@@ -33,6 +34,7 @@ export interface StateFile {
 }
 
 export const receivedFile = (directory: string): string => join(directory, 'received')
+export const imageFile = (directory: string): string => join(directory, 'image')
 export const unfinishedFile = (directory: string): string => join(directory, 'unfinished')
 export const fileOf = (directory: string, number: number): string => join(directory, `${String(number).padStart(10, '0')}.state`)
 
@@ -66,7 +68,7 @@ export const openState = async (
   onChecked: OnChecked,
 ): Promise<StateFile & { readonly isChecked: boolean }> => {
   await untilSpace(() => mkdir(directory, { recursive: true, mode: 0o700 }))
-  for (const unfinished of [receivedFile(directory), probeFile(directory)]) await rm(unfinished, { force: true })
+  for (const unfinished of [receivedFile(directory), imageFile(directory), probeFile(directory)]) await rm(unfinished, { force: true })
   await removeDatabase(unfinishedFile(directory))
   await syncDirectory(dirname(directory))
   // A process may have been killed between a rename and its sync. A power loss must not undo what counts from now on.
@@ -116,15 +118,21 @@ export const buildState = async (
   untilSpace: UntilSpace,
   fill: (database: Database) => Promise<void>,
 ): Promise<StateFile> => {
-  const [unfinished, file] = [unfinishedFile(directory), fileOf(directory, number)]
+  const unfinished = unfinishedFile(directory)
   try {
     const database = await openDatabase(unfinished, untilSpace, { noSync: true })
     await fill(database).finally(() => database.close())
-    await syncFile(unfinished)
-    await rename(unfinished, file)
+    return await promote(unfinished, directory, number, untilSpace)
   } finally {
     await removeDatabase(unfinished)
   }
+}
+
+/** Gives a whole database its number, when it is on the disk. From then on it counts. */
+export const promote = async (path: string, directory: string, number: number, untilSpace: UntilSpace): Promise<StateFile> => {
+  const file = fileOf(directory, number)
+  await syncFile(path)
+  await rename(path, file)
   await syncDirectory(directory)
   return { number, ...(await openFile(file, untilSpace))! }
 }

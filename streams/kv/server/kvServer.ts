@@ -42,6 +42,7 @@ import { type KvFailure, type KvReply, noHistoryYet, sizeOfReply, overBudget } f
 import { endingCopies, type OtherGroups, withLeasesOfRoot, withLeasesOfShard } from './shardLeases.js'
 import { defragmenting } from './defragmenting.js'
 import { replicatedService } from '../../service/replicatedService.js'
+import { type ServerState, serverState } from './serverState.js'
 import { snapshotOf } from './storeSnapshots.js'
 import type { KvStateParts } from './state.js'
 import type { Changes, WatchOptions } from './watch.js'
@@ -149,9 +150,9 @@ export const kvServerOver = (
   { prefix$, usersTaken, others }: Sharding = {},
 ): KvServer => {
   const tuned = tunedKvServer(options)
-  const { state, limits, scheduler, snapshots, maxBatchReplyBytes } = tuned
-  const parts: KvStateParts = state({ limits, scheduler })
-  const { stateMachine, store$, isRestoring, closed = () => of(null), snapshot = () => snapshotOf(store(), scheduler), take, check } = parts
+  const { scheduler, maxBatchReplyBytes } = tuned
+  const { parts, snapshots, layout, keepReplayShort }: ServerState = serverState(tuned, () => raft)
+  const { stateMachine, store$, isRestoring, closed = () => of(null), snapshot = () => snapshotOf(store(), scheduler) } = parts
   const {
     raft,
     checks,
@@ -163,14 +164,14 @@ export const kvServerOver = (
       answer: (question) => answerPeers(question),
       stateMachineVersion: commandVersion,
       stateMachine,
-      snapshots: { ...snapshots, ...(take && { take }), ...(check && { check }) },
+      snapshots,
     },
     { makeRaft, snapshot, checksOf: (service) => keyChecks({ ...tuned, ...service, store$, isRestoring }) },
   )
   const store = (): KvStore => store$.value
   const { requests, watches, clock, readIndex } = serving(tuned, raft, parts, checks, usersTaken, others)
   const hasMap = (prefix$ ?? usersTaken) !== undefined
-  const answerPeers = peerAnswers({ raft, store, requests, hasMap, watches: watches.open, hashAlarm: checks.alarm })
+  const answerPeers = peerAnswers({ raft, store, requests, hasMap, watches: watches.open, hashAlarm: checks.alarm, layout })
   const close = (): Observable<StopReason> => raft.close().pipe(delayWhen(() => closed()))
   let keeping: Subscription | undefined
 
@@ -187,6 +188,7 @@ export const kvServerOver = (
         beginning({ ...work, readIndex, version$: raft.stateMachineVersion$, ...(prefix$ && { prefix$ }) }),
         housekeeping(work),
         diskAlarms({ ...tuned, raft, store, shrink }),
+        keepReplayShort(shrink),
         checks.run$,
         clock.run$,
         endingCopies({ ...work, store$, submit: requests.submit, others }),

@@ -8,6 +8,7 @@ import { withDefaults } from '../../base/options/given.js'
 import { defaultClock, type RaftOptions } from '../../raft/server/options.js'
 import type { SnapshotOptions } from '../../raft/sinks/snapshotPolicy.js'
 import type { CompactionPolicy } from './housekeeping.js'
+import { imagesFromBytes } from './images.js'
 import { kvLimits } from './limits.js'
 import type { KvState } from './state.js'
 import { stateInMemory } from './stateMachine.js'
@@ -62,7 +63,7 @@ export interface KvServerOptions extends Omit<
   readonly maxBatchReplyBytes?: number
   /**
    * The growth of the log after which a snapshot of the store replaces it (§7). Default: up to 100,000 entries or 64
-   * MiB of commands.
+   * MiB of commands, and in memory also the commands that take some seconds to apply.
    */
   readonly snapshots?: Pick<SnapshotOptions, 'everyEntries' | 'everyBytes'>
   /**
@@ -83,6 +84,12 @@ export interface KvServerOptions extends Omit<
    * they do not. Default 60,000.
    */
   readonly hashCheckMs?: number | null
+  /**
+   * The size from which a store has images. The simulator lowers it.
+   *
+   * @internal
+   */
+  readonly imagesFromBytes?: number
 }
 
 /** @internal */
@@ -111,6 +118,7 @@ const compactionPolicy: Check = (name, policy) => {
 
 const checks = {
   state: fn,
+  imagesFromBytes: whole(0),
   limits: kvLimits,
   sessionTtlMs: whole(),
   maxReads: whole(),
@@ -131,6 +139,7 @@ export const tunedKvServer = (options: KvServerOptions) => {
     {
       ...kvServerDefaults,
       state: stateInMemory,
+      imagesFromBytes,
       otherBytes: (): number => 0,
       limits: {},
       snapshots: {},

@@ -23,13 +23,15 @@ export interface PeerAnswersOptions {
   /** The watches that are open here. */
   readonly watches: () => number
   readonly hashAlarm?: () => HashAlarm | null
+  /** The layout of the images that this server takes. */
+  readonly layout?: () => string | null
 }
 
 /** The most changes of members whose stages are kept for the servers that asked. Only one at a time can go on. */
 const maxChanges = 16
 
 /** Answers what other servers ask for their clients. A server asks itself in the same way. */
-export const peerAnswers = ({ raft, store, requests, hasMap, watches, hashAlarm }: PeerAnswersOptions) => {
+export const peerAnswers = ({ raft, store, requests, hasMap, watches, hashAlarm, layout }: PeerAnswersOptions) => {
   const changes = new Map<string, UnsentStages>()
   const refusalOf = (user: RequestUser | null): AuthRefusal | null => {
     const { auth } = store()
@@ -64,6 +66,8 @@ export const peerAnswers = ({ raft, store, requests, hasMap, watches, hashAlarm 
           map(encodeJson),
         )
       }
+      case 'ShowLayout':
+        return of(encodeJson(layout?.() ?? null))
       case 'ShowFigures':
         return raft.metrics$.pipe(
           take(1),

@@ -6,6 +6,7 @@ import type { LogIndex } from '../../../src/raft/ids.js'
 import type { SnapshotOptions } from '../../raft/sinks/snapshotPolicy.js'
 import type { DurableStateMachine } from '../../raft/stateMachine/durableStateMachine.js'
 import type { Snapshot, StateMachine } from '../../raft/stateMachine/stateMachine.js'
+import type { Images } from './images.js'
 
 /**
  * The location of the store: in memory, or on the disk with `diskState` of `rxraft/node`.
@@ -20,6 +21,12 @@ export type KvState = (options: KvStateOptions) => KvStateParts
 export interface KvStateOptions {
   readonly limits: Partial<KvLimits>
   readonly scheduler: SchedulerLike
+  /**
+   * True if the snapshot of this store may be an image.
+   *
+   * @internal
+   */
+  readonly writesImage?: (store: KvStore) => boolean
 }
 
 /** The store as a state machine, for one server. `KvStateMachine` says what the parts mean. */
@@ -42,4 +49,10 @@ export interface KvStateParts extends Pick<SnapshotOptions, 'take' | 'check'> {
   readonly defragment?: (hasSlowReader: boolean) => ObservableInput<string | null>
   /** Emits once when the files of the store are closed, after the server has stopped. Left out: it has none. */
   readonly closed?: () => ObservableInput<unknown>
+  /**
+   * Left out: it takes only portable snapshots.
+   *
+   * @internal
+   */
+  readonly images?: Images
 }

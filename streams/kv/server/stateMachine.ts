@@ -1,17 +1,21 @@
-import type { BehaviorSubject, Observable, SchedulerLike } from 'rxjs'
+import { type BehaviorSubject, type Observable, scheduled, type SchedulerLike, tap } from 'rxjs'
 import { applying } from '../../../src/kv/apply.js'
 import type { KvLimits } from '../../../src/kv/limits.js'
+import { blocksLayout, imagePieces } from '../../../src/kv/packed/imageWriting.js'
 import { needsPacking, packing } from '../../../src/kv/packed/packing.js'
 import type { KvResult } from '../../../src/kv/result.js'
 import { emptyStore, type KvStore } from '../../../src/kv/store.js'
 import type { Snapshot, StateMachine } from '../../raft/stateMachine/stateMachine.js'
 import { check, scheduler as isScheduler, whole } from '../../base/options/checks.js'
 import { withDefaults } from '../../base/options/given.js'
+import { wallNowOf } from '../../base/time/clock.js'
 import { defaultClock } from '../../raft/server/options.js'
 import { kvLimits } from './limits.js'
-import { timeSlicedMachine } from '../../raft/stateMachine/timeSlicedMachine.js'
+import { timeSlicedMachine, type TimeSlicedMachineOptions } from '../../raft/stateMachine/timeSlicedMachine.js'
+import { streamedSnapshot } from '../../raft/stateMachine/snapshotInPieces.js'
+import { ReplayTime } from './shortReplay.js'
 import type { KvState } from './state.js'
-import { snapshotOf, storeOf, streamedSnapshotOf } from './storeSnapshots.js'
+import { inPieces, snapshotOf, storeOf, streamedSnapshotOf } from './storeSnapshots.js'
 
 /** The options of `kvStateMachine`. */
 export interface KvStateMachineOptions {
@@ -67,27 +71,58 @@ export interface KvStateMachine {
  * const { stateMachine } = kvStateMachine({ scheduler })
  * createRaft({ id: 'n1', network, storage, stateMachine })
  */
-export const kvStateMachine = (options: KvStateMachineOptions = {}): KvStateMachine => machineWith(snapshotOf, options)
+export const kvStateMachine = (options: KvStateMachineOptions = {}): KvStateMachine => timeSlicedMachine(partsOf(options))
 
-/** The default `state` of a server. No program sees its snapshots, so large ones are streamed. */
-export const stateInMemory: KvState = (options) => {
-  const machine = machineWith(streamedSnapshotOf, options)
-  return { ...machine, snapshot: () => streamedSnapshotOf(machine.store$.value, options.scheduler) }
+/**
+ * The default `state` of a server. Its large snapshots are images, and are streamed. It measures how long a restart
+ * would replay.
+ */
+export const stateInMemory: KvState = ({ writesImage = () => false, ...options }) => {
+  const parts = partsOf(options)
+  const replay = new ReplayTime(wallNowOf(options.scheduler))
+  /** The store of a leader's snapshot, from its check until it is restored. So it is read once. */
+  let checked: { readonly name: string; readonly store: KvStore } | null = null
+  const write = (store: KvStore): Observable<Snapshot> => {
+    replay.reset()
+    if (!writesImage(store)) return streamedSnapshotOf(store, options.scheduler)
+    return streamedSnapshot({ ...inPieces(store), pieces: () => replay.writing(imagePieces(store)) }, options.scheduler)
+  }
+  const machine = timeSlicedMachine<KvStore, KvResult>({
+    ...parts,
+    write,
+    applying: (store, msgs) => {
+      checked = null
+      return replay.applying(parts.applying(store, msgs))
+    },
+    read: (snapshot) => {
+      replay.reset()
+      return checked?.name === nameOf(snapshot) ? scheduled([checked.store], options.scheduler) : parts.read(snapshot)
+    },
+  })
+  return {
+    ...machine,
+    snapshot: () => write(machine.store$.value),
+    check: (snapshot) => parts.read(snapshot).pipe(tap((store) => (checked = { name: nameOf(snapshot), store }))),
+    images: { layout: () => blocksLayout, replay },
+  }
 }
 
-const machineWith = (write: typeof snapshotOf, options: KvStateMachineOptions): KvStateMachine => {
+/** Each form ends with its checksum. */
+const nameOf = ({ index, data }: Snapshot): string => [index, data.length, ...data.subarray(-4)].join()
+
+const partsOf = (options: KvStateMachineOptions): TimeSlicedMachineOptions<KvStore, KvResult> => {
   const tuned = withDefaults({ limits: {}, scheduler: defaultClock, maxAppliesPerSlice: 512 }, options)
   check<KvStateMachineOptions>(tuned, { limits: kvLimits, scheduler: isScheduler, maxAppliesPerSlice: whole() })
   const { limits, scheduler, maxAppliesPerSlice } = tuned
-  return timeSlicedMachine({
+  return {
     initial: emptyStore(limits),
     *applying(store, msgs) {
       const { store: next, applied } = yield* applying(store, msgs)
       return { store: needsPacking(next) ? yield* packing(next) : next, results: applied.map(({ result }) => result) }
     },
-    write: (store) => write(store, scheduler),
+    write: (store) => snapshotOf(store, scheduler),
     read: (snapshot) => storeOf(snapshot, limits, scheduler),
     scheduler,
     maxAppliesPerSlice,
-  })
+  }
 }

@@ -1,15 +1,18 @@
 import { either } from 'fp-ts'
 import { map, type Observable, type SchedulerLike } from 'rxjs'
+import { layoutOf } from '../../../src/kv/image.js'
 import type { KvLimits } from '../../../src/kv/limits.js'
+import { blocksLayout } from '../../../src/kv/packed/imageWriting.js'
 import { type SnapshotError, snapshotErrorMessage, snapshotPieces, snapshotReading } from '../../../src/kv/snapshot.js'
 import type { KvStore } from '../../../src/kv/store.js'
 import { type Snapshot, stateMachineFailed } from '../../raft/stateMachine/stateMachine.js'
 import { inTimeSlices } from '../../raft/stateMachine/inTimeSlices.js'
 import { type StateInPieces, streamedSnapshot, wholeSnapshot } from '../../raft/stateMachine/snapshotInPieces.js'
+import { bytesOf } from './images.js'
 
-const inPieces = (store: KvStore): StateInPieces => ({
+export const inPieces = (store: KvStore): StateInPieces => ({
   index: store.appliedIndex,
-  bytes: store.liveBytes + store.history.bytes,
+  bytes: bytesOf(store),
   pieces: () => snapshotPieces(store),
 })
 
@@ -23,8 +26,11 @@ export const streamedSnapshotOf = (store: KvStore, scheduler: SchedulerLike): Ob
  * The store in a snapshot, read some hundred records a turn. It may have later commands than the snapshot says: a
  * leader whose state is on disk sends it as it is. Fails with a `StateMachineError` that says what is wrong.
  */
-export const storeOf = ({ data }: Snapshot, limits: Partial<KvLimits>, scheduler: SchedulerLike): Observable<KvStore> =>
-  inTimeSlices(scheduler, () => snapshotReading(data, limits)).pipe(
+export const storeOf = ({ data }: Pick<Snapshot, 'data'>, limits: Partial<KvLimits>, scheduler: SchedulerLike): Observable<KvStore> =>
+  inTimeSlices(scheduler, () => {
+    if ((layoutOf(data) ?? blocksLayout) !== blocksLayout) throw ofDatabase()
+    return snapshotReading(data, limits)
+  }).pipe(
     map(
       either.getOrElse((error: SnapshotError): KvStore => {
         throw unfit(error)
@@ -34,3 +40,6 @@ export const storeOf = ({ data }: Snapshot, limits: Partial<KvLimits>, scheduler
 
 /** The error of a state machine that was given no valid snapshot. */
 export const unfit = (error: SnapshotError): unknown => stateMachineFailed(snapshotErrorMessage(error), error)
+
+const ofDatabase = (): unknown =>
+  stateMachineFailed('The snapshot is the image of a store on disk: start this server with `--state disk`, or with `diskState`.')

@@ -39,7 +39,12 @@ export interface NetworkSink {
 
 export interface StorageSink {
   /** `snapshots` may be left out if the server never takes any. */
-  readonly storage: GroupCommitOptions & { readonly snapshots?: SnapshotStorage; readonly checkSnapshot?: SnapshotCheck | undefined }
+  readonly storage: GroupCommitOptions & {
+    readonly snapshots?: SnapshotStorage
+    readonly checkSnapshot?: SnapshotCheck | undefined
+    /** @internal */
+    readonly snapshotSink?: typeof snapshotStore | undefined
+  }
 }
 
 export const fromSinks = ({ effect$, state$ }: Routing, sinks: ReadonlyArray<Sink> = []): Observable<RaftEvent> =>
@@ -69,7 +74,7 @@ export const fromStorage = ({ toDisk$, toSnapshots$, perform }: Routing, { stora
         return null
       }),
     ),
-    toSnapshots$.pipe(snapshotStore(storage.snapshots ?? noSnapshots, storage.checkSnapshot)),
+    toSnapshots$.pipe((storage.snapshotSink ?? snapshotStore)(storage.snapshots ?? noSnapshots, storage.checkSnapshot)),
   )
 
 const keepsNone: StorageError = { _tag: 'StorageFailed', message: 'This storage keeps no snapshots: give the server one that does.' }

@@ -4,7 +4,7 @@ import { type MessageSeq, messageSeq, type NodeId } from '../../../src/raft/ids.
 import type { Message } from '../../../src/raft/messages.js'
 import { incarnationOf, type Member, memberOf, stateMachineVersionOf } from '../../../src/raft/state/configuration.js'
 import { lastRunOf, type Run } from '../../../src/raft/state/runs.js'
-import type { Server } from '../../../src/raft/state/server.js'
+import { leaderOf, type Server } from '../../../src/raft/state/server.js'
 import type { Beside } from '../loop/sources.js'
 import type { NetworkEvent } from '../network/network.js'
 import { isBytes } from '../../base/options/kind.js'
@@ -123,8 +123,12 @@ export class Asks implements Beside {
   }
 }
 
-/** Only members may ask, each from its own data directory, as with proposals. */
+/**
+ * Only members may ask, each from its own data directory, as with proposals. A new server knows no member but its
+ * leader.
+ */
 const isMember = (server: Server | null, id: NodeId, incarnation: string | null): boolean => {
-  const named = server === null ? undefined : incarnationOf(server.log.configuration, id)
-  return named !== undefined && (named === null || named === incarnation)
+  if (server === null) return false
+  const named = incarnationOf(server.log.configuration, id)
+  return named === undefined ? leaderOf(server) === id : named === null || named === incarnation
 }

@@ -106,7 +106,7 @@ export function createRaft<C, R>(options: RaftOptions<C, R> & Pick<Settings, 'ho
       network,
       user: observed.user(initial, lifecycle.storage!, leases.constants, asks !== undefined),
       beside: bothBeside(removalOf(options, observed), asks),
-      storage: { ...opened, maxWaitingSends, checkSnapshot: snapshots?.check },
+      storage: { ...opened, maxWaitingSends, checkSnapshot: snapshots?.check, snapshotSink: snapshots?.sink },
       rejected: observed.onRejected,
     })
   }

@@ -9,6 +9,7 @@ import { isBytes, kindOf } from '../../base/options/kind.js'
 import { type Sink, sinkOf } from '../loop/sink.js'
 import { present } from '../../base/rx/present.js'
 import { type Configuration, members } from '../../../src/raft/state/configuration.js'
+import type { snapshotStore } from '../storage/snapshotStore.js'
 import { streamBehind } from '../storage/streamedSnapshot.js'
 
 /**
@@ -50,6 +51,12 @@ export interface SnapshotOptions {
    * could be full before. Default 64 MiB, or that bound if it is lower.
    */
   readonly everyBytes?: number
+  /**
+   * Replaces `snapshotStore`, for a service whose snapshots have several forms.
+   *
+   * @internal
+   */
+  readonly sink?: typeof snapshotStore
 }
 
 /** The answer to an offered snapshot. Only `Taking` stores it. */
@@ -122,9 +129,9 @@ const trailingPart = 1 / 4
 /**
  * By default each member has its own part of the bounds, from this one on. So they do not all work at the same time.
  */
-const earliestPart = 2 / 3
+export const earliestPart = 2 / 3
 
-const partOf = (id: NodeId, configuration: Configuration): number => {
+export const partOf = (id: NodeId, configuration: Configuration): number => {
   const all = members(configuration)
   return 1 - ((1 - earliestPart) * Math.max(0, all.indexOf(id))) / Math.max(1, all.length - 1)
 }

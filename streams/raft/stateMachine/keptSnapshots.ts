@@ -17,7 +17,7 @@ export const isKeptElsewhere = (stored: Pick<SnapshotStorage, 'read'>, ref: Snap
   )
 
 /** The bytes of a state that is sent to followers are stored under the number of its snapshot and this one. */
-const copies = 2 ** 40
+export const copies = 2 ** 40
 
 const readBytes = 1 << 20
 

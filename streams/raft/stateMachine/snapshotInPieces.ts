@@ -1,6 +1,6 @@
 import { defer, map, type Observable, of, type SchedulerLike } from 'rxjs'
 import { logIndex } from '../../../src/raft/ids.js'
-import { placeholderOf } from '../storage/streamedSnapshot.js'
+import { placeholderOf, type StreamedSnapshot } from '../storage/streamedSnapshot.js'
 import { inTimeSlices } from './inTimeSlices.js'
 import type { Snapshot } from './stateMachine.js'
 
@@ -25,12 +25,14 @@ export const pieceBytes = 2 << 20
 export const streamedSnapshot = (state: StateInPieces, scheduler: SchedulerLike): Observable<Snapshot> => {
   if (state.bytes < streamedFromBytes) return wholeSnapshot(state, scheduler)
   return defer(() => {
-    const pieces = state.pieces()
-    const next$ = inTimeSlices(scheduler, () => joining(pieces, pieceBytes)).pipe(map((data) => ({ data, last: data.length < pieceBytes })))
     const whole$ = wholeSnapshot(state, scheduler).pipe(map(({ data }) => data))
-    return of({ index: logIndex(state.index), data: placeholderOf({ next$, whole$ }) })
+    return of({ index: logIndex(state.index), data: placeholderOf({ next$: nextPiece(state.pieces(), scheduler), whole$ }) })
   })
 }
+
+/** Each subscription joins the next of these pieces for the storage. */
+export const nextPiece = (pieces: Iterator<Uint8Array>, scheduler: SchedulerLike): StreamedSnapshot['next$'] =>
+  inTimeSlices(scheduler, () => joining(pieces, pieceBytes)).pipe(map((data) => ({ data, last: data.length < pieceBytes })))
 
 /** The pieces that are joined before other work gets a turn. */
 const piecesPerTimeSlice = 16

@@ -1,10 +1,13 @@
 import { encodeResult } from '../../../src/kv/resultCodec.js'
 import type { KvResult } from '../../../src/kv/result.js'
+import { layoutOf } from '../../../src/kv/image.js'
+import { decodeSnapshot, encodeSnapshot } from '../../../src/kv/snapshot.js'
 import { commandVersion } from '../../../src/kv/versions.js'
 import { gateway } from '../../kv/gateway/gateway.js'
 import { peersOf } from '../../kv/gateway/peers.js'
 import { rebuilding } from '../../kv/gateway/rebuilding.js'
-import { kvServerOver } from '../../kv/server/kvServer.js'
+import { type KvServerOptions, kvServerOver } from '../../kv/server/kvServer.js'
+import { kvStateMachine } from '../../kv/server/stateMachine.js'
 import { bytes, type Codec } from '../../raft/wire/codec.js'
 import { sameBytes } from '../checkers/logMatching.js'
 import { erased } from '../linearizability/model.js'
@@ -56,10 +59,11 @@ const serve = (
   const snapshots = everyEntries === null ? {} : { snapshots: { everyEntries } }
   // The machine says which release runs there, and so which commands its server knows.
   const release = { stateMachineVersion: options.stateMachineVersion ?? 1 }
-  const server = kvServerOver((raftOptions) => applier.createRaft({ ...raftOptions, ...release }), {
+  const server = kvServerOver((raftOptions) => applier.createRaft({ ...raftOptions, ...release }, portable), {
     ...options,
     ...tuning,
     ...snapshots,
+    ...formsOf(options.id),
     ...longerPieces(options),
   })
   const { raft } = server
@@ -75,6 +79,15 @@ const serve = (
       network.open(server.id, endpoint)
     },
   }
+}
+
+/** Even the smallest store has images. One server takes only the portable form, so its leaders make copies. */
+const formsOf = (id: string): Partial<KvServerOptions> => ({ imagesFromBytes: 0, ...(id === 'n3' && { state: kvStateMachine }) })
+
+/** An image that cannot be read differs from the snapshots of the other servers. */
+const portable = (snapshot: Uint8Array): Uint8Array => {
+  const store = layoutOf(snapshot) === null ? null : decodeSnapshot(snapshot)
+  return store?._tag === 'Right' ? encodeSnapshot(store.right) : snapshot
 }
 
 const judgedBy = (truth: Truth): Judged => ({

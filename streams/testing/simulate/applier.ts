@@ -3,11 +3,13 @@ import type { NodeId } from '../../../src/raft/ids.js'
 import { checkedStep } from '../../../src/raft/invariants.js'
 import { createRaft, type Raft } from '../../raft/server/createRaft.js'
 import type { RaftOptions } from '../../raft/server/options.js'
-import type { Applied, StateMachine } from '../../raft/stateMachine/stateMachine.js'
+import { type Applied, hadBefore, type StateMachine } from '../../raft/stateMachine/stateMachine.js'
 import { type Range, whole } from './random.js'
 import type { Gate } from './gate.js'
 import type { Observer } from './observer.js'
 import type { SnapshotMachine } from './workload.js'
+
+type Comparable = (snapshot: Uint8Array) => Uint8Array
 
 /** The state machine of one server. The observer gets its answers and snapshots too, and a fault can make it slow. */
 export class Applier {
@@ -22,17 +24,18 @@ export class Applier {
     private readonly observer: Observer,
   ) {}
 
-  /** Makes the server to which this state machine belongs. */
-  createRaft<C, R>(options: RaftOptions<C, R>): Raft<C, R> {
+  /** Makes the server to which this state machine belongs. `comparable` gives equal bytes for equal states. */
+  createRaft<C, R>(options: RaftOptions<C, R>, comparable: Comparable = (data) => data): Raft<C, R> {
     const { stateMachine, snapshots } = options
     const answering = stateMachine && { stateMachine: this.answering(stateMachine as StateMachine<unknown>) as StateMachine<C, R> }
-    const take = snapshots?.take && { snapshots: { ...snapshots, take: this.taking(snapshots.take) } }
+    const take = snapshots?.take && { snapshots: { ...snapshots, take: this.taking(snapshots.take, comparable) } }
     return createRaft<C, R>({ step: checkedStep, ...options, ...answering, ...take })
   }
 
   /** Compare every snapshot: all snapshots of the same index must be equal. */
-  private taking(take: SnapshotMachine<unknown, unknown>['take']): SnapshotMachine<unknown, unknown>['take'] {
-    return (lastApplied) => from(take(lastApplied)).pipe(tap(({ index, data }) => this.observer.snapshotTaken(this.id, index, data)))
+  private taking(take: SnapshotMachine<unknown, unknown>['take'], comparable: Comparable): SnapshotMachine<unknown, unknown>['take'] {
+    return (lastApplied) =>
+      from(take(lastApplied)).pipe(tap(({ index, data }) => this.observer.snapshotTaken(this.id, index, comparable(data))))
   }
 
   private answering(machine: StateMachine<unknown>): StateMachine<unknown> {
@@ -40,7 +43,7 @@ export class Applier {
       new Observable<Applied>((subscriber) => {
         const waiting: Applied[] = []
         const emit = (answer: Applied): void => {
-          this.observer.answered(this.id, answer)
+          if (answer.result !== hadBefore) this.observer.answered(this.id, answer)
           subscriber.next(answer)
         }
         const emitNext = (): void => {

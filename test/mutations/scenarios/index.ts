@@ -39,6 +39,7 @@ import { unknownVoter } from './unknownVoter.js'
 import { pageConnections, pageDatabases, pageSteps } from './pages.js'
 import { walks } from './walks.js'
 import { killedLeaders } from './killedLeaders.js'
+import { damagedImage, fedFollower, storeImage } from './images.js'
 import { packedStore } from './packedStore.js'
 
 /** The scenarios, cheapest first. */
@@ -46,6 +47,9 @@ export const scenarios: ReadonlyArray<Scenario> = [
   store,
   sweeps,
   packedStore,
+  storeImage,
+  damagedImage,
+  fedFollower,
   shards,
   divisions,
   formerAnswers,

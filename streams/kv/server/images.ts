@@ -1,0 +1,41 @@
+import type { Observable, ObservableInput } from 'rxjs'
+import type { KvStore } from '../../../src/kv/store.js'
+import { logIndex } from '../../../src/raft/ids.js'
+import { versionOf } from '../../../src/raft/state/configuration.js'
+import type { Server } from '../../../src/raft/state/server.js'
+import { allows } from '../../../src/raft/state/version.js'
+
+/** What a state does with images (src/kv/image.ts). */
+export interface Images {
+  /** The layout of the images that it makes and takes. */
+  readonly layout: () => string
+  /** For a state in memory: the time that a restart would replay, as a part of its bound. */
+  readonly replay?: { readonly part: number }
+  /** For a state on disk, whose own snapshots have no bytes. */
+  readonly onDisk?: {
+    /** Emits the pieces of an image. They can be read until the subscription ends. */
+    readonly pieces$: Observable<Iterator<Uint8Array>>
+    /** Completes if a leader's snapshot of `index` is whole, in either form. Fails if not. */
+    readonly check: (pieces: AsyncIterable<Uint8Array>, index: number) => ObservableInput<unknown>
+    /** Removes what `check` has kept. */
+    readonly discard: () => void
+  }
+}
+
+/** A smaller store is built key by key in some milliseconds. */
+export const imagesFromBytes = 1 << 20
+
+export const bytesOf = ({ liveBytes, history }: KvStore): number => liveBytes + history.bytes
+
+/** True if the cluster had the version for images at the last command of a store. No member can go back from there. */
+export const allowsImage = ({ log }: Server, { appliedIndex }: KvStore): boolean => {
+  const index = logIndex(Math.max(log.base.index, Math.min(appliedIndex, log.lastIndex)))
+  return allows(versionOf(log.configurationAt(index)), 'images')
+}
+
+/**
+ * True if an image in memory cannot cause a disk alarm. It has the history twice, a quota counts two snapshots, and
+ * the log needs space too.
+ */
+export const hasSpaceForImage = (store: KvStore, quotaBytes: number | null): boolean =>
+  quotaBytes === null || (store.alarms.length === 0 && 4 * (bytesOf(store) + store.history.bytes) <= quotaBytes)

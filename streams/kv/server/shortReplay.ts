@@ -1,0 +1,81 @@
+import { defer, exhaustMap, filter, ignoreElements, type Observable, type SchedulerLike, subscribeOn } from 'rxjs'
+import type { KvStore } from '../../../src/kv/store.js'
+import { after, type LogIndex } from '../../../src/raft/ids.js'
+import { isSilent } from '../../../src/raft/rules/checkQuorum.js'
+import type { Server } from '../../../src/raft/state/server.js'
+import { earliestPart, partOf } from '../../raft/sinks/snapshotPolicy.js'
+
+/** A replay may always take so long. */
+const freeMs = 2_000
+/** And so many times as long as it took to make the last image. So images get a fixed part of a server's time. */
+const perSnapshot = 6
+
+/** Measures how long a restart would replay the log: as long as it took to apply that. */
+export class ReplayTime {
+  private applyingMs = 0
+  private snapshotMs = 0
+
+  constructor(private readonly now: () => number) {}
+
+  /** The time as a part of its bound. */
+  get part(): number {
+    return this.applyingMs / Math.max(freeMs, perSnapshot * this.snapshotMs)
+  }
+
+  applying<T, R>(work: Iterator<T, R>): Iterator<T, R> {
+    return this.timed(work, (ms) => (this.applyingMs += ms))
+  }
+
+  /** The log begins anew. */
+  reset(): void {
+    this.applyingMs = 0
+  }
+
+  writing(pieces: Iterator<Uint8Array>): Iterator<Uint8Array> {
+    this.snapshotMs = 0
+    return this.timed(pieces, (ms) => (this.snapshotMs += ms))
+  }
+
+  private timed<T, R>(work: Iterator<T, R>, add: (ms: number) => void): Iterator<T, R> {
+    return {
+      next: () => {
+        const begunAt = this.now()
+        const step = work.next()
+        add(Math.max(0, this.now() - begunAt))
+        return step
+      },
+    }
+  }
+}
+
+/** A server that lacks more bytes of the log is catching up. */
+const behindBytes = 4 << 20
+
+export interface ShortReplayOptions {
+  readonly store$: Observable<KvStore>
+  readonly server: () => Server
+  readonly replay: Pick<ReplayTime, 'part'>
+  readonly writesImage: (store: KvStore) => boolean
+  readonly takeSnapshot: () => Observable<unknown>
+  readonly scheduler: SchedulerLike
+}
+
+/** Takes a snapshot whenever a restart would take too long to replay the log. Emits nothing. */
+export const shortReplay = ({ store$, server, replay, writesImage, takeSnapshot, scheduler }: ShortReplayOptions): Observable<never> =>
+  store$.pipe(
+    filter((store) => replay.part >= earliestPart && writesImage(store) && isDue(server(), replay.part)),
+    exhaustMap(() => defer(takeSnapshot).pipe(subscribeOn(scheduler))),
+    ignoreElements(),
+  )
+
+/** It waits for a server that catches up. A follower would lose the entries that it needs next. */
+const isDue = ({ id, log, role, lastApplied, snapshots }: Server, part: number): boolean => {
+  const followers = role._tag === 'Leader' ? role.followers.filter((one) => !isSilent(one)) : []
+  const isNear = (index: LogIndex): boolean => index >= log.base.index && log.bytesFrom(after(index)) <= behindBytes
+  return (
+    part >= partOf(id, log.configuration) &&
+    snapshots.taking === null &&
+    isNear(lastApplied) &&
+    followers.every(({ matchIndex }) => isNear(matchIndex))
+  )
+}

@@ -1,0 +1,127 @@
+import { describe, expect, it } from '@jest/globals'
+import { layoutOf } from '../../src/kv/image.js'
+import { anonymous, between, decodeSnapshot, digest, emptyStore, eventsSince, key, type KvCommand, revision } from '../../src/kv/index.js'
+import type { PackedStore } from '../../src/kv/packed/packedStore.js'
+import { needsPacking, packing } from '../../src/kv/packed/packing.js'
+import { hashCheckIn } from '../../src/kv/snapshot.js'
+import type { KvStore } from '../../src/kv/store.js'
+import type { Server } from '../../src/raft/state/server.js'
+import { atOnce } from '../../src/service/timeSlices.js'
+import { allowsImage } from '../../streams/kv/server/images.js'
+import type { KvServerOptions } from '../../streams/kv/server/kvServer.js'
+import { ReplayTime } from '../../streams/kv/server/shortReplay.js'
+import { memoryStorage } from '../../streams/raft/storage/memory/memoryStorage.js'
+import { right } from '../kv/right.js'
+import { after, damagedImage, feedings, feedWithCrash, imageOf, storeImage, victims } from '../mutations/scenarios/images.js'
+import { ids, virtualCluster } from './cluster.js'
+
+const put = (i: number, bytes = 3): KvCommand => ({ _tag: 'Put', key: key(`k${i}`), value: new Uint8Array(bytes).fill(i), prevKv: false })
+const small = (): KvStore => atOnce(packing([put(1), put(2), put(1), put(3), put(1)].reduce(after, emptyStore())))
+
+describe('the image of a store in memory', () => {
+  it.each([storeImage, damagedImage])('passes the scenario "$name"', async ({ run }) => {
+    for (let seed = 0; seed < 30; seed++) expect(await run(seed)).toEqual([])
+  })
+
+  it('has a store of many blocks, also after most of them were cleaned', () => {
+    let store = emptyStore({ maxHistoryRevisions: 1_500 })
+    const goOnFromImage = (): void => {
+      const loaded = right(decodeSnapshot(imageOf(store), store.limits))
+      expect([digest(loaded), loaded.liveBytes, loaded.history.bytes]).toEqual([digest(store), store.liveBytes, store.history.bytes])
+      store = loaded
+    }
+    for (let i = 0; i < 6_000; i++) {
+      store = after(store, put(i % 7 === 0 ? i : i % 900, i % 100 === 0 ? 2_000 : 40))
+      if (needsPacking(store)) store = atOnce(packing(store))
+      if (i % 2_500 === 0) goOnFromImage()
+    }
+    store = after(store, { _tag: 'Delete', range: between(key('k1'), key('k8')), prevKv: false })
+    goOnFromImage()
+    store = after(after(store, put(1)), { _tag: 'Compact', revision: revision(store.revision + 1) })
+    goOnFromImage()
+    expect((store.history.base as PackedStore).records.below).toBeLessThan(-1)
+  })
+
+  it('has a long value once, and begins with the hash check', () => {
+    const store = [put(1, 9_000), put(1), { _tag: 'CheckHashes', voters: [], members: [] } as const].reduce(after, emptyStore())
+    expect(imageOf(store).length).toBeLessThan(10_000)
+    expect(hashCheckIn(imageOf(store).subarray(0, 100))).toMatchObject({ index: 3 })
+  })
+
+  it('is refused with any bit changed, and at any shorter length', () => {
+    const image = new Uint8Array(imageOf(small()))
+    const changed = [...image].flatMap((byte, at) => [
+      image.subarray(0, at),
+      ...Array.from({ length: 8 }, (_, bit) => image.with(at, byte ^ (1 << bit))),
+    ])
+    expect(changed.filter((bytes) => decodeSnapshot(bytes)._tag === 'Right')).toEqual([])
+  })
+
+  it.each<[string, (base: PackedStore) => unknown]>([
+    ['its keys are out of order', ({ records }) => records.index.reverse()],
+    ['its index names a record that is not there', ({ records }) => (records.index[0] = 99)],
+    ['its index does not have all keys', ({ segments }) => segments[0]!.sizes.fill(9)],
+    ['a change follows a later one', ({ segments }) => (segments[0]!.previous[2] = 2)],
+    ['a change follows that of another key', ({ segments }) => (segments[0]!.previous[2] = 1)],
+    ['the columns of its history differ', ({ segments }) => (segments[0]!.starts[2] = 99)],
+    ['a change is missing', ({ records }) => (records.blocks as Map<number, unknown>).clear()],
+  ])('is refused although its sender has summed it, if %s', (reason, spoil) => {
+    const store = small()
+    expect([...right(eventsSince(right(decodeSnapshot(imageOf(store))), revision(1)))]).toHaveLength(5)
+    spoil(store.history.base as PackedStore)
+    expect(decodeSnapshot(imageOf(store))).toMatchObject({ left: { reason: expect.stringContaining(reason) } })
+  })
+
+  it('waits until the last command of the store has cluster version 3', () => {
+    const configurationAt = (index: number) => ({ _tag: 'Simple', version: index < 5 ? 2 : 3 })
+    const server = { log: { base: { index: 0 }, lastIndex: 9, configurationAt } } as unknown as Server
+    expect([4, 5].map((appliedIndex) => allowsImage(server, { ...emptyStore(), appliedIndex }))).toEqual([false, true])
+  })
+})
+
+it.each(feedings.flatMap((feeding) => victims.map((victim) => ({ feeding, victim }))))(
+  'a follower is fed with $feeding, with a crash of $victim at every step',
+  ({ feeding, victim }) => {
+    let step = 0
+    for (let found; (found = feedWithCrash(feeding, victim, step)) !== null; step++) expect(found).toEqual([])
+    expect(step).toBeGreaterThan(10)
+  },
+)
+
+describe('the time of a replay', () => {
+  /** The forms of the snapshots after some commands, of which each takes 100 ms. */
+  const formsAfter = (commands: number, options: Partial<KvServerOptions> = {}) => {
+    const disks = new Map(ids.map((id: string) => [id, memoryStorage(ids)]))
+    const cluster = virtualCluster(1, { imagesFromBytes: 0, ...options }, undefined, (id) => ({ storage: disks.get(id)! }))
+    let [now, stepMs] = [0, 0]
+    Object.assign(cluster.scheduler, { wallNow: () => (now += stepMs) })
+    ids.forEach(cluster.crash)
+    ids.forEach(cluster.start)
+    cluster.run(2_000)
+    stepMs = 100
+    for (let i = 0; i < commands; i++) {
+      cluster.leader().submit({ caller: anonymous, command: put(i) })
+      cluster.run(100)
+    }
+    return new Set([...disks.values()].map((disk) => disk.storedSnapshot() && (layoutOf(disk.storedSnapshot()!) ?? 'portable')))
+  }
+
+  it('is two seconds at most', () => {
+    expect([formsAfter(12), formsAfter(22)]).toEqual([new Set([null]), new Set(['blocks 1'])])
+  })
+
+  it('does not count if the options say when to take a snapshot, or the store has no images', () => {
+    expect(formsAfter(22, { snapshots: { everyEntries: 1_000 } })).toEqual(new Set([null]))
+    expect(formsAfter(22, { imagesFromBytes: 1 << 20 })).toEqual(new Set([null]))
+    expect(formsAfter(22, { quotaBytes: 20_000 })).toEqual(new Set([null]))
+  })
+
+  it('may be six times that of the last image', () => {
+    let now = 0
+    const replay = new ReplayTime(() => (now += 1_000))
+    replay.applying([].values()).next()
+    expect(replay.part).toBe(1 / 2)
+    replay.writing([].values()).next()
+    expect(replay.part).toBe(1 / 6)
+  })
+})
