@@ -6,7 +6,7 @@ import { z, ZodError } from 'zod'
 
 const maxBodyBytes = 256 * 1024
 export const timeLimitMs = 5_000
-const maxMigrationMs = 120_000
+const maxMigrationMs = 240_000
 
 export interface Call {
   /** What the group in the route's path has matched. */

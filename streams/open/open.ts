@@ -43,7 +43,7 @@ export const openStoreOn = <Slices extends Readonly<Record<string, AnySlice>>>(
     return {
       server,
       raft: server.raft,
-      readIndex: partsOfStore(server).readIndex,
+      readIndex: partsOfStore(server).settledReadIndex,
       contents: (how) => storeContents(server, how),
       answers: (replica) => storeAnswers(replica, server),
       condition: () => ({ version: server.getVersion(), activation: server.activation() }),

@@ -192,5 +192,6 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
     ...versions.activating,
     ...disposing(close),
   }
-  return withParts(store, { ...rules, replica$: served$, execute, readIndex, maxCommandBytes, scheduler, stopped$, isStopped$, dueReports })
+  const reads = { readIndex, settledReadIndex: versions.readIndex }
+  return withParts(store, { ...rules, ...reads, replica$: served$, execute, maxCommandBytes, scheduler, stopped$, isStopped$, dueReports })
 }

@@ -11,6 +11,8 @@ export interface StoreParts extends Converting {
   readonly replica$: BehaviorSubject<ReplicaState>
   readonly execute: Execute
   readonly readIndex: ReadIndex
+  /** That of `read`, which at first waits for an activation that is in progress. */
+  readonly settledReadIndex: ReadIndex
   readonly maxCommandBytes: number
   readonly scheduler: SchedulerLike
   readonly stopped$: Observable<unknown>
