@@ -76,6 +76,7 @@ describe('without a mistake', () => {
   const fewerSeeds: Readonly<Record<string, number>> = {
     shardRouter: 1,
     dividing: 1,
+    dueRows: 4,
     application: 2,
     shardMoves: 2,
     service: 4,

@@ -7,6 +7,7 @@ import { differingReplica } from './differingReplica.js'
 import { disk } from './disk.js'
 import { dividing } from './dividing.js'
 import { divisions } from './divisions.js'
+import { dueRows } from './dueRows.js'
 import { ended } from './ended.js'
 import { formerAnswers } from './formerAnswers.js'
 import { formerLife } from './formerLife.js'
@@ -81,6 +82,7 @@ export const scenarios: ReadonlyArray<Scenario> = [
   pageSteps,
   pageConnections,
   pageDatabases,
+  dueRows,
   application,
   autopilotRules,
   shardUsers,
