@@ -16,6 +16,7 @@ import { simulation } from './simulate.js'
 import { emptied, grown, type SizeRow } from './size.js'
 import { appendNs, stepNs } from './step.js'
 import { killsUnderLoad, steadyLoad } from './steady.js'
+import { dueSpeed } from './store/due.js'
 import { type StoreBenchOptions, storeSpeed } from './store/store.js'
 import { type Servers, type StoreName, titleOf, withServers } from './stores.js'
 import { tls } from './tls.js'
@@ -32,7 +33,8 @@ export interface PartOptions extends EtcdOptions, StoreBenchOptions {
 const inEnglish = (value: number | undefined): string => (value ?? Number.NaN).toLocaleString('en')
 
 export const parts = {
-  store: storeSpeed,
+  store: async (options: PartOptions) => ({ ...(await storeSpeed(options)), ...(await dueSpeed(options)) }),
+  due: dueSpeed,
   step: () => {
     const figures = stepNs()
     table('step: one event', figures, 'ns')

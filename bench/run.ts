@@ -20,6 +20,7 @@ const unasked: ReadonlyArray<string> = [
   'jobs',
   'size',
   'store',
+  'due',
   'shards',
   'machines',
 ]
@@ -32,7 +33,7 @@ const program = tool('bench', 'Benchmarks.')
   .option('--postgres <FOLDER>', 'the folder of the programs of PostgreSQL, for the part store; default: the path', '')
   .option('--valkey <PATH>', 'the program valkey-server, for the part store', 'valkey-server')
   .option('--seconds <N>', 'how long each measurement of the part etcd lasts', amount, 3)
-  .option('--keys <N>', 'the largest store of the parts size and store: 100000, 1000000 or 10000000', count, 1_000_000)
+  .option('--keys <N>', 'the largest store of the parts size, store and due: 100000, 1000000 or 10000000', count, 1_000_000)
   .option('--largest-only', 'the part size leaves the smaller stores out')
   .addOption(
     new Option('--stores <NAME...>', 'what failover, silence, steady, kills and size measure').choices(storeNames).default(storeNames),
