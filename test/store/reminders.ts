@@ -47,14 +47,14 @@ export const remindersOf = (seed: number) => (): App => {
     if (onlyDeploys(seed) && sent.has(time)) broken.push(`a deployment has repeated ${time}`)
     if (Math.random() < 0.3) throw new Error('The mail service is down.')
     sent.add(time)
-    await new Promise((resolve) => setTimeout(resolve, 1_000 * Math.random()))
+    await new Promise((resolve) => setTimeout(resolve, 3_000 * Math.random()))
     return reminders.sent({ id, at })
   }
 
   return {
     slices,
     replica: (store) =>
-      store.due('remind', { rows: (state) => state.reminders, at: 'at', concurrency: 3, retryMs: { min: 500, max: 4_000 }, work }),
+      store.due('remind', { rows: (state) => state.reminders, at: 'at', concurrency: 6, retryMs: { min: 500, max: 4_000 }, work }),
     users: { ann: visit },
     always: () => deepEqual(broken, []),
     eventually: (state) => ok(state.reminders.range('at').size === 0, 'a due row was forgotten'),
