@@ -28,7 +28,7 @@ import type { AnySlice, Command, CommandTypeOf, StateOf } from './slice.js'
 import { streamedSnapshotOf } from './snapshots.js'
 import { stamped } from './stamp.js'
 import { stateChecks } from './stateChecks.js'
-import { upkeep } from './upkeep.js'
+import { timeWarnings, upkeep } from './upkeep.js'
 import type { Activating } from './versions/activation.js'
 import { isOutdated } from './versions/commands.js'
 import { newHeadStart } from './versions/headStart.js'
@@ -171,7 +171,7 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
       warning?.unsubscribe()
       raft.start()
       const work$ = merge(outbox.run$, upkeep$, versions.run$, checks.run$, machine.boundReplay(raft))
-      keeping ??= merge(work$, sizeWarnings(raft, store$, heapBytes, scheduler))
+      keeping ??= merge(work$, timeWarnings(raft, store$), sizeWarnings(raft, store$, heapBytes, scheduler))
         .pipe(takeUntil(stopped$))
         .subscribe(onTrouble)
     },

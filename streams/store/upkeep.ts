@@ -2,6 +2,7 @@ import {
   defer,
   distinctUntilChanged,
   EMPTY,
+  filter,
   ignoreElements,
   map,
   merge,
@@ -9,6 +10,7 @@ import {
   type Observable,
   type SchedulerLike,
   switchMap,
+  take,
   timer,
 } from 'rxjs'
 import { membersOf, stateMachineVersionOf, versionOf } from '../../src/raft/state/configuration.js'
@@ -22,8 +24,10 @@ import { expiry } from '../service/expiry.js'
 import { whileLeading } from '../service/whileLeading.js'
 import type { Raft } from '../raft/server/raftServer.js'
 import { bytesOfEntry, initialTooLarge, versionedOf } from './migration.js'
+import { lacksTime } from './reducing.js'
 import type { ReplicaState, Rules, StoreResult } from './replica.js'
 import { areCounted, indexesOf } from './table/counted.js'
+import { afterReplay } from './warnings.js'
 
 export interface UpkeepOptions extends Pick<Rules, 'reducing' | 'version'> {
   readonly raft: Pick<Raft<Uint8Array, StoreResult>, 'role$' | 'propose' | 'state$'>
@@ -71,7 +75,7 @@ export const upkeep = (options: UpkeepOptions): Observable<never> => {
   )
   const perform = (duty: Duty): Observable<unknown> => {
     if (duty._tag === 'None') return EMPTY
-    if (duty._tag === 'AwaitFormat') return reporting(() => awaitsFormat(present(raft.state$)!))
+    if (duty._tag === 'AwaitFormat') return reporting(() => `${awaitsTables} ${formatAdvice(present(raft.state$)!)}`)
     const bytes = bytesOfEntry(duty.entry)
     return bytes.length > maxCommandBytes ? reporting(() => initialTooLarge(bytes.length), 0) : raft.propose(bytes)
   }
@@ -108,11 +112,23 @@ const dutyOf = ({ reducing, version, maxStateBytes, firstLimit }: UpkeepOptions,
   return isOther ? propose({ _tag: 'Limit', maxStateBytes }) : { _tag: 'None' }
 }
 
+const awaitsTables = 'The store has tables, and waits until every member runs a release of rxraft that knows them.'
+
+/** Emits a warning once in a leader's term, if a reducer reads `now` before the log can have it. */
+export const timeWarnings = (raft: UpkeepOptions['raft'], store$: Observable<ReplicaState>): Observable<string> =>
+  whileLeading(
+    raft.role$,
+    afterReplay(raft, store$).pipe(
+      filter(({ logFormat, changes }) => logFormat < 3 && changes.some(({ problem }) => problem === lacksTime)),
+      take(1),
+      map(() => `${lacksTime} ${formatAdvice(present(raft.state$)!)}`),
+    ),
+  )
+
 /** Names the members that have announced an older release, or none yet. */
-const awaitsFormat = ({ id, log, lastRuns }: Server): string => {
+const formatAdvice = ({ id, log, lastRuns }: Server): string => {
   const older = membersOf(log.configuration).filter(
     (member) => member.id !== id && !allows(lastRunOf(lastRuns, member.id, member.incarnation)?.version ?? 1, 'storeFormat3'),
   )
-  const advice = older.length === 0 ? 'A change of members must end first.' : `Upgrade or start ${older.map((one) => one.id).join(', ')}.`
-  return `The store has tables, and waits until every member runs a release of rxraft that knows them. ${advice}`
+  return older.length === 0 ? 'A change of members must end first.' : `Upgrade or start ${older.map((one) => one.id).join(', ')}.`
 }

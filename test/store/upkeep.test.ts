@@ -6,12 +6,12 @@ import { votersOnly } from '../../src/raft/state/configuration.js'
 import type { Role } from '../../src/raft/state/role.js'
 import type { Proposal, ProposalEvent } from '../../streams/raft/sinks/proposal.js'
 import { executor } from '../../streams/store/executor.js'
-import { Reducing } from '../../streams/store/reducing.js'
+import { lacksTime, Reducing } from '../../streams/store/reducing.js'
 import { emptyReplica, type ReplicaState, type StoreResult } from '../../streams/store/replica.js'
 import { slice } from '../../streams/store/slice.js'
 import { table } from '../../streams/store/table/table.js'
 import { valueOf } from '../../streams/store/text.js'
-import { upkeep, type UpkeepOptions } from '../../streams/store/upkeep.js'
+import { timeWarnings, upkeep, type UpkeepOptions } from '../../streams/store/upkeep.js'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 import { utf8 } from '../../streams/raft/wire/codec.js'
 import { record } from '../kvService/cluster.js'
@@ -40,6 +40,7 @@ const raftWith = (version: number, members: number, options: Partial<UpkeepOptio
   const raft = { role$, propose, state$ } as never
   upkeep({ raft, replica: () => replica, reducing, version: 3, scheduler, ...limits, ...options }).subscribe()
   return {
+    raft,
     role$,
     known$,
     cluster$,
@@ -120,6 +121,14 @@ describe('a leader', () => {
     expect([proposed, said]).toEqual([[], [expect.stringContaining('Upgrade or start n2.')]])
     cluster$.next(3)
     expect(proposed).toMatchObject([{ entry: { _tag: 'Begin', logFormat: 3, initial: { rows: {} }, tables: [['rows']] } }])
+  })
+
+  it('names the member for which commands have no time', () => {
+    const { raft, role$ } = raftWith(1, 1)
+    const replicas = [null, lacksTime, lacksTime].map((problem) => ({ logFormat: 2, changes: [{ problem }] }) as never)
+    const { values } = record(timeWarnings(raft, from(replicas)))
+    role$.next('Leader')
+    expect(values).toEqual([`${lacksTime} Upgrade or start n2.`])
   })
 
   it('says that the initial state is too large for an entry', () => {
