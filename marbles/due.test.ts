@@ -46,8 +46,8 @@ const expectDue = (works: ReadonlyArray<string>, { times, start, ended, edits = 
       merge(
         cutOff$,
         event$.pipe(
-          takeUntil(hands$),
           map(({ _tag }) => letters[_tag]),
+          takeUntil(hands$),
         ),
       ),
     ).toBe(ended)

@@ -11,7 +11,10 @@ export const mailTo =
   (url: string | undefined): SendMail =>
   async (mail, { key, signal }) => {
     const body = JSON.stringify(mail)
-    if (url === undefined) return console.log(`Mail ${key}: ${body}`)
+    if (url === undefined) {
+      console.log(`Mail ${key}: ${body}`)
+      return
+    }
     const response = await fetch(url, {
       method: 'POST',
       headers: { 'content-type': 'application/json', 'idempotency-key': key },

@@ -15,7 +15,7 @@ const [DATA, base] = [mkdtempSync(join(tmpdir(), 'rxraft-tickets-')), await free
 const ids = [1, 2, 3]
 
 /** The mail server answers when the test says so. The path names the replica that calls. */
-const mail$ = new ReplaySubject<{ key: string; from: number; response: ServerResponse }>()
+const mail$ = new ReplaySubject<{ key: string; from: number; response: ServerResponse }>(100)
 const keys: string[] = []
 const mailServer = createServer((request, response) => {
   const key = String(request.resume().headers['idempotency-key'])

@@ -51,9 +51,8 @@ export const attempt = (
         throw new Error(`The work took longer than timeoutMs, ${timeoutMs}.`)
       }),
     )
-    const command$ = defer(() => commandsIn(work(controller.signal))).pipe(
-      tap({ complete: () => (isDone = true) }),
-      takeUntil(overdue$),
+    const work$ = defer(() => commandsIn(work(controller.signal))).pipe(tap({ complete: () => (isDone = true) }), takeUntil(overdue$))
+    const command$ = work$.pipe(
       catchError((error: unknown) => {
         ofWork = { error }
         return EMPTY
