@@ -110,11 +110,13 @@ export class Sender implements Follower {
       while (socket.readyState === socket.OPEN && socket.bufferedAmount < context.options.maxBufferedBytes) {
         const text = this.nextText()
         if (text === null) return
+        // The ping of a heartbeat may wait behind all that is sent. These show that a slow page still reads, and they
+        // are at most one part apart.
+        if ((this.sentSincePing += text.length) > partLength) {
+          this.sentSincePing = text.length
+          socket.ping(undefined, undefined, this.pump)
+        }
         socket.send(text, this.pump)
-        // The ping of a heartbeat may wait behind all that is sent. These show that a slow page still reads.
-        if ((this.sentSincePing += text.length) < partLength) continue
-        this.sentSincePing = 0
-        socket.ping(undefined, undefined, this.pump)
       }
     } catch (error) {
       this.fail(error)
