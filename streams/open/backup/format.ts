@@ -1,7 +1,6 @@
 import * as t from 'io-ts'
 import { createHash } from 'node:crypto'
 import { Readable } from 'node:stream'
-import { setImmediate as nextTurn } from 'node:timers/promises'
 import { LogIndex, Term, term } from '../../../src/raft/ids.js'
 import { commandEntry, type Entry, noopEntry } from '../../../src/raft/state/entry.js'
 import type { Signal, WaitOptions } from '../../base/abort.js'
@@ -72,7 +71,7 @@ export const backupStream = (
       hash.update(piece)
       yield piece
       // A reader that never waits would else hash all of the state in one turn.
-      await nextTurn()
+      await new Promise((resolve) => setImmediate(resolve)) // A simulation replaces the global one.
     }
     yield hash.digest()
   }
