@@ -41,7 +41,7 @@ type Type = ReturnType<(typeof bank)['sent' | 'opened' | 'pictured' | 'audited']
 
 const customer = async ({ dispatch, read, pick, random }: SimulatedUser<State, Type>): Promise<unknown> => {
   const send = (signal?: AbortSignal): Promise<unknown> =>
-    dispatch(bank.sent({ id: crypto.randomUUID().slice(0, 8), to: pick(names)!, amount: pick([1, 5, 40])! }), { signal }).outcome()
+    dispatch(bank.sent({ id: crypto.randomUUID().slice(0, 8), to: pick(names)!, amount: pick([1, 5, 40, 1_000])! }), { signal }).outcome()
   const dice = random()
   if (dice < 0.2) return read()
   if (dice < 0.3) return send(AbortSignal.timeout(pick([5, 100, 2_000])!))
@@ -63,16 +63,21 @@ const page: App['page'] = (store) => {
 const withUsers: App['serve'] = {
   authenticate: (token) => token!,
   view: ({ bank: { accounts, transfers } }, user) => ({ bank: { accounts: where(accounts, 'owner', user!.id), transfers } }),
-  mayDispatch: (command) => !bank.audited.match(command) && (Math.random() < 0.8 || 'Too many requests.'),
+  mayDispatch: (command) => !bank.audited.match(command) && (Math.random() < 0.7 || 'Too many requests.'),
 }
 
 export const bankOf = (seed: number) => (): App => {
   const random = seeded(seed)
-  const pages = { offline: random() < 0.5, heartbeatMs: oneOf(random, [1_000, 10_000]), maxRingBytes: oneOf(random, [2_000, 1 << 20]) }
-  const serve = oneOf(random, [null, pages, { ...pages, ...withUsers }, { ...pages, ...withUsers }])
+  const pages = {
+    offline: random() < 0.5,
+    heartbeatMs: oneOf(random, [1_000, 1_000, 10_000]),
+    maxRingBytes: oneOf(random, [2_000, 1 << 20]),
+  }
+  const withViews = { ...pages, ...withUsers }
+  const serve = oneOf(random, [null, pages, withViews, withViews, withViews])
   const setup: App['setup'] = (store) => Promise.all(names.map((name) => store.dispatch(bank.opened(name)).result()))
   const isDeployed = random() < 0.2
-  const hasPhotos = random() < 0.4 && pages.heartbeatMs === 1_000
+  const hasPhotos = random() < 0.5 && pages.heartbeatMs === 1_000
   let [auditAt, waitsUntil] = [0, 0]
   return {
     slices,

@@ -143,6 +143,21 @@ describe('ordinary code', () => {
   })
 })
 
+it('a page gets a state whose parts differ in length, on a link that carries one part in a heartbeat', async () => {
+  const texts = slice({ name: 'texts', initial: Array.from({ length: 6 }, () => '#'.repeat(81_000)), reducers: {} })
+  const { story } = await run(
+    { slices: { counter, texts } as typeof slices, serve: { heartbeatMs: 1_000 } },
+    {
+      visits: 1,
+      plan: [
+        ['slowPage', 0, 8_000, 1],
+        ['reload', 3_000, 0, 0],
+      ],
+    },
+  )
+  expect(story.join()).toMatch(/carries 17 kB.*reloads/)
+})
+
 it('the reference names each fault', async () => {
   const page = await readFile('docs/simulate-store.md', 'utf8')
   expect(faultNames.filter((name) => !page.includes(`\`${name}\``))).toEqual([])

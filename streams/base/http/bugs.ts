@@ -4,6 +4,9 @@ import { inspect } from 'node:util'
 export type ReportBug = (error: unknown) => void
 
 const maxLength = 2_000
+const beginning = 'A request failed because of a bug, and the server goes on. Please report this:'
+
+export const isBugReport = (warning: string): boolean => warning.startsWith(beginning)
 
 /** Reports each bug as one line. A client that repeats its request does not fill the log. */
 export const bugReporter = (onTrouble: (warning: string) => void): ReportBug => {
@@ -13,7 +16,7 @@ export const bugReporter = (onTrouble: (warning: string) => void): ReportBug => 
     const text = inspect(error)
       .slice(0, maxLength)
       .replace(/[\p{Cc}\s]+/gu, ' ')
-    if (text !== last) onTrouble(`A request failed because of a bug, and the server goes on. Please report this: ${text}`)
+    if (text !== last) onTrouble(`${beginning} ${text}`)
     last = text
   }
 }

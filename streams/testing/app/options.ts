@@ -6,7 +6,7 @@ export type StoreFaultName =
   | ('crash' | 'crashInStep' | 'crashMajority' | 'blackout' | 'restart' | 'pause' | 'suspend' | 'stall' | 'longIsolation')
   | ('powerLoss' | 'tornWrite' | 'slowDisk' | 'hungDisk' | 'failingDisk' | 'fullDisk' | 'emptyDisk')
   | ('clockRate' | 'wrongClock')
-  | ('offline' | 'reload' | 'slowPage' | 'hungDatabase' | 'closedDatabase')
+  | ('offline' | 'flakyPage' | 'reload' | 'slowPage' | 'hungDatabase' | 'closedDatabase')
   | ('transfer' | 'rollingRestart' | 'replaceMachines' | 'scale' | 'removeServer' | 'clone' | 'deploy' | 'restore' | 'recover')
 
 /** A fault of a run, with the time of its beginning, its length, and the seed of its details. */

@@ -1,4 +1,6 @@
 import { tap } from 'rxjs'
+import { isBugReport } from '../../base/http/bugs.js'
+import { warn } from '../../base/warn.js'
 import type { DispatchError } from '../../store/dispatch.js'
 import { partsOfStore } from '../../store/parts.js'
 import type { AnyApp } from './application.js'
@@ -24,7 +26,7 @@ export const watchJobs = ({ store, process }: Running): void => {
 }
 
 /** The options of `serveStore` at a replica. They are not written for the states of the previous release. */
-export const watchedServe = ({ app, run }: Cluster, { store }: Running): AnyApp['serve'] => {
+export const watchedServe = ({ app, run }: Cluster, { store }: Running): AnyApp['serve'] & { onTrouble(warning: string): void } => {
   const watched =
     <Args extends ReadonlyArray<unknown>, Result>(name: string, call: (...args: Args) => Result) =>
     (...args: Args): Result => {
@@ -38,6 +40,7 @@ export const watchedServe = ({ app, run }: Cluster, { store }: Running): AnyApp[
   const { view, mayDispatch } = app.serve!
   return {
     ...app.serve,
+    onTrouble: (warning) => (isBugReport(warning) ? run.story.fail('no throw', `At ${store.id}: ${warning}`) : warn(warning)),
     ...(typeof view === 'function' && { view: watched('`view`', view) }),
     ...(typeof mayDispatch === 'function' && { mayDispatch: watched('`mayDispatch`', mayDispatch) }),
   }

@@ -1,4 +1,4 @@
-import { application } from './application.js'
+import { applications } from './application.js'
 import { autopilotRules, replicas } from './autopilot.js'
 import { byHand, membersByHand } from './byHand.js'
 import { copies } from './copies.js'
@@ -83,7 +83,7 @@ export const scenarios: ReadonlyArray<Scenario> = [
   pageConnections,
   pageDatabases,
   dueRows,
-  application,
+  ...applications,
   autopilotRules,
   shardUsers,
   shardRouter,

@@ -54,13 +54,17 @@ export class Commands {
     }
   }
 
-  logged({ command, session, serial }: Moment): void {
+  logged({ command, index, session, serial }: Moment): void {
     if (command === null) return
     const { user = null } = command
     add(this.found, keysOf(command, user)[1], 1)
     if (this.serials.has(`${session} ${serial}`) || this.isTooOften(command, user))
       this.fail(command, user, 'is in the log more often than its dispatches allow.')
     this.serials.add(`${session} ${serial}`)
+    // An index names a session. Its serials may have meant other commands in the entries that are lost.
+    const { inheritedIndex } = this.histories.at(-1)!
+    if (session !== null && session <= inheritedIndex && index > inheritedIndex)
+      this.fail(command, user, 'is reduced under a session of the former history.')
   }
 
   /** Jobs of the store dispatch by themselves, without a user. */

@@ -16,7 +16,11 @@ export class History {
   /** The newest index that any replica has applied. */
   appliedIndex = 0
 
-  constructor(initial: State) {
+  /** It has the entries up to `inheritedIndex` from the former history. */
+  constructor(
+    initial: State,
+    readonly inheritedIndex: number,
+  ) {
     this.moments = [{ ...replaced(0, null, initial), state: initial, version: 0 }]
   }
 

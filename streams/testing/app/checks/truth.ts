@@ -28,7 +28,7 @@ export class Truth {
   ) {
     this.reducing = new Reducing(app.slices)
     this.commands = new Commands(this.histories, this.reducing, story)
-    this.beginHistory()
+    this.beginHistory(0)
   }
 
   get history(): History {
@@ -40,8 +40,8 @@ export class Truth {
     return version === (this.app.version ?? 1)
   }
 
-  beginHistory(): void {
-    this.histories.push(new History(this.reducing.initial))
+  beginHistory(inheritedIndex: number): void {
+    this.histories.push(new History(this.reducing.initial, inheritedIndex))
     this.commands.beginHistory()
   }
 

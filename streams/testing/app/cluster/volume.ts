@@ -20,17 +20,23 @@ export const emptyVolume = (): Volume => ({ directory: new SimulatedDirectory(),
 
 export const copyOf = ({ directory }: Volume): Volume => ({ directory: directory.copy(), reader: new Reader() })
 
-export const restoredVolume = async (id: NodeId, backup: Uint8Array): Promise<Volume> => {
-  const volume = emptyVolume()
-  await restoreFrom(inMemory(backup), { id, data: simulatedPath }, filesOf(volume))
-  return volume
+/** The first volume of a new history, and the last index that it has from the former one. */
+export interface FirstVolume {
+  readonly volume: Volume
+  readonly inheritedIndex: number
 }
 
-export const recoveredVolume = async (survivor: Volume): Promise<Volume> => {
+export const restoredVolume = async (id: NodeId, backup: Uint8Array): Promise<FirstVolume> => {
+  const volume = emptyVolume()
+  const { index } = await restoreFrom(inMemory(backup), { id, data: simulatedPath }, filesOf(volume))
+  return { volume, inheritedIndex: index }
+}
+
+export const recoveredVolume = async (survivor: Volume): Promise<FirstVolume> => {
   const volume = emptyVolume()
   const from = diskStorage(simulatedPath, { fileSystem: filesOf(copyOf(survivor)) })
-  await lastValueFrom(recoverCluster(simulatedPath, { from }, filesOf(volume)))
-  return volume
+  const { former } = await lastValueFrom(recoverCluster(simulatedPath, { from }, filesOf(volume)))
+  return { volume, inheritedIndex: former.lastIndex }
 }
 
 /** The operator's tools meet no fault, and take no time. */

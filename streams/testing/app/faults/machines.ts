@@ -28,20 +28,33 @@ const wrongClock: Fault<Scene>['begin'] = ({ cluster, options }, random) => {
   }
 }
 
-/** A replica is cut off from the others, but not from its pages, until all is well without it. */
+const reconnectMs = 2_000
+
+/** A replica is cut off from the others, but not from pages, until all is well without it. Then pages come again. */
 const longIsolation: StoreFault['act'] = async ({ cluster, browsers }, random, forMs) => {
   const { network, operator, run } = cluster
   await cluster.allReady()
   const machine = oneOf(random, cluster.servers)
-  const isEmpty = random() < 0.3
-  run.story.tell('fault', `${machine.id} reaches no other replica${isEmpty ? ', and has lost its volume' : ''}`)
+  const sendPagesThere = (): Promise<void> => {
+    for (const { name, link } of browsers.filter(() => random() < 0.7)) {
+      run.story.tell('fault', `a load balancer sends the page of ${name} to ${machine.id}`)
+      link.moveTo(machine.id)
+    }
+    return operator.sleep(reconnectMs)
+  }
+  await sendPagesThere()
+  run.story.tell('fault', `${machine.id} reaches no other replica`)
   network.isolate(machine.id)
-  if (isEmpty) machine.wipe()
   await operator.sleep(forMs)
-  // Some pages move on to their next server, which may be this one.
-  for (const { link } of browsers.filter(() => random() < 0.6)) link.cut('reset')
   await cluster.waitFor(() => cluster.servers.flatMap((other) => (other === machine ? [] : (other.whyNotReady() ?? []))))
   if (machine.whyNotReady() === null) run.story.fail('members', `${machine.id} is cut off, and says that it is ready.`)
+  await pagesCatchUp(cluster, browsers)
+  if (random() < 0.5) {
+    run.story.tell('fault', `${machine.id} loses its volume`)
+    machine.wipe()
+  }
+  await operator.sleep(reconnectMs)
+  await sendPagesThere()
   await pagesCatchUp(cluster, browsers)
   network.rejoin(machine.id)
   run.story.tell('fault', `is over: ${machine.id} reaches no other replica`)
@@ -57,5 +70,5 @@ export const machineFaults = {
   ...ofSimulate({ crash, crashInStep, crashMajority, blackout, restart, pause, suspend, stall }),
   ...ofSimulate({ powerLoss, tornWrite, slowDisk, hungDisk, failingDisk, fullDisk }),
   wrongClock: lasting({ weight: 4, forMs: { min: 1_000, max: 10_000 }, begin: wrongClock }),
-  longIsolation: { weight: 2, forMs: { min: 5_000, max: 10_000 }, turn: 'alone', act: longIsolation },
+  longIsolation: { weight: 4, forMs: { min: 5_000, max: 10_000 }, turn: 'alone', act: longIsolation },
 } satisfies Readonly<Record<string, StoreFault>>

@@ -5,7 +5,7 @@ import { oneOf, some, whole } from '../../simulate/random.js'
 import type { Cluster } from '../cluster/cluster.js'
 import { AppMachine } from '../cluster/machine.js'
 import { founders, type SimulatedReplica } from '../cluster/replica.js'
-import { copyOf, recoveredVolume, restoredVolume, type Volume } from '../cluster/volume.js'
+import { copyOf, type FirstVolume, recoveredVolume, restoredVolume } from '../cluster/volume.js'
 import type { StoreFault } from './fault.js'
 
 /* An operator who does what docs/replicas.md allows, and who trusts `/readyz`. */
@@ -108,7 +108,7 @@ const removeServer: Act = async ({ cluster }, random, forMs) => {
   const isRemoved = (await ask(leader, (store) => store.raft.changeMembership({ remove: [machine.id] }).result())) !== null
   if (random() < 0.5) {
     cluster.run.story.tell('fault', `${leader.id} is killed`)
-    leader.crash('lost', whole(random, downMs))
+    leader.crash('lost', whole(random, { ...downMs, max: forMs }))
   }
   await cluster.operator.sleep(forMs)
   await cluster.allReady()
@@ -147,10 +147,10 @@ const clone: Act = async ({ cluster }, random, forMs) => {
 }
 
 /** All replicas stop. One founder gets the volume, and the others start empty. */
-const beginHistory = async (cluster: Cluster, founder: AppMachine, volume: Volume): Promise<true> => {
+const beginHistory = async (cluster: Cluster, founder: AppMachine, { volume, inheritedIndex }: FirstVolume): Promise<true> => {
   for (const machine of cluster.machines) machine.wipe()
   founder.volume = volume
-  cluster.truth.beginHistory()
+  cluster.truth.beginHistory(inheritedIndex)
   await cluster.allEqual()
   return true
 }
@@ -187,8 +187,8 @@ export const operatorActs = {
   emptyDisk: { weight: 2, turn: 'operator', act: replacing(1) },
   replaceMachines: { weight: 2, turn: 'operator', act: replacing(Infinity) },
   scale: { weight: 2, turn: 'operator', act: scale },
-  removeServer: { weight: 1, forMs, turn: 'alone', act: removeServer },
-  clone: { weight: 1, forMs, turn: 'alone', act: clone },
+  removeServer: { weight: 2, forMs, turn: 'alone', act: removeServer },
+  clone: { weight: 2, forMs, turn: 'alone', act: clone },
   restore: { weight: 4, forMs, turn: 'operator', act: restore },
   recover: { weight: 4, forMs, turn: 'operator', act: recover },
 } satisfies Readonly<Record<string, StoreFault>>

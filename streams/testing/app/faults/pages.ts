@@ -19,6 +19,24 @@ const offline: Act = async ({ name, link }, { run, operator }, random, forMs) =>
   return wasConnected
 }
 
+/** Connections break again and again while a command is in flight. Its retry often overtakes the first try. */
+const flakyPage: Act = async (browser, { run, operator }, random, forMs) => {
+  const { name, link } = browser
+  const endsAt = run.time.now + forMs
+  const isBusy = (): boolean => browser.pending > 0 && link.ends.size > 0
+  let resets = 0
+  while (run.time.now < endsAt && (await operator.until(isBusy, endsAt - run.time.now, 10))) {
+    await operator.sleep(whole(random, { min: 1, max: oneOf(random, [20, 20, 100]) }))
+    run.story.tell('fault', `the connection of ${name} is reset`)
+    const [{ pending }, release] = [browser, link.resetAtPage()]
+    resets++
+    await operator.until(() => browser.pending < pending, whole(random, { min: 0, max: 3_000 }), 10)
+    release()
+    await operator.until(() => browser.pending === 0, 1_000, 10)
+  }
+  return resets > 0
+}
+
 const reload: Act = (browser, { run }) => {
   run.story.tell('fault', `${browser.name} reloads the page`)
   browser.reload()
@@ -64,7 +82,7 @@ const closedDatabase: Act = ({ name, data }, { run }) => {
   return data.closeConnections()
 }
 
-/** Most often it waits for a page with a command in flight: there a fault does most harm. */
+/** Most often it waits for a page with a command in flight: there a fault does most harm. Some faults hit all pages. */
 const atPage = (weight: number, forMs: Range, act: Act, needs: StoreFault['needs'] = 'serve'): StoreFault => ({
   weight,
   forMs,
@@ -75,7 +93,8 @@ const atPage = (weight: number, forMs: Range, act: Act, needs: StoreFault['needs
     const isAimed = random() < 0.8 && (await cluster.operator.until(() => busy().length > 0, 2_000, 10))
     const browser = oneOf(random, isAimed ? busy() : browsers)
     await cluster.operator.sleep(whole(random, { min: 0, max: 80 }))
-    return act(browser, cluster, random, ms)
+    const effects = await Promise.all((random() < 0.3 ? browsers : [browser]).map(async (one) => act(one, cluster, random, ms)))
+    return effects.includes(true)
   },
 })
 
@@ -83,9 +102,10 @@ const instant = { min: 0, max: 0 }
 const someSeconds = { min: 200, max: 8_000 }
 
 export const pageFaults = {
-  offline: atPage(14, someSeconds, offline),
-  reload: atPage(14, instant, reload),
-  slowPage: atPage(4, someSeconds, slowPage),
+  offline: atPage(8, someSeconds, offline),
+  flakyPage: atPage(8, someSeconds, flakyPage),
+  reload: atPage(12, instant, reload),
+  slowPage: atPage(6, someSeconds, slowPage),
   hungDatabase: atPage(4, someSeconds, hungDatabase, 'serve.offline'),
   closedDatabase: atPage(4, instant, closedDatabase, 'serve.offline'),
 }

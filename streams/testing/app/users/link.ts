@@ -14,25 +14,43 @@ export class Link {
   sentBytes = 0
   /** The time of the last call. */
   connectedAt = 0
+  /** The host to which a load balancer gives the next call. Null: the one that the page names. */
+  nextHost: string | null = null
   readonly ends = new Set<End>()
 
   /** The ends of a new TCP connection at the page and at the server. The latter is null if the call does not arrive. */
   connect(page: Process, server: Process | undefined): readonly [Duplex, Duplex | null] {
     const delayMs = whole(page.random, latencyMs)
     this.connectedAt = page.run.time.now
-    const near = new End(page, this, delayMs)
+    this.nextHost = null
+    const near = new End('page', page, this, delayMs)
     if (this.outage === null && server !== undefined) {
-      near.other = new End(server, this, delayMs)
+      near.other = new End('server', server, this, delayMs)
       near.other.other = near
     } else if (this.outage !== 'silent') near.receive(delayMs, () => near.destroy())
     return [near, near.other]
+  }
+
+  /** A load balancer moves the page. */
+  moveTo(host: string): void {
+    this.nextHost = host
+    this.cut('reset')
+  }
+
+  /** Resets the page's connections. A proxy holds what the page has sent, until the returned function is called. */
+  resetAtPage(): () => void {
+    const ends = [...this.ends]
+    for (const end of ends)
+      if (end.side === 'page') end.reset()
+      else end.hold()
+    return () => ends.forEach((end) => end.release())
   }
 
   /** Ends the present connections. */
   cut(outage: 'reset' | 'silent'): void {
     for (const end of this.ends) {
       end.other = null
-      if (outage === 'reset') end.receive(0, () => end.destroy())
+      if (outage === 'reset') end.reset()
     }
   }
 }
@@ -40,6 +58,8 @@ export class Link {
 /** One end of a connection. Its events run as code of its owner. */
 class End extends Duplex {
   other: End | null = null
+  /** The number of arrivals that are held back. Null: they pass. */
+  private held: number | null = null
   private readonly arriving: (() => void)[] = []
   private readonly hangUp = new Subscription(() => {
     this.link.ends.delete(this)
@@ -47,6 +67,7 @@ class End extends Duplex {
   })
 
   constructor(
+    readonly side: 'page' | 'server',
     private readonly owner: Process,
     private readonly link: Link,
     private readonly delayMs: number,
@@ -59,15 +80,28 @@ class End extends Duplex {
   /** Keeps the order, also if the owner stands still meanwhile. */
   receive(afterMs: number, arrive: () => void): void {
     this.arriving.push(arrive)
-    this.owner.after(afterMs, () => this.arriving.shift()!())
+    this.owner.after(afterMs, this.deliver)
+  }
+
+  reset(): void {
+    this.owner.after(0, () => this.destroy())
+  }
+
+  hold(): void {
+    this.held ??= 0
+  }
+
+  release(): void {
+    for (let i = 0; i < (this.held ?? 0); i++) this.owner.after(0, this.deliver)
+    this.held = null
   }
 
   override _read(): void {
     // The other end pushes.
   }
 
-  override _writev(chunks: ReadonlyArray<{ readonly chunk: Buffer }>, done: () => void): void {
-    this.transmit(Buffer.concat(chunks.map(({ chunk }) => chunk)), done)
+  override _write(bytes: Buffer, _: unknown, done: () => void): void {
+    this.transmit(bytes, done)
   }
 
   override _final(done: () => void): void {
@@ -78,6 +112,11 @@ class End extends Duplex {
   override _destroy(error: Error | null, done: (error: Error | null) => void): void {
     this.hangUp.unsubscribe()
     done(error)
+  }
+
+  private readonly deliver = (): void => {
+    if (this.held !== null) this.held++
+    else this.arriving.shift()!()
   }
 
   private transmit(bytes: Buffer, done: () => void): void {

@@ -9,6 +9,9 @@ import type { Process } from '../runtime/process.js'
 import { watchedServe } from '../throws.js'
 import type { Link } from './link.js'
 
+/** All replicas serve under this name, as behind a load balancer. */
+const siteName = 'simulated'
+
 /** Runs `serveStore` at each replica, with real HTTP and WebSockets over simulated connections. No port is opened. */
 export class Web {
   private readonly servers = new Map<string, { readonly server: Server; readonly process: Process }>()
@@ -17,7 +20,7 @@ export class Web {
     const serve = (running: Running): void => {
       const { host, store, process } = running
       const server = createServer()
-      serveStore(store, { ...watchedServe(cluster, running), server, hostNames: [host], scheduler: process.scheduler }).subscribe()
+      serveStore(store, { ...watchedServe(cluster, running), server, hostNames: [siteName], scheduler: process.scheduler }).subscribe()
       this.servers.set(host, { server, process })
       process.lifetime.add(() => this.servers.delete(host))
     }
@@ -27,7 +30,7 @@ export class Web {
   /** The class `WebSocket` of a page. */
   socketsOf(page: Process, link: Link): ConnectTuning['webSocket'] {
     const connect = (url: string): Socket => {
-      const there = this.servers.get(new URL(url).hostname)
+      const there = this.servers.get(link.nextHost ?? new URL(url).hostname)
       const [near, far] = link.connect(page, there?.process)
       if (far !== null) there!.process.after(0, () => there!.server.emit('connection', far))
       // eslint-disable-next-line @typescript-eslint/no-unsafe-class-instance-assignment -- HTTP takes any Duplex
@@ -35,7 +38,7 @@ export class Web {
     }
     return class extends WebSocket {
       constructor(url: string) {
-        super(url, { createConnection: () => connect(url), perMessageDeflate: false })
+        super(url, { createConnection: () => connect(url), perMessageDeflate: false, headers: { host: siteName } })
       }
     }
   }
