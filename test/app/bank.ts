@@ -49,7 +49,8 @@ const customer = async ({ dispatch, read, pick, random }: SimulatedUser<State, T
   return send()
 }
 
-const photographer: typeof customer = ({ dispatch, pick }) => dispatch(bank.pictured(pick([0, 80_000, 80_001])!)).result()
+const photographer: typeof customer = (user) =>
+  user.random() < 0.6 ? customer(user) : user.dispatch(bank.pictured(user.pick([0, 80_000, 80_001, 80_002])!)).result()
 
 /** Its page sends nothing. */
 const reader: typeof customer = ({ read }) => read()
@@ -69,7 +70,7 @@ const withUsers: App['serve'] = {
 export const bankOf = (seed: number) => (): App => {
   const random = seeded(seed)
   const pages = {
-    offline: random() < 0.5,
+    offline: random() < 0.75,
     heartbeatMs: oneOf(random, [1_000, 1_000, 10_000]),
     maxRingBytes: oneOf(random, [2_000, 1 << 20]),
   }
@@ -77,7 +78,7 @@ export const bankOf = (seed: number) => (): App => {
   const serve = oneOf(random, [null, pages, withViews, withViews, withViews])
   const setup: App['setup'] = (store) => Promise.all(names.map((name) => store.dispatch(bank.opened(name)).result()))
   const isDeployed = random() < 0.2
-  const hasPhotos = random() < 0.5 && pages.heartbeatMs === 1_000
+  const writer = random() < 0.7 && pages.heartbeatMs === 1_000 ? photographer : customer
   let [auditAt, waitsUntil] = [0, 0]
   return {
     slices,
@@ -93,7 +94,7 @@ export const bankOf = (seed: number) => (): App => {
           auditAt = Date.now()
         })
         .pipe(tap(({ _tag, at }) => _tag === 'Ahead' && (waitsUntil = at))),
-    users: { ann: hasPhotos ? photographer : customer, ben: customer, cleo: reader },
+    users: { ann: writer, ben: writer, cleo: reader },
     always: ({ bank: { accounts } }) => [...accounts.values()].reduce((sum, { balance }) => sum + balance, 0) === 100 * accounts.size,
     eventually: () => Math.abs(Date.now() - auditAt) < 3_000 || Date.now() < waitsUntil,
   }
