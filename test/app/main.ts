@@ -5,8 +5,9 @@ import { SimulationError } from '../../streams/testing/app/result.js'
 import { runOnce } from '../../streams/testing/app/run.js'
 import { simulateStore } from '../../streams/testing/app/simulateStore.js'
 import { bankOf, options } from './bank.js'
+import { tillOf } from './till.js'
 
-const { minutes, seeds, firstSeed, explain } = tool(
+const { minutes, seeds, firstSeed, explain, versions } = tool(
   'apps',
   'Runs an application under faults, with fresh seeds. Exits with 1 at a failure.',
 )
@@ -14,17 +15,19 @@ const { minutes, seeds, firstSeed, explain } = tool(
   .option('--seeds <N>', 'the most seeds', count, 1_000_000)
   .option('--first-seed <N>', 'the first seed', count, randomInt(1e9))
   .option('--explain', 'shrink each failure, and print its story')
+  .option('--versions', 'an application whose next version changes its state and its commands')
   .parse()
-  .opts<{ minutes: number; seeds: number; firstSeed: number; explain?: true }>()
+  .opts<{ minutes: number; seeds: number; firstSeed: number; explain?: true; versions?: true }>()
 
 const total = { seeds: 0, failed: 0, commands: 0, simulatedMs: 0 }
 const effects: Record<string, number> = {}
 while (total.seeds < seeds && performance.now() < minutes * 60_000) {
   const seed = firstSeed + total.seeds++
+  const app = (versions ? tillOf : bankOf)(seed) as never
   try {
-    const { result, failure } = await runOnce(seed, bankOf(seed) as never, tunedOptions(options))
+    const { result, failure } = await runOnce(seed, app, tunedOptions(options))
     // Only some seeds are repeated, so that more are tried.
-    if (failure !== null || seed % 20 === 0) await simulateStore(seed, bankOf(seed), { ...options, maxShrinkRuns: explain ? 30 : 0 })
+    if (failure !== null || seed % 20 === 0) await simulateStore(seed, app, { ...options, maxShrinkRuns: explain ? 30 : 0 })
     if (failure !== null) throw new Error(`Seed ${seed} has failed only once: ${failure.message}`)
     const { commands, simulatedMs, faults } = result
     total.commands += commands

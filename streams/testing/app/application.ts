@@ -41,9 +41,12 @@ export interface SimulatedServe<S, Type extends string = string, Result extends 
   /** Gives the user of a token, as at `serveStore`. */
   readonly authenticate?: (token: string | null) => Result | Promise<Result>
   /** The part of the state that a user may see. */
-  readonly view?: (state: S, user: UserOf<Result>) => PartOf<S>
+  readonly view?: (state: S, user: UserOf<Result>, context: { readonly version: number }) => PartOf<S>
   /** Says if a user may dispatch a command. */
-  readonly mayDispatch?: (command: StoreCommand & { readonly type: Type }, user: UserOf<Result>) => boolean | string
+  readonly mayDispatch?: (
+    command: StoreCommand & { readonly type: Type; readonly version?: number },
+    user: UserOf<Result>,
+  ) => boolean | string
   readonly heartbeatMs?: number
   readonly reauthenticateMs?: number
   readonly maxMessageBytes?: number
@@ -66,6 +69,15 @@ export interface SimulatedRelease<Slices extends AnySlices> extends Omit<
   readonly setup?: (store: Store<StateOf<NoInfer<Slices>>, CommandTypeOf<NoInfer<Slices>>>) => unknown
 }
 
+/* eslint-disable @typescript-eslint/no-explicit-any -- the previous release has another state, and other commands */
+interface PreviousRelease extends Omit<SimulatedRelease<AnySlices>, 'replica' | 'setup'> {
+  readonly replica?: (store: Store<any, any>) => unknown
+  readonly setup?: (store: Store<any, any>) => unknown
+  readonly page?: (store: ConnectedStore<any, any>, user: string) => unknown
+  readonly users?: Readonly<Record<string, (user: SimulatedUser<any, any>) => unknown>>
+}
+/* eslint-enable @typescript-eslint/no-explicit-any */
+
 /** An application for `simulateStore`: its code, its users and its rules. */
 export interface SimulatedApp<Slices extends AnySlices, Result extends Authenticated = boolean> extends SimulatedRelease<Slices> {
   /** With it, each user has a page, which goes offline and reloads. It needs the package `ws`. */
@@ -83,8 +95,11 @@ export interface SimulatedApp<Slices extends AnySlices, Result extends Authentic
   readonly pagesAlways?: (state: StateOf<NoInfer<Slices>>, user: string) => Holds
   /** Must come true after the faults and the visits have ended. */
   readonly eventually?: (state: StateOf<NoInfer<Slices>>) => Holds
-  /** The release that runs at first, and whose `setup` counts. The operator deploys this application over it. */
-  readonly previous?: SimulatedRelease<AnySlices>
+  /**
+   * The release that runs at first, and whose `setup` counts. The operator deploys this application over it. With
+   * `users` of its own, it has old pages too, and all pages and commands name their version.
+   */
+  readonly previous?: PreviousRelease
 }
 
 export type AnyApp = SimulatedApp<AnySlices, Authenticated>

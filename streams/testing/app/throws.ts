@@ -2,7 +2,6 @@ import { tap } from 'rxjs'
 import { isBugReport } from '../../base/http/bugs.js'
 import { warn } from '../../base/warn.js'
 import type { DispatchError } from '../../store/dispatch.js'
-import { partsOfStore } from '../../store/parts.js'
 import type { AnyApp } from './application.js'
 import type { Cluster } from './cluster/cluster.js'
 import type { Running } from './cluster/machine.js'
@@ -25,15 +24,15 @@ export const watchJobs = ({ store, process }: Running): void => {
     )
 }
 
-/** The options of `serveStore` at a replica. They are not written for the states of the previous release. */
-export const watchedServe = ({ app, run }: Cluster, { store }: Running): AnyApp['serve'] & { onTrouble(warning: string): void } => {
+/** The options of `serveStore` at a replica. Those of the application serve for the previous release too. */
+export const watchedServe = ({ app, run, truth }: Cluster): AnyApp['serve'] & { onTrouble(warning: string): void } => {
   const watched =
     <Args extends ReadonlyArray<unknown>, Result>(name: string, call: (...args: Args) => Result) =>
     (...args: Args): Result => {
       try {
         return call(...args)
       } catch (error) {
-        if (partsOfStore(store).replica$.value.version === (app.version ?? 1)) run.story.threw(name, error)
+        run.story.threw(name, error)
         throw error
       }
     }
@@ -41,7 +40,11 @@ export const watchedServe = ({ app, run }: Cluster, { store }: Running): AnyApp[
   return {
     ...app.serve,
     onTrouble: (warning) => (isBugReport(warning) ? run.story.fail('no throw', `At ${store.id}: ${warning}`) : warn(warning)),
-    ...(typeof view === 'function' && { view: watched('`view`', view) }),
+    ...(typeof view === 'function' && {
+      view: watched('`view`', (...[state, ...rest]: Parameters<typeof view>) =>
+        view(app.previous ? { ...truth.reducing.initial, ...state } : state, ...rest),
+      ),
+    }),
     ...(typeof mayDispatch === 'function' && { mayDispatch: watched('`mayDispatch`', mayDispatch) }),
   }
 }

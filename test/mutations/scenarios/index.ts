@@ -1,3 +1,4 @@
+import { activation } from './activation.js'
 import { applications } from './application.js'
 import { autopilotRules, replicas } from './autopilot.js'
 import { byHand, membersByHand } from './byHand.js'
@@ -83,6 +84,7 @@ export const scenarios: ReadonlyArray<Scenario> = [
   pageConnections,
   pageDatabases,
   dueRows,
+  activation,
   ...applications,
   autopilotRules,
   shardUsers,

@@ -1,6 +1,7 @@
 import type { StoreCommand } from '../../../../src/store/entry.js'
+import { outdated } from '../../../../src/store/outbox.js'
 import type { DispatchEvent } from '../../../store/dispatch.js'
-import type { Reducing } from '../../../store/reducing.js'
+import type { Converting } from '../../../store/versions/commands.js'
 import { commandText, type Story } from '../story.js'
 import { canonical, type History, type Moment } from './history.js'
 
@@ -22,7 +23,7 @@ export class Commands {
 
   constructor(
     private readonly histories: ReadonlyArray<History>,
-    private readonly reducing: Reducing,
+    private readonly code: Converting & { readonly version?: number },
     private readonly story: Story,
   ) {}
 
@@ -32,7 +33,8 @@ export class Commands {
   }
 
   /** Returns the function that judges its end. That gives the history which has the command, if it was acknowledged. */
-  dispatched(command: StoreCommand, user: string | null): (end: DispatchEvent) => History | null {
+  dispatched(given: StoreCommand, user: string | null, version?: number): (end: DispatchEvent) => History | null {
+    const command = this.meaningOf(given, version)
     const key = keysOf(command, user)[this.isLoggedAsGiven(command) ? 1 : 0]
     const firstHistory = this.histories.length - 1
     add(this.allowed, key, 1)
@@ -42,7 +44,7 @@ export class Commands {
           moment.command !== null &&
           !this.acknowledged.has(moment) &&
           (moment.problem === null) === (end._tag === 'Reduced') &&
-          keysOf(moment.command, moment.command.user).includes(key)
+          keysOf(this.meaningIn(moment), moment.command.user).includes(key)
         const history = this.histories.slice(firstHistory).findLast((one) => one.within(end.index).some(isIt))
         if (history === undefined) return this.fail(command, user, `ended as ${end._tag}, and entry ${end.index} does not have it.`)
         this.acknowledged.add(history.within(end.index).find(isIt)!)
@@ -54,9 +56,10 @@ export class Commands {
     }
   }
 
-  logged({ command, index, session, serial }: Moment): void {
-    if (command === null) return
-    const { user = null } = command
+  logged(moment: Moment): void {
+    if (moment.command === null || moment.problem === outdated) return
+    const { index, session, serial } = moment
+    const [command, user = null] = [this.meaningIn(moment), moment.command.user]
     add(this.found, keysOf(command, user)[1], 1)
     if (this.serials.has(`${session} ${serial}`) || this.isTooOften(command, user))
       this.fail(command, user, 'is in the log more often than its dispatches allow.')
@@ -65,6 +68,18 @@ export class Commands {
     const { inheritedIndex } = this.histories.at(-1)!
     if (session !== null && session <= inheritedIndex && index > inheritedIndex)
       this.fail(command, user, 'is reduced under a session of the former history.')
+  }
+
+  /** A command of this version in the terms of the application. So one that is reduced as another version's differs. */
+  private meaningOf({ type, payload }: StoreCommand, version: number | undefined): StoreCommand {
+    const { version: newest = 1, commandMigrations } = this.code
+    if (version === undefined || version >= newest) return { type, payload }
+    const converted = commandMigrations?.[version + 1]?.({ type, payload }) ?? null
+    return converted === null ? { type: `${type} of version ${version}`, payload } : this.meaningOf(converted, version + 1)
+  }
+
+  private meaningIn({ command, version }: Moment): StoreCommand {
+    return this.meaningOf(command!, command!.version && version)
   }
 
   /** Jobs of the store dispatch by themselves, without a user. */
@@ -76,7 +91,7 @@ export class Commands {
   /** A schema may change a payload, also by a clock. Then only the type and the user are compared. */
   private isLoggedAsGiven(command: StoreCommand): boolean {
     try {
-      return canonical(this.reducing.checked(command).command.payload) === canonical(command.payload)
+      return canonical(this.code.reducing.checked(command).command.payload) === canonical(command.payload)
     } catch {
       return false // It is a command of the previous release.
     }

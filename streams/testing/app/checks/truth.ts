@@ -1,5 +1,6 @@
 import { catchError, EMPTY, pairwise, tap } from 'rxjs'
 import type { Store } from '../../../store/createStore.js'
+import type { DispatchOptions } from '../../../store/dispatch.js'
 import { partsOfStore } from '../../../store/parts.js'
 import { applyPatches } from '../../../store/patched.js'
 import { declined, Reducing, type State } from '../../../store/reducing.js'
@@ -27,7 +28,7 @@ export class Truth {
     private readonly story: Story,
   ) {
     this.reducing = new Reducing(app.slices)
-    this.commands = new Commands(this.histories, this.reducing, story)
+    this.commands = new Commands(this.histories, { ...app, reducing: this.reducing }, story)
     this.beginHistory(0)
   }
 
@@ -69,9 +70,9 @@ export class Truth {
         catchError(() => EMPTY),
       )
       .subscribe(judgeReader)
-    store.dispatch = (...[command, options]: [Parameters<typeof dispatch>[0], { readonly user?: string | undefined }?]) => {
+    store.dispatch = (...[command, options]: [Parameters<typeof dispatch>[0], DispatchOptions?]) => {
       const dispatched = dispatch(command, options)
-      dispatched.subscribe(this.commands.dispatched(command, options?.user ?? null))
+      dispatched.subscribe(this.commands.dispatched(command, options?.user ?? null, options?.version))
       return dispatched as never
     }
     store.read = (select, options) => {

@@ -2,6 +2,7 @@ import type { User } from '../../../api/ws/user.js'
 import type { State } from '../../../store/reducing.js'
 import type { AnyApp } from '../application.js'
 import { stateText, type Story } from '../story.js'
+import type { UserCode } from '../users/code.js'
 import { canonical, type History, type Moment } from './history.js'
 import { breach } from './rule.js'
 import type { Truth } from './truth.js'
@@ -13,6 +14,7 @@ export class Views {
   constructor(
     private readonly name: string,
     readonly user: User | null,
+    private readonly code: UserCode,
     private readonly app: AnyApp,
     private readonly truth: Truth,
     private readonly story: Story,
@@ -39,16 +41,17 @@ export class Views {
     return null
   }
 
-  private textOf({ state }: Moment): string {
-    if (!this.texts.has(state)) this.texts.set(state, canonical(this.viewOf(state)))
+  private textOf({ state, version }: Moment): string | null {
+    if (version !== (this.code.version ?? version)) return null
+    if (!this.texts.has(state)) this.texts.set(state, canonical(this.viewOf(state, version)))
     return this.texts.get(state)!
   }
 
-  private viewOf(state: State): State | null {
-    const { initial } = this.truth.reducing
+  private viewOf(state: State, version: number): State | null {
+    const { initial } = this.code.reducing
     try {
-      const whole = { ...initial, ...state }
-      const seen: State = this.app.serve?.view?.(whole, this.user) ?? whole
+      const whole = { ...this.truth.reducing.initial, ...state }
+      const seen: State = this.app.serve?.view?.(whole, this.user, { version }) ?? whole
       return Object.fromEntries(Object.keys(initial).map((slice) => [slice, seen[slice] === undefined ? initial[slice] : seen[slice]]))
     } catch {
       return null // The server sends nothing for such a state, and warns.

@@ -11,6 +11,7 @@ import { oneOf, whole } from '../../simulate/random.js'
 import type { AnyApp } from '../application.js'
 import { Truth } from '../checks/truth.js'
 import { type Process, randomFor, type Run } from '../runtime/process.js'
+import { userCodes } from '../users/code.js'
 import { AppMachine, type Running } from './machine.js'
 
 /** The time without faults after which the cluster must have done what is awaited. */
@@ -28,6 +29,7 @@ export class Cluster implements Target<AppMachine> {
   readonly conditions: Target['conditions']
   readonly observer = { unreachable: 0 }
   readonly truth: Truth
+  readonly userCodeOf: ReturnType<typeof userCodes>
   /** Emits each replica when it is open. */
   readonly opened$ = new Subject<Running>()
   /** The number of faults and acts of the operator that go on. */
@@ -46,6 +48,7 @@ export class Cluster implements Target<AppMachine> {
     this.conditions = { calmDelayMs: delayMs, tellsEnds, tuning: app }
     this.network = memoryNetwork({ scheduler: run.time.protocol, random, delayMs, tellsEnds })
     this.truth = new Truth(app, run.story)
+    this.userCodeOf = userCodes(app)
     this.restWhenIdle()
   }
 
@@ -66,6 +69,14 @@ export class Cluster implements Target<AppMachine> {
     const { servers } = this
     const newest = newestLeader(servers.flatMap(({ server }) => server ?? []))
     return servers.find(({ id }) => id === newest?.id) ?? null
+  }
+
+  /**
+   * True for a replica that was away without a vote while a version was activated. It may stop, and needs the new code.
+   */
+  isLeftBehind({ id, release }: AppMachine): boolean {
+    const hasNoVote = this.servers.some(({ running }) => running?.store.health().learners.includes(id) === true)
+    return hasNoVote && release !== this.app && this.truth.isOfApp(this.truth.history.last)
   }
 
   readonly claim = (what: string): (() => void) | null => {

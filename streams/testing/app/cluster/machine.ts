@@ -42,6 +42,8 @@ interface Surroundings {
   readonly observer: { unreachable: number }
   readonly truth: Truth
   readonly opened$: Subject<Running>
+  readonly app: SimulatedRelease<AnySlices>
+  isLeftBehind(machine: AppMachine): boolean
 }
 
 const restartMs = 100
@@ -193,7 +195,8 @@ export class AppMachine implements TargetMachine {
   private exit(reason: StopReason): void {
     const isExpected =
       reason._tag === 'StorageFailed' || reason._tag === 'StorageFull' || (reason._tag === 'NetworkFailed' && !this.isInUse)
-    if ('message' in reason && !isExpected)
+    if ('message' in reason && this.around.isLeftBehind(this)) this.release = this.around.app
+    else if ('message' in reason && !isExpected)
       this.around.run.story.fail('no throw', `${this.id} has stopped. ${reason.message}`, 'cause' in reason ? reason.cause : undefined)
     this.crash('kept', this.downMs)
   }

@@ -16,7 +16,7 @@ export class Nemesis {
 
   /** Resolves when all faults are over. The time of the plan stands still while an act is alone. */
   async follow(plan: ReadonlyArray<PlannedStoreFault>): Promise<void> {
-    const { operator, app } = this.scene.cluster
+    const { operator, app, run } = this.scene.cluster
     let reachedMs = 0
     for (const planned of plan) {
       const [name, atMs] = planned
@@ -31,7 +31,7 @@ export class Nemesis {
     }
     await operator.sleep(this.scene.options.durationMs - reachedMs)
     await this.allOver()
-    if (app.previous !== undefined) this.begin(['deploy', 0, 0, 0])
+    if (app.previous !== undefined) this.begin(['deploy', 0, 0, run.seed])
     await this.allOver()
   }
 

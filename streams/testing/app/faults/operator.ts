@@ -1,68 +1,24 @@
 import { nodeId } from '../../../../src/raft/ids.js'
 import { membersOf } from '../../../../src/raft/state/configuration.js'
 import { oneRunning } from '../../simulate/faults/processes.js'
-import { oneOf, some, whole } from '../../simulate/random.js'
+import { oneOf, whole } from '../../simulate/random.js'
 import type { Cluster } from '../cluster/cluster.js'
 import { AppMachine } from '../cluster/machine.js'
-import { founders, type SimulatedReplica } from '../cluster/replica.js'
+import { founders } from '../cluster/replica.js'
 import { copyOf, type FirstVolume, recoveredVolume, restoredVolume } from '../cluster/volume.js'
+import { deploy } from './deployment.js'
 import type { StoreFault } from './fault.js'
+import { ask, close, downMs, oneByOne, tell } from './handling.js'
 
 /* An operator who does what docs/replicas.md allows, and who trusts `/readyz`. */
 
 type Act = StoreFault['act']
-
-const tell = ({ run }: Cluster, what: string): void => run.story.tell('operator', what)
-
-/** The result of a call at a replica; null if it fails, or if the replica dies. */
-const ask = <T>({ running }: AppMachine, call: (store: SimulatedReplica) => Promise<T>): Promise<T | null> =>
-  new Promise((resolve) => {
-    if (running === null) return resolve(null)
-    running.process.lifetime.add(() => resolve(null))
-    running.process.after(0, () => void call(running.store).then(resolve, () => resolve(null)))
-  })
-
-const close = async (cluster: Cluster, machine: AppMachine, downMs: number): Promise<void> => {
-  const { running } = machine
-  machine.close(downMs)
-  await cluster.waitFor(() => (running?.process.isAlive === true ? [`\`close()\` does not end at ${machine.id}.`] : []))
-}
-
-/** Takes the next machine as soon as all are ready. */
-const oneByOne = async (
-  cluster: Cluster,
-  random: () => number,
-  change: (machine: AppMachine) => unknown,
-  count = Infinity,
-): Promise<true> => {
-  for (const machine of some(random, cluster.servers, count)) {
-    await cluster.allReady()
-    await change(machine)
-  }
-  await cluster.allReady()
-  return true
-}
-
-const downMs = { min: 100, max: 1_000 }
 
 const rollingRestart: Act = ({ cluster }, random) =>
   oneByOne(cluster, random, (machine) => {
     tell(cluster, `restarts ${machine.id}`)
     return close(cluster, machine, whole(random, downMs))
   })
-
-const deploy: Act = async ({ cluster }, random) => {
-  const { app, truth } = cluster
-  if (cluster.servers.every(({ release }) => release === app)) return false
-  while (cluster.machines.some(({ isInUse }) => !isInUse)) cluster.add().start() // A version waits for every member.
-  await oneByOne(cluster, random, (machine) => {
-    tell(cluster, `deploys version ${app.version ?? 1} at ${machine.id}`)
-    machine.release = app
-    return close(cluster, machine, whole(random, downMs))
-  })
-  await cluster.waitFor(() => (truth.isOfApp(truth.history.last) ? [] : ['The new version does not come in force.']))
-  return true
-}
 
 const replacing =
   (count: number): Act =>

@@ -12,6 +12,7 @@ import { Views } from '../checks/views.js'
 import type { Cluster } from '../cluster/cluster.js'
 import { Process } from '../runtime/process.js'
 import { commandText } from '../story.js'
+import type { UserCode } from './code.js'
 import { Link } from './link.js'
 import { SiteData } from './siteData.js'
 import type { Web } from './web.js'
@@ -28,6 +29,10 @@ interface Page {
 export class Browser {
   readonly link = new Link()
   readonly data = new SiteData()
+  /** The code of its page. */
+  code: UserCode
+  /** The last page of each code. A visit may outlast its page. */
+  private readonly stores = new Map<UserCode, ConnectedStore<State>>()
   private page: Page | null = null
   private loads = 0
   private loadedAt = 0
@@ -38,7 +43,9 @@ export class Browser {
     readonly name: string,
     private readonly cluster: Cluster,
     private readonly web: Web,
-  ) {}
+  ) {
+    this.code = cluster.userCodeOf(cluster.app.previous?.version)
+  }
 
   get pending(): number {
     return this.page?.store.status.getState().pending ?? 0
@@ -49,12 +56,12 @@ export class Browser {
   }
 
   async logIn(): Promise<void> {
-    const { app, truth, run } = this.cluster
+    const { app } = this.cluster
     const { authenticate = () => true } = app.serve!
     const verdict = (await authenticate(this.token())) ?? false
     if (verdict === false) throw new InvalidOption('serve.tokenOf', `must give ${this.name} a token that \`authenticate\` accepts`)
     const user = verdict === true ? null : typeof verdict === 'string' ? { id: verdict } : verdict
-    this.load(new Views(this.name, user, app, truth, run.story))
+    this.load(user)
   }
 
   /** The page ends without a last word. */
@@ -64,21 +71,21 @@ export class Browser {
 
   reload(): void {
     this.close()
-    if (this.page !== null) this.load(this.page.views)
+    if (this.page !== null) this.load(this.page.views.user)
   }
 
-  getState(): State {
-    return this.page!.store.getState()
+  getState(code = this.code): State {
+    return this.stores.get(code)!.getState()
   }
 
   dispatch(command: Command, signal: AbortSignal): Promise<DispatchEvent> {
     const { process, store, views, written } = this.page!
-    const judge = this.cluster.truth.commands.dispatched(command, views.user?.id ?? null)
+    const judge = this.cluster.truth.commands.dispatched(command, views.user?.id ?? null, this.code.version)
     return new Promise((resolve) => {
       const waiting = new Subscription(() => resolve({ _tag: 'Indeterminate' }))
       const end = (event: DispatchEvent): void => {
         const history = judge(event)
-        if (history !== null && 'index' in event) {
+        if (history !== null && 'index' in event && store.status.getState().fit === 'Current') {
           written.set(history, Math.max(event.index, written.get(history) ?? 0))
           views.check(store.getState(), written)
         }
@@ -101,7 +108,9 @@ export class Browser {
     const [{ index }, commands] = [history.last, [...this.commands]]
     return () => {
       const hasState = this.phase === 'Received' && this.page!.views.find(this.getState(), history, index) !== null
-      if (!hasState && history === truth.history) return [`The page of ${this.name} lacks entry ${index}.`]
+      const status = this.page?.store.status.getState()
+      const isTold = status?.fit !== 'Current' && status?.version === history.last.version
+      if (!hasState && !isTold && history === truth.history) return [`The page of ${this.name} lacks entry ${index}.`]
       return commands.flatMap(([waiting, command]) => (waiting.closed ? [] : `${this.name} waits for the end of ${commandText(command)}.`))
     }
   }
@@ -115,15 +124,19 @@ export class Browser {
 
   private readonly token = (): string => this.cluster.app.serve!.tokenOf?.(this.name) ?? this.name
 
-  private load(views: Views): void {
-    const { app, run, servers } = this.cluster
+  private load(user: Views['user']): void {
+    const { app, run, servers, truth, userCodeOf } = this.cluster
     const process = new Process(`the page of ${this.name}`, run, { start: ++this.loads, globals: (page) => this.data.globalsOf(page) })
     const { scheduler, random } = process
+    // Any replica may serve the files, so a new page can come before its version.
+    const code = (this.code = userCodeOf(servers[this.loads % servers.length]!.release.version))
+    const views = new Views(this.name, user, code, app, truth, run.story)
     this.loadedAt = run.time.now
     process.enter(() => {
       const store = connectStore({
         url: some(random, servers, servers.length).map(({ id }) => `ws://${id}`),
-        slices: app.slices,
+        slices: code.slices,
+        version: code.version,
         token: this.token,
         webSocket: this.web.socketsOf(process, this.link),
         offline: app.serve!.offline === true ? offlineStorage({ name: 'simulated', user: views.user?.id ?? null }) : undefined,
@@ -131,9 +144,10 @@ export class Browser {
         random,
       })
       const written = new Map<History, number>()
+      this.stores.set(code, store)
       this.page = { process, store, views, written }
       store.state$.subscribe((state) => store.status.getState().phase !== 'Loading' && views.check(state, written))
-      process.follow(app.page?.(store, this.name))
+      process.follow(code.page?.(store, this.name))
     })
   }
 }

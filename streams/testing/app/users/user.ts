@@ -12,6 +12,7 @@ import { endOf, Process, randomFor } from '../runtime/process.js'
 import { commandText, stateText } from '../story.js'
 import { isExpected, isNamed } from '../throws.js'
 import { Browser } from './browser.js'
+import type { UserCode } from './code.js'
 import type { Web } from './web.js'
 
 /** A person who visits the application again and again, and outlives pages and replicas. */
@@ -20,6 +21,8 @@ export class User {
   visits = 0
   /** The ways in which the commands of this user have ended. */
   readonly ends = new Set<DispatchEvent['_tag']>()
+  /** The code of the present visit. */
+  private code: UserCode
   private isVisiting = false
   private readonly process: Process
   private readonly leaving = new AbortController()
@@ -32,6 +35,7 @@ export class User {
     web: Web | null,
   ) {
     this.process = new Process(name, cluster.run)
+    this.code = cluster.userCodeOf(cluster.app.version)
     this.browser = web === null ? null : new Browser(name, cluster, web)
   }
 
@@ -61,8 +65,9 @@ export class User {
       if (user.signal.aborted) return
       this.visits++
       this.isVisiting = true
+      this.code = this.browser?.code ?? cluster.userCodeOf(cluster.truth.history.last.version)
       try {
-        await endOf(cluster.app.users![name]!(user))
+        await endOf(this.code.users![name]!(user))
       } catch (error) {
         if (!isExpected(error) && !(user.signal.aborted && isNamed(error, 'AbortError'))) throw error
       }
@@ -84,7 +89,7 @@ export class User {
         request((store) => store.read(select, options)).catch((error: unknown) => {
           throw isNamed(error, 'DispatchError') ? new ReadError({ _tag: 'Stopped' }) : error
         }),
-      getState: () => (browser ?? cluster.anyReplica(random)?.store)?.getState() ?? cluster.truth.history.last.state,
+      getState: () => browser?.getState(this.code) ?? cluster.anyReplica(random)?.store.getState() ?? cluster.truth.history.last.state,
       pick: (values) => oneOf(random, [...values]),
       sleep: (ms) => process.sleep(ms),
     }
@@ -93,7 +98,7 @@ export class User {
   private dispatch(command: Command, options: WaitOptions | undefined): Dispatched {
     const { name, process, cluster, browser } = this
     const { story } = cluster.run
-    cluster.truth.reducing.checked(command)
+    this.code.reducing.checked(command)
     story.tell(name, `dispatches ${commandText(command)}`)
     const withdrawal = new AbortController()
     const dispatched = new Dispatched(() => withdrawal.abort()).abortWith(options?.signal)
@@ -105,7 +110,12 @@ export class User {
       dispatched.end(event)
     }
     this.pending.set(dispatched, command)
-    const ended = browser?.dispatch(command, withdrawal.signal) ?? this.dispatchAtReplica(command, withdrawal.signal)
+    const ended =
+      browser === null
+        ? this.dispatchAtReplica(command, withdrawal.signal)
+        : browser.code === this.code
+          ? browser.dispatch(command, withdrawal.signal)
+          : Promise.resolve<DispatchEvent>({ _tag: 'Stopped', message: 'A page of another version has replaced that of the visit.' })
     ended.then((event) => this.look().then(() => end(event))).catch(process.threw)
     return dispatched
   }
@@ -117,8 +127,11 @@ export class User {
   }
 
   private async dispatchAtReplica(command: Command, signal: AbortSignal): Promise<DispatchEvent> {
+    const { version } = this.code
     try {
-      return await this.cluster.request(this.process, (store) => firstValueFrom(store.dispatch(command, { signal, user: this.name })))
+      return await this.cluster.request(this.process, (store) =>
+        firstValueFrom(store.dispatch(command, { signal, user: this.name, version })),
+      )
     } catch (error) {
       if (isNamed(error, 'DispatchError')) return (error as DispatchError).reason
       // The previous release may not know the command.

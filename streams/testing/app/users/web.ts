@@ -20,7 +20,7 @@ export class Web {
     const serve = (running: Running): void => {
       const { host, store, process } = running
       const server = createServer()
-      serveStore(store, { ...watchedServe(cluster, running), server, hostNames: [siteName], scheduler: process.scheduler }).subscribe()
+      serveStore(store, { ...watchedServe(cluster), server, hostNames: [siteName], scheduler: process.scheduler }).subscribe()
       this.servers.set(host, { server, process })
       process.lifetime.add(() => this.servers.delete(host))
     }
