@@ -39,7 +39,14 @@ const expectDue = (works: ReadonlyArray<string>, { times, start, ended, edits = 
     hot(asked)
       .pipe(mergeMap(() => runs.drain(() => of('h'))))
       .subscribe(hands$)
-    const event$ = dueRuns('job', options, { store$, dispatch, runs, scheduler, holder: {} as never, onCutOff: () => cutOff$.next('o') })
+    const event$ = dueRuns('job', options, {
+      store$,
+      dispatch,
+      runs,
+      scheduler,
+      holder: () => ({}) as never,
+      onCutOff: () => cutOff$.next('o'),
+    })
     expectObservable(start$).toBe(start)
     expectObservable(hands$).toBe(hands)
     expectObservable(
