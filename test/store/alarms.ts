@@ -8,6 +8,7 @@ export const alarms = slice({
     set: reducer(t.UnknownRecord, (draft, times) => {
       for (const [id, at] of Object.entries(times)) draft.set(id, { at: at as number })
     }),
+    renewed: reducer(t.string, (draft, id, { now }) => draft.set(id, { at: now })),
     deleted: reducer(t.string, (draft, id) => (draft.delete(id) ? undefined : decline('gone'))),
     rung: reducer(t.type({ id: t.string, at: t.number }), (draft, { id, at }) => {
       const row = draft.get(id)

@@ -58,6 +58,7 @@ describe('due', () => {
 
   it.each([
     ['work that fails', 1_900, () => broken$, 3, 'failed: broken'],
+    ['an error that has no text', 1_900, () => throwError(() => Object.create(null) as unknown), 3, 'failed: an Object'],
     ['a result that is no command', 1_900, () => ({ accepted: true }), 1, 'has no `type`'],
     ['a command that is declined', 1_900, () => alarms.deleted('other'), 1, 'declined'],
     ['work without a command', 1_900, () => undefined, 1, 'left it due'],
@@ -79,9 +80,24 @@ describe('due', () => {
 
   it('runs no row twice after a change that is too large to follow', () => {
     const { cluster, first, ends } = ringing({ a: 1_900 }, slowly(500))
-    first.dispatch(alarms.set({ b: Array.from({ length: 10_001 }, (_, i) => (i === 0 ? 0 : 9e12 + i)) }))
+    first.dispatch(alarms.set({ b: 0, later: Array.from({ length: 10_000 }, (_, i) => 9e12 + i) }))
     cluster.run(1_000)
     expect(ends()).toEqual(['Done a', 'Done b'])
+  })
+
+  it('runs a row behind some that hang, while many times change', () => {
+    const hung = Object.fromEntries(Array.from({ length: 32 }, (_, i) => [i, 1_500]))
+    const { cluster, first, runs, ends } = ringing({ ...hung, good: 1_501 }, (run) => (run.id === 'good' ? rung(run) : NEVER))
+    for (let step = 0; step < 12; step++) {
+      first.dispatch(alarms.set({ [`later${step}`]: Array.from({ length: 2_000 }, (_, i) => 9e12 + i) }))
+      cluster.run(10_500)
+    }
+    expect([ends().includes('Done good'), runs.at(-1)!.attempt]).toEqual([true, 2])
+  })
+
+  it('runs the next step of a row whose command sets its time to now', () => {
+    const { ends } = ringing({ a: 1_900 }, (run) => (run.at === 1_900 ? alarms.renewed(run.id) : rung(run)))
+    expect(ends()).toEqual(['Done a', 'Done a'])
   })
 
   it('retries nothing early after its clock was set back, and notices one that jumps forward', () => {

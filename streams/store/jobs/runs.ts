@@ -14,6 +14,7 @@ import {
   tap,
   timer,
 } from 'rxjs'
+import { kindOf } from '../../base/options/kind.js'
 
 /**
  * The runs of a store's schedules and due rows, which a hand-over lets end.
@@ -62,6 +63,15 @@ export class Runs {
   /** Calls `handOver` when all runs have ended, or the time is up. No run starts until its stream has ended. */
   drain<T>(handOver: () => Observable<T>): Observable<T> {
     return race(whenZero(this.count$), timer(this.drainMs, this.scheduler)).pipe(concatMap(handOver), countedIn(this.drains$))
+  }
+}
+
+/** The error of a run, for a log. Work may throw anything, such as the parsed answer of another system. */
+export const failureText = (error: unknown): string => {
+  try {
+    return String((error as Partial<Error> | null | undefined)?.message ?? error)
+  } catch {
+    return kindOf(error)
   }
 }
 

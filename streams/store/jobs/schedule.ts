@@ -22,7 +22,7 @@ import { checkSpelling } from '../../base/options/misspelt.js'
 import { wallNowOf } from '../../base/time/clock.js'
 import { warn } from '../../base/warn.js'
 import type { ProposeJob } from './log.js'
-import type { Runs } from './runs.js'
+import { failureText, type Runs } from './runs.js'
 import type { Holder, Holding, JobOptions, Work } from './singleton.js'
 import { kindOf } from '../../base/options/kind.js'
 
@@ -199,7 +199,7 @@ export class Ticking {
       ignoreElements(),
       endWith<never, [ScheduleEvent]>({ _tag: 'Done', at }),
       catchError((error: unknown) => {
-        warn(`A run of the schedule ${JSON.stringify(name)} failed: ${error instanceof Error ? error.message : String(error)}`)
+        warn(`A run of the schedule ${JSON.stringify(name)} failed: ${failureText(error)}`)
         return of<ScheduleEvent>({ _tag: 'Failed', at, error })
       }),
       concatMap((event) => recorded$.pipe(map(() => event))),

@@ -49,7 +49,7 @@ interface Retry {
  */
 export const dueRuns = (name: string, options: TunedDue, parts: DueParts): Observable<DueEvent> => {
   const { concurrency, retryMs, timeoutMs, path } = options
-  const { store$, holder, runs, scheduler, dispatch, onCutOff } = parts
+  const { store$, holder, runs, scheduler, onCutOff } = parts
   const queue = new DueQueue<Retry>()
   const ended$ = new Subject<void>()
   const wallNow = wallNowOf(scheduler)
@@ -59,11 +59,12 @@ export const dueRuns = (name: string, options: TunedDue, parts: DueParts): Obser
 
   /** Work may fail at once, and leave room for ever. So one turn starts a limited number. */
   function* startable(): Generator<string, void> {
+    queue.follow(index()) // Also without room, or the changes would add up to more than the queue can follow.
     for (let started = 0; started < concurrency && hasRoom(); started++) {
-      queue.follow(index())
       const entry = queue.take(now())
       if (entry === null) return
       yield entry
+      queue.follow(index())
     }
   }
 
@@ -96,7 +97,7 @@ export const dueRuns = (name: string, options: TunedDue, parts: DueParts): Obser
       if (time.at > wallNow()) queue.putBack(entry) // The clock was set back, so its reducer may have found it early.
       return { _tag: isStillDue ? 'StillDue' : 'Done', ...time }
     }
-    return attempt(work, { dispatch, isDue, timeoutMs, scheduler }).pipe(
+    return attempt(work, { dispatch: dispatchAfter(time.at, parts), isDue, timeoutMs, scheduler }).pipe(
       map(end),
       runs.counted(() => onCutOff({ _tag: 'CutOff', ...time })),
     )
@@ -108,6 +109,12 @@ export const dueRuns = (name: string, options: TunedDue, parts: DueParts): Obser
     mergeMap(run),
   )
 }
+
+/** Lets the millisecond `at` pass. So a reducer that sets the time of the row to `now` gives it another time. */
+const dispatchAfter =
+  (at: number, { dispatch, scheduler }: DueParts): DueParts['dispatch'] =>
+  (command) =>
+    Math.floor(wallNowOf(scheduler)()) > at ? dispatch(command) : timer(1, scheduler).pipe(mergeMap(() => dispatch(command)))
 
 /** The entries of a job's index. The state of an older version may lack the table. */
 export const indexIn = (state: State, { path, at }: Pick<TunedDue, 'path' | 'at'>): Lines => {

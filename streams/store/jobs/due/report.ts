@@ -1,5 +1,6 @@
 import type { SchedulerLike } from 'rxjs'
 import type { Lines } from '../../../../src/store/table/lines.js'
+import { failureText } from '../runs.js'
 import type { DueEvent } from './options.js'
 
 /** A job logs each kind of trouble at most once in this time. Its stream and its counts have all. */
@@ -27,7 +28,7 @@ export class DueReport {
 }
 
 const troubleOf = (event: DueEvent): string => {
-  if (event._tag === 'Failed') return `failed: ${event.error instanceof Error ? event.error.message : String(event.error)}`
+  if (event._tag === 'Failed') return `failed: ${failureText(event.error)}`
   return event._tag === 'CutOff'
     ? 'was cut off. The next holder repeats it.'
     : 'left it due: return a command that clears or moves its time.'
