@@ -15,7 +15,7 @@ import { done, elsewhere, type Ending, refused, type RequestOf, unknown } from '
 import { type Administered, behind, raftAnswers } from './raftAnswers.js'
 import { showState } from './showState.js'
 
-type AnyStore = Pick<Store<unknown>, 'id' | 'dispatch' | 'activate' | 'size' | 'hashAlarm$'>
+type AnyStore = Pick<Store<unknown>, 'id' | 'dispatch' | 'activate' | 'getVersion' | 'size' | 'hashAlarm$'>
 
 /** The requests that a replica of `openStore` answers. */
 export const storeAnswers = (replica: Administered, store: AnyStore): Answers => {
@@ -54,7 +54,12 @@ const activate = async (store: AnyStore, { version }: RequestOf<'Activate'>, { s
 const dispatch = async (store: AnyStore, { type, payload, user }: RequestOf<'Dispatch'>, { signal, log }: Caller): Promise<Ending> => {
   try {
     const command = { type, payload: payloadIn(type, payload, partsOfStore(store).reducing.reducerOf(type)) }
-    const dispatched = store.dispatch<unknown, unknown>(command, { signal, user: user ?? undefined })
+    // The payload was written for the state that the operator has seen, and an activation may come first.
+    const dispatched = store.dispatch<unknown, unknown>(command, {
+      signal,
+      user: user ?? undefined,
+      version: store.getVersion() ?? undefined,
+    })
     log(`dispatches ${type}`)
     const outcome = await dispatched.outcome()
     const { index } = outcome

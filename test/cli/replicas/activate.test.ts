@@ -1,5 +1,5 @@
 import { afterAll, expect, it } from '@jest/globals'
-import { lastValueFrom } from 'rxjs'
+import { firstValueFrom, lastValueFrom } from 'rxjs'
 import { openStore } from '../../../streams/node.js'
 import { freePorts } from '../../e2e/processes.js'
 import { box, peersAt, Site, start, until } from './site.js'
@@ -32,7 +32,9 @@ it('rxraft activate brings a version into force, and status names what holds it 
   const following = start({ RXRAFT_REPLICAS: peers }, 'follow --limit 1')
   await following.following()
   expect(await rxraft('activate 2')).toMatchObject({ code: 0, out: expect.stringMatching(/being tried.*version 2 is active\n$/s) })
+  const noted = firstValueFrom(store.patches$)
   expect(await rxraft('dispatch box/noted 2')).toMatchObject({ code: 0 })
+  expect((await noted).command).toEqual({ ...box.noted(2), version: 2 })
   expect((await following.ended).out).toMatch(/^\d+\tReplaced\t.*\n\d+\tReduced\t/)
   expect(await rxraft('status')).toMatchObject({ servers: [{ version: 2, activation: null }] })
   expect(await rxraft('activate 1')).toMatchObject({ code: 1, message: expect.stringContaining('never goes back') })
