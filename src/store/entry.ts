@@ -59,6 +59,10 @@ export type LoggedReduce = t.TypeOf<typeof LoggedReduce>
 const LoggedIndexes = t.readonlyArray(t.type({ path: t.readonlyArray(t.string), fields: t.readonlyArray(t.string) }))
 export type LoggedIndexes = t.TypeOf<typeof LoggedIndexes>
 
+/** The versions to which commands are converted. The log names them, because the code of its servers may differ. */
+const Conversions = t.partial({ conversions: t.readonlyArray(t.number) })
+export type Conversions = t.TypeOf<typeof Conversions>
+
 /**
  * Older releases write no `logFormat`, and ignore it. `tables` are the paths of the records in `initial` that are
  * tables.
@@ -66,6 +70,7 @@ export type LoggedIndexes = t.TypeOf<typeof LoggedIndexes>
 const Versioned = t.intersection([
   t.type({ version: t.number, initial: t.UnknownRecord }),
   t.partial({ logFormat: t.number, tables: t.readonlyArray(t.readonlyArray(t.string)), indexes: LoggedIndexes, maxStateBytes: t.number }),
+  Conversions,
 ])
 export type Versioned = t.TypeOf<typeof Versioned>
 
@@ -114,7 +119,7 @@ export const StoreEntry = t.union([
   /** Raises the version. `initial` has the slices that are new. It counts only in the stage that began at `since`. */
   t.intersection([t.type({ _tag: t.literal('Raise') }), Versioned, t.partial({ since: t.number })]),
   /** Raises the format. The first limit of size is this one, or twice the size of the state if that is more. */
-  t.type({ _tag: t.literal('Format'), logFormat: t.number, maxStateBytes: t.number }),
+  t.intersection([t.type({ _tag: t.literal('Format'), logFormat: t.number, maxStateBytes: t.number }), Conversions]),
   /** Sets the limit of size. */
   t.type({ _tag: t.literal('Limit'), maxStateBytes: t.number }),
   /** Names the indexes of a leader whose code has other ones, and no other version. */

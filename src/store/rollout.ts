@@ -63,9 +63,9 @@ export interface Deployment {
   readonly leader: string
   readonly active: number
   readonly isManual: boolean
-  /** The members that count, each with the version of its code. */
-  readonly members: ReadonlyArray<{ readonly id: string; readonly version: number; readonly isAble: boolean }>
-  /** Those of them that try a migration. */
+  /** The members that count, each with the version of its code. An older release cannot try a migration. */
+  readonly members: ReadonlyArray<{ readonly id: string; readonly version: number; readonly isAble: boolean; readonly canTry: boolean }>
+  /** Those of them that it asks to try one. A former leader may have asked others, whose trials count too. */
   readonly triers: ReadonlyArray<string>
 }
 
@@ -79,10 +79,11 @@ export const nextMove = ({ stage, since }: Rollout, { leader, active, isManual, 
   if (version === Infinity) return enter(null)
   const missing = members.filter((member) => member.version < version || !member.isAble).map(({ id }) => id)
   if (missing.length > 0) return enter({ _tag: 'Waiting', version, members: missing })
-  if (stage?.version === version && stage._tag === 'Failed' && triers.includes(stage.member)) return null
+  const canTry = (id: string): boolean => members.some((member) => member.id === id && member.canTry)
+  if (stage?.version === version && stage._tag === 'Failed' && canTry(stage.member)) return null
   if (stage?.version !== version || !isInProgress(stage))
     return enter(isManual ? { _tag: 'Ready', version } : { _tag: 'Trying', version, members: triers })
-  const busy = triers.filter((id) => stage.members.includes(id))
+  const busy = stage.members.filter(canTry)
   if (stage._tag === 'Trying') return busy.length === 0 ? enter({ _tag: 'Migrating', version, members: triers }) : null
   // Commands wait now, and a slow minority must not make that longer.
   return busy.includes(leader) || 2 * busy.length >= triers.length ? null : { _tag: 'Raise', since, version }

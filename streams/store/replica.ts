@@ -91,6 +91,8 @@ export interface ReplicaState extends Terms {
   /** The version in force. 0: the first leader has not begun the state yet. */
   readonly version: number
   readonly rollout: Rollout
+  /** The keys of the `commandMigrations` that are in force. */
+  readonly conversions: ReadonlyArray<number>
   readonly state: State
   readonly clients: Clients<BatchAnswer>
   /** Signs the sessions of pages; null before the first server has served pages. */
@@ -119,6 +121,7 @@ export const emptyReplica = ({ initial: state }: Pick<Reducing, 'initial'>): Rep
   appliedIndex: 0,
   version: 0,
   rollout: noRollout,
+  conversions: [],
   logFormat: 1,
   stateBytes: 0,
   maxStateBytes: null,
@@ -248,7 +251,7 @@ function* reducingOnce(
   if (isPaused(draft)) return { _tag: 'Paused' }
   const ends: { readonly problem: string | null; readonly reply: Reply | null }[] = []
   for (const [i, logged] of commands.entries()) {
-    const fitting = draft.logFormat < 3 ? logged : inVersion(rules, logged, draft.version)
+    const fitting = draft.logFormat < 3 ? logged : inVersion(rules, logged, draft)
     const command = fitting ?? logged
     if (fitting !== null && rules.reducing.reducerOf(command.type) === undefined) {
       throw new CannotApply(
@@ -297,15 +300,17 @@ function* replacing(rules: Rules, draft: Draft, { index, term }: Entry, to: Vers
   draft.version = to.version
   draft.rollout = noRollout
   draft.logFormat = Math.max(draft.logFormat, to.logFormat ?? 1)
+  if (draft.logFormat >= 3) draft.conversions = to.conversions ?? []
   draft.stateBytes = (yield* measuring(state)).bytes
   change(rules, draft, replaced(index, term, state), { state })
 }
 
 /** In format 1, a server that was restored from a snapshot had lost prototypes that the others had. Now all do. */
-function* reformatting(draft: Draft, index: number, { logFormat, maxStateBytes }: Format): TimeSliced<void> {
+function* reformatting(draft: Draft, index: number, { logFormat, maxStateBytes, conversions = [] }: Format): TimeSliced<void> {
   checkFormat(index, logFormat)
   if (draft.logFormat === 1) draft.state = valueOf(withoutBareMarks((yield* partsOf(draft.state, 4)).join(''))) as State
   draft.logFormat = logFormat
+  draft.conversions = conversions
   draft.rollout = noRollout // The snapshots of older releases lack it, so the members may differ in it.
   draft.stateBytes = (yield* measuring(draft.state)).bytes
   draft.maxStateBytes ??= Math.max(maxStateBytes, 2 * draft.stateBytes)

@@ -49,6 +49,7 @@ const Header = t.type({
   /** Undefined before the first job. */
   jobs: t.union([Jobs, t.undefined]),
   rollout: t.union([Rollout, t.undefined]),
+  conversions: t.union([t.readonlyArray(t.number), t.undefined]),
   hashCheck: t.union([HashCheck, t.null, t.undefined]),
   /** True if the state has not changed since that check. */
   isChecked: t.union([t.boolean, t.undefined]),
@@ -107,7 +108,7 @@ const inPieces = (replica: ReplicaState): StateInPieces => ({
 })
 
 const headerOf = (replica: ReplicaState): Partial<Header> => {
-  const { appliedIndex, version, logFormat, maxStateBytes, clients, pagesKey, jobs, rollout, hashCheck, isChecked } = replica
+  const { appliedIndex, version, logFormat, maxStateBytes, clients, pagesKey, jobs, rollout, conversions, hashCheck, isChecked } = replica
   const sessions = [...clients.sessions.inOrderOfUse().entries].map(
     ([id, { usedAt, value: firstUnanswered }]): t.TypeOf<typeof Session> => {
       const answers: t.TypeOf<typeof Answer>[] = []
@@ -128,6 +129,7 @@ const headerOf = (replica: ReplicaState): Partial<Header> => {
     pagesKey,
     ...(jobs !== noJobs && { jobs }),
     ...(rollout !== noRollout && { rollout }),
+    ...(conversions.length > 0 && { conversions }),
     ...(hashCheck && { hashCheck, isChecked }),
   }
 }
@@ -160,6 +162,7 @@ export function* restoring(snapshot: Snapshot, rules: Rules): TimeSliced<Replica
     pagesKey,
     jobs,
     rollout: header.rollout ?? noRollout,
+    conversions: header.conversions ?? [],
     hashCheck,
     checkedState: isChecked ? digestOf(state) : null,
     isChecked,

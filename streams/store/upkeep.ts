@@ -27,9 +27,10 @@ import { bytesOfEntry, initialTooLarge, versionedOf } from './migration.js'
 import { lacksTime } from './reducing.js'
 import type { ReplicaState, Rules, StoreResult } from './replica.js'
 import { areCounted, indexesOf } from './table/counted.js'
+import { conversionsOf } from './versions/commands.js'
 import { afterReplay } from './warnings.js'
 
-export interface UpkeepOptions extends Pick<Rules, 'reducing' | 'version'> {
+export interface UpkeepOptions extends Pick<Rules, 'reducing' | 'version' | 'commandMigrations'> {
   readonly raft: Pick<Raft<Uint8Array, StoreResult>, 'role$' | 'propose' | 'state$'>
   readonly replica: () => ReplicaState
   readonly scheduler: SchedulerLike
@@ -94,16 +95,18 @@ export const upkeep = (options: UpkeepOptions): Observable<never> => {
   )
 }
 
-const dutyOf = ({ reducing, version, maxStateBytes, firstLimit }: UpkeepOptions, replica: ReplicaState, known: Known): Duty => {
+const dutyOf = (options: UpkeepOptions, replica: ReplicaState, known: Known): Duty => {
+  const { reducing, version, maxStateBytes, firstLimit } = options
   const propose = (entry: StoreEntry): Duty => ({ _tag: 'Propose', entry })
   const indexes = indexesOf(reducing.tables)
   const isBegun = replica.version > 0
   const limit = { maxStateBytes: maxStateBytes ?? firstLimit }
-  if (isBegun && known.hasFormat3 && replica.logFormat < 3) return propose({ _tag: 'Format', logFormat: newestLogFormat, ...limit })
+  if (isBegun && known.hasFormat3 && replica.logFormat < 3)
+    return propose({ _tag: 'Format', logFormat: newestLogFormat, ...limit, ...conversionsOf(options) })
   const next = isBegun ? Math.min(known.version, version) : version
   if (next > replica.version) {
     if (!known.hasFormat3 && reducing.tables.length > 0) return { _tag: 'AwaitFormat' }
-    const versioned = versionedOf(reducing, next, known.hasFormat3)
+    const versioned = { ...versionedOf(reducing, next, known.hasFormat3), ...conversionsOf(options) }
     // A configuration is ahead of the state if a leader that does not hold its version has raised it. That is final.
     return propose(isBegun ? { _tag: 'Raise', ...versioned } : { _tag: 'Begin', ...versioned, ...(known.hasFormat3 && limit) })
   }

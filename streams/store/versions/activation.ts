@@ -82,7 +82,7 @@ export const activatingOf = (parts: VersionParts): Activating => ({
  */
 const activating = (parts: VersionParts, version: number, given = parts.store$.value.rollout): Observable<number | ActivationError> => {
   const { raft, store$, execute, scheduler } = parts
-  const endIn = ({ rollout: { stage, since }, version: active }: ReplicaState): Observable<number | ActivationError> => {
+  const endIn = ({ rollout: { stage, since }, version: active, logFormat }: ReplicaState): Observable<number | ActivationError> => {
     // The leader's news of a member that has just started may be on its way.
     const unlessNews = (error: ActivationError): Observable<ActivationError> => timer(newsWithinMs, scheduler).pipe(map(() => error))
     if (active >= version) return of(active)
@@ -91,7 +91,9 @@ const activating = (parts: VersionParts, version: number, given = parts.store$.v
     const heldUp = new ActivationError(stage, sentenceOf(stage, active))
     if (stage._tag === 'Waiting') return unlessNews(heldUp)
     if (stage._tag === 'Failed' && since !== given.since) return of(heldUp)
-    const trying: Stage = { _tag: 'Trying', version, members: members(present(raft.state$)!.log.configuration) }
+    // A member with the snapshot of an older release does not know the stage, and would never answer.
+    const triers = logFormat < 3 ? [raft.id] : members(present(raft.state$)!.log.configuration)
+    const trying: Stage = { _tag: 'Trying', version, members: triers }
     return execute(textOf(rolloutEntry({ _tag: 'Enter', since, stage: trying }))).pipe(ignoreElements())
   }
   return store$.pipe(

@@ -1,5 +1,6 @@
-import type { LoggedCommand, StoreCommand } from '../../../src/store/entry.js'
+import type { Conversions, LoggedCommand, StoreCommand } from '../../../src/store/entry.js'
 import { flawOf } from '../../../src/store/plain.js'
+import { CannotApply } from '../cannotApply.js'
 import { frozen, type Reducing } from '../reducing.js'
 import { unawaited } from '../unawaited.js'
 
@@ -18,17 +19,45 @@ export interface Converting {
   readonly commandMigrations?: Readonly<Record<number, CommandMigration>>
 }
 
-/** The command for the active version. Null if it was made for another one, and the program does not convert it. */
+/** The part of an entry that brings the conversions of this code into force. */
+export const conversionsOf = ({ commandMigrations = {} }: Converting): Conversions => {
+  const conversions = Object.keys(commandMigrations).map(Number)
+  return conversions.length === 0 ? {} : { conversions }
+}
+
+interface InForce {
+  readonly version: number
+  readonly conversions: ReadonlyArray<number>
+}
+
+/** The versions through which a command is converted. Null if they do not lead to the active one. */
+const stepsFrom = (version: number, { version: active, conversions }: InForce): ReadonlyArray<number> | null => {
+  const steps = conversions.filter((to) => to > version && to <= active)
+  return steps.length === active - version ? steps : null
+}
+
+/**
+ * The command for the active version. Null if it was made for another one, and the program does not convert it. Throws
+ * `CannotApply` if this code lacks a conversion that is in force.
+ */
 export const inVersion = (
   { reducing, commandMigrations = {} }: Converting,
   logged: LoggedCommand,
-  active: number,
+  inForce: InForce,
 ): LoggedCommand | null => {
+  const { version: active } = inForce
   if (logged.version === undefined || logged.version === active) return logged
   const { version, user, ...given } = logged
-  let command: StoreCommand | null = version < active ? given : null
+  const steps = stepsFrom(version, inForce)
+  if (steps === null) return null
+  const missing = steps.find((to) => commandMigrations[to] === undefined)
+  if (missing !== undefined)
+    throw new CannotApply(
+      `The log has a command of version ${version}, and the code of this server lacks commandMigrations[${missing}]: put it back. Nothing is lost.`,
+    )
   try {
-    for (let to = version + 1; to <= active && command !== null; to++) command = unawaited(commandMigrations[to]?.(command)) ?? null
+    let command: StoreCommand | null = given
+    for (const to of steps) command &&= unawaited(commandMigrations[to]!(command)) ?? null
     if (command === null || (reducing.reducerOf(command.type)?.since ?? Infinity) > active) return null
     const { type, payload } = command
     if (payload !== undefined && flawOf(payload, 'payload') !== null) return null
@@ -38,11 +67,6 @@ export const inVersion = (
   }
 }
 
-/**
- * True if it is sure before the log that a command of this version is too old. The log compares only from format 3 on.
- */
-export const isOutdated = (
-  { commandMigrations = {} }: Converting,
-  version: number | undefined,
-  replica: { readonly version: number; readonly logFormat: number },
-): boolean => version !== undefined && version < replica.version && (replica.logFormat < 3 || !(version + 1 in commandMigrations))
+/** True if a command of this version is too old for the log, or for this code. */
+export const isOutdated = ({ commandMigrations = {} }: Converting, version: number | undefined, inForce: InForce): boolean =>
+  version !== undefined && version < inForce.version && (stepsFrom(version, inForce)?.some((to) => !(to in commandMigrations)) ?? true)

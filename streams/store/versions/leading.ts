@@ -7,6 +7,7 @@ import { rolloutEntry } from '../../../src/store/entry.js'
 import { nextMove } from '../../../src/store/rollout.js'
 import { whileLeading } from '../../service/whileLeading.js'
 import { bytesOfEntry, versionedOf } from '../migration.js'
+import { conversionsOf } from './commands.js'
 import type { VersionParts } from './parts.js'
 
 /** A member is absent after so long without an answer. A restart takes less. */
@@ -61,7 +62,8 @@ const raising = ({ raft, store$ }: VersionParts, { log }: Server, members: Reado
   return isHigher ? defer(() => raft.changeMembership({ versions: { version, stateMachineVersion } })) : null
 }
 
-const moving = ({ raft, store$, reducing, activation }: VersionParts, members: ReadonlyArray<Counted>): Observable<unknown> | null => {
+const moving = (parts: VersionParts, members: ReadonlyArray<Counted>): Observable<unknown> | null => {
+  const { raft, store$, reducing, activation } = parts
   const { rollout, version: active, logFormat } = store$.value
   const knowsFormat3 = ({ version }: Counted): boolean => allows(version, 'storeFormat3')
   // `Begin` and `Format` go first.
@@ -74,10 +76,14 @@ const moving = ({ raft, store$, reducing, activation }: VersionParts, members: R
       id: member.id,
       version: member.stateMachineVersion,
       isAble: !member.isAbsent && (knowsFormat3(member) || reducing.tables.length === 0),
+      canTry: logFormat >= 3 || knowsFormat3(member),
     })),
     triers: logFormat < 3 ? [raft.id] : members.map(({ id }) => id),
   })
   if (move === null) return null
-  const entry = move._tag === 'Raise' ? { ...move, ...versionedOf(reducing, move.version, logFormat >= 3) } : rolloutEntry(move)
+  const entry =
+    move._tag === 'Raise'
+      ? { ...move, ...versionedOf(reducing, move.version, logFormat >= 3), ...conversionsOf(parts) }
+      : rolloutEntry(move)
   return defer(() => raft.propose(bytesOfEntry(entry)))
 }

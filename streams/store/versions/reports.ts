@@ -1,7 +1,8 @@
-import { distinctUntilChanged, EMPTY, filter, map, merge, mergeMap, type Observable, skip, switchMap, timer } from 'rxjs'
+import { distinctUntilChanged, EMPTY, filter, map, merge, mergeMap, type Observable, skip, switchMap, take, timer } from 'rxjs'
 import type { ReplicaEvent } from '../../../src/raft/autopilot/events.js'
 import { sentenceOf, type Stage } from '../../../src/store/rollout.js'
 import { afterReplay } from '../warnings.js'
+import { conversionsOf } from './commands.js'
 import type { VersionParts } from './parts.js'
 
 /** A deployment takes a while. Only a longer wait is reported. */
@@ -17,7 +18,8 @@ const levels: Readonly<Record<Stage['_tag'], ReplicaEvent['level']>> = {
 }
 
 /** Emits each stage of an activation, again each minute while it lasts, and the end. */
-export const reports = ({ raft, store$, caughtUp$, scheduler }: VersionParts): Observable<ReplicaEvent> => {
+export const reports = (parts: VersionParts): Observable<ReplicaEvent> => {
+  const { raft, store$, caughtUp$, scheduler } = parts
   const event = (level: ReplicaEvent['level'], message: string): ReplicaEvent => ({ _tag: 'Notice', level, message })
   const stage$ = store$.pipe(
     distinctUntilChanged(
@@ -41,5 +43,19 @@ export const reports = ({ raft, store$, caughtUp$, scheduler }: VersionParts): O
     filter(({ version }) => version > 0),
     skip(1),
   )
-  return merge(stage$, afterReplay(raft, raised$).pipe(map(({ version }) => event('info', `The store has activated version ${version}.`))))
+  return merge(
+    stage$,
+    lateConversions(parts).pipe(
+      map((to) => event('warn', `commandMigrations[${to}] came after the activation, and has no effect: raise \`version\`.`)),
+    ),
+    afterReplay(raft, raised$).pipe(map(({ version }) => event('info', `The store has activated version ${version}.`))),
+  )
 }
+
+/** Emits the keys of `commandMigrations` that the activation of this code's version has not brought into force. */
+const lateConversions = (parts: VersionParts): Observable<number> =>
+  parts.store$.pipe(
+    filter(({ version, logFormat }) => version === parts.version && logFormat >= 3),
+    take(1),
+    mergeMap(({ conversions }) => conversionsOf(parts).conversions?.filter((to) => !conversions.includes(to)) ?? []),
+  )

@@ -6,6 +6,7 @@ import { inTimeSlices } from '../../raft/stateMachine/inTimeSlices.js'
 import { byTime } from '../../raft/stateMachine/timeSlices.js'
 import { bytesOfEntry, initialTooLarge, limitOfMigration, migratingRows, problemOfMigration, versionedOf } from '../migration.js'
 import { textOf } from '../text.js'
+import { conversionsOf } from './commands.js'
 import type { HeadStart } from './headStart.js'
 import type { VersionParts } from './parts.js'
 
@@ -48,7 +49,7 @@ const trial = (parts: VersionParts, version: number, headStart: HeadStart): Time
   const replica = parts.store$.value
   if (version > parts.version) throw new Error(`Its code has version ${parts.version}.`)
   const raised = versionedOf(parts.reducing, version, replica.logFormat >= 3)
-  const { length } = bytesOfEntry({ _tag: 'Raise', since: Number.MAX_SAFE_INTEGER, ...raised })
+  const { length } = bytesOfEntry({ _tag: 'Raise', since: Number.MAX_SAFE_INTEGER, ...raised, ...conversionsOf(parts) })
   if (length > parts.maxCommandBytes) throw new Error(initialTooLarge(length))
   return (isPaused(replica) ? headStart.begin : migratingRows)(parts, replica, raised, limitOfMigration(replica))
 }
