@@ -12,12 +12,17 @@ export type Customer = SimulatedUser<State, CommandType>
 
 const show = { id: 'hamlet', title: 'Hamlet', seats: 12, holdSeconds: 20 }
 
+/** A customer waits so long for an answer. */
+const patienceMs = 500
+
 export const isIndeterminate = (error: unknown): boolean => error instanceof DispatchError && error.mayBeApplied
 
 /** Holds a seat that the page shows as free. True if the customer has it. */
 export const holdFreeSeat = async ({ dispatch, getState, pick }: Customer, id: string): Promise<boolean> => {
   const seat = pick([...getState().box.seats.values()].filter(({ isFree }) => isFree))
-  return seat !== undefined && (await dispatch(box.held({ id, show: show.id, seat: seat.number })).outcome())._tag === 'Reduced'
+  if (seat === undefined) return false
+  const held = dispatch(box.held({ id, show: show.id, seat: seat.number }), { signal: AbortSignal.timeout(patienceMs) })
+  return (await held.outcome())._tag === 'Reduced'
 }
 
 /** A hold whose answer was lost is repeated with the same id, so it gives no second booking. */

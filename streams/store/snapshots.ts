@@ -27,8 +27,8 @@ const Answer = t.intersection([
   t.partial({ replies: t.readonlyArray(t.union([Reply, t.null])), replyBytes: t.number }),
 ])
 const Session = t.type({ id: t.number, usedAt: t.number, firstUnanswered: t.number, answers: t.array(Answer) })
-const Standing = t.keyof({ Sound: null, Differing: null, Outvoted: null })
-const CheckedReplica = t.type({ ...replicaName, hasReported: t.boolean, hash: Hash, standing: Standing })
+const HashStatus = t.keyof({ Sound: null, Differing: null, Outvoted: null })
+const CheckedReplica = t.type({ ...replicaName, hasReported: t.boolean, hash: Hash, standing: HashStatus })
 const HashCheck = t.type({ index: t.number, voters: Voters, replicas: t.readonlyArray(CheckedReplica) })
 
 /**
