@@ -17,7 +17,7 @@ const flagsOf = ({ settings, options }: CommandSpec): ReadonlyArray<string> => [
 /** The command lines of `rxraft` in a text: in blocks for a shell, and between backticks where they name a command. */
 const linesIn = (text: string): ReadonlyArray<string> => {
   const blocks = [...text.matchAll(/^ *```sh\n([\s\S]*?)^ *```/gm)].map(([, block = '']) => block.replaceAll('\\\n', ' '))
-  const inBlocks = [...blocks.join('\n').matchAll(/(?:^ *|\$\(|do |\* {2,})(?:npx )?rxraft (.*)/gm)]
+  const inBlocks = [...blocks.join('\n').matchAll(/(?:^ *|\$\(|do |-- |\* {2}rxraft {2})(?:npx )?rxraft (.*)/gm)]
   const inProse = [...text.matchAll(/`(?:npx )?rxraft ([^`\n]+)`/g)].filter(([, said = '']) =>
     specs.some((spec) => nameOf(spec) === said.split(' ')[0]),
   )
