@@ -13,7 +13,7 @@ import { buildSync } from 'esbuild'
 import { frameworks } from './frameworks.js'
 import { chromium, inChromium } from './inChromium.js'
 import { brokenLinks, lostSources } from './packedFiles.js'
-import { deskAt, durable, programs, tests } from './readmePrograms.js'
+import { deskAt, likes, programs, seats, seatsAt, tests } from './readmePrograms.js'
 import { tooLarge } from './sizes.js'
 import { typeMatrix } from './typeMatrix.js'
 
@@ -164,9 +164,14 @@ const using = {
       }
     }
   },
-  'three processes of the README’s durable program count on through a kill, a wiped disk and a stop of all': async () => {
-    if (durable.trimEnd().split('\n').length > 15) throw new Error('It has more than fifteen lines.')
-    write('likes.mjs', durable)
+  'the README’s replicas keep a seat through a kill, answer without a majority, and end in good order': async () => {
+    write('seats.mts', seats)
+    const { script, prints } = seatsAt(await freeBase())
+    const printed = await run('bash', '-c', `set -m\ntrap 'kill -9 $(jobs -p)' EXIT\n${script}`)
+    if (printed !== prints) throw new Error(`The README says:\n${prints}It is:\n${printed}`)
+  },
+  'three processes of the tutorial count on through a kill, a wiped disk and a stop of all': async () => {
+    write('likes.mjs', likes)
     await run('node', 'durable.mjs', String((await freeBase()) + 1))
   },
   'a store on disk works in each Node': async () => {

@@ -3,18 +3,28 @@ import { readFileSync } from 'node:fs'
 
 const read = (path) => readFileSync(new URL(`../${path}`, import.meta.url), 'utf8')
 const readme = read('README.md')
+const tutorial = read('docs/tutorial.md')
+const blocksIn = (page, language) => [...page.matchAll(new RegExp(`\`\`\`${language}\n(.*?)\`\`\``, 'gs'))].map(([, text]) => text)
+const isDurable = (program) => program.includes('openStore(')
 
-export const programs = [...(readme + read('docs/tutorial.md')).matchAll(/```js\n((?:(?!```).)*)```\n\n```text\n(.*?)```/gs)].map(
-  ([, program, prints]) => ({
-    program,
-    prints,
-  }),
-)
+/** The programs that end by themselves. One without a block of text after it prints nothing. */
+export const programs = [...(readme + tutorial).matchAll(/```js\n(.*?)```(?:\n\n```text\n(.*?)```)?/gs)]
+  .map(([, program, prints = '']) => ({ program, prints }))
+  .filter(({ program }) => !isDurable(program))
 
-/** The program that runs as three processes with disks. */
-export const durable = [...readme.matchAll(/```js\n(.*?)```/gs)].map(([, program]) => program).find((text) => text.includes('openStore('))
+/** The programs that run as three processes with disks. */
+export const likes = blocksIn(tutorial, 'js').find(isDurable)
+export const seats = blocksIn(readme, 'ts').find(isDurable)
 
-export const tests = [...read('docs/testing.md').matchAll(/```js\n(.*?)```/gs)].map(([, program]) => program)
+export const tests = blocksIn(read('docs/testing.md'), 'js')
+
+const seatsScript = blocksIn(readme, 'sh').find((script) => script.includes('seats.mts'))
+
+/** The README's commands for `seats` on free ports, and what they print. `base` ends with 0. */
+export const seatsAt = (base) => ({
+  script: seatsScript.replace(/\b(750|300)(?=\d|\$n)/g, (digits) => String((digits === '750' ? base + 100 : base) / 10)),
+  prints: [...seatsScript.matchAll(/^curl .*# (.*\n)/gm)].map(([, said]) => said).join(''),
+})
 
 const [, desk = ''] = /```sh\n(export RXRAFT_PEERS.*?)```/s.exec(readme) ?? []
 

@@ -13,7 +13,10 @@ const stale = await client.compareAndSet('greeting', 'ho', { revision }) // { _t
 const item = await client.get('greeting') // { key: 'greeting', value: 'hi' as bytes, modRevision: 3, version: 2, … }
 
 export const told: number[] = []
-for await (const { revision } of client.watch('gre', { fromRevision: 1 })) if (told.push(revision) === 2) break // 2, 3
+for await (const { revision } of client.watch('gre', { fromRevision: 1 })) {
+  told.push(revision) // 2, then 3
+  if (told.length === 2) break
+}
 
 client.close()
 for (const server of servers) server.close()

@@ -2,7 +2,7 @@ import { equal } from 'node:assert/strict'
 import { rmSync } from 'node:fs'
 import { ids, lines, start, stop, until } from './replicas.mjs'
 
-/* Three processes of the README's likes.mjs. */
+/* Three processes of the tutorial's likes.mjs. */
 
 const portOf = (id) => Number(process.argv[2]) + 100 + ids.indexOf(id)
 const run = (id) => start('likes.mjs', id, { PORT: String(portOf(id)), SECRET: 'a secret that has 32 characters.' })
