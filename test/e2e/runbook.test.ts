@@ -1,4 +1,4 @@
-import { afterAll, expect, it } from '@jest/globals'
+import { afterAll, expect, it, jest } from '@jest/globals'
 import { copyFileSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { block, unusedBlocks } from './runbook/blocks.js'
@@ -8,7 +8,10 @@ import { createSite } from './runbook/site.js'
 /*
  * The life of one cluster, by the blocks of docs/service.md, docs/membership.md and docs/operations.md. The test itself
  * causes the faults, and does what the pages say in prose: it copies files between machines, and fills in names.
+ * Each test continues the one before, so read the first failure.
  */
+
+jest.setTimeout(120_000)
 
 const site = await createSite()
 const machine = (id: string): Machine => new Machine(site, id)
@@ -44,21 +47,7 @@ const addServer = async (one: Machine): Promise<void> => {
   expect(await n1.run(adding)).toContain('committed')
 }
 
-let isOnTrack = true
-/** A test that needs those before it. After a failure the later ones fail at once. */
-const step = (title: string, work: () => Promise<void>): void =>
-  it(
-    title,
-    async () => {
-      if (!isOnTrack) throw new Error('An earlier step has failed.')
-      isOnTrack = false
-      await work()
-      isOnTrack = true
-    },
-    120_000,
-  )
-
-step('sets up three servers, and restarts one', async () => {
+it('sets up three servers, and restarts one', async () => {
   await desk.run(`${setUp(1).split('\n')[0]}\n${setUp(2)}`)
   await onEach(install)
   await onEach((one) => one.run(setUp(5)))
@@ -66,7 +55,7 @@ step('sets up three servers, and restarts one', async () => {
   await n1.run(block('Stop and restart'))
 })
 
-step('takes backups, and practises a restore', async () => {
+it('takes backups, and practises a restore', async () => {
   await n1.run('rxraft put users/ada Ada')
   expect(await n1.run(block('Backup and restore', 1))).toContain('2 keys')
   const [, user, nightly] = /\* +(\w+) +(.*)/.exec(block('Backup and restore', 2))!
@@ -77,7 +66,7 @@ step('takes backups, and practises a restore', async () => {
   expect(await n1.run(block('Practise a restore'))).toMatch(/^2$/m)
 })
 
-step('adds a server, and removes it', async () => {
+it('adds a server, and removes it', async () => {
   await desk.run(block('Add a server', 2))
   await install(n4)
   const { peers } = JSON.parse(setUp(4)) as { readonly peers: ReadonlyArray<string> }
@@ -88,7 +77,7 @@ step('adds a server, and removes it', async () => {
   expect(await n1.run(block('Membership'))).not.toContain('n4')
 })
 
-step('replaces a lost disk, whose server can then lead', async () => {
+it('replaces a lost disk, whose server can then lead', async () => {
   await loseDisk(n2)
   expect(await greeting()).toBe('hello')
   expect(await n1.run(block('Look at the cluster'))).toMatch(/leader/i)
@@ -96,7 +85,7 @@ step('replaces a lost disk, whose server can then lead', async () => {
   expect(await n1.run(block('Move the leader'))).toContain('n2 leads')
 })
 
-step('repairs a damaged log', async () => {
+it('repairs a damaged log', async () => {
   await n3.crash()
   const data = n3.path('/var/lib/rxraft/data')
   const logs = readdirSync(data).filter((name) => name.endsWith('.log'))
@@ -107,7 +96,7 @@ step('repairs a damaged log', async () => {
   expect(await repair.exited).toMatchObject({ code: 0 })
 })
 
-step('restores a backup after a wrong delete', async () => {
+it('restores a backup after a wrong delete', async () => {
   await n1.run('rxraft del greeting')
   await onEach((one) => one.run(block('Restore a cluster', 1)))
   for (const one of [n2, n3]) writeFileSync(one.path(backup), readFileSync(n1.path(backup)), { mode: 0o600 })
@@ -115,7 +104,7 @@ step('restores a backup after a wrong delete', async () => {
   expect(await greeting()).toBe('hello')
 })
 
-step('recovers from the loss of two disks, with a write that no backup has', async () => {
+it('recovers from the loss of two disks, with a write that no backup has', async () => {
   await loseDisk(n3)
   await n1.run('rxraft put greeting later')
   await loseDisk(n2)
@@ -125,7 +114,7 @@ step('recovers from the loss of two disks, with a write that no backup has', asy
   expect(await greeting()).toBe('later')
 })
 
-step('sets up a cluster without init', async () => {
+it('sets up a cluster without init', async () => {
   await onEach(loseDisk)
   for (const one of founders) one.configure(block('Without `init`'))
   await onEach((one) => one.run('chown rxraft /var/lib/rxraft; systemctl start rxraft'))
