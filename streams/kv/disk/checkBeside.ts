@@ -8,7 +8,7 @@ import { stateDirectory } from '../../raft/storage/disk/layout.js'
 import { lastly } from '../../raft/storage/disk/lastly.js'
 import type { HostStorage } from '../../raft/storage/hostStorage.js'
 import type { StorageError } from '../../raft/storage/storage.js'
-import type { OnChecked, StateHoldings } from './checkFile.js'
+import type { OnChecked, StateSummary } from './checkFile.js'
 import { Damage, unreadable } from './damage.js'
 import { checkState } from './stateFiles.js'
 import { wasOutvoted } from './storedCheck.js'
@@ -18,7 +18,7 @@ export interface StateBesideLog {
   readonly group: number
   readonly directory: string
   /** Null: the store is in memory, or was not written yet. */
-  readonly found: either.Either<StorageError, StateHoldings | null>
+  readonly found: either.Either<StorageError, StateSummary | null>
   /** The log has all of the state, from its first entry or in a snapshot. So the next start can make the state anew. */
   readonly isInLog: boolean
   /** A majority of the voters agreed on other keys than it has. */
@@ -59,7 +59,7 @@ export const checkStates = (storage: HostStorage, onChecked?: OnChecked): Observ
 /** The log has only what follows `index`. */
 const reaches =
   (index: LogIndex, directory: string) =>
-  (found: StateHoldings | null): either.Either<StorageError, StateHoldings | null> =>
+  (found: StateSummary | null): either.Either<StorageError, StateSummary | null> =>
     found !== null && found.index >= index
       ? either.right(found)
       : either.left(unreadable(directory, new Damage(`it ends with entry ${found?.index ?? 0}, and the log begins after ${index}`)))

@@ -10,7 +10,7 @@ import { decodeState, isState } from './stateRow.js'
 import { checkTables } from './tables.js'
 
 /** Identifies a state: it includes everything up to the command at `index`. */
-export interface StateHoldings extends Pick<StoreHead, 'hashCheck'> {
+export interface StateSummary extends Pick<StoreHead, 'hashCheck'> {
   readonly index: number
   readonly revision: number
 }
@@ -25,7 +25,7 @@ const tables = ['changes', 'others', 'versions']
 export const perChunk = { rows: 1_024, bytes: 1 << 20 }
 
 /** Reads and checks all of a file. Null if it was not completed. Throws `Damage`. */
-export const checkFile = (path: string, onChecked: OnChecked = () => undefined): StateHoldings | null => {
+export const checkFile = (path: string, onChecked: OnChecked = () => undefined): StateSummary | null => {
   if (isUnfinished(path)) return null
   for (const chunks = checking(path); ;) {
     const { done, value } = chunks.next()
@@ -44,10 +44,10 @@ export const isUnfinished = (path: string): boolean => {
 }
 
 /** Checks all of a file, and yields the number of rows so far after each chunk. */
-export function* checking(path: string): Generator<number, StateHoldings | null> {
+export function* checking(path: string): Generator<number, StateSummary | null> {
   const file = PagesFile.open(path)
   try {
-    const holdings = checkAllButHistory(file, path)
+    const summary = checkAllButHistory(file, path)
     // Each change has one row in both tables. So these are the same sums, in any order.
     let [sum, rows, bytes] = [0, 0, 0]
     for (const table of historyTables) {
@@ -61,7 +61,7 @@ export function* checking(path: string): Generator<number, StateHoldings | null>
       }
     }
     if (sum !== 0) throw otherChanges()
-    return holdings
+    return summary
   } finally {
     file.close()
   }
@@ -99,7 +99,7 @@ const sumOfUsualRow = (table: (typeof historyTables)[number], leaf: Page, i: num
 }
 
 /** Checks what does not grow with the keys and their history. */
-export const checkAllButHistory = (file: PagesFile, path: string): StateHoldings | null => {
+export const checkAllButHistory = (file: PagesFile, path: string): StateSummary | null => {
   const others = [...file.rowsOf('others')]
   const [first] = others
   const head = first !== undefined && isState(first.key) ? decodeState(first.value, path).head : null

@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path'
 import { either } from 'fp-ts'
 import { syncDirectory, syncFile } from '../../raft/storage/disk/sync.js'
 import type { StorageError } from '../../raft/storage/storage.js'
-import { checkFile, isUnfinished, type OnChecked, type StateHoldings } from './checkFile.js'
+import { checkFile, isUnfinished, type OnChecked, type StateSummary } from './checkFile.js'
 import { unreadable } from './damage.js'
 import { type Database, openDatabase } from './database.js'
 import { probeFile, type UntilSpace } from './fullDisk.js'
@@ -49,11 +49,11 @@ export const statesIn = (directory: string): ReadonlyArray<number> => (existsSyn
  * Reads and checks all of the state in a directory that no server has open. Null if there is none. Damage does not end
  * the process, as it could with the engine.
  */
-export const checkState = (directory: string, onChecked?: OnChecked): either.Either<StorageError, StateHoldings | null> => {
+export const checkState = (directory: string, onChecked?: OnChecked): either.Either<StorageError, StateSummary | null> => {
   try {
     for (const number of statesIn(directory)) {
-      const holdings = checkFile(fileOf(directory, number), onChecked)
-      if (holdings !== null) return either.right(holdings)
+      const summary = checkFile(fileOf(directory, number), onChecked)
+      if (summary !== null) return either.right(summary)
     }
     return either.right(null)
   } catch (error) {

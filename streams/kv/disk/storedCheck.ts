@@ -4,7 +4,7 @@ import { isOutvoted } from '../../../src/service/hashCheck/hashCheck.js'
 import { hashCheckIn } from '../../../src/kv/snapshot.js'
 import type { Identity } from '../../raft/storage/disk/identity.js'
 import type { OpenStorage } from '../../raft/storage/storage.js'
-import type { StateHoldings } from './checkFile.js'
+import type { StateSummary } from './checkFile.js'
 
 /** The hash check stands at the beginning of a snapshot. */
 const beginningBytes = 1 << 20
@@ -12,7 +12,7 @@ const beginningBytes = 1 << 20
 /** True if a replica that does not run was outvoted: its state on the disk says so, or else its snapshot. */
 export const wasOutvoted = (
   { identity, recovered, snapshots }: Pick<OpenStorage, 'recovered' | 'snapshots'> & { readonly identity: Identity },
-  found: either.Either<unknown, StateHoldings | null>,
+  found: either.Either<unknown, StateSummary | null>,
 ): Observable<boolean> => {
   const state = either.isRight(found) ? found.right : null
   const { snapshot, incarnation = null } = recovered

@@ -5,7 +5,7 @@ import { refusalForRoot, userNow } from '../../../src/kv/auth/rights.js'
 import type { KvStore } from '../../../src/kv/store.js'
 import type { HashAlarm } from '../../service/hashCheck/alarm.js'
 import type { Raft } from '../../raft/server/raftServer.js'
-import { isNewsOf, type MembershipStory } from '../../raft/sinks/membershipProgress.js'
+import { isReplacedBy, type MembershipStory } from '../../raft/sinks/membershipProgress.js'
 import { encodeReplies } from '../batchCodec.js'
 import { StatusMetrics } from '../dashboard/state.js'
 import { ledByMap, undoneByMap } from '../notRearranged.js'
@@ -95,7 +95,7 @@ class UnsentStages {
 
   constructor(progress: MembershipStory) {
     progress.subscribe((stage) => {
-      this.stages = [...this.stages.filter((former) => !isNewsOf(former, stage)), stage]
+      this.stages = [...this.stages.filter((former) => !isReplacedBy(former, stage)), stage]
       this.added$.next(null)
     })
   }

@@ -114,7 +114,7 @@ export class MembershipStory extends CallHandle<MembershipStage, Configuration, 
 
   /** @internal */
   tell(stage: MembershipStage): void {
-    this.stages = [...this.stages.filter((former) => !isNewsOf(former, stage)), stage]
+    this.stages = [...this.stages.filter((former) => !isReplacedBy(former, stage)), stage]
     this.ended = !isInFlight(stage)
     for (const watcher of [...this.watchers]) {
       watcher.next(stage)
@@ -127,5 +127,5 @@ const isInFlight = (stage: MembershipStage): stage is Exclude<MembershipStage, {
   stage._tag === 'Added' || stage._tag === 'CatchingUp' || stage._tag === 'CaughtUp' || stage._tag === 'Joint'
 
 /** True if the stage replaces a former one, because it reports how much more of the log the same server has. */
-export const isNewsOf = (former: MembershipStage, stage: MembershipStage): boolean =>
+export const isReplacedBy = (former: MembershipStage, stage: MembershipStage): boolean =>
   former._tag === 'CatchingUp' && stage._tag === 'CatchingUp' && former.id === stage.id
