@@ -1,11 +1,17 @@
-import { cpSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { afterEach, expect, it } from '@jest/globals'
-import { firstValueFrom, mergeMap } from 'rxjs'
+import { delayWhen, EMPTY, firstValueFrom, mergeMap, of } from 'rxjs'
 import { leaseId } from '../../src/kv/ids.js'
 import { anonymous, decodeSnapshot, digest, encodeRequest, encodeSnapshot, key, type KvCommand, withPrefix } from '../../src/kv/index.js'
+import type { ReadChunk } from '../../src/raft/effect.js'
+import type { Server } from '../../src/raft/state/server.js'
+import { realClock } from '../../streams/index.js'
 import { checkState, fileOf } from '../../streams/kv/disk/stateFiles.js'
+import { sendingImages } from '../../streams/kv/server/sendingImages.js'
+import { type SnapshotEffect, snapshotStore } from '../../streams/raft/storage/snapshotStore.js'
+import type { SnapshotStorage } from '../../streams/raft/storage/storage.js'
 import { seeded } from '../../streams/testing/random.js'
 import { right } from '../kv/right.js'
 import { imageOf as imageInMemory } from '../mutations/scenarios/images.js'
@@ -203,6 +209,41 @@ it(
     await expect(follower.images.check(hanging(), 0)).rejects.toThrow('it was closed')
     await follower.open()
     expect(follower.store.keys.size).toBe(1)
+  },
+  timeoutMs,
+)
+
+it(
+  'says why it refuses an image that it cannot write',
+  async () => {
+    const [image, follower] = [await imageOf(await diskWith(ofEachKind)), await diskWith([])]
+    mkdirSync(join(follower.directory, 'image'))
+    await expect(follower.check(image)).rejects.toThrow('EISDIR')
+    expect(follower.told).toContainEqual(expect.stringMatching(/could not be checked.*EISDIR/))
+  },
+  timeoutMs,
+)
+
+it(
+  'a leader whose snapshot is an image makes a portable copy while its history is compacted',
+  async () => {
+    const leader = await diskWith(Array.from({ length: 17 }, (_, i) => put(`large${i}`, 'a', 1 << 20)))
+    const [image, expected] = [await imageOf(leader), digest(leader.store)]
+    const chunk = { _tag: 'ReadChunk', peer: 'n2', ref: 1, offset: 0, maxBytes: 100 } as ReadChunk
+    const role = { _tag: 'Leader', followers: [{ id: 'n2' }], sending: () => ({ snapshot: chunk, base: { index: 17 } }) }
+    const copy: Uint8Array[] = []
+    const storage: SnapshotStorage = { store: ({ data }) => of(copy.push(data)), read: () => of(image), discard: () => EMPTY }
+    const late = delayWhen(({ _tag }: SnapshotEffect) => (_tag === 'StoreSnapshot' ? churn(leader) : of(null)))
+    const sending = sendingImages((effect$) => effect$.pipe(late, snapshotStore(storage)), storage, {
+      images: { layout: () => 'pages', onDisk: leader.images },
+      store$: of(leader.store),
+      server: () => ({ role }) as unknown as Server,
+      makesImage: () => true,
+      askLayout: () => of(null),
+      scheduler: realClock,
+    })
+    await firstValueFrom(sending(of(chunk)))
+    expect(digest(right(decodeSnapshot(Buffer.concat(copy), limits)))).toBe(expected)
   },
   timeoutMs,
 )

@@ -13,7 +13,7 @@ import { ReplayTime } from '../../streams/kv/server/shortReplay.js'
 import { memoryStorage } from '../../streams/raft/storage/memory/memoryStorage.js'
 import { right } from '../kv/right.js'
 import { after, damagedImage, feedings, feedWithCrash, imageOf, storeImage, victims } from '../mutations/scenarios/images.js'
-import { ids, virtualCluster } from './cluster.js'
+import { ids, last, virtualCluster } from './cluster.js'
 
 const put = (i: number, bytes = 3): KvCommand => ({ _tag: 'Put', key: key(`k${i}`), value: new Uint8Array(bytes).fill(i), prevKv: false })
 const small = (): KvStore => atOnce(packing([put(1), put(2), put(1), put(3), put(1)].reduce(after, emptyStore())))
@@ -76,6 +76,44 @@ describe('the image of a store in memory', () => {
     const configurationAt = (index: number) => ({ _tag: 'Simple', version: index < 5 ? 2 : 3 })
     const server = { log: { base: { index: 0 }, lastIndex: 9, configurationAt } } as unknown as Server
     expect([4, 5].map((appliedIndex) => allowsImage(server, { ...emptyStore(), appliedIndex }))).toEqual([false, true])
+  })
+})
+
+describe('a block that has changed in memory', () => {
+  /** Changes the value of `put(7, 100)`. */
+  const damage = (store: KvStore): void => {
+    const { bytes } = (store.history.base as PackedStore).records.blocks.get(0)!
+    bytes[Buffer.from(bytes).indexOf(Buffer.alloc(100, 7)) + 50] = 8
+  }
+
+  it('gets no new checksum when its keys move to another block', () => {
+    const store = atOnce(packing([put(7, 100), put(1)].reduce(after, emptyStore())))
+    damage(store)
+    const compacted = after(after(store, put(1)), { _tag: 'Compact', revision: revision(store.revision + 1) })
+    expect(() => imageOf(compacted)).toThrow('Keys have changed in the memory')
+  })
+
+  it('stops a server that takes a snapshot on demand, and a restart has the right keys', () => {
+    const cluster = virtualCluster(1, { imagesFromBytes: 0 })
+    const write = (command: KvCommand): void => {
+      cluster.run(2_000)
+      cluster.leader().submit({ caller: anonymous, command })
+      cluster.run(500)
+    }
+    const shrinkAndRestart = (): unknown => {
+      cluster.server('n1').shrink().subscribe()
+      cluster.run(100)
+      const reason = last(cluster.server('n1').raft.stopped$)
+      cluster.crash('n1')
+      cluster.start('n1')
+      write(put(1))
+      return reason
+    }
+    write(put(7, 100))
+    expect(shrinkAndRestart()).toBeUndefined()
+    damage(cluster.server('n1').store())
+    expect(shrinkAndRestart()).toMatchObject({ message: expect.stringContaining('Keys have changed in the memory') })
+    expect(digest(cluster.server('n1').store())).toBe(digest(cluster.server('n2').store()))
   })
 })
 

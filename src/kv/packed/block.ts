@@ -1,4 +1,5 @@
 import { crc32 } from '../../crc32.js'
+import { InvariantViolation } from '../../raft/error.js'
 import { Reader, type Writer } from '../bytes.js'
 import { leaseIdCodec } from '../codec.js'
 import { revision } from '../ids.js'
@@ -61,6 +62,13 @@ export const packBlock = (records: ReadonlyArray<Versions>, writer: Writer): Blo
   })
   const bytes = writer.take()
   return { bytes, checksum: crc32(bytes), offsets, sizes, longValues, heldBytes: overheadBytes + bytes.length + longBytes }
+}
+
+/** A damaged block must not get a new checksum or replace the log, from which a restart makes it anew. */
+export const mustBeIntact = ({ bytes, checksum }: Block): void => {
+  if (crc32(bytes) === checksum) return
+  const advice = 'Keys have changed in the memory of this server. Check its hardware, and start it again: its disk has the right keys.'
+  throw new InvariantViolation('a packed block never changes', advice)
 }
 
 /** The length of the key with which the record at `offset` begins. */

@@ -1,8 +1,9 @@
 import type { TimeSliced } from '../../service/timeSlices.js'
-import { blockOf, recordsPerBlock } from './block.js'
+import { blockOf, mustBeIntact, recordsPerBlock } from './block.js'
 import { type Records, RecordsDraft } from './records.js'
 
 const recordsPerTimeSlice = 65_536
+const bytesPerTimeSlice = 1 << 20
 
 /**
  * The same records without the blocks that are mostly garbage. The history needs the changes from `firstKept` on. Of
@@ -20,6 +21,7 @@ export function* cleaning(records: Records, firstKept: number): TimeSliced<Recor
   // The garbage pays for the pass over the index.
   if (garbageBytes <= records.index.byteLength) return records
 
+  yield* checkingUsed(records, sparse)
   const draft = new RecordsDraft(records)
   const index = new Float64Array(records.index.length)
   let [length, moved] = [0, 0]
@@ -37,6 +39,19 @@ export function* cleaning(records: Records, firstKept: number): TimeSliced<Recor
   }
   for (const block of sparse) draft.remove(block)
   return draft.seal(length === index.length ? index : index.slice(0, length))
+}
+
+/** Checks those of some blocks from which a version will move. */
+function* checkingUsed({ blocks, usedBytes }: Records, numbers: Iterable<number>): TimeSliced<void> {
+  let bytes = 0
+  for (const number of numbers) {
+    if ((usedBytes.get(number) ?? 0) === 0) continue
+    const block = blocks.get(number)!
+    mustBeIntact(block)
+    if ((bytes += block.bytes.length) < bytesPerTimeSlice) continue
+    bytes = 0
+    yield
+  }
 }
 
 /**

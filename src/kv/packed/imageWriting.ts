@@ -1,5 +1,4 @@
 import { crc32 } from '../../crc32.js'
-import { InvariantViolation } from '../../raft/error.js'
 import type { TimeSliced } from '../../service/timeSlices.js'
 import { Writer } from '../bytes.js'
 import { divisionsCodec, noDivisions } from '../division/state.js'
@@ -7,7 +6,7 @@ import { headCodec, headOf } from '../head.js'
 import { writeImageHeader } from '../image.js'
 import { PieceWriter, tablesWriter } from '../snapshotWriting.js'
 import { fork, type KvStore } from '../store.js'
-import { type Block, type BlockContents, blockOf, positionOf, recordsPerBlock, withoutGarbage } from './block.js'
+import { type BlockContents, blockOf, mustBeIntact, positionOf, recordsPerBlock, withoutGarbage } from './block.js'
 import type { PackedStore } from './packedStore.js'
 import { firstKeptChange, packingDraft } from './packing.js'
 import type { Records } from './records.js'
@@ -110,13 +109,6 @@ function* findingPresent(records: Records, firstKept: number): TimeSliced<Presen
     yield
   }
   return { index: index.subarray(0, length), present }
-}
-
-/** A damaged block must not replace the log, from which a restart makes it anew. */
-const mustBeIntact = ({ bytes, checksum }: Block): void => {
-  if (crc32(bytes) === checksum) return
-  const advice = 'Keys have changed in the memory of this server. Check its hardware, and start it again: its disk has the right keys.'
-  throw new InvariantViolation('a packed block never changes', advice)
 }
 
 /** A long value may be in two records. It is `written` once, and then named by its number. */

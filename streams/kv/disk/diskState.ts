@@ -60,6 +60,7 @@ export const diskState =
         layout: () => state!.image.layout,
         onDisk: {
           pieces$: defer(() => state!.readImage()),
+          portable$: defer(() => state!.readPortable()),
           check: (pieces, index) => state!.check(pieces, index),
           discard: () => void state!.image.discard(),
         },

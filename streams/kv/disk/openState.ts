@@ -15,6 +15,7 @@ import type { AppliedCommand, OpenStateMachine, Pieces } from '../../raft/stateM
 import { type ApplyMsg, stateMachineFailed } from '../../raft/stateMachine/stateMachine.js'
 import { messageOf } from '../../raft/storage/disk/errors.js'
 import { inTimeSlices } from '../../raft/stateMachine/inTimeSlices.js'
+import { discarded } from '../server/images.js'
 import type { KvStateOptions } from '../server/state.js'
 import { unfit } from '../server/storeSnapshots.js'
 import { batchFrom } from './commandBatch.js'
@@ -164,6 +165,15 @@ export class OpenState implements OpenStateMachine<Uint8Array, KvResult> {
     }
   }
 
+  /** Emits the pieces of such a copy. Compactions wait until the subscription ends. */
+  readPortable(): Observable<Iterator<Uint8Array>> {
+    return new Observable((subscriber) => {
+      this.copies++
+      subscriber.next(snapshotPieces(this.store$.value))
+      return () => void this.copies--
+    })
+  }
+
   /** Emits the pieces of an image with all that was applied. Writes go on while they are read. */
   readImage(): Observable<Iterator<Uint8Array>> {
     return new Observable((subscriber) => {
@@ -206,6 +216,8 @@ export class OpenState implements OpenStateMachine<Uint8Array, KvResult> {
       await (layoutOf(beginning) === null ? checkPortable(pieces) : this.image.check(pieces, index))
     } catch (error) {
       if (isDamage(error)) this.lifetime.warn(`The leader's snapshot was refused: ${messageOf(error)}. Run \`rxraft verify\` on its data.`)
+      else if (error !== discarded && !this.isClosed)
+        this.lifetime.warn(`The leader's snapshot could not be checked (${messageOf(error)}). Check the disk of this server.`)
       throw error
     }
   }

@@ -15,12 +15,17 @@ export interface Images {
   readonly onDisk?: {
     /** Emits the pieces of an image. They can be read until the subscription ends. */
     readonly pieces$: Observable<Iterator<Uint8Array>>
+    /** The same for the portable form. */
+    readonly portable$: Observable<Iterator<Uint8Array>>
     /** Completes if a leader's snapshot of `index` is whole, in either form. Fails if not. */
     readonly check: (pieces: AsyncIterable<Uint8Array>, index: number) => ObservableInput<unknown>
     /** Removes what `check` has kept. */
     readonly discard: () => void
   }
 }
+
+/** The pieces of a leader's snapshot end with this when it is needed no more. */
+export const discarded = new Error('the snapshot was discarded')
 
 /** A smaller store is built key by key in some milliseconds. */
 export const imagesFromBytes = 1 << 20

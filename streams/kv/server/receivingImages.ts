@@ -5,7 +5,7 @@ import type { StoredSnapshot } from '../../../src/raft/state/snapshots.js'
 import { KeptSnapshots } from '../../raft/stateMachine/keptSnapshots.js'
 import type { SnapshotEffect } from '../../raft/storage/snapshotStore.js'
 import type { SnapshotStorage } from '../../raft/storage/storage.js'
-import type { Images } from './images.js'
+import { discarded, type Images } from './images.js'
 import type { SnapshotSink } from './sendingImages.js'
 
 /**
@@ -67,6 +67,6 @@ export class ImageReceiver {
       if (next.done === true) return
       yield next.value
     }
-    throw new Error('the snapshot was discarded')
+    throw discarded
   }
 }

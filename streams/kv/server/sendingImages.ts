@@ -223,8 +223,9 @@ class Sender {
 
   private bytesOf(store: KvStore, form: Form): Observable<Uint8Array> {
     const { images, scheduler } = this.options
-    if (form === 'portable') return streamedSnapshotOf(store, scheduler).pipe(map(({ data }) => data))
-    return images!.onDisk!.pieces$.pipe(map((pieces) => placeholderOf({ next$: nextPiece(pieces, scheduler), whole$: refuse(noSpace) })))
+    if (images?.onDisk === undefined) return streamedSnapshotOf(store, scheduler).pipe(map(({ data }) => data))
+    const pieces$ = form === 'image' ? images.onDisk.pieces$ : images.onDisk.portable$
+    return pieces$.pipe(map((pieces) => placeholderOf({ next$: nextPiece(pieces, scheduler), whole$: refuse(noSpace) })))
   }
 }
 

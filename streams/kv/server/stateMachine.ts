@@ -1,11 +1,12 @@
-import { type BehaviorSubject, type Observable, scheduled, type SchedulerLike, tap } from 'rxjs'
+import { type BehaviorSubject, catchError, merge, type Observable, scheduled, type SchedulerLike, Subject, tap } from 'rxjs'
 import { applying } from '../../../src/kv/apply.js'
 import type { KvLimits } from '../../../src/kv/limits.js'
 import { blocksLayout, imagePieces } from '../../../src/kv/packed/imageWriting.js'
 import { needsPacking, packing } from '../../../src/kv/packed/packing.js'
 import type { KvResult } from '../../../src/kv/result.js'
 import { emptyStore, type KvStore } from '../../../src/kv/store.js'
-import type { Snapshot, StateMachine } from '../../raft/stateMachine/stateMachine.js'
+import { InvariantViolation } from '../../../src/raft/error.js'
+import { type Snapshot, type StateMachine, stateMachineFailed } from '../../raft/stateMachine/stateMachine.js'
 import { check, scheduler as isScheduler, whole } from '../../base/options/checks.js'
 import { withDefaults } from '../../base/options/given.js'
 import { wallNowOf } from '../../base/time/clock.js'
@@ -82,10 +83,14 @@ export const stateInMemory: KvState = ({ writesImage = () => false, ...options }
   const replay = new ReplayTime(wallNowOf(options.scheduler))
   /** The store of a leader's snapshot, from its check until it is restored. So it is read once. */
   let checked: { readonly name: string; readonly store: KvStore } | null = null
+  /** An image that cannot be written stops the server, also if `shrink` has asked for it. */
+  const failure$ = new Subject<never>()
   const write = (store: KvStore): Observable<Snapshot> => {
     replay.reset()
     if (!writesImage(store)) return streamedSnapshotOf(store, options.scheduler)
-    return streamedSnapshot({ ...inPieces(store), pieces: () => replay.writing(imagePieces(store)) }, options.scheduler)
+    return streamedSnapshot({ ...inPieces(store), pieces: () => replay.writing(imagePieces(store)) }, options.scheduler).pipe(
+      tap({ error: (error: unknown) => failure$.error(error) }),
+    )
   }
   const machine = timeSlicedMachine<KvStore, KvResult>({
     ...parts,
@@ -99,12 +104,19 @@ export const stateInMemory: KvState = ({ writesImage = () => false, ...options }
       return checked?.name === nameOf(snapshot) ? scheduled([checked.store], options.scheduler) : parts.read(snapshot)
     },
   })
+  const stateMachine: typeof machine.stateMachine = (apply$, snapshot) =>
+    merge(failure$, machine.stateMachine(apply$, snapshot)).pipe(catchError(withItsMessage))
   return {
     ...machine,
+    stateMachine,
     snapshot: () => write(machine.store$.value),
     check: (snapshot) => parts.read(snapshot).pipe(tap((store) => (checked = { name: nameOf(snapshot), store }))),
     images: { layout: () => blocksLayout, replay },
   }
+}
+
+const withItsMessage = (error: unknown): never => {
+  throw error instanceof InvariantViolation ? stateMachineFailed(error.message, error) : error
 }
 
 /** Each form ends with its checksum. */

@@ -15,7 +15,7 @@ const reasons: Readonly<Record<Disbelief, string>> = {
     'directory.',
   UnreadableSnapshot:
     'the state machine cannot begin with the snapshot that it brought: run versions of the state machine on all servers that read each ' +
-    'other’s snapshots.',
+    'other’s snapshots. If they do, the snapshot is damaged: check the memory and the disks of both servers.',
   ReplacesCommitted:
     'it would replace entries that are committed here. One of the two servers belongs to another history: compare their data directories, ' +
     'and start none from an older copy.',
