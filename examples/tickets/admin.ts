@@ -1,22 +1,31 @@
+import { spawn } from 'node:child_process'
+import { text } from 'node:stream/consumers'
+import { pipeline } from 'node:stream/promises'
 import { setTimeout } from 'node:timers/promises'
 import { z } from 'zod'
-import { timeLimitMs } from './http.js'
 import type { Settings } from './settings.js'
 
-const maxTries = 120
-const failure = z.object({ reason: z.string(), message: z.string() })
+const maxTries = 20
+const passing = ['Unavailable', 'NoLeader', 'Timeout', 'Disconnected', 'Indeterminate']
+const report = z.object({ reason: z.string().default('Done'), message: z.string().default(''), line: z.number().default(1) })
 
-/** Adds a show through the API, unless it is there already. So a repeat is safe, and it tries one replica after another. */
-export const addShow = async ({ ORIGINS, ADMIN_TOKEN }: Settings, path: '/shows' | '/imports', show: object): Promise<void> => {
-  const request = { method: 'POST', headers: { authorization: `Bearer ${ADMIN_TOKEN}` }, body: JSON.stringify(show) }
+/**
+ * Adds shows with `rxraft dispatch --lines`, as an operator would. A show that is there already is declined. So a
+ * repeat is safe, and after an outage it goes on at the line that has failed.
+ */
+export const addShows = async ({ PEERS, SECRET }: Settings, type: 'box/opened' | 'box/imported', shows: ReadonlyArray<object>): Promise<void> => {
+  const env = { RXRAFT_REPLICAS: PEERS, RXRAFT_SECRET: SECRET }
+  let lines = shows.map((show) => `${JSON.stringify(show)}\n`)
   for (let tries = 1; ; tries++) {
-    const url = new URL(path, ORIGINS[(tries - 1) % ORIGINS.length])
-    const { reason, message } = await fetch(url, { ...request, signal: AbortSignal.timeout(2 * timeLimitMs) })
-      .then(async (response) => (response.ok ? { reason: 'done', message: await response.text() } : failure.parse(await response.json())))
-      .catch(() => ({ reason: 'unavailable', message: 'No replica answers. Start the cluster, or correct PORT.' }))
-    if (reason === 'done' || reason === 'id-in-use') return
-    if (!['unavailable', 'unknown'].includes(reason) || tries === maxTries) throw new Error(`POST ${url.href}: ${message}`)
-    if (tries % 20 === 0) console.error(`POST ${url.href}: ${message} Trying again.`)
-    await setTimeout(500)
+    const child = spawn(process.execPath, ['bin/rxraft.js', 'dispatch', type, '--lines', '--json'], { env })
+    // A command that fails reads no further, and its report says why.
+    const [printed, errors] = await Promise.all([text(child.stdout), text(child.stderr), pipeline(lines, child.stdin).catch(() => undefined)])
+    if (printed === '') throw new Error(`rxraft dispatch has ended early. ${errors}`)
+    const { reason, message, line } = report.parse(JSON.parse(printed))
+    if (reason === 'Done' || reason === 'Declined') return
+    if (!passing.includes(reason) || tries === maxTries) throw new Error(`${type}, ${message}`)
+    if (tries % 5 === 0) console.error(`${type}, ${message} Trying again.`)
+    lines = lines.slice(line - 1)
+    await setTimeout(2_000)
   }
 }

@@ -56,8 +56,8 @@ const title = z.string().trim().min(1).max(100)
 const seatNumber = z.int().min(1).max(maxSeats)
 const bookingId = z.string().max(64)
 
-export const opening = z.object({ id: showId, title, seats: seatNumber, holdSeconds: z.int().min(1).max(86_400).default(600) })
-export const pastShow = z.object({ id: showId, title, owners: z.array(userName).max(maxSeats) })
+const opening = z.object({ id: showId, title, seats: seatNumber, holdSeconds: z.int().min(1).max(86_400).default(600) })
+const pastShow = z.object({ id: showId, title, owners: z.array(userName).max(maxSeats) })
 export const hold = z.object({ id: z.uuid(), show: showId, seat: seatNumber })
 
 const seatKey = (show: string, seat: number): string => `${show}.${seat}`

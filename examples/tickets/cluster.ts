@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
-import { addShow } from './admin.js'
+import { addShows } from './admin.js'
 import type { Settings } from './settings.js'
 
 const ids = ['n1', 'n2', 'n3']
@@ -13,7 +13,7 @@ const shows = [
   { id: 'peony-pavilion', title: '牡丹亭', seats: 36 },
 ]
 
-export const localOrigins = (port: number): string[] => ids.map((_, i) => `http://127.0.0.1:${port + i}`)
+export const localPeers = (port: number): string => ids.map((id, i) => `${id}=127.0.0.1:${port + 100 + i}`).join()
 
 /** Does what a platform does: it starts a replica again when it ends, and sends it SIGTERM when `stop` aborts. */
 const supervise = async (program: string, env: NodeJS.ProcessEnv & { ID: string }, stop: AbortSignal): Promise<void> => {
@@ -32,14 +32,14 @@ const supervise = async (program: string, env: NodeJS.ProcessEnv & { ID: string 
 /** Three replicas on this machine, each in a process of its own, with some shows on sale. */
 export const runCluster = async (program: string, settings: Settings): Promise<void> => {
   const { PORT, DATA } = settings
-  const ORIGINS = localOrigins(PORT)
-  const shared = { ...process.env, PEERS: ids.map((id, i) => `${id}=127.0.0.1:${PORT + 100 + i}`).join(), ORIGINS: ORIGINS.join() }
+  const [PEERS, ORIGINS] = [localPeers(PORT), ids.map((_, i) => `http://127.0.0.1:${PORT + i}`)]
+  const shared = { ...process.env, PEERS, ORIGINS: ORIGINS.join() }
   const stopping = new AbortController()
   const stop = (): void => stopping.abort()
   process.on('SIGTERM', stop).on('SIGINT', stop).on('exit', stop)
 
   const openShows = async (): Promise<void> => {
-    for (const show of shows) await addShow({ ...settings, ORIGINS }, '/shows', show)
+    await addShows({ ...settings, PEERS }, 'box/opened', shows)
     console.log(`Open ${ORIGINS.join(' or ')}`)
   }
   const ended = Promise.all(

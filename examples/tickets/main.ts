@@ -1,5 +1,5 @@
 import { fileURLToPath } from 'node:url'
-import { localOrigins, runCluster } from './cluster.js'
+import { localPeers, runCluster } from './cluster.js'
 import { fill } from './fill.js'
 import { runReplica } from './replica.js'
 import { settingsOf } from './settings.js'
@@ -9,7 +9,7 @@ const run = async ([command = 'cluster', count = '']: ReadonlyArray<string>): Pr
   if (command === 'cluster') return runCluster(fileURLToPath(import.meta.url), settings)
   if (command === 'replica') return runReplica(settings)
   if (command === 'fill' && /^[1-9]\d*$/.test(count))
-    return fill('ORIGINS' in process.env ? settings : { ...settings, ORIGINS: localOrigins(settings.PORT) }, Number(count))
+    return fill('PEERS' in process.env ? settings : { ...settings, PEERS: localPeers(settings.PORT) }, Number(count))
   throw new Error('Give one of these commands: "cluster", "replica", or "fill" with a number of bookings, such as "fill 1000".')
 }
 

@@ -1,16 +1,13 @@
-import { createHash, timingSafeEqual } from 'node:crypto'
 import type { Dispatched } from 'rxraft/store'
 import { z } from 'zod'
 import type { AppStore, State } from './app.js'
-import { box, declines, hold, opening, pastShow, type Reason } from './box.js'
+import { box, declines, hold, type Reason } from './box.js'
 import { type Call, HttpError, type Route } from './http.js'
 import { userOf } from './users.js'
 
 const paging = z.object({ limit: z.coerce.number().int().min(1).max(1_000).default(50), after: z.string().nullable().default(null) })
 
 const withIds = <Row>(rows: Iterable<readonly [string, Row]>): Array<{ id: string } & Row> => [...rows].map(([id, row]) => ({ id, ...row }))
-
-const hashOf = (text: string): Buffer => createHash('sha256').update(text).digest()
 
 /** A reason that `declines` lacks does not compile here. */
 const replyOf = async (dispatched: Dispatched<object, Reason>): Promise<object> => {
@@ -25,11 +22,7 @@ const asUser = ({ token, signal }: Call): { user: string; signal: AbortSignal } 
   return { user, signal }
 }
 
-export const routesOf = (store: AppStore, adminToken: string): ReadonlyArray<Route> => {
-  const asAdmin = ({ token, signal }: Call): { signal: AbortSignal } => {
-    if (timingSafeEqual(hashOf(token ?? ''), hashOf(adminToken))) return { signal }
-    throw new HttpError(403, 'not-admin', 'Send the header "Authorization: Bearer ADMIN_TOKEN".')
-  }
+export const routesOf = (store: AppStore): ReadonlyArray<Route> => {
   /** Has every command that was answered before, also by another replica. */
   const read = ({ signal }: Call): Promise<State['box']> => store.read((state) => state.box, { signal })
 
@@ -55,8 +48,5 @@ export const routesOf = (store: AppStore, adminToken: string): ReadonlyArray<Rou
     [/^POST \/bookings$/, (call) => replyOf(store.dispatch(box.held(hold.parse(call.body)), asUser(call)))],
     [/^POST \/bookings\/([^/]+)\/pay$/, (call) => replyOf(store.dispatch(box.paid(call.id), asUser(call)))],
     [/^DELETE \/bookings\/([^/]+)$/, (call) => replyOf(store.dispatch(box.cancelled(call.id), asUser(call)))],
-    [/^POST \/shows$/, (call) => replyOf(store.dispatch(box.opened(opening.parse(call.body)), asAdmin(call)))],
-    [/^POST \/shows\/([^/]+)\/close$/, (call) => replyOf(store.dispatch(box.closed(call.id), asAdmin(call)))],
-    [/^POST \/imports$/, (call) => replyOf(store.dispatch(box.imported(pastShow.parse(call.body)), asAdmin(call)))],
   ]
 }

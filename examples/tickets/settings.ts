@@ -4,9 +4,8 @@ const schema = z.object({
   DATA: z.string().default('data/tickets'),
   HOST: z.string().default('127.0.0.1'),
   PORT: z.coerce.number().int().min(1).max(65_000).default(8081),
-  ADMIN_TOKEN: z.string().min(8).optional(),
   ID: z.string().default('n1'),
-  PEERS: z.string().default('local'),
+  PEERS: z.string().optional(),
   SECRET: z.string().optional(),
   MAY_FOUND: z.stringbool().default(true),
   MAIL_URL: z.url({ protocol: /^https?$/ }).optional(),
@@ -18,8 +17,7 @@ const schema = z.object({
 export const settingsOf = (env: NodeJS.ProcessEnv) => {
   const { data, error } = schema.safeParse(env)
   if (error !== undefined) throw new Error(`Correct the environment:\n${z.prettifyError(error)}`)
-  if (data.ADMIN_TOKEN === undefined && data.HOST !== '127.0.0.1') throw new Error('Set ADMIN_TOKEN: the default is only for 127.0.0.1.')
-  return { ...data, ADMIN_TOKEN: data.ADMIN_TOKEN ?? 'local-admin', ORIGINS: data.ORIGINS?.split(',') ?? [`http://127.0.0.1:${data.PORT}`] }
+  return { ...data, PEERS: data.PEERS ?? `${data.ID}=127.0.0.1:${data.PORT + 100}`, ORIGINS: data.ORIGINS?.split(',') ?? [`http://127.0.0.1:${data.PORT}`] }
 }
 
 export type Settings = ReturnType<typeof settingsOf>

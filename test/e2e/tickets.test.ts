@@ -10,7 +10,7 @@ import { app } from '../../examples/tickets/app.js'
 import { box } from '../../examples/tickets/box.js'
 import { tokenOf } from '../../examples/tickets/users.js'
 import { connectStore } from '../../streams/store.js'
-import { freePortBase, Running } from './processes.js'
+import { freePortBase, run as runCommand, Running } from './processes.js'
 
 /* examples/tickets, with the commands of its README. */
 
@@ -49,7 +49,7 @@ it('three processes serve the API and a page, go on when one is killed, and end 
   expect(await ask(0, 'Zoë', 'POST', '/bookings', hold)).toMatchObject({ code: 200, owner: 'Zoë', title: '牡丹亭' })
   expect(await ask(1, 'ben', 'DELETE', `/bookings/${hold.id}`)).toMatchObject({ code: 404, reason: 'no-booking' })
   expect(await ask(1, 'ben', 'POST', '/bookings', { ...hold, seat: 0 })).toMatchObject({ code: 400, reason: 'invalid' })
-  expect(await ask(1, 'ben', 'POST', '/shows/hamlet/close')).toMatchObject({ code: 403 })
+  expect(await ask(1, 'ben', 'POST', '/shows/hamlet/close')).toMatchObject({ code: 404 })
   expect(await ask(1, '', 'GET', '/bookings')).toMatchObject({ code: 401 })
 
   await firstValueFrom(page.state$.pipe(filter(({ box }) => box.seats.get('peony-pavilion.7')?.isFree === false)))
@@ -69,6 +69,11 @@ it('three processes serve the API and a page, go on when one is killed, and end 
 
   await cluster.says(new RegExp(`^n1 listens .* process (?!${pid}$)`))
   expect(await ask(0, 'Zoë', 'GET', '/bookings')).toMatchObject({ bookings: [{ id: hold.id, status: 'paid' }] })
+
+  const rxraft = (...args: string[]) => runCommand(args, { cwd: DATA, env: { RXRAFT_REPLICAS: `127.0.0.1:${port + 101}` } })
+  expect((await rxraft('state', 'box', 'bookings', '--by', 'owner', '--is', 'Zoë')).stdout).toContain(`${hold.id}\t`)
+  expect(await rxraft('dispatch', 'box/cancelled', `"${hold.id}"`, '--as', 'Zoë')).toMatchObject({ code: 0 })
+  expect(await ask(0, 'Zoë', 'GET', '/bookings')).toMatchObject({ bookings: [] })
 
   const { code, stdout } = await cluster.kill('SIGTERM')
   expect([code, stdout.match(/has ended with 0/g)?.length]).toEqual([0, 3])

@@ -7,12 +7,15 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { elementAt, filter, firstValueFrom, ReplaySubject } from 'rxjs'
+import { addShows } from '../../examples/tickets/admin.js'
+import { settingsOf } from '../../examples/tickets/settings.js'
 import { freePortBase, Running } from './processes.js'
 
 /* The jobs of examples/tickets, while its processes are killed and deployed. */
 
 const [DATA, base] = [mkdtempSync(join(tmpdir(), 'rxraft-tickets-')), await freePortBase(4)]
 const ids = [1, 2, 3]
+const PEERS = ids.map((i) => `n${i}=127.0.0.1:${base + 100 + i}`).join()
 
 /** The mail server answers when the test says so. The path names the replica that calls. */
 const mail$ = new ReplaySubject<{ key: string; from: number; response: ServerResponse }>(100)
@@ -32,7 +35,6 @@ const mailOf = (id: string, n: number) =>
 
 const replicas = new Map<number, Running>()
 const start = async (n: number): Promise<void> => {
-  const PEERS = ids.map((i) => `n${i}=127.0.0.1:${base + 100 + i}`).join()
   const own = { ID: `n${n}`, DATA: join(DATA, `n${n}`), PORT: String(base + n), MAIL_URL: `http://127.0.0.1:${base + 4}/${n}` }
   const child = spawn(process.execPath, ['tools/unbuilt.js', 'examples/tickets/main.ts', 'replica'], {
     env: { PATH: process.env['PATH'], PEERS, ...own },
@@ -53,9 +55,9 @@ const get = (n: number, path: string) =>
 const until = async (isSo: () => Promise<boolean>): Promise<void> => {
   while (!(await isSo())) await pause(50)
 }
-const post = (path: string, body = {}, token = 'ann'): Promise<void> =>
+const post = (path: string, body = {}): Promise<void> =>
   until(async () => {
-    const request = { method: 'POST', headers: { authorization: `Bearer ${token}` }, body: JSON.stringify(body) }
+    const request = { method: 'POST', headers: { authorization: 'Bearer ann' }, body: JSON.stringify(body) }
     return (await fetch(`http://127.0.0.1:${base + 1}${path}`, request)).status !== 503
   })
 const buy = async (seat: number): Promise<string> => {
@@ -75,8 +77,7 @@ afterAll(async () => {
 
 it('holds expire, a failure and a kill repeat a mail under its key, and a deployment repeats none', async () => {
   await Promise.all(ids.map(start))
-  await post('/shows', { id: 'gull', title: 'Чайка', seats: 9 }, 'local-admin')
-  await post('/shows', { id: 'rush', title: 'Rush', seats: 1, holdSeconds: 2 }, 'local-admin')
+  await addShows(settingsOf({ PEERS }), 'box/opened', [{ id: 'gull', title: 'Чайка', seats: 9 }, { id: 'rush', title: 'Rush', seats: 1, holdSeconds: 2 }])
 
   const repeated = await buy(1)
   const first = await mailOf(repeated, 0)

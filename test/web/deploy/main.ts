@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { chromium } from 'playwright-core'
-import { addShow } from '../../../examples/tickets/admin.js'
+import { addShows } from '../../../examples/tickets/admin.js'
 import { fill } from '../../../examples/tickets/fill.js'
 import { settingsOf } from '../../../examples/tickets/settings.js'
 import { whole } from '../../../streams/base/options/checks.js'
@@ -31,10 +31,10 @@ process.on('exit', () => {
 })
 for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(1))
 
-const settings = settingsOf({ ORIGINS: site.origins.join() })
+const settings = settingsOf({ PEERS: site.peers })
 await Promise.all(site.replicas.map((replica) => site.start(replica, 'first')))
 await fill(settings, rows)
-await addShow(settings, '/shows', { id: 'hamlet', title: 'Hamlet', seats: 36, holdSeconds: 86_400 })
+await addShows(settings, 'box/opened', [{ id: 'hamlet', title: 'Hamlet', seats: 36, holdSeconds: 86_400 }])
 
 const browser = await chromium.launch({ executablePath: execFileSync('which', ['chromium'], { encoding: 'utf8' }).trim() })
 const errors: string[] = []

@@ -31,7 +31,7 @@ interface Replica {
 /** Three replicas of examples/tickets, behind a load balancer that repeats nothing. */
 export class Site {
   readonly replicas: ReadonlyArray<Replica>
-  private readonly peers: string
+  readonly peers: string
   private turn = 0
 
   constructor(
