@@ -6,6 +6,7 @@ import { refusedBy } from '../commandError.js'
 import { described, refusing } from '../server/replicaBackup.js'
 import { ask } from './ask.js'
 import { withCluster } from './cluster.js'
+import { followersFirst } from './status.js'
 
 /** `rxraft backup FILE --replicas`. The backup passes through the memory, as it does at the replica. */
 export const backup = backupCommand((call, name, use) => {
@@ -21,5 +22,5 @@ export const backup = backupCommand((call, name, use) => {
     return use({ pieces: inPieces(file), details: { ...summary, bytes }, text: described(name, summary) })
   }
   const question = { request: { _tag: 'Backup' }, timeoutMs: backupMs, onOutput, result: t.unknown, onResult } as const
-  return refusing(name, () => withCluster(call, (cluster) => ask(cluster, question))).catch(refusedBy)
+  return refusing(name, () => withCluster(call, async (cluster) => ask(await followersFirst(cluster), question))).catch(refusedBy)
 })

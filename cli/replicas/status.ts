@@ -12,11 +12,10 @@ import { type Cluster, withCluster } from './cluster.js'
 
 type Asked = ReplicaAddress & ({ readonly status: Status } | { readonly status: null; readonly reason: string; readonly message: string })
 
-/** `rxraft status --replicas`. It also asks the members that the named replicas know. */
+/** `rxraft status --replicas`. */
 export const status: Command = (call) =>
   withCluster(call, async (cluster) => {
-    const named = await askAll(cluster, cluster.replicas)
-    const asked = [...named, ...(await askAll(cluster, othersOf(named)))]
+    const asked = await askMembers(cluster)
     // Replicas that were cut off may name an old leader.
     const leader = newestFirst(asked).find((one) => one.leader !== null)?.leader ?? null
     const details = { leader, servers: asked.map(detailsOf) }
@@ -29,6 +28,19 @@ export const status: Command = (call) =>
     if (!call.json) await print(call.io.stdout, text)
     return refused('NoLeader', 'No leader is known: check that a majority of the replicas runs, and that they reach each other.', details)
   })
+
+/** The cluster with its ready followers first. Heavy work at the leader could delay its heartbeats. */
+export const followersFirst = async (cluster: Cluster): Promise<Cluster> => {
+  const isFollowing = (one: Asked): boolean => one.status?.role === 'Follower' && one.status.reason === null
+  const asked = await askMembers(cluster)
+  return { ...cluster, replicas: [...asked.filter(isFollowing), ...asked.filter((one) => !isFollowing(one))] }
+}
+
+/** Asks the named replicas, and then the other members that they know. */
+const askMembers = async (cluster: Cluster): Promise<ReadonlyArray<Asked>> => {
+  const named = await askAll(cluster, cluster.replicas)
+  return [...named, ...(await askAll(cluster, othersOf(named)))]
+}
 
 const askAll = (cluster: Cluster, replicas: ReadonlyArray<ReplicaAddress>): Promise<ReadonlyArray<Asked>> =>
   Promise.all(

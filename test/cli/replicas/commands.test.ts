@@ -165,6 +165,14 @@ describe('the commands that servers have too', () => {
     })
   })
 
+  it('backup spares the leader, also if only that is named', async () => {
+    const leader = stores.findIndex((one) => one.health().role === 'Leader')
+    expect(await rxraft(`backup ${join(site.root, 'spared')} --replicas 127.0.0.1:${ports[leader]}`)).toMatchObject({ code: 0 })
+    const makers: number[] = []
+    stores.forEach(({ event$ }, i) => event$.subscribe(({ message }) => message.includes('takes a backup') && makers.push(i)))
+    expect([makers.length > 0, makers.includes(leader)]).toEqual([true, false])
+  })
+
   it('transfer and member find the leader from a follower', async () => {
     const { id } = stores.find((one) => one.health().role === 'Follower')!
     expect(await rxraft(`transfer --to ${id} ${atFollower()}`)).toMatchObject({ code: 0, leader: id })
