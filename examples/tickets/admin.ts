@@ -13,13 +13,21 @@ const report = z.object({ reason: z.string().default('Done'), message: z.string(
  * Adds shows with `rxraft dispatch --lines`, as an operator would. A show that is there already is declined. So a
  * repeat is safe, and after an outage it goes on at the line that has failed.
  */
-export const addShows = async ({ PEERS, SECRET }: Settings, type: 'box/opened' | 'box/imported', shows: ReadonlyArray<object>): Promise<void> => {
+export const addShows = async (
+  { PEERS, SECRET }: Settings,
+  type: 'box/opened' | 'box/imported',
+  shows: ReadonlyArray<object>,
+): Promise<void> => {
   const env = { RXRAFT_REPLICAS: PEERS, RXRAFT_SECRET: SECRET }
   let lines = shows.map((show) => `${JSON.stringify(show)}\n`)
   for (let tries = 1; ; tries++) {
     const child = spawn(process.execPath, ['bin/rxraft.js', 'dispatch', type, '--lines', '--json'], { env })
     // A command that fails reads no further, and its report says why.
-    const [printed, errors] = await Promise.all([text(child.stdout), text(child.stderr), pipeline(lines, child.stdin).catch(() => undefined)])
+    const [printed, errors] = await Promise.all([
+      text(child.stdout),
+      text(child.stderr),
+      pipeline(lines, child.stdin).catch(() => undefined),
+    ])
     if (printed === '') throw new Error(`rxraft dispatch has ended early. ${errors}`)
     const { reason, message, line } = report.parse(JSON.parse(printed))
     if (reason === 'Done' || reason === 'Declined') return

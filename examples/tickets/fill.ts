@@ -14,7 +14,11 @@ export const fill = async (settings: Settings, count: number): Promise<void> => 
     return { id: `past-${number}`, title: titles[number % titles.length], owners }
   }
   const importFrom = (first: number): Promise<void> =>
-    addShows(settings, 'box/imported', Array.from({ length: Math.min(showsPerProcess, shows - first) }, (_, i) => showAt(first + i)))
+    addShows(
+      settings,
+      'box/imported',
+      Array.from({ length: Math.min(showsPerProcess, shows - first) }, (_, i) => showAt(first + i)),
+    )
   for (let done = 0; done < shows; done += showsPerProcess * processes) {
     if (done > 0) console.log(`${done * seatsPerShow} of ${count}`)
     const firsts = Array.from({ length: processes }, (_, i) => done + i * showsPerProcess)

@@ -17,7 +17,11 @@ const schema = z.object({
 export const settingsOf = (env: NodeJS.ProcessEnv) => {
   const { data, error } = schema.safeParse(env)
   if (error !== undefined) throw new Error(`Correct the environment:\n${z.prettifyError(error)}`)
-  return { ...data, PEERS: data.PEERS ?? `${data.ID}=127.0.0.1:${data.PORT + 100}`, ORIGINS: data.ORIGINS?.split(',') ?? [`http://127.0.0.1:${data.PORT}`] }
+  return {
+    ...data,
+    PEERS: data.PEERS ?? `${data.ID}=127.0.0.1:${data.PORT + 100}`,
+    ORIGINS: data.ORIGINS?.split(',') ?? [`http://127.0.0.1:${data.PORT}`],
+  }
 }
 
 export type Settings = ReturnType<typeof settingsOf>

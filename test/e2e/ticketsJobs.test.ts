@@ -77,7 +77,10 @@ afterAll(async () => {
 
 it('holds expire, a failure and a kill repeat a mail under its key, and a deployment repeats none', async () => {
   await Promise.all(ids.map(start))
-  await addShows(settingsOf({ PEERS }), 'box/opened', [{ id: 'gull', title: 'Чайка', seats: 9 }, { id: 'rush', title: 'Rush', seats: 1, holdSeconds: 2 }])
+  await addShows(settingsOf({ PEERS }), 'box/opened', [
+    { id: 'gull', title: 'Чайка', seats: 9 },
+    { id: 'rush', title: 'Rush', seats: 1, holdSeconds: 2 },
+  ])
 
   const repeated = await buy(1)
   const first = await mailOf(repeated, 0)

@@ -21,6 +21,7 @@ const rows = Array.from({ length: 5_000 }, (_, i) => ({
   owner: ['ann', 'anna', '7'][i % 3]!,
   seat: i,
 }))
+let saved: object
 let stores: ReadonlyArray<Awaited<ReturnType<Site['open']>>>
 const atFollower = (): string => `--replicas 127.0.0.1:${ports[stores.findIndex((one) => one.health().role === 'Follower')]}`
 
@@ -29,7 +30,7 @@ beforeAll(async () => {
   await until(() => stores.every((one) => one.health().isReady && one.size().maxBytes !== null))
   await stores[0]!.dispatch(box.booked([...rows, { id: `z${odd}`, owner: odd, seat: -1 }])).result()
   await stores[0]!.dispatch(box.noted({ list: [1, Uint8Array.of(1, 2)], $ref: null })).result()
-  expect(await rxraft(`backup ${backup}`)).toMatchObject({ code: 0, file: backup, cluster: 'rxraft' })
+  saved = await rxraft(`backup ${backup}`)
 }, 60_000)
 afterAll(() => site.close())
 
@@ -186,6 +187,7 @@ describe('the commands that servers have too', () => {
   }, 30_000)
 
   it('backup makes a file that restores, and state refuses a damaged one', async () => {
+    expect(saved).toMatchObject({ code: 0, file: backup, cluster: 'rxraft' })
     const data = join(site.root, 'restored')
     await restoreReplica(backup, { id: 'n1', data })
     expect(await (await site.open('n1', { peers: 'local', data })).read((state) => state.box.bookings.size)).toBe(5_001)

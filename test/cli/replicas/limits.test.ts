@@ -23,10 +23,11 @@ const welcome = { id: nodeId('n1'), cluster: 'shop' }
 /** Virtual time, in which promises and streams settle after each step. */
 class Time extends VirtualTimeScheduler {
   async pass(ms: number): Promise<void> {
-    for (const end = this.frame + ms; this.frame < end; await setImmediate()) {
+    for (const end = this.frame + ms; this.frame < end;) {
       this.maxFrames = this.frame + 500
       this.flush()
       this.frame = this.maxFrames
+      await setImmediate()
     }
   }
 }
@@ -38,8 +39,13 @@ const portOf = (answers: Answers, secret?: string) => {
   const admit = serveAdmin({ welcome, access, answers, events: { holds: () => undefined }, scheduler: time })
   const call = (remoteAddress: string | undefined, isReading = true) => {
     const got: Buffer[] = []
-    const write = (chunk: Buffer, _: unknown, taken: () => void): void => void (isReading && got.push(chunk) && taken())
+    const write = (chunk: Buffer, _: unknown, taken: () => void): void => {
+      if (!isReading) return
+      got.push(chunk)
+      taken()
+    }
     const socket = Object.assign(new Duplex({ read: () => undefined, write }), { remoteAddress })
+    // eslint-disable-next-line @typescript-eslint/no-unsafe-class-instance-assignment -- it stands for a socket
     return { socket, rejection: admit(socket as Socket, () => true), text: () => Buffer.concat(got).toString() }
   }
   return { time, call }
