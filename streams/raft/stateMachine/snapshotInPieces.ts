@@ -34,8 +34,8 @@ export const streamedSnapshot = (state: StateInPieces, scheduler: SchedulerLike)
 export const nextPiece = (pieces: Iterator<Uint8Array>, scheduler: SchedulerLike): StreamedSnapshot['next$'] =>
   inTimeSlices(scheduler, () => joining(pieces, pieceBytes)).pipe(map((data) => ({ data, last: data.length < pieceBytes })))
 
-/** The pieces that are joined before other work gets a turn. */
-const piecesPerTimeSlice = 16
+/** The bytes that are joined before other work gets a turn. New memory is slow at its first use. */
+const bytesPerTimeSlice = 1 << 20
 
 /** The next pieces as one, until it has `enough` bytes. */
 function* joining(source: Iterator<Uint8Array>, enough = Infinity): Generator<void, Uint8Array> {
@@ -50,11 +50,13 @@ function* joining(source: Iterator<Uint8Array>, enough = Infinity): Generator<vo
   }
   if (length >= enough && pieces.length === 1) return pieces[0]!
   const whole = new Uint8Array(length)
-  let at = 0
-  for (const [i, piece] of pieces.entries()) {
+  let [at, pausedAt] = [0, 0]
+  for (const piece of pieces) {
     whole.set(piece, at)
     at += piece.length
-    if ((i + 1) % piecesPerTimeSlice === 0) yield
+    if (at - pausedAt < bytesPerTimeSlice) continue
+    pausedAt = at
+    yield
   }
   return whole
 }
