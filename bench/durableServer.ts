@@ -17,7 +17,7 @@ export type Maker = 'createRaft' | 'openRaft'
 const [id, directory, ports, , maker] = process.argv.slice(2) as [string, string, string, string, Maker]
 const peers = JSON.parse(ports) as Record<string, number>
 
-const created = async (): Promise<Raft<Uint8Array, unknown>> => {
+const created = async (): Promise<Raft> => {
   const configuration = votersOnly(Object.keys(peers).map(nodeId))
   await lastValueFrom(bootstrap(directory, { id, clusterId: 'bench', configuration }))
   const { incarnation } = await firstValueFrom(readIdentity(directory))
@@ -28,7 +28,7 @@ const created = async (): Promise<Raft<Uint8Array, unknown>> => {
   return raft
 }
 
-const opened = (): Promise<Raft<Uint8Array, unknown>> => {
+const opened = (): Promise<Raft> => {
   const addresses = Object.entries(peers).map(([peer, port]) => `${peer}=127.0.0.1:${port}`)
   return openRaft<Uint8Array, unknown>({ id, peers: addresses.join(), data: directory, log: null })
 }

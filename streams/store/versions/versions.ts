@@ -46,7 +46,7 @@ export interface Versions {
 /** All that a server does for new versions. */
 export const versionsOf = (options: Options): Versions => {
   const { readIndex, headStart, holdsVersion, onTrouble, version, heartbeatMs = defaultTuning.heartbeatMs } = options
-  const { onEvent = ({ level, message }) => (level === 'info' ? undefined : onTrouble(message)) } = options
+  const onEvent: Options['onEvent'] = options.onEvent ?? (({ level, message }) => (level === 'info' ? undefined : onTrouble(message)))
   const parts = { ...options, heartbeatMs, caughtUp$: fresh(options) }
   const mayWait = holdsVersion && version > 1
   const settled = new AsyncSubject<unknown>()

@@ -39,7 +39,7 @@ export const watchedServe = ({ app, run, truth }: Cluster): AnyApp['serve'] & { 
   const { view, mayDispatch } = app.serve!
   return {
     ...app.serve,
-    onTrouble: (warning) => (isBugReport(warning) ? run.story.fail('no throw', `At ${store.id}: ${warning}`) : warn(warning)),
+    onTrouble: (warning) => (isBugReport(warning) ? run.story.fail('no throw', warning) : warn(warning)),
     ...(typeof view === 'function' && {
       view: watched('`view`', (...[state, ...rest]: Parameters<typeof view>) =>
         view(app.previous ? { ...truth.reducing.initial, ...state } : state, ...rest),
