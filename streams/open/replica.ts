@@ -3,6 +3,7 @@ import { firstValueFrom, map, merge, takeUntil } from 'rxjs'
 import type { NodeId } from '../../src/raft/ids.js'
 import { signalIn, type WaitOptions, whenAborted } from '../base/abort.js'
 import { IterableObservable } from '../base/rx/iterable.js'
+import { printable } from '../base/text/printable.js'
 import { warn } from '../base/warn.js'
 import type { Piloted } from '../raft/autopilot/autopilot.js'
 import type { ReplicaEvent } from '../../src/raft/autopilot/events.js'
@@ -104,7 +105,7 @@ export const openReplica = async <S extends { start(): void }>(
   } = make({ id, network, storage }, events)
   autopilot.steer({ ...raft, readIndex })
   rewordRejections(raft, autopilot)
-  if (log !== null) events.event$.subscribe(log ?? (({ level, message }) => warn(`${id} ${level}: ${message}`)))
+  if (log !== null) events.event$.subscribe(log ?? (({ level, message }) => warn(`${id} ${level}: ${printable(message)}`)))
   raft.rejected$.subscribe((rejected) => events.holds({ _tag: 'Rejected', level: 'warn', message: rejectionText(rejected) }, 0))
   recorded(raft, recordingIn(data, recorderBytes)).subscribe(events.notice)
   const health = (): ReplicaHealth => ({ ...healthOf(autopilot, raft), ...condition?.() })

@@ -14,6 +14,7 @@ import {
   tap,
   timer,
 } from 'rxjs'
+import { printable } from '../../base/text/printable.js'
 import { kindOf } from '../../base/options/kind.js'
 
 /**
@@ -69,7 +70,7 @@ export class Runs {
 /** The error of a run, for a log. Work may throw anything, such as the parsed answer of another system. */
 export const failureText = (error: unknown): string => {
   try {
-    return String((error as Partial<Error> | null | undefined)?.message ?? error)
+    return printable(String((error as Partial<Error> | null | undefined)?.message ?? error))
   } catch {
     return kindOf(error)
   }
