@@ -39,6 +39,15 @@ export const sizeFamilies = ({
   ...(maxBytes === null ? [] : [gauge('state_max_bytes', 'The limit of that size.', maxBytes)]),
 ]
 
+const versionFamilies = ({ version = null, activation = null }: ReplicaHealth): ReadonlyArray<MetricFamily> => {
+  if (version === null) return []
+  const stages = activation === null ? [] : [{ labels: { stage: activation._tag }, value: activation.version }]
+  return [
+    gauge('state_version', 'The active version of the store.', version),
+    gauge('state_next_version', 'A version that is not active yet, by the stage of its activation.', stages),
+  ]
+}
+
 export const probesOf = (
   health: () => ReplicaHealth,
   raft: Pick<Raft, 'metrics$'>,
@@ -46,12 +55,14 @@ export const probesOf = (
 ): Probes => {
   const metrics = async (): Promise<string> => {
     const ofRaft = await firstValueFrom(raft.metrics$, { defaultValue: null })
-    const { isReady, voters, failureTolerance } = health()
+    const now = health()
+    const { isReady, voters, failureTolerance } = now
     return prometheusText([
       ...(ofRaft === null ? [] : raftFamilies(ofRaft)),
       gauge('ready', '1 while this replica serves a read promptly, and does not wait for its vote.', Number(isReady)),
       gauge('voters', 'Members that vote.', voters.length),
       toleranceFamily(failureTolerance),
+      ...versionFamilies(now),
       ...families(),
     ])
   }

@@ -1,6 +1,9 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
 import { readdirSync, readFileSync } from 'node:fs'
+import { asyncScheduler } from 'rxjs'
 import { probesOf, sizeFamilies } from '../../streams/open/probes.js'
+import { noLines } from '../../src/store/table/lines.js'
+import { dueFamilies } from '../../streams/store/jobs/due/metrics.js'
 import { httpCluster, type HttpCluster } from './httpCluster.js'
 
 let cluster: HttpCluster
@@ -9,8 +12,10 @@ let reported: ReadonlyMap<string, string>
 beforeAll(async () => {
   cluster = await httpCluster({}, { keepsLeader: true })
   const { text } = await cluster.ask(await cluster.leader(), { path: '/metrics' })
-  const health = () => ({ isReady: true, voters: [], failureTolerance: 0 }) as never
-  const ofReplica = await probesOf(health, cluster.servers.get('n1')!.raft, () => sizeFamilies({ bytes: 0, maxBytes: 1 })).metrics()
+  const health = () => ({ isReady: true, voters: [], failureTolerance: 0, version: 1, activation: { _tag: 'Ready', version: 2 } }) as never
+  const dueReports = new Set([{ name: 'mail', index: () => noLines, ends: { Done: 0 } }])
+  const families = [...sizeFamilies({ bytes: 0, maxBytes: 1 }), ...dueFamilies({ dueReports, scheduler: asyncScheduler } as never)]
+  const ofReplica = await probesOf(health, cluster.servers.get('n1')!.raft, () => families).metrics()
   reported = new Map([...(text + ofReplica).matchAll(/^# HELP (\S+) (.+)$/gm)].map(([, name, help]) => [name!, help!]))
 })
 afterAll(() => cluster.close())
