@@ -82,7 +82,7 @@ const sentence = (reason: DispatchFailure): string => {
       if (reason.limit === 'maxStateBytes') return `Overloaded, and the state is as it was. ${stateIsFull}`
       return `Overloaded: ${reason.limit} is reached. Nothing was proposed.`
     case 'NotInForce':
-      return `This command came with version ${reason.since} of the store, and some servers run older code. Nothing was proposed.`
+      return `This command came with version ${reason.since} of the store, which is not active yet. Nothing was proposed.`
     case 'Refused':
       return `The server does not take this command, and nothing was proposed: ${reason.message}`
     case 'Indeterminate':

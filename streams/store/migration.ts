@@ -67,6 +67,7 @@ export function* migratingRows(
   yield* measuring(state)
   let next = state
   for (let to = version + 1; to <= raised.version; to++) next = yield* step(migrations[to], next, to, maxBytes)
+  if (maxBytes < Infinity) checkNoneForgotten(state, next, raised)
   const slices = Object.entries({ ...initialIn(raised), ...next }).map(([name, slice]) => {
     const settled = settle(state[name], slice, { name: `state.${name}`, logFormat, mayAddTables: logFormat >= 3 })
     if ('value' in settled) return [name, settled.value] as const
@@ -80,6 +81,13 @@ export function* migratingRows(
   const made = maxBytes === Infinity ? [] : tablesIn(counted).filter(({ path, table }) => table !== partAt(state, path))
   for (const { table } of made) yield* checkingRows(table[inside].contents)
   return counted
+}
+
+/** A slice that a migration leaves out begins anew. For one with a table, a trial takes that for a mistake. */
+const checkNoneForgotten = (state: State, next: State, { initial }: Versioned): void => {
+  const names = tablesIn(state).map(({ path }) => path[0])
+  const forgotten = names.find((name) => Object.hasOwn(initial, name) && !Object.hasOwn(next, name))
+  if (forgotten !== undefined) throw new CannotApply(`It leaves out the slice ${forgotten}, whose rows would be lost: return it too.`)
 }
 
 function* step(migration: Migration | undefined, state: State, to: number, maxBytes: number): TimeSliced<State> {
