@@ -88,7 +88,7 @@ export class Reducing {
   readonly initial: State
   /** The tables of the initial state. A table of a later state has the indexes of the one at its place. */
   readonly tables: ReadonlyArray<PlacedTable>
-  private readonly slices: ReadonlyMap<string, SliceDefinition<unknown>>
+  readonly slices: ReadonlyMap<string, SliceDefinition<unknown>>
 
   constructor(slices: Readonly<Record<string, AnySlice>>) {
     enablePatches()

@@ -10,6 +10,7 @@ import type { AnyReducer } from '../../store/reducer.js'
 import { textOf, valueOf } from '../../store/text.js'
 import { ActivationError } from '../../store/versions/activation.js'
 import type { Answers, Caller } from './answers.js'
+import { unknownType } from './commandTypes.js'
 import { follow } from './follow.js'
 import { done, elsewhere, type Ending, refused, type RequestOf, unknown } from './protocol.js'
 import { type Administered, behind, raftAnswers } from './raftAnswers.js'
@@ -19,16 +20,20 @@ type AnyStore = Pick<Store<unknown>, 'id' | 'dispatch' | 'activate' | 'getVersio
 
 /** The requests that a replica of `openStore` answers. */
 export const storeAnswers = (replica: Administered, store: AnyStore): Answers => {
-  const { replica$, isStopped$ } = partsOfStore(store)
+  const { replica$, isStopped$, reducing } = partsOfStore(store)
   const outvoted = (): Ending | null =>
     isStopped$.value ? elsewhere('Unavailable', `The state of ${store.id} differs from that of the majority: see \`rxraft status\`.`) : null
   const unfit = async (): Promise<Ending | null> => (await behind(replica)) ?? outvoted()
   return {
     ...raftAnswers(replica, () => ({ ...store.size(), hashAlarm: present(store.hashAlarm$)?.message ?? null })),
     State: async (request, { write }) => (request.isStale ? outvoted() : await unfit()) ?? showState(replica$.value, request, write),
-    Follow: async (request, caller) => (await unfit()) ?? follow({ replica$, unfit, scheduler: replica.scheduler }, request, caller),
+    Follow: async (request, caller) =>
+      unknownType(reducing, request.prefix, (type) => type.startsWith(request.prefix)) ??
+      (await unfit()) ??
+      follow({ replica$, unfit, scheduler: replica.scheduler }, request, caller),
     Activate: async (request, caller) => (await unfit()) ?? activate(store, request, caller),
-    Dispatch: async (request, caller) => (await unfit()) ?? dispatch(store, request, caller),
+    Dispatch: async (request, caller) =>
+      unknownType(reducing, request.type, (type) => type === request.type) ?? (await unfit()) ?? dispatch(store, request, caller),
   }
 }
 
@@ -75,6 +80,7 @@ const dispatch = async (store: AnyStore, { type, payload, user }: RequestOf<'Dis
 
 /** The payload as a program would give it. A codec of io-ts may have another form in JSON. Throws `InvalidCommand`. */
 const payloadIn = (type: string, json: string | null, reducer: AnyReducer | undefined): unknown => {
+  if (json !== null && reducer?.codec.name === 'void') throw new InvalidCommand(type, 'it takes no payload')
   const read = either.tryCatch(() => (json === null ? undefined : valueOf(json)), String)
   if (either.isLeft(read)) throw new InvalidCommand(type, `the payload cannot be read (${read.left})`)
   const decoded = reducer === undefined || reducer.schema !== undefined ? read : reducer.codec.decode(read.right)
