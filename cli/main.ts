@@ -3,7 +3,7 @@ import { exitCodeOf, jsonOf, type Outcome } from './outcome.js'
 import { run } from './program.js'
 import { Readers } from './readers.js'
 import { version } from './version.js'
-import { printableLines } from './view/printable.js'
+import { printableLines } from '../streams/base/text/printable.js'
 
 const { stdout, stderr } = process
 const argv = process.argv.slice(2)

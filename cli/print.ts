@@ -1,5 +1,5 @@
 import type { Writable } from 'node:stream'
-import { printableLines } from './view/printable.js'
+import { printableLines } from '../streams/base/text/printable.js'
 
 /**
  * Writes, and waits for a slow reader, so that printed text does not fill the memory. Without a reader it does not

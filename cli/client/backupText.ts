@@ -6,7 +6,7 @@ import { textOfKey } from '../../streams/kv/text.js'
 import type { Details } from '../outcome.js'
 import { columns } from '../view/columns.js'
 import { count, counted, size } from '../view/format.js'
-import { printable } from '../view/printable.js'
+import { printable } from '../../streams/base/text/printable.js'
 import type { Backup } from './backupFile.js'
 
 /** Keys that a division has left behind count in their new group. */

@@ -7,7 +7,7 @@ import { groupEndpoint } from '../../streams/kv/transport.js'
 import { columns } from '../view/columns.js'
 import { count } from '../view/format.js'
 import { listed } from '../view/directory.js'
-import { printable } from '../view/printable.js'
+import { printable } from '../../streams/base/text/printable.js'
 import { alarmLines, ask, type Asked, copiesIn, hashAlarmsIn, type ServerStatus } from './status.js'
 
 /* The status of a sharded store: that of each machine, and that of each group. */

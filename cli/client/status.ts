@@ -8,7 +8,7 @@ import { ReplicaStatus } from '../../streams/kv/json/replicas.js'
 import { Shards } from '../../streams/kv/json/shards.js'
 import { count } from '../view/format.js'
 import { decoded } from './memberLines.js'
-import { printable } from '../view/printable.js'
+import { printable } from '../../streams/base/text/printable.js'
 
 const ServerStatus = t.readonly(
   t.intersection([

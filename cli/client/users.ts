@@ -5,7 +5,7 @@ import type { CommandCall } from '../command.js'
 import { done, type Json, type Outcome } from '../outcome.js'
 import { asking, failed } from './asking.js'
 import { decoded } from './memberLines.js'
-import { printable } from '../view/printable.js'
+import { printable } from '../../streams/base/text/printable.js'
 
 /* The users and roles in the store, as servers report them (docs/http.md). */
 

@@ -4,7 +4,7 @@ import type { KvItem } from '../../streams/kv.js'
 import type { CommandCall } from '../command.js'
 import { type Details, type Outcome, usage } from '../outcome.js'
 import { count, counted } from '../view/format.js'
-import { printable } from '../view/printable.js'
+import { printable } from '../../streams/base/text/printable.js'
 
 /** More than any store takes by default. The store then names its own limit. */
 const maxValueBytes = 16 << 20

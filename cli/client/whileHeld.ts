@@ -17,7 +17,7 @@ import { type Client, ClientError, type Held } from '../../streams/kv.js'
 import type { CommandCall } from '../command.js'
 import { done, interrupted, type Outcome, refused } from '../outcome.js'
 import { print } from '../print.js'
-import { printable } from '../view/printable.js'
+import { printable } from '../../streams/base/text/printable.js'
 
 export interface Claim {
   readonly client: Client

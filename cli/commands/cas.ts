@@ -3,7 +3,7 @@ import { itemDetails, valueOf, wholeOption } from '../client/values.js'
 import { withClient } from '../client/withClient.js'
 import type { Command } from '../command.js'
 import { done, refused, usage } from '../outcome.js'
-import { printable } from '../view/printable.js'
+import { printable } from '../../streams/base/text/printable.js'
 
 /** `rxraft cas KEY VALUE --revision R`. */
 export const cas: Command = async (call) => {

@@ -8,7 +8,7 @@ import { type Details, done, type Outcome, refused } from '../outcome.js'
 import { print } from '../print.js'
 import type { Client } from '../../streams/kv.js'
 import { itemOf } from '../../streams/kv/client/items.js'
-import { printable } from '../view/printable.js'
+import { printable } from '../../streams/base/text/printable.js'
 
 /** `rxraft get KEY` and `rxraft get --prefix KEY`. */
 export const get: Command = async (call) => {

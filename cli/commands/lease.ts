@@ -10,7 +10,7 @@ import { withClient } from '../client/withClient.js'
 import type { Command, CommandCall } from '../command.js'
 import { done, interrupted, type Outcome, usage } from '../outcome.js'
 import { count } from '../view/format.js'
-import { printable } from '../view/printable.js'
+import { printable } from '../../streams/base/text/printable.js'
 
 type Action = (client: Client, id: LeaseId, call: CommandCall) => Promise<Outcome>
 

@@ -3,7 +3,7 @@ import { Roles } from '../../streams/kv/json/userAnswers.js'
 import { changeAuth, permissionText, readAuth } from '../client/users.js'
 import type { Command, CommandCall } from '../command.js'
 import { type Outcome, usage } from '../outcome.js'
-import { printable } from '../view/printable.js'
+import { printable } from '../../streams/base/text/printable.js'
 
 type Action = (call: CommandCall, role: string, rest: ReadonlyArray<string>) => Promise<Outcome>
 

@@ -16,7 +16,7 @@ import type { Command, CommandCall } from '../command.js'
 import { done, type Outcome, usage } from '../outcome.js'
 import { print } from '../print.js'
 import { columns } from '../view/columns.js'
-import { printable } from '../view/printable.js'
+import { printable } from '../../streams/base/text/printable.js'
 import { stepText } from '../view/stepText.js'
 
 const path = '/v1/shards'

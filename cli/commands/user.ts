@@ -4,7 +4,7 @@ import { Users } from '../../streams/kv/json/userAnswers.js'
 import { changeAuth, readAuth } from '../client/users.js'
 import type { Command, CommandCall } from '../command.js'
 import { type Outcome, usage } from '../outcome.js'
-import { printable } from '../view/printable.js'
+import { printable } from '../../streams/base/text/printable.js'
 
 interface Action {
   /** The names that it takes after its own. */

@@ -8,7 +8,7 @@ import type { Command } from '../command.js'
 import { type Details, done, type Json } from '../outcome.js'
 import { print } from '../print.js'
 import { refusedBy } from '../commandError.js'
-import { printable } from '../view/printable.js'
+import { printable } from '../../streams/base/text/printable.js'
 
 /** A watch without any server would wait for ever, without a word. */
 const defaultTimeoutMs = 10_000

@@ -4,7 +4,7 @@ import { wholeIn } from '../client/values.js'
 import type { Command } from '../command.js'
 import { done } from '../outcome.js'
 import { print } from '../print.js'
-import { printable } from '../view/printable.js'
+import { printable } from '../../streams/base/text/printable.js'
 import { ask } from './ask.js'
 import { withCluster } from './cluster.js'
 

@@ -5,7 +5,7 @@ import { wholeOption } from '../client/values.js'
 import type { Command } from '../command.js'
 import { done, type Outcome } from '../outcome.js'
 import { print } from '../print.js'
-import { printable } from '../view/printable.js'
+import { printable } from '../../streams/base/text/printable.js'
 import { ask, notUnderstood } from './ask.js'
 import { withCluster } from './cluster.js'
 

@@ -6,7 +6,7 @@ import { type Details, done, refused } from '../outcome.js'
 import { print } from '../print.js'
 import { columns } from '../view/columns.js'
 import { count, size } from '../view/format.js'
-import { printable } from '../view/printable.js'
+import { printable } from '../../streams/base/text/printable.js'
 import { askOne, reasonOf } from './ask.js'
 import { type Cluster, withCluster } from './cluster.js'
 

@@ -1,4 +1,4 @@
-import { printable } from './printable.js'
+import { printable } from '../../streams/base/text/printable.js'
 import { cellsOf } from './width.js'
 
 /** Texts as lines, each column as wide as its widest text. */

@@ -1,6 +1,6 @@
 import { harmless } from './paint.js'
 import type { Happened } from '../../streams/kv/dashboard/event.js'
-import { printable } from './printable.js'
+import { printable } from '../../streams/base/text/printable.js'
 
 /** Text for people and grep, or JSON for programs. */
 export type LogFormat = 'text' | 'json'

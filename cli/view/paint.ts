@@ -1,4 +1,4 @@
-import { obeyed } from './printable.js'
+import { obeyed } from '../../streams/base/text/printable.js'
 import { cellsOf, cutTo } from './width.js'
 
 /*

@@ -1,1 +1,0 @@
-export * from '../../streams/base/text/printable.js'
