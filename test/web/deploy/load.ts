@@ -17,11 +17,13 @@ export const load = (site: Site, show: string) => {
     return answer
   }
   const repeat = async (visit: () => Promise<unknown>): Promise<void> => {
-    for (; !stopping.signal.aborted; await pause(200))
+    while (!stopping.signal.aborted) {
       await visit().catch((error: unknown) => {
         tally.failures++
         say(`FAILED: ${String(error)}`)
       })
+      await pause(200)
+    }
   }
   const customer = (seat: number): Promise<void> => {
     const [user, id] = [`customer-${seat}`, randomUUID()]

@@ -14,8 +14,11 @@ export type Release = 'first' | 'broken' | 'mended'
 export const patienceMs = 600_000
 
 export const until = async (what: string, isSo: () => boolean | Promise<boolean>): Promise<void> => {
-  for (const end = Date.now() + patienceMs; !(await isSo()); await pause(200))
+  const end = Date.now() + patienceMs
+  while (!(await isSo())) {
     assert.ok(Date.now() < end, `It takes too long until ${what}.`)
+    await pause(200)
+  }
 }
 
 export const say = (line: string): void => console.log(`${process.uptime().toFixed(1).padStart(6)} s  ${line}`)
