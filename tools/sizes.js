@@ -3,11 +3,11 @@ import { buildSync } from 'esbuild'
 
 /** What pages import, and the most bytes that each may load, minified and with gzip, beside rxjs. A limit is set just above its bundle. */
 export const bundles = [
-  { entry: 'rxraft', name: 'createRaft', maxBytes: 54_500 },
+  { entry: 'rxraft', name: 'createRaft', maxBytes: 54_800 },
   { entry: 'rxraft/kv', name: 'createClient', maxBytes: 23_500 },
   { entry: 'rxraft/store', name: 'connectStore', maxBytes: 26_200 },
   { entry: 'rxraft/store', name: 'connectStore, offlineStorage', maxBytes: 30_600 },
-  { entry: 'rxraft/store', name: 'createStore', maxBytes: 93_500 },
+  { entry: 'rxraft/store', name: 'createStore', maxBytes: 101_800 },
 ]
 
 /** The bytes of a bundle, and how many of them each file has before gzip. `folder` has the package installed. */

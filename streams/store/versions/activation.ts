@@ -20,7 +20,7 @@ import { present } from '../../base/rx/present.js'
 import { type Stopped, stopped } from '../../raft/sinks/stopped.js'
 import type { ReplicaState } from '../replica.js'
 import { textOf } from '../text.js'
-import { newsWithinMs } from './leading.js'
+import { noticedWithinMs } from './leading.js'
 import type { VersionParts } from './parts.js'
 
 /** How far the activation of the next version is, or what holds it up. `message` says the same for people. */
@@ -84,7 +84,7 @@ const activating = (parts: VersionParts, version: number, given = parts.store$.v
   const { raft, store$, execute, scheduler } = parts
   const endIn = ({ rollout: { stage, since }, version: active, logFormat }: ReplicaState): Observable<number | ActivationError> => {
     // The leader's news of a member that has just started may be on its way.
-    const unlessNews = (error: ActivationError): Observable<ActivationError> => timer(newsWithinMs, scheduler).pipe(map(() => error))
+    const unlessNews = (error: ActivationError): Observable<ActivationError> => timer(noticedWithinMs, scheduler).pipe(map(() => error))
     if (active >= version) return of(active)
     if (isInProgress(stage)) return NEVER
     if (stage?.version !== version) return unlessNews(notDeployed(version, active))

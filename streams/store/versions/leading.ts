@@ -14,7 +14,7 @@ import type { VersionParts } from './parts.js'
 const absentAfterMs = 10_000
 
 /** The time in which the leader sees that a member has come with other code, and writes that into the log. */
-export const newsWithinMs = 1_000
+export const noticedWithinMs = 1_000
 
 /** The leader's part in an activation. It looks for work with each heartbeat, which also repeats what was lost. */
 export const leading = (parts: VersionParts): Observable<never> => {

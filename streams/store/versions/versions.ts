@@ -20,7 +20,7 @@ import { fresh } from '../linearizableReads.js'
 import type { ReadIndex } from '../machine.js'
 import { type Activating, activatingOf } from './activation.js'
 import type { HeadStart } from './headStart.js'
-import { leading, newsWithinMs } from './leading.js'
+import { leading, noticedWithinMs } from './leading.js'
 import type { VersionParts } from './parts.js'
 import { reports } from './reports.js'
 import { trying } from './trying.js'
@@ -76,7 +76,7 @@ const settling = ({ store$, caughtUp$, version, scheduler }: VersionParts): Obse
       switchMap(() => store$),
       map(({ rollout }) => isInProgress(rollout.stage)),
       distinctUntilChanged(),
-      switchMap((isBusy) => timer(isBusy ? maxWaitMs : newsWithinMs, scheduler)),
+      switchMap((isBusy) => timer(isBusy ? maxWaitMs : noticedWithinMs, scheduler)),
     ),
   ).pipe(
     take(1),
