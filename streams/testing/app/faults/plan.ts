@@ -39,7 +39,7 @@ export const planOf = (
   for (let atMs = whole(random, gapMs); atMs < durationMs && names.length > 0; atMs += whole(random, gapMs)) {
     const name = weighted(random, names, weights)
     // It takes as long as all the rest of a run.
-    if (name === 'longIsolation' && asked === undefined && plan.some(([earlier]) => earlier === name)) continue
+    if (name === 'longIsolation' && plan.some(([earlier]) => earlier === name)) continue
     plan.push([name, atMs, whole(random, faults[name].forMs ?? { min: 0, max: 0 }), whole(random, { min: 0, max: 999_999 })])
   }
   return plan
