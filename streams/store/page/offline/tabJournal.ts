@@ -146,6 +146,8 @@ export class TabJournal implements PageJournal {
       else if (task === 'Save') await this.save(this.connection!.value)
       else await this.adopt(this.connection!.value, false)
     } catch (error) {
+      // `close` ends the connection after its save, and a task behind that save may still run.
+      if (this.closing !== undefined && this.tasks.state._tag === 'Closed') return
       this.commands.invalidate(false)
       this.report(nothingStored, error)
       throw error
