@@ -120,7 +120,7 @@ const hearInCluster = (state: AutopilotState, other: Status): Decision => {
   const { id, incarnation } = state.server
   if (other.failureTolerance !== null && other.expelled.includes(incarnation!))
     return [{ ...state, phase: { _tag: 'Expelled' } }, [{ _tag: 'Stop', message: expelledText(id) }]]
-  // Where the log records removals, a follower can only add what is out of date.
+  // A follower's list may be out of date. It counts only while the log records no removals.
   const isCredible = other.failureTolerance !== null || !recordsRemovals(state.server.log.configuration)
   const [next, effects] = expel(state, isCredible ? unrecorded(state.server, other.expelled) : [])
   return next !== state || isRoutine(state, other) ? [next, effects] : reconsider(state)

@@ -41,7 +41,7 @@ interface Retry {
 }
 
 /**
- * One holder's work on the rows whose time has come. It has one timer, for the first entry of its queue.
+ * A holder runs the work of the rows that are due. It has one timer, for the first entry of its queue.
  *
  *   times    --a-b---------
  *   starts   --a-b---a-----     the first run of a fails
