@@ -170,3 +170,13 @@ describe('snapshotPolicy', () => {
     expect(emitted).toEqual([taken(3)])
   })
 })
+
+marbles('a large state that was sent goes once, although no command follows', ({ hot, scheduler, expectObservable }) => {
+  const states = '-6-s-b-b-'
+  const events = '-3---4---'
+  const withSize = (size: number): Server => applied(6, 3, { current: { ref: snapshotRef(1), size } })
+  const state$ = new ReplaySubject<Server>(1)
+  hot(states, { 6: applied(6), s: withSize(1), b: withSize(16 << 20) }).subscribe(state$)
+  const { sink } = snapshotPolicy(options(scheduler, { isTrailing: true }))
+  expectObservable(sink(noEffect$, state$)).toBe(events, { 3: taken(3), 4: taken(4) })
+})

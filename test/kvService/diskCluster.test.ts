@@ -6,6 +6,7 @@ import { afterAll, expect, it } from '@jest/globals'
 import { filter, firstValueFrom, lastValueFrom, skip } from 'rxjs'
 import { layoutOf } from '../../src/kv/image.js'
 import { anonymous, digest, key, type KvCommand, unlimited } from '../../src/kv/index.js'
+import type { Server } from '../../src/raft/state/server.js'
 import { leaderAmong, memoryNetwork, memoryStorage } from '../../streams/index.js'
 import { diskState } from '../../streams/kv/disk/diskState.js'
 import { createKvServer, type KvServer } from '../../streams/kv/server/kvServer.js'
@@ -40,11 +41,18 @@ const put = async (servers: ReadonlyArray<KvServer>, i: number, bytes = 100): Pr
   await put(servers, i, bytes)
 }
 
-/** The states that the servers have when all are up to date. */
+const until = ({ raft }: KvServer, holds: (server: Server) => boolean): Promise<Server> => firstValueFrom(raft.state$.pipe(filter(holds)))
+
+/** Whichever of these servers leads then, an empty follower needs a snapshot. */
+const untilCut = (servers: ReadonlyArray<KvServer>): Promise<unknown> =>
+  Promise.all(servers.map((server) => until(server, ({ log }) => log.base.index > 0)))
+
+/** The states of the servers at one index, when all are up to date. A leader adds commands of its own at any time. */
 const states = async (servers: ReadonlyArray<KvServer>): Promise<ReadonlySet<number>> => {
   const last = Math.max(...servers.map((server) => server.store().appliedIndex))
   await Promise.all(servers.map((server) => firstValueFrom(server.store$.pipe(filter(({ appliedIndex }) => appliedIndex >= last)))))
-  return new Set(servers.map((server) => digest(server.store())))
+  const stores = servers.map((server) => server.store())
+  return stores.every(({ appliedIndex }) => appliedIndex === last) ? new Set(stores.map(digest)) : states(servers)
 }
 
 it.each([
@@ -57,8 +65,7 @@ it.each([
     const start = clusterOf(`${leaders}-${follower}`, [leaders, leaders, follower])
     const servers = [start(0), start(1)]
     for (let i = 0; i < 300; i++) await put(servers, i)
-    const isCut = servers.map(({ raft }) => firstValueFrom(raft.state$.pipe(filter(({ log }) => log.base.index > 0))))
-    await Promise.all(isCut)
+    await untilCut(servers)
     servers.push(start(2))
     for (let i = 300; i < 320; i++) await put(servers, i)
     expect((await states(servers)).size).toBe(1)
@@ -101,12 +108,14 @@ it('a large state that was sent stays neither in the storage of the leader nor i
   const start = clusterOf('bulky', ['disk', 'disk', 'disk'])
   const servers = [start(0), start(1)]
   for (let i = 0; i < 110; i++) await put(servers, i, i < 17 ? 1 << 20 : 1)
-  const leader = await firstValueFrom(leaderAmong(servers.map(({ raft }) => raft)))
-  const sent = await firstValueFrom(leader.state$.pipe(filter(({ log }) => log.base.index > 0)))
-  servers.push(start(2))
-  const isLater = filter(({ log }: typeof sent) => log.base.index > sent.log.base.index)
-  const later = await Promise.all([leader, servers[2]!.raft].map(({ state$ }) => firstValueFrom(state$.pipe(isLater))))
-  expect(later.map(({ snapshots }) => snapshots.current!.size < 100)).toEqual([true, true])
+  await untilCut(servers)
+  const follower = start(2)
+  const { from, base } = (await until(follower, ({ snapshots }) => (snapshots.receiving?.offset ?? 0) > 16 << 20)).snapshots.receiving!
+  const leader = servers.find(({ id }) => id === from)!
+  servers.push(follower)
+  // After an election the follower may get the state a second time.
+  const isRidOfIt = ({ log, snapshots }: Server): boolean => log.base.index > base.index && snapshots.current!.size < 100
+  await Promise.all([leader, follower].map((server) => until(server, isRidOfIt)))
   expect((await states(servers)).size).toBe(1)
   await Promise.all(servers.map((server) => lastValueFrom(server.close())))
 }, 30_000)

@@ -194,8 +194,11 @@ class Policy {
   }
 
   private noteBulky({ snapshots: { current }, role }: Server): void {
+    const former = this.bulky
     if (current !== null && current.size >= bulkyBytes) this.bulky = current.ref
     if (role._tag === 'Leader') for (const { snapshot } of role.sendings) if (snapshot.size >= bulkyBytes) this.bulky = snapshot.ref
+    // It must also go if no command has come since the last snapshot.
+    if (this.bulky !== former) this.tried = logIndex(0)
   }
 
   /** True if a bulky snapshot can go. The next one takes an entry from the log, so the followers must have that. */
