@@ -15,13 +15,14 @@ import { chromium, inChromium } from './inChromium.js'
 import { brokenLinks, lostSources } from './packedFiles.js'
 import { deskAt, likes, programs, seats, seatsAt, tests } from './readmePrograms.js'
 import { tooLarge } from './sizes.js'
+import { checkStarter } from './starter.js'
 import { typeMatrix } from './typeMatrix.js'
 
 const root = fileURLToPath(new URL('..', import.meta.url))
 const consumer = mkdtempSync(join(tmpdir(), 'rxraft-package-'))
 const runtimes = [process.execPath, ...process.argv.slice(2)]
 buildSync({ entryPoints: [join(root, 'test/e2e/processes.ts')], bundle: true, platform: 'node', outfile: join(consumer, 'processes.cjs') })
-const { freePortBase } = (await import(pathToFileURL(join(consumer, 'processes.cjs')).href)).default
+const { freePortBase, Running } = (await import(pathToFileURL(join(consumer, 'processes.cjs')).href)).default
 /** No worker of jest and no other tool takes its ports from this lane. */
 const freeBase = () => freePortBase(3, 10)
 const entries = {
@@ -193,6 +194,8 @@ const using = {
     const printed = await run('bash', '-c', `set -m\n${script}`)
     if (prints.some((said) => !printed.includes(said))) throw new Error(`The README says: ${prints.join(', ')}. It is:\n${printed}`)
   },
+  'a copy of examples/tickets takes the feature of its README, passes `npm test`, and serves after `npm start`': (tarball) =>
+    checkStarter(tarball, freeBase, Running),
   'its links lead to files in it': () => refuseAny(brokenLinks(packed)),
   'its source maps name files in it': () => refuseAny(lostSources(packed)),
   'its bundles for pages stay small': () => refuseAny(tooLarge(consumer)),

@@ -13,7 +13,18 @@ const programsOf = (path) =>
 export const runTypeScript = async (main) => {
   const outdir = `dist-unbuilt-${process.pid}`
   process.once('exit', () => rmSync(outdir, { recursive: true, force: true }))
-  const options = { outdir, entryNames: '[name]', bundle: true, platform: 'node', format: 'esm', packages: 'external', logLevel: 'error' }
+  // The `paths` of examples/tickets would bundle the source instead.
+  const external = ['rxraft']
+  const options = {
+    outdir,
+    external,
+    entryNames: '[name]',
+    bundle: true,
+    platform: 'node',
+    format: 'esm',
+    packages: 'external',
+    logLevel: 'error',
+  }
   const { metafile } = await build({ ...options, entryPoints: [main], metafile: true })
   const programs = Object.keys(metafile.inputs)
     .filter((path) => /^(bench|test)\//.test(path))

@@ -4,7 +4,7 @@ import type { State } from './app.js'
 import { box } from './box.js'
 
 /** What a page gets: the shows on sale, their seats, and the bookings of its user. No other row leaves the server. */
-export const view = ({ box: { shows, seats, bookings } }: State, user: { id: string }): State => ({
+export const view = ({ box: { shows, seats, bookings } }: State, user: { id: string }): Pick<State, 'box'> => ({
   box: { shows: where(shows, 'isOnSale', true), seats, bookings: where(bookings, 'owner', user.id) },
 })
 

@@ -2,9 +2,11 @@ import { spawn } from 'node:child_process'
 import { text } from 'node:stream/consumers'
 import { pipeline } from 'node:stream/promises'
 import { setTimeout } from 'node:timers/promises'
+import { fileURLToPath } from 'node:url'
 import { z } from 'zod'
 import type { Settings } from './settings.js'
 
+const rxraft = fileURLToPath(new URL('bin/rxraft.js', import.meta.resolve('rxraft/package.json')))
 const maxTries = 20
 const passing = ['Unavailable', 'NoLeader', 'Timeout', 'Disconnected', 'Indeterminate']
 const report = z.object({ reason: z.string().default('Done'), message: z.string().default(''), line: z.number().default(1) })
@@ -21,7 +23,7 @@ export const addShows = async (
   const env = { RXRAFT_REPLICAS: PEERS, RXRAFT_SECRET: SECRET }
   let lines = shows.map((show) => `${JSON.stringify(show)}\n`)
   for (let tries = 1; ; tries++) {
-    const child = spawn(process.execPath, ['bin/rxraft.js', 'dispatch', type, '--lines', '--json'], { env })
+    const child = spawn(process.execPath, [rxraft, 'dispatch', type, '--lines', '--json'], { env })
     // A command that fails reads no further, and its report says why.
     const [printed, errors] = await Promise.all([
       text(child.stdout),

@@ -1,7 +1,6 @@
 import { readFile } from 'node:fs/promises'
 import { build } from 'esbuild'
-
-const folder = 'examples/tickets/page'
+import type { Settings } from './settings.js'
 
 export interface File {
   readonly type: string
@@ -12,8 +11,8 @@ export interface File {
  * The files of the page by their paths, with a script for each version up to this one. That has the origins of all
  * replicas, so it can change to another one.
  */
-export const pageFiles = async (origins: ReadonlyArray<string>, version: number): Promise<ReadonlyMap<string, File>> => {
-  const [define, entryPoints] = [{ ORIGINS: JSON.stringify(origins) }, [`${folder}/main.tsx`]]
+export const pageFiles = async ({ PAGE: folder, ORIGINS }: Settings, version: number): Promise<ReadonlyMap<string, File>> => {
+  const [define, entryPoints] = [{ ORIGINS: JSON.stringify(ORIGINS) }, [`${folder}/main.tsx`]]
   const { outputFiles } = await build({ entryPoints, define, bundle: true, minify: true, format: 'esm', write: false })
   const script = outputFiles.map(({ text }) => text).join('')
   const scriptFor = (n: number): [string, File] => [`/v${n}.js`, { type: 'text/javascript', text: `const VERSION = ${n};${script}` }]

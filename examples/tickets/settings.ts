@@ -1,7 +1,8 @@
 import { z } from 'zod'
 
 const schema = z.object({
-  DATA: z.string().default('data/tickets'),
+  DATA: z.string().default('data'),
+  PAGE: z.string().default('page'),
   HOST: z.string().default('127.0.0.1'),
   PORT: z.coerce.number().int().min(1).max(65_000).default(8081),
   ID: z.string().default('n1'),

@@ -2,7 +2,8 @@ import { type App, mapRows, migration } from 'rxraft/store'
 import { app, type State } from './app.js'
 import { placeOf } from './box.js'
 
-const withPlaces = migration<State, State>(({ box }) => ({
+const withPlaces = migration<State, State>(({ box, ...others }) => ({
+  ...others,
   box: { ...box, bookings: mapRows(box.bookings, (booking) => ({ ...booking, place: placeOf(booking.seat) })) },
 }))
 

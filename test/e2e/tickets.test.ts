@@ -18,7 +18,7 @@ const [DATA, port] = [mkdtempSync(join(tmpdir(), 'rxraft-tickets-')), (await fre
 const run = (...args: ReadonlyArray<string>): Running =>
   new Running(
     spawn(process.execPath, ['tools/unbuilt.js', 'examples/tickets/main.ts', ...args], {
-      env: { PATH: process.env['PATH'], DATA, PORT: String(port) },
+      env: { PATH: process.env['PATH'], PAGE: 'examples/tickets/page', DATA, PORT: String(port) },
     }),
   )
 

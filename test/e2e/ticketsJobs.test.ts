@@ -7,9 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { elementAt, filter, firstValueFrom, ReplaySubject } from 'rxjs'
-import { addShows } from '../../examples/tickets/admin.js'
-import { settingsOf } from '../../examples/tickets/settings.js'
-import { freePortBase, Running } from './processes.js'
+import { freePortBase, run, Running } from './processes.js'
 
 /* The jobs of examples/tickets, while its processes are killed and deployed. */
 
@@ -37,7 +35,7 @@ const replicas = new Map<number, Running>()
 const start = async (n: number): Promise<void> => {
   const own = { ID: `n${n}`, DATA: join(DATA, `n${n}`), PORT: String(base + n), MAIL_URL: `http://127.0.0.1:${base + 4}/${n}` }
   const child = spawn(process.execPath, ['tools/unbuilt.js', 'examples/tickets/main.ts', 'replica'], {
-    env: { PATH: process.env['PATH'], PEERS, ...own },
+    env: { PATH: process.env['PATH'], PAGE: 'examples/tickets/page', PEERS, ...own },
   })
   const running = new Running(child)
   replicas.set(n, running)
@@ -60,6 +58,12 @@ const post = (path: string, body = {}): Promise<void> =>
     const request = { method: 'POST', headers: { authorization: 'Bearer ann' }, body: JSON.stringify(body) }
     return (await fetch(`http://127.0.0.1:${base + 1}${path}`, request)).status !== 503
   })
+/** A show that a first try has opened is declined. */
+const open = (show: object): Promise<void> =>
+  until(async () => {
+    const { code, stdout } = await run(['dispatch', 'box/opened', JSON.stringify(show), '--json', '--replicas', PEERS], { cwd: DATA })
+    return code === 0 || stdout.includes('id-in-use')
+  })
 const buy = async (seat: number): Promise<string> => {
   const id = randomUUID()
   await post('/bookings', { id, show: 'gull', seat })
@@ -77,10 +81,8 @@ afterAll(async () => {
 
 it('holds expire, a failure and a kill repeat a mail under its key, and a deployment repeats none', async () => {
   await Promise.all(ids.map(start))
-  await addShows(settingsOf({ PEERS }), 'box/opened', [
-    { id: 'gull', title: 'Чайка', seats: 9 },
-    { id: 'rush', title: 'Rush', seats: 1, holdSeconds: 2 },
-  ])
+  await open({ id: 'gull', title: 'Чайка', seats: 9 })
+  await open({ id: 'rush', title: 'Rush', seats: 1, holdSeconds: 2 })
 
   const repeated = await buy(1)
   const first = await mailOf(repeated, 0)

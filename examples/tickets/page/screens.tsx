@@ -26,7 +26,7 @@ export const Login = ({ logIn }: { logIn: (name: string) => void }): VNode => (
   </main>
 )
 
-const Hall = ({ show, box: { shows, seats, bookings }, actions }: State & { show: string; actions: Actions }): VNode => {
+const Hall = ({ show, box: { shows, seats, bookings }, actions }: Pick<State, 'box'> & { show: string; actions: Actions }): VNode => {
   const own = new Map([...bookings.values()].filter((booking) => booking.show === show).map(({ seat, status }) => [seat, status]))
   const title = shows.get(show)?.title
   return (

@@ -52,7 +52,7 @@ export class Site {
   async start(replica: Replica, release: Release): Promise<void> {
     const { id, origin } = replica
     const shared = { PATH: process.env['PATH'], PEERS: this.peers, ORIGINS: this.origins.join(), VERSION: release === 'first' ? '1' : '2' }
-    const env = { ...shared, ID: id, DATA: join(this.folder, id), PORT: new URL(origin).port }
+    const env = { ...shared, PAGE: 'examples/tickets/page', ID: id, DATA: join(this.folder, id), PORT: new URL(origin).port }
     const program = fileURLToPath(new URL('replica.js', import.meta.url))
     const child = spawn(process.execPath, ['--max-old-space-size=3072', program, release], { env, stdio: ['ignore', 'ignore', 'pipe'] })
     replica.process = child

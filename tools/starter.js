@@ -1,0 +1,71 @@
+/** Starts a project from a copy of examples/tickets, as its README says. */
+import assert from 'node:assert/strict'
+import { execFile, spawn } from 'node:child_process'
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { setTimeout as pause } from 'node:timers/promises'
+import { promisify } from 'node:util'
+
+/** A limit that only ends a hang. */
+const timeout = 300_000
+
+/** Writes the new files of the README, and applies its diff. */
+const addFeature = (project) => {
+  const read = (file) => readFileSync(join(project, file), 'utf8')
+  const readme = read('README.md')
+  for (const [, file, text] of readme.matchAll(/```ts\n\/\/ (\S+)\n(.*?)```/gs)) writeFileSync(join(project, file), text)
+  for (const [, file, diff] of readme.matchAll(/^@@ (\S+) @@\n((?:[-+ ].*\n)+)/gm)) {
+    const without = (lines) => diff.replace(lines, '').replace(/^./gm, '')
+    const [before, after] = [without(/^\+.*\n/gm), without(/^-.*\n/gm)]
+    assert.ok(read(file).includes(before), `${file} lacks these lines of the README:\n${before}`)
+    writeFileSync(join(project, file), read(file).split(before).join(after))
+  }
+}
+
+/** Repeats a request after 503, as the README says. */
+const textAt = async (port, path, body) => {
+  const request = { headers: { authorization: 'Bearer ann' }, signal: AbortSignal.timeout(timeout), ...(body && { method: 'POST', body }) }
+  for (; ; await pause(200)) {
+    const response = await globalThis.fetch(`http://127.0.0.1:${port}${path}`, request)
+    const text = await response.text()
+    if (response.status !== 503) return text
+  }
+}
+
+const visit = async (project, port, Running) => {
+  const child = spawn('npm', ['start'], { cwd: project, env: { ...process.env, PORT: String(port) }, detached: true })
+  const cluster = new Running(child)
+  // As Ctrl-C does, it signals the whole group of processes.
+  const signal = (name) => child.stdout.readable && process.kill(-child.pid, name)
+  const deadline = globalThis.setTimeout(() => signal('SIGKILL'), timeout)
+  try {
+    await Promise.all([/^Open /, /^n1 listens/, /^n2 listens/, /^n3 listens/].map((line) => cluster.says(line)))
+    assert.match(await textAt(port, '/'), /main\.js/)
+    assert.match(await textAt(port, '/main.js'), /Your bookings/)
+    assert.match(await textAt(port + 1, '/shows'), /Hamlet/)
+    assert.match(await textAt(port + 2, '/reminders', '{ "text": "Book Hamlet", "inSeconds": 0 }'), /"at"/)
+    await cluster.says(/^Mail .*Book Hamlet/)
+  } finally {
+    signal('SIGINT')
+    await cluster.exited
+    globalThis.clearTimeout(deadline)
+  }
+  const { stdout, stderr } = await cluster.exited
+  assert.equal(stdout.match(/has ended with 0/g)?.length, 3, stdout + stderr)
+}
+
+/** No folder above the copy has packages, so it finds only those that it names. `Running` watches a process. */
+export const checkStarter = async (tarball, freeBase, Running) => {
+  const project = mkdtempSync(join(tmpdir(), 'rxraft-tickets-'))
+  const npm = (...args) => promisify(execFile)('npm', args, { cwd: project, env: { ...process.env, SEEDS: '1' }, timeout })
+  try {
+    cpSync(new URL('../examples/tickets', import.meta.url), project, { recursive: true })
+    await npm('install', '--prefer-offline', '--no-audit', '--no-fund', tarball)
+    addFeature(project)
+    assert.match((await npm('test')).stdout, / pass 2\b/)
+    await visit(project, (await freeBase()) + 1, Running)
+  } finally {
+    rmSync(project, { recursive: true, force: true })
+  }
+}
