@@ -16,7 +16,7 @@ import { connect, type Connection } from './connection.js'
 const silenceMs = 30_000
 /** The replicas are asked again for so long while they elect a leader. */
 const searchMs = 10_000
-const retryMs = 200
+export const retryMs = 200
 /** A cluster has at most so many members. */
 const maxReplicas = 32
 

@@ -1,13 +1,14 @@
 import { either } from 'fp-ts'
 import * as t from 'io-ts'
+import { setTimeout as pause } from 'node:timers/promises'
 import { decoded } from '../client/memberLines.js'
 import { wholeOption } from '../client/values.js'
 import type { Command } from '../command.js'
 import { done, type Outcome } from '../outcome.js'
 import { print } from '../print.js'
 import { printable } from '../../streams/base/text/printable.js'
-import { ask, notUnderstood } from './ask.js'
-import { withCluster } from './cluster.js'
+import { ask, notUnderstood, retryMs } from './ask.js'
+import { type Cluster, withCluster } from './cluster.js'
 
 const Change = t.intersection([
   t.type({ index: t.number, outcome: t.string }),
@@ -21,13 +22,22 @@ export const follow: Command = async (call) => {
   const limit = wholeOption(call, 'limit', Infinity, { min: 1 })
   if (either.isLeft(limit)) return limit.left
   let commands = 0
+  let starts = 0
+  /** The last entry whose commands are known to be shown. */
+  let shown = Infinity
+  const onStart = async (after: number): Promise<void> => {
+    starts++
+    if (after > shown) await print(io.stdout, `${gapOf(shown + 1, after, json)}\n`)
+    await print(io.stderr, `rxraft: following the commands after entry ${after}\n`)
+  }
   const onResult = (): Outcome => done({ commands })
   const onOutput = async (piece: Buffer): Promise<Outcome | null> => {
     for (const text of piece.toString().slice(0, -1).split('\n')) {
       const line = decoded(Line, text)
       if (line === null) return notUnderstood
-      if ('after' in line) await print(io.stderr, `rxraft: following the commands after entry ${line.after}\n`)
+      if ('after' in line) await onStart(line.after)
       else await print(io.stdout, `${json ? text : textOf(line)}\n`)
+      shown = 'after' in line ? line.after : line.index
       if ('type' in line && ++commands === limit.right) return onResult()
     }
     return null
@@ -37,9 +47,27 @@ export const follow: Command = async (call) => {
   const listening = io.interrupt$.subscribe(() => interrupting.abort())
   const request = { _tag: 'Follow', prefix: args[0] ?? '', withPatches: options['patches'] === true } as const
   const question = { request, timeoutMs: null, onOutput, result: t.unknown, onResult, signal }
-  const outcome = await withCluster(call, (cluster) => ask(cluster, question)).finally(() => listening.unsubscribe())
+  const failingOver = async (cluster: Cluster): Promise<Outcome> => {
+    for (let tries = 1; ; tries++) {
+      const outcome = await ask(cluster, question)
+      if (signal.aborted || starts < tries || !hasLostReplica(outcome, cluster)) return outcome
+      await print(io.stderr, 'rxraft: the replica is lost, looking for another one\n')
+      await pause(retryMs)
+    }
+  }
+  const outcome = await withCluster(call, failingOver).finally(() => listening.unsubscribe())
   return signal.aborted ? onResult() : outcome
 }
+
+/** Without a time limit of the user, `Timeout` is the silence of the replica. */
+const hasLostReplica = (outcome: Outcome, { timeoutMs }: Cluster): boolean =>
+  outcome._tag === 'Refused' &&
+  (outcome.reason === 'Timeout' ? timeoutMs === undefined : ['Disconnected', 'NoLeader'].includes(outcome.reason))
+
+const gapOf = (from: number, index: number, json: boolean): string =>
+  json
+    ? JSON.stringify({ index, outcome: 'Skipped', from })
+    : `${index}\tSkipped\tThe replica was lost, so commands of the entries ${from} to ${index} may be missing.`
 
 const textOf = ({ index, outcome, type, user = '–', payload, problem, patches = [] }: t.TypeOf<typeof Change>): string => {
   if (type === undefined) return `${index}\t${outcome}\tA migration or a snapshot has replaced the state. A snapshot skips commands.`

@@ -216,11 +216,17 @@ describe('the commands that servers have too', () => {
 })
 
 it('commands pass a stopped replica, and without a majority only --stale reads', async () => {
-  const following = start(env, 'follow')
-  await following.following()
+  const [following, alone] = [start(env, 'follow box/noted --limit 1'), start(env, `follow --replicas 127.0.0.1:${ports[0]}`)]
+  await Promise.all([following.following(), alone.following()])
+  await stores[1]!.dispatch(box.booked([])).result()
   stores[0]!.kill()
-  expect(await following.ended).toMatchObject({ code: 5, reason: 'Disconnected' })
+  expect(await alone.ended).toMatchObject({ code: 5, reason: 'Unavailable' })
+  await until(() => /is lost.*following/s.test(following.printed.err))
   expect(await rxraft('dispatch box/noted 8')).toMatchObject({ code: 0 })
+  expect(await following.ended).toMatchObject({
+    code: 0,
+    out: expect.stringMatching(/^\d+\tSkipped\t.*\n\d+\tReduced\tbox\/noted\t–\t8\n$/),
+  })
   await stores[2]!.read()
   stores[1]!.kill()
   const refusals = await Promise.all(['state', 'dispatch box/noted 9'].map((line) => rxraft(`${line} --timeout-ms 3000`)))
