@@ -1,7 +1,7 @@
 import type { TimeSliced } from '../../src/service/timeSlices.js'
 import { newestLogFormat, type StoreEntry, type Versioned } from '../../src/store/entry.js'
 import { resultIsTooLarge } from '../../src/store/size.js'
-import { indexing, withIndexes } from '../../src/store/table/contents.js'
+import { indexing, keepingIndexes, withIndexes } from '../../src/store/table/contents.js'
 import { utf8 } from '../raft/wire/codec.js'
 import { CannotApply } from './cannotApply.js'
 import { measuring } from './measure.js'
@@ -53,7 +53,7 @@ interface Before {
  * more than `maxBytes`.
  */
 export function* migrating(code: Code, before: Before, raised: Versioned, maxBytes = Infinity): TimeSliced<State> {
-  return yield* withOwnIndexes(code.reducing, yield* migratingRows(code, before, raised, maxBytes))
+  return yield* withOwnIndexes(code.reducing, yield* migratingRows(code, before, raised, maxBytes), before.state)
 }
 
 /** All of that which can fail. It builds no index. */
@@ -142,13 +142,15 @@ const initialIn = ({ initial, tables = [] }: Versioned): State =>
 
 /**
  * The state with the indexes that this server's code names, all built. A table has those of the one at its place in
- * `initial`.
+ * `initial`. It takes over those that still fit from its place in `former`.
  */
-export function* withOwnIndexes({ initial }: Pick<Reducing, 'initial'>, state: State): TimeSliced<State> {
+export function* withOwnIndexes({ initial }: Pick<Reducing, 'initial'>, state: State, former: State = {}): TimeSliced<State> {
   let indexed = state
   for (const { path, table } of tablesIn(state)) {
     const [own, contents] = [partAt(initial, path), yield* table[inside].making()]
-    const next = yield* indexing(withIndexes(contents, isTable(own) ? own[inside].contents.indexes : []))
+    const source = partAt(former, path)
+    const kept = isTable(source) ? yield* keepingIndexes(contents, source[inside].contents) : contents
+    const next = yield* indexing(withIndexes(kept, isTable(own) ? own[inside].contents.indexes : []))
     if (next !== contents) indexed = withPartAt(indexed, path, tableOf(next))
   }
   return indexed

@@ -2,6 +2,7 @@ import type { TimeSliced } from '../../service/timeSlices.js'
 import { bytesOfText } from '../size.js'
 import { bytesOfEntries, entriesOf, type Fields, valueAt } from './entries.js'
 import { building, lineAt, type Lines, linesIn, noLines, pacer, withLine } from './lines.js'
+import { headOfLine } from './order.js'
 import { sorting } from './sorting.js'
 
 /*
@@ -116,6 +117,30 @@ export function* indexing(contents: Contents, name?: string): TimeSliced<Content
   return indexes.every((index, i) => index === contents.indexes[i]) ? contents : { ...contents, indexes }
 }
 
+/**
+ * The contents with those built indexes of `former` that fit them too: the keys are the same, and no row has another
+ * value in a field of the index. One comparison of the rows costs less than the sorting.
+ */
+export function* keepingIndexes(contents: Contents, former: Contents): TimeSliced<Contents> {
+  if (contents === former || contents.indexes.length > 0 || contents.rows.size !== former.rows.size) return contents
+  const [formerLines, isPauseDue] = [linesIn(former.rows), pacer()]
+  let { indexes } = former
+  for (const line of linesIn(contents.rows)) {
+    const formerLine = formerLines.next().value!
+    if (indexes.length === 0 || !line.startsWith(headOfLine(formerLine))) return contents
+    if (line !== formerLine) {
+      const [before, after] = [parsed(formerLine), parsed(line)]
+      indexes = indexes.filter((index) => isUntouched(index, before, after))
+    }
+    if (isPauseDue(line.length)) yield
+  }
+  return { ...contents, indexes }
+}
+
+/** An array counts as changed. */
+const isUntouched = ({ fields }: Index, former: unknown, next: unknown): boolean =>
+  fields.every((field) => valueAt(former, field) === valueAt(next, field))
+
 /** The entries that an index has for a row. */
 export const entriesOfLine = (index: IndexDefinition, line: string): ReadonlyArray<string> => entriesOf(index.fields, line, parsed(line))
 
@@ -125,7 +150,7 @@ const parsed = (line: string): unknown => JSON.parse(jsonOfLine(line))
 type ParsedLine = readonly [line: string | undefined, row: unknown]
 
 const reindexed = (index: Index, [formerLine, former]: ParsedLine, [nextLine, next]: ParsedLine): Index => {
-  if (index.entries === null || index.fields.every((field) => valueAt(former, field) === valueAt(next, field))) return index
+  if (index.entries === null || isUntouched(index, former, next)) return index
   const before = formerLine === undefined ? [] : entriesOf(index.fields, formerLine, former)
   const after = nextLine === undefined ? [] : entriesOf(index.fields, nextLine, next)
   let { entries } = index
