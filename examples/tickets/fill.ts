@@ -2,7 +2,7 @@ import { addShows } from './admin.js'
 import type { Settings } from './settings.js'
 
 /** A reducer runs to its end while heartbeats wait. So each command is small, and only a few are in flight. */
-const [seatsPerShow, showsPerProcess, processes] = [50, 1_000, 4]
+const [seatsPerShow, showsPerProcess, processes] = [250, 500, 2]
 const titles = ['Hamlet', 'Die Zauberflöte', 'Чайка', '牡丹亭']
 
 /** Imports past shows with `count` bookings, a hundred for each guest. A second run skips the shows that are there. */

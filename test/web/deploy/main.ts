@@ -33,7 +33,9 @@ for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exi
 
 const settings = settingsOf({ PEERS: site.peers })
 await Promise.all(site.replicas.map((replica) => site.start(replica, 'first')))
+say(`Imports ${rows} bookings.`)
 await fill(settings, rows)
+say('Opens the pages.')
 await addShows(settings, 'box/opened', [{ id: 'hamlet', title: 'Hamlet', seats: 36, holdSeconds: 86_400 }])
 
 const browser = await chromium.launch({ executablePath: execFileSync('which', ['chromium'], { encoding: 'utf8' }).trim() })

@@ -56,9 +56,10 @@ export class Site {
     const program = fileURLToPath(new URL('replica.js', import.meta.url))
     const child = spawn(process.execPath, ['--max-old-space-size=3072', program, release], { env, stdio: ['ignore', 'ignore', 'pipe'] })
     replica.process = child
-    createInterface(child.stderr).on('line', (line) => /version|error/i.test(line) && say(`  ${line}`))
+    createInterface(child.stderr).on('line', (line) => /version|error|warn|lead/i.test(line) && say(`  ${line}`))
     child.on('exit', (code) => assert.ok(child.killed, `${id} has ended by itself, with ${String(code)}.`))
     await until(`${id} is ready`, async () => (await this.health(replica))?.isReady === true)
+    say(`  ${id} is ready.`)
     replica.takesRequests = true
   }
 
