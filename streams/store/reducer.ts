@@ -19,9 +19,10 @@ export interface ReducerContext {
   readonly user: string | null
   /**
    * The time at the server that took the command, in milliseconds since 1970. From one command to the next it can step
-   * back, by the difference of two clocks. An optimistic state estimates it by its own clock.
+   * back, by the difference of two clocks. An optimistic state estimates it by its own clock. A reducer always
+   * gets it: a function that needs it takes a `Required<ReducerContext>`.
    */
-  readonly now: number
+  readonly now?: number
 }
 
 /** The things that a recipe may return: nothing, the next state, an `answer` or a `decline`. */
@@ -35,7 +36,7 @@ export type Recipe<D, A, R = NoInfer<D> | void> = <Inside extends true = any>(
   draft: D,
   payload: A,
   // The body of a recipe sees the constraint, so it has a `user`. A call sees the default, which takes both branches.
-  context: Inside extends true ? ReducerContext : Pick<ReducerContext, 'version'>,
+  context: Inside extends true ? Required<ReducerContext> : Pick<ReducerContext, 'version'>,
 ) => R
 
 /**

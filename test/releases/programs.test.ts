@@ -33,7 +33,19 @@ import {
 import type { ShardedServer } from 'rxraft/kv'
 import type { HttpUsers, UserChange } from 'rxraft/node'
 import { applied as appliedNow, groupCommit } from 'rxraft/sinks'
-import { type ConnectedStore, createStore, type Recipe, reducer, slice } from 'rxraft/store'
+import {
+  type ConnectedStore,
+  createStore,
+  type Holder,
+  type PageStatus,
+  type Recipe,
+  reducer,
+  type ReducerContext,
+  slice,
+  type Store,
+  type Tick,
+} from 'rxraft/store'
+import type { ServeStoreOptions } from 'rxraft/ws'
 import { listen } from '../kvService/httpCluster.js'
 
 /* Programs as they were written for a release, with its names, entries and shapes. They are never changed. */
@@ -196,5 +208,40 @@ describe('programs for 8c9c6284', () => {
   it('a recipe that reads its user', () => {
     const named: Recipe<string | null, void> = (_name, _payload, { user }) => (user === null ? null : user.toUpperCase())
     expect(named(null, undefined, { version: 1, user: 'ann' })).toBe('ANN')
+  })
+})
+
+describe('tests for 8c9c6284, which make a context by hand', () => {
+  it('of a reducer', () => {
+    const context: ReducerContext = { version: 1, user: 'ann' }
+    const signed: Recipe<string, string> = (_draft, text, { user }: ReducerContext) => `${text}, ${String(user)}`
+    const plain: (draft: string, text: string, context: ReducerContext) => unknown = signed
+    expect([signed('', 'Yours', context), plain('', 'Love', context)]).toEqual(['Yours, ann', 'Love, ann'])
+  })
+
+  it('of a view', () => {
+    type State = { readonly owners: ReadonlyArray<string> }
+    const options: ServeStoreOptions<State, string, string> = {
+      view: ({ owners }, user) => ({ owners: owners.filter((owner) => owner === user.id) }),
+    }
+    const plain: (state: State, user: { id: string }) => unknown = options.view!
+    expect(options.view?.({ owners: ['ann', 'ben'] }, { id: 'ann' })).toEqual({ owners: ['ann'] })
+    expect(plain({ owners: ['ann'] }, { id: 'ben' })).toEqual({ owners: [] })
+  })
+
+  it('of a job', async () => {
+    const holder: Holder = { token: 7, signal: new AbortController().signal }
+    const work = ({ token, at }: Tick) => Promise.resolve(token + at)
+    const _jobs = (store: Store<unknown>) => [
+      store.schedule('a', { everyMs: 1 }, work),
+      store.singleton('b', ({ token }: Holder) => of(token)),
+    ]
+    expect(await work({ ...holder, at: 1, isRepeat: false })).toBe(8)
+  })
+
+  it('of a page', () => {
+    const loading: PageStatus = { phase: 'Loading', user: null, pending: 0, isSaved: true }
+    const statusOf = (page?: ConnectedStore<unknown>): PageStatus => page?.status.getState() ?? loading
+    expect(statusOf().phase).toBe('Loading')
   })
 })

@@ -35,7 +35,8 @@ export interface ServeStoreOptions<S = unknown, Type extends string = string, Re
    * changes; find the items of a user with `where`. `version` is the active one, whose shape the state has. Needed with
    * users. Default: the whole state.
    */
-  readonly view?: (state: S, user: UserOf<Result>, context: { readonly version: number }) => PartOf<S>
+  // As a rest parameter, the context is never undefined in a view, and a test that calls one may leave it out.
+  readonly view?: (state: S, user: UserOf<Result>, ...context: ReadonlyArray<{ readonly version: number }>) => PartOf<S>
   /**
    * True if the user may dispatch the command. Else it ends as `Refused`, with the sentence that this returns. The
    * payload is the one that will be replicated, and `version` is the one that it was made for. Needed with users.

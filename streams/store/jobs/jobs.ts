@@ -44,12 +44,12 @@ export interface StoreJobs<S = unknown, Type extends string = string> {
    * one, so fence with the token. It begins anew when another version is activated. An error of the work is that of the
    * stream. Completes when the store stops.
    */
-  singleton<T = never>(name: string, work: (holder: Holder) => Work<T>, options?: JobOptions): Observable<T>
+  singleton<T = never>(name: string, work: (holder: Required<Holder>) => Work<T>, options?: JobOptions): Observable<T>
   /**
    * A singleton that runs `work` at planned times (cold). Each tick is claimed in the log, once. Throws
    * `InvalidOption`.
    */
-  schedule(name: string, options: ScheduleOptions, work: (tick: Tick) => Work<unknown>): Observable<ScheduleEvent>
+  schedule(name: string, options: ScheduleOptions, work: (tick: Required<Tick>) => Work<unknown>): Observable<ScheduleEvent>
   /**
    * A singleton that runs `work` for each row of a table whose time has come, and dispatches the command that it
    * returns (cold). Work runs at least once, so give its `key` to the system that it calls (docs/due.md). Throws

@@ -115,7 +115,7 @@ export class Ticking {
   constructor(
     private readonly name: string,
     private readonly options: ReturnType<typeof tunedSchedule>,
-    private readonly work: (tick: Tick) => Work<unknown>,
+    private readonly work: (tick: Required<Tick>) => Work<unknown>,
     private readonly holding: Holding,
     private readonly propose: ProposeJob,
     private readonly scheduler: SchedulerLike,

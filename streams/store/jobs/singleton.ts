@@ -24,7 +24,7 @@ import type { ProposeJob } from './log.js'
 /** The `AbortSignal` of the program that uses these types, from the DOM or from Node. */
 export type HostSignal = typeof globalThis extends { readonly AbortSignal: { readonly prototype: infer S } } ? S : never
 
-/** The right to run a job. */
+/** The right to run a job. Work gets a `Required<Holder>`, and a test may leave out `version`. */
 export interface Holder {
   /**
    * It is higher than that of every earlier holder. A resource that has seen a higher one should refuse this holder.
@@ -33,7 +33,7 @@ export interface Holder {
   /** It is aborted when this replica no longer holds the job. */
   readonly signal: HostSignal
   /** The version of the store that is active when the work begins. It may be older than the code. */
-  readonly version: number
+  readonly version?: number
 }
 
 /** The options of each kind of job. */
@@ -48,7 +48,7 @@ export type Work<T> = ObservableInput<T> | void
 
 export interface Holding extends Omit<Holder, 'version'> {
   /** The holder for a run that begins now. */
-  readonly holder: () => Holder
+  readonly holder: () => Required<Holder>
   readonly term: number
   /** The last claimed tick of the schedule with this name. */
   readonly last: Claimed | null

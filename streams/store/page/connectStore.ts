@@ -31,9 +31,9 @@ export interface ConnectedStore<S, Type extends string = string> extends Reading
   /** The same for React. */
   readonly connection: ExternalStore<Connection>
   /** Whether the state has arrived, whose it is, and how many commands wait; replays the last. */
-  readonly status$: IterableObservable<PageStatus>
+  readonly status$: IterableObservable<Required<PageStatus>>
   /** The same for React. */
-  readonly status: ExternalStore<PageStatus>
+  readonly status: ExternalStore<Required<PageStatus>>
   /** With `offline`: the end of each command that a closed page has left, and that this one has taken; replays. */
   readonly restored$: IterableObservable<RestoredCommand>
   /**

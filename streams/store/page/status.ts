@@ -6,6 +6,7 @@ import { fits, type PageState } from './pageState.js'
 
 /**
  * The phase, the user and the pending commands of a page.
+ * A page gives a `Required<PageStatus>`, and a test may leave out `version` and `fit`.
  *
  * @example
  * const note = ({ phase, pending }: PageStatus) => (phase === 'Loading' ? 'Loading…' : `${pending} changes wait`)
@@ -23,12 +24,12 @@ export interface PageStatus {
   /** True if closing the page now loses no command: none is pending, or `offline` has stored them all. */
   readonly isSaved: boolean
   /** The active version of the store. Null before it is known. */
-  readonly version: number | null
+  readonly version?: number | null
   /**
    * How the option `version` compares with that. `Outdated`: the page must be loaded again. `Early`: its version is not
    * active yet. In both cases its state stays as it is.
    */
-  readonly fit: 'Current' | 'Outdated' | 'Early'
+  readonly fit?: 'Current' | 'Outdated' | 'Early'
 }
 
 export interface StatusOptions {
@@ -44,11 +45,11 @@ export const statusOf = ({
   outbox,
   builtFor,
   unsaved$,
-}: StatusOptions): { readonly status$: Observable<PageStatus>; readonly store: ExternalStore<PageStatus> } => {
-  let last: PageStatus | undefined
-  const present = (): PageStatus => {
+}: StatusOptions): { readonly status$: Observable<Required<PageStatus>>; readonly store: ExternalStore<Required<PageStatus>> } => {
+  let last: Required<PageStatus> | undefined
+  const present = (): Required<PageStatus> => {
     const { phase, user, version } = page$.value
-    const status: PageStatus = {
+    const status: Required<PageStatus> = {
       phase: phase === 'Unidentified' ? 'Loading' : phase,
       user,
       pending: outbox.size,

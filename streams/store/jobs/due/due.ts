@@ -28,7 +28,7 @@ import { DueQueue, hasTime, type Now, timeOf } from './queue.js'
 
 export interface DueParts extends Pick<AttemptParts, 'dispatch' | 'scheduler'> {
   readonly store$: Observable<unknown> & Pick<BehaviorSubject<{ readonly state: State }>, 'value'>
-  readonly holder: () => Holder
+  readonly holder: () => Required<Holder>
   readonly runs: Runs
   /** Gets `CutOff`, which comes when the stream is unsubscribed. */
   readonly onCutOff: (event: DueEvent) => void

@@ -37,7 +37,7 @@ export interface DueTime {
 }
 
 /** One run for a row whose time has come. */
-export interface DueRun<Row> extends DueTime, Holder {
+export interface DueRun<Row> extends DueTime, Required<Holder> {
   /** The row, as it is at the start of the run. */
   readonly row: Row
   /** 1, and one more after each failure. A new holder begins with 1 again. */
