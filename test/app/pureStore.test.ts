@@ -44,6 +44,11 @@ describe('pureStore', () => {
     expect(migrate({ cents: 1 }, 2).seats.size).toBe(0)
   })
 
+  it('refuses a migration that forgets a slice with a table', () => {
+    const forgetful = pureStore({ slices: { seats, cents }, version: 2, migrations: { 2: () => ({ cents: 1 }) } })
+    expect(() => forgetful.migrate(initial, 1)).toThrow('leaves out the slice seats')
+  })
+
   it('refuses what a server refuses', () => {
     expect(() => reduce(initial, seats.taken(1 as never))).toThrow('seats/taken')
     expect(() => reduce(initial, seats.asked(), { version: 1 })).toThrow('came with version 2')

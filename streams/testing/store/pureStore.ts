@@ -4,7 +4,7 @@ import { newestLogFormat } from '../../../src/store/entry.js'
 import { check, orNull, record, whole } from '../../base/options/checks.js'
 import { withDefaults } from '../../base/options/given.js'
 import { checkUser } from '../../store/batch.js'
-import { migrating, withOwnIndexes } from '../../store/migration.js'
+import { migrating, versionedOf, withOwnIndexes } from '../../store/migration.js'
 import { type StoreOptions, tunedStore } from '../../store/options.js'
 import type { ReducerContext } from '../../store/reducer.js'
 import { InvalidCommand, newestTerms, Reducing, type State } from '../../store/reducing.js'
@@ -44,7 +44,7 @@ export const pureStore = <Slices extends Readonly<Record<string, AnySlice>>>(
   const { initial } = reducing
 
   const reduce = (before: State, given: Command, context: Partial<ReducerContext> = {}): Reduction<State> => {
-    const defaults: ReducerContext = { version: newest, user: null, now: 0 }
+    const defaults: Required<ReducerContext> = { version: newest, user: null, now: 0 }
     const { version, user, now } = withDefaults(defaults, context)
     check({ state: before, version, user, now }, { state: record, version: whole(1, newest), user: orNull(checkUser), now: whole(0) })
     const { command } = reducing.checked(given)
@@ -67,7 +67,10 @@ export const pureStore = <Slices extends Readonly<Record<string, AnySlice>>>(
   const migrate = (state: State, from: number): State => {
     check({ state, from }, { state: record, from: whole(1, newest) })
     const before = { version: from, logFormat: newestLogFormat, state: freeze(state, true) }
-    return atOnce(migrating({ reducing, migrations, version: newest }, before, { version: newest, initial }))
+    // With a limit it is a trial, which has all checks of an activation.
+    return atOnce(
+      migrating({ reducing, migrations, version: newest }, before, versionedOf(reducing, newest, true), Number.MAX_SAFE_INTEGER),
+    )
   }
 
   return { initial, reduce, migrate } as PureStore<StateOf<Slices>, CommandTypeOf<Slices>>
