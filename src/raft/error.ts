@@ -80,7 +80,8 @@ export class InvariantViolation extends Error {
     /** The step that broke it, printed. */
     readonly step: string,
     readonly index: LogIndex | null = null,
+    firstLine = invariant,
   ) {
-    super(`${invariant}\n${step}`)
+    super(`${firstLine}\n${step}`)
   }
 }

@@ -69,7 +69,9 @@ describe('the version of a store', () => {
     cluster.crash('n1')
     const behind = cluster.start('n1', { version: 1 })
     cluster.run(5_000)
-    expect(last(behind.raft.stopped$)).toMatchObject({ message: expect.stringContaining('the state machine here knows version 1') })
+    expect(last(behind.raft.stopped$)).toMatchObject({
+      message: expect.stringMatching(/^This code is too old: deploy version 2.*\n.*the state machine here knows version 1/),
+    })
   })
 
   it('migrates the snapshot of version 1 that is checked in', async () => {

@@ -48,4 +48,5 @@ const olderStateMachine = (index: LogIndex, needed: number, { stateMachineVersio
       `run a build of your program whose option ${holdsVersion === true ? 'version' : 'stateMachineVersion'} is at least ${needed}. ` +
       'Nothing is lost: this server goes on from here. If the directory belongs to another program, give yours its own.',
     index,
+    `This code is too old: deploy version ${needed}, so that every committed entry is known.`,
   )
