@@ -26,6 +26,7 @@ type Part = (options: PartOptions) => unknown
 
 export interface PartOptions extends EtcdOptions, StoreBenchOptions {
   readonly kills: number
+  readonly rounds: number
   readonly largestOnly?: true
   readonly stores: ReadonlyArray<StoreName>
 }
@@ -92,8 +93,8 @@ export const parts = {
     table('  processor time of a write, by the number of groups that get writes in turn', writes, 'µs')
     return { idle, writes }
   },
-  shards: async () => {
-    const puts = await usPerPut([1, 4, 16, 64])
+  shards: async ({ rounds }) => {
+    const puts = await usPerPut([1, 4, 16, 64], rounds)
     table('shards: three processes with disks; processor time of a put, by the number of busy shards', puts.fullLoad, 'µs')
     table('  with one put in flight for each shard, and not 64', puts.allBusy, 'µs')
     table('  with one put in flight, by the number of shards that take turns', puts.inTurn, 'µs')

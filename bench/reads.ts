@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { firstValueFrom } from 'rxjs'
-import { checkedStep, nodeId, votersOnly } from '../streams/core.js'
+import { nodeId, votersOnly } from '../streams/core.js'
 import { createRaft, leaderAmong, memoryNetwork, memoryStorage, type Raft, type Storage } from '../streams/index.js'
 import { bootstrap, diskStorage } from '../streams/node.js'
 import { proposeAll } from './memory.js'
@@ -36,7 +36,6 @@ const rates = async (storageOf: (id: string) => Storage, reads: number, commands
       id,
       network: network.join(id),
       storage: storageOf(id),
-      step: checkedStep,
       leases: { maxClockDrift: 0.1 },
       ...patient,
     }),

@@ -33,6 +33,7 @@ const program = tool('bench', 'Benchmarks.')
   .option('--postgres <FOLDER>', 'the folder of the programs of PostgreSQL, for the part store; default: the path', '')
   .option('--valkey <PATH>', 'the program valkey-server, for the part store', 'valkey-server')
   .option('--seconds <N>', 'how long each measurement of the part etcd lasts', amount, 3)
+  .option('--rounds <N>', 'how often the part shards repeats each measurement', count, 5)
   .option('--keys <N>', 'the largest store of the parts size, store and due: 100000, 1000000 or 10000000', count, 1_000_000)
   .option('--largest-only', 'the part size leaves the smaller stores out')
   .addOption(

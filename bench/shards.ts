@@ -38,11 +38,10 @@ export const sumsAt = async (metrics: ReadonlyArray<string>): Promise<(name: str
   return (name) => texts.reduce((sum, text) => sum + Number(new RegExp(`^${name}\\S* (.*)$`, 'm').exec(text)?.[1]), 0)
 }
 
-const fewRounds = 5
 const putsEach = 960
 const warmUpPuts = 20_000
 /** The load of a shard in `machines`. Collections of the heap fall into some rounds, so there are more of them. */
-const full = { inFlight: 64, puts: 12_288, rounds: 15 }
+const full = { inFlight: 64, puts: 12_288, timesRounds: 3 }
 /** The same groups run in each measurement. Their heartbeats are rare, so that these do not hide a difference. */
 const quiet = ['--heartbeat-ms', '1000', '--election-timeout-ms', '3000-6000']
 
@@ -59,7 +58,7 @@ export interface PutTimes {
 }
 
 /** The processor time of a put, for three processes of `rxraft serve` together. */
-export const usPerPut = (counts: ReadonlyArray<number>): Promise<PutTimes> => {
+export const usPerPut = (counts: ReadonlyArray<number>, fewRounds: number): Promise<PutTimes> => {
   const prefixes = Array.from({ length: Math.max(...counts) }, (_, i) => `/${i}/`)
   return served(
     () => [...quiet, '--shards', prefixes.join()],
@@ -87,7 +86,7 @@ export const usPerPut = (counts: ReadonlyArray<number>): Promise<PutTimes> => {
         allBusy: await byCount((shards) => put(shards, shards)),
         inTurn: await byCount((shards) => put(shards, 1)),
         divided: await byCount((shards) => put(shards, prefixes.length, 4 * putsEach)),
-        fullLoad: await byCount((shards) => put(shards, shards * full.inFlight, full.puts), full.rounds),
+        fullLoad: await byCount((shards) => put(shards, shards * full.inFlight, full.puts), full.timesRounds * fewRounds),
       }
       client.close()
       transport.close()
