@@ -28,7 +28,7 @@ export const placeOf = (settings: Settings): either.Either<Outcome, Membership &
     return wrong(
       'With shards the map decides on the members, so there is no autopilot: run `rxraft init --if-empty` before each start, and leave out --autopilot and --heal.',
     )
-  if (settings.lost !== undefined) return wrong('An autopilot founds a cluster only with all of --peers: leave out --lost.')
+  if (settings.lost !== undefined) return wrong('An autopilot bootstraps a cluster only with all of --peers: leave out --lost.')
   const named = address === undefined ? peers.find((peer) => peer.id === id) : { id, ...address }
   const self = named ?? likeFounders(id, peers)
   if (self === null)
