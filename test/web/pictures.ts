@@ -1,12 +1,15 @@
 import { strict as assert } from 'node:assert'
 import { join } from 'node:path'
 import type { Browser, Page } from 'playwright-core'
-import { exhaustMap, forkJoin, lastValueFrom, takeUntil, timer } from 'rxjs'
+import { concatMap, exhaustMap, from, lastValueFrom, takeUntil, timer } from 'rxjs'
 import { run } from '../e2e/processes.js'
 import { leaderOn, serving, shardsSettled, verdictOn } from './dashboard.js'
 import { laptop } from './looks.js'
 
-/* `npm run harness -- web --pictures` makes the pictures of the pages in docs/, from real servers. */
+/*
+ * `npm run harness -- web --pictures` makes the pictures of the pages in docs/, from real servers.
+ * Run it on a quiet machine, because they show its latencies.
+ */
 
 const shoot = (page: Page, name: string) => page.screenshot({ path: join('docs', `${name}.png`) })
 
@@ -17,10 +20,10 @@ const writing = (url: string, prefixes: ReadonlyArray<string>) => {
       method: 'PUT',
       body: `{"stock":${n % 97}}`,
     })
-  const wave = (tick: number) => Array.from({ length: Math.round(5 + 3 * Math.sin(tick / 30)) }, (_, i) => put(tick * 8 + i))
+  const wave = (tick: number) => Array.from({ length: Math.round(2.5 + 1.4 * Math.sin(tick / 30)) }, (_, i) => tick * 4 + i)
   return lastValueFrom(
     timer(0, 100).pipe(
-      exhaustMap((tick) => forkJoin(wave(tick))),
+      exhaustMap((tick) => from(wave(tick)).pipe(concatMap(put))),
       takeUntil(timer(62_000)),
     ),
   )
@@ -64,8 +67,7 @@ const ofShards = async (page: Page): Promise<void> => {
     await shardsSettled(page)
     await writing(servers.urlOf('n1'), ['/users/', '/events/', 'config/'])
     await page.getByRole('button', { name: 'Read' }).click()
-    await servers.end('n5')
-    await verdictOn(page, /^Degraded/)
+    await verdictOn(page, /^Healthy/)
     await shoot(page, 'shards')
   } finally {
     await close()
