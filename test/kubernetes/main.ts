@@ -44,15 +44,12 @@ const writesBetween = 40
 const progressWithinMs = 60_000
 
 /** Each writer creates and updates one object after another, and deletes every third one. */
-const load = (api: ApiServer, stop$: Observable<unknown>): Observable<Write> =>
-  range(writers).pipe(
-    mergeMap((writer) =>
-      interval(objectEveryMs).pipe(
-        takeUntil(stop$),
-        exhaustMap((n) => write(api, `w${writer}-${n}`, n % 3 === 0 ? ['created', 'updated', null] : ['created', 'updated'])),
-      ),
-    ),
-  )
+const load = (api: ApiServer, stop$: Observable<unknown>): Observable<Write> => {
+  // Only the ticks stop, so the writes in flight still enter the history.
+  const tick$ = interval(objectEveryMs).pipe(takeUntil(stop$))
+  const valuesOf = (n: number) => (n % 3 === 0 ? ['created', 'updated', null] : ['created', 'updated'])
+  return range(writers).pipe(mergeMap((writer) => tick$.pipe(exhaustMap((n) => write(api, `w${writer}-${n}`, valuesOf(n))))))
+}
 
 const killLeaders = async (cluster: Served, write$: Observable<Write>): Promise<void> => {
   const progress$ = write$.pipe(
