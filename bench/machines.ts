@@ -1,4 +1,5 @@
 import { askOwn, forkOwn, type OwnMeasured } from './askOwn.js'
+import { tell } from './report.js'
 import { served } from './served.js'
 import { settledShards, sumsAt } from './shards.js'
 import { type Limit, withLimits } from './share.js'
@@ -61,6 +62,7 @@ const measured = (limit: Limit, shards: number, shares: ReadonlyArray<number>): 
           const { perSecond: writesPerSecond, p99Ms, failed, percentOfCore: clientsPercent } = await put(seconds)
           const after = await look(metrics)
           const usable = ((after.atMs - before.atMs) / 1_000) * share * shards
+          tell(`${urls.size} machines with ${share} of a core: ${writesPerSecond} writes a second`)
           rows.push({
             machines: urls.size,
             shards,

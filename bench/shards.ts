@@ -1,6 +1,7 @@
 import { createClient } from '../streams/kv.js'
 import { httpTransport } from '../streams/node.js'
 import { median } from './measure.js'
+import { tell } from './report.js'
 import { pause, served, wholeWithinMs } from './served.js'
 
 interface Group {
@@ -79,7 +80,9 @@ export const usPerPut = (counts: ReadonlyArray<number>, fewRounds: number): Prom
       const byCount = async (measure: (shards: number) => Promise<number>, rounds = fewRounds): Promise<Record<number, number>> => {
         const times = new Map(counts.map((count): [number, number[]] => [count, []]))
         for (let round = 0; round < rounds; round++) for (const [count, all] of times) all.push(await measure(count))
-        return Object.fromEntries(Array.from(times, ([count, all]) => [count, Math.round(median(all))]))
+        const medians = Object.fromEntries(Array.from(times, ([count, all]) => [count, Math.round(median(all))]))
+        tell(`µs by the number of shards: ${JSON.stringify(medians)}`)
+        return medians
       }
       await put(prefixes.length, prefixes.length, warmUpPuts)
       const times = {

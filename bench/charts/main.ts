@@ -19,7 +19,7 @@ const partsIn = (file: string): object => {
   }
 }
 
-const parts: unknown = Object.assign(JSON.parse(readFileSync(resultsFile, 'utf8')), ...program.args.map(partsIn))
+const parts: unknown = Object.assign(JSON.parse(readFileSync(resultsFile, 'utf8')) as object, ...program.args.map(partsIn))
 const { data, error } = Results.safeParse(parts)
 const results = data ?? program.error(`A chart lacks figures. Measure with the default of --keys.\n${z.prettifyError(error)}`)
 
