@@ -27,11 +27,19 @@ const todos = slice({
 
 const cluster = ['n1', 'n2', 'n3']
 const network = memoryNetwork()
-const stores = cluster.map((id) => createStore({ id, network: network.join(id), storage: memoryStorage(cluster), slices: { todos } }))
+const stores = cluster.map((id) =>
+  createStore({
+    id,
+    network: network.join(id),
+    storage: memoryStorage(cluster),
+    slices: { todos },
+  }),
+)
 for (const store of stores) store.start()
 
 const [store] = stores // any of them
-store?.select((state) => state.todos.filter(({ done }) => !done)).subscribe((open) => console.log(open.map(({ text }) => text)))
+const open$ = store?.select((state) => state.todos.filter(({ done }) => !done))
+open$?.subscribe((open) => console.log(open.map(({ text }) => text)))
 await store?.dispatch(todos.added('write')).result() // committed, and reduced here
 await store?.dispatch(todos.toggled(store.getState().todos[0]!.id)).result()
 for (const server of stores) server.close() // the lists were: [], ['write'], []
