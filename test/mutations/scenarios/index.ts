@@ -2,6 +2,7 @@ import { activation } from './activation.js'
 import { applications } from './application.js'
 import { autopilotRules, replicas } from './autopilot.js'
 import { byHand, membersByHand } from './byHand.js'
+import { commandLine } from './commandLine.js'
 import { copies } from './copies.js'
 import { demotedLeader } from './demotedLeader.js'
 import { differingReplica } from './differingReplica.js'
@@ -85,6 +86,7 @@ export const scenarios: ReadonlyArray<Scenario> = [
   pageDatabases,
   dueRows,
   activation,
+  commandLine,
   ...applications,
   autopilotRules,
   shardUsers,
