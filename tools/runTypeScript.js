@@ -13,7 +13,7 @@ const programsOf = (path) =>
 export const runTypeScript = async (main) => {
   const outdir = `dist-unbuilt-${process.pid}`
   process.once('exit', () => rmSync(outdir, { recursive: true, force: true }))
-  // The `paths` of examples/tickets would bundle the source instead.
+  // The `paths` of tsconfig.json would bundle the source instead.
   const external = ['rxraft']
   const options = {
     outdir,

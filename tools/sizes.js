@@ -14,6 +14,7 @@ export const bundles = [
 export const sizeOf = (folder, { entry, name }) => {
   const { outputFiles, metafile } = buildSync({
     stdin: { contents: `export { ${name} } from '${entry}'`, resolveDir: folder },
+    tsconfigRaw: {},
     bundle: true,
     minify: true,
     platform: 'browser',

@@ -16,7 +16,15 @@ afterAll(async () => {
 
 it('examples/projection keeps its table right through kills, restarts and snapshots', async () => {
   const program = join(built, 'main.mjs')
-  const flags = ['--bundle', '--platform=node', '--format=esm', '--packages=external', '--log-level=error', `--outfile=${program}`]
+  const flags = [
+    '--bundle',
+    '--platform=node',
+    '--format=esm',
+    '--packages=external',
+    '--external:rxraft',
+    '--log-level=error',
+    `--outfile=${program}`,
+  ]
   execFileSync('node_modules/.bin/esbuild', ['examples/projection/main.ts', ...flags])
   const begin = (env: NodeJS.ProcessEnv) => start([], { cwd: data, program, env: { DATA: data, ...env } })
   const killAt = async (round: number, env = {}) => {
