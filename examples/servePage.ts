@@ -6,7 +6,17 @@ type Constants = Readonly<Record<string, unknown>>
 
 const scriptOf = (file: string, constants: Constants): string => {
   const define = Object.fromEntries(Object.entries(constants).map(([name, value]) => [name, JSON.stringify(value)]))
-  return buildSync({ entryPoints: [file], define, bundle: true, minify: true, format: 'esm', write: false }).outputFiles[0]!.text
+  // Without the `paths` of tsconfig.json, a page gets the built package, which is smaller.
+  const { outputFiles } = buildSync({
+    entryPoints: [file],
+    tsconfigRaw: {},
+    define,
+    bundle: true,
+    minify: true,
+    format: 'esm',
+    write: false,
+  })
+  return outputFiles[0]!.text
 }
 
 /**
