@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import { Writer } from '../../../src/kv/bytes.js'
 import { writeImageHeader } from '../../../src/kv/image.js'
+import { pieceBytes } from '../../raft/stateMachine/snapshotInPieces.js'
 import { nodeFlags, type Page, setNumberAt } from './page.js'
 import { firstPage, firstTransaction, type PagesFile, rootAt, type Tree } from './pages.js'
 
@@ -16,7 +17,8 @@ import { firstPage, firstTransaction, type PagesFile, rootAt, type Tree } from '
 
 export const pagesLayout = (pageBytes: number): string => `pages 1 ${process.platform} ${process.arch} ${pageBytes}`
 
-const pieceBytes = 256 << 10
+const bytesPerTimeSlice = 256 << 10
+const nothing = new Uint8Array(0)
 
 /** The image of a file whose present pages do not change. Throws `Damage`. */
 export function* imageOf(file: PagesFile): Generator<Uint8Array, void> {
@@ -25,7 +27,7 @@ export function* imageOf(file: PagesFile): Generator<Uint8Array, void> {
   writer.key(randomUUID())
   writer.append(new Uint8Array(firstPage * file.pageBytes - writer.length))
 
-  let next = firstPage
+  let [next, pausedAt] = [firstPage, firstPage]
   const add = (pages: Buffer): number => {
     const number = next
     renumber(pages, number)
@@ -40,7 +42,10 @@ export function* imageOf(file: PagesFile): Generator<Uint8Array, void> {
       if (!page.isLeaf) page.setChild(i, yield* copy({ root: page.child(i), depth: depth - 1 }))
       else if (page.flags(i) === nodeFlags.isTable) yield* copyTable(page, i)
       else if (page.flags(i) === nodeFlags.isElsewhere) renumber(page.data(i), add(file.overflowPages(page, i)))
-      if (writer.length >= pieceBytes) yield writer.take()
+      if ((next - pausedAt) * file.pageBytes < bytesPerTimeSlice) continue
+      pausedAt = next
+      // The storage takes a piece of this length without another copy.
+      yield writer.length < pieceBytes ? nothing : writer.take()
     }
     page.clearUnused()
     return add(page.bytes)

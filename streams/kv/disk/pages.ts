@@ -61,8 +61,9 @@ export class PagesFile {
   private readonly met = new Map<number, number>()
   private tables: ReadonlyMap<string, Tree> | undefined
   /** The bytes that were read last, and their position. */
-  private read = Buffer.alloc(0)
+  private read: Buffer = Buffer.alloc(0)
   private readAt = 0
+  private unused = Buffer.alloc(0)
 
   private constructor(private readonly fd: number) {
     this.size = fstatSync(fd).size
@@ -259,12 +260,20 @@ export class PagesFile {
     if (position < this.readAt || gap + length > 0) {
       // Pages that follow each other are read together, in runs that grow.
       const ahead = gap >= 0 && gap <= this.read.length ? Math.min(2 * this.read.length, maxReadAhead, this.size - position) : 0
-      const bytes = Buffer.allocUnsafe(Math.max(length, ahead))
+      const bytes = this.allocate(Math.max(length, ahead))
       if (readSync(this.fd, bytes, 0, bytes.length, position) < bytes.length) throw new Damage(`it cannot be read at byte ${position}`)
       this.read = bytes
       this.readAt = position
     }
     return this.read.subarray(position - this.readAt, position - this.readAt + length)
+  }
+
+  /** Pages share their memory: a buffer for each costs as much as its read. */
+  private allocate(length: number): Buffer {
+    if (this.unused.length < length) this.unused = Buffer.allocUnsafe(Math.max(length, maxReadAhead))
+    const bytes = this.unused.subarray(0, length)
+    this.unused = this.unused.subarray(length)
+    return bytes
   }
 }
 

@@ -1,6 +1,7 @@
 import { open, rm } from 'node:fs/promises'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { layoutBytes, layoutOf } from '../../../src/kv/image.js'
+import { syncFile } from '../../raft/storage/disk/sync.js'
 import { checking } from './checkFile.js'
 import { Damage } from './damage.js'
 import { tableNames } from './engineFile.js'
@@ -86,7 +87,10 @@ export class ReceivedImage {
     try {
       await receive(this.interruptible(pieces), this.path, this.lifetime.untilSpace)
       const beginning = await this.writeHeaders()
-      const found = await this.checkRows()
+      // The disk works meanwhile, and `promote` finds nothing left to sync.
+      const work = [this.checkRows(), syncFile(this.path)] as const
+      await Promise.allSettled(work)
+      const [found] = await Promise.all(work)
       if (found < index) throw new Damage(`it ends with entry ${found}, not with ${index}`)
       this.checked = beginning
     } catch (error) {

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
-import { catchError, concat, EMPTY, expand, ignoreElements, map, mergeMap, type Observable, of, throwError } from 'rxjs'
+import { catchError, concat, defer, EMPTY, expand, ignoreElements, map, mergeMap, type Observable, of, throwError } from 'rxjs'
 import type { LogBase } from '../../../../src/raft/state/log.js'
 import type { StoredSnapshot } from '../../../../src/raft/state/snapshots.js'
 import { refuse } from '../refuse.js'
@@ -29,27 +29,16 @@ export interface SnapshotFile extends StoredSnapshot {
   readonly headerBytes: number
 }
 
-/** Some consecutive bytes of a snapshot, and their offset. */
-interface PieceRun {
-  readonly offset: number
-  readonly bytes: Buffer
-}
+/** Gets the bytes of a block, which are valid during the call, and their offset in the snapshot. */
+type OnBlock = (bytes: Buffer, offset: number) => void
 
 /** `length` bytes of `file` from `offset` on. Only the blocks that hold them are read and checked, some at a time. */
 export const readRange = (handles: Handles, file: SnapshotFile, offset: number, length: number): Observable<Uint8Array> => {
   const target = new Uint8Array(Math.max(0, Math.min(length, file.size - offset)))
   if (target.length === 0) return of(target)
   const end = offset + target.length
-  return concat(
-    runs(handles, file, Math.floor(offset / blockBytes) + 1, blocksOf(end)).pipe(
-      map((run) => {
-        const skipped = Math.max(0, offset - run.offset)
-        target.set(run.bytes.subarray(skipped, end - run.offset), run.offset + skipped - offset)
-      }),
-      ignoreElements(),
-    ),
-    of(target),
-  )
+  const copy: OnBlock = (bytes, at) => void bytes.copy(target, Math.max(0, at - offset), Math.max(0, offset - at))
+  return concat(readBlocks(handles, file, Math.floor(offset / blockBytes) + 1, blocksOf(end), copy), of(target))
 }
 
 /**
@@ -84,7 +73,7 @@ export const openSnapshot = (
             return damaged(`it is of entry ${header.base.index} of term ${header.base.term}, not of ${base.index} of term ${base.term}`)
           if (bytes !== fileBytes(headerBytes, size)) return damaged(`it has not the length of a snapshot of ${size} bytes`)
           const file: SnapshotFile = { ref, size, path, fd, origin: blockOrigin(identity, ref), headerBytes }
-          return concat(runs(handles, file, 1, blocksOf(size)).pipe(ignoreElements()), of(file))
+          return concat(readBlocks(handles, file, 1, blocksOf(size)), of(file))
         }),
       ),
     ),
@@ -111,42 +100,35 @@ const readHead = (handles: Handles, fd: number, bytes: number): Observable<Buffe
 /** More than any configuration needs. */
 const maxHeaderBytes = 1 << 24
 
-/** The bytes of the blocks from `first` to `last`. It reads some blocks at a time, so that other work gets a turn. */
-const runs = (handles: Handles, file: SnapshotFile, first: number, last: number): Observable<PieceRun> => {
-  const from = (number: number): Observable<{ readonly next: number; readonly run: PieceRun }> => {
-    if (number > last) return EMPTY
-    const next = Math.min(number + blocksAtOnce, last + 1)
-    return readRun(handles, file, number, next).pipe(map((run) => ({ next, run })))
-  }
-  return from(first).pipe(
-    expand(({ next }) => from(next)),
-    map(({ run }) => run),
-  )
-}
-
-/** The bytes of the blocks from `first` to the one before `next`. */
-const readRun = (
-  handles: Handles,
-  { path, fd, origin, headerBytes, size }: SnapshotFile,
-  first: number,
-  next: number,
-): Observable<PieceRun> => {
-  const runAt = blockOffset(headerBytes, first)
-  const runEnd = Math.min(blockOffset(headerBytes, next), fileBytes(headerBytes, size))
-  const file = Buffer.allocUnsafeSlow(runEnd - runAt)
-  const offset = (first - 1) * blockBytes
-  return concat(handles.read(fd, file, runAt).pipe(ignoreElements()), of(file)).pipe(
-    mergeMap(() => {
-      const bytes = Buffer.allocUnsafeSlow(Math.min((next - first) * blockBytes, size - offset))
-      for (let number = first; number < next; number++) {
-        const fileAt = blockOffset(headerBytes, number)
-        const length = Math.min(blockBytes, size - (number - 1) * blockBytes)
-        const block = readBlock(file, fileAt - runAt, length, { origin, number, last: number === blocksOf(size), fileAt })
-        if (block === null) return refuse(corrupt(path, fileAt, `block ${number} of the snapshot is not what was written`))
-        block.copy(bytes, (number - first) * blockBytes)
-      }
-      return of({ offset, bytes })
-    }),
-    whileReading(path),
-  )
-}
+/**
+ * Reads and checks the blocks from `first` to `last`, some at a time, so that other work gets a turn. All calls share a
+ * buffer, since new memory costs more than a read.
+ */
+const readBlocks = (handles: Handles, file: SnapshotFile, first: number, last: number, onBlock?: OnBlock): Observable<never> =>
+  defer(() => {
+    const { path, fd, origin, headerBytes, size } = file
+    const startOf = (number: number): number => Math.min(blockOffset(headerBytes, number), fileBytes(headerBytes, size))
+    const runAfter = (number: number): number => Math.min(number + blocksAtOnce, last + 1)
+    const buffer = Buffer.allocUnsafeSlow(startOf(runAfter(first)) - startOf(first))
+    /** Emits the number of the next block. */
+    const readRun = (from: number): Observable<number> => {
+      const next = runAfter(from)
+      const run = buffer.subarray(0, startOf(next) - startOf(from))
+      const checked$ = defer(() => {
+        for (let number = from; number < next; number++) {
+          const [fileAt, offset] = [startOf(number), (number - 1) * blockBytes]
+          const position = { origin, number, last: number === blocksOf(size), fileAt }
+          const block = readBlock(run, fileAt - startOf(from), Math.min(blockBytes, size - offset), position)
+          if (block === null) return refuse(corrupt(path, fileAt, `block ${number} of the snapshot is not what was written`))
+          onBlock?.(block, offset)
+        }
+        return of(next)
+      })
+      return concat(handles.read(fd, run, startOf(from)).pipe(ignoreElements()), checked$)
+    }
+    return of(first).pipe(
+      expand((number) => (number > last ? EMPTY : readRun(number))),
+      ignoreElements(),
+      whileReading(path),
+    )
+  })
