@@ -3,7 +3,8 @@ import type { Key } from '../service/key.js'
 import type { KeyValue } from './keyValue.js'
 import { PersistentTree } from '../service/persistentTree.js'
 import { byString } from '../service/order.js'
-import { afterEveryKey, emptyTree } from './tree.js'
+import type { TimeSliced } from '../service/timeSlices.js'
+import { afterEveryKey, emptyTree, pairsPerTimeSlice } from './tree.js'
 import { UsedTable } from '../service/usedTable.js'
 
 /** A lease, as the log made it. The clock of the leader decides when it ends. */
@@ -63,7 +64,11 @@ export const hasKeys = ({ keys }: LeaseTable, id: LeaseId): boolean =>
   keys.forRange(id, id + afterEveryKey, false, () => ({ break: 1 })) > 0
 
 /** False if a key names a lease that is not there: no log leads to such a table. */
-export const everyKeyHasLease = ({ leases, keys }: LeaseTable): boolean => {
-  for (const [leaseKey] of keys.copy().entries()) if (leases.get(leaseKey.slice(0, 16) as LeaseId) === undefined) return false
+export function* everyKeyHasLease({ leases, keys }: LeaseTable): TimeSliced<boolean> {
+  let count = 0
+  for (const [leaseKey] of keys.copy().entries()) {
+    if (leases.get(leaseKey.slice(0, 16) as LeaseId) === undefined) return false
+    if (++count % pairsPerTimeSlice === 0) yield
+  }
   return true
 }

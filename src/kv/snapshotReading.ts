@@ -92,7 +92,7 @@ export function* readLeases(reader: Reader, { appliedIndex, leases: table }: Dra
     table.leases.set(id, { usedAt: grantedAt, bytes: 0, value: { ttlMs: reader.number(), leftMs: leftCodec.read(reader) } })
     if (rest % recordsPerPart === 0) yield
   }
-  if (!everyKeyHasLease(table)) reader.fail('a key names a lease that is not there')
+  if (!(yield* everyKeyHasLease(table))) reader.fail('a key names a lease that is not there')
 }
 
 const isVersionBefore = (first: Revision, { createRevision, modRevision, version: v }: KeyValue): boolean =>

@@ -10,6 +10,7 @@ import { realClock } from '../../streams/index.js'
 import { diskState } from '../../streams/kv/disk/diskState.js'
 import type { Images } from '../../streams/kv/server/images.js'
 import type { DurableStateMachine, OpenStateMachine } from '../../streams/raft/stateMachine/durableStateMachine.js'
+import type { DiskNotice } from '../../streams/raft/storage/disk/notice.js'
 import { done, opened } from '../../streams/testing/conformance/use.js'
 
 const root = mkdtempSync(join(tmpdir(), 'rxraft-state-'))
@@ -28,7 +29,7 @@ const hasty = (): SchedulerLike => {
 /** Opens the state in a directory for a while. */
 export class Disk {
   readonly directory = join(root, `${++directories}`)
-  readonly told: string[] = []
+  readonly notices: DiskNotice[] = []
   private life = new Subscription()
   private state!: OpenStateMachine<Uint8Array, KvResult>
   private read!: () => Store
@@ -36,7 +37,7 @@ export class Disk {
   usedBytes!: () => number
 
   async open(scheduler = hasty()): Promise<void> {
-    const { stateMachine, store$, usedBytes, images } = diskState(this.directory, { notify: ({ message }) => this.told.push(message) })({
+    const { stateMachine, store$, usedBytes, images } = diskState(this.directory, { notify: (notice) => this.notices.push(notice) })({
       limits,
       scheduler,
     })
@@ -46,6 +47,10 @@ export class Disk {
     this.usedBytes = usedBytes!
     this.read = () => store$.value
     this.life = new Subscription(abandon)
+  }
+
+  get told(): ReadonlyArray<string> {
+    return this.notices.map(({ message }) => message)
   }
 
   get store(): Store {

@@ -1,13 +1,15 @@
 import { cpSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { afterEach, expect, it } from '@jest/globals'
+import { afterEach, expect, it, jest } from '@jest/globals'
 import { delayWhen, EMPTY, firstValueFrom, mergeMap, of } from 'rxjs'
 import { leaseId } from '../../src/kv/ids.js'
 import { anonymous, decodeSnapshot, digest, encodeRequest, encodeSnapshot, key, type KvCommand, withPrefix } from '../../src/kv/index.js'
 import type { ReadChunk } from '../../src/raft/effect.js'
 import type { Server } from '../../src/raft/state/server.js'
+import { PersistentTree } from '../../src/service/persistentTree.js'
 import { realClock } from '../../streams/index.js'
+import { checking } from '../../streams/kv/disk/checkFile.js'
 import { checkState, fileOf } from '../../streams/kv/disk/stateFiles.js'
 import { sendingImages } from '../../streams/kv/server/sendingImages.js'
 import { type SnapshotEffect, snapshotStore } from '../../streams/raft/storage/snapshotStore.js'
@@ -98,7 +100,10 @@ it(
     const path = fileOf(leader.directory, 1)
     writeFileSync(path, readFileSync(path, 'latin1').replaceAll('right', 'wrong'), { encoding: 'latin1', flag: 'r+' })
     await expect(follower.check(await imageOf(leader))).rejects.toThrow('a checksum does not match')
-    expect(follower.told).toContainEqual(expect.stringContaining('was refused: a checksum does not match'))
+    expect(follower.notices).toContainEqual({
+      _tag: 'SnapshotRefused',
+      message: expect.stringContaining('was refused: a checksum does not match'),
+    })
     expect(readdirSync(follower.directory)).not.toContain('image')
     await write(follower, [put('next', 'x')])
     expect(follower.store.keys.size).toBe(2)
@@ -183,6 +188,31 @@ it(
       expect(digest(copy.store)).toBe(next)
     }
     expect(found).toEqual(new Set([former, next]))
+  },
+  timeoutMs,
+)
+
+it(
+  'many keys with a lease are checked and loaded in time slices',
+  async () => {
+    const leased = Array.from({ length: 22 }, (_, txn): KvCommand => {
+      const success = Array.from({ length: 100 }, (_, i) => ({ ...put(`${txn}/${i}`, 'a', 1), lease }))
+      return { _tag: 'Txn', compares: [], failure: [], success }
+    })
+    const [leader, follower] = [await diskWith([{ _tag: 'GrantLease', id: lease, ttlMs: 60_000 }, ...leased]), await diskWith([])]
+    const image = await imageOf(leader)
+    await follower.check(image)
+    expect([...checking(join(follower.directory, 'image'))].slice(0, 2)).toEqual([1_024, 2_048])
+    const set = jest.spyOn(PersistentTree.prototype, 'set')
+    const replacing = follower.replace(image)
+    let mostInTurn = 0
+    while (follower.store.leases.keys.size < 2_200) {
+      await Promise.race([replacing.then(nextTurn), nextTurn()])
+      mostInTurn = Math.max(mostInTurn, set.mock.calls.splice(0).length)
+    }
+    set.mockRestore()
+    await replacing
+    expect([mostInTurn > 0, mostInTurn < 2_200, digest(follower.store)]).toEqual([true, true, digest(leader.store)])
   },
   timeoutMs,
 )

@@ -1,21 +1,32 @@
-import { describe, expect, it } from '@jest/globals'
+import { describe, expect, it, jest } from '@jest/globals'
+import { BehaviorSubject, of } from 'rxjs'
+import { leaseId } from '../../src/kv/ids.js'
 import { layoutOf } from '../../src/kv/image.js'
 import { anonymous, between, decodeSnapshot, digest, emptyStore, eventsSince, key, type KvCommand, revision } from '../../src/kv/index.js'
 import type { PackedStore } from '../../src/kv/packed/packedStore.js'
 import { needsPacking, packing } from '../../src/kv/packed/packing.js'
-import { hashCheckIn } from '../../src/kv/snapshot.js'
+import { hashCheckIn, snapshotReading } from '../../src/kv/snapshot.js'
 import type { KvStore } from '../../src/kv/store.js'
+import { nodeId } from '../../src/raft/ids.js'
+import { votersOnly } from '../../src/raft/state/configuration.js'
 import type { Server } from '../../src/raft/state/server.js'
 import { atOnce } from '../../src/service/timeSlices.js'
+import { UsedTable } from '../../src/service/usedTable.js'
+import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 import { allowsImage } from '../../streams/kv/server/images.js'
 import type { KvServerOptions } from '../../streams/kv/server/kvServer.js'
-import { ReplayTime } from '../../streams/kv/server/shortReplay.js'
+import { ReplayTime, shortReplay } from '../../streams/kv/server/shortReplay.js'
 import { memoryStorage } from '../../streams/raft/storage/memory/memoryStorage.js'
 import { right } from '../kv/right.js'
 import { after, damagedImage, feedings, feedWithCrash, imageOf, storeImage, victims } from '../mutations/scenarios/images.js'
 import { ids, last, virtualCluster } from './cluster.js'
 
-const put = (i: number, bytes = 3): KvCommand => ({ _tag: 'Put', key: key(`k${i}`), value: new Uint8Array(bytes).fill(i), prevKv: false })
+const put = (i: number, bytes = 3): Extract<KvCommand, { _tag: 'Put' }> => ({
+  _tag: 'Put',
+  key: key(`k${i}`),
+  value: new Uint8Array(bytes).fill(i),
+  prevKv: false,
+})
 const small = (): KvStore => atOnce(packing([put(1), put(2), put(1), put(3), put(1)].reduce(after, emptyStore())))
 
 describe('the image of a store in memory', () => {
@@ -72,6 +83,20 @@ describe('the image of a store in memory', () => {
     expect(decodeSnapshot(imageOf(store))).toMatchObject({ left: { reason: expect.stringContaining(reason) } })
   })
 
+  it('looks up the leases of its keys in time slices', () => {
+    const lease = leaseId('0000000000000007')
+    let store = after(emptyStore(), { _tag: 'GrantLease', id: lease, ttlMs: 60_000 })
+    for (let i = 0; i < 5_000; i++) store = after(store, { ...put(i), lease })
+    const reading = snapshotReading(imageOf(store))
+    const lookUp = jest.spyOn(UsedTable.prototype, 'get')
+    const lookUps: number[] = []
+    while (reading.next().done !== true) lookUps.push(lookUp.mock.calls.splice(0).length)
+    lookUps.push(lookUp.mock.calls.length)
+    lookUp.mockRestore()
+    expect(lookUps.reduce((sum, count) => sum + count)).toBeGreaterThan(5_000)
+    expect(Math.max(...lookUps)).toBeLessThan(2_100)
+  })
+
   it('waits until the last command of the store has cluster version 3', () => {
     const configurationAt = (index: number) => ({ _tag: 'Simple', version: index < 5 ? 2 : 3 })
     const server = { log: { base: { index: 0 }, lastIndex: 9, configurationAt } } as unknown as Server
@@ -117,6 +142,35 @@ describe('a block that has changed in memory', () => {
   })
 })
 
+describe('a long value', () => {
+  const compact = (store: KvStore): KvStore => after(store, { _tag: 'Compact', revision: store.revision })
+
+  it.each<[string, (store: KvStore) => KvStore]>([
+    ['stays in its block', (store) => store],
+    ['is only the former version of a later change', (store) => compact(after(store, put(7)))],
+    ['has moved to another block', (store) => compact(after(store, put(1)))],
+  ])('that has changed in memory enters no image if it %s', (_, goOn) => {
+    const store = atOnce(packing([put(7, 2_000), put(1, 9_000)].reduce(after, emptyStore())))
+    store.keys.get(key('k7'))!.value[50] = 8
+    expect(() => imageOf(goOn(store))).toThrow('Keys have changed in the memory')
+  })
+
+  it('that has changed in an image is refused', () => {
+    const image = imageOf(after(emptyStore(), put(7, 2_000))).fill(8, 1_000, 1_001)
+    expect(decodeSnapshot(image)).toMatchObject({ left: { reason: expect.stringContaining('a long value is not as it was packed') } })
+  })
+
+  it('is summed in a time slice of its own, and within 8 MiB of commands', () => {
+    const puts = Array.from({ length: 8 }, (_, i) => put(i, 1 << 20))
+    expect([...packing(puts.reduce(after, emptyStore()))].length).toBeGreaterThan(puts.length)
+    const cluster = virtualCluster()
+    cluster.run(2_000)
+    for (const command of puts) cluster.leader().submit({ caller: anonymous, command })
+    cluster.run(100)
+    expect((cluster.leader().store().history.base as PackedStore).size).toBe(puts.length)
+  })
+})
+
 it.each(feedings.flatMap((feeding) => victims.map((victim) => ({ feeding, victim }))))(
   'a follower is fed with $feeding, with a crash of $victim at every step',
   ({ feeding, victim }) => {
@@ -152,6 +206,24 @@ describe('the time of a replay', () => {
     expect(formsAfter(22, { snapshots: { everyEntries: 1_000 } })).toEqual(new Set([null]))
     expect(formsAfter(22, { imagesFromBytes: 1 << 20 })).toEqual(new Set([null]))
     expect(formsAfter(22, { quotaBytes: 20_000 })).toEqual(new Set([null]))
+  })
+
+  it.each([
+    { until: 'that has caught up, also if no command follows', matchIndex: 9, part: 3 },
+    { until: 'it has four times its bound', matchIndex: 0, part: 4 },
+  ])('grows while a follower is behind, until $until', ({ matchIndex, part }) => {
+    const [scheduler, follower, replay] = [new VirtualScheduler(), { matchIndex: 0 }, { part: 3 }]
+    const log = { base: { index: 5 }, bytesFrom: () => 0, configuration: votersOnly(ids.map(nodeId)) }
+    const leader = { id: 'n1', log, lastApplied: 9, snapshots: { taking: null }, role: { _tag: 'Leader', followers: [follower] } }
+    const takeSnapshot = jest.fn(() => of((replay.part = 0)))
+    const store$ = new BehaviorSubject(emptyStore())
+    shortReplay({ store$, server: () => leader as unknown as Server, replay, writesImage: () => true, takeSnapshot, scheduler }).subscribe()
+    scheduler.runUntil(5_000)
+    expect(takeSnapshot).not.toHaveBeenCalled()
+    follower.matchIndex = matchIndex
+    replay.part = part
+    scheduler.runUntil(6_000)
+    expect(takeSnapshot).toHaveBeenCalledTimes(1)
   })
 
   it('may be six times that of the last image', () => {

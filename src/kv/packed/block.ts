@@ -1,31 +1,26 @@
-import { crc32 } from '../../crc32.js'
-import { InvariantViolation } from '../../raft/error.js'
 import { Reader, type Writer } from '../bytes.js'
 import { leaseIdCodec } from '../codec.js'
 import { revision } from '../ids.js'
 import type { Key } from '../../service/key.js'
 import type { KeyChange, KeyValue } from '../keyValue.js'
+import { isIntact, isLong, type LongValues, type Summed, summed } from './summed.js'
 
 /**
  * Some hundred records in one buffer. A record is a key, its version after a change, and its version before. Record `n`
  * is in the block with the number `blockOf(n)`.
  */
-export interface Block {
-  readonly bytes: Uint8Array
-  /** The CRC-32 of `bytes` when they were packed. */
-  readonly checksum: number
+export interface Block extends Summed {
   /** The first byte of each record. */
   readonly offsets: Uint32Array
   /** The bytes of the key and the new version of each record; 0 for a delete. */
   readonly sizes: Uint32Array
   /** Long values are few, and are not copied. The key is twice the position of the record, plus 1 for `prevKv`. */
-  readonly longValues: ReadonlyMap<number, Uint8Array>
+  readonly longValues: ReadonlyMap<number, Summed>
   /** The memory that the block keeps alive. */
   readonly heldBytes: number
 }
 
 export const recordsPerBlock = 512
-const maxShortBytes = 1_024
 /** The objects of a block. */
 const overheadBytes = 1_024
 const codes = { none: 0, unleased: 1, leased: 2 } as const
@@ -37,9 +32,9 @@ export const positionOf = (record: number): number => record - blockOf(record) *
 export type Versions = Pick<KeyChange, 'key' | 'kv' | 'prevKv'>
 
 /** Packs up to `recordsPerBlock` records. The writer only lends its buffer. */
-export const packBlock = (records: ReadonlyArray<Versions>, writer: Writer): Block => {
+export const packBlock = (records: ReadonlyArray<Versions>, writer: Writer, values: LongValues): Block => {
   const [offsets, sizes] = [new Uint32Array(records.length), new Uint32Array(records.length)]
-  const longValues = new Map<number, Uint8Array>()
+  const longValues = new Map<number, Summed>()
   let longBytes = 0
   const write = (kv: KeyValue | null, slot: number): void => {
     writer.byte(kv === null ? codes.none : kv.lease === undefined ? codes.unleased : codes.leased)
@@ -48,9 +43,9 @@ export const packBlock = (records: ReadonlyArray<Versions>, writer: Writer): Blo
     writer.number(kv.createRevision)
     writer.number(kv.modRevision)
     writer.number(kv.version)
-    writer.flag(kv.value.length > maxShortBytes)
-    if (kv.value.length <= maxShortBytes) return writer.bytes(kv.value)
-    longValues.set(slot, kv.value)
+    writer.flag(isLong(kv))
+    if (!isLong(kv)) return writer.bytes(kv.value)
+    longValues.set(slot, values.of(kv))
     longBytes += kv.value.length
   }
   records.forEach(({ key, kv, prevKv }, position) => {
@@ -60,15 +55,8 @@ export const packBlock = (records: ReadonlyArray<Versions>, writer: Writer): Blo
     if (kv !== null) sizes[position] = longBytes + writer.length - before
     write(prevKv, 2 * position + 1)
   })
-  const bytes = writer.take()
-  return { bytes, checksum: crc32(bytes), offsets, sizes, longValues, heldBytes: overheadBytes + bytes.length + longBytes }
-}
-
-/** A damaged block must not get a new checksum or replace the log, from which a restart makes it anew. */
-export const mustBeIntact = ({ bytes, checksum }: Block): void => {
-  if (crc32(bytes) === checksum) return
-  const advice = 'Keys have changed in the memory of this server. Check its hardware, and start it again: its disk has the right keys.'
-  throw new InvariantViolation('a packed block never changes', advice)
+  const { bytes, checksum } = summed(writer.take())
+  return { bytes, checksum, offsets, sizes, longValues, heldBytes: overheadBytes + bytes.length + longBytes }
 }
 
 /** The length of the key with which the record at `offset` begins. */
@@ -141,7 +129,7 @@ export class RecordReader extends Reader {
     const createRevision = revision(this.number())
     const modRevision = revision(this.number())
     const version = this.number()
-    const value = this.flag() ? this.block.longValues.get(slot)! : isLent ? this.view() : this.bytes()
+    const value = this.flag() ? this.block.longValues.get(slot)!.bytes : isLent ? this.view() : this.bytes()
     const kv = { key: this.changed, value, createRevision, modRevision, version }
     return lease === undefined ? kv : { ...kv, lease }
   }
@@ -164,7 +152,7 @@ export const withoutGarbage = (block: Block, firstKept: number, present: Uint8Ar
   let copiedTo = 0
   for (let position = 0; position < Math.min(firstKept, offsets.length); position++) {
     const isPresent = present[position] === 1
-    const keptTo = startOf(position) + (isPresent ? sizes[position]! - (longValues.get(2 * position)?.length ?? 0) : 0)
+    const keptTo = startOf(position) + (isPresent ? sizes[position]! - (longValues.get(2 * position)?.bytes.length ?? 0) : 0)
     if (isPresent && block.bytes[keptTo] === codes.none) continue
     writer.append(block.bytes.subarray(copiedTo, keptTo))
     copiedTo = startOf(position + 1)
@@ -177,13 +165,12 @@ export const withoutGarbage = (block: Block, firstKept: number, present: Uint8Ar
   }
   if (copiedTo === 0) return block
   writer.append(block.bytes.subarray(copiedTo))
-  const bytes = writer.take()
-  return { bytes, checksum: crc32(bytes), longValues }
+  return { ...summed(writer.take()), longValues }
 }
 
 /** The block with these contents, or null if they are damaged. From the position `firstKept` on no record is empty. */
 export const blockFrom = ({ bytes, checksum, longValues }: BlockContents, firstKept: number): Block | null => {
-  if (crc32(bytes) !== checksum) return null
+  if (!isIntact({ bytes, checksum })) return null
   const reader = new Reader(bytes)
   const [offsets, sizes] = [new Uint32Array(recordsPerBlock), new Uint32Array(recordsPerBlock)]
   let [count, longBytes] = [0, 0]
@@ -194,7 +181,7 @@ export const blockFrom = ({ bytes, checksum, longValues }: BlockContents, firstK
     if (code === codes.leased) leaseIdCodec.read(reader)
     if (code > codes.leased || reader.number() > reader.number() || reader.number() < 1) reader.fail('it is no version')
     if (!reader.flag()) reader.passBytes()
-    else if (longValues.has(slot)) longBytes += longValues.get(slot)!.length
+    else if (longValues.has(slot)) longBytes += longValues.get(slot)!.bytes.length
     else reader.fail('a long value is missing')
     return true
   }

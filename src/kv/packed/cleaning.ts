@@ -1,9 +1,9 @@
 import type { TimeSliced } from '../../service/timeSlices.js'
-import { blockOf, mustBeIntact, recordsPerBlock } from './block.js'
+import { blockOf, recordsPerBlock } from './block.js'
 import { type Records, RecordsDraft } from './records.js'
+import { bytesPerTimeSlice, mustBeIntact } from './summed.js'
 
 const recordsPerTimeSlice = 65_536
-const bytesPerTimeSlice = 1 << 20
 
 /**
  * The same records without the blocks that are mostly garbage. The history needs the changes from `firstKept` on. Of
@@ -33,6 +33,7 @@ export function* cleaning(records: Records, firstKept: number): TimeSliced<Recor
     position = next
     if (next === end) yield
     else if (!records.isDelete(records.index[position++]!)) {
+      draft.keepChecksumOf(records.index[next]!)
       index[length++] = draft.addMoved(records.read(records.index[next]!).version(true)!)
       if (++moved % recordsPerBlock === 0) yield
     }

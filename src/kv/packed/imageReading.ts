@@ -11,11 +11,11 @@ import type { KvLimits } from '../limits.js'
 import { readClients, readLeases } from '../snapshotReading.js'
 import { emptyStore, type KvStore, seal } from '../store.js'
 import { type Block, blockFrom, blockOf, byKeys, isLeased, positionOf, recordsPerBlock } from './block.js'
-import { numbersPerTimeSlice } from './imageWriting.js'
 import { PackedStore } from './packedStore.js'
 import { firstKeptChange } from './packing.js'
 import { Records } from './records.js'
 import { lastRevisionOf, type Segment } from './segment.js'
+import { bytesPerTimeSlice, isIntact, type Summed } from './summed.js'
 
 /**
  * The store in an image (imageWriting.ts). It checks every number that a read of the store follows. So even an image
@@ -52,11 +52,17 @@ class ImageReader extends Reader {
   }
 
   /** A copy of bytes that have a checksum of their own. */
-  unsummed(): Uint8Array {
-    const length = this.count()
+  summed(): Summed {
+    const [checksum, length] = [this.word(), this.count()]
     this.sumSoFar()
     this.summedTo = this.at += length
-    return new Uint8Array(this.source.subarray(this.at - length, this.at))
+    return { bytes: new Uint8Array(this.source.subarray(this.at - length, this.at)), checksum }
+  }
+
+  longValue(): Summed {
+    const value = this.summed()
+    if (!isIntact(value)) this.fail('a long value is not as it was packed')
+    return value
   }
 }
 
@@ -89,10 +95,13 @@ function* readImage(reader: ImageReader, limits: KvLimits): TimeSliced<KvStore> 
   return seal(draft)
 }
 
+/** The dearest visit gives a key to its lease, in some microseconds. */
+const visitsPerTimeSlice = 2_048
+
 /** Visits the numbers from `first` to the one before `end`. */
 function* visiting(first: number, end: number, visit: (n: number) => void): TimeSliced<void> {
-  for (let start = first; start < end; start += numbersPerTimeSlice) {
-    visitAll(start, Math.min(end, start + numbersPerTimeSlice), visit)
+  for (let start = first; start < end; start += visitsPerTimeSlice) {
+    visitAll(start, Math.min(end, start + visitsPerTimeSlice), visit)
     yield
   }
 }
@@ -142,23 +151,21 @@ const areHistoryOf = ({ compactRevision: first, revision: last }: StoreHead, seg
 
 type Blocks = ReadonlyMap<number, Block>
 
-const longBytesPerTimeSlice = 1 << 20
-
 function* readBlocks(reader: ImageReader, below: number, firstKept: number): TimeSliced<Blocks> {
   const blocks = new Map<number, Block>()
-  const values: Uint8Array[] = []
+  const values: Summed[] = []
   for (let rest = reader.count(); rest > 0; rest--) {
     const number = below + reader.number()
-    const longValues = new Map<number, Uint8Array>()
+    const longValues = new Map<number, Summed>()
     for (let left = reader.count(), begunAt = reader.offset; left > 0 && reader.sound; left--) {
       const [slot, nth] = [reader.number(), reader.number()]
       if (nth > values.length) reader.fail('a long value is missing')
-      else longValues.set(slot, (values[nth] ??= reader.bytes()))
-      if (reader.offset - begunAt < longBytesPerTimeSlice) continue
+      else longValues.set(slot, (values[nth] ??= reader.longValue()))
+      if (reader.offset - begunAt < bytesPerTimeSlice) continue
       begunAt = reader.offset
       yield
     }
-    const block = blockFrom({ longValues, checksum: reader.word(), bytes: reader.unsummed() }, firstKept - number * recordsPerBlock)
+    const block = blockFrom({ longValues, ...reader.summed() }, firstKept - number * recordsPerBlock)
     if (block === null) reader.fail(`block ${number} is not as it was packed`)
     else blocks.set(number, block)
     yield

@@ -6,36 +6,50 @@ import { headCodec, headOf } from '../head.js'
 import { writeImageHeader } from '../image.js'
 import { PieceWriter, tablesWriter } from '../snapshotWriting.js'
 import { fork, type KvStore } from '../store.js'
-import { type BlockContents, blockOf, mustBeIntact, positionOf, recordsPerBlock, withoutGarbage } from './block.js'
+import { type BlockContents, blockOf, positionOf, recordsPerBlock, withoutGarbage } from './block.js'
 import type { PackedStore } from './packedStore.js'
 import { firstKeptChange, packingDraft } from './packing.js'
 import type { Records } from './records.js'
+import { mustBeIntact, type Summed } from './summed.js'
 
 /*
  * The image of a store in memory:
  *
  *   the header (image.ts), the head of the store, and its divisions or nothing
  *   the segments of the history, each with its columns
- *   the blocks, each with its number, its long values, its own checksum and its bytes
+ *   the blocks, each with its number, its long values and its bytes. Both come after their own checksums
  *   the index
  *   the sessions, idempotency keys and leases, as in a portable snapshot
- *   CRC-32 of all this but the bytes of the blocks
+ *   CRC-32 of all this but the bytes of the blocks and of the long values
  *
  * The numbers of blocks and records are written as distances from `below`, since some are negative.
  */
 
 export const blocksLayout = 'blocks 1'
-export const numbersPerTimeSlice = 8_192
+const numbersPerTimeSlice = 8_192
 
 const nothing = new Uint8Array(0)
 
-/** Adds up the checksum of all pieces that it gives. */
+/** Adds up the checksum of all bytes that have none of their own. */
 class ImageWriter extends PieceWriter {
   sum = 0
+  /** The parts of the next piece that `sum` leaves out. */
+  private readonly leftOut: { readonly start: number; readonly end: number }[] = []
+
+  longValue({ bytes, checksum }: Summed): void {
+    this.word(checksum)
+    this.bytes(bytes)
+    this.leftOut.push({ start: this.length - bytes.length, end: this.length })
+  }
 
   override take(): Uint8Array {
     const piece = super.take()
-    this.sum = crc32(piece, this.sum)
+    let summedTo = 0
+    for (const { start, end } of this.leftOut.splice(0)) {
+      this.sum = crc32(piece.subarray(summedTo, start), this.sum)
+      summedTo = end
+    }
+    this.sum = crc32(piece.subarray(summedTo), this.sum)
     return piece
   }
 }
@@ -63,7 +77,7 @@ export function* imagePieces(store: KvStore): Generator<Uint8Array, void> {
   }
 
   const blocks = [...records.blocks].filter(([number]) => number >= blockOf(firstKept) || present.has(number))
-  const [written, scratch] = [new Map<Uint8Array, number>(), new Writer()]
+  const [written, scratch] = [new Map<Summed, number>(), new Writer()]
   writer.number(-records.below)
   writer.number(blocks.length)
   for (const [number, block] of blocks) {
@@ -112,14 +126,15 @@ function* findingPresent(records: Records, firstKept: number): TimeSliced<Presen
 }
 
 /** A long value may be in two records. It is `written` once, and then named by its number. */
-function* writeBlock(writer: ImageWriter, block: BlockContents, written: Map<Uint8Array, number>): Generator<Uint8Array, void> {
+function* writeBlock(writer: ImageWriter, block: BlockContents, written: Map<Summed, number>): Generator<Uint8Array, void> {
   writer.number(block.longValues.size)
   for (const [slot, value] of block.longValues) {
     writer.number(slot)
     writer.number(written.get(value) ?? written.size)
     if (written.has(value)) continue
     written.set(value, written.size)
-    writer.bytes(value)
+    mustBeIntact(value)
+    writer.longValue(value)
     if (writer.isFull()) yield writer.take()
   }
   writer.word(block.checksum)

@@ -14,6 +14,7 @@ import { cleaning } from './cleaning.js'
 import { PackedStore } from './packedStore.js'
 import { Records, RecordsDraft } from './records.js'
 import { lastRevisionOf, packingSegment, type Segment } from './segment.js'
+import { isLong } from './summed.js'
 
 /**
  * Commands wait while changes are packed, and few changes are packed before the collector has moved them. But each
@@ -84,6 +85,7 @@ export function* packingDraft(draft: Draft): TimeSliced<void> {
   // The history may lack changes since the last packing. The keys have their results.
   let count = 0
   for (const [key, kv] of isWhole ? [] : unpackedKeys(draft)) {
+    if (isLong(kv)) yield* records.longValues.summing(kv)
     if (edits.get(key) === undefined) replace(key, kv === null ? null : records.addMoved(kv))
     if (++count % recordsPerBlock === 0) yield
   }

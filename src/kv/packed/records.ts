@@ -2,6 +2,7 @@ import { Writer } from '../bytes.js'
 import { fnv1a } from '../fnv1a.js'
 import type { Key } from '../../service/key.js'
 import { type Block, blockOf, byKey, packBlock, positionOf, RecordReader, recordsPerBlock, type Versions } from './block.js'
+import { LongValues } from './summed.js'
 
 /**
  * The records of a packed store, by their numbers. The changes of the history count up from 0, in their order. A
@@ -67,6 +68,7 @@ export class Records {
 
 /** Adds blocks to records, and removes blocks. The former records stay as they are. */
 export class RecordsDraft {
+  readonly longValues = new LongValues()
   private readonly blocks: Map<number, Block>
   private readonly usedBytes: Map<number, number>
   private readonly hints: Uint32Array
@@ -90,7 +92,7 @@ export class RecordsDraft {
 
   /** Adds a block of changes. None of them is in the index yet. */
   addChanges(changes: ReadonlyArray<Versions>): void {
-    this.blocks.set(this.above++, packBlock(changes, this.writer))
+    this.blocks.set(this.above++, packBlock(changes, this.writer, this.longValues))
   }
 
   /** Adds a version without history, and gives its number. The index must get it. */
@@ -98,6 +100,12 @@ export class RecordsDraft {
     const record = this.below * recordsPerBlock + this.moved.length
     if (this.moved.push({ key: kv.key, kv, prevKv: null }) === recordsPerBlock) this.endMoved()
     return record
+  }
+
+  /** If the new version of a record has a long value, that keeps its checksum in the records that are added. */
+  keepChecksumOf(record: number): void {
+    const value = this.blocks.get(blockOf(record))?.longValues.get(2 * positionOf(record))
+    if (value !== undefined) this.longValues.keep(value)
   }
 
   /** Notes that a record enters the index (1) or leaves it (-1). */
@@ -117,7 +125,7 @@ export class RecordsDraft {
   }
 
   private endMoved(): void {
-    const block = packBlock(this.moved.splice(0), this.writer)
+    const block = packBlock(this.moved.splice(0), this.writer, this.longValues)
     this.usedBytes.set(
       this.below,
       block.sizes.reduce((sum, size) => sum + size),

@@ -5,6 +5,7 @@ import { type KeyChange, pastSizeOf } from '../keyValue.js'
 import { type TimeSliced, valuesIn } from '../../service/timeSlices.js'
 import { recordsPerBlock } from './block.js'
 import type { RecordsDraft } from './records.js'
+import { isLong } from './summed.js'
 
 /**
  * Some thousand revisions of a packed history. The columns have a value for each change, or for each revision and one
@@ -59,6 +60,10 @@ export function* packingSegment(
       previousOutside[position] = before < firstChange ? before : previousOutside[before - firstChange]!
       bytes += pastSizeOf(change)
       growth += Number(change.kv !== null) - Number(change.prevKv !== null)
+      if (isLong(change.kv) || isLong(change.prevKv)) {
+        records.keepChecksumOf(before)
+        yield* records.longValues.summing(change.kv, change.prevKv)
+      }
       block.push(change)
       if (++position % recordsPerBlock > 0 && position < count) continue
       records.addChanges(block.splice(0))

@@ -7,7 +7,7 @@ import { PagesFile, readingPages, type Row } from './pages.js'
 import { lendVersionOf, versionOf } from './record.js'
 import { checksumBytes, checkVersion, readRow } from './row.js'
 import { decodeState, isState } from './stateRow.js'
-import { checkTables } from './tables.js'
+import { checkingTables } from './tables.js'
 
 /** Identifies a state: it includes everything up to the command at `index`. */
 export interface StateSummary extends Pick<StoreHead, 'hashCheck'> {
@@ -47,7 +47,7 @@ export const isUnfinished = (path: string): boolean => {
 export function* checking(path: string): Generator<number, StateSummary | null> {
   const file = PagesFile.open(path)
   try {
-    const summary = checkAllButHistory(file, path)
+    const summary = yield* checkingAllButHistory(file, path)
     // Each change has one row in both tables. So these are the same sums, in any order.
     let [sum, rows, bytes] = [0, 0, 0]
     for (const table of historyTables) {
@@ -56,7 +56,7 @@ export function* checking(path: string): Generator<number, StateSummary | null> 
           sum ^= checkRow(file, table, leaf, i)
           if (++rows % perChunk.rows !== 0 && (bytes += leaf.valueBytes(i)) < perChunk.bytes) continue
           bytes = 0
-          yield rows
+          yield file.countOf('others') + rows
         }
       }
     }
@@ -98,16 +98,16 @@ const sumOfUsualRow = (table: (typeof historyTables)[number], leaf: Page, i: num
   return row && crc32(row)
 }
 
-/** Checks what does not grow with the keys and their history. */
-export const checkAllButHistory = (file: PagesFile, path: string): StateSummary | null => {
-  const others = [...file.rowsOf('others')]
-  const [first] = others
+/** Checks what a store reads when it opens. Yields the number of rows so far. */
+export function* checkingAllButHistory(file: PagesFile, path: string): Generator<number, StateSummary | null> {
+  const others = file.rowsOf('others')
+  const { value: first } = others.next()
   const head = first !== undefined && isState(first.key) ? decodeState(first.value, path).head : null
   // The tables are made one after another, before any row.
   const [names, rows] = [file.tableNames(), tables.reduce((sum, name) => sum + file.countOf(name), 0)]
   if (names.some((name) => !tables.includes(name)) || (rows > 0 && names.length < tables.length)) throw new Damage('a table is missing')
   if (head === null && first !== undefined) throw new Damage('the row of its state is missing')
-  if (head !== null) checkTables(others.slice(1), head.appliedIndex)
+  if (head !== null) yield* checkingTables(others, file.countOf('others') - 1, head.appliedIndex)
   if (file.countOf('changes') !== file.countOf('versions')) throw otherChanges()
   file.checkFreePages()
   return head && { index: head.appliedIndex, revision: head.revision, ...(head.hashCheck && { hashCheck: head.hashCheck }) }

@@ -105,7 +105,7 @@ export class Defragmenter {
     }
     if (this.isPaused) return null
     const message = `The store in ${directory} cannot give space back (${refusal}). Nothing is lost. Delete more keys, or free space on that disk.`
-    if (!this.hasWarned) lifetime.warn(message)
+    if (!this.hasWarned) lifetime.warn({ _tag: 'NotRemoved', message })
     this.hasWarned = true
     return message
   }

@@ -15,7 +15,10 @@ import { progressTo } from './progress.js'
 
 /** The options of `diskState`. */
 export interface DiskStateOptions {
-  /** Called when the disk lacks space, and with the progress of long work. Default: it is ignored. */
+  /**
+   * Called when the disk lacks space or a snapshot is refused, and with the progress of long work. Default: it is
+   * ignored.
+   */
   readonly notify?: (notice: DiskNotice) => void
 }
 
@@ -44,7 +47,7 @@ export const diskState =
           OpenState.open(there, options, store$, {
             untilSpace: untilSpaceIn(there, { ...options, notify, closing$ }),
             progress: progressTo(notify, options.scheduler),
-            warn: (message) => notify({ _tag: 'NotRemoved', message }),
+            warn: notify,
             stop,
           }),
         )

@@ -215,9 +215,10 @@ export class OpenState implements OpenStateMachine<Uint8Array, KvResult> {
       const { beginning, pieces } = await withBeginning(snapshot)
       await (layoutOf(beginning) === null ? checkPortable(pieces) : this.image.check(pieces, index))
     } catch (error) {
-      if (isDamage(error)) this.lifetime.warn(`The leader's snapshot was refused: ${messageOf(error)}. Run \`rxraft verify\` on its data.`)
-      else if (error !== discarded && !this.isClosed)
-        this.lifetime.warn(`The leader's snapshot could not be checked (${messageOf(error)}). Check the disk of this server.`)
+      const message = isDamage(error)
+        ? `The leader's snapshot was refused: ${messageOf(error)}. Run \`rxraft verify\` on its data.`
+        : `The leader's snapshot could not be checked (${messageOf(error)}). Check the disk of this server.`
+      if (error !== discarded && !this.isClosed) this.lifetime.warn({ _tag: 'SnapshotRefused', message })
       throw error
     }
   }

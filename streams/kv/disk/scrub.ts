@@ -1,7 +1,8 @@
 import { existsSync, rmSync, writeFileSync } from 'node:fs'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { filter, interval, map, type Observable, of, retry, type SchedulerLike, takeWhile, throwError } from 'rxjs'
-import { checkAllButHistory, checking, checkRow, type historyTables, type OnChecked, perChunk } from './checkFile.js'
+import { atOnce } from '../../../src/service/timeSlices.js'
+import { checkingAllButHistory, checking, checkRow, type historyTables, type OnChecked, perChunk } from './checkFile.js'
 import type { Database } from './database.js'
 import { type PagesFile, readingPages } from './pages.js'
 
@@ -19,7 +20,7 @@ export const markerOf = (path: string): string => `${path}-unchecked`
 /** Checks a file before the engine opens it. False if its history is left for `scrubbing`. Throws `Damage`. */
 export const checkAtStart = async (path: string, onChecked: OnChecked): Promise<boolean> => {
   if (!existsSync(markerOf(path)) && readingPages(path, (file) => file.size > smallBytes && !file.isShort)) {
-    readingPages(path, (file) => checkAllButHistory(file, path))
+    readingPages(path, (file) => atOnce(checkingAllButHistory(file, path)))
     mark(path, true)
     return false
   }

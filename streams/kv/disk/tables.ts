@@ -10,6 +10,7 @@ import type { RememberedAnswer, SessionCall } from '../../../src/service/session
 import { leftCodec } from '../../../src/kv/snapshotWriting.js'
 import type { Draft, KvStore } from '../../../src/kv/store.js'
 import type { SortedTree } from '../../../src/service/sortedMap.js'
+import type { TimeSliced } from '../../../src/service/timeSlices.js'
 import type { Used } from '../../../src/service/usedTable.js'
 import { Damage } from './damage.js'
 import type { Database } from './database.js'
@@ -92,14 +93,22 @@ export const writeCount = ({ others }: Database, now: MemoryTables, appliedIndex
   others.put(countRow, takeRow(writer))
 }
 
-/** Checks the rows of `others` after that of the state: each is whole and has its key, and none is missing. */
-export const checkTables = (rows: ReadonlyArray<Row>, appliedIndex: number): void => {
+/** Each key with a lease has a row, so there may be millions. */
+const rowsPerTimeSlice = 1_024
+
+/**
+ * Checks the `count` rows of `others` after that of the state: each is whole and has its key, and none is missing.
+ * Yields the number of rows so far.
+ */
+export function* checkingTables(rows: Iterable<Row>, count: number, appliedIndex: number): Generator<number, void> {
+  let checked = 0
   for (const { key, value } of rows) {
     const reader = readRow(value)
     if (key.equals(countRow)) {
-      if (reader.number() === appliedIndex && reader.number() !== rows.length - 1) throw new Damage('a session or a lease is missing')
+      if (reader.number() === appliedIndex && reader.number() !== count - 1) throw new Damage('a session or a lease is missing')
     } else if (!tables.some((table) => table.code === key[0] && rowOf(table, table.name.read(reader)).equals(key)))
       throw new Damage('a session or a lease is not where it was written')
+    if (++checked % rowsPerTimeSlice === 0) yield checked
   }
 }
 
@@ -118,10 +127,12 @@ export const writeTables = ({ others }: Database, former: MemoryTables, now: Mem
   })
 
 /** Puts the rows of all tables into a store that has none. */
-export const readTables = ({ others }: Pick<Database, 'others'>, draft: Draft): void => {
+export function* readingTables({ others }: Pick<Database, 'others'>, draft: Draft): TimeSliced<void> {
+  let read = 0
   for (const { code, name, value, restore } of tables)
     for (const { value: row } of others.getRange({ start: Buffer.of(code), end: Buffer.of(code + 1) })) {
       const reader = readRow(row)
       restore(draft, name.read(reader), value.read(reader))
+      if (++read % rowsPerTimeSlice === 0) yield
     }
 }

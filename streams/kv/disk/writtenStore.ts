@@ -1,3 +1,4 @@
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { Base } from '../../../src/kv/base.js'
 import { changesOf, type Edit } from '../../../src/kv/edit.js'
 import type { KeyValue } from '../../../src/kv/keyValue.js'
@@ -12,7 +13,7 @@ import { compact, HistoryWriter, removeAfter } from './history.js'
 import type { Readers } from './readers.js'
 import type { StateFile } from './stateFiles.js'
 import { writeState } from './stateRow.js'
-import { type MemoryTables, readTables, tablesOf, writeCount, writeTables } from './tables.js'
+import { type MemoryTables, readingTables, tablesOf, writeCount, writeTables } from './tables.js'
 import { Versions } from './versions.js'
 import { WrittenKeys } from './writtenKeys.js'
 
@@ -73,7 +74,7 @@ export class WrittenStore {
     written.compacted = written.spared = compacted
     await removeAfter(file.database, head.revision)
     const draft = draftOver(head, written.base(head.revision))
-    readTables(file.database, draft)
+    for (const reading = readingTables(file.database, draft); reading.next().done !== true;) await nextTurn()
     const store = seal(draft)
     written.tables = tablesOf(store)
     return { written, store, term: state.term }

@@ -10,8 +10,8 @@ import type { SnapshotSink } from './sendingImages.js'
 
 /**
  * The follower's side of images. A state on disk checks a snapshot before that replaces the log, as one in
- * memory does. After a refusal the follower asks for the portable form. The leader reads each key for that, and so
- * finds its own damage.
+ * memory does. After a refusal the follower asks for the portable form. A leader on disk reads each row for that,
+ * and so finds its own damage.
  */
 export class ImageReceiver {
   private hasRefused = false

@@ -1,8 +1,19 @@
-import { defer, exhaustMap, filter, ignoreElements, type Observable, type SchedulerLike, subscribeOn } from 'rxjs'
+import {
+  type BehaviorSubject,
+  defer,
+  EMPTY,
+  exhaustMap,
+  filter,
+  ignoreElements,
+  type Observable,
+  type SchedulerLike,
+  subscribeOn,
+} from 'rxjs'
 import type { KvStore } from '../../../src/kv/store.js'
 import { after, type LogIndex } from '../../../src/raft/ids.js'
 import { isSilent } from '../../../src/raft/rules/checkQuorum.js'
 import type { Server } from '../../../src/raft/state/server.js'
+import { repeatWhile } from '../../base/rx/repeating.js'
 import { earliestPart, partOf } from '../../raft/sinks/snapshotPolicy.js'
 
 /** A replay may always take so long. */
@@ -50,9 +61,12 @@ export class ReplayTime {
 
 /** A server that lacks more bytes of the log is catching up. */
 const behindBytes = 4 << 20
+/** An image waits for such a server until the replay has so many times its bound. That server may never catch up. */
+const latestPart = 4
+const lookEveryMs = 200
 
 export interface ShortReplayOptions {
-  readonly store$: Observable<KvStore>
+  readonly store$: BehaviorSubject<KvStore>
   readonly server: () => Server
   readonly replay: Pick<ReplayTime, 'part'>
   readonly writesImage: (store: KvStore) => boolean
@@ -61,21 +75,22 @@ export interface ShortReplayOptions {
 }
 
 /** Takes a snapshot whenever a restart would take too long to replay the log. Emits nothing. */
-export const shortReplay = ({ store$, server, replay, writesImage, takeSnapshot, scheduler }: ShortReplayOptions): Observable<never> =>
-  store$.pipe(
-    filter((store) => replay.part >= earliestPart && writesImage(store) && isDue(server(), replay.part)),
-    exhaustMap(() => defer(takeSnapshot).pipe(subscribeOn(scheduler))),
+export const shortReplay = ({ store$, server, replay, writesImage, takeSnapshot, scheduler }: ShortReplayOptions): Observable<never> => {
+  const ownPart = ({ id, log }: Server): number => partOf(id, log.configuration)
+  const isTooLong = (): boolean => replay.part >= earliestPart && writesImage(store$.value) && replay.part >= ownPart(server())
+  const mayBegin = (now: Server): boolean => now.snapshots.taking === null && (replay.part >= latestPart || haveCaughtUp(now))
+  const attempt$ = defer(() => (isTooLong() && mayBegin(server()) ? takeSnapshot() : EMPTY)).pipe(subscribeOn(scheduler))
+  return store$.pipe(
+    filter(isTooLong),
+    // The wait may end after the last command.
+    exhaustMap(() => attempt$.pipe(repeatWhile(isTooLong, lookEveryMs, scheduler))),
     ignoreElements(),
   )
+}
 
-/** It waits for a server that catches up. A follower would lose the entries that it needs next. */
-const isDue = ({ id, log, role, lastApplied, snapshots }: Server, part: number): boolean => {
+/** False while this server or a follower catches up. A follower would lose the entries that it needs next. */
+const haveCaughtUp = ({ log, role, lastApplied }: Server): boolean => {
   const followers = role._tag === 'Leader' ? role.followers.filter((one) => !isSilent(one)) : []
   const isNear = (index: LogIndex): boolean => index >= log.base.index && log.bytesFrom(after(index)) <= behindBytes
-  return (
-    part >= partOf(id, log.configuration) &&
-    snapshots.taking === null &&
-    isNear(lastApplied) &&
-    followers.every(({ matchIndex }) => isNear(matchIndex))
-  )
+  return isNear(lastApplied) && followers.every(({ matchIndex }) => isNear(matchIndex))
 }

@@ -122,15 +122,23 @@ const withItsMessage = (error: unknown): never => {
 /** Each form ends with its checksum. */
 const nameOf = ({ index, data }: Snapshot): string => [index, data.length, ...data.subarray(-4)].join()
 
+/** Commands wait while a packing sums the long values. So it comes after so many bytes of commands at the latest. */
+const maxUnpackedBytes = 8 << 20
+
 const partsOf = (options: KvStateMachineOptions): TimeSlicedMachineOptions<KvStore, KvResult> => {
   const tuned = withDefaults({ limits: {}, scheduler: defaultClock, maxAppliesPerSlice: 512 }, options)
   check<KvStateMachineOptions>(tuned, { limits: kvLimits, scheduler: isScheduler, maxAppliesPerSlice: whole() })
   const { limits, scheduler, maxAppliesPerSlice } = tuned
+  let unpackedBytes = 0
   return {
     initial: emptyStore(limits),
     *applying(store, msgs) {
       const { store: next, applied } = yield* applying(store, msgs)
-      return { store: needsPacking(next) ? yield* packing(next) : next, results: applied.map(({ result }) => result) }
+      const results = applied.map(({ result }) => result)
+      for (const { command } of msgs) unpackedBytes += command.length
+      if (unpackedBytes < maxUnpackedBytes && !needsPacking(next)) return { store: next, results }
+      unpackedBytes = 0
+      return { store: yield* packing(next), results }
     },
     write: (store) => snapshotOf(store, scheduler),
     read: (snapshot) => storeOf(snapshot, limits, scheduler),

@@ -80,7 +80,7 @@ export const storeImage: Scenario = {
   },
 }
 
-/** A bit changes in an image, or in a block before the image is made. Neither may become a store. */
+/** A bit changes in an image, or in a block or a long value before the image is made. None may become a store. */
 export const damagedImage: Scenario = {
   name: 'damaged image',
   checks: ['image'],
@@ -93,12 +93,13 @@ export const damagedImage: Scenario = {
     }
     let store = emptyStore()
     while (store.appliedIndex < 30 || store.keys.size === 0) store = after(store, commandFor(store, random))
-    store = atOnce(packing(store))
+    store = atOnce(packing(after(store, { _tag: 'Put', key: key('long'), value: new Uint8Array(1_025), prevKv: false })))
     if (decodeSnapshot(flip(imageOf(store)))._tag === 'Right') say('image', 'a changed image was taken')
-    for (const { bytes } of (store.history.base as PackedStore).records.blocks.values()) flip(bytes)
+    if (seed % 2 === 0) flip(store.keys.get(key('long'))!.value)
+    else for (const { bytes } of (store.history.base as PackedStore).records.blocks.values()) flip(bytes)
     try {
       imageOf(store)
-      say('image', 'a changed block went into an image')
+      say('image', 'changed bytes went into an image')
     } catch {
       // Its server stops, and keeps its log.
     }

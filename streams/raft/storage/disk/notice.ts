@@ -6,10 +6,12 @@
  *  - `IdentityDamaged`: one of the two files that name the server was damaged. It is written again from the other one;
  *  - `Full`: the disk has no space. The server waits for it, and goes on by itself. If it leads, let another one lead;
  *  - `NoFileLeft`: the process may open no more files. The disk waits until others are closed;
- *  - `Progress`: a store on the disk is being copied or built, and that takes longer than a second.
+ *  - `Progress`: a store on the disk is being copied or built, and that takes longer than a second;
+ *  - `SnapshotRefused`: a leader's snapshot was damaged, or could not be checked. The server keeps its store, and gets
+ *    another one.
  */
 export interface DiskNotice {
-  readonly _tag: 'NotRemoved' | 'IdentityDamaged' | 'Full' | 'NoFileLeft' | 'Progress'
+  readonly _tag: 'NotRemoved' | 'IdentityDamaged' | 'Full' | 'NoFileLeft' | 'Progress' | 'SnapshotRefused'
   readonly message: string
 }
 
