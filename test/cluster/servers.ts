@@ -60,8 +60,9 @@ export class Servers {
   }
 
   /** Stops a server in good order, and starts it with another build. So do all servers that start later. */
-  async upgrade(id: string, program: string): Promise<void> {
+  async upgrade(id: string, program: string, whileDown?: () => Promise<void>): Promise<void> {
     await this.stop(id, 'SIGTERM')
+    await whileDown?.()
     this.program = program
     this.start(id)
   }
@@ -70,6 +71,11 @@ export class Servers {
   async end(id: string): Promise<void> {
     await this.stop(id)
     this.running.delete(id)
+  }
+
+  /** Waits until a server has logged such a line since its last start. */
+  says(id: string, what: RegExp): Promise<string> {
+    return this.running.get(id)!.says(what)
   }
 
   async incarnationOf(id: string): Promise<string> {

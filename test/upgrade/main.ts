@@ -6,10 +6,11 @@ import { tell } from '../../bench/report.js'
 import { count, tool } from '../../bench/tool.js'
 import { bin, killAll } from '../e2e/processes.js'
 import { buildOf } from './builds.js'
+import { type FeedingOptions, runFeeding } from './feeding.js'
 import { runUpgrade } from './run.js'
 import { runStoreUpgrade } from './stores.js'
 
-/* `npm run harness -- upgrade`: see run.ts and stores.ts. Progress goes to stderr, and the report to stdout. */
+/* `npm run harness -- upgrade`: see run.ts, stores.ts and feeding.ts. Progress goes to stderr, the report to stdout. */
 
 interface Asked {
   readonly from: string
@@ -19,9 +20,10 @@ interface Asked {
   readonly electionTimeoutMs: string
   readonly shards?: true
   readonly store?: true
+  readonly feed?: FeedingOptions['state']
   readonly portBase?: number
 }
-const { from, store, ...asked } = tool(
+const { from, store, feed, ...asked } = tool(
   'upgrade',
   'Replaces real servers of an older commit by this build, under load. Exits with 1 if something is wrong.',
 )
@@ -32,6 +34,11 @@ const { from, store, ...asked } = tool(
   .option('--election-timeout-ms <MIN-MAX>', 'as of `rxraft serve`', '1000-2000')
   .option('--shards', 'four machines with shards, whose replicas move between the replacements')
   .addOption(new Option('--store', 'replicas of `openStore`, and not of the key/value service').conflicts('shards'))
+  .addOption(
+    new Option('--feed <STATE>', 'three servers with this `--state`: each misses megabytes, and needs a snapshot')
+      .choices(['memory', 'disk'])
+      .conflicts(['store', 'clients', 'seed', 'betweenMs']),
+  )
   .option('--port-base <PORT>', 'the servers take ports among the next 300. Default: free ones', count)
   .parse()
   .opts<Asked>()
@@ -41,7 +48,8 @@ process.once('SIGINT', () => void killAll().then(() => process.exit(130)))
 
 try {
   tell(`Prepares ${from}.`)
-  const report = await (store ? runStoreUpgrade : runUpgrade)({ ...asked, from: buildOf(from, directory), to: bin, tell })
+  const options = { ...asked, from: buildOf(from, directory), to: bin, tell }
+  const report = await (feed ? runFeeding({ ...options, state: feed }) : store ? runStoreUpgrade(options) : runUpgrade(options))
   console.log(JSON.stringify({ from, ...report }, null, 2))
   process.exitCode = report.violations.length === 0 ? 0 : 1
 } finally {

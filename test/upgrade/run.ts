@@ -45,7 +45,7 @@ const prefixes = ['a-', 'b-']
 const newest = `${newestVersion}/${commandVersion}`
 const versionsIn = ({ clusterVersion, stateMachineVersion }: Status): string => `${clusterVersion}/${stateMachineVersion}`
 /** The time limit for a server that comes back, and for the version that rises. */
-const backMs = 60_000
+export const backMs = 60_000
 
 /**
  * Replaces real servers by another build, one after another, while HTTP clients write and read. Each answer is
@@ -107,7 +107,7 @@ const operate = async (servers: Servers, ...args: ReadonlyArray<string>): Promis
 }
 
 /** Waits until all servers answer, know a leader, and are as wanted. */
-const follow = async (servers: Servers, stand: (all: ReadonlyArray<Status>) => boolean): Promise<void> => {
+export const follow = async (servers: Servers, stand: (all: ReadonlyArray<Status>) => boolean): Promise<void> => {
   const giveUpAt = performance.now() + backMs
   while (performance.now() < giveUpAt) {
     const all = (await statuses(servers)).filter((status) => status !== null)

@@ -1,13 +1,14 @@
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { either } from 'fp-ts'
+import { firstValueFrom, map } from 'rxjs'
 import { inDirectory } from '../../../bench/processes.js'
 import { digest } from '../../../src/kv/index.js'
 import { checkState } from '../../../streams/kv/disk/stateFiles.js'
 import { seeded } from '../../../streams/testing/random.js'
 import { finished, withState } from './opened.js'
 import { remains } from './remains.js'
-import { commands, stores } from './script.js'
+import { commands, imageBeside, skipped, stores } from './script.js'
 import { type FileCall, type Injection, traced } from './traced.js'
 
 /** How often each fault was tried. */
@@ -40,6 +41,7 @@ export const faultAtEveryCall = (times: number, seed: number): Promise<Tried> =>
       }
     }
 
+    await writeImage(join(root, 'leader'), imageBeside(directory))
     const { calls, isDone } = traced(directory)
     if (!isDone) throw new Error('the state stopped without any fault')
     for (let n = 0; n <= calls.length; n++) await crash(calls.slice(0, n), `after ${n} calls`)
@@ -49,6 +51,13 @@ export const faultAtEveryCall = (times: number, seed: number): Promise<Tried> =>
       failedSyncs: (await failEach('fdatasync', 'EIO')) + (await failEach('fsync', 'EIO')),
       fullDisks: (await failEach('pwrite64', 'ENOSPC')) + (await failEach('writev', 'ENOSPC')),
     }
+  })
+
+const writeImage = (leader: string, file: string): Promise<void> =>
+  withState(leader, async ({ apply, images }) => {
+    for (let index = 1; index <= skipped.upTo; index++) await apply(index)
+    const image$ = images.pieces$.pipe(map((pieces) => Buffer.concat([...{ [Symbol.iterator]: () => pieces }])))
+    writeFileSync(file, await firstValueFrom(image$))
   })
 
 const acknowledgedIn = (calls: ReadonlyArray<FileCall>): number => calls.findLast((call) => call._tag === 'Acknowledged')?.index ?? 0

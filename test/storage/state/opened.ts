@@ -2,6 +2,7 @@ import { from, lastValueFrom, type ObservableInput, type SchedulerLike } from 'r
 import type { KvResult, Store } from '../../../src/kv/index.js'
 import { logIndex, term } from '../../../src/raft/ids.js'
 import { diskState } from '../../../streams/kv/disk/diskState.js'
+import type { Images } from '../../../streams/kv/server/images.js'
 import type { DurableStateMachine, OpenStateMachine } from '../../../streams/raft/stateMachine/durableStateMachine.js'
 import { realClock } from '../../../streams/base/time/clock.js'
 import { commands } from './script.js'
@@ -9,6 +10,7 @@ import { commands } from './script.js'
 export interface OpenedState {
   readonly state: OpenStateMachine<Uint8Array, KvResult>
   readonly store: () => Store
+  readonly images: NonNullable<Images['onDisk']>
   readonly defragment: (hasSlowReader?: boolean) => Promise<unknown>
   /** Applies the command of the script at this index. */
   readonly apply: (index: number) => Promise<unknown>
@@ -22,7 +24,7 @@ const hurried: SchedulerLike = { now: () => (now += 3_600_000), schedule: realCl
 
 /** Opens the state in a directory, uses it, and closes it. Rejects if it stops meanwhile. */
 export const withState = async (directory: string, use: (opened: OpenedState) => Promise<void>, scheduler = hurried): Promise<void> => {
-  const { stateMachine, store$, closed, defragment } = diskState(directory)({ limits: {}, scheduler })
+  const { stateMachine, store$, closed, defragment, images } = diskState(directory)({ limits: {}, scheduler })
   let close = (): void => undefined
   try {
     await new Promise((resolve, reject) => {
@@ -33,6 +35,7 @@ export const withState = async (directory: string, use: (opened: OpenedState) =>
           use({
             state,
             store: () => store$.value,
+            images: images!.onDisk!,
             apply,
             defragment: (hasSlowReader = false) => finished(defragment!(hasSlowReader)),
           }).then(resolve, reject)

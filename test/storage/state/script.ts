@@ -26,8 +26,10 @@ export const commands = script.map((command) => encodeRequest({ caller: anonymou
 export const syncedAfter: ReadonlySet<number> = new Set([10, 32, 44, 50, 90, 100])
 /** It is defragmented from the first of these commands to the second. */
 export const defragmented = { from: 84, upTo: 90 }
-/** It never gets the commands in between, but a snapshot of the last one. */
-export const skipped = { after: 50, upTo: 80 }
+/** It never gets the commands in between, but a portable snapshot of one, and an image of the last one. */
+export const skipped = { after: 50, portable: 65, upTo: 80 }
+/** The file of that image, beside the directory of the state. */
+export const imageBeside = (directory: string): string => `${directory}.image`
 
 /** The store in memory after each number of commands. */
 export const stores = commands.reduce<ReadonlyArray<Store>>(
