@@ -4,8 +4,8 @@ import type { TimeSliced } from '../../service/timeSlices.js'
  * Sorted lines of text, as an immutable B+ tree. Tables keep their rows and their indexes in it.
  *
  * A leaf has all its lines in one string. So a million rows are some 100,000 objects that point to nothing, and the
- * garbage collector does not pause a leader for them. A string also compares as its first line does, so the tree needs
- * no keys of its own.
+ * garbage collector does not pause a leader for them. A string also compares as its first line does, so it is its own
+ * key.
  *
  * A line begins with its head, which ends with a tab, and ends with a line feed. No two lines have the same head.
  */
@@ -16,13 +16,16 @@ export interface Lines {
   readonly size: number
   /** Null for a leaf. */
   readonly children: ReadonlyArray<Lines> | null
+  /** The first characters of each child. Most searches need no more, and each child is a miss of the cache. */
+  readonly prefixes: string
 }
 
-export const noLines: Lines = { text: '', size: 0, children: null }
+export const noLines: Lines = { text: '', size: 0, children: null, prefixes: '' }
 
 /** A change copies one leaf and the branches above it. Smaller ones are more objects. */
 const maxLeafLength = 1_536
 const maxChildren = 32
+const prefixLength = 12
 
 /** Long work handles so many lines between two pauses, or fewer long ones. */
 const [linesPerStep, charactersPerStep] = [256, 1 << 16]
@@ -46,7 +49,7 @@ export const above = (head: string): string => `${head.slice(0, -1)}\n`
 export const lineAt = (tree: Lines, head: string): string | undefined => {
   const bound = above(head)
   let node = tree
-  while (node.children !== null) node = node.children[childBelow(node.children, bound)]!
+  while (node.children !== null) node = node.children[childBelow(node.children, node.prefixes, bound)]!
   const start = offsetOf(node.text, head)
   return node.text.startsWith(head, start) ? node.text.slice(start, endOf(node.text, start)) : undefined
 }
@@ -58,9 +61,9 @@ export const withLine = (tree: Lines, head: string, line = ''): Lines => {
 }
 
 /** The number of lines below a text. */
-export const rankOf = ({ text, children }: Lines, bound: string): number => {
+export const rankOf = ({ text, children, prefixes }: Lines, bound: string): number => {
   if (children === null) return linesOf(text.slice(0, offsetOf(text, bound))).length
-  const at = childBelow(children, bound)
+  const at = childBelow(children, prefixes, bound)
   return sizeOf(children.slice(0, at)) + rankOf(children[at]!, bound)
 }
 
@@ -132,23 +135,29 @@ const offsetOf = (text: string, bound: string): number => {
   return low
 }
 
-/** `text.slice(start) < bound`. An engine compares a slice on its slow path. */
-const isBelow = (text: string, start: number, bound: string): boolean => {
-  const length = Math.min(text.length - start, bound.length)
-  for (let i = 0; i < length; i++) {
+/** Compares so many characters from `start` on with those of `bound`. An engine compares a slice on its slow path. */
+const compared = (text: string, start: number, bound: string, length: number): number => {
+  for (let i = 0, end = Math.min(length, bound.length); i < end; i++) {
     const difference = text.charCodeAt(start + i) - bound.charCodeAt(i)
-    if (difference !== 0) return difference < 0
+    if (difference !== 0) return difference
   }
-  return length < bound.length
+  return 0
+}
+
+/** `text.slice(start) < bound`. */
+const isBelow = (text: string, start: number, bound: string): boolean => {
+  const length = text.length - start
+  return (compared(text, start, bound, length) || length - bound.length) < 0
 }
 
 /** The last child that begins below `bound`, or else the first. */
-const childBelow = (children: ReadonlyArray<Lines>, bound: string): number => {
+const childBelow = (children: ReadonlyArray<Lines>, prefixes: string, bound: string): number => {
   let low = 0
   let high = children.length - 1
   while (low < high) {
     const middle = (low + high + 1) >> 1
-    if (isBelow(children[middle]!.text, 0, bound)) low = middle
+    const order = compared(prefixes, middle * prefixLength, bound, prefixLength)
+    if (order === 0 ? isBelow(children[middle]!.text, 0, bound) : order < 0) low = middle
     else high = middle - 1
   }
   return low
@@ -168,14 +177,22 @@ const leafAt = (tree: Lines, rank: number): readonly [leaf: Lines, first: number
 /** The nodes that take the place of one: two if it has grown too large, and none if it is empty. */
 const replaced = (node: Lines, head: string, bound: string, line: string): ReadonlyArray<Lines> => {
   if (node.children === null) return replacedInLeaf(node, head, line)
-  const at = childBelow(node.children, bound)
+  const at = childBelow(node.children, node.prefixes, bound)
   const nodes = replaced(node.children[at]!, head, bound, line)
   const children = node.children.slice()
   if (nodes.length === 1) children[at] = nodes[0]!
   else children.splice(at, 1, ...nodes)
   if (children.length > maxChildren) return halves(children).map(branchOf)
   if (children.length === 0) return []
-  return [{ text: children[0]!.text, size: node.size - node.children[at]!.size + sizeOf(nodes), children }]
+  const size = node.size - node.children[at]!.size + sizeOf(nodes)
+  return [{ text: at === 0 ? children[0]!.text : node.text, size, children, prefixes: withPrefixes(node.prefixes, at, nodes) }]
+}
+
+/** The prefixes of a branch in which these nodes take the place of one child. */
+const withPrefixes = (prefixes: string, at: number, nodes: ReadonlyArray<Lines>): string => {
+  const start = at * prefixLength
+  if (nodes.length === 1 && compared(prefixes, start, prefixOf(nodes[0]!), prefixLength) === 0) return prefixes
+  return flat([prefixes.slice(0, start), ...nodes.map(prefixOf), prefixes.slice(start + prefixLength)])
 }
 
 const replacedInLeaf = (leaf: Lines, head: string, line: string): ReadonlyArray<Lines> => {
@@ -184,7 +201,7 @@ const replacedInLeaf = (leaf: Lines, head: string, line: string): ReadonlyArray<
   const text = flat([leaf.text.slice(0, start), line, leaf.text.slice(end)])
   const size = leaf.size + Number(line !== '') - Number(end > start)
   if (size > 1 && text.length > maxLeafLength) return halves(linesOf(text)).map(leafOf)
-  return size === 0 ? [] : [{ text, size, children: null }]
+  return size === 0 ? [] : [{ text, size, children: null, prefixes: '' }]
 }
 
 /**
@@ -196,7 +213,13 @@ const flat = (parts: ReadonlyArray<string>): string => {
   return parts.some(({ length }) => length === text.length) ? [text.slice(0, 1), text.slice(1)].join('') : text
 }
 
-const leafOf = (lines: ReadonlyArray<string>): Lines => ({ text: flat(lines), size: lines.length, children: null })
-const branchOf = (children: ReadonlyArray<Lines>): Lines => ({ text: children[0]!.text, size: sizeOf(children), children })
+const leafOf = (lines: ReadonlyArray<string>): Lines => ({ text: flat(lines), size: lines.length, children: null, prefixes: '' })
+const branchOf = (children: ReadonlyArray<Lines>): Lines => ({
+  text: children[0]!.text,
+  size: sizeOf(children),
+  children,
+  prefixes: flat(children.map(prefixOf)),
+})
+const prefixOf = ({ text }: Lines): string => text.slice(0, prefixLength).padEnd(prefixLength, '\0')
 const sizeOf = (nodes: ReadonlyArray<Lines>): number => nodes.reduce((sum, { size }) => sum + size, 0)
 const halves = <T>(all: ReadonlyArray<T>): ReadonlyArray<ReadonlyArray<T>> => [all.slice(0, all.length >> 1), all.slice(all.length >> 1)]
