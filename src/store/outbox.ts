@@ -10,7 +10,7 @@ import { stateIsFull } from './size.js'
  * The commands that were dispatched here and have not ended. They are sent in order, one batch at a time, under a
  * session (§8). A command gets a new serial only when no log can reduce it under its former one.
  *
- *   Idle → Gathering → Registering → Sending → Idle, or Gathering again
+ *   Idle → Gathering → Registering → Sending → Idle, Lingering, or Gathering again
  */
 
 export interface OutboxState<C> {
@@ -25,6 +25,8 @@ type Phase =
   | { readonly _tag: 'Idle' }
   /** Waits for the next turn, so that all commands of this turn go together. */
   | { readonly _tag: 'Gathering' }
+  /** Waits a little longer, or until so many commands are here. */
+  | { readonly _tag: 'Lingering'; readonly expected: number }
   | { readonly _tag: 'Registering' }
   /** The first batch is in flight. */
   | { readonly _tag: 'Sending'; readonly mayBeApplied: boolean }
@@ -64,6 +66,7 @@ export interface Conditions {
   readonly maxCommandBytes: number
   /** Null if commands can have users. */
   readonly whyNoUsers: string | null
+  readonly lingerMs?: number | undefined
 }
 
 /** A server does not take the command at this position in the batch, and has proposed nothing. */
@@ -127,7 +130,9 @@ export type OutboxEvent<C> =
 
 /** Each request cancels the one before it. */
 export type OutboxRequest<C> =
-  { readonly _tag: 'Gather' } | { readonly _tag: 'Register' } | { readonly _tag: 'Send'; readonly batch: Batch<C> }
+  | { readonly _tag: 'Gather'; readonly afterMs?: number }
+  | { readonly _tag: 'Register' }
+  | { readonly _tag: 'Send'; readonly batch: Batch<C> }
 
 export type OutboxEffect<C> =
   | OutboxRequest<C>
@@ -186,7 +191,7 @@ export const stepOutbox = <C extends QueuedCommand>(state: OutboxState<C>, event
       return wake({ ...state, batches: [...batches, ...event.batches], waiting: queueOf(all) }, [])
     }
     case 'Gathered':
-      if (phase._tag !== 'Gathering') return [state, []]
+      if (phase._tag !== 'Gathering' && phase._tag !== 'Lingering') return [state, []]
       return sendNext(...endWaiting(state, [], (command) => whyUnfit(command, event.conditions)), event.conditions)
     case 'Tried':
       return [phase._tag === 'Sending' ? { ...state, phase: { ...phase, mayBeApplied: event.mayBeApplied } } : state, []]
@@ -217,9 +222,25 @@ const gather = <C>(state: OutboxState<C>, effects: Effects<C>): Next<C> => [
   [...effects, { _tag: 'Gather' }],
 ]
 
-/** An idle outbox goes to work if it has some. */
-const wake = <C>(state: OutboxState<C>, effects: Effects<C>): Next<C> =>
-  state.phase._tag === 'Idle' && sizeOf(state) > 0 ? gather(state, effects) : [state, effects]
+/** An idle outbox goes to work if it has some, and a lingering one if it has enough. */
+const wake = <C>(state: OutboxState<C>, effects: Effects<C>): Next<C> => {
+  const { phase } = state
+  const hasWork = phase._tag === 'Lingering' ? sizeOf(state) >= phase.expected : phase._tag === 'Idle' && sizeOf(state) > 0
+  return hasWork ? gather(state, effects) : [state, effects]
+}
+
+/** Fewer callers than these never wait for each other. */
+const leastToLinger = 5
+
+/**
+ * The callers that were just answered often come back at once. A batch costs as much as a dozen of its commands, so
+ * the next one waits for them. Otherwise the callers would take turns in two groups.
+ */
+const linger = <C>(state: OutboxState<C>, effects: Effects<C>, callers: number, { lingerMs = 0 }: Conditions): Next<C> => {
+  const expected = Math.min(callers, defaultMaxUnanswered)
+  if (lingerMs === 0 || expected < leastToLinger || sizeOf(state) >= expected) return wake(state, effects)
+  return [{ ...state, phase: { _tag: 'Lingering', expected } }, [...effects, { _tag: 'Gather', afterMs: lingerMs }]]
+}
 
 const sendNext = <C extends QueuedCommand>(
   state: OutboxState<C>,
@@ -263,7 +284,8 @@ const settle = <C extends QueuedCommand>(state: OutboxState<C>, { result, isUnsu
   const session = result._tag === 'Reduced' || isRestored ? state.session : null
   if (result._tag === 'UnknownSession' && !isUnsure) return gather(...unbatch({ ...state, session }))
   const endings = commands.map((command, i) => [command, result._tag === 'Reduced' ? endingIn(result, i) : indeterminate] as const)
-  return wake({ ...state, phase: { _tag: 'Idle' }, session, batches: state.batches.slice(1) }, [{ _tag: 'End', endings }])
+  const idle: OutboxState<C> = { ...state, phase: { _tag: 'Idle' }, session, batches: state.batches.slice(1) }
+  return linger(idle, [{ _tag: 'End', endings }], sizeOf(state), conditions)
 }
 
 /** A command that a log may have stays in its batch, so that the others in it are reduced once. Only its wait ends. */

@@ -39,7 +39,9 @@ export const openStoreOn = <Slices extends Readonly<Record<string, AnySlice>>>(
 ): Promise<Store<StateOf<Slices>, CommandTypeOf<Slices>> & Replica> =>
   openReplica(platform, options, (parts, events) => {
     const reporting = { onTrouble: events.notice, onEvent: events.report.bind(events) }
-    const server = platform.createStore({ ...reporting, heapBytes: getHeapStatistics().heap_size_limit, ...othersIn(options), ...parts })
+    const { lingerMs = 2 } = options
+    const heapBytes = getHeapStatistics().heap_size_limit
+    const server = platform.createStore({ ...reporting, heapBytes, ...othersIn(options), lingerMs, ...parts })
     return {
       server,
       raft: server.raft,

@@ -155,7 +155,7 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
   const working = jobsOf({ ...parts, settled$: versions.settled$, isStopped$, dispatch: (command) => store.dispatch(command) })
   const { jobs, dueReports } = working
   const close = (): Observable<StopReason> => working.raft.close()
-  const limits = { maxPending: tuned.maxPending, maxCommandBytes: () => maxCommandBytes }
+  const limits = { maxPending: tuned.maxPending, lingerMs: tuned.lingerMs, maxCommandBytes: () => maxCommandBytes }
   const outbox = new Outbox({ ...limits, execute, replica$: store$, isReduced, reducing, scheduler })
   stopped$.subscribe((reason) => outbox.stop('message' in reason ? reason.message : undefined))
   const views = viewsOf({ store$: served$, stopped$, outbox, reducing, scheduler, maxHistory }) as Views<StateOf<Slices>>

@@ -27,7 +27,7 @@ export interface StoreMachine extends TimeSlicedMachine<ReplicaState, StoreResul
 const replayMs = 6_000
 
 /** A larger state waits longer, so that its snapshots cost a fixed part of the work. */
-const bytesPerReplayMs = 32_000
+const bytesPerReplayMs = 18_000
 
 /** The state machine of a store. */
 export const machineOf = (rules: Rules, scheduler: SchedulerLike): StoreMachine => {

@@ -78,6 +78,11 @@ export interface StoreOptions<Slices extends Readonly<Record<string, AnySlice>>>
    * has, and at first 512 MiB, or a sixth of the heap if that is less.
    */
   readonly maxStateBytes?: number
+  /**
+   * With five or more commands pending, the next batch waits so long for the callers of the last one to come back. At
+   * most 1,000. Default 0, and 2 in `openStore`.
+   */
+  readonly lingerMs?: number
   /** Gets warnings, such as that of a slow reducer or of a state that is nearly full. Default: the console. */
   readonly onTrouble?: (warning: string) => void
   /** @internal Gets the reports of an activation. Default: `onTrouble` gets those that are warnings. */
@@ -112,6 +117,7 @@ export const tunedStore = <Slices extends Readonly<Record<string, AnySlice>>>(op
     activation: 'automatic' as const,
     holdsVersion: true,
     maxPending: 1_000,
+    lingerMs: 0,
     drainMs: 5_000,
     maxHistory: 100,
     sessionTtlMs: 600_000,
@@ -133,6 +139,7 @@ export const tunedStore = <Slices extends Readonly<Record<string, AnySlice>>>(op
   orNull(whole())('hashCheckMs', tuned.hashCheckMs)
   optional(whole())('maxStateBytes', tuned.maxStateBytes)
   oneOf('automatic', 'manual')('activation', tuned.activation)
+  whole(0, 1_000)('lingerMs', tuned.lingerMs)
   whole(0)('drainMs', tuned.drainMs)
   fn('onTrouble', tuned.onTrouble)
   flag('stopIfOutvoted', tuned.stopIfOutvoted)

@@ -48,6 +48,7 @@ export interface OutboxOptions<R> {
   readonly scheduler: SchedulerLike
   readonly maxPending: number
   readonly maxCommandBytes: () => number
+  readonly lingerMs?: number
 }
 
 /** An `Execute` that also learns about the batch. */
@@ -170,7 +171,7 @@ export class Outbox<R extends { readonly version: number; readonly appliedIndex?
       return replica$.pipe(
         filter(({ version }) => version > 0),
         take(1),
-        subscribeOn(scheduler),
+        subscribeOn(scheduler, request.afterMs),
         map(() => ({ _tag: 'Gathered', conditions: this.conditions() })),
       )
     const track = (mayBeApplied: boolean): void => this.event$.next({ _tag: 'Tried', mayBeApplied })
@@ -179,9 +180,9 @@ export class Outbox<R extends { readonly version: number; readonly appliedIndex?
   }
 
   private conditions(): Conditions {
-    const { replica$, maxPending, maxCommandBytes } = this.options
+    const { replica$, maxPending, maxCommandBytes, lingerMs } = this.options
     const { version, appliedIndex = 0 } = replica$.value
-    return { version, appliedIndex, maxPending, maxCommandBytes: maxCommandBytes(), whyNoUsers: whyNoUsers(replica$.value) }
+    return { version, appliedIndex, maxPending, lingerMs, maxCommandBytes: maxCommandBytes(), whyNoUsers: whyNoUsers(replica$.value) }
   }
 }
 

@@ -21,6 +21,7 @@ describe('an option that cannot work is refused before anything starts', () => {
     [{ migrations: [] }, 'migrations: must be an object, not an array'],
     [{ version: 2, migrations: { 3: () => ({}) } }, 'migrations: a version: must be a whole number from 2 to 2, not 3'],
     [{ version: 2, migrations: { 2: {} } }, 'migrations.2: must be a function'],
+    [{ lingerMs: 1_001 }, 'lingerMs: must be a whole number from 0 to 1000, not 1001'],
     [{ maxPending: 0 }, 'maxPending: must be a whole number above 0, not 0'],
     [{ maxHistory: -1 }, 'maxHistory: must be a whole number from 0 on, not -1'],
     [{ sessionTtlMs: 0.5 }, 'sessionTtlMs: must be a whole number above 0, not 0.5'],

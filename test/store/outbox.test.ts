@@ -30,7 +30,7 @@ const envelopeBytes = 128
 const bytesOf = (command: unknown): number => JSON.stringify(command).length
 
 /** An outbox over a log that answers when `answer` is called. `sent` has the entries that reached it. */
-const outboxWith = ({ version = 1, maxCommandBytes = 10_000, maxPending = 100 } = {}) => {
+const outboxWith = ({ version = 1, maxCommandBytes = 10_000, maxPending = 100, lingerMs = 0 } = {}) => {
   const scheduler = new VirtualScheduler()
   const replica$ = new BehaviorSubject({ version, reduced: -1 })
   const sent: StoreEntry[] = []
@@ -47,6 +47,7 @@ const outboxWith = ({ version = 1, maxCommandBytes = 10_000, maxPending = 100 } 
     reducing,
     scheduler,
     maxPending,
+    lingerMs,
     maxCommandBytes: () => maxCommandBytes,
   })
   outbox.run$.subscribe()
@@ -71,6 +72,27 @@ const batch = (session: number, serial: number, ...texts: ReadonlyArray<string>)
   session,
   serial,
   commands: texts.map((text) => list.added(text)),
+})
+
+describe('the batch after one with several callers', () => {
+  it.each([
+    { lingerMs: 9, callers: 5, returning: 2, waitsMs: 9, why: 'some callers may still come' },
+    { lingerMs: 9, callers: 5, returning: 5, waitsMs: 2, why: 'all callers are back' },
+    { lingerMs: 9, callers: 4, returning: 2, waitsMs: 2, why: 'there are few callers' },
+    { lingerMs: 0, callers: 5, returning: 2, waitsMs: 2, why: 'it may not linger' },
+  ])('has left after $waitsMs ms if $why', ({ lingerMs, callers, returning, waitsMs }) => {
+    const { add, run, answer, sent } = outboxWith({ lingerMs })
+    add(...'a'.repeat(callers))
+    run()
+    answer(registered(7))
+    answer(reduced(8))
+    add(...'b'.repeat(returning))
+    for (let ms = 1; ms < waitsMs; ms++) {
+      expect(sent).toHaveLength(2)
+      run()
+    }
+    expect(sent.slice(2)).toEqual([batch(7, callers, ...'b'.repeat(returning))])
+  })
 })
 
 describe('the commands of a turn', () => {

@@ -38,12 +38,16 @@ describe('a head', () => {
 })
 
 describe('a tree of lines', () => {
-  it.each([1, 2, 3])('has the lines of a sorted map, through three levels and back: seed %d', (seed) => {
+  it.each([
+    [1, ''],
+    [2, 'a shared b'],
+    [3, 'a long shared beginning'],
+  ])('has the lines of a sorted map, through three levels and back: seed %d, keys after %j', (seed, shared) => {
     const random = seeded(seed)
     const model = new Map<string, string>()
     let [tree, earlier, earlierLines] = [noLines, noLines, new Set<string>()]
     for (let step = 1; step <= 12_000; step++) {
-      const head = headOfKey(String(Math.floor(random() * 3_000)))
+      const head = headOfKey(shared + String(Math.floor(random() * 3_000)))
       const line = random() < (step < 6_000 ? 0.1 : 0.95) ? undefined : `${head}${'x'.repeat(random() < 0.01 ? 5_000 : random() * 900)}\n`
       if (line !== undefined || model.has(head)) tree = withLine(tree, head, line)
       if (line === undefined) model.delete(head)

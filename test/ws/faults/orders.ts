@@ -37,7 +37,7 @@ const modelLog = () => {
 }
 
 const outbox: Property = (random) => {
-  const conditions = { version: 1, appliedIndex: 0, maxPending: 8, maxCommandBytes: 170, whyNoUsers: null }
+  const conditions = { version: 1, appliedIndex: 0, maxPending: 8, maxCommandBytes: 170, whyNoUsers: null, lingerMs: oneOf(random, [0, 2]) }
   const { sessions, applied, arrive } = modelLog()
   const commands: Numbered[] = []
   const lostTries: Batch<Numbered>[] = []
@@ -64,7 +64,7 @@ const outbox: Property = (random) => {
     )
   }
   const goOn = (): void => {
-    if (state.phase._tag === 'Gathering') return take({ _tag: 'Gathered', conditions })
+    if (state.phase._tag === 'Gathering' || state.phase._tag === 'Lingering') return take({ _tag: 'Gathered', conditions })
     if (state.phase._tag === 'Sending') return commit(state.batches[0]!)
     sessions.set(++lastSession, { first: -1, count: 0 })
     answer({ _tag: 'Registered', session: lastSession })
