@@ -13,6 +13,7 @@ import { sizeFamilies } from './probes.js'
 import { openReplica, type Replica } from './replica.js'
 import type { Platform } from './runtime.js'
 import { raftContents, storeContents } from './backup/contents.js'
+import { heapOf } from '../store/heap.js'
 
 /** The options that a replica sets by itself. */
 type Own = 'id' | 'network' | 'storage' | 'scheduler' | 'lost' | 'group'
@@ -40,8 +41,8 @@ export const openStoreOn = <Slices extends Readonly<Record<string, AnySlice>>>(
   openReplica(platform, options, (parts, events) => {
     const reporting = { onTrouble: events.notice, onEvent: events.report.bind(events) }
     const { lingerMs = 2 } = options
-    const heapBytes = getHeapStatistics().heap_size_limit
-    const server = platform.createStore({ ...reporting, heapBytes, ...othersIn(options), lingerMs, ...parts })
+    const heap = heapOf(getHeapStatistics().heap_size_limit)
+    const server = platform.createStore({ ...reporting, heap, ...othersIn(options), lingerMs, ...parts })
     return {
       server,
       raft: server.raft,

@@ -131,12 +131,12 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
   options: StoreOptions<Slices>,
 ): Store<StateOf<Slices>> => {
   const tuned = tunedStore(options)
-  const { slices, version, migrations, scheduler, snapshots, maxHistory, onTrouble, heapBytes } = tuned
+  const { slices, version, migrations, scheduler, snapshots, maxHistory, onTrouble, heap } = tuned
   const { maxCommandBytes = defaultTuning.maxCommandBytes, maxReads = defaultTuning.maxReads } = tuned
   const reducing = new Reducing(slices)
   const rules = { reducing, version, migrations, commandMigrations: tuned.commandMigrations }
   const headStart = newHeadStart()
-  const machine = machineOf({ ...rules, heapBytes, migrate: headStart.finish, reduce: timed(reducing, scheduler, onTrouble) }, scheduler)
+  const machine = machineOf({ ...rules, heap, migrate: headStart.finish, reduce: timed(reducing, scheduler, onTrouble) }, scheduler)
   const { stateMachine, store$, take, check, isRestoring } = machine
   const { raft, checks } = replicatedService(
     { ...tuned, stateMachineVersion: version, stateMachine, snapshots: { ...snapshots, take, check } },
@@ -159,7 +159,7 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
   const outbox = new Outbox({ ...limits, execute, replica$: store$, isReduced, reducing, scheduler })
   stopped$.subscribe((reason) => outbox.stop('message' in reason ? reason.message : undefined))
   const views = viewsOf({ store$: served$, stopped$, outbox, reducing, scheduler, maxHistory }) as Views<StateOf<Slices>>
-  const upkeep$ = upkeep({ ...tuned, raft, replica: () => store$.value, reducing, maxCommandBytes, firstLimit: firstLimitOf(heapBytes) })
+  const upkeep$ = upkeep({ ...tuned, raft, replica: () => store$.value, reducing, maxCommandBytes, firstLimit: firstLimitOf(heap) })
   let keeping: Subscription | undefined
   let warning: Subscription | undefined
   const store: Store<StateOf<Slices>> = {
@@ -171,7 +171,7 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
       warning?.unsubscribe()
       raft.start()
       const work$ = merge(outbox.run$, upkeep$, versions.run$, checks.run$, machine.boundReplay(raft))
-      keeping ??= merge(work$, timeWarnings(raft, store$), sizeWarnings(raft, store$, heapBytes, scheduler))
+      keeping ??= merge(work$, timeWarnings(raft, store$), sizeWarnings(raft, store$, heap, scheduler))
         .pipe(takeUntil(stopped$))
         .subscribe(onTrouble)
     },

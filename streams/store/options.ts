@@ -13,6 +13,7 @@ import type { Migration } from './migration.js'
 import type { StoreResult } from './replica.js'
 import type { AnySlice } from './slice.js'
 import type { CommandMigration } from './versions/commands.js'
+import type { Heap } from './heap.js'
 
 /**
  * The options of `createRaft`, which has the store as its state machine, and those of the store.
@@ -89,8 +90,8 @@ export interface StoreOptions<Slices extends Readonly<Record<string, AnySlice>>>
   readonly onEvent?: (event: ReplicaEvent) => void
   /** @internal False: the version rises without a trial, as soon as every member knows it. */
   readonly holdsVersion?: boolean
-  /** @internal The most memory that the engine gives to objects. */
-  readonly heapBytes?: number
+  /** @internal The memory that the engine gives to objects. */
+  readonly heap?: Heap
   /**
    * The growth of the log after which a snapshot replaces it (§7). Default: 100,000 entries or 64 MiB of commands. One
    * is also taken when the log would take some seconds to replay.
@@ -124,7 +125,6 @@ export const tunedStore = <Slices extends Readonly<Record<string, AnySlice>>>(op
     hashCheckMs: defaultHashCheckMs,
     stopIfOutvoted: false,
     onTrouble: warn,
-    heapBytes: Infinity,
     snapshots: {},
     scheduler: defaultClock,
     step: checkedStep,

@@ -34,6 +34,7 @@ import { positionText, statePosition } from '../raft/server/position.js'
 import { utf8 } from '../raft/wire/codec.js'
 import type { Reduced, Reducing, State, Terms } from './reducing.js'
 import type { AppliedAll } from '../raft/stateMachine/timeSlicedMachine.js'
+import type { Heap } from './heap.js'
 
 /**
  * The change that a command made to the state.
@@ -137,7 +138,7 @@ export const emptyReplica = ({ initial: state }: Pick<Reducing, 'initial'>): Rep
 
 export interface Rules extends Code {
   /** The heap of this process, if it is known. */
-  readonly heapBytes?: number
+  readonly heap?: Heap | undefined
   /** Runs a reducer in the place of `reducing`, so that it can be timed. */
   readonly reduce?: Reducing['reduce']
   /** Migrates in the place of `migrating`, with the same result. */

@@ -19,7 +19,7 @@ import { withOwnIndexes } from './migration.js'
 import type { State } from './reducing.js'
 import { type BatchAnswer, digestOf, emptyClients, type ReplicaState, replaced, type Rules } from './replica.js'
 import { linesOfState, readingState } from './stateLines.js'
-import { checkingRoom, indexesOf } from './table/counted.js'
+import { indexesOf } from './table/counted.js'
 import { joined, piecesOf, valueOf, withoutBareMarks } from './text.js'
 
 const Answer = t.intersection([
@@ -148,7 +148,7 @@ export const checkSnapshot = (snapshot: Snapshot, rules: Rules, scheduler: Sched
 export function* restoring(snapshot: Snapshot, rules: Rules): TimeSliced<ReplicaState> {
   const [header, read] = yield* readingSnapshot(snapshot, rules)
   const { appliedIndex, version, logFormat = 1, maxStateBytes = null, pagesKey = null, jobs = noJobs, hashCheck = null } = header
-  yield* checkingRoom(indexesOf(rules.reducing.tables), read, rules.heapBytes)
+  if (rules.heap !== undefined) yield* rules.heap.checkingRoom(indexesOf(rules.reducing.tables), read)
   const state = yield* withOwnIndexes(rules.reducing, read)
   const isChecked = header.isChecked === true
   return {

@@ -4,14 +4,12 @@ import { wallNowOf } from '../base/time/clock.js'
 import type { Raft } from '../raft/server/raftServer.js'
 import type { Reducing } from './reducing.js'
 import type { ReplicaState } from './replica.js'
+import type { Heap } from './heap.js'
 
 /* The warnings of a store about its own size and speed. */
 
-/** A state may take twice its size. While a snapshot replaces it, there are two. */
-const heapPerByte = 6
-
 /** The limit of a store whose program names none. */
-export const firstLimitOf = (heapBytes: number): number => Math.min(512 << 20, Math.floor(heapBytes / heapPerByte))
+export const firstLimitOf = (heap: Heap | undefined): number => Math.min(512 << 20, heap?.maxStateBytes ?? Infinity)
 
 /** Leaves out the entries that a restart replays, which say nothing about today. */
 export const afterReplay = (raft: Pick<Raft, 'state$'>, replica$: Observable<ReplicaState>): Observable<ReplicaState> =>
@@ -27,7 +25,7 @@ const repeatMs = 600_000
 export const sizeWarnings = (
   raft: Pick<Raft, 'state$'>,
   store$: Observable<ReplicaState>,
-  heapBytes: number,
+  heap: Heap | undefined,
   scheduler: SchedulerLike,
 ): Observable<string> => {
   const replica$ = afterReplay(raft, store$)
@@ -45,10 +43,8 @@ export const sizeWarnings = (
         `Commands are refused that add too much. The state has ${inMiB(stateBytes)} of ${inMiB(maxStateBytes!)} (maxStateBytes).`,
     ),
     when(
-      ({ stateBytes }) => stateBytes * heapPerByte > heapBytes,
-      ({ stateBytes }) =>
-        `The state has ${inMiB(stateBytes)}, and this process has a heap of ${inMiB(heapBytes)}. ` +
-        `Give it ${heapPerByte} times maxStateBytes, with Node's --max-old-space-size.`,
+      ({ stateBytes }) => heap !== undefined && stateBytes > heap.maxStateBytes,
+      ({ stateBytes }) => heap!.warningAt(stateBytes),
     ),
   )
 }

@@ -6,6 +6,7 @@ import { last } from '../kvService/cluster.js'
 import { ids, todos } from '../store/cluster.js'
 import { Booking, booking, box } from './box.js'
 import { running } from './cluster.js'
+import { heapOf } from '../../streams/store/heap.js'
 
 const full = { _tag: 'Overloaded', limit: 'maxStateBytes' }
 const text = (length: number): string => 'x'.repeat(length)
@@ -136,7 +137,7 @@ describe('indexes', () => {
 
   it('count for the limit, and for the warning about the heap', () => {
     const ends = [plain, rows].map((one) => {
-      const { endOf, warnings } = running({ rows: one }, { maxStateBytes: 8_000, heapBytes: 24_000 })
+      const { endOf, warnings } = running({ rows: one }, { maxStateBytes: 8_000, heap: heapOf(24_000) })
       const tags = [40, 41].map((length) => endOf(one.put([text(length), tagged(100)]))._tag)
       return [...tags, warnings.some((warning) => warning.includes('--max-old-space-size'))]
     })
@@ -147,7 +148,7 @@ describe('indexes', () => {
   })
 
   it('are not built if they are new and could fill the heap: the server says so, and starts again without them', () => {
-    const { endOf, restart, store } = running({ rows: plain }, { heapBytes: 60_000, snapshots: { everyEntries: 1 } })
+    const { endOf, restart, store } = running({ rows: plain }, { heap: heapOf(60_000), snapshots: { everyEntries: 1 } })
     endOf(plain.put([text(100), tagged(500)]))
     restart('n2', { slices: { rows } })
     expect(last(store('n2').stopped$)).toMatchObject({ message: expect.stringContaining('With the new indexes of this code') })

@@ -1,10 +1,7 @@
 import type { TimeSliced } from '../../../src/service/timeSlices.js'
 import type { LoggedIndexes } from '../../../src/store/entry.js'
-import { inMiB } from '../../../src/store/size.js'
 import { counting, counts } from '../../../src/store/table/contents.js'
 import type { Fields } from '../../../src/store/table/entries.js'
-import { CannotApply } from '../cannotApply.js'
-import { measuring } from '../measure.js'
 import { inside, type PlacedTable, tablesIn, withPartAt } from './inside.js'
 import { tableOf } from './table.js'
 
@@ -31,21 +28,6 @@ export function* withCounted(indexes: LoggedIndexes, state: State): TimeSliced<S
     if (counted !== contents) next = withPartAt(next, path, tableOf(counted))
   }
   return next
-}
-
-/** A state may take twice its size. */
-const leastHeapPerByte = 2
-
-/** No limit has seen the indexes that the log does not name yet. Throws `CannotApply` if they could fill the heap. */
-export function* checkingRoom(indexes: LoggedIndexes, state: State, heapBytes = Infinity): TimeSliced<void> {
-  if (heapBytes === Infinity || areCounted(indexes, state)) return
-  const before = yield* measuring(state)
-  const { bytes } = yield* measuring(yield* withCounted(indexes, state))
-  if (bytes <= before.bytes || bytes * leastHeapPerByte <= heapBytes) return
-  throw new CannotApply(
-    `With the new indexes of this code the state has ${inMiB(bytes)}, and this process has a heap of ${inMiB(heapBytes)}. ` +
-      "Remove an index, or raise Node's --max-old-space-size. Nothing is lost.",
-  )
 }
 
 const indexesAt = ([name, field]: PlacedTable['path'], indexes: LoggedIndexes): ReadonlyArray<Fields> =>

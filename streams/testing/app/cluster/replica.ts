@@ -14,6 +14,7 @@ import { nameOf } from '../../simulate/names.js'
 import { oneOf } from '../../simulate/random.js'
 import type { AnySlices, SimulatedRelease } from '../application.js'
 import type { Process } from '../runtime/process.js'
+import { heapOf } from '../../../store/heap.js'
 
 export type SimulatedReplica = Store<State> & Replica
 
@@ -53,6 +54,6 @@ export const openSimulated = ({ id, release, process, scheduler, port, fileSyste
     if (_tag === 'Notice' && level !== 'info') process.run.story.warn(process.name, message)
   }
   const disk = { fileSystem, scheduler, segmentBytes: oneOf(random, [20_000, 1 << 20]), growBytes: 4_096 }
-  const defaults = { snapshots: { everyEntries: oneOf(random, [10, 50, 1_000]) }, heapBytes: Infinity }
+  const defaults = { snapshots: { everyEntries: oneOf(random, [10, 50, 1_000]) }, heap: heapOf(Infinity) }
   return openStoreOn({ disk, port, stall$: NEVER, createStore }, { ...defaults, ...release, ...ofMachines, id, log, random, scheduler })
 }
