@@ -226,5 +226,5 @@ const durableIn = async (folder: string | undefined, files: string): Promise<Rea
   say(`  one append + fdatasync after another, no cluster: ${inEnglish(rawFsync)}/s; c1 is ${ofThat} of that`)
   const opened = await durable(operations, folder, 'openRaft')
   table('  the same with openRaft, which adds autopilot and flight recorder', opened.rates, '/s')
-  return rates
+  return { ...rates, ...Object.fromEntries(Object.entries(opened.rates).map(([name, rate]) => [`openRaft ${name}`, rate])) }
 }
