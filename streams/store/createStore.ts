@@ -131,7 +131,7 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
   options: StoreOptions<Slices>,
 ): Store<StateOf<Slices>> => {
   const tuned = tunedStore(options)
-  const { slices, version, migrations, scheduler, snapshots, maxHistory, onTrouble, heap } = tuned
+  const { slices, version, migrations, scheduler, snapshots, onTrouble, heap } = tuned
   const { maxCommandBytes = defaultTuning.maxCommandBytes, maxReads = defaultTuning.maxReads } = tuned
   const reducing = new Reducing(slices)
   const rules = { reducing, version, migrations, commandMigrations: tuned.commandMigrations }
@@ -155,11 +155,10 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
   const working = jobsOf({ ...parts, settled$: versions.settled$, isStopped$, dispatch: (command) => store.dispatch(command) })
   const { jobs, dueReports } = working
   const close = (): Observable<StopReason> => working.raft.close()
-  const limits = { maxPending: tuned.maxPending, lingerMs: tuned.lingerMs, maxCommandBytes: () => maxCommandBytes }
-  const outbox = new Outbox({ ...limits, execute, replica$: store$, isReduced, reducing, scheduler })
+  const outbox = new Outbox({ ...parts, journal: undefined, replica$: store$, isReduced, maxCommandBytes: () => maxCommandBytes })
   stopped$.subscribe((reason) => outbox.stop('message' in reason ? reason.message : undefined))
-  const views = viewsOf({ store$: served$, stopped$, outbox, reducing, scheduler, maxHistory }) as Views<StateOf<Slices>>
-  const upkeep$ = upkeep({ ...tuned, raft, replica: () => store$.value, reducing, maxCommandBytes, firstLimit: firstLimitOf(heap) })
+  const views = viewsOf({ ...parts, store$: served$, stopped$, outbox }) as Views<StateOf<Slices>>
+  const upkeep$ = upkeep({ ...parts, replica: () => store$.value, maxCommandBytes, firstLimit: firstLimitOf(heap) })
   let keeping: Subscription | undefined
   let warning: Subscription | undefined
   const store: Store<StateOf<Slices>> = {

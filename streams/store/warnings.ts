@@ -43,7 +43,7 @@ export const sizeWarnings = (
         `Commands are refused that add too much. The state has ${inMiB(stateBytes)} of ${inMiB(maxStateBytes!)} (maxStateBytes).`,
     ),
     when(
-      ({ stateBytes }) => heap !== undefined && stateBytes > heap.maxStateBytes,
+      ({ stateBytes }) => stateBytes > (heap?.maxStateBytes ?? Infinity),
       ({ stateBytes }) => heap!.warningAt(stateBytes),
     ),
   )

@@ -191,7 +191,7 @@ const replaced = (node: Lines, head: string, bound: string, line: string): Reado
 /** The prefixes of a branch in which these nodes take the place of one child. */
 const withPrefixes = (prefixes: string, at: number, nodes: ReadonlyArray<Lines>): string => {
   const start = at * prefixLength
-  if (nodes.length === 1 && compared(prefixes, start, prefixOf(nodes[0]!), prefixLength) === 0) return prefixes
+  if (nodes.length === 1 && prefixes.startsWith(prefixOf(nodes[0]!), start)) return prefixes
   return flat([prefixes.slice(0, start), ...nodes.map(prefixOf), prefixes.slice(start + prefixLength)])
 }
 
