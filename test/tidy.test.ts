@@ -1,10 +1,12 @@
-import { describe, expect, it } from '@jest/globals'
+import { afterAll, describe, expect, it } from '@jest/globals'
 import ts from 'typescript'
 import { circlesAmong } from './tidy/circles.js'
 import { commentLinesLongerThan } from './tidy/comments.js'
 import { longProse, pages } from './tidy/prose.js'
-import { type Import, importsOf, isNamed, offences, parse, reachedFrom, type Source, sourcesIn } from './tidy/source.js'
+import { forgetSources, type Import, importsOf, isNamed, offences, parse, reachedFrom, type Source, sourcesIn } from './tidy/source.js'
 import { hardWordsOf, hardWordsOfPage } from './tidy/wording.js'
+
+afterAll(forgetSources)
 
 /** `path → target` for each import of a source that offends. */
 const imports =
@@ -129,21 +131,20 @@ describe('lines with comments have at most 120 characters', () => {
 })
 
 describe('the modules that a browser loads', () => {
-  const browser = reachedFrom(
-    ...['index', 'core', 'kv', 'testingInBrowsers', 'lab', 'sinks', 'store'].map((entry) => `streams/${entry}.ts`),
-  )
+  const browser = (): ReadonlyArray<Source> =>
+    reachedFrom(...['index', 'core', 'kv', 'testingInBrowsers', 'lab', 'sinks', 'store'].map((entry) => `streams/${entry}.ts`))
   const leaves = imports((i) => i.target.startsWith('node:') || isIn(i.target, 'cli') || i.target === 'commander')
 
   it('reaches no module of Node and no command', () => {
-    expect(browser.flatMap(leaves)).toEqual([])
+    expect(browser().flatMap(leaves)).toEqual([])
   })
 
   it('names no global that only Node has', () => {
-    expect(browser.flatMap((source) => offences(source, isNamed(/^(process|Buffer|require|__dirname|__filename|global)$/)))).toEqual([])
+    expect(browser().flatMap((source) => offences(source, isNamed(/^(process|Buffer|require|__dirname|__filename|global)$/)))).toEqual([])
   })
 
   it('is found by following imports into src', () => {
-    expect(browser.map(({ path }) => path)).toContain('src/raft/step.ts')
+    expect(browser().map(({ path }) => path)).toContain('src/raft/step.ts')
   })
 
   it('is not what this test loads: there the same search finds modules of Node', () => {

@@ -14,6 +14,8 @@ import { createKvServer, type KvServer } from '../../streams/kv/server/kvServer.
 const root = mkdtempSync(join(tmpdir(), 'rxraft-cluster-'))
 afterAll(() => rm(root, { recursive: true }))
 const ids = ['n1', 'n2', 'n3']
+/** It only ends a hang. On a busy machine, pauses of the collector cause elections, and transfers begin again. */
+const timeoutMs = 180_000
 
 const clusterOf = (name: string, places: ReadonlyArray<string>, storages = ids.map(() => memoryStorage(ids))) => {
   const network = memoryNetwork()
@@ -75,7 +77,7 @@ it.each([
     expect((await states(servers)).size).toBe(1)
     await Promise.all(servers.map((server) => lastValueFrom(server.close())))
   },
-  30_000,
+  timeoutMs,
 )
 
 it.each([
@@ -101,21 +103,25 @@ it.each([
     expect((await states(servers)).size).toBe(1)
     await Promise.all(servers.map((server) => lastValueFrom(server.close())))
   },
-  60_000,
+  timeoutMs,
 )
 
-it('a large state that was sent stays neither in the storage of the leader nor in that of the follower', async () => {
-  const start = clusterOf('bulky', ['disk', 'disk', 'disk'])
-  const servers = [start(0), start(1)]
-  for (let i = 0; i < 110; i++) await put(servers, i, i < 17 ? 1 << 20 : 1)
-  await untilCut(servers)
-  const follower = start(2)
-  const { from, base } = (await until(follower, ({ snapshots }) => (snapshots.receiving?.offset ?? 0) > 16 << 20)).snapshots.receiving!
-  const leader = servers.find(({ id }) => id === from)!
-  servers.push(follower)
-  // After an election the follower may get the state a second time.
-  const isRidOfIt = ({ log, snapshots }: Server): boolean => log.base.index > base.index && snapshots.current!.size < 100
-  await Promise.all([leader, follower].map((server) => until(server, isRidOfIt)))
-  expect((await states(servers)).size).toBe(1)
-  await Promise.all(servers.map((server) => lastValueFrom(server.close())))
-}, 30_000)
+it(
+  'a large state that was sent stays neither in the storage of the leader nor in that of the follower',
+  async () => {
+    const start = clusterOf('bulky', ['disk', 'disk', 'disk'])
+    const servers = [start(0), start(1)]
+    for (let i = 0; i < 110; i++) await put(servers, i, i < 17 ? 1 << 20 : 1)
+    await untilCut(servers)
+    const follower = start(2)
+    const { from, base } = (await until(follower, ({ snapshots }) => (snapshots.receiving?.offset ?? 0) > 16 << 20)).snapshots.receiving!
+    const leader = servers.find(({ id }) => id === from)!
+    servers.push(follower)
+    // After an election the follower may get the state a second time.
+    const isRidOfIt = ({ log, snapshots }: Server): boolean => log.base.index > base.index && snapshots.current!.size < 100
+    await Promise.all([leader, follower].map((server) => until(server, isRidOfIt)))
+    expect((await states(servers)).size).toBe(1)
+    await Promise.all(servers.map((server) => lastValueFrom(server.close())))
+  },
+  timeoutMs,
+)

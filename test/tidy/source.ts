@@ -18,9 +18,15 @@ export const parse = (path: string, text: string): Source => ({
   tree: ts.createSourceFile(path, text, ts.ScriptTarget.ES2022, true),
 })
 
+const caches: Map<unknown, unknown>[] = []
+
+/** Node never frees the modules of a test file. With all these trees, later tests would pause for seconds. */
+export const forgetSources = (): void => caches.forEach((cache) => cache.clear())
+
 /** Remembers what `make` gave for each key. Many tests read the same files. */
 export const remembered = <Key extends object | string, A>(make: (key: Key) => A): ((key: Key) => A) => {
   const made = new Map<Key, A>()
+  caches.push(made)
   return (key) => {
     if (!made.has(key)) made.set(key, make(key))
     return made.get(key)!
