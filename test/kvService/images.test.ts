@@ -10,6 +10,7 @@ import type { KvStore } from '../../src/kv/store.js'
 import { nodeId } from '../../src/raft/ids.js'
 import { votersOnly } from '../../src/raft/state/configuration.js'
 import type { Server } from '../../src/raft/state/server.js'
+import { PersistentTree } from '../../src/service/persistentTree.js'
 import { atOnce } from '../../src/service/timeSlices.js'
 import { UsedTable } from '../../src/service/usedTable.js'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
@@ -83,18 +84,21 @@ describe('the image of a store in memory', () => {
     expect(decodeSnapshot(imageOf(store))).toMatchObject({ left: { reason: expect.stringContaining(reason) } })
   })
 
-  it('looks up the leases of its keys in time slices', () => {
+  it.each([
+    ['gives its keys to their leases', () => jest.spyOn(PersistentTree.prototype, 'set')],
+    ['looks up the leases of its keys', () => jest.spyOn(UsedTable.prototype, 'get')],
+  ])('%s in time slices', (_, spyOnWork) => {
     const lease = leaseId('0000000000000007')
     let store = after(emptyStore(), { _tag: 'GrantLease', id: lease, ttlMs: 60_000 })
     for (let i = 0; i < 5_000; i++) store = after(store, { ...put(i), lease })
     const reading = snapshotReading(imageOf(store))
-    const lookUp = jest.spyOn(UsedTable.prototype, 'get')
-    const lookUps: number[] = []
-    while (reading.next().done !== true) lookUps.push(lookUp.mock.calls.splice(0).length)
-    lookUps.push(lookUp.mock.calls.length)
-    lookUp.mockRestore()
-    expect(lookUps.reduce((sum, count) => sum + count)).toBeGreaterThan(5_000)
-    expect(Math.max(...lookUps)).toBeLessThan(2_100)
+    const work = spyOnWork()
+    const counts: number[] = []
+    while (reading.next().done !== true) counts.push(work.mock.calls.splice(0).length)
+    counts.push(work.mock.calls.length)
+    work.mockRestore()
+    expect(counts.reduce((sum, count) => sum + count)).toBeGreaterThan(5_000)
+    expect(Math.max(...counts)).toBeLessThan(2_100)
   })
 
   it('waits until the last command of the store has cluster version 3', () => {
