@@ -34,7 +34,9 @@ const textAt = async (port, path, body) => {
 }
 
 const visit = async (project, port, Running) => {
-  const child = spawn('npm', ['start'], { cwd: project, env: { ...process.env, PORT: String(port) }, detached: true })
+  // The example reads variables with common names, which a shell or a build may have set for itself.
+  const inherited = Object.entries(process.env).filter(([name]) => !/^(DATA|PAGE|HOST|SECRET|MAIL_URL|VERSION)$/.test(name))
+  const child = spawn('npm', ['start'], { cwd: project, env: { ...Object.fromEntries(inherited), PORT: String(port) }, detached: true })
   const cluster = new Running(child)
   // As Ctrl-C does, it signals the whole group of processes.
   const signal = (name) => child.stdout.readable && process.kill(-child.pid, name)

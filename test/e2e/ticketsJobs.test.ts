@@ -53,11 +53,14 @@ const get = (n: number, path: string) =>
 const until = async (isSo: () => Promise<boolean>): Promise<void> => {
   while (!(await isSo())) await pause(50)
 }
-const post = (path: string, body = {}): Promise<void> =>
-  until(async () => {
-    const request = { method: 'POST', headers: { authorization: 'Bearer ann' }, body: JSON.stringify(body) }
-    return (await fetch(`http://127.0.0.1:${base + 1}${path}`, request)).status !== 503
-  })
+const post = async (path: string, body = {}): Promise<unknown> => {
+  const request = { method: 'POST', headers: { authorization: 'Bearer ann' }, body: JSON.stringify(body) }
+  for (;;) {
+    const response = await fetch(`http://127.0.0.1:${base + 1}${path}`, request)
+    if (response.status !== 503) return response.json()
+    await pause(50)
+  }
+}
 /** A show that a first try has opened is declined. */
 const open = (show: object): Promise<void> =>
   until(async () => {
@@ -90,8 +93,7 @@ it('holds expire, a failure and a kill repeat a mail under its key, and a deploy
   await replicas.get(first.from)!.says(/"confirm".* failed: The mail service/)
   const { from: killed } = await mailOf(repeated, 1)
   expect(await (await get(first.from, '/metrics')).text()).toContain('rxraft_due_runs_total{name="confirm",end="Failed"} 1')
-  await post('/bookings', { id: randomUUID(), show: 'rush', seat: 1 })
-  expect(await bookings()).toContain('Rush')
+  expect(await post('/bookings', { id: randomUUID(), show: 'rush', seat: 1 })).toMatchObject({ title: 'Rush', status: 'held' })
   await signal(killed, 'SIGKILL')
   ;(await mailOf(repeated, 2)).response.end()
   await start(killed)

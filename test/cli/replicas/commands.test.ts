@@ -216,8 +216,11 @@ describe('the commands that servers have too', () => {
 })
 
 it('commands pass a stopped replica, and without a majority only --stale reads', async () => {
-  const [following, alone] = [start(env, 'follow box/noted --limit 1'), start(env, `follow --replicas 127.0.0.1:${ports[0]}`)]
-  await Promise.all([following.following(), alone.following()])
+  // The first one waits until n1 serves. During an election the second one would pass it.
+  const alone = start(env, `follow --replicas 127.0.0.1:${ports[0]}`)
+  await alone.following()
+  const following = start(env, 'follow box/noted --limit 1')
+  await following.following()
   await stores[1]!.dispatch(box.booked([])).result()
   stores[0]!.kill()
   expect(await alone.ended).toMatchObject({ code: 5, reason: 'Unavailable' })
