@@ -1,4 +1,5 @@
 import { getHeapStatistics } from 'node:v8'
+import { withDefaults } from '../base/options/given.js'
 import { createRaft, type Raft } from '../raft/server/createRaft.js'
 import type { RaftOptions } from '../raft/server/options.js'
 import { createStore, type Store } from '../store/createStore.js'
@@ -39,10 +40,9 @@ export const openStoreOn = <Slices extends Readonly<Record<string, AnySlice>>>(
   options: ReplicaOptions & Omit<StoreOptions<Slices>, Own>,
 ): Promise<Store<StateOf<Slices>, CommandTypeOf<Slices>> & Replica> =>
   openReplica(platform, options, (parts, events) => {
-    const reporting = { onTrouble: events.notice, onEvent: events.report.bind(events) }
-    const { lingerMs = 2 } = options
+    const others = withDefaults({ onTrouble: events.notice, lingerMs: 2 }, othersIn(options))
     const heap = heapOf(getHeapStatistics().heap_size_limit)
-    const server = platform.createStore({ ...reporting, heap, ...othersIn(options), lingerMs, ...parts })
+    const server = platform.createStore({ onEvent: events.report.bind(events), heap, ...others, ...parts })
     return {
       server,
       raft: server.raft,
@@ -68,6 +68,6 @@ export const openRaft = <C = Uint8Array, R = undefined>(
   options: ReplicaOptions & Omit<RaftOptions<C, R>, Own>,
 ): Promise<Raft<C, R> & Replica> =>
   openReplica({}, options, (parts) => {
-    const server = createRaft<C, R>({ forwardProposals: true, ...othersIn(options), ...parts })
+    const server = createRaft<C, R>({ ...withDefaults({ forwardProposals: true }, othersIn(options)), ...parts })
     return { server, raft: server, contents: raftContents(server, options.scheduler), answers: raftAnswers }
   })

@@ -196,9 +196,16 @@ describe('openStore refuses, and makes no directory', () => {
     [{ heal: { maxVoters: 4 } }, 'must be odd'],
     [{ heal: { demoteMs: 4 } }, 'heal.demoteMs: is no option'],
     [{ secrets: secret }, 'did you mean secret?'],
+    [{ lingerMS: 0 }, 'did you mean lingerMs?'],
+    [{ onTruble: () => undefined }, 'did you mean onTrouble?'],
     [{ maxPending: 0 }, 'maxPending'],
   ])('%#', async (options, sentence) => {
     await expect(open('n1', options as Partial<ReplicaOptions>)).rejects.toThrow(sentence)
     expect(readdirSync(root)).toEqual([])
+  })
+
+  it('a misspelt option whose default openRaft sets', async () => {
+    const options = { id: 'n1', peers: 'local', data: root, forwardProposal: false }
+    await expect(openRaft(options)).rejects.toThrow('did you mean forwardProposals?')
   })
 })
