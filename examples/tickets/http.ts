@@ -9,7 +9,7 @@ export const timeLimitMs = 5_000
 const maxMigrationMs = 240_000
 
 export interface Call {
-  /** What the group in the route's path has matched. */
+  /** What the group in the route's path has matched, URL-decoded. */
   readonly id: string
   readonly query: Readonly<Record<string, string>>
   readonly token: string | null
@@ -43,15 +43,24 @@ const bodyOf = async (request: IncomingMessage): Promise<unknown> => {
   }
 }
 
+const decoded = (part: string): string => {
+  try {
+    return decodeURIComponent(part)
+  } catch {
+    throw new HttpError(400, 'invalid', 'Send the path as URL-encoded UTF-8.')
+  }
+}
+
 const answerOf = async (routes: ReadonlyArray<Route>, request: IncomingMessage, signal: AbortSignal): Promise<unknown> => {
   const [path = '', search] = (request.url ?? '').split('?')
   const line = `${request.method ?? ''} ${path}`
   const route = routes.find(([pattern]) => pattern.test(line))
   if (route === undefined) throw new HttpError(404, 'no-route', `There is no ${line}. The README lists the routes.`)
   const [pattern, answer] = route
-  const token = /^Bearer (.+)$/i.exec(request.headers.authorization ?? '')?.[1] ?? null
+  // Node reads a header as Latin-1, which would garble a token that is not ASCII.
+  const token = /^Bearer ([ -~]+)$/i.exec(request.headers.authorization ?? '')?.[1] ?? null
   const query = Object.fromEntries(new URLSearchParams(search))
-  return answer({ id: pattern.exec(line)?.[1] ?? '', query, token, body: await bodyOf(request), signal })
+  return answer({ id: decoded(pattern.exec(line)?.[1] ?? ''), query, token, body: await bodyOf(request), signal })
 }
 
 const httpErrorOf = (error: unknown, signal: AbortSignal): HttpError => {

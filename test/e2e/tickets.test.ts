@@ -51,6 +51,9 @@ it('three processes serve the API and a page, go on when one is killed, and end 
   expect(await ask(1, 'ben', 'POST', '/bookings', { ...hold, seat: 0 })).toMatchObject({ code: 400, reason: 'invalid' })
   expect(await ask(1, 'ben', 'POST', '/shows/hamlet/close')).toMatchObject({ code: 404 })
   expect(await ask(1, '', 'GET', '/bookings')).toMatchObject({ code: 401 })
+  expect((await fetch(`http://127.0.0.1:${port}/bookings`, { headers: { authorization: 'Bearer Zoë' } })).status).toBe(401)
+  expect(await ask(1, 'ben', 'GET', '/shows/magic%2Dflute/seats')).toMatchObject({ code: 200, free: { length: 48 } })
+  expect(await ask(1, 'ben', 'GET', '/shows/100%/seats')).toMatchObject({ code: 400, reason: 'invalid' })
 
   await firstValueFrom(page.state$.pipe(filter(({ box }) => box.seats.get('peony-pavilion.7')?.isFree === false)))
   expect(page.getState().box.bookings.size).toBe(0)
