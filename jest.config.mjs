@@ -46,8 +46,8 @@ export default {
   ],
   // One more than there are cores: many tests wait for processes, disks and clocks.
   maxWorkers: Math.min(availableParallelism() + 1, 8),
-  // Node never frees the ES modules of a test file, so a worker is replaced before its heap is full.
-  workerIdleMemoryLimit: '1GB',
+  // Node never frees the ES modules of a test file, so a worker is replaced before its collections cause elections.
+  workerIdleMemoryLimit: '700MB',
   testTimeout: 30_000,
   coverageProvider: 'v8',
 }
