@@ -82,16 +82,16 @@ describe('the batch after one with several callers', () => {
     { lingerMs: 0, callers: 5, returning: 2, waitsMs: 2, why: 'it may not linger' },
   ])('has left after $waitsMs ms if $why', ({ lingerMs, callers, returning, waitsMs }) => {
     const { add, run, answer, sent } = outboxWith({ lingerMs })
-    add(...'a'.repeat(callers))
+    add(...Array<string>(callers).fill('a'))
     run()
     answer(registered(7))
     answer(reduced(8))
-    add(...'b'.repeat(returning))
+    add(...Array<string>(returning).fill('b'))
     for (let ms = 1; ms < waitsMs; ms++) {
       expect(sent).toHaveLength(2)
       run()
     }
-    expect(sent.slice(2)).toEqual([batch(7, callers, ...'b'.repeat(returning))])
+    expect(sent.slice(2)).toEqual([batch(7, callers, ...Array<string>(returning).fill('b'))])
   })
 })
 
