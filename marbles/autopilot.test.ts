@@ -9,7 +9,7 @@ import { changesOf } from '../streams/base/rx/hotInternals.js'
 import { Events } from '../streams/raft/autopilot/events.js'
 import { autopilotLoop, type Drivers } from '../streams/raft/autopilot/loop.js'
 import { type MarbleHelpers, marblesWith } from '../streams/testing.js'
-import { addressOf, directoryOf, emptyStatus, founding, servers, settings, statusWithData } from '../test/autopilot/samples.js'
+import { addressOf, directoryOf, emptyStatus, founding, servers, settings, statusWithData } from '../test/raft/autopilot/samples.js'
 import { n1, n2, n3, n4 } from '../test/raft/servers.js'
 
 const marbles = marblesWith(it)

@@ -5,8 +5,8 @@ import type { Command, DispatchEvent, DueRun } from '../streams/store.js'
 import { dueRuns } from '../streams/store/jobs/due/due.js'
 import { tunedDue } from '../streams/store/jobs/due/options.js'
 import { Runs } from '../streams/store/jobs/runs.js'
-import { Reducing } from '../streams/store/reducing.js'
-import { alarms, ofAlarms } from '../test/store/alarms.js'
+import { Reducing } from '../src/store/reduce/reducing.js'
+import { alarms, ofAlarms } from '../test/store/jobs/alarms.js'
 
 const reducing = new Reducing({ alarms })
 const letters = { Done: 'd', Failed: 'f', StillDue: 's', CutOff: 'o' }

@@ -1,15 +1,15 @@
 import { describe, expect, it } from '@jest/globals'
 import { BehaviorSubject, map, mergeMap, type Observable, Subject, timer } from 'rxjs'
 import { type RunHelpers, TestScheduler } from 'rxjs/testing'
-import type { Answered } from '../src/store/outbox.js'
+import type { Answered } from '../src/store/dispatch/outbox.js'
 import { failed, opened, type ServerEvent, stepServer } from '../src/store/page/server.js'
 import { transitions } from '../streams/base/rx/transitions.js'
-import { Outbox } from '../streams/store/outbox.js'
+import { Outbox } from '../streams/store/dispatch/outbox.js'
 import { PageConnection } from '../streams/store/page/connection.js'
 import { StorageTasks } from '../streams/store/page/offline/storageTasks.js'
 import type { PageSocket } from '../streams/store/page/options.js'
 import { loading } from '../streams/store/page/pageState.js'
-import { Reducing } from '../streams/store/reducing.js'
+import { Reducing } from '../src/store/reduce/reducing.js'
 import { counter } from '../test/store/cluster.js'
 
 const reducing = new Reducing({ counter })
@@ -30,11 +30,11 @@ const diagram = (draw: (helpers: RunHelpers & { scheduler: TestScheduler; row: (
 describe('the outbox', () => {
   const refused = { _tag: 'Refused', at: 0, message: 'no' } as const
   const answers: Readonly<Record<string, Answered>> = {
-    s: { result: { _tag: 'Registered', session: 1 }, isUnsure: false },
-    k: { result: { _tag: 'Reduced', index: 2, problems: [] }, isUnsure: false },
-    n: { result: refused, isUnsure: false },
-    u: { result: refused, isUnsure: true },
-    f: { result: { _tag: 'Fenced' }, isUnsure: true },
+    s: { result: { _tag: 'Registered', session: 1 }, mayBeApplied: false },
+    k: { result: { _tag: 'Reduced', index: 2, problems: [] }, mayBeApplied: false },
+    n: { result: refused, mayBeApplied: false },
+    u: { result: refused, mayBeApplied: true },
+    f: { result: { _tag: 'Fenced' }, mayBeApplied: true },
   }
 
   /** It sends S for a session, and the first serial of each batch. A command ends okay, with a no, or unknown. */
@@ -122,7 +122,7 @@ describe("a page's end of a connection", () => {
       })
       expectObservable(connection.run$, `^ ${rows.hears.length}ms !`).toBe('')
       expectObservable(connection.connection$.pipe(map(({ _tag }) => _tag[0]))).toBe(rows.state)
-      connection.execute('{}').subscribe(() => write$.next('k'))
+      connection.execute({ _tag: 'Register' }).subscribe(() => write$.next('k'))
     })
 
   it('follows after the welcome, the snapshot and its part, and holds an answer until its change has come', () =>

@@ -6,7 +6,7 @@
  */
 export * as kv from '../src/kv/index.js'
 export type { Signal, WaitOptions } from './base/abort.js'
-export type { StandardSchema } from './base/options/standardSchema.js'
+export type { StandardSchema } from '../src/options/standardSchema.js'
 export type { CallOptions, KvReadOptions } from './kv/client/asking.js'
 export type { Client, KvEntry, LoadOptions, LockOptions } from './kv/client/client.js'
 export { createClient } from './kv/client/createClient.js'

@@ -4,13 +4,13 @@
  *
  * @module rxraft/store
  */
-export type { LoggedCommand, StoreCommand } from '../src/store/entry.js'
+export type { LoggedCommand, StoreCommand } from '../src/store/log/entry.js'
 export type { Signal, WaitOptions } from './base/abort.js'
-export type { StandardSchema } from './base/options/standardSchema.js'
+export type { StandardSchema } from '../src/options/standardSchema.js'
 export type { HashAlarm } from './service/hashCheck/alarm.js'
 export { ChangesError, type ChangesOptions } from './raft/server/changes.js'
-export { type App, type AppCommand, type AppPage, type AppState, type AppStore, type Migrated, migration } from './store/app.js'
-export type { StateChange } from './store/changes.js'
+export { type App, type AppCommand, type AppPage, type AppState, type AppStore, type Migrated, migration } from './store/define/app.js'
+export type { StateChange } from './store/read/changes.js'
 export { createStore, type Store } from './store/createStore.js'
 export {
   Dispatched,
@@ -19,7 +19,7 @@ export {
   type DispatchFailure,
   type DispatchOptions,
   type DispatchOutcome,
-} from './store/dispatch.js'
+} from './store/dispatch/dispatch.js'
 export {
   devTools,
   type DevTools,
@@ -27,8 +27,8 @@ export {
   type DevToolsExtension,
   type DevToolsMessage,
   type DevToolsOptions,
-} from './store/devTools.js'
-export { fromSlice, type FromSliceOptions, type ReduxSlice } from './store/fromSlice.js'
+} from './store/read/devTools.js'
+export { fromSlice, type FromSliceOptions, type ReduxSlice } from './store/define/fromSlice.js'
 export type { DueEvent, DueOptions, DueRun } from './store/jobs/due/options.js'
 export type { ScheduleEvent, ScheduleOptions, Tick } from './store/jobs/schedule.js'
 export type { Holder, JobOptions } from './store/jobs/singleton.js'
@@ -39,17 +39,24 @@ export { type OfflineOptions, offlineStorage } from './store/page/offline/offlin
 export type { OfflineStorage, RestoredCommand } from './store/page/offline/types.js'
 export type { ConnectOptions, ConnectTuning, PageSocket } from './store/page/options.js'
 export type { PageStatus } from './store/page/status.js'
-export type { ExternalStore } from './store/reading.js'
-export { InvalidCommand } from './store/reducing.js'
-export type { Migration } from './store/migration.js'
-export { applyPatches } from './store/patched.js'
-export type { StoreChange } from './store/replica.js'
-export { type Answer, answer, type Decline, decline } from './store/reply.js'
-export { shallow } from './store/shallow.js'
-export { type Recipe, type Reducer, reducer, type ReducerContext, type ReducerFor, type ReducerOptions } from './store/reducer.js'
-export { type Command, type CommandTypeOf, type Slice, slice, type SliceOptions, type StateOf } from './store/slice.js'
-export { filterRows, mapRows, tableFrom } from './store/table/derived.js'
-export { table } from './store/table/table.js'
-export type { PageOptions, RangeOptions, Rows, Selection, SliceDraft, Table, TableDraft, TableReads } from './store/table/types.js'
+export type { ExternalStore } from './store/read/reading.js'
+export { InvalidCommand } from '../src/store/reduce/reducing.js'
+export type { Migration } from '../src/store/log/migration.js'
+export { applyPatches } from '../src/store/values/patched.js'
+export type { StoreChange } from './store/read/views.js'
+export { type Answer, answer, type Decline, decline } from '../src/store/reduce/reply.js'
+export { shallow } from './store/read/shallow.js'
+export {
+  type Recipe,
+  type Reducer,
+  reducer,
+  type ReducerContext,
+  type ReducerFor,
+  type ReducerOptions,
+} from '../src/store/reduce/reducer.js'
+export { type Command, type CommandTypeOf, type Slice, slice, type SliceOptions, type StateOf } from './store/define/slice.js'
+export { filterRows, mapRows, tableFrom } from '../src/store/table/derived.js'
+export { table } from '../src/store/table/table.js'
+export type { PageOptions, RangeOptions, Rows, Selection, SliceDraft, Table, TableDraft, TableReads } from '../src/store/table/types.js'
 export { type Activation, ActivationError } from './store/versions/activation.js'
-export type { CommandMigration } from './store/versions/commands.js'
+export type { CommandMigration } from '../src/store/reduce/conversions.js'

@@ -4,8 +4,8 @@
  *
  * @module rxraft/ws
  */
-export type { Authenticated, PartOf, ServeStoreOptions, ServeStoreTuning, User, UserOf } from './api/ws/options.js'
-export { serveStore, type StoreListening } from './api/ws/serveStore.js'
-export { type LookupValue, where } from './api/ws/views/where.js'
-export type { WebSocketNetworkOptions, WebSocketUrls } from './api/ws/network/options.js'
-export { webSocketNetwork } from './api/ws/network/webSocketNetwork.js'
+export type { Authenticated, PartOf, ServeStoreOptions, ServeStoreTuning, User, UserOf } from './store/serve/options.js'
+export { serveStore, type StoreListening } from './store/serve/serveStore.js'
+export { type LookupValue, where } from './store/serve/views/where.js'
+export type { WebSocketNetworkOptions, WebSocketUrls } from './raft/network/ws/options.js'
+export { webSocketNetwork } from './raft/network/ws/webSocketNetwork.js'

@@ -6,6 +6,9 @@ it('every file of npm test exists, since jest would skip a missing one without a
   expect(listed.filter((path) => !existsSync(path))).toEqual([])
 })
 
-it.each(['test/store/dispatch.test.ts', 'test/ws/pages.test.ts', 'test/autopilot/autopilot.test.ts'])('npm test runs %s', (path) => {
-  expect(readFileSync('test/quick.txt', 'utf8').split(/\s+/)).toContain(path)
-})
+it.each(['test/store/dispatch/dispatch.test.ts', 'test/store/serve/pages.test.ts', 'test/raft/autopilot/autopilot.test.ts'])(
+  'npm test runs %s',
+  (path) => {
+    expect(readFileSync('test/quick.txt', 'utf8').split(/\s+/)).toContain(path)
+  },
+)

@@ -27,12 +27,13 @@ const rooms: Record<string, ReadonlyArray<string>> = {}
 const room = (folder: string, ...below: ReadonlyArray<string>): void => {
   rooms[folder] = [...new Set(below.flatMap((other) => [other, ...rooms[other]!]))]
 }
+room('src/options')
 room('src/raft')
 room('src/service', 'src/raft')
 room('src/kv', 'src/service')
-room('src/store', 'src/service')
+room('src/store', 'src/service', 'src/options')
 room('src/shards', 'src/kv')
-room('streams/base', 'src/service')
+room('streams/base', 'src/service', 'src/options')
 room('streams/raft', 'streams/base')
 room('streams/lab', 'streams/raft', 'src/shards')
 room('streams/service', 'streams/raft')
@@ -63,9 +64,9 @@ describe('imports go one way', () => {
   it.each([
     ['streams/raft/loop/raft.ts', '../../kv/text.js'],
     ['streams/kv/text.ts', '../shards/moving.js'],
-    ['streams/api/ws/page.ts', '../../testing/cluster.js'],
-    ['streams/store/slice.ts', '../kv/text.js'],
-    ['streams/store/slice.ts', '../../src/kv/store.js'],
+    ['streams/api/rest/keys.ts', '../../testing/cluster.js'],
+    ['streams/store/define/slice.ts', '../../kv/text.js'],
+    ['streams/store/define/slice.ts', '../../../src/kv/store.js'],
     ['streams/kv/text.ts', '../store/slice.js'],
     ['src/kv/store.ts', '../store/entry.js'],
     ['streams/base/warn.ts', '../index.js'],

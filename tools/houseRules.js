@@ -62,7 +62,7 @@ const importRules = [
   imports(['streams/kv/disk'], onlyPackages(...node, 'lmdb', 'sorted-btree/extended/index.js'), noSchedulers),
   imports(['streams/raft/storage/level'], onlyPackages(...node, 'classic-level'), noSchedulers),
   imports(['streams/api/etcd/protobuf.ts'], onlyPackages(...node, '@bufbuild/protobuf/wire'), noSchedulers),
-  imports(['streams/api/ws'], onlyPackages(...node, 'ws'), noSchedulers),
+  imports(['streams/store/serve', 'streams/raft/network/ws'], onlyPackages(...node, 'ws'), noSchedulers),
   imports(['streams/base/time'], onlyPackages(...reactive)),
   imports(['streams/testing'], onlyPackages(...reactive, 'rxjs/testing')),
   imports(['streams/testing/app'], onlyPackages(...node, 'ws')),
@@ -89,13 +89,17 @@ const published = [
 const impure = 'src is pure: it reads no clock, no random numbers and no input, and it does not wait.'
 const differs = 'This differs between machines, so replicas would differ.'
 const purity = [
-  named('Date|performance|crypto|set(Timeout|Interval|Immediate)|queueMicrotask|MessageChannel|process|Buffer|console|fetch', impure),
-  named('Promise|WeakRef|TextEncoder|TextDecoder|structuredClone|globalThis', impure),
+  named('Date|performance|crypto|set(Timeout|Interval|Immediate)|queueMicrotask|MessageChannel|process|console|fetch', impure),
+  { selector: 'Identifier[name=Promise]:not(TSTypeReference > *)', message: impure },
+  named('structuredClone', impure),
   member('Math', 'random', impure),
   { selector: 'AwaitExpression, [async=true], ForOfStatement[await=true]', message: impure },
   named(String.raw`Intl|localeCompare|toLocale\w+`, differs),
   member('Math', String.raw`exp|expm1|pow|log\w*|a?(sin|cos|tan)h?|atan2|cbrt|hypot`, differs),
 ]
+
+const noPlatform = named('globalThis|TextEncoder|TextDecoder|Buffer', 'src takes its few globals from platform.ts.')
+const noWeakRef = named('WeakRef', impure)
 
 const clock = 'The clocks of the machine are read in base/time/clock.ts only.'
 const noClock = [named('Date|performance', clock), member('process', 'hrtime|uptime', clock)]
@@ -107,7 +111,10 @@ const syntax = (folders, ...selectors) => ({ files: files(...folders), rules: { 
 const syntaxRules = [
   syntax(['web', 'test', 'marbles', 'bench', 'examples'], noEnums),
   syntax(['cli'], ...published),
-  syntax(['src'], ...published, ...purity),
+  syntax(['src'], ...published, ...purity, noPlatform, noWeakRef),
+  syntax(['src/platform.ts'], ...published, ...purity, noWeakRef),
+  // It decides only which of two equal, frozen rows a reader gets.
+  syntax(['src/store/table/identity.ts'], ...published, ...purity, noPlatform),
   syntax(['streams'], ...published, ...noClock, noConsole, noExit),
   syntax(['streams/base/time/clock.ts'], ...published, noConsole, noExit),
   syntax(['streams/testing/app/runtime/globals.ts'], ...published, noExit), // It replaces the clocks and the console.

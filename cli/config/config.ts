@@ -1,6 +1,6 @@
 import { either, function as F } from 'fp-ts'
 import * as t from 'io-ts'
-import { isMeant } from '../../streams/base/options/misspelt.js'
+import { isMeant } from '../../src/options/misspelt.js'
 import { jsonIn } from '../json.js'
 import { flagOf, type SettingName, settingNames, variableOf } from './names.js'
 import { codecs, fromText, isPath, type Settings } from './settings.js'

@@ -1,6 +1,6 @@
 import { either } from 'fp-ts'
-import { type IndexValue, isIndexValue } from '../../src/store/table/order.js'
-import { InvalidOption } from '../../streams/base/options/invalidOption.js'
+import { type IndexValue, isIndexValue } from '../../src/store/rows/order.js'
+import { InvalidOption } from '../../src/options/invalidOption.js'
 import type { Range } from '../../streams/open/admin/protocol.js'
 import { textOption, wholeOption } from '../client/values.js'
 import type { CommandCall } from '../command.js'

@@ -1,7 +1,7 @@
 import { catchError, defer, EMPTY, endWith, ignoreElements, NEVER, Observable, of, share, takeUntil } from 'rxjs'
-import { having, optional, record } from './options/checks.js'
-import { InvalidOption } from './options/invalidOption.js'
-import { checkSpelling } from './options/misspelt.js'
+import { having, optional, record } from '../../src/options/checks.js'
+import { InvalidOption } from '../../src/options/invalidOption.js'
+import { checkSpelling } from '../../src/options/misspelt.js'
 
 /** An `AbortSignal`, by its structure: so these types need neither those of Node nor those of the DOM. */
 export interface Signal {

@@ -2,7 +2,7 @@ import type { Range } from '../../src/kv/command.js'
 import { type Revision, revision } from '../../src/kv/ids.js'
 import type { KeyRange } from '../../src/service/key.js'
 import type { Selection, SortBy } from '../../src/kv/selection.js'
-import { flag, oneOf, optional, whole } from '../base/options/checks.js'
+import { flag, oneOf, optional, whole } from '../../src/options/checks.js'
 
 /**
  * Which keys of a range are read, and in which order. Bounds are inclusive.

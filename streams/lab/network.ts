@@ -1,6 +1,6 @@
 import { defer, Observable, type ObservableInput, type SchedulerLike, type Subscriber } from 'rxjs'
-import { check, fn, scheduler as isScheduler, whole } from '../base/options/checks.js'
-import { withDefaults } from '../base/options/given.js'
+import { check, fn, scheduler as isScheduler, whole } from '../../src/options/checks.js'
+import { withDefaults } from '../../src/options/given.js'
 import { defaultClock } from '../raft/server/options.js'
 import type { PeerEnd } from './requestResponse.js'
 

@@ -1,8 +1,8 @@
 import type { SchedulerLike } from 'rxjs'
 import { checkedStep } from '../../src/raft/invariants.js'
-import { check, fn, having, scheduler, span, whole } from '../base/options/checks.js'
-import { withDefaults } from '../base/options/given.js'
-import { InvalidOption } from '../base/options/invalidOption.js'
+import { check, fn, having, scheduler, span, whole } from '../../src/options/checks.js'
+import { withDefaults } from '../../src/options/given.js'
+import { InvalidOption } from '../../src/options/invalidOption.js'
 import { defaultClock } from '../raft/server/options.js'
 import { type Codec, json } from '../raft/wire/codec.js'
 

@@ -2,7 +2,7 @@ import * as either from '../../src/either.js'
 import { isNodeId, type NodeId } from '../../src/raft/ids.js'
 import { type Address, addressText, isAddress } from '../../src/raft/state/address.js'
 import { isLoopback, isUnspecified } from '../base/net/interfaces.js'
-import { InvalidOption } from '../base/options/invalidOption.js'
+import { InvalidOption } from '../../src/options/invalidOption.js'
 import { entriesOf, unfitName, writtenAddress, writtenPeer } from './notation.js'
 
 /** The founders: `n1=10.0.0.1:7501,n2=…`, a list of such entries, or addresses by name. */

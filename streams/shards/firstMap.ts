@@ -1,9 +1,9 @@
 import type { Observable } from 'rxjs'
 import type { ShardMap } from '../../src/shards/map.js'
 import type { Snapshot } from '../raft/stateMachine/stateMachine.js'
-import { Reducing } from '../store/reducing.js'
-import { emptyReplica } from '../store/replica.js'
-import { snapshotOf } from '../store/snapshots.js'
+import { Reducing } from '../../src/store/reduce/reducing.js'
+import { emptyReplica } from '../../src/store/log/replica.js'
+import { snapshotOf } from '../store/log/snapshots.js'
 import { realClock } from '../base/time/clock.js'
 import { mapSlice } from './mapSlice.js'
 

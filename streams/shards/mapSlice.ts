@@ -33,9 +33,9 @@ import {
 import { callOff } from '../../src/shards/copy.js'
 import { noMap, type ShardMap } from '../../src/shards/map.js'
 import { type Report, reported } from '../../src/shards/reports.js'
-import type { State } from '../store/reducing.js'
-import { type Reducer, reducer } from '../store/reducer.js'
-import { slice } from '../store/slice.js'
+import type { State } from '../../src/store/reduce/reducing.js'
+import { type Reducer, reducer } from '../../src/store/reduce/reducer.js'
+import { slice } from '../store/define/slice.js'
 
 /** Only machines themselves give these two, so every log has valid ones. */
 const name = t.refinement(t.string, (text): boolean => isNodeId(text), 'the name of a server')

@@ -1,9 +1,9 @@
 import { withClock } from '../base/time/defaultClock.js'
 import type { Host } from '../raft/host/host.js'
 import type { KvServerOptions } from '../kv/server/options.js'
-import { check, type Check, having, orNull, record, scheduler, whole } from '../base/options/checks.js'
+import { check, type Check, having, orNull, record, scheduler, whole } from '../../src/options/checks.js'
 import type { Founders } from '../raft/storage/hostStorage.js'
-import { withDefaults } from '../base/options/given.js'
+import { withDefaults } from '../../src/options/given.js'
 import { defaultClock, defaultTuning } from '../raft/server/options.js'
 
 /**

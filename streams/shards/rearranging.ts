@@ -22,7 +22,7 @@ import { aborted, type Signal, whenAborted } from '../base/abort.js'
 import { IterableObservable } from '../base/rx/iterable.js'
 import { present } from '../base/rx/present.js'
 import type { Store } from '../store/createStore.js'
-import { DispatchError } from '../store/dispatch.js'
+import { DispatchError } from '../store/dispatch/dispatch.js'
 import type { MapAction } from './mapActions.js'
 
 /** The steps from each map to the next. */

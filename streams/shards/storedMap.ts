@@ -4,9 +4,9 @@ import { after } from '../../src/raft/ids.js'
 import type { ShardMap } from '../../src/shards/map.js'
 import type { ApplyMsg } from '../raft/stateMachine/stateMachine.js'
 import type { OpenStorage } from '../raft/storage/storage.js'
-import { Reducing } from '../store/reducing.js'
-import { applyEntries, emptyReplica, type Rules } from '../store/replica.js'
-import { restoring } from '../store/snapshots.js'
+import { Reducing } from '../../src/store/reduce/reducing.js'
+import { applyEntries, emptyReplica, type Rules } from '../../src/store/log/replica.js'
+import { restoring } from '../store/log/snapshots.js'
 import { mapStore } from './mapSlice.js'
 
 /* The map in the storage of a machine that does not run. It says which of the replicas beside it count. */

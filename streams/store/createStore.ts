@@ -1,8 +1,8 @@
 import { type BehaviorSubject, merge, type Observable, type SchedulerLike, type Subscription, takeUntil, timer } from 'rxjs'
-import { outdated, refusal } from '../../src/store/outbox.js'
+import { outdated, refusal } from '../../src/store/dispatch/outbox.js'
 import { signalIn } from '../base/abort.js'
 import { disposing, type Disposing } from '../base/dispose.js'
-import { optional, whole } from '../base/options/checks.js'
+import { optional, whole } from '../../src/options/checks.js'
 import type { HashAlarm } from '../service/hashCheck/alarm.js'
 import { replicatedService } from '../service/replicatedService.js'
 import type { IterableObservable } from '../base/rx/iterable.js'
@@ -12,30 +12,32 @@ import { defaultTuning } from '../raft/server/options.js'
 import type { Raft, StopReason } from '../raft/server/createRaft.js'
 import { wallNowOf } from '../base/time/clock.js'
 import { warn } from '../base/warn.js'
-import { type Execute, executor } from './executor.js'
-import { checkUser } from './batch.js'
-import { type StateChange, stateChanges } from './changes.js'
-import { Dispatched, type DispatchOptions } from './dispatch.js'
+import { type Execute, executor } from './dispatch/executor.js'
+import { checkUser } from '../../src/store/log/users.js'
+import { type StateChange, stateChanges } from './read/changes.js'
+import { Dispatched, type DispatchOptions } from './dispatch/dispatch.js'
 import { jobsOf, type StoreJobs } from './jobs/jobs.js'
-import { type LinearizableReads, linearizableReads } from './linearizableReads.js'
-import { machineOf } from './machine.js'
+import { type LinearizableReads, linearizableReads } from './read/linearizableReads.js'
+import { machineOf } from './log/machine.js'
 import { type StoreOptions, tunedStore } from './options.js'
-import { Outbox } from './outbox.js'
+import { Outbox } from './dispatch/outbox.js'
 import { withParts } from './parts.js'
-import { Reducing } from './reducing.js'
-import { isReduced, type ReplicaState, type StoreResult } from './replica.js'
-import type { AnySlice, Command, CommandTypeOf, StateOf } from './slice.js'
-import { streamedSnapshotOf } from './snapshots.js'
-import { stamped } from './stamp.js'
-import { stateChecks } from './stateChecks.js'
-import { timeWarnings, upkeep } from './upkeep.js'
+import { Reducing } from '../../src/store/reduce/reducing.js'
+import { isReduced, type ReplicaState, type StoreResult } from '../../src/store/log/replica.js'
+import type { Command, CommandTypeOf, StateOf } from './define/slice.js'
+import { streamedSnapshotOf } from './log/snapshots.js'
+import { stateChecks } from './log/stateChecks.js'
+import { timeWarnings, upkeep } from './log/upkeep.js'
 import type { Activating } from './versions/activation.js'
-import { isOutdated } from './versions/commands.js'
+import { isOutdated } from '../../src/store/reduce/conversions.js'
 import { newHeadStart } from './versions/headStart.js'
 import { outlastingPauses } from './versions/pause.js'
 import { versionsOf } from './versions/versions.js'
-import { type Views, viewsOf } from './views.js'
-import { firstLimitOf, sizeWarnings, timed } from './warnings.js'
+import { type Views, viewsOf } from './read/views.js'
+import { firstLimitOf, sizeWarnings, timed } from './log/warnings.js'
+import type { AnySlice } from '../../src/store/reduce/definition.js'
+import { supports } from '../../src/store/log/formats.js'
+import { isReduce, type StoreEntry } from '../../src/store/log/entry.js'
 
 /* eslint-disable @typescript-eslint/unified-signatures -- a callback has only the last signature */
 
@@ -109,7 +111,8 @@ const warnOfStart = ({ id, stopped$ }: Pick<Raft, 'id' | 'stopped$'>, scheduler:
 const executorOf = (raft: Raft<Uint8Array, StoreResult>, store$: BehaviorSubject<ReplicaState>, scheduler: SchedulerLike): Execute => {
   const wallNow = wallNowOf(scheduler)
   // An older release would take a retry with another stamp for another batch.
-  const stamp = (entry: string): string => (store$.value.logFormat >= 3 ? stamped(entry, wallNow()) : entry)
+  const stamp = (entry: StoreEntry): StoreEntry =>
+    isReduce(entry) && supports(store$.value, 'now') ? { ...entry, now: Math.floor(wallNow()) } : entry
   const execute = executor((bytes) => raft.propose(bytes), scheduler, stamp)
   return outlastingPauses(execute, store$)
 }

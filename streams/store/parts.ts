@@ -1,10 +1,10 @@
 import type { BehaviorSubject, Observable, SchedulerLike } from 'rxjs'
-import { InvalidOption } from '../base/options/invalidOption.js'
-import type { Execute } from './executor.js'
+import { InvalidOption } from '../../src/options/invalidOption.js'
+import type { Execute } from './dispatch/executor.js'
 import type { DueReport } from './jobs/due/report.js'
-import type { ReadIndex } from './machine.js'
-import type { ReplicaState } from './replica.js'
-import type { Converting } from './versions/commands.js'
+import type { ReadIndex } from './log/machine.js'
+import type { ReplicaState } from '../../src/store/log/replica.js'
+import type { Converting } from '../../src/store/reduce/conversions.js'
 
 /** The internals of a store that `serveStore` needs. */
 export interface StoreParts extends Converting {

@@ -1,4 +1,4 @@
-import { InvalidOption } from '../base/options/invalidOption.js'
+import { InvalidOption } from '../../src/options/invalidOption.js'
 
 /** Checks limits by their names. Nothing ever reaches a limit that is no number, so its check would always pass. */
 export const checkLimits = (limits: Readonly<Record<string, unknown>>): void => {

@@ -1,5 +1,5 @@
 import type { ObservableNotification } from 'rxjs'
-import { classOf } from '../base/options/kind.js'
+import { classOf } from '../../src/options/kind.js'
 
 interface Moment {
   readonly frame: number

@@ -1,4 +1,4 @@
-import { InvalidOption } from '../base/options/invalidOption.js'
+import { InvalidOption } from '../../src/options/invalidOption.js'
 
 /**
  * A random number generator for a test or a simulation: uniform in [0, 1). The same seed gives the same numbers on

@@ -1,7 +1,7 @@
 import type { InvariantViolation } from '../../src/raft/error.js'
 import { checkedStep } from '../../src/raft/invariants.js'
 import { figure2Settings, type Settings } from '../../src/raft/settings.js'
-import { checkSpelling } from '../base/options/misspelt.js'
+import { checkSpelling } from '../../src/options/misspelt.js'
 import { checkBounds, defaultBounds, type SearchBounds } from './search/bounds.js'
 import { explore, type SearchProgress } from './search/explore.js'
 import { transcribe } from './search/transcribe.js'

@@ -1,5 +1,5 @@
-import { InvalidOption } from '../base/options/invalidOption.js'
-import { classOf } from '../base/options/kind.js'
+import { InvalidOption } from '../../src/options/invalidOption.js'
+import { classOf } from '../../src/options/kind.js'
 
 /** The same function, which throws if it returns a promise. Nothing waits for it, and it would count as true. */
 export const synchronous =

@@ -6,7 +6,7 @@ import type { StorageError } from '../../streams/raft/storage/storage.js'
 import { opened, perform } from '../../streams/testing/conformance/use.js'
 import { storageConformance } from '../../streams/testing/conformance/storageConformance.js'
 import { database, edit, inIndexedDb, makeAs } from '../package/indexedDb.js'
-import { command, persist, pointer } from '../storage/values.js'
+import { command, persist, pointer } from '../raft/storage/values.js'
 import { lockAsBrowsersDo } from './locks.js'
 
 const cluster = ['n1', 'n2', 'n3']

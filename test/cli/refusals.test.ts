@@ -6,7 +6,7 @@ import { type Refusal, refusals } from '../../streams/api/eventLog/refusals.js'
 import { viewEventsOf } from '../../cli/view/serverEvents.js'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 import { marblesWith } from '../../streams/testing.js'
-import { seen } from '../streams/cluster.js'
+import { seen } from '../raft/server/cluster.js'
 
 const marbles = marblesWith(it)
 

@@ -11,8 +11,8 @@ import { tcpNetwork } from '../../streams/raft/network/tcp/tcpNetwork.js'
 import type { NetworkConformance } from '../../streams/testing/conformance/networkConformance.js'
 import { seeded } from '../../streams/testing/random.js'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
-import { webSocketNetwork } from '../../streams/api/ws/network/webSocketNetwork.js'
-import { host, nowhere } from '../network/tcp/cluster.js'
+import { webSocketNetwork } from '../../streams/raft/network/ws/webSocketNetwork.js'
+import { host, nowhere } from '../raft/network/tcp/cluster.js'
 
 /* The networks of rxraft, and what each promises. */
 

@@ -6,7 +6,7 @@ import { memoryStorage } from '../../streams/raft/storage/memory/memoryStorage.j
 import type { Storage } from '../../streams/raft/storage/storage.js'
 import { type StorageConformance, storageConformance } from '../../streams/testing/conformance/storageConformance.js'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
-import { configuration, incarnation } from '../storage/values.js'
+import { configuration, incarnation } from '../raft/storage/values.js'
 import { inLevel, keepingAll, unsynced } from './level.js'
 import { failureOf, finding, opening } from './mistakes.js'
 import { forgetful, inMemory, onDisk } from './storages.js'

@@ -6,9 +6,9 @@ import type { FileSystem } from '../../streams/raft/storage/disk/fileSystem.js'
 import { memoryStorage } from '../../streams/raft/storage/memory/memoryStorage.js'
 import { simulatedPath } from '../../streams/raft/storage/simulated/simulatedFiles.js'
 import type { StorageConformance } from '../../streams/testing/conformance/storageConformance.js'
-import { seededRandom } from '../storage/lives.js'
-import { ForgetfulDisk } from '../storage/powerLoss.js'
-import { configuration, dataDirectory, edit, hasty, incarnation, segmentOne } from '../storage/support.js'
+import { seededRandom } from '../raft/storage/lives.js'
+import { ForgetfulDisk } from '../raft/storage/powerLoss.js'
+import { configuration, dataDirectory, edit, hasty, incarnation, segmentOne } from '../raft/storage/support.js'
 
 /* The storages of rxraft, and what each promises. */
 

@@ -8,7 +8,7 @@ import type { TransferError } from '../../streams/raft/sinks/leadershipTransfer.
 import type { MembershipError } from '../../streams/raft/sinks/membershipProgress.js'
 import type { ProposalError } from '../../streams/raft/sinks/proposal.js'
 import type { ReadError } from '../../streams/raft/sinks/reading.js'
-import type { DispatchError } from '../../streams/store/dispatch.js'
+import type { DispatchError } from '../../streams/store/dispatch/dispatch.js'
 
 const page = readFileSync(new URL('../../docs/errors.md', import.meta.url), 'utf8')
 const [ofPrograms = ''] = page.split('## HTTP')

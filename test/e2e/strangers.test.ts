@@ -7,7 +7,7 @@ import { noopEntry } from '../../src/raft/state/entry.js'
 import { maxIncludedIndex, maxTerm, maxTermLead, nodeId, type Term, term } from '../../src/raft/ids.js'
 import { Message } from '../../src/raft/messages.js'
 import { frameType } from '../../streams/raft/network/tcp/frame.js'
-import { call, closeAll, greeting, hello, messageFrame } from '../network/tcp/cluster.js'
+import { call, closeAll, greeting, hello, messageFrame } from '../raft/network/tcp/cluster.js'
 import { freePortBase, killAll, run, type Running, start } from './processes.js'
 import { agree, type Status, until } from './servers.js'
 

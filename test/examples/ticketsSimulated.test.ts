@@ -3,8 +3,8 @@ import { view } from '../../examples/tickets/access.js'
 import { box } from '../../examples/tickets/box.js'
 import { holdFreeSeat, isIndeterminate, simulation } from '../../examples/tickets/simulation.js'
 import { type SliceDraft, slice } from '../../streams/store.js'
-import { definition } from '../../streams/store/slice.js'
 import { simulateStore } from '../../streams/testing.js'
+import { definition } from '../../src/store/reduce/definition.js'
 
 type App = ReturnType<typeof simulation>
 

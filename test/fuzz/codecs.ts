@@ -28,7 +28,7 @@ import { keepAlive, writtenIn } from '../../streams/raft/network/tcp/keepAlive.j
 import { admit } from '../../streams/raft/network/inbound.js'
 import { PageMessage, ServerMessage } from '../../src/store/page/messages.js'
 import { messageIn as pageMessageIn } from '../../streams/store/page/framing.js'
-import { textOf } from '../../streams/store/text.js'
+import { textOf } from '../../src/store/values/text.js'
 import {
   encodeSegmentHeader,
   decodeSegmentHeader,
@@ -42,8 +42,8 @@ import { decodeIdentity, encodeIdentity, encodeIdentityCopy } from '../../stream
 import { entriesByteLength, writeEntries } from '../../streams/raft/wire/entries.js'
 import { encodeMessage } from '../../streams/raft/wire/message.js'
 import { aKeyCommand, anyKey, aRequest, aResult, aValue } from '../kv/arbitraries.js'
-import { message } from '../network/arbitraries.js'
-import { configuration, incarnation, pointer } from '../storage/values.js'
+import { message } from '../raft/network/arbitraries.js'
+import { configuration, incarnation, pointer } from '../raft/storage/values.js'
 
 /** A reader of bytes that another process wrote. Whatever they are, it reads or refuses them, and never throws. */
 export interface Codec {

@@ -1,8 +1,8 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { seeded } from '../../streams/testing/random.js'
 import { counter, todos } from '../store/cluster.js'
-import { servedCluster } from '../ws/cluster.js'
-import { hello, stranger } from '../ws/sockets.js'
+import { servedCluster } from '../store/serve/cluster.js'
+import { hello, stranger } from '../store/serve/sockets.js'
 import { mangledJson, oneOf } from './values.js'
 
 const register = { _tag: 'Propose', proof: null, entry: { _tag: 'Register' } }

@@ -6,10 +6,10 @@ import { idOf } from '../../streams/api/etcd/context.js'
 import { alarmRequest, alarmResponse } from '../../streams/api/etcd/messages/maintenance.js'
 import { memoryNetwork, memoryStorage } from '../../streams/index.js'
 import { connectStore, createStore, reducer, slice } from '../../streams/store.js'
-import { serveStore, type StoreListening } from '../../streams/api/ws/serveStore.js'
+import { serveStore, type StoreListening } from '../../streams/store/serve/serveStore.js'
 import { answer, etcdCluster } from '../etcd/etcdCluster.js'
 import { ids } from '../kvService/cluster.js'
-import { until } from '../ws/cluster.js'
+import { until } from '../store/serve/cluster.js'
 import { spoiling } from './spoiling.js'
 
 it('clients of etcd see the alarm CORRUPT, and an outvoted server sends them to the others', async () => {

@@ -8,7 +8,7 @@ import { logIndex, term } from '../../src/raft/ids.js'
 import { fnv1a } from '../../src/kv/fnv1a.js'
 import { positionOf } from '../../streams/kv/disk/rowKeys.js'
 import { WrittenKeys } from '../../streams/kv/disk/writtenKeys.js'
-import { finished, withState } from '../storage/state/opened.js'
+import { finished, withState } from '../raft/storage/state/opened.js'
 
 const [one, twin] = [key('costarring'), key('liquid')]
 

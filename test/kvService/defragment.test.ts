@@ -15,7 +15,7 @@ import { openEngineFile } from '../../streams/kv/disk/engineFile.js'
 import { LiveCopy } from '../../streams/kv/disk/liveCopy.js'
 import { checkState, fileOf } from '../../streams/kv/disk/stateFiles.js'
 import type { UntilSpace } from '../../streams/kv/disk/fullDisk.js'
-import { finished, type OpenedState, withState } from '../storage/state/opened.js'
+import { finished, type OpenedState, withState } from '../raft/storage/state/opened.js'
 
 let directory: string
 let expected = emptyStore()

@@ -9,7 +9,7 @@ import { emptyStore } from '../../src/kv/store.js'
 import type { Role } from '../../src/raft/state/role.js'
 import { leaseClock, type LeaseClockOptions } from '../../streams/kv/server/leaseClock.js'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
-import { eventLoop } from '../streams/eventLoop.js'
+import { eventLoop } from '../raft/server/eventLoop.js'
 
 const [a, b] = [leaseId('000000000000000a'), leaseId('000000000000000b')]
 const graceMs = 100

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
 import { readdirSync, readFileSync } from 'node:fs'
 import { asyncScheduler } from 'rxjs'
 import { probesOf, sizeFamilies } from '../../streams/open/probes.js'
-import { noLines } from '../../src/store/table/lines.js'
+import { noLines } from '../../src/store/rows/lines.js'
 import { dueFamilies } from '../../streams/store/jobs/due/metrics.js'
 import { httpCluster, type HttpCluster } from './httpCluster.js'
 

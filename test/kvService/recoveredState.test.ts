@@ -11,7 +11,7 @@ import { memoryNetwork } from '../../streams/index.js'
 import { diskState } from '../../streams/kv/disk/diskState.js'
 import { createKvServer } from '../../streams/kv/server/kvServer.js'
 import { bootstrap, diskStorage, recoverCluster } from '../../streams/node.js'
-import { hardState, persist, withDisk } from '../storage/support.js'
+import { hardState, persist, withDisk } from '../raft/storage/support.js'
 
 const root = mkdtempSync(join(tmpdir(), 'rxraft-recovered-'))
 afterAll(() => rmSync(root, { recursive: true }))

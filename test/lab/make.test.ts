@@ -15,7 +15,7 @@ import {
   type Rf,
   UnreadableRaftState,
 } from '../../streams/lab.js'
-import { InvalidOption } from '../../streams/base/options/invalidOption.js'
+import { InvalidOption } from '../../src/options/invalidOption.js'
 import { encodeMessage } from '../../streams/raft/wire/message.js'
 import { seeded } from '../../streams/testing/random.js'
 

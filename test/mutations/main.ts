@@ -8,7 +8,7 @@ import { isGood, runAll } from './runAll.js'
  * histories. Then it runs as many of the same histories with no mistake put back: a find there is a false alarm.
  *
  * No scenario sees a vote that is only in the log, a newer vote in its file that is ignored, or a torn end that is not
- * cut off: those bytes are stored twice, or matter only after two failures at once. The tests in test/storage see them.
+ * cut off: those bytes are stored twice, or matter only after two failures at once. The tests of storage see them.
  */
 
 const program = tool('mutations', 'Puts known mistakes back, one by one, and reports which check saw each. Exits with 1 if one was missed.')

@@ -1,9 +1,9 @@
 import { describe, expect, it } from '@jest/globals'
 import { either } from 'fp-ts'
 import * as t from 'io-ts'
-import { InvalidOption } from '../../streams/base/options/invalidOption.js'
-import { explain } from '../../streams/base/options/explain.js'
-import { record, webSocketUrl } from '../../streams/base/options/checks.js'
+import { InvalidOption } from '../../src/options/invalidOption.js'
+import { explain } from '../../src/options/explain.js'
+import { record, webSocketUrl } from '../../src/options/checks.js'
 import { outcomeOf } from './table.js'
 
 const why = (type: t.Mixed, value: unknown): string => either.fold(explain, () => 'nothing is wrong')(type.decode(value))

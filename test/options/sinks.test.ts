@@ -8,8 +8,8 @@ import { memoryStorage } from '../../streams/raft/storage/memory/memoryStorage.j
 import { type NetworkConformance, networkConformance } from '../../streams/testing/conformance/networkConformance.js'
 import { type StorageConformance, storageConformance } from '../../streams/testing/conformance/storageConformance.js'
 import { realClock } from '../../streams/base/time/clock.js'
-import type { WebSocketNetworkOptions } from '../../streams/api/ws/network/options.js'
-import { webSocketNetwork } from '../../streams/api/ws/network/webSocketNetwork.js'
+import type { WebSocketNetworkOptions } from '../../streams/raft/network/ws/options.js'
+import { webSocketNetwork } from '../../streams/raft/network/ws/webSocketNetwork.js'
 import { rowsOf } from './table.js'
 
 const collect = (): void => undefined

@@ -8,13 +8,13 @@ import { utf8 } from '../../streams/index.js'
 import { openStore, restoreReplica } from '../../streams/node.js'
 import { answer, connectStore, type Migration, offlineStorage, slice, table, tableFrom } from '../../streams/store.js'
 import { database, write } from '../../streams/store/page/offline/database.js'
-import { isTable } from '../../streams/store/table/inside.js'
+import { isTable } from '../../src/store/table/inside.js'
 import { serveStore, type StoreListening } from '../../streams/ws.js'
 import { lockAsBrowsersDo } from '../browser/locks.js'
-import { writeFiles } from '../storage/directoryText.js'
-import { wireTap } from '../ws/app.js'
-import { until } from '../ws/cluster.js'
-import { emptyDatabases } from '../ws/databases.js'
+import { writeFiles } from '../raft/storage/directoryText.js'
+import { wireTap } from '../store/serve/app.js'
+import { until } from '../store/serve/cluster.js'
+import { emptyDatabases } from '../store/serve/databases.js'
 
 /*
  * The release 8c9c6284 wrote 8c9c6284-store.txt, with the slice below:

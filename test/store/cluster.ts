@@ -3,10 +3,11 @@ import { memoryNetwork } from '../../streams/raft/network/memory/memoryNetwork.j
 import { memoryStorage } from '../../streams/raft/storage/memory/memoryStorage.js'
 import { createStore, type Store } from '../../streams/store/createStore.js'
 import type { StoreOptions } from '../../streams/store/options.js'
-import { reducer } from '../../streams/store/reducer.js'
-import { type AnySlice, slice, type StateOf } from '../../streams/store/slice.js'
+import { reducer } from '../../src/store/reduce/reducer.js'
+import { slice, type StateOf } from '../../streams/store/define/slice.js'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 import { seededRandom, last } from '../kvService/cluster.js'
+import type { AnySlice } from '../../src/store/reduce/definition.js'
 
 export interface Todo {
   id: string

@@ -14,7 +14,7 @@ import type { DiskFaults, DiskOwner } from '../../streams/testing/simulate/machi
 import { seeded } from '../../streams/testing/random.js'
 import { simulate } from '../../streams/testing/simulate.js'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
-import { command, configuration, done, hardState, incarnation, persist, withDisk } from '../storage/support.js'
+import { command, configuration, done, hardState, incarnation, persist, withDisk } from '../raft/storage/support.js'
 
 const owner: DiskOwner = { id: nodeId('n1'), incarnation: incarnation as Incarnation, members: [nodeId('n1')] }
 const first = persist({ hardState: hardState(1, 'n1'), entries: [command(1, 'a'), command(1, 'b')] })

@@ -7,7 +7,7 @@ import type { OpenStorage, StorageError } from '../../streams/raft/storage/stora
 import { FaultyDisk, firstRecords } from '../../streams/testing/simulate/faultyDisk.js'
 import { Gate } from '../../streams/testing/simulate/gate.js'
 import type { DiskFaults } from '../../streams/testing/simulate/machineDisk.js'
-import { command, hardState, persist as persistOf } from '../storage/support.js'
+import { command, hardState, persist as persistOf } from '../raft/storage/support.js'
 import { from, type Observable } from 'rxjs'
 
 const persist = (write: Parameters<typeof persistOf>[0]): Persist => persistOf({ snapshot: null, ...write })

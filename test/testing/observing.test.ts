@@ -21,7 +21,7 @@ import {
   watchesInOrder,
 } from '../../streams/testing.js'
 import { follower, type Given, leader } from '../raft/servers.js'
-import { seen } from '../streams/cluster.js'
+import { seen } from '../raft/server/cluster.js'
 import { violationsOf } from './checkersExample.js'
 
 const [n1, n2, n3] = [nodeId('n1'), nodeId('n2'), nodeId('n3')]

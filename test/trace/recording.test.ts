@@ -12,7 +12,7 @@ import { fork, record, type Recording, replay } from '../../streams/testing/trac
 import { trace } from '../../streams/testing/trace/trace.js'
 import { heartbeatDue, proposed, requestVote, received, timeout } from '../raft/servers.js'
 import { mend, play, schedule, settings } from '../raft/schedule.js'
-import { cluster as virtualCluster, seen } from '../streams/cluster.js'
+import { cluster as virtualCluster, seen } from '../raft/server/cluster.js'
 import { tracedCluster } from './runs.js'
 
 const of = (lines: ReadonlyArray<TraceLine>, id: string): Recording => lines.filter((line) => line.id === id)

@@ -7,7 +7,7 @@ import type { Raft } from '../../streams/raft/server/createRaft.js'
 import { fromNdjson, toNdjson } from '../../streams/testing/trace/line.js'
 import { record, type Recording, replay } from '../../streams/testing/trace/recording.js'
 import { virtualCluster } from '../kvService/cluster.js'
-import { cluster, leading } from '../streams/cluster.js'
+import { cluster, leading } from '../raft/server/cluster.js'
 
 /** Every recording of a run: one for each start of each server. */
 type Recordings = Recording[]

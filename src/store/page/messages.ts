@@ -1,5 +1,5 @@
 import * as t from './shape.js'
-import { Reduce, Register, type Reply } from '../entry.js'
+import { Reduce, Register, type Reply } from '../log/entry.js'
 
 /*
  * The messages between a page and its server, as JSON with the bytes of `textOf`:
@@ -83,6 +83,7 @@ export const ServerMessage = t.union([
   t.type({ _tag: t.literal('Changes'), changes: t.array(BatchPatches) }),
   t.type({
     _tag: t.literal('Answer'),
+    /** The name of `mayBeApplied` on the wire: an earlier try may have reached a log. */
     isUnsure: t.boolean,
     result: t.union([
       t.type({ _tag: t.literal('Registered'), session: t.number, proof: t.string }),

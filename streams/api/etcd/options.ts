@@ -1,6 +1,6 @@
 import type { SchedulerLike } from 'rxjs'
-import { check, fn, having, list, orNull, record, scheduler, text, whole } from '../../base/options/checks.js'
-import { withDefaults } from '../../base/options/given.js'
+import { check, fn, having, list, orNull, record, scheduler, text, whole } from '../../../src/options/checks.js'
+import { withDefaults } from '../../../src/options/given.js'
 import type { HttpCredentials } from '../../base/http/credentials.js'
 import { checkUsers, type KvUser } from '../../kv/auth/access.js'
 import type { KvServer } from '../../kv/server/kvServer.js'

@@ -1,7 +1,7 @@
 import { combineLatest, distinctUntilChanged, map, type Observable, of, switchMap } from 'rxjs'
 import * as either from '../../../src/either.js'
 import { isBinary } from '../../../src/shards/checks.js'
-import { InvalidOption } from '../../base/options/invalidOption.js'
+import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { prefixOf } from '../../kv/prefix.js'
 import type { ShardedServer } from '../../shards/shardedServer.js'
 import { type EtcdListening, kvEtcd } from './kvEtcd.js'

@@ -1,7 +1,7 @@
 import type { ServerResponse } from 'node:http'
 import { either } from 'fp-ts'
 import { filter, interval, map, type Observable, takeUntil } from 'rxjs'
-import { InvalidOption } from '../../base/options/invalidOption.js'
+import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { type Membership, membershipRequest } from '../../raft/server/membershipRequest.js'
 import type { MembersOutcome } from '../../kv/gateway/members.js'
 import { type HttpAnswer, json, problem } from '../../base/http/answer.js'

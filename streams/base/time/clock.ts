@@ -1,5 +1,5 @@
 import type { SchedulerLike } from 'rxjs'
-import { check, fn, optional } from '../options/checks.js'
+import { check, fn, optional } from '../../../src/options/checks.js'
 import { HeapScheduler } from './heapScheduler.js'
 
 /**

@@ -1,7 +1,7 @@
 import { X509Certificate } from 'node:crypto'
 import { createSecureContext } from 'node:tls'
 import { from, type Observable, of } from 'rxjs'
-import { InvalidOption } from '../options/invalidOption.js'
+import { InvalidOption } from '../../../src/options/invalidOption.js'
 
 /**
  * The certificates and the key of one end of a TLS connection, as texts in PEM.

@@ -1,6 +1,6 @@
 import * as either from '../../../src/either.js'
-import type { Check } from '../options/checks.js'
-import { InvalidOption } from '../options/invalidOption.js'
+import type { Check } from '../../../src/options/checks.js'
+import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { textIn } from '../text/file.js'
 import { plainText } from '../text/plain.js'
 

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import { isRead, type KvCommand } from '../../../src/kv/command.js'
 import type { Subscription } from 'rxjs'
-import { type Check, list, oneOf, record, text } from '../../base/options/checks.js'
+import { type Check, list, oneOf, record, text } from '../../../src/options/checks.js'
 import { type Renewable, renewals } from '../../base/tls/credentials.js'
 
 /*

@@ -2,7 +2,7 @@ import * as either from '../../../src/either.js'
 import type { Append, CompareAndSet, Delete, Get, KvCommand, Put } from '../../../src/kv/command.js'
 import { isLeaseId, type LeaseId, revision } from '../../../src/kv/ids.js'
 import { type Key, single, withPrefix } from '../../../src/service/key.js'
-import { isBytes, kindOf } from '../../base/options/kind.js'
+import { isBytes, kindOf } from '../../../src/options/kind.js'
 import { bytesOfValue, keyOfText, type NotUtf8 } from '../text.js'
 import type { ClientFailure } from './outcome.js'
 

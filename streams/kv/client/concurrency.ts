@@ -1,7 +1,7 @@
 import { catchError, map, type Observable, takeUntil, throwError } from 'rxjs'
 import * as either from '../../../src/either.js'
 import { type Key, withPrefix } from '../../../src/service/key.js'
-import { record, whole } from '../../base/options/checks.js'
+import { record, whole } from '../../../src/options/checks.js'
 import { IterableObservable } from '../../base/rx/iterable.js'
 import { WatchError } from '../watchError.js'
 import { textOfKey } from '../text.js'

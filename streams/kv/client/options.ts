@@ -1,8 +1,8 @@
 import type { SchedulerLike } from 'rxjs'
 import { defaultMaxUnanswered } from '../../../src/service/limits.js'
-import { check, flag, fn, having, list, scheduler, span, text, whole } from '../../base/options/checks.js'
-import { withDefaults } from '../../base/options/given.js'
-import { InvalidOption } from '../../base/options/invalidOption.js'
+import { check, flag, fn, having, list, scheduler, span, text, whole } from '../../../src/options/checks.js'
+import { withDefaults } from '../../../src/options/given.js'
+import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { defaultClock, withClock } from '../../base/time/defaultClock.js'
 import type { Transport } from '../transport.js'
 

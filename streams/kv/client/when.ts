@@ -2,7 +2,7 @@ import * as either from '../../../src/either.js'
 import type { Compare, Relation } from '../../../src/kv/compare.js'
 import type { LeaseId } from '../../../src/kv/ids.js'
 import { type KeyRange, single } from '../../../src/service/key.js'
-import { oneOf, whole } from '../../base/options/checks.js'
+import { oneOf, whole } from '../../../src/options/checks.js'
 import { keyIn, leaseIn, valueIn } from './commands.js'
 import type { ClientFailure } from './outcome.js'
 

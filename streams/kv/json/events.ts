@@ -3,7 +3,7 @@ import * as t from 'io-ts'
 import { LeaseId, Revision } from '../../../src/kv/ids.js'
 import { type Key, keyOfBytes } from '../../../src/service/key.js'
 import { decodePiece, encodePiece } from '../../base/http/path.js'
-import { bytesOfBase64 } from '../../raft/wire/base64.js'
+import { bytesOfBase64 } from '../../../src/base64.js'
 import { keyOfText } from '../text.js'
 import type { WatchedPart, WatchEvent, WatchMessage } from '../transport.js'
 

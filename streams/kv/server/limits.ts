@@ -1,5 +1,5 @@
 import { defaultLimits } from '../../../src/kv/limits.js'
-import { type Check, optional, record, whole } from '../../base/options/checks.js'
+import { type Check, optional, record, whole } from '../../../src/options/checks.js'
 
 /**
  * Checks the option `limits`: limits of the store by name, each at least 0. A limit that is left out has its default.

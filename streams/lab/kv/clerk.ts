@@ -1,6 +1,6 @@
 import * as t from 'io-ts'
 import { map, type Observable } from 'rxjs'
-import { check, text } from '../../base/options/checks.js'
+import { check, text } from '../../../src/options/checks.js'
 import type { PeerEnd } from '../requestResponse.js'
 import { GroupEnd } from '../service/groupEnd.js'
 import type { Reply } from '../service/messages.js'

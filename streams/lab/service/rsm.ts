@@ -1,6 +1,6 @@
 import { EMPTY, map, type ObservableInput, Observable, of, type SchedulerLike, type Subscriber, timeout } from 'rxjs'
-import { check, fn, orNull, scheduler as isScheduler, whole } from '../../base/options/checks.js'
-import { withDefaults } from '../../base/options/given.js'
+import { check, fn, orNull, scheduler as isScheduler, whole } from '../../../src/options/checks.js'
+import { withDefaults } from '../../../src/options/given.js'
 import { defaultClock } from '../../raft/server/options.js'
 import { utf8 } from '../../raft/wire/codec.js'
 import type { ApplyMsg } from '../applyMsg.js'

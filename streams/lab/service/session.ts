@@ -1,6 +1,6 @@
 import { defer, finalize, type Observable, type SchedulerLike, tap } from 'rxjs'
-import { check, fn, scheduler as isScheduler } from '../../base/options/checks.js'
-import { withDefaults } from '../../base/options/given.js'
+import { check, fn, scheduler as isScheduler } from '../../../src/options/checks.js'
+import { withDefaults } from '../../../src/options/given.js'
 import { defaultClock } from '../../raft/server/options.js'
 import type { Stamp } from './sessions.js'
 

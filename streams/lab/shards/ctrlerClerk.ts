@@ -1,5 +1,5 @@
 import { defer, filter, map, type Observable, tap } from 'rxjs'
-import { check, list, whole } from '../../base/options/checks.js'
+import { check, list, whole } from '../../../src/options/checks.js'
 import { repeatAfter } from '../../base/rx/repeating.js'
 import type { PeerEnd } from '../requestResponse.js'
 import { GroupEnd } from '../service/groupEnd.js'

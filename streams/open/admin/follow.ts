@@ -14,11 +14,12 @@ import {
   skip,
 } from 'rxjs'
 import { whenAborted } from '../../base/abort.js'
-import { declined } from '../../store/reducing.js'
-import type { ReplicaChange, ReplicaState } from '../../store/replica.js'
-import { textOf } from '../../store/text.js'
+import { declined } from '../../../src/store/reduce/reducing.js'
+import type { ReplicaChange, ReplicaState } from '../../../src/store/log/replica.js'
+import { textOf } from '../../../src/store/values/text.js'
 import type { Caller } from './answers.js'
 import { done, type Ending, refused, type RequestOf } from './protocol.js'
+import { positionText } from '../../raft/server/position.js'
 
 /** So many characters may wait for a slow reader. */
 export const maxWaiting = 16 << 20
@@ -67,7 +68,9 @@ const cutOff = ({ unfit, scheduler }: Followed): Observable<Ending> =>
   )
 
 /** A change without a command has replaced the whole state. */
-const lineOf = ({ index, position, command, problem, patches }: ReplicaChange, withPatches: boolean): string => {
+const lineOf = (change: ReplicaChange, withPatches: boolean): string => {
+  const { index, command, problem, patches } = change
+  const position = positionText(change)
   if (command === null) return `${textOf({ index, position, outcome: 'Replaced' })}\n`
   const outcome = problem === null ? 'Reduced' : problem === declined ? 'Declined' : 'Threw'
   const more = { ...(outcome === 'Threw' && { problem }), ...(withPatches && { patches: patches() }) }

@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import type { Socket } from 'node:net'
 import { firstValueFrom, interval, type SchedulerLike, timer } from 'rxjs'
-import { InvalidOption } from '../../base/options/invalidOption.js'
+import { InvalidOption } from '../../../src/options/invalidOption.js'
 import type { Events } from '../../raft/autopilot/events.js'
 import { frameOf, frameType } from '../../raft/network/tcp/frame.js'
 import type { HandshakeRejection } from '../../raft/network/tcp/refusal.js'

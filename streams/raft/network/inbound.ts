@@ -5,7 +5,7 @@ import type { Incarnation, NodeId } from '../../../src/raft/ids.js'
 import { Message } from '../../../src/raft/messages.js'
 import type { Run } from '../../../src/raft/state/runs.js'
 import type { Rejected } from './network.js'
-import { explain } from '../../base/options/explain.js'
+import { explain } from '../../../src/options/explain.js'
 import { decodeMessage } from '../wire/message.js'
 
 /**

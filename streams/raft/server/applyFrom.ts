@@ -1,7 +1,7 @@
 import { filter, Observable } from 'rxjs'
 import { after, type LogIndex, logIndex } from '../../../src/raft/ids.js'
 import type { Server } from '../../../src/raft/state/server.js'
-import { whole } from '../../base/options/checks.js'
+import { whole } from '../../../src/options/checks.js'
 import type { Latest } from '../../base/rx/hotInternals.js'
 import type { AppliedSink } from '../sinks/applied.js'
 import type { ApplyMsg } from '../stateMachine/stateMachine.js'

@@ -1,6 +1,6 @@
 import type { LogIndex } from '../../../src/raft/ids.js'
 import { signalIn, type WaitOptions } from '../../base/abort.js'
-import { fn, oneOf, optional } from '../../base/options/checks.js'
+import { fn, oneOf, optional } from '../../../src/options/checks.js'
 import type { MembershipSink } from '../sinks/membership.js'
 import { membershipKind, MembershipStory } from '../sinks/membershipProgress.js'
 import { LeadershipTransfer, transferKind } from '../sinks/leadershipTransfer.js'

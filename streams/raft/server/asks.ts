@@ -7,7 +7,7 @@ import { lastRunOf, type Run } from '../../../src/raft/state/runs.js'
 import { leaderOf, type Server } from '../../../src/raft/state/server.js'
 import type { Beside } from '../loop/sources.js'
 import type { NetworkEvent } from '../network/network.js'
-import { isBytes } from '../../base/options/kind.js'
+import { isBytes } from '../../../src/options/kind.js'
 import { Hot } from '../../base/rx/hotInternals.js'
 
 /**

@@ -1,9 +1,9 @@
 import { isIncarnation, isNodeId, type NodeId } from '../../../src/raft/ids.js'
 import { type Address, isAddress } from '../../../src/raft/state/address.js'
 import type { Versions } from '../../../src/raft/state/version.js'
-import { isWhole } from '../../base/options/checks.js'
-import { InvalidOption } from '../../base/options/invalidOption.js'
-import { checkSpelling } from '../../base/options/misspelt.js'
+import { isWhole } from '../../../src/options/checks.js'
+import { InvalidOption } from '../../../src/options/invalidOption.js'
+import { checkSpelling } from '../../../src/options/misspelt.js'
 import type { MembershipRequest, NewServer } from '../sinks/membershipPlan.js'
 
 /**

@@ -1,7 +1,7 @@
 import { crc32 } from '../../../src/crc32.js'
 import { logIndex, type Term } from '../../../src/raft/ids.js'
 import type { Log } from '../../../src/raft/state/log.js'
-import { InvalidOption } from '../../base/options/invalidOption.js'
+import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { recoveredTerm } from '../storage/recoveredTerm.js'
 
 /*

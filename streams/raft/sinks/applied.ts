@@ -12,7 +12,7 @@ import {
 import type { RaftEvent } from '../../../src/raft/event.js'
 import { type LogIndex, logIndex, type SnapshotRef, type Term } from '../../../src/raft/ids.js'
 import { type Sink, sinkOf } from '../loop/sink.js'
-import { kindOf } from '../../base/options/kind.js'
+import { kindOf } from '../../../src/options/kind.js'
 import { Hot } from '../../base/rx/hotInternals.js'
 import type { StorageError } from '../storage/storage.js'
 import { ApplyQueue } from './applyQueue.js'

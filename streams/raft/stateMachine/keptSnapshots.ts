@@ -2,7 +2,7 @@ import { concat, defer, EMPTY, from, lastValueFrom, map, mergeMap, type Observab
 import type { StoreSnapshot } from '../../../src/raft/effect.js'
 import { type SnapshotRef, snapshotRef } from '../../../src/raft/ids.js'
 import type { StoredSnapshot } from '../../../src/raft/state/snapshots.js'
-import { isBytes, kindOf } from '../../base/options/kind.js'
+import { isBytes, kindOf } from '../../../src/options/kind.js'
 import type { OpenStorage, SnapshotStorage } from '../storage/storage.js'
 import type { Pieces } from './durableStateMachine.js'
 import { stateMachineFailed } from './stateMachine.js'

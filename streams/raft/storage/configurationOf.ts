@@ -1,6 +1,6 @@
 import { NodeId } from '../../../src/raft/ids.js'
 import { Configuration, votersOnly } from '../../../src/raft/state/configuration.js'
-import { InvalidOption } from '../../base/options/invalidOption.js'
+import { InvalidOption } from '../../../src/options/invalidOption.js'
 
 /** The first configuration of a cluster, which may be given as the names of its voters. Throws `InvalidOption`. */
 export const configurationOf = (cluster: ReadonlyArray<string> | Configuration): Configuration => {

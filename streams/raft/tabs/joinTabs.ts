@@ -19,7 +19,7 @@ import {
 } from 'rxjs'
 import { type Configuration, members, voterSets } from '../../../src/raft/state/configuration.js'
 import { freeNameIn } from '../network/tabs/freeName.js'
-import { check, fn, text } from '../../base/options/checks.js'
+import { check, fn, text } from '../../../src/options/checks.js'
 import { repeatAfter } from '../../base/rx/repeating.js'
 import type { RaftOptions } from '../server/options.js'
 import { leading, type TabRaft } from './leading.js'

@@ -1,5 +1,5 @@
-import { InvalidOption } from '../../base/options/invalidOption.js'
-import { isStandardSchema, type StandardSchema, validated } from '../../base/options/standardSchema.js'
+import { InvalidOption } from '../../../src/options/invalidOption.js'
+import { isStandardSchema, type StandardSchema, validated } from '../../../src/options/standardSchema.js'
 import { jsonOf } from './json.js'
 
 /** A codec of io-ts, by its structure. */

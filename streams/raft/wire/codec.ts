@@ -1,7 +1,8 @@
-import { isBytes, kindOf } from '../../base/options/kind.js'
-import type { StandardSchema } from '../../base/options/standardSchema.js'
+import { isBytes, kindOf } from '../../../src/options/kind.js'
+import type { StandardSchema } from '../../../src/options/standardSchema.js'
 import { checkedJson, type IoTsCodec } from './checkedJson.js'
 import { jsonOf } from './json.js'
+import { decodeUtf8, encodeUtf8 } from '../../../src/platform.js'
 
 /**
  * Turns commands into bytes and back. Every server of a cluster must use the same codec. `decode` gets what the
@@ -28,9 +29,6 @@ export interface Codec<C, Input = C> {
  */
 export const bytes: Codec<Uint8Array> = { encode: (command) => command, decode: (command) => command }
 
-const encoder = new TextEncoder()
-const decoder = new TextDecoder('utf-8', { ignoreBOM: true }) // The text may begin with a byte order mark.
-
 /**
  * Text as UTF-8. Anything else is a `TypeError`, and so is text with half a surrogate pair, which UTF-8 cannot hold.
  *
@@ -41,9 +39,9 @@ export const utf8: Codec<string> = {
   encode: (text: unknown) => {
     if (typeof text !== 'string') throw new TypeError(`The codec utf8 takes a string, not ${kindOf(text)}: use the codec json().`)
     if (/\p{Surrogate}/u.test(text)) throw new TypeError('The text has half a surrogate pair: use toWellFormed(), or the codec json().')
-    return encoder.encode(text)
+    return encodeUtf8(text)
   },
-  decode: (command) => decoder.decode(command),
+  decode: (command) => decodeUtf8(command),
 }
 
 /**
@@ -77,7 +75,7 @@ export function json<Input, Output>(schema: StandardSchema<Input, Output>): Code
 export function json<C>(codec: IoTsCodec<C>): Codec<C>
 export function json(schema?: StandardSchema | IoTsCodec<unknown>): Codec<unknown> {
   const { write, read } = schema === undefined ? { write: jsonOf, read: JSON.parse } : checkedJson(schema)
-  return { encode: (value) => encoder.encode(write(value)), decode: (command) => read(decoder.decode(command)) as unknown }
+  return { encode: (value) => encodeUtf8(write(value)), decode: (command) => read(decodeUtf8(command)) as unknown }
 }
 
 /**

@@ -1,4 +1,4 @@
-import { classOf, kindOf } from '../../base/options/kind.js'
+import { classOf, kindOf } from '../../../src/options/kind.js'
 
 /**
  * The JSON of a value. Throws a `TypeError` if it has none, or if a part of its contents would be lost. With `isExact`,

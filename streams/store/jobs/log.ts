@@ -1,10 +1,10 @@
 import { concatMap, filter, map, type Observable, take, tap } from 'rxjs'
-import { type JobEntry, type JobResult, maxSchedules } from '../../../src/store/jobs.js'
-import { InvalidOption } from '../../base/options/invalidOption.js'
+import { type JobEntry, type JobResult, maxSchedules } from '../../../src/store/log/jobs.js'
+import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { warn } from '../../base/warn.js'
-import type { Execute } from '../executor.js'
-import type { ReplicaState } from '../replica.js'
-import { textOf } from '../text.js'
+import type { Execute } from '../dispatch/executor.js'
+import type { ReplicaState } from '../../../src/store/log/replica.js'
+import { supports } from '../../../src/store/log/formats.js'
 
 /** Proposes an entry of a job until the log has answered. */
 export type ProposeJob = (entry: JobEntry) => Observable<JobResult>
@@ -13,16 +13,16 @@ export type ProposeJob = (entry: JobEntry) => Observable<JobResult>
 export const jobLog = (execute: Execute, replica$: Observable<ReplicaState>, ownVersion: number): ProposeJob => {
   let hasWarned = false
   const explain = ({ version, logFormat }: ReplicaState): void => {
-    if (hasWarned || logFormat >= 2 || version < ownVersion) return
+    if (hasWarned || supports({ logFormat }, 'jobs') || version < ownVersion) return
     hasWarned = true
     warn(`A job waits, because an older release of rxraft began this store: give every server \`version: ${version + 1}\`.`)
   }
   return (entry) =>
     replica$.pipe(
       tap(explain),
-      filter(({ logFormat }) => logFormat >= 2),
+      filter((replica) => supports(replica, 'jobs')),
       take(1),
-      concatMap(() => execute(textOf(entry))),
+      concatMap(() => execute(entry)),
       map(({ result }) => {
         const done = result as JobResult
         if (done.verdict === 'Full') throw new InvalidOption('name', `is one too many: a store has at most ${maxSchedules} schedules`)

@@ -15,7 +15,7 @@ import {
   timer,
 } from 'rxjs'
 import { printable } from '../../base/text/printable.js'
-import { kindOf } from '../../base/options/kind.js'
+import { kindOf } from '../../../src/options/kind.js'
 
 /**
  * The runs of a store's schedules and due rows, which a hand-over lets end.

@@ -14,17 +14,17 @@ import {
   type SchedulerLike,
   timer,
 } from 'rxjs'
-import type { Claimed } from '../../../src/store/jobs.js'
-import { check, fn, oneOf, optional, record, whole } from '../../base/options/checks.js'
-import { withDefaults } from '../../base/options/given.js'
-import { InvalidOption } from '../../base/options/invalidOption.js'
-import { checkSpelling } from '../../base/options/misspelt.js'
+import type { Claimed } from '../../../src/store/log/jobs.js'
+import { check, fn, oneOf, optional, record, whole } from '../../../src/options/checks.js'
+import { withDefaults } from '../../../src/options/given.js'
+import { InvalidOption } from '../../../src/options/invalidOption.js'
+import { checkSpelling } from '../../../src/options/misspelt.js'
 import { wallNowOf } from '../../base/time/clock.js'
 import { warn } from '../../base/warn.js'
 import type { ProposeJob } from './log.js'
 import { failureText, type Runs } from './runs.js'
 import type { Holder, Holding, JobOptions, Work } from './singleton.js'
-import { kindOf } from '../../base/options/kind.js'
+import { kindOf } from '../../../src/options/kind.js'
 
 /** When a job runs, and how often each tick. Give `everyMs` or `next`. Times are milliseconds since 1970. */
 export interface ScheduleOptions extends JobOptions {

@@ -16,8 +16,8 @@ import {
   takeUntil,
 } from 'rxjs'
 import type { Server } from '../../../src/raft/state/server.js'
-import type { Claimed } from '../../../src/store/jobs.js'
-import { InvalidOption } from '../../base/options/invalidOption.js'
+import type { Claimed } from '../../../src/store/log/jobs.js'
+import { InvalidOption } from '../../../src/options/invalidOption.js'
 import type { Raft } from '../../raft/server/raftServer.js'
 import type { ProposeJob } from './log.js'
 

@@ -15,20 +15,20 @@ import {
   tap,
   timer,
 } from 'rxjs'
-import { newestLogFormat } from '../../../src/store/entry.js'
-import type { Batch, BatchId } from '../../../src/store/outbox.js'
+import type { Batch, BatchId } from '../../../src/store/dispatch/outbox.js'
 import { type ClientEffect, type ClientEvent, connecting, stepClient, type WholeSnapshot } from '../../../src/store/page/client.js'
 import type { Answer, Hello, Welcome } from '../../../src/store/page/messages.js'
 import { repeatAfter } from '../../base/rx/repeating.js'
 import { transitions } from '../../base/rx/transitions.js'
 import { Backoff } from '../../raft/network/tcp/backoff.js'
-import type { Pending, Send } from '../outbox.js'
-import type { Reducing } from '../reducing.js'
-import { textOf } from '../text.js'
+import type { Pending, Send } from '../dispatch/outbox.js'
+import type { Reducing } from '../../../src/store/reduce/reducing.js'
+import { textOf } from '../../../src/store/values/text.js'
 import { reader } from './framing.js'
 import type { ConnectTuning } from './options.js'
 import { assumedBatch, changed, fits, loading, type PageState, received } from './pageState.js'
 import { Cut, textsFrom, WrongState } from './socket.js'
+import { newestLogFormat } from '../../../src/store/log/formats.js'
 
 /**
  * The state of a page's connection to the servers.
@@ -97,9 +97,7 @@ export class PageConnection {
         track?.(true)
         this.lastSent = batch?.id
         this.session = batch?.id.session ?? null
-        this.outgoing$.next(
-          `{"_tag":"Propose","proof":${JSON.stringify(batch?.id.proof ?? null)},"isRetry":${tries++ > 0},"entry":${entry}}`,
-        )
+        this.outgoing$.next(textOf({ _tag: 'Propose', proof: batch?.id.proof ?? null, isRetry: tries++ > 0, entry }))
       }
       const sending$ = this.connection$.pipe(
         switchMap(({ _tag }) => (_tag !== 'Following' ? EMPTY : batch === undefined ? of(null) : this.options.store(batch))),
@@ -108,7 +106,7 @@ export class PageConnection {
       )
       return merge(this.answer$, sending$).pipe(
         take(1),
-        map(({ result, isUnsure }) => ({ result, isUnsure: isUnsure || tries > 1 })),
+        map(({ result, isUnsure }) => ({ result, mayBeApplied: isUnsure || tries > 1 })),
       )
     })
 

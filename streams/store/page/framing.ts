@@ -1,7 +1,7 @@
 import type { ClientEvent } from '../../../src/store/page/client.js'
 import { ServerMessage } from '../../../src/store/page/messages.js'
 import type { Shape } from '../../../src/store/page/shape.js'
-import { valueOf } from '../text.js'
+import { valueOf } from '../../../src/store/values/text.js'
 
 /** The message in a text; null if it is none. */
 export const messageIn = <M>(shape: Shape<M>, text: string): M | null => {

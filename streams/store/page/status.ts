@@ -1,7 +1,7 @@
 import { type BehaviorSubject, distinctUntilChanged, EMPTY, map, merge, type Observable } from 'rxjs'
-import type { Outbox } from '../outbox.js'
-import { type ExternalStore, externalStore } from '../reading.js'
-import { shallow } from '../shallow.js'
+import type { Outbox } from '../dispatch/outbox.js'
+import { type ExternalStore, externalStore } from '../read/reading.js'
+import { shallow } from '../read/shallow.js'
 import { fits, type PageState } from './pageState.js'
 
 /**

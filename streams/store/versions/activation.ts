@@ -12,16 +12,16 @@ import {
   timer,
 } from 'rxjs'
 import { members } from '../../../src/raft/state/configuration.js'
-import { rolloutEntry } from '../../../src/store/entry.js'
-import { isInProgress, sentenceOf, type Stage } from '../../../src/store/rollout.js'
+import { rolloutEntry } from '../../../src/store/log/entry.js'
+import { isInProgress, sentenceOf, type Stage } from '../../../src/store/log/rollout.js'
 import { type Aborted, aborted, signalIn, type WaitOptions, whenAborted } from '../../base/abort.js'
-import { optional, whole } from '../../base/options/checks.js'
+import { optional, whole } from '../../../src/options/checks.js'
 import { present } from '../../base/rx/present.js'
 import { type Stopped, stopped } from '../../raft/sinks/stopped.js'
-import type { ReplicaState } from '../replica.js'
-import { textOf } from '../text.js'
+import type { ReplicaState } from '../../../src/store/log/replica.js'
 import { noticedWithinMs } from './leading.js'
 import type { VersionParts } from './parts.js'
+import { supports } from '../../../src/store/log/formats.js'
 
 /** How far the activation of the next version is, or what holds it up. `message` says the same for people. */
 export type Activation = Stage & { readonly message: string }
@@ -92,9 +92,9 @@ const activating = (parts: VersionParts, version: number, given = parts.store$.v
     if (stage._tag === 'Waiting') return unlessNews(heldUp)
     if (stage._tag === 'Failed' && since !== given.since) return of(heldUp)
     // A member with the snapshot of an older release does not know the stage, and would never answer.
-    const triers = logFormat < 3 ? [raft.id] : members(present(raft.state$)!.log.configuration)
+    const triers = supports({ logFormat }, 'trials') ? members(present(raft.state$)!.log.configuration) : [raft.id]
     const trying: Stage = { _tag: 'Trying', version, members: triers }
-    return execute(textOf(rolloutEntry({ _tag: 'Enter', since, stage: trying }))).pipe(ignoreElements())
+    return execute(rolloutEntry({ _tag: 'Enter', since, stage: trying })).pipe(ignoreElements())
   }
   return store$.pipe(
     distinctUntilChanged((a, b) => a.rollout === b.rollout && a.version === b.version),

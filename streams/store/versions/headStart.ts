@@ -1,8 +1,8 @@
 import type { TimeSliced } from '../../../src/service/timeSlices.js'
-import type { Versioned } from '../../../src/store/entry.js'
-import { migrating } from '../migration.js'
-import type { State } from '../reducing.js'
-import { stateTextOf } from '../text.js'
+import type { Versioned } from '../../../src/store/log/entry.js'
+import { migrating } from '../../../src/store/log/migration.js'
+import type { State } from '../../../src/store/reduce/reducing.js'
+import { stateTextOf } from '../../../src/store/values/text.js'
 
 /** The last trial of a migration has the very state that `Raise` will find. So `Raise` takes its work over. */
 export interface HeadStart {

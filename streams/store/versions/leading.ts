@@ -3,12 +3,13 @@ import { isVoter, membersOf, stateMachineVersionOf, versionOf } from '../../../s
 import { lastRunOf } from '../../../src/raft/state/runs.js'
 import type { Server } from '../../../src/raft/state/server.js'
 import { allows, commonVersions, newestVersion, type Versions } from '../../../src/raft/state/version.js'
-import { rolloutEntry } from '../../../src/store/entry.js'
-import { nextMove } from '../../../src/store/rollout.js'
+import { bytesOfEntry, rolloutEntry } from '../../../src/store/log/entry.js'
+import { nextMove } from '../../../src/store/log/rollout.js'
 import { whileLeading } from '../../service/whileLeading.js'
-import { bytesOfEntry, versionedOf } from '../migration.js'
-import { conversionsOf } from './commands.js'
+import { versionedOf } from '../../../src/store/log/migration.js'
+import { conversionsOf } from '../../../src/store/reduce/conversions.js'
 import type { VersionParts } from './parts.js'
+import { supports } from '../../../src/store/log/formats.js'
 
 /** A member is absent after so long without an answer. A restart takes less. */
 const absentAfterMs = 10_000
@@ -64,10 +65,11 @@ const raising = ({ raft, store$ }: VersionParts, { log }: Server, members: Reado
 
 const moving = (parts: VersionParts, members: ReadonlyArray<Counted>): Observable<unknown> | null => {
   const { raft, store$, reducing, activation } = parts
-  const { rollout, version: active, logFormat } = store$.value
+  const { rollout, version: active } = store$.value
+  const hasTrials = supports(store$.value, 'trials')
   const knowsFormat3 = ({ version }: Counted): boolean => allows(version, 'storeFormat3')
   // `Begin` and `Format` go first.
-  if (active === 0 || (logFormat < 3 && members.every(knowsFormat3))) return null
+  if (active === 0 || (!hasTrials && members.every(knowsFormat3))) return null
   const move = nextMove(rollout, {
     leader: raft.id,
     active,
@@ -76,14 +78,14 @@ const moving = (parts: VersionParts, members: ReadonlyArray<Counted>): Observabl
       id: member.id,
       version: member.stateMachineVersion,
       isAble: !member.isAbsent && (knowsFormat3(member) || reducing.tables.length === 0),
-      canTry: logFormat >= 3 || knowsFormat3(member),
+      canTry: hasTrials || knowsFormat3(member),
     })),
-    triers: logFormat < 3 ? [raft.id] : members.map(({ id }) => id),
+    triers: hasTrials ? members.map(({ id }) => id) : [raft.id],
   })
   if (move === null) return null
   const entry =
     move._tag === 'Raise'
-      ? { ...move, ...versionedOf(reducing, move.version, logFormat >= 3), ...conversionsOf(parts) }
+      ? { ...move, ...versionedOf(reducing, move.version, supports(store$.value, 'tables')), ...conversionsOf(parts) }
       : rolloutEntry(move)
   return defer(() => raft.propose(bytesOfEntry(entry)))
 }

@@ -1,8 +1,8 @@
 import type { BehaviorSubject, Observable, SchedulerLike } from 'rxjs'
 import type { Raft } from '../../raft/server/raftServer.js'
-import type { Execute } from '../executor.js'
-import type { Code } from '../migration.js'
-import type { ReplicaState, StoreResult } from '../replica.js'
+import type { Execute } from '../dispatch/executor.js'
+import type { Code } from '../../../src/store/log/migration.js'
+import type { ReplicaState, StoreResult } from '../../../src/store/log/replica.js'
 
 /** The parts of a store with which it changes its version. */
 export interface VersionParts extends Code {

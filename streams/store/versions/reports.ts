@@ -1,9 +1,10 @@
 import { distinctUntilChanged, EMPTY, filter, map, merge, mergeMap, type Observable, skip, switchMap, take, timer } from 'rxjs'
 import type { ReplicaEvent } from '../../../src/raft/autopilot/events.js'
-import { sentenceOf, type Stage } from '../../../src/store/rollout.js'
-import { afterReplay } from '../warnings.js'
-import { conversionsOf } from './commands.js'
+import { sentenceOf, type Stage } from '../../../src/store/log/rollout.js'
+import { afterReplay } from '../log/warnings.js'
+import { conversionsOf } from '../../../src/store/reduce/conversions.js'
 import type { VersionParts } from './parts.js'
+import { supports } from '../../../src/store/log/formats.js'
 
 /** A deployment takes a while. Only a longer wait is reported. */
 const patienceMs = 5_000
@@ -55,7 +56,7 @@ export const reports = (parts: VersionParts): Observable<ReplicaEvent> => {
 /** Emits the keys of `commandMigrations` that the activation of this code's version has not brought into force. */
 const lateConversions = (parts: VersionParts): Observable<number> =>
   parts.store$.pipe(
-    filter(({ version, logFormat }) => version === parts.version && logFormat >= 3),
+    filter((replica) => replica.version === parts.version && supports(replica, 'commandVersions')),
     take(1),
     mergeMap(({ conversions }) => conversionsOf(parts).conversions?.filter((to) => !conversions.includes(to)) ?? []),
   )

@@ -1,14 +1,14 @@
 import { catchError, distinctUntilKeyChanged, EMPTY, ignoreElements, map, mergeMap, type Observable, of, switchMap } from 'rxjs'
 import type { TimeSliced } from '../../../src/service/timeSlices.js'
-import { rolloutEntry } from '../../../src/store/entry.js'
-import { isPaused, isInProgress, type Rollout, type RolloutCommand } from '../../../src/store/rollout.js'
+import { bytesOfEntry, rolloutEntry } from '../../../src/store/log/entry.js'
+import { isPaused, isInProgress, type Rollout, type RolloutCommand } from '../../../src/store/log/rollout.js'
 import { inTimeSlices } from '../../raft/stateMachine/inTimeSlices.js'
 import { byTime } from '../../raft/stateMachine/timeSlices.js'
-import { bytesOfEntry, initialTooLarge, limitOfMigration, migratingRows, problemOfMigration, versionedOf } from '../migration.js'
-import { textOf } from '../text.js'
-import { conversionsOf } from './commands.js'
+import { initialTooLarge, limitOfMigration, migratingRows, problemOfMigration, versionedOf } from '../../../src/store/log/migration.js'
+import { conversionsOf } from '../../../src/store/reduce/conversions.js'
 import type { HeadStart } from './headStart.js'
 import type { VersionParts } from './parts.js'
+import { supports } from '../../../src/store/log/formats.js'
 
 /**
  * Each member's part in an activation: it tries the migration, and tells the log how that ended. The leader's trial
@@ -38,7 +38,7 @@ export const trying = (parts: VersionParts, headStart: HeadStart): Observable<ne
     distinctUntilKeyChanged('since'),
     switchMap((rollout) => {
       headStart.forget()
-      return commandFor(rollout).pipe(mergeMap((command) => execute(textOf(rolloutEntry(command)))))
+      return commandFor(rollout).pipe(mergeMap((command) => execute(rolloutEntry(command))))
     }),
     ignoreElements(),
   )
@@ -48,7 +48,7 @@ export const trying = (parts: VersionParts, headStart: HeadStart): Observable<ne
 const trial = (parts: VersionParts, version: number, headStart: HeadStart): TimeSliced<unknown> => {
   const replica = parts.store$.value
   if (version > parts.version) throw new Error(`Its code has version ${parts.version}.`)
-  const raised = versionedOf(parts.reducing, version, replica.logFormat >= 3)
+  const raised = versionedOf(parts.reducing, version, supports(replica, 'tables'))
   const { length } = bytesOfEntry({ _tag: 'Raise', since: Number.MAX_SAFE_INTEGER, ...raised, ...conversionsOf(parts) })
   if (length > parts.maxCommandBytes) throw new Error(initialTooLarge(length))
   return (isPaused(replica) ? headStart.begin : migratingRows)(parts, replica, raised, limitOfMigration(replica))

@@ -14,10 +14,10 @@ import {
   timer,
 } from 'rxjs'
 import type { ReplicaEvent } from '../../../src/raft/autopilot/events.js'
-import { isInProgress } from '../../../src/store/rollout.js'
+import { isInProgress } from '../../../src/store/log/rollout.js'
 import { defaultTuning } from '../../raft/server/options.js'
-import { fresh } from '../linearizableReads.js'
-import type { ReadIndex } from '../machine.js'
+import { fresh } from '../read/linearizableReads.js'
+import type { ReadIndex } from '../log/machine.js'
 import { type Activating, activatingOf } from './activation.js'
 import type { HeadStart } from './headStart.js'
 import { leading, noticedWithinMs } from './leading.js'

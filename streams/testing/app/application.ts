@@ -1,12 +1,13 @@
-import type { StoreCommand } from '../../../src/store/entry.js'
-import type { Authenticated, PartOf, UserOf } from '../../api/ws/user.js'
+import type { StoreCommand } from '../../../src/store/log/entry.js'
+import type { Authenticated, PartOf, UserOf } from '../../store/serve/user.js'
 import type { WaitOptions } from '../../base/abort.js'
 import type { Store } from '../../store/createStore.js'
-import type { Dispatched } from '../../store/dispatch.js'
+import type { Dispatched } from '../../store/dispatch/dispatch.js'
 import type { HostSignal } from '../../store/jobs/singleton.js'
 import type { StoreOptions } from '../../store/options.js'
 import type { ConnectedStore } from '../../store/page/connectStore.js'
-import type { AnySlice, Command, CommandTypeOf, StateOf } from '../../store/slice.js'
+import type { Command, CommandTypeOf, StateOf } from '../../store/define/slice.js'
+import type { AnySlice } from '../../../src/store/reduce/definition.js'
 
 export type AnySlices = Readonly<Record<string, AnySlice>>
 

@@ -1,5 +1,5 @@
-import { InvalidOption } from '../../base/options/invalidOption.js'
-import type { State } from '../../store/reducing.js'
+import { InvalidOption } from '../../../src/options/invalidOption.js'
+import type { State } from '../../../src/store/reduce/reducing.js'
 import type { AnyApp } from './application.js'
 import { checkApp } from './checkOptions.js'
 import { breach } from './checks/rule.js'

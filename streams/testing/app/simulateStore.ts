@@ -1,5 +1,5 @@
-import type { Authenticated } from '../../api/ws/user.js'
-import type { StateOf } from '../../store/slice.js'
+import type { Authenticated } from '../../store/serve/user.js'
+import type { StateOf } from '../../store/define/slice.js'
 import type { AnyApp, AnySlices, SimulatedApp } from './application.js'
 import type { SimulateStoreOptions } from './options.js'
 import type { SimulatedStore } from './result.js'

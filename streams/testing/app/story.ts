@@ -1,5 +1,5 @@
-import type { StoreCommand } from '../../../src/store/entry.js'
-import { stateTextOf } from '../../store/text.js'
+import type { StoreCommand } from '../../../src/store/log/entry.js'
+import { stateTextOf } from '../../../src/store/values/text.js'
 import { TraceHash } from '../simulate/traceHash.js'
 import type { StoreRule } from './result.js'
 

@@ -1,7 +1,7 @@
 import { tap } from 'rxjs'
 import { isBugReport } from '../../base/http/bugs.js'
 import { warn } from '../../base/warn.js'
-import type { DispatchError } from '../../store/dispatch.js'
+import type { DispatchError } from '../../store/dispatch/dispatch.js'
 import type { AnyApp } from './application.js'
 import type { Cluster } from './cluster/cluster.js'
 import type { Running } from './cluster/machine.js'

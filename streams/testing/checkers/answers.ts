@@ -1,5 +1,5 @@
 import type { NodeId } from '../../../src/raft/ids.js'
-import { classOf } from '../../base/options/kind.js'
+import { classOf } from '../../../src/options/kind.js'
 import { synchronous } from '../synchronous.js'
 import { Window } from './window.js'
 

@@ -1,6 +1,6 @@
 import { Observable, type OperatorFunction } from 'rxjs'
 import type { Inspection } from '../../raft/loop/run.js'
-import { InvalidOption } from '../../base/options/invalidOption.js'
+import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { movedBy } from './moved.js'
 import { ClusterRecord } from './record.js'
 

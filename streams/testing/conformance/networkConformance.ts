@@ -1,5 +1,5 @@
-import { check, flag, fn, whole } from '../../base/options/checks.js'
-import { withDefaults } from '../../base/options/given.js'
+import { check, flag, fn, whole } from '../../../src/options/checks.js'
+import { withDefaults } from '../../../src/options/given.js'
 import { delivery, everyNetwork, incarnations, once, order, senders, unreachable } from './networkTests.js'
 import { type NetworkTrial, NetworkUse } from './networkTrial.js'
 import { inTime, type TestIt } from './testIt.js'

@@ -1,5 +1,5 @@
-import { check, type Check, fn, list, whole } from '../../base/options/checks.js'
-import { withDefaults } from '../../base/options/given.js'
+import { check, type Check, fn, list, whole } from '../../../src/options/checks.js'
+import { withDefaults } from '../../../src/options/given.js'
 import { everyStateMachine } from './stateMachineTests.js'
 import type { StateMachineConformance } from './stateMachineTrial.js'
 import { inTime, type TestIt } from './testIt.js'

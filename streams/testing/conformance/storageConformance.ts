@@ -1,6 +1,6 @@
-import { check, flag, fn, optional, whole } from '../../base/options/checks.js'
-import { withDefaults } from '../../base/options/given.js'
-import { InvalidOption } from '../../base/options/invalidOption.js'
+import { check, flag, fn, optional, whole } from '../../../src/options/checks.js'
+import { withDefaults } from '../../../src/options/given.js'
+import { InvalidOption } from '../../../src/options/invalidOption.js'
 import {
   type DamageTrial,
   doesNotSurvivePowerLoss,

@@ -1,5 +1,5 @@
-import { InvalidOption } from '../../base/options/invalidOption.js'
-import { kindOf } from '../../base/options/kind.js'
+import { InvalidOption } from '../../../src/options/invalidOption.js'
+import { kindOf } from '../../../src/options/kind.js'
 import type { Model } from './model.js'
 import type { Operation } from './operation.js'
 

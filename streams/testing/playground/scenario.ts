@@ -1,6 +1,6 @@
 import { either } from 'fp-ts'
 import type { NodeId } from '../../../src/raft/ids.js'
-import { InvalidOption } from '../../base/options/invalidOption.js'
+import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { playFile } from '../scenario/check.js'
 import type { Happening } from '../scenario/happening.js'
 import { Lists } from '../scenario/lists.js'

@@ -1,7 +1,7 @@
 import { either } from 'fp-ts'
 import { nodeId } from '../../../src/raft/ids.js'
-import { check, oneOf, span, whole } from '../../base/options/checks.js'
-import { InvalidOption } from '../../base/options/invalidOption.js'
+import { check, oneOf, span, whole } from '../../../src/options/checks.js'
+import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { plainText } from '../../base/text/plain.js'
 import {
   type Action,

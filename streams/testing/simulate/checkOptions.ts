@@ -1,5 +1,5 @@
-import { InvalidOption } from '../../base/options/invalidOption.js'
-import { checkSpelling } from '../../base/options/misspelt.js'
+import { InvalidOption } from '../../../src/options/invalidOption.js'
+import { checkSpelling } from '../../../src/options/misspelt.js'
 import { tuned } from '../../raft/server/options.js'
 import { faultNames } from './faults/index.js'
 import type { SimulateOptions } from './options.js'

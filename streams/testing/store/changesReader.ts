@@ -1,7 +1,7 @@
 import { take, takeUntil, timer } from 'rxjs'
 import type { NodeId } from '../../../src/raft/ids.js'
 import { ChangesError } from '../../raft/server/changes.js'
-import type { StateChange } from '../../store/changes.js'
+import type { StateChange } from '../../store/read/changes.js'
 import type { Store } from '../../store/createStore.js'
 import type { SimulationContext } from '../simulate/context.js'
 import { oneOf, whole } from '../simulate/random.js'

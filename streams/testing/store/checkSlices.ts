@@ -1,12 +1,12 @@
 import { freeze } from 'immer'
-import type { LoggedCommand, StoreCommand } from '../../../src/store/entry.js'
-import { InvalidOption } from '../../base/options/invalidOption.js'
-import { optional, whole } from '../../base/options/checks.js'
-import { stateTextOf, valueOf } from '../../store/text.js'
-import { newestTerms, type Reduced, Reducing, type State } from '../../store/reducing.js'
-import type { AnySlice } from '../../store/slice.js'
-import { withTables } from '../../store/table/inside.js'
+import type { LoggedCommand, StoreCommand } from '../../../src/store/log/entry.js'
+import { InvalidOption } from '../../../src/options/invalidOption.js'
+import { optional, whole } from '../../../src/options/checks.js'
+import { stateTextOf, valueOf } from '../../../src/store/values/text.js'
+import { newestTerms, type Reduced, Reducing, type State } from '../../../src/store/reduce/reducing.js'
+import { withTables } from '../../../src/store/table/inside.js'
 import { realClock } from '../../base/time/clock.js'
+import type { AnySlice } from '../../../src/store/reduce/definition.js'
 
 /** A command after which two servers of a store would differ, and why. */
 export interface SliceFlaw {

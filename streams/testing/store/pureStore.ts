@@ -1,14 +1,15 @@
 import { freeze, type Patch } from 'immer'
 import { atOnce } from '../../../src/service/timeSlices.js'
-import { newestLogFormat } from '../../../src/store/entry.js'
-import { check, orNull, record, whole } from '../../base/options/checks.js'
-import { withDefaults } from '../../base/options/given.js'
-import { checkUser } from '../../store/batch.js'
-import { migrating, versionedOf, withOwnIndexes } from '../../store/migration.js'
+import { check, orNull, record, whole } from '../../../src/options/checks.js'
+import { withDefaults } from '../../../src/options/given.js'
+import { checkUser } from '../../../src/store/log/users.js'
+import { migrating, versionedOf, withOwnIndexes } from '../../../src/store/log/migration.js'
 import { type StoreOptions, tunedStore } from '../../store/options.js'
-import type { ReducerContext } from '../../store/reducer.js'
-import { InvalidCommand, newestTerms, Reducing, type State } from '../../store/reducing.js'
-import type { AnySlice, Command, CommandTypeOf, StateOf } from '../../store/slice.js'
+import type { ReducerContext } from '../../../src/store/reduce/reducer.js'
+import { InvalidCommand, newestTerms, Reducing, type State } from '../../../src/store/reduce/reducing.js'
+import type { Command, CommandTypeOf, StateOf } from '../../store/define/slice.js'
+import type { AnySlice } from '../../../src/store/reduce/definition.js'
+import { newestLogFormat } from '../../../src/store/log/formats.js'
 
 /** The end of a command at a `PureStore`, and the state after it. Only `Reduced` can change the state. */
 export type Reduction<S, V = unknown, E = unknown> = { readonly state: S } & (

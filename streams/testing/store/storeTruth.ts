@@ -1,9 +1,9 @@
 import { crc32 } from '../../../src/crc32.js'
 import { logIndex, term } from '../../../src/raft/ids.js'
 import { utf8 } from '../../raft/wire/codec.js'
-import { applyEntries, emptyReplica, type ReplicaState, type Rules, type StoreResult } from '../../store/replica.js'
-import { Reducing, type State } from '../../store/reducing.js'
-import { textOf } from '../../store/text.js'
+import { applyEntries, emptyReplica, type ReplicaState, type Rules, type StoreResult } from '../../../src/store/log/replica.js'
+import { Reducing, type State } from '../../../src/store/reduce/reducing.js'
+import { textOf } from '../../../src/store/values/text.js'
 import type { WorkloadModel } from '../simulate/workload.js'
 import { migrationsTo, slices } from './journal.js'
 

@@ -14,8 +14,8 @@ import { maxCallers, serveAdmin, stallMs } from '../../../streams/open/admin/ser
 import { showState } from '../../../streams/open/admin/showState.js'
 import { frameOf, frameType } from '../../../streams/raft/network/tcp/frame.js'
 import { tableFrom } from '../../../streams/store.js'
-import type { ReplicaState } from '../../../streams/store/replica.js'
-import { closeAll, start as startServer } from '../../network/tcp/cluster.js'
+import type { ReplicaState } from '../../../src/store/log/replica.js'
+import { closeAll, start as startServer } from '../../raft/network/tcp/cluster.js'
 import { start } from './site.js'
 
 const welcome = { id: nodeId('n1'), cluster: 'shop' }

@@ -1,6 +1,6 @@
-import { rules } from '../../autopilot/rules.js'
-import { checks, simulateReplicas } from '../../autopilot/simulation.js'
-import { World } from '../../autopilot/world.js'
+import { rules } from '../../raft/autopilot/rules.js'
+import { checks, simulateReplicas } from '../../raft/autopilot/simulation.js'
+import { World } from '../../raft/autopilot/world.js'
 import { type Scenario, spread } from './scenario.js'
 
 const histories = Object.entries(rules)

@@ -12,7 +12,7 @@ import { TcpSession } from '../../../streams/raft/network/tcp/session.js'
 import { bootstrap } from '../../../streams/raft/storage/disk/bootstrap.js'
 import { readIdentity } from '../../../streams/raft/storage/disk/identity.js'
 import { simulatedPath } from '../../../streams/raft/storage/simulated/simulatedFiles.js'
-import { ForgetfulDisk } from '../../storage/powerLoss.js'
+import { ForgetfulDisk } from '../../raft/storage/powerLoss.js'
 import { findings, type Scenario, spread } from './scenario.js'
 
 const ids = ['n1', 'n2', 'n3'] as const

@@ -1,8 +1,8 @@
 import { seeded } from '../../../streams/testing/random.js'
-import { connectionStories } from '../../ws/faults/connections.js'
-import { databaseStories } from '../../ws/faults/databases.js'
-import { properties } from '../../ws/faults/orders.js'
-import { play, type Story } from '../../ws/faults/site.js'
+import { connectionStories } from '../../store/serve/faults/connections.js'
+import { databaseStories } from '../../store/serve/faults/databases.js'
+import { properties } from '../../store/serve/faults/orders.js'
+import { play, type Story } from '../../store/serve/faults/site.js'
 import { findings, type Scenario, spread } from './scenario.js'
 
 /** The pure steps of the outbox and of pages get their events in a random order. */

@@ -1,6 +1,6 @@
 import type { SchedulerLike } from 'rxjs'
-import { check, flag, fn, probability, scheduler, span, whole } from '../../../base/options/checks.js'
-import { withDefaults } from '../../../base/options/given.js'
+import { check, flag, fn, probability, scheduler, span, whole } from '../../../../src/options/checks.js'
+import { withDefaults } from '../../../../src/options/given.js'
 import { defaultClock, withClock } from '../../../base/time/defaultClock.js'
 import { type Faults, noFaults } from './faults.js'
 

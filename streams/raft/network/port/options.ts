@@ -1,9 +1,9 @@
 import { either } from 'fp-ts'
 import { isObservable, type Observable, type SchedulerLike } from 'rxjs'
 import { NodeId } from '../../../../src/raft/ids.js'
-import { check, fn, having, record, scheduler, text, whole } from '../../../base/options/checks.js'
-import { withDefaults } from '../../../base/options/given.js'
-import { InvalidOption } from '../../../base/options/invalidOption.js'
+import { check, fn, having, record, scheduler, text, whole } from '../../../../src/options/checks.js'
+import { withDefaults } from '../../../../src/options/given.js'
+import { InvalidOption } from '../../../../src/options/invalidOption.js'
 import { realClock } from '../../../base/time/clock.js'
 
 /** The part of a `MessagePort` that the network uses. Those of browsers and of Node's `worker_threads` have it. */

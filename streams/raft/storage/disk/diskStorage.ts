@@ -1,5 +1,5 @@
-import { check, fn, optional, record, scheduler, text, whole } from '../../../base/options/checks.js'
-import { withDefaults } from '../../../base/options/given.js'
+import { check, fn, optional, record, scheduler, text, whole } from '../../../../src/options/checks.js'
+import { withDefaults } from '../../../../src/options/given.js'
 import type { Observable } from 'rxjs'
 import type { HostStorage } from '../hostStorage.js'
 import type { Storage } from '../storage.js'

@@ -1,7 +1,7 @@
 import { switchMap } from 'rxjs'
 import type { Configuration } from '../../../../src/raft/state/configuration.js'
 import { locked, released } from '../../../base/browser/locks.js'
-import { InvalidOption } from '../../../base/options/invalidOption.js'
+import { InvalidOption } from '../../../../src/options/invalidOption.js'
 import { configurationOf } from '../configurationOf.js'
 import { laterIn } from '../records/errors.js'
 import { recordsStorage } from '../records/recordsStorage.js'

@@ -1,5 +1,5 @@
 import type { Configuration } from '../../../../src/raft/state/configuration.js'
-import { InvalidOption } from '../../../base/options/invalidOption.js'
+import { InvalidOption } from '../../../../src/options/invalidOption.js'
 import { configurationOf } from '../configurationOf.js'
 import { hasCode, messageOf } from '../disk/errors.js'
 import { damagedIn } from '../records/errors.js'

@@ -17,8 +17,8 @@ import {
   tap,
   timer,
 } from 'rxjs'
-import { DispatchError, type DispatchEvent } from '../../dispatch.js'
-import type { Command } from '../../slice.js'
+import { DispatchError, type DispatchEvent } from '../../dispatch/dispatch.js'
+import type { Command } from '../../define/slice.js'
 import type { HostSignal } from '../singleton.js'
 
 export interface Failure {

@@ -13,12 +13,12 @@ import {
   switchMap,
   timer,
 } from 'rxjs'
-import { headOfEntry } from '../../../../src/store/table/contents.js'
-import { type Lines, noLines } from '../../../../src/store/table/lines.js'
-import { keyOfHead } from '../../../../src/store/table/order.js'
+import { headOfEntry } from '../../../../src/store/rows/contents.js'
+import { type Lines, noLines } from '../../../../src/store/rows/lines.js'
+import { keyOfHead } from '../../../../src/store/rows/order.js'
 import { wallNowOf } from '../../../base/time/clock.js'
-import type { State } from '../../reducing.js'
-import { type AnyTable, inside, isTable, partAt } from '../../table/inside.js'
+import type { State } from '../../../../src/store/reduce/reducing.js'
+import { type AnyTable, inside, isTable, partAt } from '../../../../src/store/table/inside.js'
 import type { Runs } from '../runs.js'
 import { maxWaitMs } from '../schedule.js'
 import type { Holder, HostSignal } from '../singleton.js'

@@ -1,5 +1,5 @@
-import { above, rankOf } from '../../../../src/store/table/lines.js'
-import { headOfValue } from '../../../../src/store/table/order.js'
+import { above, rankOf } from '../../../../src/store/rows/lines.js'
+import { headOfValue } from '../../../../src/store/rows/order.js'
 import { wallNowOf } from '../../../base/time/clock.js'
 import { counter, gauge, type MetricFamily } from '../../../raft/server/metricFamilies.js'
 import type { StoreParts } from '../../parts.js'

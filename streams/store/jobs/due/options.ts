@@ -1,10 +1,10 @@
-import { check, fn, span, text, whole } from '../../../base/options/checks.js'
-import { withDefaults } from '../../../base/options/given.js'
-import { InvalidOption } from '../../../base/options/invalidOption.js'
-import type { Reducing, State } from '../../reducing.js'
-import type { Command } from '../../slice.js'
-import { inside } from '../../table/inside.js'
-import type { TableOf } from '../../table/types.js'
+import { check, fn, span, text, whole } from '../../../../src/options/checks.js'
+import { withDefaults } from '../../../../src/options/given.js'
+import { InvalidOption } from '../../../../src/options/invalidOption.js'
+import type { Reducing, State } from '../../../../src/store/reduce/reducing.js'
+import type { Command } from '../../define/slice.js'
+import { inside } from '../../../../src/store/table/inside.js'
+import type { TableOf } from '../../../../src/store/table/types.js'
 import type { Holder, JobOptions, Work } from '../singleton.js'
 
 /** Which rows have a time, and what happens then. */

@@ -1,7 +1,7 @@
-import type { BatchId, Restored } from '../../../../src/store/outbox.js'
+import type { BatchId, Restored } from '../../../../src/store/dispatch/outbox.js'
 import { Unanswered } from '../../../raft/storage/indexedDb/browser.js'
 import { type RecordWrite, type Records, remove } from '../../../raft/storage/records/records.js'
-import type { Pending } from '../../outbox.js'
+import type { Pending } from '../../dispatch/outbox.js'
 import { commandKey, commandsOf, put, removeKey, tabKey, write } from './database.js'
 
 /**

@@ -12,8 +12,8 @@ import * as t from '../../../../src/store/page/shape.js'
 import { connected, Unanswered } from '../../../raft/storage/indexedDb/browser.js'
 import { type RecordWrite, type Range, type Records, remove } from '../../../raft/storage/records/records.js'
 import { utf8 } from '../../../raft/wire/codec.js'
-import { isBytes } from '../../../../src/store/plain.js'
-import { stateTextOf } from '../../text.js'
+import { isBytes } from '../../../../src/store/values/plain.js'
+import { stateTextOf } from '../../../../src/store/values/text.js'
 import { messageIn } from '../framing.js'
 
 /*

@@ -1,14 +1,14 @@
 import * as t from '../../../../src/store/page/shape.js'
-import type { StoreCommand } from '../../../../src/store/entry.js'
-import type { Batch, BatchId, Restored } from '../../../../src/store/outbox.js'
+import { loggedCommand, type StoreCommand } from '../../../../src/store/log/entry.js'
+import type { Batch, BatchId, Restored } from '../../../../src/store/dispatch/outbox.js'
 import { utf8 } from '../../../raft/wire/codec.js'
-import { withVersion } from '../../batch.js'
-import { Dispatched } from '../../dispatch.js'
-import type { Pending } from '../../outbox.js'
-import { admitted, type Reducing } from '../../reducing.js'
+import { Dispatched } from '../../dispatch/dispatch.js'
+import type { Pending } from '../../dispatch/outbox.js'
+import { admitted, type Reducing } from '../../../../src/store/reduce/reducing.js'
 import { messageIn } from '../framing.js'
 import type { PageState } from '../pageState.js'
 import { StoredCommand, valueIn } from './database.js'
+import { textOf } from '../../../../src/store/values/text.js'
 
 const Command = t.intersection([t.type({ type: t.string }), t.partial({ payload: t.unknown, version: t.number })])
 
@@ -34,11 +34,12 @@ export const commandsIn = (records: ReadonlyArray<unknown>, reducing: Reducing, 
     if (stored === null || given === null) continue
     const { batch } = stored
     const { version = formerVersion } = given
-    const text = version === given.version ? stored.text : withVersion(stored.text, version)
+    const sent = loggedCommand({ ...given, version })
+    const text = textOf(sent)
     const logged = admitted(reducing, given, Infinity)
     const command = logged._tag === 'Left' ? null : logged.right
     const since = reducing.reducerOf(given.type)?.since ?? 1
-    const pending = { command, version, text, bytes: utf8.encode(text).length, since, dispatched: new Dispatched() }
+    const pending = { command, version, sent, text, bytes: utf8.encode(text).length, since, dispatched: new Dispatched() }
     if (batch !== null) {
       const key = JSON.stringify(batch)
       if (!batches.has(key)) batches.set(key, { id: { ...batch, after: batch.after ?? batch.session }, commands: [], isRestored: true })

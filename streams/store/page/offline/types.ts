@@ -1,9 +1,9 @@
 import type { BehaviorSubject, Observable, SchedulerLike } from 'rxjs'
-import type { StoreCommand } from '../../../../src/store/entry.js'
-import type { Batch } from '../../../../src/store/outbox.js'
-import type { DispatchEvent } from '../../dispatch.js'
-import type { Journal, Outbox, Pending } from '../../outbox.js'
-import type { Reducing } from '../../reducing.js'
+import type { StoreCommand } from '../../../../src/store/log/entry.js'
+import type { Batch } from '../../../../src/store/dispatch/outbox.js'
+import type { DispatchEvent } from '../../dispatch/dispatch.js'
+import type { Journal, Outbox, Pending } from '../../dispatch/outbox.js'
+import type { Reducing } from '../../../../src/store/reduce/reducing.js'
 import type { PageState } from '../pageState.js'
 
 /*

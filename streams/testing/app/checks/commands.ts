@@ -1,7 +1,7 @@
-import type { StoreCommand } from '../../../../src/store/entry.js'
-import { outdated } from '../../../../src/store/outbox.js'
-import type { DispatchEvent } from '../../../store/dispatch.js'
-import type { Converting } from '../../../store/versions/commands.js'
+import type { StoreCommand } from '../../../../src/store/log/entry.js'
+import { outdated } from '../../../../src/store/dispatch/outbox.js'
+import type { DispatchEvent } from '../../../store/dispatch/dispatch.js'
+import type { Converting } from '../../../../src/store/reduce/conversions.js'
 import { commandText, type Story } from '../story.js'
 import { canonical, type History, type Moment } from './history.js'
 

@@ -1,6 +1,8 @@
-import type { State } from '../../../store/reducing.js'
-import { replaced, type StoreChange } from '../../../store/replica.js'
-import { textOf } from '../../../store/text.js'
+import type { State } from '../../../../src/store/reduce/reducing.js'
+import { replaced } from '../../../../src/store/log/replica.js'
+import { textOf } from '../../../../src/store/values/text.js'
+import type { StoreChange } from '../../../store/read/views.js'
+import { statePosition } from '../../../raft/server/position.js'
 
 /** A change, with the state after it. */
 export interface Moment extends Omit<StoreChange, 'patches'> {
@@ -21,7 +23,7 @@ export class History {
     initial: State,
     readonly inheritedIndex: number,
   ) {
-    this.moments = [{ ...replaced(0, null, initial), state: initial, version: 0 }]
+    this.moments = [{ ...replaced(0, null, initial), position: statePosition(0, null), state: initial, version: 0 }]
   }
 
   get last(): Moment {

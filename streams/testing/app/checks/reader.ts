@@ -1,4 +1,4 @@
-import type { StateChange } from '../../../store/changes.js'
+import type { StateChange } from '../../../store/read/changes.js'
 import type { History } from './history.js'
 
 /** A reader of `changes` that keeps its position on the volume of its replica, and goes on there after a restart. */

@@ -1,17 +1,18 @@
 import { catchError, EMPTY, pairwise, tap } from 'rxjs'
 import type { Store } from '../../../store/createStore.js'
-import type { DispatchOptions } from '../../../store/dispatch.js'
+import type { DispatchOptions } from '../../../store/dispatch/dispatch.js'
 import { partsOfStore } from '../../../store/parts.js'
-import { applyPatches } from '../../../store/patched.js'
-import { declined, Reducing, type State } from '../../../store/reducing.js'
-import { digestOf, type ReplicaState } from '../../../store/replica.js'
-import { stateTextOf } from '../../../store/text.js'
+import { applyPatches } from '../../../../src/store/values/patched.js'
+import { declined, Reducing, type State } from '../../../../src/store/reduce/reducing.js'
+import { digestOf, type ReplicaState } from '../../../../src/store/log/replica.js'
+import { stateTextOf } from '../../../../src/store/values/text.js'
 import type { AnyApp } from '../application.js'
 import { commandText, stateText, type Story } from '../story.js'
 import { Commands } from './commands.js'
 import { History, type Moment } from './history.js'
 import type { Reader } from './reader.js'
 import { breach } from './rule.js'
+import { positionText } from '../../../raft/server/position.js'
 
 /** Records each change where it is first applied, and compares all replicas and readers with that. */
 export class Truth {
@@ -96,7 +97,7 @@ export class Truth {
       // A snapshot has no term. It is news only at the beginning of a history.
       if (change.index <= known || (change.term === null && known > 0)) continue
       const state = i === changes.length - 1 ? after.state : applyPatches(history.last.state, change.patches())
-      this.record({ ...change, state, version: (i < replacedAt ? before : after).version })
+      this.record({ ...change, position: positionText(change), state, version: (i < replacedAt ? before : after).version })
     }
     const expected = history.stateAt(appliedIndex)
     if (after.version === 0 || this.digest(after.state) === this.digest(expected)) return

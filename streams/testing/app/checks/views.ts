@@ -1,5 +1,5 @@
-import type { User } from '../../../api/ws/user.js'
-import type { State } from '../../../store/reducing.js'
+import type { User } from '../../../store/serve/user.js'
+import type { State } from '../../../../src/store/reduce/reducing.js'
 import type { AnyApp } from '../application.js'
 import { stateText, type Story } from '../story.js'
 import type { UserCode } from '../users/code.js'

@@ -9,12 +9,12 @@ import type { FileSystem } from '../../../raft/storage/disk/fileSystem.js'
 import { simulatedPath } from '../../../raft/storage/simulated/simulatedFiles.js'
 import { type Store, storeOver } from '../../../store/createStore.js'
 import type { StoreOptions } from '../../../store/options.js'
-import type { State } from '../../../store/reducing.js'
+import type { State } from '../../../../src/store/reduce/reducing.js'
 import { nameOf } from '../../simulate/names.js'
 import { oneOf } from '../../simulate/random.js'
 import type { AnySlices, SimulatedRelease } from '../application.js'
 import type { Process } from '../runtime/process.js'
-import { heapOf } from '../../../store/heap.js'
+import { heapOf } from '../../../../src/store/log/heap.js'
 
 export type SimulatedReplica = Store<State> & Replica
 

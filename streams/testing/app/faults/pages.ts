@@ -1,4 +1,4 @@
-import { partLength } from '../../../api/ws/framing.js'
+import { partLength } from '../../../store/serve/framing.js'
 import { grown } from '../../simulate/faults/fault.js'
 import { oneOf, type Range, whole } from '../../simulate/random.js'
 import type { Cluster } from '../cluster/cluster.js'

@@ -1,7 +1,7 @@
 import { createServer, type Server } from 'node:http'
 import type { Socket } from 'node:net'
 import { WebSocket } from 'ws'
-import { serveStore } from '../../../api/ws/serveStore.js'
+import { serveStore } from '../../../store/serve/serveStore.js'
 import type { ConnectTuning } from '../../../store/page/options.js'
 import type { Cluster } from '../cluster/cluster.js'
 import type { Running } from '../cluster/machine.js'

@@ -1,0 +1,23 @@
+import { firstLogFormat, newestLogFormat } from './formats.js'
+
+/** Why this server cannot go on. It is a `StateMachineError`: to skip an entry would make it differ from others. */
+export class CannotApply extends Error {
+  readonly _tag = 'StateMachineFailed'
+}
+
+export const unknownEntry = (index: number): CannotApply =>
+  new CannotApply(`The entry ${index} is unknown here: it was written by a later release of rxraft. Install that one.`)
+
+/** Throws if this release does not know the rules of a format. */
+export const checkFormat = (index: number, logFormat = firstLogFormat): void => {
+  if (logFormat > newestLogFormat) throw unknownEntry(index)
+}
+
+/** Throws if this server's code is too old for the state. */
+export const checkVersion = ({ version: known }: { readonly version: number }, version: number): void => {
+  if (version > known)
+    throw new CannotApply(
+      `The store is at version ${version}, and the code of this server knows version ${known}: install the newer code. ` +
+        `Run a build of your program whose option version is at least ${version}.`,
+    )
+}

@@ -1,0 +1,159 @@
+import * as t from 'io-ts'
+import type { HashCommand } from '../../service/hashCheck/hashCheck.js'
+import { JobEntry } from './jobs.js'
+import { RolloutCommand } from './rollout.js'
+import { crc32 } from '../../crc32.js'
+import { decodeUtf8, encodeUtf8 } from '../../platform.js'
+import { stateTextOf, textOf, valueOf } from '../values/text.js'
+
+/** A command of a store, as a value: `slice` makes functions that make them. */
+export interface StoreCommand<P = unknown> {
+  /** The name of the slice, a slash, and the name of the reducer. */
+  readonly type: string
+  readonly payload?: P
+}
+
+/** A command as the log holds it. */
+export interface LoggedCommand extends StoreCommand {
+  /** The id of the user who dispatched it. Only a server writes this. */
+  readonly user?: string | undefined
+  /** The version of the store that it was made for, if its dispatcher names one. */
+  readonly version?: number | undefined
+}
+
+/** A reducer's answer, or the reason for which it declined. */
+export const Reply = t.intersection([t.type({ isDeclined: t.boolean }), t.partial({ value: t.unknown })])
+export type Reply = t.TypeOf<typeof Reply>
+
+const Command = t.intersection([t.type({ type: t.string }), t.partial({ payload: t.unknown, version: t.number })])
+
+const LoggedCommand: t.Type<LoggedCommand> = t.intersection([
+  t.type({ type: t.string }),
+  t.partial({ payload: t.unknown, user: t.union([t.string, t.undefined]), version: t.union([t.number, t.undefined]) }),
+])
+
+/** Opens a session. Its name is the index of this entry. */
+export const Register = t.type({ _tag: t.literal('Register') })
+
+/** Commands of a session, with the serials from `serial` on. They are reduced together, and once. */
+export const Reduce = t.type({ _tag: t.literal('Reduce'), session: t.number, serial: t.number, commands: t.array(Command) })
+
+/**
+ * `Reduce` as the log holds it. With users it has a tag of its own, at which an older release stops: it would ignore
+ * them, and reach another state. A schema may give another payload at each retry, so `hash` then names the batch as it
+ * was before its schemas ran. `now` is the time at the server that proposed it.
+ */
+const LoggedReduce = t.intersection([
+  t.type({
+    ...Reduce.props,
+    _tag: t.keyof({ Reduce: null, ReduceWithUsers: null }),
+    commands: t.readonlyArray(LoggedCommand),
+  }),
+  t.partial({ hash: t.number, now: t.number }),
+])
+export type LoggedReduce = t.TypeOf<typeof LoggedReduce>
+
+/** The indexes that count for the limit of size, each with the path of its table. */
+const LoggedIndexes = t.readonlyArray(t.type({ path: t.readonlyArray(t.string), fields: t.readonlyArray(t.string) }))
+export type LoggedIndexes = t.TypeOf<typeof LoggedIndexes>
+
+/** The versions to which commands are converted. The log names them, because the code of its servers may differ. */
+const Conversions = t.partial({ conversions: t.readonlyArray(t.number) })
+export type Conversions = t.TypeOf<typeof Conversions>
+
+/**
+ * Older releases write no `logFormat`, and ignore it. `tables` are the paths of the records in `initial` that are
+ * tables.
+ */
+const Versioned = t.intersection([
+  t.type({ version: t.number, initial: t.UnknownRecord }),
+  t.partial({ logFormat: t.number, tables: t.readonlyArray(t.readonlyArray(t.string)), indexes: LoggedIndexes, maxStateBytes: t.number }),
+  Conversions,
+])
+export type Versioned = t.TypeOf<typeof Versioned>
+
+export const Voters = t.readonlyArray(t.readonlyArray(t.string))
+export const replicaName = { id: t.string, incarnation: t.union([t.string, t.null]) }
+export const Hash = t.union([t.number, t.null])
+
+const Hashing = t.union([
+  t.type({ _tag: t.literal('CheckHashes'), voters: Voters, members: t.readonlyArray(t.type(replicaName)) }),
+  t.type({ _tag: t.literal('ReportHash'), index: t.number, server: t.string, hash: Hash }),
+])
+
+/**
+ * The command of a hash check as an entry. The version of a store belongs to its program, so no version can say that
+ * all servers know a new kind of entry. Therefore it is an `Expire` that ends no session: older releases apply that,
+ * and ignore the command in it.
+ */
+export const hashEntry = (hashCheck: HashCommand): StoreEntry => ({ _tag: 'Expire', unusedSince: 0, limit: 0, hashCheck })
+
+/** The same for a stage of an activation. */
+export const rolloutEntry = (rollout: RolloutCommand): StoreEntry => ({ _tag: 'Expire', unusedSince: 0, limit: 0, rollout })
+
+/**
+ * The entry that follows the log in a recovery. That log may have lost sessions, whose names will be given again. So
+ * all sessions end, and those of pages get another key. It cannot wait for a format, because it is written into the log
+ * of any release. Older releases end the sessions, and keep the key.
+ */
+export const recoveryEntry = (pagesKey: string): StoreEntry => ({
+  _tag: 'Expire',
+  unusedSince: Number.MAX_SAFE_INTEGER,
+  limit: Number.MAX_SAFE_INTEGER,
+  pagesKey,
+})
+
+/** An entry in the log of a store. */
+export const StoreEntry = t.union([
+  Register,
+  LoggedReduce,
+  /** Ends sessions that were not used since an index, or is a `hashEntry`, a `rolloutEntry` or a `recoveryEntry`. */
+  t.intersection([
+    t.type({ _tag: t.literal('Expire'), unusedSince: t.number, limit: t.number }),
+    t.partial({ hashCheck: Hashing, rollout: RolloutCommand, pagesKey: t.string }),
+  ]),
+  /** Begins the state: later servers may have other initial values. The first one counts. */
+  t.intersection([t.type({ _tag: t.literal('Begin') }), Versioned]),
+  /** Raises the version. `initial` has the slices that are new. It counts only in the stage that began at `since`. */
+  t.intersection([t.type({ _tag: t.literal('Raise') }), Versioned, t.partial({ since: t.number })]),
+  /** Raises the format. The first limit of size is this one, or twice the size of the state if that is more. */
+  t.intersection([t.type({ _tag: t.literal('Format'), logFormat: t.number, maxStateBytes: t.number }), Conversions]),
+  /** Sets the limit of size. */
+  t.type({ _tag: t.literal('Limit'), maxStateBytes: t.number }),
+  /** Names the indexes of a leader whose code has other ones, and no other version. */
+  t.type({ _tag: t.literal('Indexes'), indexes: LoggedIndexes }),
+  /** The key with which servers sign the sessions of pages. The first one counts. */
+  t.type({ _tag: t.literal('PagesKey'), key: t.string }),
+  JobEntry,
+])
+export type StoreEntry = t.TypeOf<typeof StoreEntry>
+
+export const isReduce = (entry: StoreEntry): entry is LoggedReduce => entry._tag === 'Reduce' || entry._tag === 'ReduceWithUsers'
+
+/** The entry of a batch. Its fields and those of its commands get one order, so that a retry has one hash. */
+export const reduceEntry = ({ session, serial, commands, hash }: Omit<LoggedReduce, '_tag' | 'now'>): LoggedReduce => ({
+  _tag: commands.some(({ user }) => user !== undefined) ? 'ReduceWithUsers' : 'Reduce',
+  session,
+  serial,
+  commands: commands.map(loggedCommand),
+  ...(hash !== undefined && { hash }),
+})
+
+/** The command with its fields in the order of the log, and without those that are undefined. */
+export const loggedCommand = ({ type, payload, user, version }: LoggedCommand): LoggedCommand => ({
+  type,
+  ...(payload !== undefined && { payload }),
+  ...(user !== undefined && { user }),
+  ...(version !== undefined && { version }),
+})
+
+/** Tells a retry from another batch under the same serial. Each try has its own `now`, so that is left out. */
+export const hashOfBatch = (batch: LoggedReduce): number => batch.hash ?? crc32(bytesOfEntry({ ...reduceEntry(batch), _tag: batch._tag }))
+
+export const bytesOfEntry = (entry: StoreEntry): Uint8Array => encodeUtf8('tables' in entry ? stateTextOf(entry) : textOf(entry))
+
+/** Null for an entry that this release does not know. */
+export const entryIn = (bytes: Uint8Array): StoreEntry | null => {
+  const value = valueOf(decodeUtf8(bytes))
+  return StoreEntry.is(value) ? value : null
+}

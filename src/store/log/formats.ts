@@ -1,0 +1,37 @@
+/*
+ * The formats of a store's log. An entry is applied by the rules of the format that was in force at its index. A format
+ * comes in force by an entry, once the cluster's version says that all members know it (docs/inside/formats.md).
+ */
+
+export const firstLogFormat = 1
+
+/** The newest format that this release knows. */
+export const newestLogFormat = 3
+
+const cameWith = {
+  users: 2,
+  /** Sessions count the replies that they keep. */
+  replies: 2,
+  jobs: 2,
+  /** The result of a reducer is what a snapshot would give back: no getters, no classes, and bytes of its own. */
+  exactValues: 2,
+  /** Tables, and the limit of size. */
+  tables: 3,
+  now: 3,
+  commandVersions: 3,
+  /** Every member tries a migration, and commands wait during the last trial. */
+  trials: 3,
+  /** Objects without a prototype stay so. */
+  bareObjects: 3,
+  /** A reducer fails if it writes to a prototype, or nests a known value too deeply. */
+  strictReducers: 3,
+} as const
+
+/** A rule or a kind of entry that came with a format. */
+export type LogFeature = keyof typeof cameWith
+
+export const formatOf = (feature: LogFeature): number => cameWith[feature]
+
+/** True if the format of a replica, an entry or a page has this feature. Older releases name no format. */
+export const supports = ({ logFormat = firstLogFormat }: { readonly logFormat?: number | undefined }, feature: LogFeature): boolean =>
+  logFormat >= cameWith[feature]

@@ -1,0 +1,124 @@
+import * as t from 'io-ts'
+import type { TimeSliced } from '../../service/timeSlices.js'
+import { maxDepth } from '../values/plain.js'
+import { filling, jsonOfLine } from '../rows/contents.js'
+import { linesOf, pacer, textsIn } from '../rows/lines.js'
+import { headOfKey, headOfLine, keyOfHead } from '../rows/order.js'
+import { measureOf, measuring } from '../values/measure.js'
+import type { State } from '../reduce/reducing.js'
+import { type AnyTable, inside, isTable } from '../table/inside.js'
+import { tableOf } from '../table/table.js'
+import { stateTextOf, valueOf } from '../values/text.js'
+import { decodeUtf8 } from '../../platform.js'
+
+/*
+ * A state as short lines, so that a snapshot is written and read in pieces. A line has a key, a tab, and the JSON of
+ * its part. A large part has the name of its kind instead, then a line for each of its own parts, and then an empty
+ * line. The lines of a table are those that it keeps in the memory, after the indexes that count for its size.
+ *
+ *   box→object
+ *   sold→1
+ *   bookings→table {"indexes":[["owner"]],"bytes":10}
+ *   b17→{"owner":"ann","seat":4}
+ *   (three empty lines: they end the table, the slice and the state)
+ */
+
+const maxInlineBytes = 1 << 16
+const tableMark = 'table '
+
+/** The lines of a state, some at a time. Null stands for work that gave no line. */
+export function* linesOfState(state: State): Generator<string | null, void> {
+  for (const _ of measuring(state)) yield null
+  const open = [partsIn(state)]
+  while (open.length > 0) {
+    const { done, value: next } = open.at(-1)!.next()
+    if (done === true) {
+      open.pop()
+      yield '\n'
+      continue
+    }
+    const [head, part] = next
+    const { bytes, height, hasTable } = measureOf(part)
+    if (isTable(part)) {
+      yield `${head}${tableMark}${JSON.stringify(part[inside].contents.counted)}\n`
+      yield* textsIn(part[inside].contents.rows)
+      yield '\n'
+    } else if (height === 0 || (bytes <= maxInlineBytes && height <= maxDepth && !hasTable)) yield `${head}${stateTextOf(part)}\n`
+    else {
+      yield `${head}${Array.isArray(part) ? 'array' : Object.getPrototypeOf(part) === null ? 'bare' : 'object'}\n`
+      open.push(partsIn(part as State))
+    }
+  }
+}
+
+function* partsIn(parent: State | ReadonlyArray<unknown>): Generator<readonly [head: string, part: unknown], void> {
+  if (Array.isArray(parent)) for (const item of parent) yield ['\t', item]
+  else for (const key of Object.keys(parent)) yield [headOfKey(key), (parent as State)[key]]
+}
+
+type Parent = Record<string, unknown> | unknown[]
+
+const emptyOf = new Map<string, () => Parent>([
+  ['object', () => ({})],
+  ['bare', () => Object.create(null) as Parent],
+  ['array', () => []],
+])
+
+/** The state in these lines. Its tables have no indexes. Throws if the lines are damaged. */
+export function* readingState(data: Uint8Array): TimeSliced<State> {
+  const lines = linesOfBytes(data)
+  const state = {}
+  const open: Parent[] = [state]
+  const isPauseDue = pacer()
+  while (open.length > 0) {
+    const [line, parent] = [nextOf(lines), open.at(-1)!]
+    if (line === '\n') open.pop()
+    else {
+      const [key, json] = [keyOfHead(headOfLine(line)), jsonOfLine(line)]
+      const empty = emptyOf.get(json)?.()
+      const part = empty ?? (json.startsWith(tableMark) ? yield* readingTable(json.slice(tableMark.length), lines) : valueOf(json))
+      if (Array.isArray(parent)) parent.push(part)
+      else parent[key] = part
+      if (empty !== undefined) open.push(empty)
+    }
+    if (isPauseDue(line.length)) yield
+  }
+  if (lines.next().done !== true) throw new Error('It has lines after its end.')
+  return state
+}
+
+const Counted = t.type({ indexes: t.array(t.array(t.string)), bytes: t.number })
+
+function* readingTable(json: string, lines: Iterator<string, void>): TimeSliced<AnyTable> {
+  const counted: unknown = JSON.parse(json)
+  if (!Counted.is(counted)) throw new Error('A table does not name its indexes.')
+  return tableOf({ ...(yield* filling(rowsIn(lines))), counted })
+}
+
+function* rowsIn(lines: Iterator<string, void>): Generator<string, void> {
+  for (let [last, line] = ['', nextOf(lines)]; line !== '\n'; line = nextOf(lines)) {
+    const head = headOfLine(line)
+    if (head <= last) throw new Error('The rows of a table are out of order.')
+    last = head
+    yield line
+  }
+}
+
+const nextOf = (lines: Iterator<string, void>): string => {
+  const next = lines.next()
+  if (next.done === true) throw new Error('It ends too early.')
+  return next.value
+}
+
+/** One character outside of Latin-1 doubles the memory of all lines that are decoded with it. So blocks are short. */
+const blockBytes = 4_096
+const lineFeed = 0x0a
+
+function* linesOfBytes(data: Uint8Array): Generator<string, void> {
+  if (data.at(-1) !== lineFeed) return
+  for (let start = 0; start < data.length;) {
+    const end = data.indexOf(lineFeed, Math.min(start + blockBytes, data.length - 1)) + 1
+    yield* linesOf(decodeUtf8(data.subarray(start, end)))
+    start = end
+  }
+}

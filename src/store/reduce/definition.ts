@@ -1,0 +1,14 @@
+import type { AnyReducer } from './reducer.js'
+
+/** The key of a slice's definition. Its other keys are the names of reducers. */
+export const definition: unique symbol = Symbol.for('rxraft.slice')
+
+/** @internal */
+export interface SliceDefinition<S> {
+  readonly name: string
+  readonly initial: S
+  readonly reducers: Readonly<Record<string, AnyReducer>>
+}
+
+// eslint-disable-next-line @typescript-eslint/no-explicit-any -- slices of any state, side by side
+export type AnySlice = { readonly [definition]: SliceDefinition<any> }

@@ -1,0 +1,145 @@
+import * as t from 'io-ts'
+import { fn, record, whole } from '../../options/checks.js'
+import { InvalidOption } from '../../options/invalidOption.js'
+import { checkSpelling } from '../../options/misspelt.js'
+import { isStandardSchema, type StandardSchema } from '../../options/standardSchema.js'
+import type { Answer, Decline } from './reply.js'
+
+/* eslint-disable @typescript-eslint/no-invalid-void-type -- a recipe that changes its draft returns nothing */
+/* eslint-disable @typescript-eslint/no-explicit-any -- reducers of any draft and payload stand side by side */
+
+/** The context that a reducer gets beside its draft and its payload. It is the same on every server. */
+export interface ReducerContext {
+  /** The version of the store that is in force. */
+  readonly version: number
+  /**
+   * The id of the user who dispatched the command: the one that `authenticate` named for a page, or the option `user`
+   * of `dispatch` at a server. Null if there is none.
+   */
+  readonly user: string | null
+  /**
+   * The time at the server that took the command, in milliseconds since 1970. From one command to the next it can step
+   * back, by the difference of two clocks. An optimistic state estimates it by its own clock. A reducer always
+   * gets it: a function that needs it takes a `Required<ReducerContext>`.
+   */
+  readonly now?: number
+}
+
+/** The things that a recipe may return: nothing, the next state, an `answer` or a `decline`. */
+export type Returned<D> = D | void | Answer<unknown, D> | Decline<unknown>
+
+/**
+ * An immer recipe. It changes the draft, or returns another state instead. Its `context` is a `ReducerContext`. A test
+ * that calls the recipe may leave out `user` and `now`.
+ */
+export type Recipe<D, A, R = NoInfer<D> | void> = <Inside extends true = any>(
+  draft: D,
+  payload: A,
+  // The body of a recipe sees the constraint, so it has a `user`. A call sees the default, which takes both branches.
+  context: Inside extends true ? Required<ReducerContext> : Pick<ReducerContext, 'version'>,
+) => R
+
+/**
+ * How a command changes the state of its slice. `reducer` makes it. `D` is the draft, `A` the payload, `Args` are the
+ * arguments of the function that makes the command, and `R` is the result of the recipe.
+ */
+export interface Reducer<D, A, Args extends ReadonlyArray<unknown> = [payload: A], R = NoInfer<D> | void> {
+  /** Decodes the payload at each server. With a `schema` it takes the payload as it is. */
+  readonly codec: t.Type<A, unknown>
+  /** Makes the payload of the log from that of the command, once. */
+  readonly schema?: StandardSchema
+  readonly recipe: Recipe<D, A, R>
+  /** Makes the payload where the command is made. Null: the argument is the payload. */
+  readonly prepare: ((...args: Args) => A) | null
+  readonly since: number
+}
+
+export type AnyReducer<D = any> = Reducer<D, any, any, Returned<D>>
+
+/** How the payload of a command comes about, and from which version on it may be dispatched. */
+export interface ReducerOptions<A, Args extends ReadonlyArray<unknown> = [payload: A]> {
+  /** Makes the payload, once, where the command is made. Randomness belongs here, and never in a reducer. */
+  readonly prepare?: (...args: Args) => A
+  /** The version of the store that brought this reducer. Default 1. */
+  readonly since?: number
+}
+
+/** A payload that may be `undefined` may be left out. */
+type ArgsOf<Input> = undefined extends Input ? [payload?: Input] : [payload: Input]
+
+/** `reducer` for a slice whose draft has the type `D`. `slice` passes it to its option `reducers`. */
+export interface ReducerFor<D> {
+  /** With an io-ts codec, which decodes the payload at each server. */
+  <A, Args extends ReadonlyArray<unknown> = [payload: A], R extends Returned<D> = void>(
+    codec: t.Type<A, unknown>,
+    recipe: Recipe<D, A, R>,
+    options?: ReducerOptions<A, Args>,
+  ): Reducer<D, A, NoInfer<Args>, R>
+  /** With a Standard Schema, which runs once, at the server that takes the command. Its output is replicated. */
+  <Input, Output, Args extends ReadonlyArray<unknown> = ArgsOf<Input>, R extends Returned<D> = void>(
+    schema: StandardSchema<Input, Output>,
+    recipe: Recipe<D, Output, R>,
+    options?: ReducerOptions<NoInfer<Input>, Args>,
+  ): Reducer<D, Output, NoInfer<Args>, R> & { readonly schema: StandardSchema }
+  /** For a command without a payload. */
+  <R extends Returned<D> = void>(recipe: Recipe<D, void, R>, options?: Pick<ReducerOptions<void>, 'since'>): Reducer<D, void, [], R>
+}
+
+/**
+ * A reducer: an immer recipe over the frozen state of its slice. It must give the same on every server, so it reads no
+ * clock, no randomness and nothing outside. Each payload is checked with the io-ts codec before it is proposed, and
+ * again before it is reduced. Name the type of the draft, or use the `reducer` that `slice` offers, which knows it.
+ *
+ * @example
+ * const added = reducer(t.string, (draft: string[], text) => {
+ *   draft.push(text)
+ * })
+ */
+export function reducer<A, Args extends ReadonlyArray<unknown> = [payload: A], D = any>(
+  codec: t.Type<A, unknown>,
+  recipe: Recipe<D, A>,
+  options?: ReducerOptions<A, Args>,
+): Reducer<D, A, Args>
+/** The same for a recipe that returns an `answer` or a `decline`. */
+export function reducer<A, D, R extends Returned<NoInfer<D>>, Args extends ReadonlyArray<unknown> = [payload: A]>(
+  codec: t.Type<A, unknown>,
+  recipe: Recipe<D, A, R>,
+  options?: ReducerOptions<A, Args>,
+): Reducer<D, A, Args, R>
+/** The same with a Standard Schema, which runs once, at the server that takes the command. Its output is replicated. */
+export function reducer<Input, Output, D = any, R extends Returned<NoInfer<D>> = void, Args extends ReadonlyArray<unknown> = ArgsOf<Input>>(
+  schema: StandardSchema<Input, Output>,
+  recipe: Recipe<D, Output, R>,
+  options?: ReducerOptions<NoInfer<Input>, Args>,
+): Reducer<D, Output, NoInfer<Args>, R> & { readonly schema: StandardSchema }
+export function reducer(payload: unknown, recipe?: unknown, options?: unknown): unknown {
+  if (typeof payload === 'function' && !isStandardSchema(payload) && typeof recipe !== 'function') return reducerOf(t.void, payload, recipe)
+  return reducerOf(payload, recipe, options)
+}
+
+const reducerOf = (payload: unknown, recipe: unknown, options: unknown = {}): unknown => {
+  record('options', options)
+  checkSpelling(options as object, ['prepare', 'since'])
+  const { prepare, since = 1 } = options as ReducerOptions<unknown, any>
+  if (prepare !== undefined) fn('prepare', prepare)
+  whole()('since', since)
+  const checks = isStandardSchema(payload) && !isCodec(payload) ? { codec: t.unknown, schema: payload } : { codec: payload }
+  return checkedReducer('', { ...checks, recipe, prepare: prepare ?? null, since })
+}
+
+const isCodec = (value: unknown): boolean =>
+  ['is', 'decode', 'encode'].every(
+    (method) => typeof (value as Readonly<Record<string, unknown>> | null | undefined)?.[method] === 'function',
+  )
+
+/** Throws `InvalidOption` unless it has a codec and a recipe. `path` says where it was given. */
+export const checkedReducer = (path: string, given: unknown): AnyReducer => {
+  const { codec, recipe } = { ...(given as Partial<AnyReducer>) }
+  if (!isCodec(codec))
+    throw new InvalidOption(
+      `${path}codec`,
+      'must be a Standard Schema (zod, valibot, arktype) or an io-ts codec: write reducer(schema, recipe)',
+    )
+  fn(`${path}recipe`, recipe)
+  return given as AnyReducer
+}

@@ -1,0 +1,285 @@
+import { enablePatches, freeze, Immer, type Patch } from 'immer'
+import * as either from '../../either.js'
+import type { LoggedCommand, Reply, StoreCommand } from '../log/entry.js'
+import { flawOf, isBytes, leastLengthOf, sentenceOf } from '../values/plain.js'
+import { stateIsFull } from '../values/size.js'
+import { trust } from '../values/measure.js'
+import { withoutPollution } from './pollution.js'
+import { replicable } from '../values/replicable.js'
+import { type AnyTable, inside, type PlacedTable, tablesIn, tablesOfSlice, withPartAt } from '../table/inside.js'
+import { piecesOf, stateTextOf, textOf, valueOf } from '../values/text.js'
+import { unawaited } from './unawaited.js'
+import { lazy } from '../../lazy.js'
+import { InvalidOption } from '../../options/invalidOption.js'
+import { explain } from '../../options/explain.js'
+import { validated } from '../../options/standardSchema.js'
+import type { AnyReducer, ReducerContext } from './reducer.js'
+import { type Answer, type Decline, isDecline, isReply } from './reply.js'
+import { type AnySlice, definition, type SliceDefinition } from './definition.js'
+import { newestLogFormat, supports } from '../log/formats.js'
+
+/** The state of all slices, by their names. */
+export type State = Readonly<Record<string, unknown>>
+
+/** The end of one command. A reducer that throws leaves the state as it was; then `problem` says why. */
+export interface Reduced {
+  readonly state: State
+  /** The patches of tables cost a fifth of a command, and most servers have no reader for them. */
+  readonly patches: () => ReadonlyArray<Patch>
+  readonly problem: string | null
+  /** Absent unless the reducer answered or declined. */
+  readonly reply?: Reply
+  /** By how many bytes the state is larger than before. Absent if it is the same. */
+  readonly growth?: number
+}
+
+/** The rules of the log under which a command is reduced, and the size of the state before it. */
+export interface Terms {
+  /** The format of the log that is in force: see formats.ts. */
+  readonly logFormat: number
+  readonly stateBytes: number
+  /** Null before format 3. */
+  readonly maxStateBytes: number | null
+}
+
+export const newestTerms: Terms = { logFormat: newestLogFormat, stateBytes: 0, maxStateBytes: null }
+
+/** The problem of a command that its reducer has declined. */
+export const declined = 'The reducer declined the command.'
+
+/** A command that may be dispatched: as a reducer gets it, and as it is sent. */
+export interface Checked {
+  readonly command: StoreCommand
+  /** Null: it is too long, so no payload was made. */
+  readonly sent: StoreCommand | null
+}
+
+/**
+ * A command that no server could reduce. Nothing was proposed.
+ *
+ * @example
+ * try {
+ *   store.dispatch(counter.added(NaN))
+ * } catch (error) {
+ *   if (error instanceof InvalidCommand) console.error(error.type, error.message)
+ * }
+ */
+export class InvalidCommand extends Error {
+  override readonly name = 'InvalidCommand'
+  constructor(
+    /** The `type` of the command. */
+    readonly type: string,
+    reason: string,
+  ) {
+    super(`${type}: ${reason}`)
+  }
+}
+
+/** The settings of immer are ours alone: a program may change those of its own copy. */
+const immer = new Immer({ autoFreeze: true })
+
+/** The longest problem that is kept for a client. */
+const maxProblem = 1_000
+
+/** The longest answer or reason, as JSON. Every server keeps it for a retry, so this is part of the log's format. */
+const maxReply = 1 << 16
+
+/** The slices of a store as one pure function. */
+export class Reducing {
+  readonly initial: State
+  /** The tables of the initial state. A table of a later state has the indexes of the one at its place. */
+  readonly tables: ReadonlyArray<PlacedTable>
+  readonly slices: ReadonlyMap<string, SliceDefinition<unknown>>
+
+  constructor(slices: Readonly<Record<string, AnySlice>>) {
+    enablePatches()
+    const definitions = Object.entries(slices).map(([name, slice]) => [name, definitionIn(name, slice)] as const)
+    this.slices = new Map(definitions)
+    const given = Object.fromEntries(definitions.map(([name, { initial }]) => [name, initial]))
+    this.tables = tablesIn(given)
+    this.initial = this.tables.reduce((state, { path, table }) => withPartAt(state, path, table), frozen<State>(given, stateTextOf))
+  }
+
+  /** The reducer of a command; undefined if this code does not know it. */
+  reducerOf(type: string): AnyReducer | undefined {
+    const slash = type.indexOf('/')
+    const reducers = this.slices.get(type.slice(0, slash))?.reducers
+    const name = type.slice(slash + 1)
+    return reducers !== undefined && Object.hasOwn(reducers, name) ? reducers[name] : undefined
+  }
+
+  /**
+   * A command that a program dispatches, checked. It is a copy, so the caller may change its own. Throws
+   * `InvalidCommand`. A command of more than `maxBytes` may be refused before it is copied.
+   */
+  checked(given: StoreCommand, maxBytes = Infinity): Checked {
+    if (typeof given === 'function')
+      throw new InvalidCommand('a function', 'thunks cannot be replicated: call it yourself, and dispatch its result')
+    if (typeof (given as Partial<StoreCommand> | null | undefined)?.type !== 'string')
+      throw new InvalidCommand('no command', 'it has no `type`: make it with a function of a slice')
+    const { type, payload } = given
+    const known = this.reducerOf(type)
+    if (known === undefined) throw new InvalidCommand(type, 'no slice of this store has such a reducer')
+    const logged = known.schema === undefined ? encoded(known.codec, payload) : validated(known.schema, payload, 'payload')
+    if (either.isLeft(logged)) throw new InvalidCommand(type, logged.left)
+    const sent = copyOf(type, logged.right, maxBytes)
+    return { sent, command: sent ?? { type } }
+  }
+
+  /** The same at a page. Its server runs the schema itself, so `sent` has the payload as it was given. */
+  checkedAtPage(given: StoreCommand, maxBytes = Infinity): Checked {
+    const checked = this.checked(given, maxBytes)
+    const isAsChecked = checked.sent === null || this.reducerOf(given.type)!.schema === undefined
+    return isAsChecked ? checked : { ...checked, sent: copyOf(given.type, given.payload, maxBytes) }
+  }
+
+  readonly reduce = (state: State, { type, payload, user }: LoggedCommand, version: number, terms = newestTerms, now?: number): Reduced => {
+    const { codec, recipe } = this.reducerOf(type)!
+    const name = type.slice(0, type.indexOf('/'))
+    const failed = (problem: string): Reduced => ({ state, patches: noPatches, problem: problem.slice(0, maxProblem) })
+    let replied: Pick<Reduced, 'reply'> = {}
+    try {
+      const decoded = codec.decode(payload)
+      if (decoded._tag === 'Left') return failed(explain(decoded.left))
+      const reduced = (draft: unknown): unknown => {
+        const run = (): unknown => unawaited(recipe(draft, decoded.right, contextOf({ version, user: user ?? null }, now)))
+        const returned = withoutPollution(run, supports(terms, 'strictReducers'))
+        if (!isReply(returned)) return returned
+        replied = { reply: replyOf(returned) }
+        if (isDecline(returned)) throw new Error(declined) // Immer then discards the draft.
+        return returned.state
+      }
+      return { ...changed(state, name, reduced, terms), problem: null, ...replied }
+    } catch (error) {
+      return { ...failed(problemOf(error)), ...(replied.reply?.isDeclined === true && replied) }
+    }
+  }
+}
+
+/** The problem of a command without a time, whose reducer reads `now`. */
+export const lacksTime = 'Commands have no `now` until rxraft is upgraded on every server.'
+
+const refuseTime = (): never => {
+  throw new Error(lacksTime)
+}
+
+/** A missing time is not enumerable, so a reducer that copies its context does what it did in older releases. */
+const contextOf = (known: Omit<ReducerContext, 'now'>, now: number | undefined): ReducerContext =>
+  now === undefined ? (Object.defineProperty(known, 'now', { get: refuseTime }) as ReducerContext) : { ...known, now }
+
+/** The state after a recipe has changed one slice. Throws if it must stay as it was. */
+const changed = (state: State, name: string, recipe: (draft: unknown) => unknown, terms: Terms): Omit<Reduced, 'problem'> => {
+  const { logFormat, stateBytes } = terms
+  const [before, limit] = [state[name], terms.maxStateBytes ?? Infinity]
+  const table = tableIn(before)
+  const [next, made] =
+    table !== undefined
+      ? [table[inside].produce(before, { immer, name, recipe, maxGrowth: limit }), []]
+      : isBytes(before)
+        ? bytesWithPatches(before, recipe)
+        : immer.produceWithPatches(before, recipe)
+  if (Object.is(next, before) && before !== undefined) return { state, patches: noPatches }
+  const checked = replicable(before, next, { name, logFormat })
+  if ('what' in checked) throw new Error(sentenceOf(checked))
+  const { value, growth, reorderings } = checked
+  if (growth > 0 && stateBytes + growth > limit) throw new Error(stateIsFull)
+  if (table === undefined && typeof value === 'object' && value !== null) withoutTables.add(value)
+  const patches =
+    table === undefined ? patchesOfImmer(name, exact([...made, ...reorderings], value)) : patchesOfTables(name, table, before, value)
+  return { state: Object.freeze({ ...state, [name]: value }), patches, growth }
+}
+
+const noPatches: Reduced['patches'] = () => []
+
+const patchesOfImmer = (name: string, patches: ReadonlyArray<Patch>): Reduced['patches'] =>
+  lazy(() => patches.map((patch) => ({ ...patch, path: [name, ...patch.path] })))
+
+const patchesOfTables = (name: string, table: AnyTable, before: unknown, after: unknown): Reduced['patches'] =>
+  lazy(() => table[inside].patches(name, before, after))
+
+/** Slices that have no table. No reducer adds one, so a large record is searched only once. */
+const withoutTables = new WeakSet<object>()
+
+const tableIn = (slice: unknown): AnyTable | undefined => {
+  if (typeof slice !== 'object' || slice === null || withoutTables.has(slice)) return undefined
+  const table = tablesOfSlice('', slice)[0]?.table
+  if (table === undefined) withoutTables.add(slice)
+  return table
+}
+
+/** Immer refuses a path that leads through the key `constructor`. */
+const exact = (patches: ReadonlyArray<Patch>, value: unknown): ReadonlyArray<Patch> =>
+  patches.some(({ path }) => path.slice(0, -1).includes('constructor')) ? [{ op: 'replace', path: [], value }] : patches
+
+/** A command of a page as the log will hold it. Left: why no server may reduce it. `version` is the one in force. */
+export const admitted = (reducing: Reducing, { type, payload }: StoreCommand, version: number): either.Either<string, StoreCommand> => {
+  const refused = (why: string): either.Either<string, never> => either.left(`${type}: ${why}`.slice(0, maxProblem))
+  const known = reducing.reducerOf(type)
+  if (known === undefined) return refused('no slice of this store has such a reducer')
+  if (known.since > version) return refused(`it came with version ${known.since}, and version ${version} is in force`)
+  const flaw = flawIn(payload, 'payload')
+  if (flaw !== null) return refused(flaw)
+  try {
+    if (known.schema !== undefined) return either.right(reducing.checked({ type, payload }).command)
+    const decoded = known.codec.decode(payload)
+    return decoded._tag === 'Left' ? refused(explain(decoded.left)) : either.right(commandOf(type, payload))
+  } catch (error) {
+    return error instanceof InvalidCommand ? either.left(error.message.slice(0, maxProblem)) : refused(String(error))
+  }
+}
+
+const problemOf = (thrown: unknown): string => {
+  if (isReply(thrown)) return 'Return `answer(…)` or `decline(…)`: do not throw it.'
+  return thrown instanceof Error ? thrown.message : String(thrown)
+}
+
+const commandOf = (type: string, payload: unknown): StoreCommand => (payload === undefined ? { type } : { type, payload })
+
+const encoded = (codec: AnyReducer['codec'], payload: unknown): either.Either<string, unknown> => {
+  const decoded = codec.decode(payload)
+  if (codec.is(payload)) return either.right(codec.encode(payload))
+  return either.left(decoded._tag === 'Left' ? explain(decoded.left) : `the payload is not ${codec.name}`)
+}
+
+/** Why a value cannot be replicated; null if it can. It may be `undefined` as a whole, and is then left out. */
+const flawIn = (value: unknown, path: string): string | null => {
+  const flaw = value === undefined ? null : flawOf(value, path)
+  return flaw === null ? null : sentenceOf(flaw)
+}
+
+const copyOf = (type: string, payload: unknown, maxBytes: number): StoreCommand | null => {
+  const flaw = flawIn(payload, 'payload')
+  if (flaw !== null) throw new InvalidCommand(type, flaw)
+  return leastLengthOf(payload, maxBytes) > maxBytes ? null : (valueOf(textOf(commandOf(type, payload))) as StoreCommand)
+}
+
+/** A copy, because the value may have parts of the draft, which end with the recipe. Throws if it cannot be kept. */
+const replyOf = (returned: Answer<unknown, unknown> | Decline<unknown>): Reply => {
+  const { value } = returned
+  const isDeclined = isDecline(returned)
+  const flaw = flawIn(value, isDeclined ? 'the reason' : 'the answer')
+  if (flaw !== null) throw new Error(flaw)
+  const text = textOf({ isDeclined, value })
+  if (text.length > maxReply) throw new Error(`A reply has at most ${maxReply} characters as JSON: keep a larger value in the state.`)
+  return freeze(valueOf(text) as Reply, true)
+}
+
+/** Immer makes no draft of bytes. So a reducer gets them as they are, and returns others or nothing. */
+const bytesWithPatches = (before: Uint8Array, reduced: (bytes: Uint8Array) => unknown): readonly [unknown, ReadonlyArray<Patch>] => {
+  const next = freeze(reduced(before) ?? before, true)
+  return [next, [{ op: 'replace', path: [], value: next }]]
+}
+
+/** A frozen copy, as it would come out of the log. A table becomes a record. */
+export const frozen = <T>(value: T, write = textOf): T => {
+  const copy = valueOf([...piecesOf(value, 0, write)].join(''))
+  trust(copy)
+  return copy as T
+}
+
+const definitionIn = (name: string, slice: AnySlice): SliceDefinition<unknown> => {
+  const found = (slice as Partial<AnySlice> | null)?.[definition]
+  if (found === undefined) throw new InvalidOption(`slices.${name}`, 'must be made by `slice` or `fromSlice`')
+  if (found.name !== name) throw new InvalidOption(`slices.${name}`, `has the name ${found.name}: give it the same name here`)
+  return found as SliceDefinition<unknown>
+}

@@ -1,0 +1,182 @@
+import type { TimeSliced } from '../../service/timeSlices.js'
+import { bytesOfText } from '../values/size.js'
+import { bytesOfEntries, entriesOf, type Fields, valueAt } from './entries.js'
+import { building, lineAt, type Lines, linesIn, noLines, pacer, withLine } from './lines.js'
+import { headOfLine } from './order.js'
+import { sorting } from './sorting.js'
+
+/*
+ * A table as lines of text. With `→` for a tab:
+ *
+ *   a row      b17→{"owner":"ann","seat":4}
+ *   an entry   tann→b17→                        in the index of `owner`
+ */
+
+/** The rows of a table, and what follows from them. */
+export interface Contents {
+  readonly rows: Lines
+  readonly rowBytes: number
+  readonly counted: Counted
+  /** The sum of the hashes of the rows. So it follows each change, and does not depend on the shape of the tree. */
+  readonly hash: number
+  readonly indexes: ReadonlyArray<Index>
+}
+
+/** The indexes that the log names, and the size of their entries. This server may have other ones. */
+export interface Counted {
+  readonly indexes: ReadonlyArray<Fields>
+  readonly bytes: number
+}
+
+export interface IndexDefinition {
+  readonly name: string
+  readonly fields: Fields
+}
+
+export interface Index extends IndexDefinition {
+  /** Null until the index is built. */
+  readonly entries: Lines | null
+}
+
+export const noContents: Contents = { rows: noLines, rowBytes: 0, counted: { indexes: [], bytes: 0 }, hash: 0, indexes: [] }
+
+/** The size that counts for the limit of a store. */
+export const bytesOfContents = ({ rowBytes, counted }: Contents): number => rowBytes + counted.bytes
+
+export const jsonOfLine = (line: string): string => line.slice(line.indexOf('\t') + 1, -1)
+
+/** The head of the row that an entry of an index names. */
+export const headOfEntry = (entry: string): string => entry.slice(entry.lastIndexOf('\t', entry.length - 3) + 1, -1)
+
+/** The contents with this JSON as the row of this head, or without that row. The same if nothing changes. */
+export const withRow = (contents: Contents, head: string, json: string | undefined): Contents => {
+  const before = lineAt(contents.rows, head)
+  const after = json === undefined ? undefined : `${head}${json}\n`
+  if (before === after) return contents
+  const { indexes, bytes } = contents.counted
+  const isIndexed = indexes.length > 0 || contents.indexes.some(({ entries }) => entries !== null)
+  const former = isIndexed && before !== undefined ? parsed(before) : undefined
+  const next: unknown = isIndexed && json !== undefined ? JSON.parse(json) : undefined
+  return {
+    rows: withLine(contents.rows, head, after),
+    rowBytes: contents.rowBytes - bytesOfLine(before) + bytesOfLine(after),
+    counted: { indexes, bytes: bytes - bytesInIndexes(indexes, before, former) + bytesInIndexes(indexes, after, next) },
+    hash: (contents.hash - hashOfLine(before) + hashOfLine(after)) >>> 0,
+    indexes: contents.indexes.map((index) => reindexed(index, [before, former], [after, next])),
+  }
+}
+
+/** The contents with these sorted rows, and without indexes. Null stands for work that gave no row. */
+export function* filling(sorted: Iterable<string | null>): TimeSliced<Contents> {
+  let [rowBytes, hash] = [0, 0]
+  function* summed(): Generator<string | null, void> {
+    for (const line of sorted) {
+      rowBytes += bytesOfLine(line ?? undefined)
+      hash = (hash + hashOfLine(line ?? undefined)) >>> 0
+      yield line
+    }
+  }
+  const rows = yield* building(summed())
+  return { ...noContents, rows, rowBytes, hash }
+}
+
+export const counts = ({ counted }: Contents, indexes: ReadonlyArray<Fields>): boolean =>
+  counted.indexes === indexes || JSON.stringify(counted.indexes) === JSON.stringify(indexes)
+
+/** The contents for whose size these indexes count. None is built for that. */
+export function* counting(contents: Contents, indexes: ReadonlyArray<Fields>): TimeSliced<Contents> {
+  if (counts(contents, indexes)) return contents
+  const isPauseDue = pacer()
+  let bytes = 0
+  for (const line of linesIn(contents.rows)) {
+    bytes += bytesInIndexes(indexes, line, parsed(line))
+    if (isPauseDue(line.length)) yield
+  }
+  return { ...contents, counted: { indexes, bytes } }
+}
+
+/** The same rows with these indexes. One that the contents have already stays built. */
+export const withIndexes = (contents: Contents, definitions: ReadonlyArray<IndexDefinition>): Contents => {
+  const indexes = definitions.map(
+    ({ name, fields }) => contents.indexes.find((index) => isSameIndex(index, { name, fields })) ?? { name, fields, entries: null },
+  )
+  const isSame = indexes.length === contents.indexes.length && indexes.every((index, i) => index === contents.indexes[i])
+  return isSame ? contents : { ...contents, indexes }
+}
+
+export const isSameIndex = (a: IndexDefinition, b: IndexDefinition): boolean =>
+  a.name === b.name && a.fields.length === b.fields.length && a.fields.every((field, i) => field === b.fields[i])
+
+/** The contents with this index built, by default with all. */
+export function* indexing(contents: Contents, name?: string): TimeSliced<Contents> {
+  const indexes: Index[] = []
+  for (const index of contents.indexes) {
+    if (index.entries !== null || (name ?? index.name) !== index.name) indexes.push(index)
+    else indexes.push({ ...index, entries: yield* sorting(linesIn(contents.rows), (line) => entriesOfLine(index, line)) })
+  }
+  return indexes.every((index, i) => index === contents.indexes[i]) ? contents : { ...contents, indexes }
+}
+
+/**
+ * The contents with those built indexes of `former` that fit them too: the keys are the same, and no row has another
+ * value in a field of the index. One comparison of the rows costs less than the sorting.
+ */
+export function* keepingIndexes(contents: Contents, former: Contents): TimeSliced<Contents> {
+  if (contents === former || contents.indexes.length > 0 || contents.rows.size !== former.rows.size) return contents
+  const [formerLines, isPauseDue] = [linesIn(former.rows), pacer()]
+  let { indexes } = former
+  for (const line of linesIn(contents.rows)) {
+    const formerLine = formerLines.next().value!
+    if (indexes.length === 0 || !line.startsWith(headOfLine(formerLine))) return contents
+    if (line !== formerLine) {
+      const [before, after] = [parsed(formerLine), parsed(line)]
+      indexes = indexes.filter((index) => isUntouched(index, before, after))
+    }
+    if (isPauseDue(line.length)) yield
+  }
+  return { ...contents, indexes }
+}
+
+/** An array counts as changed. */
+const isUntouched = ({ fields }: Index, former: unknown, next: unknown): boolean =>
+  fields.every((field) => valueAt(former, field) === valueAt(next, field))
+
+/** The entries that an index has for a row. */
+export const entriesOfLine = (index: IndexDefinition, line: string): ReadonlyArray<string> => entriesOf(index.fields, line, parsed(line))
+
+const parsed = (line: string): unknown => JSON.parse(jsonOfLine(line))
+
+/** Both are undefined where there is no row. */
+type ParsedLine = readonly [line: string | undefined, row: unknown]
+
+const reindexed = (index: Index, [formerLine, former]: ParsedLine, [nextLine, next]: ParsedLine): Index => {
+  if (index.entries === null || isUntouched(index, former, next)) return index
+  const before = formerLine === undefined ? [] : entriesOf(index.fields, formerLine, former)
+  const after = nextLine === undefined ? [] : entriesOf(index.fields, nextLine, next)
+  let { entries } = index
+  for (const entry of without(before, after)) entries = withLine(entries, entry.slice(0, -1))
+  for (const entry of without(after, before)) entries = withLine(entries, entry.slice(0, -1), entry)
+  return entries === index.entries ? index : { name: index.name, fields: index.fields, entries }
+}
+
+/** Most rows have one entry in an index, and need no set. */
+const without = (entries: ReadonlyArray<string>, others: ReadonlyArray<string>): ReadonlyArray<string> => {
+  if (others.length <= 1) return entries.filter((entry) => entry !== others[0])
+  const known = new Set(others)
+  return entries.filter((entry) => !known.has(entry))
+}
+
+const bytesInIndexes = (indexes: ReadonlyArray<Fields>, line: string | undefined, row: unknown): number =>
+  line === undefined ? 0 : indexes.reduce((sum, fields) => sum + bytesOfEntries(fields, line, row), 0)
+
+const bytesOfLine = (line: string | undefined): number => (line === undefined ? 0 : bytesOfText(line))
+
+/** FNV-1a, and then the last steps of MurmurHash3. Without those, the changes of two rows would often cancel out. */
+const hashOfLine = (line: string | undefined): number => {
+  if (line === undefined) return 0
+  let hash = 0x811c9dc5
+  for (let i = 0; i < line.length; i++) hash = Math.imul(hash ^ line.charCodeAt(i), 0x01000193)
+  hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b)
+  hash = Math.imul(hash ^ (hash >>> 13), 0xc2b2ae35)
+  return hash ^ (hash >>> 16)
+}

@@ -1,0 +1,84 @@
+import { bytesOfText, widthOf } from '../values/size.js'
+import { headOfLine, headOfValue, type IndexValue, isIndexValue } from './order.js'
+
+/* The entries that an index has for one row. The row is its parsed JSON. */
+
+/** The fields of one index. */
+export type Fields = ReadonlyArray<string>
+
+/** The values of each field of an index in one row. */
+type Values = ReadonlyArray<ReadonlyArray<IndexValue>>
+
+/**
+ * The entries of a row are made in one turn, and each repeats its key. So their number has a limit, and so has their
+ * size as a multiple of the row's. Both are part of the log's format.
+ */
+const [maxEntries, maxFactor] = [10_000, 64]
+
+/**
+ * A command cannot write a row beyond these limits, but a new index may find one. It then has one entry with this
+ * head, which is below those of all values.
+ */
+export const oversizedHead = 'a\t'
+
+export const oversizedAdvice =
+  `A row may have ${maxEntries} entries there, of ${maxFactor} times its own size. ` +
+  'Each item of an array is an entry, and repeats the key and the other fields: shorten them, or the array.'
+
+export const isOversized = (fields: Fields, line: string, row: unknown): boolean => exceedsLimits(valuesOf(fields, row), line)
+
+export const entriesOf = (fields: Fields, line: string, row: unknown): ReadonlyArray<string> => {
+  const [all, head] = [valuesOf(fields, row), headOfLine(line)]
+  if (exceedsLimits(all, line)) return [`${oversizedHead}${head}\n`]
+  let starts = ['']
+  for (const values of all) {
+    const parts = values.map(headOfValue)
+    starts = parts.length === 1 ? starts.map((start) => start + parts[0]!) : parts.map((part) => starts[0]! + part)
+  }
+  return starts.map((start) => `${start}${head}\n`)
+}
+
+/** The size of these entries, without making them. It is part of the log's format. */
+export const bytesOfEntries = (fields: Fields, line: string, row: unknown): number => {
+  const all = valuesOf(fields, row)
+  return bytesOf(exceedsLimits(all, line) ? [] : all, line)
+}
+
+const exceedsLimits = (all: Values, line: string): boolean =>
+  all.some(({ length }) => length > 1 && (length > maxEntries || bytesOf(all, line) > maxFactor * bytesOfText(line)))
+
+const bytesOf = (all: Values, line: string): number => {
+  let [count, length] = [1, headOfLine(line).length + 1]
+  for (const values of all) {
+    length = length * values.length + count * values.reduce((sum: number, value) => sum + lengthOf(value), 0)
+    count *= values.length
+  }
+  return length * widthOf(line)
+}
+
+/** Each number counts as the longest does, so that a full store can still count down. */
+const lengthOf = (value: IndexValue): number => (typeof value === 'number' ? 18 : headOfValue(value).length)
+
+/**
+ * The values of each field. An entry takes one of each, so a row without a value in a field has none. An array counts
+ * for each of its items. Only the first array does, or their numbers would multiply.
+ */
+const valuesOf = (fields: Fields, row: unknown): Values => {
+  const all: IndexValue[][] = []
+  let hasArray = false
+  for (const field of fields) {
+    const value = valueAt(row, field)
+    if (isIndexValue(value)) all.push([value])
+    else if (Array.isArray(value) && !hasArray) {
+      all.push([...new Set(value.filter(isIndexValue))])
+      hasArray = true
+    } else return [[]]
+  }
+  return all
+}
+
+/** In the JSON of a store, a key that begins with `$` has one more. */
+export const valueAt = (row: unknown, field: string): unknown => {
+  const key = field.startsWith('$') ? `$${field}` : field
+  return typeof row === 'object' && row !== null && Object.hasOwn(row, key) ? (row as Readonly<Record<string, unknown>>)[key] : undefined
+}

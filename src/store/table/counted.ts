@@ -1,0 +1,34 @@
+import type { TimeSliced } from '../../service/timeSlices.js'
+import type { LoggedIndexes } from '../log/entry.js'
+import { counting, counts } from '../rows/contents.js'
+import type { Fields } from '../rows/entries.js'
+import { inside, type PlacedTable, tablesIn, withPartAt } from './inside.js'
+import { tableOf } from './table.js'
+
+/*
+ * Each server builds the indexes of its own code, and all must refuse the same commands. So the leader names its
+ * indexes in the log, and those count for the limit of size at every server.
+ */
+
+type State = Readonly<Record<string, unknown>>
+
+export const indexesOf = (tables: ReadonlyArray<PlacedTable>): LoggedIndexes =>
+  tables.flatMap(({ path, table }) => table[inside].contents.indexes.map(({ fields }) => ({ path: path as ReadonlyArray<string>, fields })))
+
+/** True if exactly these indexes count for the size of the state. */
+export const areCounted = (indexes: LoggedIndexes, state: State): boolean =>
+  tablesIn(state).every(({ path, table }) => counts(table[inside].contents, indexesAt(path, indexes)))
+
+/** The state for whose size they do. */
+export function* withCounted(indexes: LoggedIndexes, state: State): TimeSliced<State> {
+  let next = state
+  for (const { path, table } of tablesIn(state)) {
+    const contents = yield* table[inside].making()
+    const counted = yield* counting(contents, indexesAt(path, indexes))
+    if (counted !== contents) next = withPartAt(next, path, tableOf(counted))
+  }
+  return next
+}
+
+const indexesAt = ([name, field]: PlacedTable['path'], indexes: LoggedIndexes): ReadonlyArray<Fields> =>
+  indexes.filter(({ path }) => path[0] === name && path[1] === field).map(({ fields }) => fields)

@@ -1,0 +1,52 @@
+import { atOnce } from '../../service/timeSlices.js'
+import { stateIsFull } from '../values/size.js'
+import { bytesOfContents, type Contents, counting, indexing, withIndexes } from '../rows/contents.js'
+import { DraftedTable } from './draft.js'
+import { type AnyTable, inside, isTable, partAt, type TableRun, tablesOfSlice, withPartAt } from './inside.js'
+import { checkingRows } from './oversized.js'
+
+type State = Readonly<Record<string, unknown>>
+
+/**
+ * A slice with tables after a reducer, as immer's `produce` makes any other. Immer drafts no instance of a class, so it
+ * hands each `DraftedTable` through. Only a migration may add a table or remove one.
+ */
+export const produceWithTables = (slice: unknown, run: TableRun): unknown => {
+  const { immer, name, recipe } = run
+  const tables = tablesOfSlice(name, slice).map(({ path, table }) => ({
+    path,
+    table,
+    draft: new DraftedTable(table[inside].contents, path.join('.'), run),
+  }))
+  const base = tables.reduce((state: State, { path, draft }) => withPartAt(state, path, draft), { [name]: slice })[name]
+  const finished = new Map<unknown, Contents>()
+  const reduce = (draft: unknown): unknown => {
+    const returned = recipe(draft)
+    // A row may have parts of the slice's draft, which ends with this function.
+    for (const one of tables) finished.set(one.draft, DraftedTable.finish(one.draft))
+    return returned
+  }
+  const produced = isTable(slice) ? orElse(reduce(base), base) : immer.produce(base, reduce)
+  if (produced === base && tables.every(({ table, draft }) => finished.get(draft)!.rows === table[inside].contents.rows)) return slice
+  return tables.reduce(
+    (state: State, { path, table }) => {
+      const part = partAt(state, path)
+      const contents = isTable(part) ? part[inside].contents : finished.get(part)
+      if (contents === undefined) throw new Error(`${path.join('.')} must stay a table. Does the reducer return a value by mistake?`)
+      if (isTable(part)) atOnce(checkingRows(table[inside].contents, contents.rows))
+      return withPartAt(state, path, sameOr(table, contents, run))
+    },
+    { [name]: produced },
+  )[name]
+}
+
+const orElse = (returned: unknown, draft: unknown): unknown => (returned === undefined ? draft : returned)
+
+/** The table in the place of `table`. It has the same indexes, also if the reducer has put another table there. */
+const sameOr = (table: AnyTable, contents: Contents, { maxGrowth }: TableRun): AnyTable => {
+  const before = table[inside].contents
+  if (contents.rows === before.rows) return table
+  const next = withIndexes(atOnce(counting(contents, before.counted.indexes)), before.indexes)
+  if (bytesOfContents(next) - bytesOfContents(before) > maxGrowth) throw new Error(stateIsFull)
+  return table[inside].withContents(next === contents ? next : atOnce(indexing(next)))
+}

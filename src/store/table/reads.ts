@@ -1,0 +1,171 @@
+import type { Contents, Index } from '../rows/contents.js'
+import { above } from '../rows/lines.js'
+import { headOfLine, headOfValue, isIndexValue, keyOfHead } from '../rows/order.js'
+import { flag, optional, record, text, whole } from '../../options/checks.js'
+import { InvalidOption } from '../../options/invalidOption.js'
+import { kindOf } from '../../options/kind.js'
+import { hasSameRows } from './inside.js'
+import { frozenRowOfLine, headOf } from './rowText.js'
+import { headsIn, isSameSpan, nextOf, type Query, rowLinesIn, type Span, spanOf, wholeSpan } from './span.js'
+import type { PageOptions, RangeOptions } from './types.js'
+
+/* The reads that tables, their drafts and selections share. */
+
+/** Gives the row of a line, which is the one at `position` of a walk. Undefined: a reducer has deleted it since. */
+export type RowReader = (line: string, position: number) => unknown
+
+const spanKey: unique symbol = Symbol.for('rxraft.span')
+
+/** `node:assert` compares only own properties, and would take any two tables for equal. */
+const rowsKey = Symbol.for('rxraft.rows')
+const rowsProperty: PropertyDescriptor = {
+  enumerable: true,
+  get(this: AnyRows) {
+    return [...this]
+  },
+}
+
+/** `console.log` shows so many rows. */
+const maxShown = 100
+
+abstract class AnyRows {
+  constructor() {
+    Object.defineProperty(this, rowsKey, rowsProperty)
+  }
+
+  abstract get [spanKey](): Span
+  protected abstract rowAt(line: string, position: number): unknown
+
+  get size(): number {
+    const { start, end } = this[spanKey]
+    return end - start
+  }
+
+  *keys(): IterableIterator<string> {
+    for (const head of headsIn(this[spanKey])) yield keyOfHead(head)
+  }
+
+  *values(): IterableIterator<unknown> {
+    for (const [, row] of this.entries()) yield row
+  }
+
+  *entries(): IterableIterator<[string, unknown]> {
+    let position = 0
+    for (const line of rowLinesIn(this[spanKey])) {
+      const row = this.rowAt(line, position++)
+      if (row !== undefined) yield [keyOfHead(headOfLine(line)), row]
+    }
+  }
+
+  [Symbol.iterator](): IterableIterator<[string, unknown]> {
+    return this.entries()
+  }
+
+  forEach(visit: (row: unknown, key: string) => void): void {
+    for (const [key, row] of this) visit(row, key)
+  }
+
+  toJSON(): Record<string, unknown> {
+    return Object.fromEntries(this)
+  }
+
+  [hasSameRows](other: unknown): boolean {
+    return typeof other === 'object' && other !== null && spanKey in other && isSameSpan(this[spanKey], (other as AnyRows)[spanKey])
+  }
+
+  [Symbol.for('nodejs.util.inspect.custom')](_: number, options: object, inspect: (value: unknown, options: object) => string): string {
+    const shown = new Map<string, unknown>()
+    for (const line of rowLinesIn(this[spanKey])) if (shown.set(keyOfHead(headOfLine(line)), frozenRowOfLine(line)).size === maxShown) break
+    const more = this.size > shown.size ? ` and ${this.size - shown.size} more` : ''
+    return inspect(shown, options).replace(/^Map\(\d+\)/, `Table(${this.size})`) + more
+  }
+}
+
+class Selected extends AnyRows {
+  readonly #span: Span
+  readonly #read: RowReader
+
+  constructor(span: Span, read: RowReader) {
+    super()
+    this.#span = span
+    this.#read = read
+  }
+
+  get [Symbol.toStringTag](): string {
+    return 'Selection'
+  }
+
+  get [spanKey](): Span {
+    return this.#span
+  }
+
+  get next(): string | null {
+    return nextOf(this.#span)
+  }
+
+  protected rowAt(line: string, position: number): unknown {
+    return this.#read(line, position)
+  }
+}
+
+export abstract class Searchable extends AnyRows {
+  /** The present contents. The index with this name is built, if there is one. */
+  protected abstract contentsWith(index?: string): Contents
+
+  get [Symbol.toStringTag](): string {
+    return 'Table'
+  }
+
+  get [spanKey](): Span {
+    return wholeSpan(this.contentsWith())
+  }
+
+  by(name: string, value: unknown, options: PageOptions = {}): Selected {
+    const [contents, index] = this.#indexed(name)
+    const low = headOfValues(index, value)
+    return this.#select(contents, index, { ...pageIn(options), low, high: above(low) })
+  }
+
+  range(first: string | RangeOptions<unknown> = {}, second: RangeOptions<unknown> = {}): Selected {
+    const [contents, index] = typeof first === 'string' ? this.#indexed(first) : [this.contentsWith(), null]
+    const options = typeof first === 'string' ? second : first
+    const page = pageIn(options, 'from', 'to')
+    const boundOf = (value: unknown): string | null => (value === undefined ? null : index ? headOfValues(index, value) : headOf(value))
+    return this.#select(contents, index, { ...page, low: boundOf(options.from), high: boundOf(options.to) })
+  }
+
+  #indexed(name: string): readonly [Contents, Index] {
+    const contents = this.contentsWith(name)
+    const index = contents.indexes.find((one) => one.name === name)
+    if (index !== undefined) return [contents, index]
+    const others = contents.indexes.map((one) => one.name).join(', ') || 'none'
+    throw new TypeError(`The table has no index ${name}: add it to the table in \`initial\`, with \`index\`. It has: ${others}.`)
+  }
+
+  #select(contents: Contents, index: Index | null, query: Query): Selected {
+    if (index !== null && query.after !== null && query.after.split('\t').length !== index.fields.length + 1)
+      throw new InvalidOption('after', 'must be the `next` of the page before')
+    return new Selected(spanOf(contents, index, query), (line, position) => this.rowAt(line, position))
+  }
+}
+
+const headOfValues = ({ name, fields }: Index, given: unknown): string => {
+  const values: ReadonlyArray<unknown> = Array.isArray(given) ? given : [given]
+  if (values.length === 0 || values.length > fields.length)
+    throw new TypeError(`The index ${name} takes a value for ${fields.join(', then for ')}, and got ${values.length} values.`)
+  if (values.every(isIndexValue)) return values.map(headOfValue).join('')
+  throw new TypeError(`The index ${name} has only texts, numbers and booleans, not ${kindOf(values.find((one) => !isIndexValue(one)))}.`)
+}
+
+/** Throws `InvalidOption`. A misspelt bound would give other rows, so no unknown name passes. */
+const pageIn = (options: PageOptions, ...others: ReadonlyArray<string>): Omit<Query, 'low' | 'high'> => {
+  record('options', options)
+  const known = [...others, 'limit', 'after', 'reverse']
+  const unknown = Object.keys(options).find((name) => !known.includes(name))
+  if (unknown !== undefined) throw new InvalidOption(unknown, `is no option here: there are ${known.join(', ')}`)
+  const { limit, after = null, reverse = false } = options
+  optional(whole())('limit', limit)
+  if (after !== null) text('after', after)
+  flag('reverse', reverse)
+  return { limit: limit ?? Infinity, after, isReversed: reverse }
+}

@@ -1,0 +1,120 @@
+import type { Draft } from 'immer'
+import type { IndexValue } from '../rows/order.js'
+
+/** Rows with their keys, in order. They read like a `Map`. */
+export interface Rows<Row> extends Iterable<[key: string, row: Row]> {
+  /** The number of rows. No row is read for it. */
+  readonly size: number
+  /** The keys. No row is read for them. */
+  keys(): IterableIterator<string>
+  /** The rows without their keys. */
+  values(): IterableIterator<Row>
+  /** Pairs of a key and its row, as `for … of` gives them. */
+  entries(): IterableIterator<[key: string, row: Row]>
+  /** Calls a function for each row. */
+  forEach(visit: (row: Row, key: string) => void): void
+  /** The rows as a record. An object puts keys that are integers first, so send `[...rows]` where the order counts. */
+  toJSON(): Record<string, Row>
+}
+
+/** The rows that `by` or `range` has found. They are read when they are asked for. */
+export interface Selection<Row> extends Rows<Row> {
+  /** If `limit` has left rows out, the option `after` that gives the next page. Else null. */
+  readonly next: string | null
+}
+
+/** One page of a long list. */
+export interface PageOptions {
+  /** The most rows. Default: all. */
+  readonly limit?: number | undefined
+  /** The `next` of the page before. It stays valid when rows change. */
+  readonly after?: string | null | undefined
+  /** True: the last row comes first. */
+  readonly reverse?: boolean | undefined
+}
+
+/** A range of keys, or of the values of an index. */
+export interface RangeOptions<Value> extends PageOptions {
+  /** The lowest value in the range. Default: no bound. */
+  readonly from?: Value | undefined
+  /** The lowest value above the range. Default: no bound. */
+  readonly to?: Value | undefined
+}
+
+/** The reads of a table. `Indexes` has the values that each index takes, by its name. */
+export interface TableReads<Row, Indexes> extends Rows<Row> {
+  /** True if a row has this key. */
+  has(key: string): boolean
+  /** The row with this key. Throws if the key is no text. */
+  get(key: string): Row | undefined
+  /**
+   * The rows that have this value in an index. An index of several fields takes a list with the values of the first
+   * ones. The rows are in the order of the other fields, and then of their keys.
+   */
+  by<Name extends keyof Indexes & string>(index: Name, value: Indexes[Name], options?: PageOptions): Selection<Row>
+  /** The rows in a range of keys. */
+  range(options?: RangeOptions<string>): Selection<Row>
+  /** The rows in a range of an index, in the order of their values, and then of their keys. */
+  range<Name extends keyof Indexes & string>(index: Name, options?: RangeOptions<Indexes[Name]>): Selection<Row>
+}
+
+/** An immutable collection of rows in the order of their keys, with indexes. `table` makes one. */
+export interface Table<Row, Indexes = unknown> extends TableReads<Row, Indexes> {
+  /** The same table with an index of this field. A field that is an array counts for each of its items. */
+  index<Field extends IndexedField<Row>>(field: Field): Table<Row, Indexes & Record<Field, ValueAt<Row, Field>>>
+  /** The same table with an index of several fields. */
+  index<Name extends string, const Fields extends readonly [IndexedField<Row>, ...IndexedField<Row>[]]>(
+    name: Name,
+    fields: Fields,
+  ): Table<Row, Indexes & Record<Name, Beginnings<{ [At in keyof Fields]: ValueAt<Row, Fields[At]> }>>>
+  /** Only for the compiler: no table has this field. */
+  readonly '~table': { readonly row: Row; readonly indexes: Indexes }
+}
+
+/** A table in a reducer. Its rows are drafts of immer. */
+export interface TableDraft<Row, Indexes = unknown> extends TableReads<Draft<Row>, Indexes> {
+  /** Adds a row, or replaces the one with this key. */
+  set(key: string, row: Row | Draft<Row>): void
+  /** Returns false if there was no such row. */
+  delete(key: string): boolean
+  /** Deletes all rows. */
+  clear(): void
+}
+
+/** The draft of a slice with tables. Immer's own `Draft` knows none. */
+export type SliceDraft<S> = S extends TableOf<infer Row, infer Indexes> ? TableDraft<Row, Indexes> : FieldDrafts<S>
+
+type FieldDrafts<S> = {
+  -readonly [Field in keyof S]: S[Field] extends TableOf<infer Row, infer Indexes> ? TableDraft<Row, Indexes> : Draft<S[Field]>
+}
+
+/** `unknown` for a table, and for an object that has one. Else `never`. */
+export type HasTable<S> = 0 extends 1 & S ? never : true extends IsTable<S> | IsTableAt<S, keyof S> ? unknown : never
+
+/** Each field by itself: in their union, one of the type `unknown` would hide the others. */
+type IsTableAt<S, Field extends keyof S> = Field extends unknown ? IsTable<S[Field]> : never
+
+type IsTable<T> = 0 extends 1 & T ? false : T extends TableOf<unknown, unknown> ? true : false
+
+/** A table, as the compiler recognizes it quickly. */
+export interface TableOf<Row, Indexes> {
+  readonly '~table': { readonly row: Row; readonly indexes: Indexes }
+}
+
+/** The fields that have values for an index. Rows may be of several types. */
+type IndexedField<Row> = unknown extends Row
+  ? string
+  : Row extends object
+    ? { [Field in keyof Row & string]: [ValueAt<Row, Field>] extends [never] ? never : Field }[keyof Row & string]
+    : never
+
+type ValueAt<Row, Field> = unknown extends Row ? IndexValue : Row extends unknown ? ItemOf<Row[Field & keyof Row]> : never
+
+type ItemOf<Value> = unknown extends Value
+  ? IndexValue
+  : Value extends ReadonlyArray<infer Item>
+    ? Extract<Item, IndexValue>
+    : Extract<Value, IndexValue>
+
+/** A list, and the shorter lists with which it begins. */
+type Beginnings<List> = List extends readonly [...infer Rest, unknown] ? Readonly<List> | Beginnings<Rest> : never

@@ -1,0 +1,72 @@
+import type { Patch } from 'immer'
+import { isBytes } from './plain.js'
+import { gapsBetween } from './gaps.js'
+import { isInteger } from './replicable.js'
+import { type AnyTable, inside, isTable } from '../table/inside.js'
+import { stateTextOf } from './text.js'
+
+export type Parts = Readonly<Record<string, unknown>>
+
+export const shapeOf = (value: unknown): 'array' | 'object' | 'table' | 'leaf' => {
+  if (typeof value !== 'object' || value === null || isBytes(value)) return 'leaf'
+  return Array.isArray(value) ? 'array' : isTable(value) ? 'table' : 'object'
+}
+
+/** So many patches never replace their array or object. More do, if they outnumber its parts. */
+const fewPatches = 8
+
+/**
+ * The patches that make exactly `after` of `before`, with the order of its keys. They have immer's form, so pages of
+ * every release apply them. Unlike immer's own, they remove or insert an item of a list without naming those behind it.
+ * `undefined` stands for a key that is absent.
+ */
+export const diff = (before: unknown, after: unknown, path: Patch['path']): ReadonlyArray<Patch> => {
+  if (before === after) return []
+  if (after === undefined) return [{ op: 'remove', path }]
+  if (before === undefined) return [{ op: 'add', path, value: after }]
+  const replaced: ReadonlyArray<Patch> = [{ op: 'replace', path, value: after }]
+  const kind = shapeOf(after)
+  if (kind !== shapeOf(before) || (kind === 'leaf' && typeof after !== 'object')) return replaced
+  if (kind === 'table') return ofTable(before as AnyTable, after as AnyTable, path) ?? replaced
+  if (kind === 'object' && (Object.getPrototypeOf(before) === null) !== (Object.getPrototypeOf(after) === null)) return replaced
+  // Immer refuses a path that leads through one of these keys.
+  if (kind === 'leaf' || path.at(-1) === 'constructor' || path.at(-1) === '__proto__')
+    return stateTextOf(before) === stateTextOf(after) ? [] : replaced
+  const patches =
+    kind === 'array' ? ofArray(before as unknown[], after as unknown[], path) : ofObject(before as Parts, after as Parts, path)
+  const isShorter = patches.length <= fewPatches || patches.filter((patch) => patch.path.length === path.length + 1).length <= sizeOf(after)
+  return isShorter ? patches : replaced
+}
+
+/** Null if the table is shorter than its changes. A changed row is in one leaf of each table. */
+const ofTable = (before: AnyTable, after: AnyTable, path: Patch['path']): ReadonlyArray<Patch> | null =>
+  after[inside].changesSince(before, 4 * (after.size + fewPatches))?.flatMap((row) => diff(row.before, row.after, [...path, row.key])) ??
+  null
+
+const sizeOf = (parts: unknown): number => (Array.isArray(parts) ? parts : Object.keys(parts as Parts)).length
+
+const ofArray = (before: ReadonlyArray<unknown>, after: ReadonlyArray<unknown>, path: Patch['path']): ReadonlyArray<Patch> =>
+  gapsBetween(before, after).flatMap(({ at, removed, added }) => [
+    ...added.flatMap((item, i) => diff(removed[i], item, [...path, at + i])),
+    ...removed.slice(added.length).map((): Patch => ({ op: 'remove', path: [...path, at + added.length] })),
+  ])
+
+/**
+ * A key is added at the end. So from the first key that is out of the former order on, each is removed and added again.
+ */
+const ofObject = (before: Parts, after: Parts, path: Patch['path']): ReadonlyArray<Patch> => {
+  const former = Object.keys(before)
+  const removed = former.filter((key) => !Object.hasOwn(after, key)).map((key): Patch => ({ op: 'remove', path: [...path, key] }))
+  let next = 0
+  const keepsPosition = (key: string): boolean => {
+    if (former[next] !== key && isInteger(key)) return true
+    while (next < former.length && former[next] !== key) next++
+    return next++ < former.length
+  }
+  const changed = Object.keys(after).flatMap((key) => {
+    const was = Object.hasOwn(before, key) ? before[key] : undefined
+    if (keepsPosition(key)) return was === after[key] ? [] : diff(was, after[key], [...path, key])
+    return [...diff(was, undefined, [...path, key]), ...diff(undefined, after[key], [...path, key])]
+  })
+  return [...removed, ...changed]
+}

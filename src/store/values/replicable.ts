@@ -1,0 +1,182 @@
+import { current, isDraft, type Patch } from 'immer'
+import {
+  arrayWithNames,
+  type Flaw,
+  hasNames,
+  isBytes,
+  maxDepth,
+  misplacedTable,
+  stepOf,
+  tooDeep,
+  whatIsUnfit,
+  whatIsUnfitKey,
+} from './plain.js'
+import { containerBytes } from './size.js'
+import { addKnown, bytesOfKey, isKnown, measureOf, trust } from './measure.js'
+import { isRecord, isTable } from '../table/inside.js'
+import { copyOfBytes } from './text.js'
+import { supports } from '../log/formats.js'
+
+/*
+ * The result of a reducer must be the same everywhere: on a server that has reduced it, on one that was restored from a
+ * snapshot, and in a page that got the patches. One walk sees to that. It passes over each part that is where it was.
+ */
+
+/** A slice that can be replicated. */
+export interface Replicable {
+  /**
+   * As a snapshot would give it back: frozen, without getters, hidden properties and classes, and with bytes that share
+   * no memory.
+   */
+  readonly value: unknown
+  /** By how many bytes it is larger than before. */
+  readonly growth: number
+  /**
+   * No patch of immer says that a key was deleted and set again, which moves it to the end. These replace such objects.
+   */
+  readonly reorderings: ReadonlyArray<Patch>
+}
+
+export interface ReplicableOptions {
+  /** The name of the slice in a flaw. */
+  readonly name: string
+  readonly logFormat: number
+  /** True for a migration. */
+  readonly mayAddTables?: boolean
+}
+
+/** Checks the slice that was made from `before`. */
+export const replicable = (before: unknown, next: unknown, options: ReplicableOptions): Replicable | Flaw => {
+  trust(before)
+  const walk = new Walk(options)
+  try {
+    const value = walk.checked(before, next)
+    // A slice that is too deep already may stay so, or it could never be mended.
+    if (supports(options, 'strictReducers') && walk.depth > maxDepth && walk.depth > measureOf(before).height)
+      return { path: options.name, what: tooDeep }
+    return { value, growth: walk.growth, reorderings: walk.reorderings }
+  } catch (error) {
+    if (error instanceof Unfit) return { path: options.name + walk.path.map(stepOf).join(''), what: error.message }
+    throw error
+  }
+}
+
+class Unfit extends Error {}
+
+type Parts = Readonly<Record<string, unknown>>
+
+/** In an object with more keys, only the properties with new values are checked for getters. */
+const maxCheckedKeys = 1_000
+
+class Walk {
+  readonly path: (string | number)[] = []
+  readonly reorderings: Patch[] = []
+  growth = 0
+  /** The deepest level of a known part that has moved. */
+  depth = 0
+
+  constructor(private readonly options: ReplicableOptions) {}
+
+  checked(before: unknown, given: unknown): unknown {
+    const { path, options } = this
+    if (typeof given === 'object' && given !== null && (isKnown(given) || isTable(given))) return this.moved(before, given)
+    // The draft of a row belongs to no slice, so immer leaves it in.
+    const next: unknown = isDraft(given) ? current(given) : given
+    refuse(whatIsUnfit(next, path.length))
+    if (typeof next !== 'object' || next === null) return this.replaced(before, next)
+    if (isBytes(next)) return this.replaced(before, supports(options, 'exactValues') ? copyOfBytes(next) : next)
+    const restored = Array.isArray(next) ? this.array(before, next) : this.record(before, next as Parts)
+    // Format 1 kept all that a reducer had made.
+    const value = Object.freeze(supports(options, 'exactValues') ? restored : next)
+    addKnown(value)
+    return value
+  }
+
+  private moved(before: unknown, next: object): unknown {
+    const { path, options } = this
+    const { height, hasTable } = measureOf(next)
+    const isFieldOrSlice = path.length === 0 || (path.length === 1 && typeof path[0] === 'string')
+    const isPlace = isTable(next) ? isTable(before) || (options.mayAddTables === true && isFieldOrSlice) : path.length === 0
+    if (hasTable && !isPlace) refuse(misplacedTable)
+    this.depth = Math.max(this.depth, path.length + height)
+    return this.replaced(before, next)
+  }
+
+  private replaced(before: unknown, next: unknown): unknown {
+    this.growth += measureOf(next).bytes - measureOf(before).bytes
+    return next
+  }
+
+  private part(key: string | number, before: unknown, next: unknown): unknown {
+    this.path.push(key)
+    const value = this.checked(before, next)
+    this.path.pop()
+    return value
+  }
+
+  private array(before: unknown, next: ReadonlyArray<unknown>): object {
+    const former: ReadonlyArray<unknown> = Array.isArray(before) ? before : []
+    if (former !== before) this.growth += containerBytes - measureOf(before).bytes
+    let copy = Object.getPrototypeOf(next) === Array.prototype ? null : [...next]
+    for (let i = 0; i < next.length; i++) {
+      const item = next[i]
+      if (i < former.length && Object.is(item, former[i])) continue
+      const value = this.part(i, former[i], item)
+      if (value !== item) (copy ??= [...next])[i] = value
+    }
+    for (let i = next.length; i < former.length; i++) this.growth -= measureOf(former[i]).bytes
+    if (hasNames(next)) refuse(arrayWithNames)
+    return copy ?? next
+  }
+
+  private record(before: unknown, next: Parts): object {
+    const former = isRecord(before) ? before : {}
+    if (former !== before) this.growth += containerBytes - measureOf(before).bytes
+    const [formerKeys, allKeys] = [Object.keys(former), Reflect.ownKeys(next)]
+    const prototype = supports(this.options, 'bareObjects') && Object.getPrototypeOf(next) === null ? null : Object.prototype
+    const [keys, changed] = [[] as string[], new Map<string, unknown>()]
+    const firstReordering = this.reorderings.length
+    let [isOrdinary, inPlace] = [Object.getPrototypeOf(next) === prototype, 0]
+    for (const key of allKeys as string[]) {
+      refuse(whatIsUnfitKey(key))
+      const isInPlace = formerKeys[keys.length] === key
+      const [was, part] = [isInPlace || Object.hasOwn(former, key) ? former[key] : undefined, next[key]]
+      const isSame = was !== undefined && Object.is(was, part)
+      const own = isSame && allKeys.length > maxCheckedKeys ? null : Object.getOwnPropertyDescriptor(next, key)!
+      if (own !== null) isOrdinary &&= own.enumerable === true && 'value' in own
+      if (own?.enumerable === false) {
+        // A hidden property is dropped, and must have no flaw all the same.
+        new Walk(this.options).part(key, undefined, part)
+        continue
+      }
+      keys.push(key)
+      if (isInPlace) inPlace++
+      if (isSame) continue
+      if (was === undefined) this.growth += bytesOfKey(key)
+      const value = this.part(key, was, part)
+      if (value !== part) changed.set(key, value)
+    }
+    const value = isOrdinary && changed.size === 0 ? next : copied(next, keys, changed, prototype)
+    if (inPlace === formerKeys.length) return value
+    for (const key of formerKeys) if (!Object.hasOwn(value, key)) this.growth -= bytesOfKey(key) + measureOf(former[key]).bytes
+    if (!keepsOrder(formerKeys, value, keys))
+      this.reorderings.splice(firstReordering, Infinity, { op: 'replace', path: [...this.path], value })
+    return value
+  }
+}
+
+const refuse = (what: string | null): void => {
+  if (what !== null) throw new Unfit(what)
+}
+
+const copied = (record: Parts, keys: ReadonlyArray<string>, changed: ReadonlyMap<string, unknown>, prototype: object | null): Parts =>
+  Object.setPrototypeOf(Object.fromEntries(keys.map((key) => [key, changed.has(key) ? changed.get(key) : record[key]])), prototype) as Parts
+
+/** An object sorts such keys by itself. */
+export const isInteger = (key: string): boolean => /^(0|[1-9]\d{0,8})$/.test(key)
+
+/** True if the keys that stay come first, in their former order. */
+const keepsOrder = (formerKeys: ReadonlyArray<string>, next: Parts, keys: ReadonlyArray<string>): boolean => {
+  const names = keys.filter((key) => !isInteger(key))
+  return formerKeys.filter((key) => Object.hasOwn(next, key) && !isInteger(key)).every((key, i) => key === names[i])
+}

@@ -1,0 +1,93 @@
+import type { Draft } from 'immer'
+import * as t from 'io-ts'
+import { fn, record } from '../../../src/options/checks.js'
+import { withDefaults } from '../../../src/options/given.js'
+import { InvalidOption } from '../../../src/options/invalidOption.js'
+import type { StandardSchema } from '../../../src/options/standardSchema.js'
+import { InvalidCommand } from '../../../src/store/reduce/reducing.js'
+import { type AnyReducer, reducer, type Reducer } from '../../../src/store/reduce/reducer.js'
+import { type Slice, slice } from './slice.js'
+
+/**
+ * A slice of Redux Toolkit, by its structure.
+ *
+ * @example
+ * const counterSlice: ReduxSlice<number, { added: (n: number) => { type: string; payload: number } }> = {
+ *   name: 'counter',
+ *   getInitialState: () => 0,
+ *   caseReducers: { added: (sum: number, action: { payload: number }) => sum + action.payload },
+ *   actions: { added: (n) => ({ type: 'counter/added', payload: n }) },
+ * }
+ */
+export interface ReduxSlice<S, Actions> {
+  readonly name: string
+  /** The state before the first action. */
+  readonly getInitialState: () => S
+  readonly caseReducers: object
+  readonly actions: Actions
+}
+
+/** The options of `fromSlice`. */
+export interface FromSliceOptions {
+  /**
+   * The Standard Schemas or io-ts codecs of payloads, by the names of their reducers. Other payloads may be any JSON.
+   */
+  readonly codecs?: Readonly<Record<string, t.Mixed | StandardSchema>>
+}
+
+type ActionCreator = (...args: never) => { readonly payload?: unknown }
+
+/**
+ * Makes a slice from one of Redux Toolkit's `createSlice`. The reducers and the `prepare` functions stay as they are.
+ * Its `extraReducers` are not used, because a command belongs to one slice. Throws `InvalidOption` for a thunk: work
+ * that waits belongs before `dispatch`.
+ *
+ * @example
+ * const counterSlice = {
+ *   name: 'counter',
+ *   getInitialState: () => 0,
+ *   caseReducers: { added: (sum: number, action: { payload: number }) => sum + action.payload },
+ *   actions: { added: (n: number) => ({ type: 'counter/added', payload: n }) },
+ * } // made by `createSlice`
+ * const counter = fromSlice(counterSlice, { codecs: { added: t.number } })
+ * createStore({ id: 'n1', network, storage, slices: { counter } }).dispatch(counter.added(2))
+ */
+export const fromSlice = <S, Actions extends { readonly [Name in keyof Actions]: ActionCreator }>(
+  { name, getInitialState, caseReducers, actions }: ReduxSlice<S, Actions>,
+  options: FromSliceOptions = {},
+): Slice<S, { readonly [Name in keyof Actions]: Reducer<Draft<S>, unknown, Parameters<Actions[Name]>> }> => {
+  const { codecs } = withDefaults({ codecs: {} as NonNullable<FromSliceOptions['codecs']> }, options)
+  fn('getInitialState', getInitialState)
+  record('caseReducers', caseReducers)
+  record('actions', actions)
+  record('codecs', codecs)
+  const unknownCodec = Object.keys(codecs).find((one) => !Object.hasOwn(caseReducers, one))
+  if (unknownCodec !== undefined) throw new InvalidOption(`codecs.${unknownCodec}`, `the slice ${name} has no such reducer`)
+  const reducers = Object.entries<unknown>({ ...caseReducers }).map(([key, reduce]): [string, AnyReducer] => {
+    const type = `${name}/${key}`
+    if (typeof reduce !== 'function')
+      throw new InvalidOption(type, 'is a thunk, and a reducer cannot wait: do that work first, and dispatch its result')
+    const action = (actions as unknown as Readonly<Record<string, (...args: unknown[]) => Action>>)[key]!
+    fn(`actions.${key}`, action)
+    return [
+      key,
+      reducer((codecs[key] ?? t.unknown) as t.Mixed, (draft: unknown, payload) => (reduce as CaseReducer)(draft, { type, payload }), {
+        prepare: (...args: unknown[]) => payloadOf(type, action(...args)),
+      }),
+    ]
+  })
+  return slice({ name, initial: getInitialState(), reducers: Object.fromEntries(reducers) }) as never
+}
+
+type CaseReducer = (draft: unknown, action: Action & { readonly type: string }) => unknown
+
+interface Action {
+  readonly payload?: unknown
+  readonly meta?: unknown
+  readonly error?: unknown
+}
+
+const payloadOf = (type: string, { payload, meta, error }: Action): unknown => {
+  if (meta === undefined && error === undefined) return payload
+  throw new InvalidCommand(type, 'has `meta` or `error`, and only the payload is replicated: put them into the payload')
+}

@@ -1,0 +1,160 @@
+import { AsyncSubject, type Observable, takeUntil } from 'rxjs'
+import { type Either, left, right } from '../../../src/either.js'
+import { stateIsFull } from '../../../src/store/values/size.js'
+import { type Aborted, type WaitOptions, whenAborted } from '../../base/abort.js'
+import { CallHandle, type CallKind } from '../../base/callHandle.js'
+import { type Stopped, stoppedSentence } from '../../raft/sinks/stopped.js'
+
+/**
+ * How a command ended:
+ *
+ *  - `Reduced`: it is committed, and the state of this server has it. `index` is its index in the log;
+ *  - `Declined`: it is committed, and its reducer returned `decline(reason)`. The state is as it was;
+ *  - `Threw`: it is committed, and its reducer threw the same on every server. The state is as it was;
+ *  - `Overloaded`, `NotInForce`, `Refused`, `Stopped`, `Aborted`: it was not proposed, or the state had no room for it;
+ *  - `Indeterminate`: its session was lost, this server or page stopped, or its signal was aborted, before the end was
+ *    known. It may be reduced.
+ */
+export type DispatchEvent<V = unknown, E = unknown> = Reduced<V> | DispatchFailure<E>
+
+/** `answer` is the value that the reducer gave to `answer(…)`, or undefined. */
+type Reduced<V> = { readonly _tag: 'Reduced'; readonly index: number } & (undefined extends V
+  ? { readonly answer?: V }
+  : { readonly answer: V })
+
+type Declined<E> = [E] extends [never] ? never : { readonly _tag: 'Declined'; readonly index: number; readonly reason: E }
+
+/** The verdict of the reducer: it answered with a `V`, or it declined with an `E`. */
+export type DispatchOutcome<V = unknown, E = unknown> = Reduced<V> | Declined<E>
+
+/** The options of `dispatch` at a server. A page has only `signal`. */
+export interface DispatchOptions extends WaitOptions {
+  /** The id of the user on whose behalf the server dispatches. The reducer gets it as `user`. */
+  readonly user?: string | undefined
+  /** The version that the command is made for. Under a later one it is converted or `Refused`. Default: it fits any. */
+  readonly version?: number | undefined
+}
+
+/** Why a command changed nothing, or perhaps nothing. */
+export type DispatchFailure<E = unknown> =
+  | Declined<E>
+  | { readonly _tag: 'Threw'; readonly index: number; readonly message: string }
+  | { readonly _tag: 'Overloaded'; readonly limit: 'maxPending' | 'maxCommandBytes' | 'maxStateBytes' }
+  /** The reducer came with version `since`, and that is not active yet: see `activation()`. */
+  | { readonly _tag: 'NotInForce'; readonly since: number }
+  /**
+   * The server does not take this command: it does not fit the server's code, or its user may not dispatch it.
+   * `isOutdated`: it was made for a version that is not active any more.
+   */
+  | { readonly _tag: 'Refused'; readonly message: string; readonly isOutdated?: true }
+  | { readonly _tag: 'Indeterminate' }
+  /** Its signal was aborted before any server could take it. */
+  | Aborted
+  /** No command ends so: it waits for `start()`. Programs may still name this case. */
+  | { readonly _tag: 'NotStarted' }
+  /** `message` says why, unless a server was stopped on purpose. */
+  | (Stopped & { readonly message?: string })
+
+/** The error that `result()` rejects with; `reason` says which ending it was. */
+export class DispatchError extends Error {
+  override readonly name = 'DispatchError'
+  /** True if the command was applied, or can still be. False: it has changed nothing, and never will. */
+  readonly mayBeApplied: boolean
+
+  constructor(
+    readonly reason: DispatchFailure,
+    options?: { readonly cause?: unknown },
+  ) {
+    super(sentence(reason), options)
+    this.mayBeApplied = reason._tag === 'Indeterminate'
+  }
+}
+
+const sentence = (reason: DispatchFailure): string => {
+  switch (reason._tag) {
+    case 'Declined':
+      return `The reducer declined, and the state is as it was: ${JSON.stringify(reason.reason)}`
+    case 'Aborted':
+      return 'Aborted: the command was withdrawn, and will never be applied.'
+    case 'Threw':
+      return `The reducer threw, and the state is as it was: ${reason.message}`
+    case 'Overloaded':
+      if (reason.limit === 'maxStateBytes') return `Overloaded, and the state is as it was. ${stateIsFull}`
+      return `Overloaded: ${reason.limit} is reached. Nothing was proposed.`
+    case 'NotInForce':
+      return `This command came with version ${reason.since} of the store, which is not active yet. Nothing was proposed.`
+    case 'Refused':
+      return `The server does not take this command, and nothing was proposed: ${reason.message}`
+    case 'Indeterminate':
+      return 'The outcome is unknown: the session was lost, the store stopped, or the wait was aborted. The command may still be applied. Look at the state before you dispatch it again.'
+    case 'NotStarted':
+      return 'This store was never started, and nothing was proposed: call `start()`.'
+    case 'Stopped':
+      return reason.message === undefined ? stoppedSentence : `This store has stopped, and nothing was proposed. ${reason.message}`
+  }
+}
+
+const dispatchKind: CallKind<DispatchFailure> = { name: 'store.dispatch(…)', Error: DispatchError }
+
+/**
+ * A command that was dispatched: an Observable that emits how it ended, and completes. It replays that to late
+ * subscribers. The call dispatches once; subscribing and unsubscribing only watch. It is no promise: await its
+ * `outcome()`, or its `result()`, which resolves with the command's index in the log and rejects with a `DispatchError`
+ * if it was not reduced. A `signal` there acts as one at `dispatch`.
+ *
+ * @example
+ * const dispatched: Dispatched = store.dispatch(counter.added(1))
+ * await dispatched.result() // committed, and reduced here
+ */
+export class Dispatched<V = unknown, E = unknown> extends CallHandle<DispatchEvent<V, E>, number, DispatchFailure> {
+  private readonly end$ = new AsyncSubject<DispatchEvent>()
+
+  /** @internal `withdraw` ends the command as `Aborted`, or as `Indeterminate` if it is too late for that. */
+  constructor(private readonly withdraw: () => void = () => undefined) {
+    super((subscriber) => (this.end$ as Observable<DispatchEvent<V, E>>).subscribe(subscriber))
+  }
+
+  /**
+   * Resolves with the reducer's verdict: `Reduced` with its `answer`, or `Declined` with its `reason`. Rejects with a
+   * `DispatchError` at any other ending.
+   */
+  outcome(options?: WaitOptions): Promise<DispatchOutcome<V, E>> {
+    return this.settled(options, (event: DispatchEvent) =>
+      event._tag === 'Reduced' || event._tag === 'Declined' ? right(event as DispatchOutcome<V, E>) : left(event),
+    )
+  }
+
+  /** @internal */
+  protected get kind(): CallKind<DispatchFailure> {
+    return dispatchKind
+  }
+
+  /** @internal */
+  endOf(event: DispatchEvent): Either<DispatchFailure, number> | null {
+    return event._tag === 'Reduced' ? right(event.index) : left(event)
+  }
+
+  /** @internal */
+  indeterminate(): DispatchFailure {
+    return { _tag: 'Indeterminate' }
+  }
+
+  /** @internal A signal withdraws the command. */
+  override abortWith(signal: WaitOptions['signal']): this {
+    if (signal === undefined) return this
+    whenAborted(signal)
+      .pipe(takeUntil(this.end$))
+      .subscribe((cause) => {
+        this.abortion = { cause }
+        this.withdraw()
+      })
+    return this
+  }
+
+  /** @internal */
+  end(event: DispatchEvent): this {
+    this.end$.next(event)
+    this.end$.complete()
+    return this
+  }
+}

@@ -1,0 +1,40 @@
+import type { Pending } from './outbox.js'
+import { newestTerms, type Reducing, type State } from '../../../src/store/reduce/reducing.js'
+
+/** The committed state, and the context in which commands are reduced on it. */
+interface Base {
+  readonly state: State
+  readonly version: number
+  readonly user: string | null
+  /** A page does not know it, and takes the newest. */
+  readonly logFormat?: number | undefined
+}
+
+/**
+ * Makes the function that reduces the pending commands on a committed state. While that state stays and commands are
+ * only added, it reduces each command once. `pending` lists the commands without the first `skipped`.
+ */
+export const optimisticOf = (
+  reducing: Reducing,
+  wallNow: () => number,
+): ((base: Base, pending: (skipped: number) => ReadonlyArray<Pending>) => State) => {
+  let known: { readonly base: Base; readonly state: State; readonly count: number; readonly last: Pending | undefined } | undefined
+  return (base, pending) => {
+    const { version, user, logFormat = newestTerms.logFormat } = base
+    const terms = { ...newestTerms, logFormat }
+    const isSameBase = known?.base.state === base.state && known.base.version === version && known.base.user === user
+    // Commands keep their order. So if the last one is where it was, none before it has gone.
+    const isValid = isSameBase && (known!.count === 0 || pending(known!.count - 1)[0] === known!.last)
+    const from = isValid ? known! : { state: base.state, count: 0, last: undefined }
+    const added = pending(from.count)
+    const state = added.reduce(
+      (on, { command, version: madeFor = version }) =>
+        command === null || madeFor !== version
+          ? on
+          : reducing.reduce(on, user === null ? command : { ...command, user }, Math.max(1, version), terms, wallNow()).state,
+      from.state,
+    )
+    known = { base, state, count: from.count + added.length, last: added.at(-1) ?? from.last }
+    return state
+  }
+}

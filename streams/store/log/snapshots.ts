@@ -1,0 +1,224 @@
+import { freeze } from 'immer'
+import * as t from 'io-ts'
+import type { Observable, SchedulerLike } from 'rxjs'
+import * as either from '../../../src/either.js'
+import { serial, sessionId } from '../../../src/service/ids.js'
+import { sealClients } from '../../../src/service/sessions.js'
+import type { TimeSliced } from '../../../src/service/timeSlices.js'
+import { Hash, replicaName, Reply, Voters } from '../../../src/store/log/entry.js'
+import { Jobs, noJobs } from '../../../src/store/log/jobs.js'
+import { noRollout, Rollout } from '../../../src/store/log/rollout.js'
+import { inTimeSlices } from '../../raft/stateMachine/inTimeSlices.js'
+import { pieceBytes, type StateInPieces, streamedSnapshot, wholeSnapshot } from '../../raft/stateMachine/snapshotInPieces.js'
+import { byTime } from '../../raft/stateMachine/timeSlices.js'
+import type { Snapshot } from '../../raft/stateMachine/stateMachine.js'
+import { utf8 } from '../../raft/wire/codec.js'
+import { CannotApply, checkFormat, checkVersion } from '../../../src/store/log/cannotApply.js'
+import { measuring } from '../../../src/store/values/measure.js'
+import { withOwnIndexes } from '../../../src/store/log/migration.js'
+import type { State } from '../../../src/store/reduce/reducing.js'
+import { type BatchAnswer, digestOf, emptyClients, type ReplicaState, replaced, type Rules } from '../../../src/store/log/replica.js'
+import { linesOfState, readingState } from '../../../src/store/log/stateLines.js'
+import { indexesOf } from '../../../src/store/table/counted.js'
+import { joined, piecesOf, valueOf, withoutBareMarks } from '../../../src/store/values/text.js'
+import { firstLogFormat, supports } from '../../../src/store/log/formats.js'
+
+const Answer = t.intersection([
+  t.type({ serial: t.number, hash: t.number, index: t.number, problems: t.readonlyArray(t.union([t.string, t.null])) }),
+  t.partial({ replies: t.readonlyArray(t.union([Reply, t.null])), replyBytes: t.number }),
+])
+const Session = t.type({ id: t.number, usedAt: t.number, firstUnanswered: t.number, answers: t.array(Answer) })
+const HashStatus = t.keyof({ Sound: null, Differing: null, Outvoted: null })
+const CheckedReplica = t.type({ ...replicaName, hasReported: t.boolean, hash: Hash, standing: HashStatus })
+const HashCheck = t.type({ index: t.number, voters: Voters, replicas: t.readonlyArray(CheckedReplica) })
+
+/**
+ * The first line of a snapshot, as JSON. Older releases ignore the fields that they do not know. In format 1 it has the
+ * state too. Format 2 came with format 3 of the log, and the lines of the state follow (`stateLines.ts`).
+ */
+const Header = t.type({
+  format: t.union([t.literal(1), t.literal(2)]),
+  appliedIndex: t.number,
+  version: t.number,
+  /** Undefined for format 1 of the log. */
+  logFormat: t.union([t.number, t.undefined]),
+  maxStateBytes: t.union([t.number, t.undefined]),
+  /** The longest unused first. */
+  sessions: t.array(Session),
+  /** Undefined in a snapshot of an older release. */
+  pagesKey: t.union([t.string, t.null, t.undefined]),
+  /** Undefined before the first job. */
+  jobs: t.union([Jobs, t.undefined]),
+  rollout: t.union([Rollout, t.undefined]),
+  conversions: t.union([t.readonlyArray(t.number), t.undefined]),
+  hashCheck: t.union([HashCheck, t.null, t.undefined]),
+  /** True if the state has not changed since that check. */
+  isChecked: t.union([t.boolean, t.undefined]),
+  state: t.union([t.UnknownRecord, t.undefined]),
+})
+type Header = t.TypeOf<typeof Header>
+
+/** The replica as a snapshot, some of it a turn. It is an immutable value, so commands may be reduced meanwhile. */
+export const snapshotOf = (replica: ReplicaState, scheduler: SchedulerLike): Observable<Snapshot> =>
+  wholeSnapshot(inPieces(replica), scheduler)
+
+/** The same for the storage of a server alone. */
+export const streamedSnapshotOf = (replica: ReplicaState, scheduler: SchedulerLike): Observable<Snapshot> =>
+  streamedSnapshot(inPieces(replica), scheduler)
+
+/** The bytes that are written in one turn. Most of them are only copied. */
+const bytesPerTurn = 1 << 18
+
+const encoder = new TextEncoder()
+const pause = new Uint8Array(0)
+
+/**
+ * Many short texts as pieces of UTF-8, without joining them first. Null stands for much work. The pieces grow to the
+ * size that the storage takes without a copy: each 64 MiB of new buffers cost a full garbage collection.
+ */
+function* encoded(texts: Iterable<string | null>): Generator<Uint8Array, void> {
+  let [piece, length, pausedAt] = [pause, 0, 0]
+  for (const text of texts) {
+    const maxBytes = 3 * (text?.length ?? 0)
+    if (length + maxBytes > piece.length) {
+      yield piece.subarray(0, length)
+      piece = new Uint8Array(Math.max(maxBytes, Math.min(2 * piece.length, pieceBytes + bytesPerTurn)))
+      length = pausedAt = 0
+    } else if (text === null || length - pausedAt >= bytesPerTurn) {
+      yield pause
+      pausedAt = length
+    }
+    if (text !== null) length += encoder.encodeInto(text, piece.subarray(length)).written
+  }
+  yield piece.subarray(0, length)
+}
+
+const inPieces = (replica: ReplicaState): StateInPieces => ({
+  index: replica.appliedIndex,
+  bytes: replica.stateBytes,
+  *pieces() {
+    const header = headerOf(replica)
+    if (!supports(replica, 'tables')) {
+      for (const text of joined(piecesOf({ format: 1, ...header, state: replica.state }, 4))) yield utf8.encode(withoutBareMarks(text))
+      return
+    }
+    for (const text of joined(piecesOf({ format: 2, ...header }, 4))) yield utf8.encode(text)
+    yield utf8.encode('\n')
+    yield* encoded(linesOfState(replica.state))
+  },
+})
+
+const headerOf = (replica: ReplicaState): Partial<Header> => {
+  const { appliedIndex, version, logFormat, maxStateBytes, clients, pagesKey, jobs, rollout, conversions, hashCheck, isChecked } = replica
+  const sessions = [...clients.sessions.inOrderOfUse().entries].map(
+    ([id, { usedAt, value: firstUnanswered }]): t.TypeOf<typeof Session> => {
+      const answers: t.TypeOf<typeof Answer>[] = []
+      const low = { session: id, serial: firstUnanswered }
+      clients.answers.forRange(low, { session: id, serial: serial(Infinity) }, false, (call, { hash, result: { _tag, ...result } }) => {
+        answers.push({ serial: call.serial, hash, ...result })
+        return undefined
+      })
+      return { id, usedAt, firstUnanswered, answers }
+    },
+  )
+  return {
+    appliedIndex,
+    version,
+    ...(logFormat > firstLogFormat && { logFormat }),
+    ...(maxStateBytes !== null && { maxStateBytes }),
+    sessions,
+    pagesKey,
+    ...(jobs !== noJobs && { jobs }),
+    ...(rollout !== noRollout && { rollout }),
+    ...(conversions.length > 0 && { conversions }),
+    ...(hashCheck && { hashCheck, isChecked }),
+  }
+}
+
+/**
+ * The replica in a snapshot, some of it a turn. Fails with a `StateMachineError` if this server cannot begin with it.
+ */
+export const replicaOf = (snapshot: Snapshot, rules: Rules, scheduler: SchedulerLike): Observable<ReplicaState> =>
+  inTimeSlices(scheduler, () => byTime(scheduler, restoring(snapshot, rules)))
+
+/** Fails as `replicaOf` would. It builds no index. */
+export const checkSnapshot = (snapshot: Snapshot, rules: Rules, scheduler: SchedulerLike): Observable<unknown> =>
+  inTimeSlices(scheduler, () => byTime(scheduler, readingSnapshot(snapshot, rules)))
+
+/** The work of `replicaOf`. */
+export function* restoring(snapshot: Snapshot, rules: Rules): TimeSliced<ReplicaState> {
+  const [header, read] = yield* readingSnapshot(snapshot, rules)
+  const {
+    appliedIndex,
+    version,
+    logFormat = firstLogFormat,
+    maxStateBytes = null,
+    pagesKey = null,
+    jobs = noJobs,
+    hashCheck = null,
+  } = header
+  if (rules.heap !== undefined) yield* rules.heap.checkingRoom(indexesOf(rules.reducing.tables), read)
+  const state = yield* withOwnIndexes(rules.reducing, read)
+  const isChecked = header.isChecked === true
+  return {
+    appliedIndex,
+    version,
+    logFormat,
+    state,
+    stateBytes: (yield* measuring(state)).bytes,
+    maxStateBytes,
+    clients: clientsOf(header),
+    pagesKey,
+    jobs,
+    rollout: header.rollout ?? noRollout,
+    conversions: header.conversions ?? [],
+    hashCheck,
+    checkedState: isChecked ? digestOf(state) : null,
+    isChecked,
+    changes: [replaced(appliedIndex, null, state)],
+  }
+}
+
+const [format2, lineFeed] = ['{"format":2,', 0x0a]
+
+/** The first line of a snapshot, and its state, whose tables have no indexes. Throws `CannotApply`. */
+export function* readingSnapshot({ index, data }: Snapshot, rules: Pick<Rules, 'version'>): TimeSliced<readonly [Header, State]> {
+  const unfit = (cause?: unknown): CannotApply =>
+    new CannotApply(`The snapshot of index ${index} holds no store: take it from another server.`, { cause })
+  const hasLines = utf8.decode(data.subarray(0, format2.length)) === format2
+  const end = hasLines ? data.indexOf(lineFeed) + 1 : data.length
+  const decoded = Header.decode(parsed(utf8.decode(data.subarray(0, end))))
+  if (either.isLeft(decoded) || decoded.right.appliedIndex > index) throw unfit()
+  const header = decoded.right
+  checkVersion(rules, header.version)
+  checkFormat(index, header.logFormat)
+  try {
+    return [header, header.state ?? (yield* readingState(data.subarray(end)))]
+  } catch (cause) {
+    throw unfit(cause)
+  }
+}
+
+const clientsOf = ({ sessions }: Header): ReplicaState['clients'] => {
+  const clients = emptyClients()
+  for (const { id, usedAt, firstUnanswered, answers } of sessions) {
+    const session = sessionId(id)
+    let bytes = 0
+    for (const { serial: at, hash, ...answer } of answers) {
+      const result: BatchAnswer = freeze({ _tag: 'Reduced', ...answer }, true)
+      clients.answers.set({ session, serial: serial(at) }, { hash, result }, undefined)
+      bytes += clients.sizeOf(result)
+    }
+    clients.sessions.set(session, { usedAt, bytes, value: serial(firstUnanswered) })
+  }
+  sealClients(clients)
+  return clients
+}
+
+const parsed = (text: string): unknown => {
+  try {
+    return valueOf(text)
+  } catch {
+    return null
+  }
+}

@@ -1,0 +1,65 @@
+import { BehaviorSubject, skip } from 'rxjs'
+import { crc32 } from '../../../src/crc32.js'
+import type { TimeSliced } from '../../../src/service/timeSlices.js'
+import { bytesOfEntry, hashEntry } from '../../../src/store/log/entry.js'
+import { type HashChecks, hashChecks, type HashChecksOptions } from '../../service/hashCheck/hashChecks.js'
+import { utf8 } from '../../raft/wire/codec.js'
+import { type ReplicaState, replaced } from '../../../src/store/log/replica.js'
+import { piecesOf, textOf } from '../../../src/store/values/text.js'
+
+export interface StateChecksOptions extends Pick<
+  HashChecksOptions<ReplicaState>,
+  'raft' | 'isRestoring' | 'takeSnapshot' | 'stopIfOutvoted' | 'hashCheckMs' | 'scheduler'
+> {
+  readonly store$: BehaviorSubject<ReplicaState>
+}
+
+export interface StateChecks extends HashChecks {
+  /** The replica that the program and the pages see. It stands still while this server is stopped. */
+  readonly served$: BehaviorSubject<ReplicaState>
+}
+
+/** The hash checks of a server of `rxraft/store`. */
+export const stateChecks = (options: StateChecksOptions): StateChecks => {
+  const { store$, stopIfOutvoted } = options
+  const checks = hashChecks({
+    ...options,
+    advice: {
+      outvoted: (servers) => `The state of the store at ${servers} differs from that of the majority. ${advice} Then replace ${servers}.`,
+      undecided: (servers) => `The states of the store at ${servers} differ, and no majority agrees. ${advice} Then replace all but one.`,
+    },
+    mayCheck: () => store$.value.version > 0,
+    hasChanged: ({ isChecked }) => !isChecked,
+    hashing,
+    encode: (command) => bytesOfEntry(hashEntry(command)),
+  })
+  return { ...checks, served$: stopIfOutvoted ? served(store$, checks) : store$ }
+}
+
+const advice = 'A reducer may read the clock or random numbers, or the servers run different code: mend that (docs/hash-checks.md).'
+
+const charactersPerSlice = 1 << 14
+
+/** A `Buffer` counts as its bytes: the snapshot of an older release does not say that it was one. */
+function* hashing({ checkedState }: ReplicaState): TimeSliced<number | null> {
+  if (checkedState === null) return null
+  let [sum, text] = [0, '']
+  for (const piece of piecesOf(checkedState, 4, textOf)) {
+    if ((text += piece).length < charactersPerSlice) continue
+    sum = crc32(utf8.encode(text), sum)
+    text = ''
+    yield
+  }
+  return crc32(utf8.encode(text), sum)
+}
+
+const served = (store$: BehaviorSubject<ReplicaState>, { isStopped$ }: HashChecks): BehaviorSubject<ReplicaState> => {
+  const served$ = new BehaviorSubject(store$.value)
+  let wasStopped = false
+  store$.pipe(skip(1)).subscribe((replica) => {
+    const hasGap = wasStopped
+    wasStopped = isStopped$.value
+    if (!wasStopped) served$.next(hasGap ? { ...replica, changes: [replaced(replica.appliedIndex, null, replica.state)] } : replica)
+  })
+  return served$
+}

@@ -1,0 +1,144 @@
+import type { Patch } from 'immer'
+import { type BehaviorSubject, pairwise, type SchedulerLike } from 'rxjs'
+import type { StoreCommand } from '../../../src/store/log/entry.js'
+import { aborted, type Signal } from '../../base/abort.js'
+import { type Cursor, CursorObservable, type Step } from '../../base/rx/cursor.js'
+import { present } from '../../base/rx/present.js'
+import { type Change, ChangesError, type ChangesOptions, changesOptions, type ReplayOptions } from '../../raft/server/changes.js'
+import { isAfter, type Position, positionIn, positionText } from '../../raft/server/position.js'
+import type { Raft } from '../../raft/server/raftServer.js'
+import { applyPatches } from '../../../src/store/values/patched.js'
+import { declined, type State } from '../../../src/store/reduce/reducing.js'
+import { type AppliedEntries, applyingEntries, emptyReplica, type ReplicaState, type Rules } from '../../../src/store/log/replica.js'
+import { restoring } from '../log/snapshots.js'
+
+/**
+ * A value of `changes`: a command, or a whole state that replaces all that came before. `state` is the state after it.
+ * Positions are texts that rise with each change.
+ *
+ * @example
+ * store.changes().subscribe((change) => console.log(change.position, change._tag === 'Command' ? change.patches : change.state))
+ */
+export type StateChange<S> = { readonly position: string; readonly index: number; readonly state: S } & (
+  | { readonly _tag: 'State' }
+  | {
+      readonly _tag: 'Command'
+      readonly command: StoreCommand
+      /** The id of the user who dispatched it; null if there is none. */
+      readonly user: string | null
+      /** Only `Reduced` can change the state. */
+      readonly outcome: 'Reduced' | 'Declined' | 'Threw'
+      /** Immer's patches: with `applyPatches` on the state before, they give `state`. */
+      readonly patches: ReadonlyArray<Patch>
+    }
+)
+
+interface Parts {
+  readonly raft: Pick<Raft, 'changes' | 'stopped$'>
+  readonly rules: Rules
+  readonly store$: BehaviorSubject<ReplicaState>
+  /** True while this server must not serve its state. */
+  readonly isStopped$: BehaviorSubject<boolean>
+  readonly scheduler: SchedulerLike
+}
+
+/**
+ * The changes of a store after a position. The log has only commands. So a reader that is behind reduces them again,
+ * from the last snapshot on, with a replica of its own. One that has caught up takes the server's replica and its
+ * changes.
+ */
+export const stateChanges = (parts: Parts, options?: ChangesOptions): CursorObservable<StateChange<State>> => {
+  const { after, signal } = changesOptions(options)
+  const replay: ReplayOptions = { after: options?.after, signal, isReplay: true }
+  // eslint-disable-next-line @typescript-eslint/no-unsafe-class-instance-assignment -- `createRaft` makes one
+  const { cursor } = parts.raft.changes(replay) as CursorObservable<Change>
+  return new CursorObservable(whileServed(replaying(cursor, parts, after), parts, signal), parts.scheduler)
+}
+
+/** The server's latest replicas that are kept for a reader. Each may have a copy of a large record. */
+const maxRecent = 16
+
+/** A replica, and the index up to which the one before it had the log. Its changes lead from there to it. */
+interface Recent {
+  readonly since: number
+  readonly replica: ReplicaState
+}
+
+const replaying =
+  (entries: Cursor<Change>, { rules, store$ }: Parts, after: Position | null): Cursor<StateChange<State>> =>
+  (reader) => {
+    const step = entries(reader)
+    const { initial } = rules.reducing
+    const recent: Recent[] = []
+    let replica = emptyReplica(rules.reducing)
+    let work: Iterator<StateChange<State> | undefined, void> | null = null
+    let kept = after
+
+    reader.lifetime.add(
+      store$.pipe(pairwise()).subscribe(([{ appliedIndex: since }, next]) => {
+        // The term is null where a snapshot has replaced the state.
+        if (next.changes[0]?.term !== null && recent.push({ since, replica: next }) > maxRecent) recent.shift()
+      }),
+    )
+    function* replay(entry: Change): Generator<StateChange<State> | undefined, void> {
+      const { index, position } = entry
+      if (index <= replica.appliedIndex) return
+      if (entry._tag === 'State') {
+        replica = yield* restoring(entry, rules) as Generator<undefined, ReplicaState>
+        yield { _tag: 'State', position, index, state: replica.state }
+        return
+      }
+      while (recent.length > 0 && recent[0]!.replica.appliedIndex < index) recent.shift()
+      const { state } = replica
+      const isRecent = recent.length > 0 && recent[0]!.since < index
+      replica = isRecent
+        ? recent[0]!.replica
+        : (yield* applyingEntries(rules, replica, [entry]) as Generator<undefined, AppliedEntries>).store
+      yield* changesIn(replica, state, index)
+    }
+    return (): Step<StateChange<State>> => {
+      if (work === null) {
+        const entry = step()
+        if (typeof entry === 'string') return entry
+        work = replay(entry.value)
+      }
+      const { done, value: change } = work.next()
+      if (done === true) work = null
+      if (change === undefined || (kept !== null && !isAfter(positionIn(change.position), kept))) return 'skipped'
+      kept = null
+      // The code may have a slice that the log gets only with the next version.
+      const isWhole = Object.keys(initial).every((name) => Object.hasOwn(change.state, name))
+      return { value: isWhole ? change : { ...change, state: Object.freeze({ ...initial, ...change.state }) } }
+    }
+  }
+
+/** The changes of a replica from an index on. `before` is the state there. Each state is made when it is asked for. */
+function* changesIn({ changes, state: last }: ReplicaState, before: State, from: number): Generator<StateChange<State>, void> {
+  let state = before
+  for (const change of changes) {
+    const { index, command, problem } = change
+    if (index < from) continue
+    const position = positionText(change)
+    const patches = change.patches()
+    state = change === changes.at(-1) ? last : applyPatches(state, patches)
+    if (command === null) yield { _tag: 'State', position, index, state }
+    else {
+      const { user = null, version: _, ...dispatched } = command
+      const outcome = problem === null ? 'Reduced' : problem === declined ? 'Declined' : 'Threw'
+      yield { _tag: 'Command', position, index, command: dispatched, user, outcome, patches, state }
+    }
+  }
+}
+
+/** The stream stands still while the state of the server does. The signal ends it then too, and within a batch. */
+const whileServed =
+  <T>(cursor: Cursor<T>, { raft, isStopped$ }: Parts, signal: Signal | undefined): Cursor<T> =>
+  (reader) => {
+    const step = cursor(reader)
+    reader.lifetime.add(isStopped$.subscribe(reader.wake))
+    return () => {
+      if (signal?.aborted === true) throw new ChangesError(aborted, { cause: signal.reason })
+      if (!isStopped$.value) return step()
+      return present(raft.stopped$) === null ? 'idle' : 'ended'
+    }
+  }

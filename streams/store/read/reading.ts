@@ -1,0 +1,161 @@
+import {
+  type BehaviorSubject,
+  distinctUntilChanged,
+  filter,
+  map,
+  merge,
+  mergeMap,
+  type MonoTypeOperatorFunction,
+  type Observable,
+  scan,
+  type SchedulerLike,
+  skip,
+  takeUntil,
+} from 'rxjs'
+import { fn } from '../../../src/options/checks.js'
+import { IterableObservable } from '../../base/rx/iterable.js'
+import { wallNowOf } from '../../base/time/clock.js'
+import { optimisticOf } from '../dispatch/optimistic.js'
+import type { Outbox } from '../dispatch/outbox.js'
+import type { Reducing, State } from '../../../src/store/reduce/reducing.js'
+import { shallow } from './shallow.js'
+
+/**
+ * A value that changes, in the form that React takes. `getState` returns the same object until the value changes.
+ *
+ * @example
+ * const { subscribe, getState } = store.optimistic
+ * const unsubscribe = subscribe(() => console.log(getState().counter))
+ */
+export interface ExternalStore<T> {
+  /** Calls `listener` after each change. Returns a function that ends this. */
+  readonly subscribe: (listener: () => void) => () => void
+  /** The present value. For React: `useSyncExternalStore(subscribe, getState, getInitialState)`. */
+  readonly getState: () => T
+  /** The value at the beginning, for rendering at a server. */
+  readonly getInitialState: () => T
+}
+
+/** `value$` emits the present value at once, and then each other one. */
+export const externalStore = <T>(value$: Observable<T>, getState: () => T, initial: T): ExternalStore<T> => ({
+  subscribe: (listener) => {
+    const watching = value$.pipe(skip(1)).subscribe(() => listener())
+    return () => watching.unsubscribe()
+  },
+  getState,
+  getInitialState: () => initial,
+})
+
+/** The state as a server or a page has it. Subscribing only watches. */
+export interface Reading<S> extends ExternalStore<S> {
+  /** The state that is committed and reduced here; replays the last. Emits the initial one at first. */
+  readonly state$: IterableObservable<S>
+  /**
+   * The version that is active in the cluster, as far as it is known here. Null at first, while the state is the
+   * initial one. At a server the state has the shape of this version, which may be older than the code
+   * (docs/versions.md).
+   */
+  readonly getVersion: () => number | null
+  /** The same, from the first that is known; replays the last. */
+  readonly version$: IterableObservable<number>
+  /** A part of the state; replays the last. Emits when `isEqual` says that it differs. Default: `shallow`. */
+  select<T>(part: (state: S) => T, isEqual?: (a: T, b: T) => boolean): IterableObservable<T>
+  /**
+   * The committed state, with this replica's uncommitted commands applied on top; replays the last. When a command is
+   * committed, one emission replaces its predicted effect by the real one. A command whose reducer throws is left out.
+   */
+  readonly optimistic$: IterableObservable<S>
+  /** The same for React. */
+  readonly optimistic: ExternalStore<S>
+}
+
+export interface ReadingOptions<R> {
+  readonly store$: BehaviorSubject<R>
+  readonly stopped$: Observable<unknown>
+  readonly outbox: Pick<Outbox<R & VersionedState>, 'changed$' | 'unsettled'>
+  readonly reducing: Reducing
+  /** At a page that names its version. Its state never has another one. */
+  readonly builtFor?: number | undefined
+  readonly scheduler: SchedulerLike
+}
+
+/** The part of a replica that servers and pages have in common. */
+interface VersionedState {
+  readonly version: number
+  readonly state: State
+  readonly logFormat?: number
+  /** At a page: the user of all its commands. */
+  readonly user?: string | null | undefined
+}
+
+export const readingOf = <R extends VersionedState>({
+  store$,
+  stopped$,
+  outbox,
+  reducing,
+  scheduler,
+  builtFor,
+}: ReadingOptions<R>): Reading<State> => {
+  const { initial } = reducing
+  const complete = completed(initial)
+  const state$ = store$.pipe(
+    map(({ state }) => complete(state)),
+    distinctUntilChanged(),
+  )
+  const predict = optimisticOf(reducing, wallNowOf(scheduler))
+  const getOptimistic = (): State => {
+    const replica = store$.value
+    const { state, user = null } = replica
+    const version = builtFor ?? replica.version
+    const logFormat = version > 0 ? replica.logFormat : undefined
+    return predict({ state: complete(state), version, user, logFormat }, (skipped) => outbox.unsettled(replica, skipped))
+  }
+  const optimistic$ = merge(store$, outbox.changed$).pipe(map(getOptimistic), distinctUntilChanged())
+  const version$ = store$.pipe(
+    map(({ version }) => version),
+    filter((version) => version > 0),
+    distinctUntilChanged(),
+  )
+  return {
+    getVersion: () => store$.value.version || null,
+    version$: untilStopped(version$, stopped$),
+    state$: untilStopped(state$, stopped$),
+    select: (part, isEqual = shallow) => {
+      fn('select', part)
+      return untilStopped(state$.pipe(map(part), isEqual === shallow ? withoutRepeats() : distinctUntilChanged(isEqual)), stopped$)
+    },
+    ...externalStore(state$, () => complete(store$.value.state), initial),
+    optimistic: externalStore(optimistic$, getOptimistic, initial),
+    optimistic$: untilStopped(optimistic$, stopped$),
+  }
+}
+
+/**
+ * `distinctUntilChanged(shallow)`, but it compares each value with the one before, and not with the last that it has
+ * emitted. An old selection would keep all of its table in the memory, and would share less and less with the new one.
+ */
+const withoutRepeats =
+  <T>(): MonoTypeOperatorFunction<T> =>
+  (value$) =>
+    value$.pipe(
+      scan((last: { value: T; isNew: boolean } | null, value) => ({ value, isNew: last === null || !shallow(last.value, value) }), null),
+      mergeMap((last) => (last!.isNew ? [last!.value] : [])),
+    )
+
+/** The stream, until the server or the page has stopped. */
+export const untilStopped = <T>(stream$: Observable<T>, stopped$: Observable<unknown>): IterableObservable<T> =>
+  new IterableObservable(stream$.pipe(takeUntil(stopped$)))
+
+/**
+ * The state, with the initial values of slices that are only in the code so far. The same state gives the same value
+ * again, because React compares them.
+ */
+export const completed = (initial: State): ((state: State) => State) => {
+  let last: State = initial
+  let whole: State = initial
+  return (state) => {
+    if (state === last) return whole
+    last = state
+    return (whole = Object.keys(initial).every((name) => Object.hasOwn(state, name)) ? state : Object.freeze({ ...initial, ...state }))
+  }
+}

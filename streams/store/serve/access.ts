@@ -1,0 +1,119 @@
+import { inspect } from 'node:util'
+import { catchError, concat, defer, EMPTY, map, type Observable, of, switchMap, takeWhile, timeout, timer } from 'rxjs'
+import type { StoreCommand } from '../../../src/store/log/entry.js'
+import { repeatAfter } from '../../base/rx/repeating.js'
+import { wallNowOf } from '../../base/time/clock.js'
+import { checkUser } from '../../../src/store/log/users.js'
+import { unawaited } from '../../../src/store/reduce/unawaited.js'
+import type { TunedServeStore, User } from './options.js'
+
+/** Reports that a function of the program has failed. */
+export type ReportError = (what: string, error: unknown) => void
+
+/** Reports each error as one line, and not twice in a row. It may quote a page, so it loses its control characters. */
+export const errorReporter = (onTrouble: (warning: string) => void): ReportError => {
+  let last = ''
+  return (what, error) => {
+    const warning = `${what}: ${typeof error === 'string' ? error : inspect(error)}`.slice(0, 2_000).replace(/[\p{Cc}\s]+/gu, ' ')
+    if (warning !== last) onTrouble(warning)
+    last = warning
+  }
+}
+
+/** The verdict on a token. `user` is null for a page that is let in without one. */
+export type Verdict = { readonly _tag: 'Granted'; readonly user: User | null } | { readonly _tag: 'Refused' }
+
+const refused: Verdict = { _tag: 'Refused' }
+
+/** How long `authenticate` may take. Then the token is refused: a hung call must not keep a revoked one alive. */
+const authenticateMs = 10_000
+
+/** Who may connect, for how long, and what they may dispatch. Whatever fails here refuses. */
+export class Access {
+  constructor(
+    private readonly options: TunedServeStore,
+    private readonly report: ReportError,
+  ) {}
+
+  /**
+   * Emits the verdict on a token, and again each time that it is checked. Ends with the first refusal.
+   *
+   *   authenticate   -g---g---g
+   *   verdicts       -g---g---g-(r|)     the token expires
+   */
+  verdicts(token: string | null): Observable<Verdict> {
+    const { reauthenticateMs, checksAllAgain, scheduler } = this.options
+    return this.verdict(token).pipe(
+      repeatAfter(reauthenticateMs, scheduler),
+      takeWhile((verdict) => verdict._tag === 'Granted' && (verdict.user !== null || checksAllAgain), true),
+      switchMap((verdict) => concat(of(verdict), this.expiry(verdict))),
+      takeWhile(({ _tag }) => _tag === 'Granted', true),
+    )
+  }
+
+  /** Why the user may not dispatch the command; null if they may. */
+  whyNot(command: StoreCommand, user: User | null): string | null {
+    const { mayDispatch } = this.options
+    try {
+      const verdict: unknown = mayDispatch === undefined ? true : unawaited(mayDispatch(command, user))
+      if (verdict === true) return null
+      if (typeof verdict === 'string' && verdict !== '') return verdict.slice(0, 1_000)
+      if (typeof verdict === 'object' && verdict !== null) throw new TypeError('It must return true, false or a sentence, and no promise.')
+      return `${command.type}: this user may not dispatch it`
+    } catch (error) {
+      this.report('`mayDispatch` has failed, and the command is refused', error)
+      return `${command.type}: the server failed to check it, and its log says why`
+    }
+  }
+
+  private verdict(token: string | null): Observable<Verdict> {
+    const { authenticate, scheduler } = this.options
+    const failed = (error: unknown): Observable<false> => {
+      this.report('`authenticate` has failed, and the page is refused', withoutToken(error, token))
+      return of(false)
+    }
+    return defer(() => Promise.resolve(authenticate(token))).pipe(
+      timeout({ first: authenticateMs, scheduler, with: () => failed('It gave no answer within ten seconds.') }),
+      catchError(failed),
+      map((result) => this.verdictOn(result)),
+    )
+  }
+
+  private verdictOn(result: unknown): Verdict {
+    if (result === true) return { _tag: 'Granted', user: null }
+    if (!result) return refused
+    try {
+      const user = (typeof result === 'string' ? { id: result } : result) as User
+      checkUser('id', user.id)
+      const { view, mayDispatch } = this.options
+      if (view === undefined || mayDispatch === undefined)
+        throw new TypeError('With users, give `serveStore` a `view` and `mayDispatch`. `(state) => state` and `() => true` allow all.')
+      const { expiresAt } = user
+      if (expiresAt !== undefined && (!Number.isFinite(expiresAt) || (expiresAt < in1973 && this.now() > in1973)))
+        throw new TypeError('`expiresAt` must be a number of milliseconds since 1970. The `exp` of a JWT has seconds.')
+      return expiresAt !== undefined && expiresAt <= this.now() ? refused : { _tag: 'Granted', user }
+    } catch (error) {
+      this.report('`authenticate` has named a user, and the page is refused', (error as Error).message)
+      return refused
+    }
+  }
+
+  private expiry(verdict: Verdict): Observable<Verdict> {
+    const expiresAt = verdict._tag === 'Granted' ? verdict.user?.expiresAt : undefined
+    if (expiresAt === undefined) return EMPTY
+    return timer(Math.max(0, expiresAt - this.now()), this.options.scheduler).pipe(map(() => refused))
+  }
+
+  private now(): number {
+    return wallNowOf(this.options.scheduler)()
+  }
+}
+
+/** An error may quote the token, which must stay out of logs. A short one is no secret, and may be part of any word. */
+const withoutToken = (error: unknown, token: string | null): string => {
+  const text = typeof error === 'string' ? error : inspect(error, { maxStringLength: null })
+  return token === null || token.length < 8 ? text : text.replaceAll(token, '(the token)')
+}
+
+/** A smaller time is one in seconds. */
+const in1973 = 1e11

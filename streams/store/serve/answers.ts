@@ -1,0 +1,81 @@
+import { filter, interval, map, type Observable, of, race, take } from 'rxjs'
+import { serial, sessionId } from '../../../src/service/ids.js'
+import type { Answer, BatchName, Propose } from '../../../src/store/page/messages.js'
+import { failed, type Failed } from '../../../src/store/page/server.js'
+import { outdated } from '../../../src/store/dispatch/outbox.js'
+import { isPaused } from '../../../src/store/log/rollout.js'
+import { stateIsFull } from '../../../src/store/values/size.js'
+import type { Executed } from '../dispatch/executor.js'
+import type { BatchAnswer, ReplicaState } from '../../../src/store/log/replica.js'
+import type { PagesContext } from './context.js'
+import type { Feed } from './feed.js'
+import { majorityMs } from './freshness.js'
+import type { User } from './options.js'
+import { isLogged, proposalOf } from './proposals.js'
+import { isProof, proofOf } from './signing.js'
+import { reduceEntry, type StoreEntry } from '../../../src/store/log/entry.js'
+
+/**
+ * Answers the proposal of a page, and notes its session in `page`.
+ *
+ * A refusal cannot answer a retry: another server may have taken an earlier try, which may reach the log at any time.
+ * So the server proposes a fence, an empty batch under the same serial. The log reduces only the first of the two.
+ */
+export const answerTo = (
+  { entry, proof, isRetry = false }: Propose,
+  user: User | null,
+  page: { session: number | null; readonly feed: Feed | null },
+  context: PagesContext,
+): Observable<Answer | Failed> => {
+  const { store, options, feeds } = context
+  const { replica$ } = store
+  // A migration may take longer, and another server would wait for it too.
+  const tooLate$ = interval(majorityMs, options.scheduler).pipe(
+    filter(() => !isPaused(replica$.value)),
+    take(1),
+    map(() => failed('noMajority')),
+  )
+  const execute = (proposed: StoreEntry, answerOf: (executed: Executed) => Answer): Observable<Answer | Failed> =>
+    race(store.execute(proposed).pipe(map(answerOf)), tooLate$)
+
+  if (entry._tag === 'Register')
+    return execute({ _tag: 'Register' }, ({ result, mayBeApplied }) => {
+      if (result._tag !== 'Registered') return unknownSession(0, true)
+      page.session = result.session
+      return answer({ ...result, proof: proofOf(replica$.value.pagesKey!, result.session, user?.id) }, mayBeApplied)
+    })
+
+  const batch = { session: entry.session, serial: entry.serial }
+  if (!isProof(replica$.value.pagesKey!, batch.session, proof, user?.id)) return of(unknownSession(batch.session, false))
+  page.session = batch.session
+  const proposal = proposalOf(entry, user, context)
+  if (proposal._tag === 'Unfit') return of(failed('badBatch'))
+  if (proposal._tag === 'Refused' && !isRetry) return of(answer(proposal, false))
+  return execute(proposal._tag === 'Entry' ? proposal.entry : reduceEntry({ ...batch, commands: [] }), ({ result, mayBeApplied }) => {
+    const first = isRetry && result._tag === 'DifferentCommand' ? rememberedAnswer(replica$.value, batch) : result
+    if (first?._tag !== 'Reduced') return unknownSession(batch.session, mayBeApplied || result._tag !== 'UnknownSession')
+    if (isRetry && isFence(first)) return answer({ _tag: 'Fenced' }, false)
+    if (first !== result && !isLogged(entry, user, context)) return unknownSession(batch.session, true)
+    const { index, replies } = first
+    const problems = options.view === undefined ? first.problems : withheld(first)
+    feeds.confirm(page.feed!, batch, index)
+    return answer({ _tag: 'Reduced', index, problems, ...(replies && { replies }) }, mayBeApplied)
+  })
+}
+
+export const rememberedAnswer = ({ clients }: ReplicaState, batch: BatchName): BatchAnswer | undefined =>
+  clients.answers.get({ session: sessionId(batch.session), serial: serial(batch.serial) })?.result
+
+export const isFence = ({ problems }: BatchAnswer): boolean => problems.length === 0
+
+const answer = (result: Answer['result'], mayBeApplied: boolean): Answer => ({ _tag: 'Answer', result, isUnsure: mayBeApplied })
+
+const unknownSession = (session: number, mayBeApplied: boolean): Answer => answer({ _tag: 'UnknownSession', session }, mayBeApplied)
+
+/** The message of an error may quote any part of the state. */
+const withheld = ({ problems }: BatchAnswer): BatchAnswer['problems'] =>
+  problems.map((problem) =>
+    problem === null || problem === stateIsFull || problem === outdated
+      ? problem
+      : 'The server keeps the message to itself. A reducer gives a page a reason with `decline`.',
+  )

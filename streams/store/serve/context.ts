@@ -1,0 +1,20 @@
+import type { Observable } from 'rxjs'
+import type { Failed } from '../../../src/store/page/server.js'
+import type { ReportBug } from '../../base/http/bugs.js'
+import type { StoreParts } from '../parts.js'
+import type { Access } from './access.js'
+import type { Feeds } from './feed.js'
+import type { TunedServeStore, User } from './options.js'
+
+/** What the pages of one server share. */
+export interface PagesContext {
+  readonly store: StoreParts
+  readonly options: TunedServeStore
+  readonly feeds: Feeds<User | null>
+  readonly access: Access
+  readonly reportBug: ReportBug
+  /** Emits once, when the store has the key that it keeps. */
+  readonly key$: Observable<string>
+  /** Emits when all pages that follow this server must leave it. */
+  readonly failed$: Observable<Failed>
+}

@@ -1,0 +1,107 @@
+import type { EventEmitter } from 'node:events'
+import {
+  catchError,
+  concatMap,
+  defer,
+  EMPTY,
+  filter,
+  finalize,
+  fromEvent,
+  ignoreElements,
+  interval,
+  map,
+  merge,
+  mergeMap,
+  Observable,
+  of,
+  Subject,
+  takeUntil,
+  tap,
+} from 'rxjs'
+import type { WebSocket } from 'ws'
+import { PageMessage } from '../../../src/store/page/messages.js'
+import { failed, opened, type ServerEffect, type ServerEvent, stepServer } from '../../../src/store/page/server.js'
+import { transitions } from '../../base/rx/transitions.js'
+import { messageIn } from '../page/framing.js'
+import { answerTo } from './answers.js'
+import type { PagesContext } from './context.js'
+import { catchUp } from './freshness.js'
+import type { User } from './options.js'
+import { Sender } from './sender.js'
+import { historyOf } from './signing.js'
+
+type Event = ServerEvent<User | null>
+
+/**
+ * Runs `stepServer` for one page, and completes with its connection. A bug ends this connection, and nothing else.
+ * `wire` is the stream under the socket: its bytes show that the page lives, also within a long message.
+ */
+export const servePage = (socket: WebSocket, wire: EventEmitter, context: PagesContext): Observable<never> => {
+  const { store, options, access, key$, failed$, reportBug } = context
+  const outcome$ = new Subject<Event>()
+  let sender: Sender | undefined
+
+  const perform = (effect: ServerEffect<User | null>): Observable<Event> => {
+    switch (effect._tag) {
+      case 'Authenticate':
+        return access.verdicts(effect.token)
+      case 'CatchUp':
+        return key$.pipe(concatMap((key) => catchUp(effect.has, historyOf(key), store, options.scheduler)))
+      case 'Admit':
+        sender = new Sender(socket, effect.hello, context, (why) => outcome$.next(failed(why)))
+        sender.welcome(effect.user, effect.log)
+        // Without a majority each server sends its pages on, again and again. A long snapshot must still arrive.
+        return failed$.pipe(filter(({ why }) => why !== 'noMajority' || !sender!.isInTransfer))
+      case 'Propose':
+        return answerTo(effect.propose, effect.user, sender!, context)
+      case 'Renew':
+        sender!.renew(effect.user)
+        return EMPTY
+      case 'Send':
+        sender!.send(effect.message)
+        return EMPTY
+      case 'Ping':
+        socket.ping()
+        return EMPTY
+      case 'Close':
+        socket.close(effect.code, effect.reason)
+        return EMPTY
+      case 'Terminate':
+        socket.terminate()
+        return EMPTY
+    }
+  }
+  const onBug = (error: unknown): Observable<Event> => {
+    reportBug(error)
+    return of(failed('bug'))
+  }
+
+  const heard$ = signsOfLife(socket, wire).pipe(map((): Event => ({ _tag: 'Heard' })))
+  const heartbeat$ = interval(options.heartbeatMs, options.scheduler).pipe(map((): Event => ({ _tag: 'HeartbeatDue' })))
+  return merge(outcome$, messagesFrom(socket), heard$, heartbeat$).pipe(
+    transitions(stepServer<User | null>, opened),
+    mergeMap(([, effects]) => effects),
+    mergeMap((effect) => defer(() => perform(effect)).pipe(catchError(onBug))),
+    tap((event) => outcome$.next(event)),
+    ignoreElements(),
+    takeUntil(fromEvent(socket, 'close')),
+    finalize(() => sender?.leave()),
+  )
+}
+
+/** Bun shows no bytes on the wire, so whole frames count too. `fromEvent` would miss pongs: they are no DOM events. */
+const signsOfLife = (socket: WebSocket, wire: EventEmitter): Observable<void> =>
+  new Observable((subscriber) => {
+    const heard = (): void => subscriber.next()
+    wire.on('data', heard)
+    socket.on('pong', heard)
+    socket.on('message', heard)
+  })
+
+const messagesFrom = (socket: WebSocket): Observable<Event> =>
+  new Observable((subscriber) => {
+    socket.on('error', () => undefined) // `close` follows.
+    socket.on('message', (data: Buffer, isBinary) =>
+      subscriber.next((isBinary ? null : messageIn(PageMessage, data.toString())) ?? failed('badMessage')),
+    )
+  })

@@ -1,0 +1,70 @@
+import { crc32 } from '../../../src/crc32.js'
+import { KnownVersion } from '../../../src/raft/state/version.js'
+import { Serial, serial as serialOf, sessionId } from '../../../src/service/ids.js'
+import { defaultClientLimits } from '../../../src/service/limits.js'
+import { whyNoUsers } from '../../../src/store/log/users.js'
+import { outdated, type Refused } from '../../../src/store/dispatch/outbox.js'
+import type { PageMessage } from '../../../src/store/page/messages.js'
+import { admitted } from '../../../src/store/reduce/reducing.js'
+import { isReduced } from '../../../src/store/log/replica.js'
+import { textOf } from '../../../src/store/values/text.js'
+import { isOutdated } from '../../../src/store/reduce/conversions.js'
+import type { PagesContext } from './context.js'
+import type { User } from './options.js'
+import { supports } from '../../../src/store/log/formats.js'
+import { hashOfBatch, loggedCommand, type LoggedCommand, type LoggedReduce, reduceEntry } from '../../../src/store/log/entry.js'
+
+type Batch = Extract<Extract<PageMessage, { readonly _tag: 'Propose' }>['entry'], { readonly _tag: 'Reduce' }>
+
+export type Proposal = { readonly _tag: 'Entry'; readonly entry: LoggedReduce } | Refused | { readonly _tag: 'Unfit' }
+
+/**
+ * The batch of a page as an entry of the log: with the outputs of its schemas, and with the user that the server knows.
+ */
+export const proposalOf = ({ session, serial, commands }: Batch, user: User | null, { store, access, options }: PagesContext): Proposal => {
+  if (!Serial.is(serial) || commands.length > defaultClientLimits.maxUnanswered) return { _tag: 'Unfit' }
+  const { reducing, replica$, maxCommandBytes } = store
+  const replica = replica$.value
+  const noUsers = user === null ? null : whyNoUsers(replica)
+  // The retry of a batch that was reduced only fetches its answer, whatever the user may do by now.
+  const isRetry = isReduced(replica, sessionId(session), serial)
+  const taken: LoggedCommand[] = []
+  let bytes = envelopeBytes
+  for (const [at, command] of commands.entries()) {
+    const { version = options.defaultVersion } = command
+    if (version !== undefined && !KnownVersion.is(version)) return { _tag: 'Refused', at, message: 'A version is a whole number from 1.' }
+    if (!isRetry && isOutdated(store, version, replica)) return { _tag: 'Refused', at, message: outdated }
+    if (version !== undefined && version > replica.version) return { _tag: 'Refused', at, message: `Version ${version} is not active yet.` }
+    const logged = admitted(reducing, command, replica.version)
+    if (logged._tag === 'Left') return { _tag: 'Refused', at, message: logged.left }
+    const next = loggedCommand({ ...logged.right, user: user?.id, version: supports(replica, 'commandVersions') ? version : undefined })
+    const message = noUsers ?? (isRetry ? null : access.whyNot({ ...logged.right, ...(version !== undefined && { version }) }, user))
+    if (message !== null) return { _tag: 'Refused', at, message }
+    bytes += Buffer.byteLength(textOf(next)) + 1
+    if (bytes > maxCommandBytes)
+      return { _tag: 'Refused', at, message: `${command.type}: with it, the batch is longer than maxCommandBytes`, isFull: at > 0 }
+    taken.push(next)
+  }
+  const hasSchema = commands.some(({ type }) => reducing.reducerOf(type)!.schema !== undefined)
+  // Versions are no part of what makes a retry the same batch: another server may log none, or have another default.
+  const hasVersions = taken.some(({ version }) => version !== undefined)
+  const bare = (): LoggedReduce => reduceEntry({ session, serial, commands: taken.map(({ version: _, ...command }) => command) })
+  const hash = hasSchema ? hashOf(textOf(commands)) : hasVersions ? hashOfBatch(bare()) : undefined
+  return { _tag: 'Entry', entry: reduceEntry({ session, serial, commands: taken, ...(hash !== undefined && { hash }) }) }
+}
+
+/** True if the log has reduced this very batch under its name. After a rollback, two pages may have one session. */
+export const isLogged = (batch: Batch, user: User | null, context: PagesContext): boolean => {
+  const { clients } = context.store.replica$.value
+  const hash = clients.answers.get({ session: sessionId(batch.session), serial: serialOf(batch.serial) })?.hash
+  // A page may have given a version to the commands that it has restored.
+  const bare = batch.commands.map(({ version: _, ...command }) => command)
+  if (hash === hashOf(textOf(batch.commands)) || hash === hashOf(textOf(bare))) return true
+  const proposal = proposalOf(batch, user, context)
+  return proposal._tag === 'Entry' && hash === hashOfBatch(proposal.entry)
+}
+
+const hashOf = (text: string): number => crc32(Buffer.from(text))
+
+/** The most bytes that an entry has beside its commands, with its stamp. */
+const envelopeBytes = 128

@@ -1,0 +1,141 @@
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { filter, merge, Observable, skip, Subject, type Subscriber, Subscription } from 'rxjs'
+import type { WebSocket } from 'ws'
+import { bugReporter } from '../../base/http/bugs.js'
+import { type HandshakeRejection, rejectionOf } from '../../base/http/hosts.js'
+import { listenError } from '../../base/http/listenError.js'
+import type { Store } from '../createStore.js'
+import { closeCodes } from '../../../src/store/page/messages.js'
+import { failed, type Failed } from '../../../src/store/page/server.js'
+import { partsOfStore, type StoreParts } from '../parts.js'
+import type { ReplicaState } from '../../../src/store/log/replica.js'
+import { Access, errorReporter } from './access.js'
+import { type AnyServeStoreOptions, type Authenticated, type ServeStoreOptions, type TunedServeStore, tunedServeStore } from './options.js'
+import { type PagesKey, pagesKey } from './pagesKey.js'
+import type { PagesContext } from './context.js'
+import { cutOff } from './freshness.js'
+import { servePage } from './page.js'
+import { SocketServer } from '../../raft/network/ws/socketServer.js'
+import { UserViews } from './views/userViews.js'
+import { wholeState } from './wholeState.js'
+
+/**
+ * Where pages can connect.
+ *
+ * @example
+ * const urlOf = ({ host, port }: StoreListening) => `ws://${host}:${port}`
+ * serveStore(store, { port: 0 }).subscribe((listening) => console.log(urlOf(listening)))
+ */
+export interface StoreListening {
+  readonly host: string
+  readonly port: number
+}
+
+/**
+ * Serves a store of `createStore` or `openStore` to pages and other processes, which follow it with `connectStore`.
+ * Subscribing starts to listen and emits the address; unsubscribing breaks every connection, and so does the end of the
+ * store. Fails with a `KvHttpError` if it cannot listen. Throws `InvalidOption`.
+ *
+ * @example
+ * const serving = serveStore(store, { port: 7501, authenticate: (token) => token === 'f1a7c1e0b9d24d6e' })
+ * serving.subscribe(({ port }) => console.log(`pages connect to port ${port}`))
+ */
+export const serveStore = <S, Type extends string = string, Result extends Authenticated = boolean>(
+  store: Store<S, Type>,
+  options: ServeStoreOptions<NoInfer<S>, NoInfer<Type>, Result>,
+): Observable<StoreListening> => {
+  const tuned = tunedServeStore(options as unknown as AnyServeStoreOptions)
+  const parts = partsOfStore(store)
+  return new Observable((subscriber) => subscriber.add(listen(parts, pagesKey(parts, store.raft.state$), tuned, subscriber)))
+}
+
+const listen = (
+  store: StoreParts,
+  { key$, give$ }: PagesKey,
+  options: TunedServeStore,
+  subscriber: Subscriber<StoreListening>,
+): Subscription => {
+  const { host, port, path, maxConnections, maxMessageBytes } = options
+  const lifetime = new Subscription()
+  const report = errorReporter(options.onTrouble)
+  const feeds = options.view === undefined ? wholeState(store, options) : new UserViews(store, options, report)
+  const bug$ = new Subject<Failed>()
+  const failed$ = merge(bug$, cutOff(store))
+  const context = { store, options, feeds, key$, failed$, access: new Access(options, report), reportBug: bugReporter(options.onTrouble) }
+  let pages = 0
+  lifetime.add(store.replica$.pipe(skip(1)).subscribe((replica) => update(context, replica, bug$)))
+  const own = options.server === undefined ? createServer((_, res) => res.writeHead(426).end('This port speaks WebSocket only.\n')) : null
+  const server = own ?? options.server!
+  const sockets = new SocketServer({
+    server,
+    ...(path === undefined ? {} : { path }),
+    maxPayload: maxMessageBytes,
+    verifyClient: () => sockets.clients.size < maxConnections + maxRefused,
+  })
+  sockets.on('connection', (socket, req) => {
+    const rejection = rejectionOf(req, options, { urls: () => [] })
+    if (rejection !== null) return refuse(socket, closeCodes.pageRefused, rejectionReasons[rejection._tag])
+    if (store.isStopped$.value) return refuse(socket, closeCodes.noMajority, outvoted)
+    if (pages >= maxConnections) return refuse(socket, closeCodes.full, 'The server has maxConnections pages: come back later.')
+    pages++
+    servePage(socket, req.socket, context).subscribe({ complete: () => pages-- })
+  })
+  sockets.on('error', (error) => subscriber.error(listenError(error, { host, port: port ?? 0 })))
+  const emitAddress = (): void => {
+    const { port: bound } = server.address() as AddressInfo
+    subscriber.next({ host, port: bound })
+  }
+  lifetime.add(store.isStopped$.pipe(filter(Boolean)).subscribe(() => sockets.clients.forEach(sendAway)))
+  lifetime.add(give$.subscribe({ error: context.reportBug }))
+  lifetime.add(store.stopped$.subscribe(() => subscriber.complete()))
+  lifetime.add(() => {
+    for (const socket of sockets.clients) socket.terminate()
+    sockets.close()
+    own?.close()
+  })
+  if (server.listening) emitAddress()
+  else sockets.on('listening', emitAddress)
+  if (own !== null) {
+    own.maxConnections = maxConnections + maxRefused
+    own.listen(port, host)
+  }
+  return lifetime
+}
+
+/** A throw that the feeds cannot blame on one user ends all pages. They return, and get the whole state. */
+const update = ({ feeds, reportBug }: PagesContext, replica: ReplicaState, bug$: Subject<Failed>): void => {
+  try {
+    feeds.update(replica)
+  } catch (error) {
+    bug$.next(failed('bug'))
+    reportBug(error)
+  }
+}
+
+const outvoted = 'The state of this server differs from that of the majority: ask another one.'
+
+/**
+ * The page's state is wrong, so it must ask the next server for a whole one. A page of an older release does not know
+ * the code, but does so after a message that it cannot read.
+ */
+const sendAway = (socket: WebSocket): void => {
+  socket.send('{"_tag":"Outvoted"}', () => undefined)
+  refuse(socket, closeCodes.outvoted, outvoted)
+}
+
+/** Pages that were refused and have not left. Beyond that, a page gets no reason. */
+const maxRefused = 16
+
+/** For the developer of the page. A close frame holds 123 bytes. */
+const rejectionReasons: Readonly<Record<HandshakeRejection['_tag'], string>> = {
+  BadHost: 'The header host is no host name.',
+  UnknownHost: 'The server does not know itself by this host name: add it to hostNames.',
+  ForeignOrigin: 'Pages of this origin may not connect: serve the page from here, or add its origin to corsOrigins.',
+}
+
+/** A browser hides from a page why a WebSocket was refused. So it is opened, and closed with the reason. */
+const refuse = (socket: WebSocket, code: number, reason: string): void => {
+  socket.on('error', () => undefined)
+  socket.close(code, reason)
+}

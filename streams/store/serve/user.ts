@@ -1,0 +1,30 @@
+import type { TableOf } from '../../../src/store/table/types.js'
+
+/** A user, as `authenticate` names one. Add what your `view` and `mayDispatch` need, such as roles. */
+export interface User {
+  /** Reducers get it as `user`. It has 1 to 256 characters. */
+  readonly id: string
+  /** When the token ends, in milliseconds since 1970. The connection ends then, and the page asks for a new token. */
+  readonly expiresAt?: number | undefined
+}
+
+/**
+ * The result of `authenticate`: a user, the id of one, or true for a page without a user. The others refuse the page.
+ */
+export type Authenticated = User | string | boolean | null | undefined
+
+/** The user that `view` and `mayDispatch` get for this result of `authenticate`. Null: the page has none. */
+export type UserOf<Result> = Result extends true ? null : Result extends string ? User : Result extends User ? Result : never
+
+/** A state in which any key may be left out. */
+export type PartOf<S> = unknown extends S
+  ? any // eslint-disable-line @typescript-eslint/no-explicit-any -- options without a state type fit every store
+  : S extends Uint8Array
+    ? S
+    : S extends TableOf<infer Row, unknown>
+      ? TableOf<PartOf<Row>, unknown>
+      : S extends ReadonlyArray<infer Item>
+        ? ReadonlyArray<PartOf<Item>>
+        : S extends object
+          ? { readonly [Key in keyof S]?: PartOf<S[Key]> | undefined }
+          : S

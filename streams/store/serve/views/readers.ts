@@ -1,0 +1,76 @@
+import { type Parts, shapeOf } from '../../../../src/store/values/diff.js'
+import { gapsBetween } from '../../../../src/store/values/gaps.js'
+import { shallow } from '../../read/shallow.js'
+import { sharedChangesBetween } from '../../../../src/store/table/changes.js'
+import { type AnyTable, inside, isTable } from '../../../../src/store/table/inside.js'
+import { valuesAt } from '../../../../src/store/table/picked.js'
+import { marks, type Read } from './reads.js'
+
+/** Who has read which part of the state, as a tree with the shape of the state. */
+export class Readers<Reader> {
+  private readonly readers = new Set<Reader>()
+  private readonly below = new Map<unknown, Readers<Reader>>()
+
+  add(read: Read, reader: Reader, depth = 0): void {
+    if (depth === read.length) return void this.readers.add(reader)
+    if (!this.below.has(read[depth])) this.below.set(read[depth], new Readers())
+    this.below.get(read[depth])!.add(read, reader, depth + 1)
+  }
+
+  delete(read: Read, reader: Reader, depth = 0): void {
+    if (depth === read.length) return void this.readers.delete(reader)
+    const next = this.below.get(read[depth])
+    next?.delete(read, reader, depth + 1)
+    if (next?.readers.size === 0 && next.below.size === 0) this.below.delete(read[depth])
+  }
+
+  /**
+   * The readers of all that differs between two values. It descends only into parts that were read and have changed.
+   */
+  concerned(before: unknown, after: unknown, found = new Set<Reader>()): Set<Reader> {
+    if (before === after) return found
+    if (shapeOf(before) !== shapeOf(after) || shapeOf(after) === 'leaf') return this.all(found)
+    for (const reader of this.readers) found.add(reader)
+    if (isTable(after)) return this.concernedByRows(before as AnyTable, after, found)
+    const [former, next] = [before as Parts, after as Parts]
+    for (const [key, part] of this.below) {
+      if (typeof key === 'string') part.concerned(own(former, key), own(next, key), found)
+      else if (key === marks.keys && !shallow(Object.keys(former), Object.keys(next))) part.all(found)
+      else if (key === marks.lookup) part.finding(changedItems(former, next), found)
+    }
+    return found
+  }
+
+  private concernedByRows(before: AnyTable, after: AnyTable, found: Set<Reader>): Set<Reader> {
+    const changes = sharedChangesBetween(before[inside].contents, after[inside].contents)
+    if (changes === null) return this.all(found)
+    for (const { key } of changes.rows) this.below.get(key)?.all(found)
+    const rows = changes.rows.flatMap((change) => [change.before, change.after])
+    this.below.get(marks.lookup)?.finding(rows, found)
+    return found
+  }
+
+  /** The readers of the lookups that find one of these items. */
+  private finding(items: ReadonlyArray<unknown>, found: Set<Reader>): void {
+    for (const [field, { below }] of this.below)
+      for (const value of new Set(items.flatMap((item) => valuesAt(item, field as string)))) below.get(value)?.all(found)
+  }
+
+  private all(found: Set<Reader>): Set<Reader> {
+    for (const reader of this.readers) found.add(reader)
+    for (const part of this.below.values()) part.all(found)
+    return found
+  }
+}
+
+const own = (parts: Parts, key: string): unknown => (Object.hasOwn(parts, key) ? parts[key] : undefined)
+
+/** The items of a collection that came, went, moved or changed: as they were, and as they are. */
+const changedItems = (before: Parts, after: Parts): ReadonlyArray<unknown> => {
+  const inGaps = <T>(former: ReadonlyArray<T>, next: ReadonlyArray<T>): T[] =>
+    gapsBetween(former, next).flatMap(({ removed, added }) => [...removed, ...added])
+  if (Array.isArray(before) && Array.isArray(after)) return inGaps<unknown>(before, after)
+  const keys = Object.keys(after)
+  const changed = [...inGaps(Object.keys(before), keys), ...keys.filter((key) => before[key] !== after[key])]
+  return changed.flatMap((key) => [own(before, key), own(after, key)])
+}

@@ -1,8 +1,0 @@
-/**
- * For the result of a program's function that must be synchronous. Its caller refuses a promise, and nothing awaits
- * that. If it rejected unhandled, it would end the process: for a reducer on every server, and again at each start.
- */
-export const unawaited = <T>(result: T): T => {
-  if (result instanceof Promise) result.catch(() => undefined)
-  return result
-}

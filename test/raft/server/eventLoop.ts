@@ -1,0 +1,52 @@
+import { createClock } from '../../../streams/base/time/clock.js'
+
+/**
+ * An event loop that the test turns by hand. It has the order of Node: timers first, then input, then `soon`. Time
+ * stands still unless the test moves it.
+ */
+export const eventLoop = () => {
+  let nowMs = 0
+  let timers: { readonly dueMs: number; readonly task: () => void }[] = []
+  let input: (() => void)[] = []
+  let tasks: (() => void)[] = []
+  const run = (due: ReadonlyArray<() => void>): void => due.forEach((task) => task())
+  const loop = {
+    started: 0,
+    clock: createClock({
+      now: () => nowMs,
+      startTimer: (task, delayMs) => {
+        loop.started++
+        // Like Node, it counts from a cached time: a timer may be up to a millisecond early.
+        const timer = { dueMs: Math.floor(nowMs) + delayMs, task }
+        timers.push(timer)
+        return () => {
+          timers = timers.filter((other) => other !== timer)
+        }
+      },
+      soon: (task) => {
+        tasks.push(task)
+      },
+    }),
+    pass: (ms: number) => {
+      nowMs += ms
+    },
+    now: () => nowMs,
+    /** Input arrives, and is read in the next phase. */
+    arrive: (task: () => void) => {
+      input.push(task)
+    },
+    turn: () => {
+      const due = timers.filter(({ dueMs }) => dueMs <= nowMs)
+      timers = timers.filter(({ dueMs }) => dueMs > nowMs)
+      run(due.map(({ task }) => task))
+      const arrived = input
+      input = []
+      run(arrived)
+      const soon = tasks
+      tasks = []
+      run(soon)
+    },
+    waitsFor: () => ({ timers: timers.length, tasks: tasks.length }),
+  }
+  return loop
+}

@@ -1,0 +1,62 @@
+import { expect, it } from '@jest/globals'
+import { setFlagsFromString } from 'node:v8'
+import { runInNewContext } from 'node:vm'
+import { map, of } from 'rxjs'
+import { logIndex } from '../../../src/raft/ids.js'
+import type { Log } from '../../../src/raft/state/log.js'
+import { bytes } from '../../../streams/raft/wire/codec.js'
+import { createRaft } from '../../../streams/raft/server/createRaft.js'
+import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
+import { memoryNetwork } from '../../../streams/raft/network/memory/memoryNetwork.js'
+import { memoryStorage } from '../../../streams/raft/storage/memory/memoryStorage.js'
+import { now } from './cluster.js'
+
+setFlagsFromString('--expose-gc')
+const collect = runInNewContext('gc') as () => void
+
+/** A value from a `WeakRef` stays in memory until the present task ends. */
+const nextTask = () => new Promise((resolve) => setImmediate(resolve))
+
+it('commands that the log has dropped are freed', async () => {
+  const scheduler = new VirtualScheduler()
+  const everyEntries = 3_000 // This is not a multiple of the log's chunk length.
+  let last = logIndex(0)
+  const server = createRaft({
+    id: 'n1',
+    network: memoryNetwork({ scheduler }).join('n1'),
+    storage: memoryStorage(['n1']),
+    scheduler,
+    random: () => 0,
+    codec: bytes,
+    stateMachine: (msg$) => msg$.pipe(map(({ index }) => ({ index: (last = index), result: undefined }))),
+    snapshots: { everyEntries, take: () => of({ index: last, data: new Uint8Array(1) }) },
+  })
+  const run = (): void => scheduler.runUntil(scheduler.now() + 1_000)
+  const commands: WeakRef<Uint8Array>[] = []
+  // The log has a copy of each command, and applies that one.
+  server.apply$.subscribe(({ command }) => commands.push(new WeakRef(command)))
+  const propose = (count: number): void => {
+    for (let i = 0; i < count; i++) server.propose(new Uint8Array(100))
+    run()
+  }
+  const alive = async (): Promise<number> => {
+    await nextTask()
+    collect()
+    return commands.filter((command) => command.deref() !== undefined).length
+  }
+
+  server.start()
+  run()
+  propose(2_000)
+  expect(await alive()).toBe(2_000)
+
+  const held: { log?: Log } = { log: now(server.state$)!.log }
+  propose(1_000)
+  expect(now(server.state$)!.log).toMatchObject({ base: { index: 3_001 }, bytes: 0 })
+  expect(await alive()).toBeGreaterThanOrEqual(2_000)
+  expect(held.log?.lastIndex).toBe(2_001)
+
+  delete held.log
+  propose(10)
+  expect(await alive()).toBe(10)
+})

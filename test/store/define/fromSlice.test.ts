@@ -1,0 +1,53 @@
+import { describe, expect, it } from '@jest/globals'
+import * as t from 'io-ts'
+import { fromSlice } from '../../../streams/store/define/fromSlice.js'
+import { Reducing } from '../../../src/store/reduce/reducing.js'
+
+interface Action<P> {
+  readonly type: string
+  readonly payload: P
+}
+
+/** What Redux Toolkit's `createSlice` returns, as far as it is used. */
+const toolkit = {
+  name: 'basket',
+  reducerPath: 'basket',
+  getInitialState: () => ({ items: [] as string[] }),
+  caseReducers: {
+    added: (draft: { items: string[] }, { payload }: Action<string>) => void draft.items.push(payload),
+    emptied: () => ({ items: [] }),
+    named: (draft: { items: string[] }, { payload, type }: Action<{ name: string }>) => void draft.items.push(`${type} ${payload.name}`),
+  },
+  actions: {
+    added: (payload: string) => ({ type: 'basket/added', payload }),
+    emptied: () => ({ type: 'basket/emptied', payload: undefined }),
+    named: (first: string, last: string) => ({ type: 'basket/named', payload: { name: `${first} ${last}` } }),
+  },
+}
+
+describe('a slice of Redux Toolkit', () => {
+  it('reduces as it did, with its own `prepare`', () => {
+    const basket = fromSlice(toolkit)
+    const reducing = new Reducing({ basket })
+    const commands = [basket.emptied(), basket.added('a'), basket.named('Ada', 'Lovelace')]
+    expect(commands[2]).toEqual({ type: 'basket/named', payload: { name: 'Ada Lovelace' } })
+    const end = commands.reduce((state, command) => reducing.reduce(state, reducing.checked(command).command, 1).state, reducing.initial)
+    expect(end).toEqual({ basket: { items: ['a', 'basket/named Ada Lovelace'] } })
+  })
+
+  it('has its payloads checked: as JSON, or with codecs', () => {
+    const plain = new Reducing({ basket: fromSlice(toolkit) })
+    expect(() => plain.checked({ type: 'basket/added', payload: new Date(0) })).toThrow('payload is an object of the class Date')
+    const typed = new Reducing({ basket: fromSlice(toolkit, { codecs: { added: t.string } }) })
+    expect(() => typed.checked({ type: 'basket/added', payload: 7 })).toThrow('string is 7, not string')
+    expect(() => fromSlice(toolkit, { codecs: { gone: t.string } })).toThrow('codecs.gone: the slice basket has no such reducer')
+  })
+
+  it('is refused with thunks and with `meta`, in a sentence', () => {
+    const thunk = { ...toolkit, caseReducers: { ...toolkit.caseReducers, fetched: { pending: () => undefined } } }
+    expect(() => fromSlice(thunk)).toThrow('basket/fetched: is a thunk, and a reducer cannot wait')
+    const basket = fromSlice({ ...toolkit, actions: { ...toolkit.actions, added: (payload: string) => ({ payload, meta: 1 }) } })
+    expect(() => basket.added('a')).toThrow('basket/added: has `meta` or `error`, and only the payload is replicated')
+    expect(() => new Reducing({ basket }).checked((() => undefined) as never)).toThrow('thunks cannot be replicated')
+  })
+})

@@ -1,0 +1,164 @@
+import { describe, expect, it } from '@jest/globals'
+import { BehaviorSubject, combineLatest, EMPTY, from, NEVER } from 'rxjs'
+import { sessionId } from '../../../src/service/ids.js'
+import { logIndex, nodeId } from '../../../src/raft/ids.js'
+import { votersOnly } from '../../../src/raft/state/configuration.js'
+import type { Role } from '../../../src/raft/state/role.js'
+import type { Proposal, ProposalEvent } from '../../../streams/raft/sinks/proposal.js'
+import { executor } from '../../../streams/store/dispatch/executor.js'
+import { lacksTime, Reducing } from '../../../src/store/reduce/reducing.js'
+import { emptyReplica, type ReplicaState, type StoreResult } from '../../../src/store/log/replica.js'
+import { slice } from '../../../streams/store/define/slice.js'
+import { table } from '../../../src/store/table/table.js'
+import { valueOf } from '../../../src/store/values/text.js'
+import { timeWarnings, upkeep, type UpkeepOptions } from '../../../streams/store/log/upkeep.js'
+import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
+import { utf8 } from '../../../streams/raft/wire/codec.js'
+import { record } from '../../kvService/cluster.js'
+import { counter } from '../cluster.js'
+
+const reducing = new Reducing({ counter })
+const { initial } = reducing
+
+/** The upkeep of a server whose code has version 3, and whose log takes nothing. `proposed` has what it was offered. */
+const raftWith = (version: number, members: number, options: Partial<UpkeepOptions> = {}) => {
+  const scheduler = new VirtualScheduler()
+  const role$ = new BehaviorSubject<Role['_tag']>('Follower')
+  const known$ = new BehaviorSubject(members)
+  const cluster$ = new BehaviorSubject(2)
+  const [proposed, said] = [[] as unknown[], [] as string[]]
+  const propose = (bytes: Uint8Array): Proposal<StoreResult> => {
+    proposed.push({ at: scheduler.now(), entry: valueOf(utf8.decode(bytes)) })
+    return EMPTY as never
+  }
+  let replica: ReplicaState = { ...emptyReplica(reducing), version, logFormat: version === 0 ? 1 : 2 }
+  const state$ = combineLatest([known$, cluster$], (stateMachineVersion, version) => {
+    const configuration = { ...votersOnly([nodeId('n1'), nodeId('n2')]), version, stateMachineVersion }
+    return { id: 'n1', lastRuns: [], commitIndex: 1, log: { configuration, configurationAt: () => configuration } }
+  })
+  const limits = { sessionTtlMs: 1_000_000, maxCommandBytes: 1_000, firstLimit: 5_000, onTrouble: (text: string) => said.push(text) }
+  const raft = { role$, propose, state$ } as never
+  upkeep({ raft, replica: () => replica, reducing, version: 3, scheduler, ...limits, ...options }).subscribe()
+  return {
+    raft,
+    role$,
+    known$,
+    cluster$,
+    proposed,
+    said,
+    become: (next: Partial<ReplicaState>): void => void (replica = { ...replica, ...next }),
+    runUntil: (ms: number): void => scheduler.runUntil(ms),
+    reach: (next: number): void => void (replica = { ...replica, version: next }),
+  }
+}
+
+describe('a leader', () => {
+  it('begins the state, and tries again until it has begun', () => {
+    const { role$, proposed, runUntil, reach } = raftWith(0, 1)
+    runUntil(50)
+    expect(proposed).toEqual([])
+    role$.next('Leader')
+    runUntil(200)
+    const entry = { _tag: 'Begin', version: 3, initial, logFormat: 2 }
+    expect(proposed).toEqual([
+      { at: 50, entry },
+      { at: 150, entry },
+    ])
+    reach(3)
+    runUntil(2_000)
+    expect(proposed).toHaveLength(2)
+  })
+
+  it('raises the version to the one that every member knows, and not above its own', () => {
+    const { role$, known$, proposed, runUntil, reach } = raftWith(1, 1)
+    role$.next('Leader')
+    runUntil(500)
+    expect(proposed).toEqual([])
+    known$.next(2)
+    reach(2)
+    runUntil(1_000)
+    known$.next(4)
+    reach(3)
+    runUntil(2_000)
+    expect(proposed).toEqual([
+      { at: 500, entry: { _tag: 'Raise', version: 2, initial, logFormat: 2 } },
+      { at: 1_000, entry: { _tag: 'Raise', version: 3, initial, logFormat: 2 } },
+    ])
+  })
+
+  it('raises the format once every member knows it, and before the version', () => {
+    const { role$, known$, cluster$, proposed, runUntil, become } = raftWith(1, 1)
+    role$.next('Leader')
+    runUntil(500)
+    cluster$.next(3)
+    known$.next(2)
+    proposed.length = 1
+    become({ logFormat: 3, maxStateBytes: 5_000 })
+    runUntil(650)
+    expect(proposed).toEqual([
+      { at: 500, entry: { _tag: 'Format', logFormat: 3, maxStateBytes: 5_000 } },
+      { at: 600, entry: { _tag: 'Raise', version: 2, initial, logFormat: 3, tables: [], indexes: [] } },
+    ])
+  })
+
+  it.each([
+    [undefined, []],
+    [5_000, []],
+    [9_000, [{ at: 0, entry: { _tag: 'Limit', maxStateBytes: 9_000 } }]],
+  ])('changes the limit of the log only if its program names another one: %s', (maxStateBytes, entries) => {
+    const { role$, cluster$, proposed, become } = raftWith(3, 3, { maxStateBytes, firstLimit: 7_000 })
+    become({ logFormat: 3, maxStateBytes: 5_000 })
+    cluster$.next(3)
+    role$.next('Leader')
+    expect(proposed).toEqual(entries)
+  })
+
+  it('waits with tables for an older member, and names it', () => {
+    const rows = slice({ name: 'rows', initial: table<number>(), reducers: () => ({}) })
+    const { role$, cluster$, proposed, said, runUntil } = raftWith(0, 1, { reducing: new Reducing({ rows }) })
+    role$.next('Leader')
+    runUntil(6_000)
+    expect([proposed, said]).toEqual([[], [expect.stringContaining('Upgrade or start n2.')]])
+    cluster$.next(3)
+    expect(proposed).toMatchObject([{ entry: { _tag: 'Begin', logFormat: 3, initial: { rows: {} }, tables: [['rows']] } }])
+  })
+
+  it('names the member for which commands have no time', () => {
+    const { raft, role$ } = raftWith(1, 1)
+    const replicas = [null, lacksTime, lacksTime].map((problem) => ({ logFormat: 2, changes: [{ problem }] }) as never)
+    const { values } = record(timeWarnings(raft, from(replicas)))
+    role$.next('Leader')
+    expect(values).toEqual([`${lacksTime} Upgrade or start n2.`])
+  })
+
+  it('says that the initial state is too large for an entry', () => {
+    const towns = slice({ name: 'towns', initial: 'x'.repeat(1_000), reducers: {} })
+    const { role$, proposed, said, runUntil } = raftWith(0, 1, { reducing: new Reducing({ towns }) })
+    role$.next('Leader')
+    runUntil(1_000)
+    expect([proposed, said]).toEqual([[], [expect.stringContaining('more than maxCommandBytes')]])
+  })
+})
+
+describe('an entry', () => {
+  const registered: StoreResult = { _tag: 'Registered', session: sessionId(7) }
+  const applied: ProposalEvent<StoreResult> = { _tag: 'Applied', index: logIndex(7), result: registered }
+  const appended = { _tag: 'Appended', index: 7, term: 1 }
+  const notLeader = { _tag: 'NotLeader', leader: null }
+  const indeterminate = { _tag: 'Indeterminate', index: null }
+
+  it.each([
+    ['was refused before is sure: only this try counts', [[notLeader], [appended, applied]], false],
+    ['may be in the log already is not sure', [[appended, indeterminate], [notLeader], [appended, applied]], true],
+  ])('that %s', (_, tries, mayBeApplied) => {
+    const scheduler = new VirtualScheduler()
+    const left = [...tries]
+    const execute = executor(() => (left.length > 0 ? from(left.shift()!) : NEVER) as never, scheduler)
+    const { values } = record(execute({ _tag: 'Register' }))
+    const answerAt = 50 * (tries.length - 1)
+    scheduler.runUntil(answerAt - 1)
+    expect(values).toEqual([])
+    scheduler.runUntil(answerAt)
+    expect(values).toEqual([{ result: registered, mayBeApplied }])
+  })
+})

@@ -1,0 +1,14 @@
+import { expect, it } from '@jest/globals'
+import { reader } from '../../../streams/store/page/framing.js'
+import { textOf } from '../../../src/store/values/text.js'
+
+const alive = { _tag: 'Alive' }
+const snapshot = { _tag: 'Snapshot', history: 'h', appliedIndex: 7, version: 1, place: null, reduced: null, parts: 2 }
+
+it('a page hears a snapshot when all of its parts are there, and reads on after it', () => {
+  const read = reader()
+  const texts = [textOf(alive), textOf(snapshot), '{"counter"', ':1}', textOf({ ...snapshot, parts: 1 }), '{}', textOf(alive)]
+  const heard = texts.map(read).filter(({ _tag }) => _tag !== 'Part')
+  expect(heard).toEqual([alive, { ...snapshot, text: '{"counter":1}' }, { ...snapshot, parts: 1, text: '{}' }, alive])
+  for (const strange of ['{', '{"_tag":"Later"}']) expect(() => read(strange)).toThrow('load the page again')
+})

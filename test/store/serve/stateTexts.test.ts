@@ -1,0 +1,50 @@
+import { expect, it } from '@jest/globals'
+import type { ReplicaState } from '../../../src/store/log/replica.js'
+import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
+import { Ring } from '../../../streams/store/serve/ring.js'
+import { type StateText, StateTexts } from '../../../streams/store/serve/stateTexts.js'
+
+const texts = () => {
+  const scheduler = new VirtualScheduler()
+  const ring = new Ring(16)
+  let written = 0
+  const count = {
+    get written() {
+      return ++written
+    },
+  }
+  const texts = new StateTexts({ replica: () => ({ appliedIndex: 0, state: { count } }) as unknown as ReplicaState, ring, scheduler })
+  const take = () => {
+    const seen: StateText[] = []
+    const taking = texts.textOf(null).subscribe((text) => seen.push(text))
+    scheduler.runUntil(scheduler.now() + 100)
+    return { seen, leave: () => taking.unsubscribe() }
+  }
+  return { ring, take, written: () => written }
+}
+
+it('pages that need the state at the same time share one text; when all have left, the next one gets the present state', () => {
+  const { take, written } = texts()
+  const [first, second] = [take(), take()]
+  expect(first.seen).toHaveLength(1)
+  expect(first.seen[0]!.parts.join('')).toContain('{"written":1}')
+  expect([second.seen[0], written()]).toEqual([first.seen[0], 1])
+  first.leave()
+  take().leave()
+  expect(written()).toBe(1)
+  second.leave()
+  const third = take()
+  expect([third.seen.length, written()]).toEqual([1, 2])
+})
+
+it('a text from which the ring no longer leads on is written anew, and its end leaves the new one', () => {
+  const { ring, take, written } = texts()
+  const old = take()
+  ring.add({ index: 1, term: 1 }, 'x', 10)
+  ring.add({ index: 2, term: 1 }, 'x', 10)
+  const next = take()
+  expect(next.seen).toMatchObject([{ position: 2, place: { index: 2, term: 1 } }])
+  old.leave()
+  take()
+  expect(written()).toBe(2)
+})

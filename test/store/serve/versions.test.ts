@@ -1,0 +1,120 @@
+import { afterEach, describe, expect, it } from '@jest/globals'
+import { firstValueFrom, Subscription } from 'rxjs'
+import { memoryNetwork, memoryStorage } from '../../../streams/index.js'
+import { type App, type ConnectOptions, connectStore, createStore, offlineStorage } from '../../../streams/store.js'
+import { serveStore, type ServeStoreOptions, type StoreListening } from '../../../streams/ws.js'
+import { former, formerTill, inCents, present, till } from '../../app/till.js'
+import { lockAsBrowsersDo } from '../../browser/locks.js'
+import { wireTap } from './app.js'
+import { until } from './cluster.js'
+import { emptyDatabases } from './databases.js'
+
+lockAsBrowsersDo()
+let lifetime = new Subscription()
+afterEach(() => lifetime.unsubscribe())
+
+const converting = { commandMigrations: { 2: inCents } }
+const isOutdated = { _tag: 'Refused', isOutdated: true }
+
+/** A server with the code of version 2, at which version 1 is active, with three euros. */
+const deployed = async (code: Partial<App> = {}, serving: ServeStoreOptions = {}) => {
+  lifetime = new Subscription()
+  emptyDatabases()
+  const storage = memoryStorage(['n1'])
+  const started = (app: App) => {
+    const quick = { heartbeatMs: 5, electionTimeoutMs: { min: 10, max: 20 } }
+    const store = createStore({ ...app, ...quick, id: 'n1', network: memoryNetwork().join('n1'), storage })
+    lifetime.add(() => store.kill())
+    store.start()
+    return store
+  }
+  const first = started(former)
+  await first.dispatch(formerTill.paid(3)).result()
+  await firstValueFrom(first.close())
+  const store = started({ ...present, ...code, activation: 'manual' })
+  const { port } = await new Promise<StoreListening>((resolve) =>
+    lifetime.add(serveStore(store, { port: 0, ...serving }).subscribe(resolve)),
+  )
+  const open = async (options: Omit<ConnectOptions<App['slices']>, 'url'>) => {
+    const tap = wireTap()
+    const page = connectStore({ ...options, url: `ws://127.0.0.1:${port}`, webSocket: tap.webSocket, reconnectMs: { min: 10, max: 20 } })
+    lifetime.add(() => page.close())
+    await until(page.connection$, ({ _tag }) => _tag === 'Following')
+    return Object.assign(page, { tap })
+  }
+  return { store, open }
+}
+
+describe('a page that names its version', () => {
+  it('gets no state before its activation, and then follows', async () => {
+    const { store, open } = await deployed()
+    const page = await open(present)
+    expect([page.status.getState(), page.getState()]).toMatchObject([
+      { fit: 'Early', version: 1, phase: 'Loading' },
+      { till: { cents: 0 } },
+    ])
+    expect(await firstValueFrom(page.dispatch(till.paid(500)))).toEqual({ _tag: 'NotInForce', since: 2 })
+    await store.activate()
+    await until(page.version$, (version) => version === 2)
+    await page.dispatch(till.paid(500)).result()
+    expect([page.status.getState().fit, page.getState()['till']]).toEqual(['Current', { cents: 800 }])
+  })
+
+  it.each([
+    ['refused', {}, isOutdated, 300],
+    ['converted', converting, { _tag: 'Reduced' }, 800],
+    ['refused by the function', { commandMigrations: { 2: () => null } }, isOutdated, 300],
+    ['refused if they become no command', { commandMigrations: { 2: () => ({ type: 'till/gone' }) } }, isOutdated, 300],
+  ])('keeps its last state when it is outdated, and its commands are %s', async (_, code, end, cents) => {
+    const { store, open } = await deployed(code, { view: (state) => state as never })
+    const page = await open(former)
+    await store.activate()
+    expect(await firstValueFrom(page.dispatch(formerTill.paid(5)))).toMatchObject(end)
+    await until(page.status$, ({ fit }) => fit === 'Outdated')
+    expect([page.optimistic.getState(), store.getState()['till']]).toEqual([{ till: { euros: 3 } }, { cents }])
+  })
+
+  it.each([1, undefined])('sends the stored commands of a page of version %s as those of version 1', async (version) => {
+    const { store, open } = await deployed(converting)
+    const offline = offlineStorage({ name: 'till', user: null })
+    const old = await open({ ...former, version, offline })
+    old.tap.losesHeard = (text) => (old.tap.isOffline = text.includes('"Reduced"'))
+    old.dispatch(formerTill.paid(1))
+    await until(old.connection$, ({ _tag }) => _tag === 'Waiting')
+    old.dispatch(formerTill.paid(5))
+    await old[Symbol.asyncDispose]()
+    await store.activate()
+    const page = await open({ ...present, offline })
+    const ends: string[] = []
+    await until(page.restored$, ({ event }) => ends.push(event._tag) === 2)
+    expect([ends, page.getState()['till']]).toEqual([['Reduced', 'Reduced'], { cents: 900 }])
+  })
+})
+
+describe('a page that names none', () => {
+  it('follows any version, and its commands are reduced as they are', async () => {
+    const { store, open } = await deployed(converting)
+    const page = await open({ slices: former.slices })
+    await store.activate()
+    await page.dispatch(formerTill.paid(5)).result()
+    expect([page.status.getState(), page.getState()]).toMatchObject([{ fit: 'Current', version: 2 }, { till: { cents: 305 } }])
+  })
+
+  it('has the default version of its server, and is sent away when that ends', async () => {
+    const versions: unknown[] = []
+    const { store, open } = await deployed({}, { defaultVersion: 1, mayDispatch: ({ version }) => versions.push(version) > 0 })
+    const page = await open({ slices: former.slices })
+    await page.dispatch(formerTill.paid(5)).result()
+    const ended = until(page.connection$, ({ _tag }) => _tag === 'Waiting')
+    await store.activate()
+    expect(await ended).toMatchObject({ reason: expect.stringContaining('load the page again') })
+    expect([versions, page.getState()]).toEqual([[1], { till: { euros: 8 } }])
+  })
+})
+
+it('a view gets the active version, and the slices of the next one', async () => {
+  const seen: unknown[] = []
+  const { open } = await deployed({}, { view: (state, _, { version }) => (seen.push(Object.keys(state as object), version), {}) })
+  await open(former)
+  expect(seen.slice(-2)).toEqual([['till', 'shop'], 1])
+})

@@ -1,0 +1,50 @@
+import { expect, it } from '@jest/globals'
+import * as fc from 'fast-check'
+import { applyPatches as applyWithImmer, enablePatches, freeze, type Patch } from 'immer'
+import { diff } from '../../../src/store/values/diff.js'
+import { applyPatches } from '../../../src/store/values/patched.js'
+import { stateTextOf, valueOf } from '../../../src/store/values/text.js'
+
+enablePatches()
+
+const { value } = fc.letrec<{ value: unknown }>((tie) => ({
+  value: fc.oneof(
+    { maxDepth: 3 },
+    fc.constantFrom(0, 1, '1', '{}', null, Uint8Array.of(1), Uint8Array.of(2)),
+    fc.array(tie('value'), { maxLength: 6 }),
+    fc.array(fc.tuple(fc.constantFrom('a', 'b', 'c', '1', '2', '4000000000', 'constructor', '$a'), tie('value'))).map(Object.fromEntries),
+  ),
+}))
+const sameItems = fc
+  .array(value, { minLength: 1, maxLength: 20 })
+  .chain((items) => fc.tuple(fc.shuffledSubarray(items), fc.subarray(items)))
+
+it('patches give exactly the next value, with the order of its keys, here and with the immer of older pages', () => {
+  fc.assert(
+    fc.property(fc.oneof(fc.tuple(value, value), sameItems), ([before, after]) => {
+      const state = freeze({ slice: before }, true)
+      const patches = valueOf(stateTextOf(diff(before, after, ['slice']))) as Patch[]
+      for (const apply of [applyPatches, applyWithImmer]) expect(stateTextOf(apply(state, patches))).toBe(stateTextOf({ slice: after }))
+      expect(Object.isFrozen(applyPatches(state, patches))).toBe(true)
+    }),
+    { numRuns: 1_000 },
+  )
+})
+
+const list = Array.from({ length: 2_000 }, (_, id) => ({ id, done: false }))
+const map = Object.fromEntries(list.map((item) => [`k${item.id}`, item]))
+const { k5, ...others } = map
+
+it.each([
+  ['the first item is removed', list, list.slice(1), 1],
+  ['items far apart are filtered out', list, list.filter(({ id }) => id % 700 !== 5), 3],
+  ['the same in a view that copies each item', list, list.filter(({ id }) => id % 700 !== 5).map((item) => ({ ...item })), 3],
+  ['an item is inserted', list, list.toSpliced(3, 0, { id: -1, done: true }), 1],
+  ['the last item moves to the front', list, [list.at(-1), ...list.slice(0, -1)], 2],
+  ['a key moves to the end', map, { ...others, k5 }, 2],
+  ['the list is reversed', list, list.toReversed(), 1],
+])('the patches are few if %s', (_, before, after, count) => {
+  const patches = diff(before, after, ['slice'])
+  expect(patches).toHaveLength(count)
+  expect(JSON.stringify(applyPatches({ slice: before }, patches))).toBe(JSON.stringify({ slice: after }))
+})

@@ -1,0 +1,88 @@
+import { describe, expect, it } from '@jest/globals'
+import { type Deployment, nextMove, type Stage } from '../../../src/store/log/rollout.js'
+import { inCents } from '../../app/till.js'
+import { last, record, seededRandom } from '../../kvService/cluster.js'
+import { counter, ids } from '../cluster.js'
+import { mended, running } from './deployment.js'
+
+const converting = { ...mended, commandMigrations: { 2: inCents } }
+
+describe.each(['Trying', 'Migrating'])('a leader that is lost in the stage %s', (stage) => {
+  it.each([1, 2, 3, 4])('loses and doubles no command, with seed %i', (seed) => {
+    const { deploy, leader, followers, crash, start, network, run, counters, each } = running({ activation: 'manual' }, seed)
+    deploy(converting)
+    const [random, { id }, others] = [seededRandom(seed), leader(), followers()]
+    const ends: ReadonlyArray<{ readonly _tag: string }>[] = []
+    const pay = (): void => {
+      ends.push(record(others[ends.length % 2]!.dispatch(counter.added(1), { version: 1 })).values)
+      run(5)
+    }
+    void others[0]!.activate()
+    while (leader().activation()?._tag !== stage && ends.length < 100) pay()
+    expect(leader().activation()?._tag).toBe(stage)
+    run(110 * random())
+    const isKilled = seed % 2 === 0
+    if (isKilled) crash(id)
+    else network.isolate(id)
+    for (let i = 0; i < 20; i++) pay()
+    run(2_000 * random())
+    if (isKilled) start(id, converting)
+    else network.rejoin(id)
+    run(3_000)
+    expect(ends.flat().map(({ _tag }) => _tag)).toEqual(ends.map(() => 'Reduced'))
+    expect(counters()).toEqual(ids.map(() => 300 + 100 * ends.length))
+    expect(each((store) => store.activation())).toEqual([null, null, null])
+  })
+})
+
+describe('beside an older release', () => {
+  const members = ids.map((id) => ({ id, version: 2, isAble: true, canTry: id !== 'n3' }))
+  const deployment: Deployment = { leader: 'n2', active: 1, isManual: false, members, triers: ['n2'] }
+
+  it.each<Stage>([
+    { _tag: 'Trying', version: 2, members: ['n1'] },
+    { _tag: 'Migrating', version: 2, members: ['n1'] },
+    { _tag: 'Failed', version: 2, member: 'n1', problem: 'A row has no price.' },
+  ])('a new leader does not pass over the trial of the former one: $_tag', (stage) => {
+    expect(nextMove({ stage, since: 7 }, deployment)).toBeNull()
+  })
+
+  it('a leader waits for no trial of that release', () => {
+    const stage: Stage = { _tag: 'Trying', version: 2, members: ['n3'] }
+    expect(nextMove({ stage, since: 7 }, deployment)).toMatchObject({ stage: { _tag: 'Migrating', members: ['n2'] } })
+  })
+})
+
+describe('a migration of commands', () => {
+  it('that later code has dropped stops that server, which would lose an acknowledged command', async () => {
+    const { deploy, store, after } = running()
+    deploy(converting)
+    await after(500, store('n1').dispatch(counter.added(5), { version: 1 }).result())
+    deploy({ ...mended, version: 3 }, ['n3'])
+    expect(last(store('n3').stopped$)).toMatchObject({ message: expect.stringContaining('commandMigrations[2]') })
+  })
+
+  it('that comes after its activation waits for the next one, and says so', () => {
+    const { deploy, store, run, counters, said } = running()
+    const pay = () => {
+      const { values } = record(store('n1').dispatch(counter.added(5), { version: 1 }))
+      run(500)
+      return [values, counters()]
+    }
+    deploy(mended)
+    deploy(converting, ['n1'])
+    expect(pay()).toMatchObject([[{ isOutdated: true }], [300, 300, 300]])
+    expect(said.filter((line) => line.includes('commandMigrations[2]'))).toHaveLength(1)
+    deploy({ ...mended, version: 3, commandMigrations: { 2: inCents, 3: (command) => command } })
+    expect(pay()).toMatchObject([[{ _tag: 'Reduced' }], [800, 800, 800]])
+  })
+
+  it('stays in force at a server that starts from a snapshot', () => {
+    const { deploy, store, run, counters } = running({ snapshots: { everyEntries: 1 } })
+    deploy(converting)
+    deploy(converting)
+    store('n1').dispatch(counter.added(5), { version: 1 })
+    run(500)
+    expect(counters()).toEqual([800, 800, 800])
+  })
+})
