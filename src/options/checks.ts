@@ -55,13 +55,6 @@ export const fn: Check = must('a function', (value) => typeof value === 'functio
 export const byteArray: Check = must('a Uint8Array', isBytes)
 export const record: Check = must('an object', (value) => isObject(value) && !Array.isArray(value))
 
-/** The address of a WebSocket. */
-export const webSocketUrl: Check = (name, value) => {
-  text(name, value)
-  if (!/^wss?:\/\/[^#]*$/.test(value as string) || !URL.canParse(value as string))
-    throw new InvalidOption(name, `must begin with ws:// or wss:// and be an address, not ${JSON.stringify(value)}`)
-}
-
 /** An object that has these methods. */
 export const having = (...methods: ReadonlyArray<string>): Check =>
   must(

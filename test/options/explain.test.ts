@@ -3,8 +3,9 @@ import { either } from 'fp-ts'
 import * as t from 'io-ts'
 import { InvalidOption } from '../../src/options/invalidOption.js'
 import { explain } from '../../src/options/explain.js'
-import { record, webSocketUrl } from '../../src/options/checks.js'
+import { record } from '../../src/options/checks.js'
 import { outcomeOf } from './table.js'
+import { webSocketUrl } from '../../streams/base/net/webSocketUrl.js'
 
 const why = (type: t.Mixed, value: unknown): string => either.fold(explain, () => 'nothing is wrong')(type.decode(value))
 

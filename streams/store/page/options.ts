@@ -1,11 +1,12 @@
 import type { SchedulerLike } from 'rxjs'
-import { check, fn, scheduler, span, text, webSocketUrl, whole } from '../../../src/options/checks.js'
+import { check, fn, scheduler, span, text, whole } from '../../../src/options/checks.js'
 import { withDefaults } from '../../../src/options/given.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { checkSpelling } from '../../../src/options/misspelt.js'
 import { defaultClock, withClock } from '../../base/time/defaultClock.js'
 import type { OfflineStorage } from './offline/types.js'
 import type { AnySlice } from '../../../src/store/reduce/definition.js'
+import { webSocketUrl } from '../../base/net/webSocketUrl.js'
 
 /** The part of a `WebSocket` that a page needs. That of browsers has it, and so has that of the package `ws`. */
 export interface PageSocket {

@@ -3,9 +3,10 @@ import type { Server as HttpsServer } from 'node:https'
 import { isObservable, type Observable } from 'rxjs'
 import { checkPeerName, type MessagePortNetworkOptions, portSettings } from '../port/options.js'
 import { identityOf, type TcpNetworkOptions } from '../tcp/options.js'
-import { check, fn, having, orNull, record, span, text, webSocketUrl, whole } from '../../../../src/options/checks.js'
+import { check, fn, having, orNull, record, span, text, whole } from '../../../../src/options/checks.js'
 import { withDefaults } from '../../../../src/options/given.js'
 import { InvalidOption } from '../../../../src/options/invalidOption.js'
+import { webSocketUrl } from '../../../base/net/webSocketUrl.js'
 
 /** The addresses of servers, by their names. */
 export type WebSocketUrls = Readonly<Record<string, string>>
