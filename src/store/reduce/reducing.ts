@@ -13,7 +13,8 @@ import { lazy } from '../../lazy.js'
 import { InvalidOption } from '../../options/invalidOption.js'
 import { explain } from '../../options/explain.js'
 import { validated } from '../../options/standardSchema.js'
-import type { AnyReducer, ReducerContext } from './reducer.js'
+import { contextOf } from './context.js'
+import type { AnyReducer } from './reducer.js'
 import { type Answer, type Decline, isDecline, isReply } from './reply.js'
 import { type AnySlice, definition, type SliceDefinition } from './definition.js'
 import { newestLogFormat, supports } from '../log/formats.js'
@@ -142,7 +143,7 @@ export class Reducing {
       const decoded = codec.decode(payload)
       if (decoded._tag === 'Left') return failed(explain(decoded.left))
       const reduced = (draft: unknown): unknown => {
-        const run = (): unknown => unawaited(recipe(draft, decoded.right, contextOf({ version, user: user ?? null }, now)))
+        const run = (): unknown => unawaited(recipe(draft, decoded.right, contextOf(terms, { version, user, now })))
         const returned = withoutPollution(run, supports(terms, 'strictReducers'))
         if (!isReply(returned)) return returned
         replied = { reply: replyOf(returned) }
@@ -155,17 +156,6 @@ export class Reducing {
     }
   }
 }
-
-/** The problem of a command without a time, whose reducer reads `now`. */
-export const lacksTime = 'Commands have no `now` until rxraft is upgraded on every server.'
-
-const refuseTime = (): never => {
-  throw new Error(lacksTime)
-}
-
-/** A missing time is not enumerable, so a reducer that copies its context does what it did in older releases. */
-const contextOf = (known: Omit<ReducerContext, 'now'>, now: number | undefined): ReducerContext =>
-  now === undefined ? (Object.defineProperty(known, 'now', { get: refuseTime }) as ReducerContext) : { ...known, now }
 
 /** The state after a recipe has changed one slice. Throws if it must stay as it was. */
 const changed = (state: State, name: string, recipe: (draft: unknown) => unknown, terms: Terms): Omit<Reduced, 'problem'> => {

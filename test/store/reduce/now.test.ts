@@ -1,7 +1,10 @@
 import { describe, expect, it } from '@jest/globals'
+import { current } from 'immer'
 import { logIndex, term } from '../../../src/raft/ids.js'
 import { utf8 } from '../../../streams/raft/wire/codec.js'
-import { lacksTime, Reducing } from '../../../src/store/reduce/reducing.js'
+import { lacksTime } from '../../../src/store/reduce/context.js'
+import { Reducing } from '../../../src/store/reduce/reducing.js'
+import { answer } from '../../../src/store/reduce/reply.js'
 import { applyEntries, emptyReplica } from '../../../src/store/log/replica.js'
 import { slice } from '../../../streams/store/define/slice.js'
 import { checkSlices } from '../../../streams/testing/store/checkSlices.js'
@@ -14,6 +17,8 @@ const times = slice({
   reducers: (reducer) => ({
     noted: reducer((draft, _, { now }) => void draft.push(now)),
     copied: reducer((draft, _, context) => void draft.push({ ...context })),
+    kept: reducer((draft, _, context) => answer([context, current(draft).length, draft.push(context), current(draft)])),
+    listed: reducer((draft, _, context) => void draft.push(Reflect.ownKeys(context), 'now' in context, context.user)),
   }),
 })
 
@@ -60,6 +65,15 @@ describe('the time of a command', () => {
     const { noted, results } = applied(2, stamped(batch(1), 7), stamped(batch(2, times.copied()), 7))
     expect(results[0]).toMatchObject({ problems: [lacksTime] })
     expect(noted).toEqual([{ version: 1, user: null }])
+  })
+
+  it.each([
+    [1, { version: 1 }],
+    [2, { version: 1, user: null }],
+  ])('is no part of the context in format %d, for a reducer that keeps, answers or lists it', (logFormat, context) => {
+    const { noted, results } = applied(logFormat, batch(1, times.kept()), batch(2, times.listed()))
+    expect(noted).toEqual([context, Object.keys(context), false, null])
+    expect(results[0]).toMatchObject({ problems: [null], replies: [{ value: [context, 0, 1, [context]] }] })
   })
 
   it('can be given to pureStore and to checkSlices', () => {
