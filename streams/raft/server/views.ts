@@ -3,6 +3,7 @@ import { stateMachineVersionOf } from '../../../src/raft/state/configuration.js'
 import { leaderOf } from '../../../src/raft/state/server.js'
 import { disposing } from '../../base/dispose.js'
 import { changesOf } from '../../base/rx/hotInternals.js'
+import { inOrder } from '../../base/rx/inOrder.js'
 import { IterableObservable } from '../../base/rx/iterable.js'
 import { type States, withPlainSteps } from '../loop/throughImmer.js'
 import type { AppliedSink } from '../sinks/applied.js'
@@ -49,11 +50,11 @@ export const views = <C>(options: ViewsOptions<C>): Views<C> => {
   return {
     close,
     ...disposing(close),
-    state$: iterable(options.states.state$),
-    role$: iterable(state$.pipe(changesOf(({ role }) => role._tag))),
-    leader$: iterable(state$.pipe(changesOf(leaderOf))),
-    configuration$: iterable(observed.configuration$),
-    stateMachineVersion$: iterable(
+    state$: replaying(options.states.state$),
+    role$: replaying(state$.pipe(changesOf(({ role }) => role._tag))),
+    leader$: replaying(state$.pipe(changesOf(leaderOf))),
+    configuration$: replaying(observed.configuration$),
+    stateMachineVersion$: replaying(
       state$.pipe(changesOf(({ log, commitIndex }) => stateMachineVersionOf(log.configurationAt(commitIndex)))),
     ),
     apply$: iterable(machine.apply$),
@@ -68,6 +69,9 @@ export const views = <C>(options: ViewsOptions<C>): Views<C> => {
 }
 
 const iterable = <T>(stream$: Observable<T>): IterableObservable<T> => new IterableObservable(stream$)
+
+/** The replayed value comes outside of the server's loop, so a call of its subscriber causes the next one at once. */
+const replaying = <T>(stream$: Observable<T>): IterableObservable<T> => iterable(stream$.pipe(inOrder()))
 
 const metrics = <C>({ observed, scheduler, metricsMs, clients, readers, lifecycle }: ViewsOptions<C>) =>
   timer(0, metricsMs, scheduler).pipe(

@@ -60,6 +60,6 @@ export const statusOf = ({
     return last !== undefined && shallow(last, status) ? last : (last = status)
   }
   const saved$: Observable<unknown> = unsaved$ ?? EMPTY
-  const status$ = merge(page$, outbox.changed$, saved$).pipe(map(present), distinctUntilChanged())
+  const status$ = merge(outbox.changed$, saved$, page$).pipe(map(present), distinctUntilChanged())
   return { status$, store: externalStore(status$, present, present()) }
 }

@@ -13,6 +13,7 @@ import {
   takeUntil,
 } from 'rxjs'
 import { fn } from '../../../src/options/checks.js'
+import { inOrder } from '../../base/rx/inOrder.js'
 import { IterableObservable } from '../../base/rx/iterable.js'
 import { wallNowOf } from '../../base/time/clock.js'
 import { optimisticOf } from '../dispatch/optimistic.js'
@@ -110,7 +111,8 @@ export const readingOf = <R extends VersionedState>({
     const logFormat = version > 0 ? replica.logFormat : undefined
     return predict({ state: complete(state), version, user, logFormat }, (skipped) => outbox.unsettled(replica, skipped))
   }
-  const optimistic$ = merge(store$, outbox.changed$).pipe(map(getOptimistic), distinctUntilChanged())
+  // `store$` comes last, because it emits at once, and its subscriber may dispatch.
+  const optimistic$ = merge(outbox.changed$, store$).pipe(map(getOptimistic), distinctUntilChanged())
   const version$ = store$.pipe(
     map(({ version }) => version),
     filter((version) => version > 0),
@@ -144,7 +146,7 @@ const withoutRepeats =
 
 /** The stream, until the server or the page has stopped. */
 export const untilStopped = <T>(stream$: Observable<T>, stopped$: Observable<unknown>): IterableObservable<T> =>
-  new IterableObservable(stream$.pipe(takeUntil(stopped$)))
+  new IterableObservable(stream$.pipe(takeUntil(stopped$), inOrder()))
 
 /**
  * The state, with the initial values of slices that are only in the code so far. The same state gives the same value

@@ -51,11 +51,16 @@ export const versionsOf = (options: Options): Versions => {
   const mayWait = holdsVersion && version > 1
   const settled = new AsyncSubject<unknown>()
   const settled$ = mayWait ? merge(settled, options.raft.stopped$).pipe(take(1)) : of(null)
+  // `tap(settled)` would call its `unsubscribe`, after which a subject throws at each new reader.
+  const settle = (): void => {
+    settled.next(null)
+    settled.complete()
+  }
   const work$ = merge(
     leading(parts),
     trying(parts, headStart),
     reports(parts).pipe(tap(onEvent)),
-    mayWait ? settling(parts).pipe(tap(settled)) : EMPTY,
+    mayWait ? settling(parts).pipe(tap(settle)) : EMPTY,
   )
   return {
     activating: activatingOf(parts),
