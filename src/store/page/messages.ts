@@ -118,3 +118,13 @@ export const closeCodes = {
   full: 4429,
   noMajority: 4503,
 } as const
+
+/** The reason that goes with `closeCodes.outvoted`. */
+export const outvoted = 'The state of this server differs from that of the majority: ask another one.'
+
+/**
+ * An outvoted server sends this before it closes, wherever its messages stand. A page of an older release does not know
+ * the code, but asks the next server for a whole state after a text that it cannot read. It is no JSON, so it cannot
+ * pass for the last part of a state.
+ */
+export const outvotedText = 'Outvoted'

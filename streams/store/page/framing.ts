@@ -1,7 +1,8 @@
 import type { ClientEvent } from '../../../src/store/page/client.js'
-import { ServerMessage } from '../../../src/store/page/messages.js'
+import { outvoted, outvotedText, ServerMessage } from '../../../src/store/page/messages.js'
 import type { Shape } from '../../../src/store/page/shape.js'
 import { valueOf } from '../../../src/store/values/text.js'
+import { WrongState } from './socket.js'
 
 /** The message in a text; null if it is none. */
 export const messageIn = <M>(shape: Shape<M>, text: string): M | null => {
@@ -13,10 +14,15 @@ export const messageIn = <M>(shape: Shape<M>, text: string): M | null => {
   }
 }
 
+/** Servers of older releases send this in place of `outvotedText`. */
+const formerOutvotedText = '{"_tag":"Outvoted"}'
+
 /** Makes a function that reads the texts of one connection, and joins parts. It throws if a text is no message. */
 export const reader = (): ((text: string) => ClientEvent) => {
   let open: { readonly header: Extract<ServerMessage, { readonly parts: number }>; readonly parts: string[] } | null = null
   const read = (text: string): ClientEvent => {
+    const isLast = open === null || open.parts.length + 1 >= open.header.parts
+    if (isLast && (text === outvotedText || text === formerOutvotedText)) throw new WrongState(outvoted)
     if (open === null) {
       const message = messageIn(ServerMessage, text)
       if (message === null) throw new Error('The server sent what this page cannot read: load the page again.')
@@ -25,7 +31,8 @@ export const reader = (): ((text: string) => ClientEvent) => {
       return { _tag: 'Part' }
     }
     const { header, parts } = open
-    if (parts.push(text) < header.parts) return { _tag: 'Part' }
+    parts.push(text)
+    if (!isLast) return { _tag: 'Part' }
     open = null
     return header._tag === 'Long' ? read(parts.join('')) : { ...header, text: parts.join('') }
   }

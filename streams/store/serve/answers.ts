@@ -22,7 +22,7 @@ import { reduceEntry, type StoreEntry } from '../../../src/store/log/entry.js'
  * So the server proposes a fence, an empty batch under the same serial. The log reduces only the first of the two.
  */
 export const answerTo = (
-  { entry, proof, isRetry = false }: Propose,
+  { entry, proof, isRetry }: Propose,
   user: User | null,
   page: { session: number | null; readonly feed: Feed | null },
   context: PagesContext,
@@ -47,12 +47,14 @@ export const answerTo = (
 
   const batch = { session: entry.session, serial: entry.serial }
   if (!isProof(replica$.value.pagesKey!, batch.session, proof, user?.id)) return of(unknownSession(batch.session, false))
+  // The log has a batch of this name before its first try: after a rollback, another page has got the session.
+  if (isRetry === false && rememberedAnswer(replica$.value, batch) !== undefined) return of(unknownSession(batch.session, true))
   page.session = batch.session
   const proposal = proposalOf(entry, user, context)
   if (proposal._tag === 'Unfit') return of(failed('badBatch'))
   if (proposal._tag === 'Refused' && !isRetry) return of(answer(proposal, false))
   return execute(proposal._tag === 'Entry' ? proposal.entry : reduceEntry({ ...batch, commands: [] }), ({ result, mayBeApplied }) => {
-    const first = isRetry && result._tag === 'DifferentCommand' ? rememberedAnswer(replica$.value, batch) : result
+    const first = isRetry !== false && result._tag === 'DifferentCommand' ? rememberedAnswer(replica$.value, batch) : result
     if (first?._tag !== 'Reduced') return unknownSession(batch.session, mayBeApplied || result._tag !== 'UnknownSession')
     if (isRetry && isFence(first)) return answer({ _tag: 'Fenced' }, false)
     if (first !== result && !isLogged(entry, user, context)) return unknownSession(batch.session, true)

@@ -72,7 +72,7 @@ export interface ServeStoreTuning<Result extends Authenticated = boolean> {
   readonly path: string
   /**
    * Judges the `token` of a page, and names its user. If it throws or takes ten seconds, the page is refused, and
-   * `onTrouble` says why. Default: every page is let in, without a user.
+   * `onTrouble` says why. Default: every page is let in, without a user, and beyond loopback `onTrouble` warns.
    */
   readonly authenticate: (token: string | null) => Result | Promise<Result>
   /**
@@ -150,7 +150,12 @@ export const tunedServeStore = (options: AnyServeStoreOptions) => {
     onTrouble: fn,
     scheduler,
   })
-  return { ...tuned, onTrouble: neverThrowing(tuned.onTrouble), checksAllAgain: options.reauthenticateMs !== undefined }
+  return {
+    ...tuned,
+    onTrouble: neverThrowing(tuned.onTrouble),
+    checksAllAgain: options.reauthenticateMs !== undefined,
+    admitsAll: options.authenticate === undefined,
+  }
 }
 
 /** It is called where errors are caught, so nothing would catch its own. */

@@ -49,7 +49,11 @@ export const proposalOf = ({ session, serial, commands }: Batch, user: User | nu
   // Versions are no part of what makes a retry the same batch: another server may log none, or have another default.
   const hasVersions = taken.some(({ version }) => version !== undefined)
   const bare = (): LoggedReduce => reduceEntry({ session, serial, commands: taken.map(({ version: _, ...command }) => command) })
-  const hash = hasSchema ? hashOf(textOf(commands)) : hasVersions ? hashOfBatch(bare()) : undefined
+  const hash = hasSchema
+    ? hashOf(commands, supports(replica, 'usersInHashes') ? user : null)
+    : hasVersions
+      ? hashOfBatch(bare())
+      : undefined
   return { _tag: 'Entry', entry: reduceEntry({ session, serial, commands: taken, ...(hash !== undefined && { hash }) }) }
 }
 
@@ -59,12 +63,15 @@ export const isLogged = (batch: Batch, user: User | null, context: PagesContext)
   const hash = clients.answers.get({ session: sessionId(batch.session), serial: serialOf(batch.serial) })?.hash
   // A page may have given a version to the commands that it has restored.
   const bare = batch.commands.map(({ version: _, ...command }) => command)
-  if (hash === hashOf(textOf(batch.commands)) || hash === hashOf(textOf(bare))) return true
+  // The first try may have come before the format in which a hash covers the user.
+  if ([batch.commands, bare].some((commands) => hash === hashOf(commands, user) || hash === hashOf(commands, null))) return true
   const proposal = proposalOf(batch, user, context)
   return proposal._tag === 'Entry' && hash === hashOfBatch(proposal.entry)
 }
 
-const hashOf = (text: string): number => crc32(Buffer.from(text))
+/** Names a batch as it was before its schemas ran. */
+const hashOf = (commands: Batch['commands'], user: User | null): number =>
+  crc32(Buffer.from(textOf(user === null ? commands : [user.id, commands])))
 
 /** The most bytes that an entry has beside its commands, with its stamp. */
 const envelopeBytes = 128

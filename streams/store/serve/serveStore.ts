@@ -5,8 +5,9 @@ import type { WebSocket } from 'ws'
 import { bugReporter } from '../../base/http/bugs.js'
 import { type HandshakeRejection, rejectionOf } from '../../base/http/hosts.js'
 import { listenError } from '../../base/http/listenError.js'
+import { isLoopback } from '../../base/net/interfaces.js'
 import type { Store } from '../createStore.js'
-import { closeCodes } from '../../../src/store/page/messages.js'
+import { closeCodes, outvoted, outvotedText } from '../../../src/store/page/messages.js'
 import { failed, type Failed } from '../../../src/store/page/server.js'
 import { partsOfStore, type StoreParts } from '../parts.js'
 import type { ReplicaState } from '../../../src/store/log/replica.js'
@@ -83,7 +84,8 @@ const listen = (
   })
   sockets.on('error', (error) => subscriber.error(listenError(error, { host, port: port ?? 0 })))
   const emitAddress = (): void => {
-    const { port: bound } = server.address() as AddressInfo
+    const { address, port: bound } = server.address() as AddressInfo
+    if (options.admitsAll && isExposed(address)) options.onTrouble(exposed(address))
     subscriber.next({ host, port: bound })
   }
   lifetime.add(store.isStopped$.pipe(filter(Boolean)).subscribe(() => sockets.clients.forEach(sendAway)))
@@ -103,6 +105,12 @@ const listen = (
   return lifetime
 }
 
+/** A server on a Unix socket has no address. */
+const isExposed = (address: string | undefined): boolean => address !== undefined && !isLoopback(address)
+
+const exposed = (address: string): string =>
+  `\`serveStore\` listens on ${address} without \`authenticate\`, so everyone who reaches it may read and dispatch. Check a token there. If that is meant, give \`authenticate: () => true\`.`
+
 /** A throw that the feeds cannot blame on one user ends all pages. They return, and get the whole state. */
 const update = ({ feeds, reportBug }: PagesContext, replica: ReplicaState, bug$: Subject<Failed>): void => {
   try {
@@ -113,14 +121,9 @@ const update = ({ feeds, reportBug }: PagesContext, replica: ReplicaState, bug$:
   }
 }
 
-const outvoted = 'The state of this server differs from that of the majority: ask another one.'
-
-/**
- * The page's state is wrong, so it must ask the next server for a whole one. A page of an older release does not know
- * the code, but does so after a message that it cannot read.
- */
+/** The page's state is wrong, so it must ask the next server for a whole one. */
 const sendAway = (socket: WebSocket): void => {
-  socket.send('{"_tag":"Outvoted"}', () => undefined)
+  socket.send(outvotedText, () => undefined)
   refuse(socket, closeCodes.outvoted, outvoted)
 }
 

@@ -1,6 +1,8 @@
 import { expect, it } from '@jest/globals'
 import { reader } from '../../../streams/store/page/framing.js'
-import { textOf } from '../../../src/store/values/text.js'
+import { WrongState } from '../../../streams/store/page/socket.js'
+import { outvotedText } from '../../../src/store/page/messages.js'
+import { textOf, valueOf } from '../../../src/store/values/text.js'
 
 const alive = { _tag: 'Alive' }
 const snapshot = { _tag: 'Snapshot', history: 'h', appliedIndex: 7, version: 1, place: null, reduced: null, parts: 2 }
@@ -12,3 +14,10 @@ it('a page hears a snapshot when all of its parts are there, and reads on after 
   expect(heard).toEqual([alive, { ...snapshot, text: '{"counter":1}' }, { ...snapshot, parts: 1, text: '{}' }, alive])
   for (const strange of ['{', '{"_tag":"Later"}']) expect(() => read(strange)).toThrow('load the page again')
 })
+
+it.each([outvotedText, '{"_tag":"Outvoted"}'])('a page takes %s for no state, and for no message', (text) => {
+  for (const before of [[], [textOf({ ...snapshot, parts: 1 })], [textOf(snapshot), '{"counter":']])
+    expect(() => [...before, text].map(reader())).toThrow(WrongState)
+})
+
+it('a page of an older release cannot read what an outvoted server sends', () => expect(() => valueOf(outvotedText)).toThrow())
