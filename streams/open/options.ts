@@ -132,7 +132,7 @@ const placeIn = (id: NodeId, options: ReplicaOptions): Place => {
     )
   const listen = given ?? { host: isNear ? (address?.host ?? local.host) : allInterfaces(hosts), port: address?.port ?? port }
   const far = [...hosts, listen.host].find((host) => !isLoopback(host))
-  if (options.secret === undefined && options.tls === undefined && far !== undefined)
+  if ((options.secret ?? options.tls ?? null) === null && far !== undefined)
     throw new InvalidOption(
       'secret',
       `is not set, and ${far} is no loopback address. A replica that joins gets all data: give all replicas the same secret (\`openssl rand -hex 32\`), or \`tls\``,

@@ -187,6 +187,8 @@ describe('openStore refuses, and makes no directory', () => {
     [{ peers: 'n1=http://a:1,n2=b,n3=c' }, 'is no address'],
     [{ peers: 'n1.shop n2.shop n3.shop' }, 'secret: is not set'],
     [{ peers: three, listen: '0.0.0.0' }, 'secret: is not set, and 0.0.0.0 is no loopback address'],
+    [{ peers: three, listen: '0.0.0.0', secret: null }, 'secret: is not set, and 0.0.0.0 is no loopback address'],
+    [{ peers: three, listen: '0.0.0.0', tls: null }, 'secret: is not set, and 0.0.0.0 is no loopback address'],
     [{ peers: 'locl' }, 'secret: is not set, and locl is no loopback address'],
     [{ peers: three, tls: { ca: Buffer.from('bytes') } }, "read its file with 'utf8'"],
     [{ peers: three, secret: 'short' }, 'at least 32 characters'],
