@@ -89,6 +89,15 @@ describe('a server that asks clients for certificates', () => {
 })
 
 describe('a renewed certificate', () => {
+  it('whose `clientCa` is null is refused, since every authority of the system could sign for a client', async () => {
+    const cluster = await started(tls)
+    const subscription = new Subscription()
+    cleanUp.push(() => subscription.unsubscribe())
+    const tls$ = new BehaviorSubject<HttpCredentials>({ ...tls, clientCa: null as never })
+    const listening = listen({ server: cluster.servers.get(await cluster.leader())!, port: 0, tls: tls$ }, subscription)
+    await expect(listening).rejects.toMatchObject({ message: expect.stringContaining('tls: must be a certificate') })
+  })
+
   it('counts for new connections, and clients still need certificates', async () => {
     const cluster = await started(tls)
     const subscription = new Subscription()

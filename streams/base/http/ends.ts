@@ -2,7 +2,7 @@ import { constants } from 'node:crypto'
 import type { Server, Socket } from 'node:net'
 import { type TlsOptions, type Server as SecureServer, TLSSocket } from 'node:tls'
 import { EMPTY, mergeMap, type Observable, of } from 'rxjs'
-import { type Renewable, renewals } from '../tls/credentials.js'
+import { checkCredentials, type Renewable, renewals } from '../tls/credentials.js'
 import { Connector } from './connector.js'
 import type { HttpCredentials } from './credentials.js'
 
@@ -48,6 +48,8 @@ export const endsOf = <S extends Server>(
   let renew: ((credentials: HttpCredentials) => void) | null = null
   return renewals(tls).pipe(
     mergeMap((credentials) => {
+      // With a `clientCa` of null, Node would believe every authority of the system.
+      checkCredentials('tls', credentials, ['cert', 'key'])
       connector.renew(credentials)
       if (renew !== null) {
         renew(credentials)

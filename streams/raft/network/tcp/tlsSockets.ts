@@ -5,7 +5,7 @@ import { catchError, defer, EMPTY, mergeMap, type Observable, of, throwError } f
 import type { Address } from '../../../../src/raft/state/address.js'
 import type { NodeId } from '../../../../src/raft/ids.js'
 import { lookup } from '../../../base/net/lookups.js'
-import { type Credentials, renewals } from '../../../base/tls/credentials.js'
+import { checkCredentials, type Credentials, renewals } from '../../../base/tls/credentials.js'
 import { secretsIn } from '../../../base/tls/secret.js'
 import type { NetworkError } from '../network.js'
 import type { HandshakeRejection } from './refusal.js'
@@ -24,6 +24,8 @@ export const socketsOf = ({ id, tls, secret }: Pick<TcpSettings, 'id' | 'tls' | 
   let sockets: TlsSockets | null = null
   return renewals(tls).pipe(
     mergeMap((credentials) => {
+      // Without `ca`, Node would believe every authority of the system.
+      checkCredentials('tls', credentials, ['ca', 'cert', 'key'])
       if (sockets === null) return of((sockets = new TlsSockets(credentials)))
       sockets.renew(credentials)
       return EMPTY

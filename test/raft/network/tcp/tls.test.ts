@@ -170,6 +170,13 @@ describe('a renewed certificate', () => {
     expect(again.isSessionReused()).toBe(false)
   })
 
+  it.each([null, undefined])('whose `ca` is %s ends the network, which would believe every authority', async (ca) => {
+    const renewed$ = new BehaviorSubject(ofN1)
+    const n1 = await n1Alone({ tls: renewed$ })
+    renewed$.next({ ...ofN1, ca: ca as never })
+    await expect(n1.event('Unreachable', () => false)).rejects.toMatchObject({ message: expect.stringContaining('tls.ca: must be a text') })
+  })
+
   it('that cannot be used ends the network', async () => {
     const renewed$ = new BehaviorSubject(ofN1)
     const n1 = await n1Alone({ tls: renewed$ })
