@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import * as t from 'io-ts'
 import { Agent, request } from 'node:http'
-import { concatMap, filter, firstValueFrom, from, map, mergeMap, of, Subscription, timer, toArray } from 'rxjs'
+import { concatMap, EMPTY, filter, firstValueFrom, from, map, mergeMap, type Observable, of, Subscription, timer, toArray } from 'rxjs'
 import {
   applied,
   compaction,
@@ -219,6 +219,25 @@ describe('tests for 8c9c6284, which make a context by hand', () => {
     expect([signed('', 'Yours', context), plain('', 'Love', context)]).toEqual(['Yours, ann', 'Love, ann'])
   })
 
+  it('of a reducer, through `call` and `Parameters`', () => {
+    const signed: Recipe<string, string> = (_draft, text, { user }) => `${text}, ${String(user)}`
+    const given: Parameters<typeof signed> = ['', 'Yours', { version: 1, user: 'ann' }]
+    expect([signed(...given), signed.call(undefined, '', 'Love', { version: 1, user: 'ben' })]).toEqual(['Yours, ann', 'Love, ben'])
+  })
+
+  it('of a job, with the types that a store gives its work', () => {
+    const holder = { token: 7, signal: new AbortController().signal }
+    const tick: Parameters<Parameters<Store<unknown>['schedule']>[2]>[0] = { ...holder, at: 1, isRepeat: false }
+    const tokens: number[] = []
+    const jobs: Pick<Store<unknown>, 'singleton' | 'schedule'> = {
+      singleton: (_name, work) => (work(holder), EMPTY),
+      schedule: (_name, _options, work) => (work(tick), EMPTY),
+    }
+    jobs.singleton('a', ({ token }) => void tokens.push(token))
+    jobs.schedule('b', { everyMs: 1 }, ({ token, at }) => void tokens.push(token + at))
+    expect(tokens).toEqual([7, 8])
+  })
+
   it('of a view', () => {
     type State = { readonly owners: ReadonlyArray<string> }
     const options: ServeStoreOptions<State, string, string> = {
@@ -243,5 +262,18 @@ describe('tests for 8c9c6284, which make a context by hand', () => {
     const loading: PageStatus = { phase: 'Loading', user: null, pending: 0, isSaved: true }
     const statusOf = (page?: ConnectedStore<unknown>): PageStatus => page?.status.getState() ?? loading
     expect(statusOf().phase).toBe('Loading')
+  })
+})
+
+describe('programs for d0dd6440', () => {
+  it('a recipe, work and a page, which read the fields that came with it', () => {
+    const later: Recipe<number, number> = (_draft, ms, { now }) => now + ms
+    const typed: Recipe<number, number> = (_draft, ms, { now }: Required<ReducerContext>) => now + ms
+    // @ts-expect-error -- the body of a recipe knows the fields of its context
+    const _misspelt: Recipe<number, number> = (_draft, _ms, { time }) => time as number
+    const _versions = (store: Store<unknown>): Observable<number> => store.singleton('a', ({ version }) => of(version))
+    const _ticks = (store: Store<unknown>) => store.schedule('b', { everyMs: 1 }, ({ version }: Required<Tick>) => of(version + 1))
+    const _status = (page: ConnectedStore<unknown>): Required<PageStatus> => page.status.getState()
+    expect([later, typed].map((recipe) => recipe(0, 1, { version: 1, user: null, now: 2 }))).toEqual([3, 3])
   })
 })

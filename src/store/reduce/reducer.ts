@@ -1,4 +1,5 @@
 import * as t from 'io-ts'
+import type { Filled } from '../../filled.js'
 import { fn, record, whole } from '../../options/checks.js'
 import { InvalidOption } from '../../options/invalidOption.js'
 import { checkSpelling } from '../../options/misspelt.js'
@@ -32,12 +33,7 @@ export type Returned<D> = D | void | Answer<unknown, D> | Decline<unknown>
  * An immer recipe. It changes the draft, or returns another state instead. Its `context` is a `ReducerContext`. A test
  * that calls the recipe may leave out `user` and `now`.
  */
-export type Recipe<D, A, R = NoInfer<D> | void> = <Inside extends true = any>(
-  draft: D,
-  payload: A,
-  // The body of a recipe sees the constraint, so it has a `user`. A call sees the default, which takes both branches.
-  context: Inside extends true ? Required<ReducerContext> : Pick<ReducerContext, 'version'>,
-) => R
+export type Recipe<D, A, R = NoInfer<D> | void> = <Call>(draft: D, payload: A, context: Filled<ReducerContext, Call>) => R
 
 /**
  * How a command changes the state of its slice. `reducer` makes it. `D` is the draft, `A` the payload, `Args` are the

@@ -22,6 +22,7 @@ import { kindOf } from '../../../src/options/kind.js'
 import { present } from '../../base/rx/present.js'
 import { wallNowOf } from '../../base/time/clock.js'
 import { randomId } from '../../service/randomId.js'
+import type { Filled } from '../../../src/filled.js'
 import type { Raft } from '../../raft/server/raftServer.js'
 import { DispatchError } from '../dispatch/dispatch.js'
 import type { Execute } from '../dispatch/executor.js'
@@ -44,12 +45,12 @@ export interface StoreJobs<S = unknown, Type extends string = string> {
    * one, so fence with the token. It begins anew when another version is activated. An error of the work is that of the
    * stream. Completes when the store stops.
    */
-  singleton<T = never>(name: string, work: (holder: Required<Holder>) => Work<T>, options?: JobOptions): Observable<T>
+  singleton<T = never>(name: string, work: <Call>(holder: Filled<Holder, Call>) => Work<T>, options?: JobOptions): Observable<T>
   /**
    * A singleton that runs `work` at planned times (cold). Each tick is claimed in the log, once. Throws
    * `InvalidOption`.
    */
-  schedule(name: string, options: ScheduleOptions, work: (tick: Required<Tick>) => Work<unknown>): Observable<ScheduleEvent>
+  schedule(name: string, options: ScheduleOptions, work: <Call>(tick: Filled<Tick, Call>) => Work<unknown>): Observable<ScheduleEvent>
   /**
    * A singleton that runs `work` for each row of a table whose time has come, and dispatches the command that it
    * returns (cold). Work runs at least once, so give its `key` to the system that it calls (docs/due.md). Throws
