@@ -1,12 +1,12 @@
 import {
   BehaviorSubject,
   catchError,
+  concat,
   defer,
   EMPTY,
   ignoreElements,
   map,
   merge,
-  mergeMap,
   type Observable,
   of,
   Subject,
@@ -15,18 +15,24 @@ import {
   tap,
   timer,
 } from 'rxjs'
-import type { Batch, BatchId } from '../../../src/store/dispatch/outbox.js'
-import { type ClientEffect, type ClientEvent, connecting, stepClient, type WholeSnapshot } from '../../../src/store/page/client.js'
+import type { Batch } from '../../../src/store/dispatch/outbox.js'
+import {
+  type ClientEffect,
+  type ClientEvent,
+  type Greet,
+  stepClient,
+  unconnected,
+  type WholeSnapshot,
+} from '../../../src/store/page/client.js'
 import type { Answer, Hello, Welcome } from '../../../src/store/page/messages.js'
 import { repeatAfter } from '../../base/rx/repeating.js'
-import { transitions } from '../../base/rx/transitions.js'
 import { Backoff } from '../../raft/network/tcp/backoff.js'
 import type { Pending, Send } from '../dispatch/outbox.js'
 import type { Reducing } from '../../../src/store/reduce/reducing.js'
 import { textOf } from '../../../src/store/values/text.js'
 import { reader } from './framing.js'
 import type { ConnectTuning } from './options.js'
-import { assumedBatch, changed, fits, loading, type PageState, received } from './pageState.js'
+import { changed, fits, loading, type PageState, received } from './pageState.js'
 import { Cut, textsFrom, WrongState } from './socket.js'
 import { newestLogFormat } from '../../../src/store/log/formats.js'
 
@@ -56,7 +62,7 @@ export interface PageConnectionOptions extends Omit<ConnectTuning, 'maxPending'>
   readonly reducing: Reducing
 }
 
-/** The page's way to the servers: it runs `stepClient` for one connection at a time, and after each cut for another. */
+/** The page's way to the servers: it runs `stepClient` with one connection at a time, and after each cut with another. */
 export class PageConnection {
   readonly connection$: BehaviorSubject<Connection>
   /** The longest entry that the last server takes. */
@@ -64,12 +70,8 @@ export class PageConnection {
   private readonly outgoing$ = new Subject<string>()
   private readonly answer$ = new Subject<Answer>()
   private readonly backoff: Backoff
-  private lastBatch: BatchId | undefined
-  /** The last batch that a log may have. */
-  private lastSent: BatchId | undefined
-  /** The session that the present server was told last. Its snapshots speak of that one. */
-  private session: number | null = null
-  private acknowledgedIndex = 0
+  private readonly timeoutMs$ = new Subject<number>()
+  private state = unconnected
   private turn: number
 
   constructor(private readonly options: PageConnectionOptions) {
@@ -89,24 +91,17 @@ export class PageConnection {
   /** Sends an entry over each connection, until one has answered. */
   readonly execute: Send = (entry, track, batch) =>
     defer(() => {
-      let tries = batch?.isRestored === true ? 1 : 0
-      track?.(tries > 0)
-      this.lastBatch = batch?.id
-      if (tries > 0) this.lastSent = batch?.id
-      const send = (): void => {
-        track?.(true)
-        this.lastSent = batch?.id
-        this.session = batch?.id.session ?? null
-        this.outgoing$.next(textOf({ _tag: 'Propose', proof: batch?.id.proof ?? null, isRetry: tries++ > 0, entry }))
-      }
+      this.step({ _tag: 'Requested', batch })
+      track?.(this.state.tries > 0)
       const sending$ = this.connection$.pipe(
         switchMap(({ _tag }) => (_tag !== 'Following' ? EMPTY : batch === undefined ? of(null) : this.options.store(batch))),
-        tap(send),
+        tap(() => track?.(true)),
+        tap(() => this.step({ _tag: 'Sendable', entry })),
         ignoreElements(),
       )
       return merge(this.answer$, sending$).pipe(
         take(1),
-        map(({ result, isUnsure }) => ({ result, mayBeApplied: isUnsure || tries > 1 })),
+        map(({ result, isUnsure }) => ({ result, mayBeApplied: isUnsure })),
       )
     })
 
@@ -114,8 +109,8 @@ export class PageConnection {
   private follow(url: string): Observable<never> {
     const { page$, webSocket, connectTimeoutMs, scheduler } = this.options
     this.connection$.next({ _tag: 'Connecting', url })
-    const timeoutMs$ = new BehaviorSubject(connectTimeoutMs)
-    const timedOut$ = timeoutMs$.pipe(
+    this.step({ _tag: 'Connecting', page: page$.value })
+    const timedOut$ = concat(of(connectTimeoutMs), this.timeoutMs$).pipe(
       switchMap((ms) => timer(ms, scheduler)),
       map((): ClientEvent => ({ _tag: 'TimedOut' })),
     )
@@ -123,7 +118,7 @@ export class PageConnection {
       switchMap((token) =>
         textsFrom(
           () => new webSocket(url),
-          () => textOf(this.hello(token)),
+          () => this.step({ _tag: 'Opened', token }),
           this.outgoing$,
         ),
       ),
@@ -132,28 +127,37 @@ export class PageConnection {
       map(reader()),
     )
     return merge(timedOut$, message$).pipe(
-      transitions(stepClient, connecting(page$.value, this.acknowledgedIndex)),
-      tap(([state]) => (this.acknowledgedIndex = state.acknowledgedIndex)),
-      mergeMap(([, effects]) => effects),
-      tap((effect) => (effect._tag === 'ArmTimer' ? timeoutMs$.next(effect.ms) : this.perform(effect, url))),
+      tap((event) => this.step(event)),
       ignoreElements(),
     )
   }
 
-  private perform(effect: Exclude<ClientEffect, { readonly _tag: 'ArmTimer' }>, url: string): void {
-    const { page$, reducing, builtFor } = this.options
+  private step(event: ClientEvent): void {
+    const [state, effects] = stepClient(this.state, event)
+    this.state = state
+    for (const effect of effects) this.perform(effect)
+  }
+
+  private perform(effect: ClientEffect): void {
+    const { page$, reducing, builtFor, urls } = this.options
     switch (effect._tag) {
+      case 'Greet':
+        return this.outgoing$.next(textOf(this.hello(effect)))
+      case 'Propose':
+        return this.outgoing$.next(textOf(effect))
       case 'Welcome':
         return this.welcome(effect)
       case 'Snapshot':
-        return this.receive(effect)
+        return this.receive(effect, effect.session)
       case 'Changes':
         if (!fits(page$.value.version, builtFor)) return
-        return page$.next(changed(page$.value, effect.changes, this.session, reducing.tables))
+        return page$.next(changed(page$.value, effect.changes, effect.session, reducing.tables))
       case 'Answer':
         return this.answer$.next(effect)
+      case 'ArmTimer':
+        return this.timeoutMs$.next(effect.ms)
       case 'Follow':
-        return this.connection$.next({ _tag: 'Following', url })
+        return this.connection$.next({ _tag: 'Following', url: urls[this.turn]! })
       case 'Leave':
         throw new Cut(effect.reason)
     }
@@ -167,16 +171,12 @@ export class PageConnection {
     if (known.user !== user || known.phase === 'Unidentified') page$.next(loading(reducing.initial, user))
   }
 
-  private receive(snapshot: WholeSnapshot): void {
+  private receive(snapshot: WholeSnapshot, session: number | null): void {
     const { page$, reducing, builtFor } = this.options
     this.backoff.reset()
-    const isOtherHistory = snapshot.history !== (page$.value.history ?? snapshot.history)
-    // In another history, another page may have a session of that name.
-    if (isOtherHistory) [this.session, this.lastBatch] = [null, undefined]
     // Without a place, each connection begins with a snapshot.
     if (!fits(snapshot.version, builtFor)) return page$.next({ ...page$.value, version: snapshot.version, place: null })
-    const reduced = isOtherHistory || snapshot.hasSession === false ? assumedBatch(snapshot, this.lastSent) : snapshot.reduced
-    page$.next(received(page$.value, { ...snapshot, reduced }, this.session, reducing.tables))
+    page$.next(received(page$.value, snapshot, session, reducing.tables))
   }
 
   private token(): Observable<string | null> {
@@ -190,12 +190,10 @@ export class PageConnection {
   }
 
   /** No entry has term 0. So with that term the server catches up with the page, and then sends a snapshot. */
-  private hello(token: string | null): Hello {
+  private hello({ token, session, proof }: Greet): Hello {
     const { page$, reducing, builtFor: version } = this.options
     const { history, place, appliedIndex } = page$.value
     const has = history === null ? null : { history, place: place ?? { index: appliedIndex, term: 0 } }
-    const { session = null, proof = null } = this.lastBatch ?? {}
-    this.session = session
     return {
       _tag: 'Hello',
       format: 1,

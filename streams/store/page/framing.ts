@@ -1,4 +1,4 @@
-import type { ClientEvent } from '../../../src/store/page/client.js'
+import type { ServerSaid } from '../../../src/store/page/client.js'
 import { outvoted, outvotedText, ServerMessage } from '../../../src/store/page/messages.js'
 import type { Shape } from '../../../src/store/page/shape.js'
 import { valueOf } from '../../../src/store/values/text.js'
@@ -18,9 +18,9 @@ export const messageIn = <M>(shape: Shape<M>, text: string): M | null => {
 const formerOutvotedText = '{"_tag":"Outvoted"}'
 
 /** Makes a function that reads the texts of one connection, and joins parts. It throws if a text is no message. */
-export const reader = (): ((text: string) => ClientEvent) => {
+export const reader = (): ((text: string) => ServerSaid) => {
   let open: { readonly header: Extract<ServerMessage, { readonly parts: number }>; readonly parts: string[] } | null = null
-  const read = (text: string): ClientEvent => {
+  const read = (text: string): ServerSaid => {
     const isLast = open === null || open.parts.length + 1 >= open.header.parts
     if (isLast && (text === outvotedText || text === formerOutvotedText)) throw new WrongState(outvoted)
     if (open === null) {

@@ -1,6 +1,5 @@
 import { freeze } from 'immer'
 import type { SessionId } from '../../../src/service/ids.js'
-import type { BatchId } from '../../../src/store/dispatch/outbox.js'
 import { applyPatches } from '../../../src/store/values/patched.js'
 import type { State } from '../../../src/store/reduce/reducing.js'
 import { type PlacedTable, withTables } from '../../../src/store/table/inside.js'
@@ -53,10 +52,6 @@ export const received = (
   const reduced = snapshot.reduced ?? (session === null ? null : { session, serial: -1 })
   return { phase: 'Received', user, history, appliedIndex, version, place, reduced, state, recent: { after: appliedIndex, batches: [] } }
 }
-
-/** A state that has lost the page's session may have the last batch that was sent. That must not be shown twice. */
-export const assumedBatch = ({ appliedIndex }: WholeSnapshot, sent: BatchId | undefined): BatchName | null =>
-  sent !== undefined && appliedIndex > Math.max(sent.session, sent.after) ? { session: sent.session, serial: sent.first } : null
 
 /** After some changes, which become one new state. */
 export const changed = (

@@ -18,7 +18,7 @@ export class WrongState extends Cut {}
 /**
  * The texts that arrive. Subscribing connects, unsubscribing closes. It fails with a `Cut` when the connection ends.
  */
-export const textsFrom = (connect: () => PageSocket, hello: () => string, outgoing$: Observable<string>): Observable<string> =>
+export const textsFrom = (connect: () => PageSocket, onOpen: () => void, outgoing$: Observable<string>): Observable<string> =>
   new Observable((subscriber) => {
     const socket = connect()
     const cut = (code: number, reason = ''): void => {
@@ -27,7 +27,7 @@ export const textsFrom = (connect: () => PageSocket, hello: () => string, outgoi
       subscriber.error(new Cut(reason === '' ? `The connection was cut (${code}).` : reason, isRefused))
     }
     subscriber.add(outgoing$.subscribe((text) => socket.send(text)))
-    socket.addEventListener('open', () => subscriber.closed || socket.send(hello()))
+    socket.addEventListener('open', () => subscriber.closed || onOpen())
     socket.addEventListener('message', ({ data }) => subscriber.next(String(data)))
     socket.addEventListener('error', () => cut(abnormalClosure)) // In Node 22, no `close` may follow.
     socket.addEventListener('close', ({ code, reason }) => cut(code, reason))

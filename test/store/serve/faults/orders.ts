@@ -10,7 +10,7 @@ import {
   stepOutbox,
   unreduced,
 } from '../../../../src/store/dispatch/outbox.js'
-import { type ClientEvent, connecting, stepClient } from '../../../../src/store/page/client.js'
+import { type ClientEvent, type ClientState, stepClient, unconnected } from '../../../../src/store/page/client.js'
 import { failed, opened, type ServerEvent, type ServerState, stepServer } from '../../../../src/store/page/server.js'
 import { opening, stepStorage, type StorageEvent } from '../../../../src/store/page/storage.js'
 import { equal } from './equal.js'
@@ -102,7 +102,8 @@ const outbox: Property = (random) => {
 
 const client: Property = (random) => {
   const page = { phase: 'Received', user: null, history: 'a', appliedIndex: 0 }
-  let state = connecting(page, 0)
+  const connecting = (from: ClientState): ClientState => stepClient(from, { _tag: 'Connecting', page })[0]
+  let state = connecting(unconnected)
   let written = 0
   for (let i = 0; i < 150; i++) {
     const index = Math.max(0, page.appliedIndex + oneOf(random, [-3, -1, 0, 1, 2]))
@@ -132,7 +133,7 @@ const client: Property = (random) => {
       if (effect._tag === 'Answer' && 'index' in effect.result) written = Math.max(written, effect.result.index)
       assert(page.appliedIndex >= written, `the page shows ${page.appliedIndex}, and has written ${written}`)
     }
-    state = next.phase._tag === 'Closed' ? connecting(page, next.acknowledgedIndex) : next
+    state = next.phase._tag === 'Closed' ? connecting(next) : next
   }
 }
 
