@@ -2,7 +2,7 @@ import { either } from 'fp-ts'
 import { lastValueFrom } from 'rxjs'
 import type { Command } from '../command.js'
 import { localPeers } from '../config/peer.js'
-import { homeOf, serversIn, settleHomes } from '../server/directories.js'
+import { ensureHomes, homeOf, serversIn } from '../server/directories.js'
 import { etcdPortsOf, howToInstall, loadEtcd } from '../server/etcd.js'
 import { host } from '../server/host.js'
 import { tuningOf } from '../server/tuning.js'
@@ -16,7 +16,7 @@ export const start: Command = async ({ settings, json, io }) => {
   const count = settings.servers ?? (await serversIn(data)) ?? 3
   const peers = localPeers(portBase, count)
   try {
-    await lastValueFrom(settleHomes(data, peers, cluster), { defaultValue: null })
+    await lastValueFrom(ensureHomes(data, peers, cluster), { defaultValue: null })
   } catch (error) {
     return refusedBy(error)
   }

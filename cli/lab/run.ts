@@ -104,7 +104,7 @@ const defaultTranscriptBytes = 65_536
 const maxActionsPerMs = 200_000
 
 /** All promises that can go on have gone on. */
-const settled = (): Promise<void> => new Promise((resolve) => queueMicrotask(() => process.nextTick(resolve)))
+const promisesDrained = (): Promise<void> => new Promise((resolve) => queueMicrotask(() => process.nextTick(resolve)))
 
 /** The one of Node, also where timers are virtual. */
 const { setImmediate: afterEvents } = globalThis
@@ -125,7 +125,7 @@ export const runVirtually = async (
   let now = 0
   let actions = 0
   for (;;) {
-    await settled()
+    await promisesDrained()
     if (isOver) {
       await errorsReported()
       return over

@@ -21,7 +21,7 @@ export const serversIn = async (data: string): Promise<number | null> => {
  * Makes the directories of a whole cluster at its first start. Later it checks that all of them are there. It never
  * replaces a single directory: a server without its disk has forgotten its votes, and could vote twice in a term.
  */
-export const settleHomes = (data: string, peers: ReadonlyArray<Peer>, cluster: string | undefined): Observable<never> =>
+export const ensureHomes = (data: string, peers: ReadonlyArray<Peer>, cluster: string | undefined): Observable<never> =>
   defer(() => forkJoin(peers.map(({ id }) => lookInto(id, homeOf(data, id))))).pipe(
     mergeMap((homes) => {
       const there = homes.filter(({ isThere }) => isThere)

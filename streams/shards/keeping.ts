@@ -14,8 +14,8 @@ export const keeping = (store: Store<{ readonly shards: ShardMap }>, replicas: R
     const { shards } = store.getState()
     // The map has not begun, and says nothing yet.
     if (shards.epoch === 0) return null
-    const settling = replicas.settle(keptBy(shards, store.id))
-    if (settling !== null) return settling
+    const reconciling = replicas.reconcile(keptBy(shards, store.id))
+    if (reconciling !== null) return reconciling
     const reports = dueReports(shards, store.id)
     return reports.length === 0 ? null : merge(...reports.map((one) => store.dispatch(mapSlice.reported(one))))
   }

@@ -54,7 +54,7 @@ export class Replicas {
   }
 
   /** Starts, replaces and removes replicas, so that there are those in `kept`. Null if nothing has to be done. */
-  settle(kept: ReadonlyArray<Kept>): Observable<never> | null {
+  reconcile(kept: ReadonlyArray<Kept>): Observable<never> | null {
     const { value: servers } = this.servers$
     const isGone = (group: number): boolean => !kept.some((one) => one.group === group)
     const missing = kept.filter(({ group }) => !servers.has(group))

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { firstValueFrom, lastValueFrom } from 'rxjs'
 import { localPeers, peer } from '../../cli/config/peer.js'
-import { clusterNameOf, homeOf, settleHomes } from '../../cli/server/directories.js'
+import { clusterNameOf, ensureHomes, homeOf } from '../../cli/server/directories.js'
 import { newestVersion } from '../../src/raft/state/version.js'
 import { diskStorage } from '../../streams/raft/storage/disk/diskStorage.js'
 import { type Identity, readIdentity } from '../../streams/raft/storage/disk/identity.js'
@@ -17,21 +17,21 @@ beforeEach(async () => {
 })
 afterEach(() => rm(data, { recursive: true }))
 
-const settle = (cluster?: string): Promise<unknown> => lastValueFrom(settleHomes(data, peers, cluster), { defaultValue: 'settled' })
+const ensure = (cluster?: string): Promise<unknown> => lastValueFrom(ensureHomes(data, peers, cluster), { defaultValue: 'settled' })
 const identities = (): Promise<ReadonlyArray<Identity>> => Promise.all(peers.map(({ id }) => lastValueFrom(readIdentity(homeOf(data, id)))))
 
 describe('the directories of a cluster', () => {
   it('are made at the first start and left alone at later ones', async () => {
-    await settle()
+    await ensure()
     const made = await identities()
     expect(made.map(({ id }) => id)).toEqual(['n1', 'n2', 'n3'])
     expect(new Set(made.map(({ clusterId }) => clusterId)).size).toBe(1)
-    expect(await settle()).toBe('settled')
+    expect(await ensure()).toBe('settled')
     expect(await identities()).toEqual(made)
   })
 
   it('hold a first configuration with the address of each server', async () => {
-    await settle()
+    await ensure()
     const disk = await firstValueFrom(diskStorage(homeOf(data, 'n1')).open())
     expect(disk.recovered.log.configuration).toMatchObject({
       _tag: 'Simple',
@@ -46,28 +46,28 @@ describe('the directories of a cluster', () => {
   })
 
   it('are not replaced if one is missing: that server would have forgotten its votes', async () => {
-    await settle()
+    await ensure()
     await rm(homeOf(data, 'n2'), { recursive: true })
-    await expect(settle()).rejects.toMatchObject({
+    await expect(ensure()).rejects.toMatchObject({
       _tag: 'Incomplete',
       message: expect.stringContaining('holds n1, n3 but not n2'),
     })
   })
 
   it('are left alone if one is damaged: only its own server must not start', async () => {
-    await settle()
+    await ensure()
     await writeFile(join(homeOf(data, 'n2'), 'identity.json'), '{')
-    expect(await settle()).toBe('settled')
+    expect(await ensure()).toBe('settled')
     await rm(homeOf(data, 'n1'), { recursive: true })
-    await expect(settle()).rejects.toMatchObject({ _tag: 'Incomplete' })
+    await expect(ensure()).rejects.toMatchObject({ _tag: 'Incomplete' })
   })
 
   it('belong to one cluster', async () => {
-    await settle('here')
+    await ensure('here')
     await rm(homeOf(data, 'n3'), { recursive: true })
-    const elsewhere = settleHomes(data, peers.slice(2), 'there')
+    const elsewhere = ensureHomes(data, peers.slice(2), 'there')
     await lastValueFrom(elsewhere, { defaultValue: null })
-    await expect(settle()).rejects.toMatchObject({ _tag: 'WrongIdentity', message: expect.stringContaining('(here and there)') })
+    await expect(ensure()).rejects.toMatchObject({ _tag: 'WrongIdentity', message: expect.stringContaining('(here and there)') })
   })
 })
 

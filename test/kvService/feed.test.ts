@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import { applyPatches, enablePatches } from 'immer'
 import fc from 'fast-check'
-import { Feed, type FeedEvent, settle } from '../../streams/kv/dashboard/feed.js'
+import { assignChanges, Feed, type FeedEvent } from '../../streams/kv/dashboard/feed.js'
 
 enablePatches()
 
@@ -27,7 +27,7 @@ describe('a feed', () => {
         let reader: Shown = first
         let seen: string | null = null
         for (const { next, reads } of changes) {
-          feed.change((draft) => settle(draft, next))
+          feed.change((draft) => assignChanges(draft, next))
           if (!reads) continue
           const news = feed.since(seen)
           reader = after(reader, news)
@@ -40,7 +40,7 @@ describe('a feed', () => {
 
   it('takes away a property that the next state lacks', () => {
     const feed = new Feed<{ replicas: Record<string, string> }>({ replicas: { n1: 'Member', n2: 'Member' } }, 'a', 9)
-    feed.change((draft) => settle(draft, { replicas: { n2: 'Member' } }))
+    feed.change((draft) => assignChanges(draft, { replicas: { n2: 'Member' } }))
     expect(feed.since('a-0')).toMatchObject({ patches: [{ op: 'remove', path: ['replicas', 'n1'] }] })
   })
 
@@ -65,9 +65,9 @@ describe('a feed', () => {
     const member = (bars: ReadonlyArray<number>) => ({ id: 'n1', bars })
     const feed = new Feed<Shown>({ at: 1, members: [member([1, 2, 3])] }, 'a', 9)
     const { id } = feed.since(null)!
-    feed.change((draft) => settle(draft, { at: 1, members: [member([1, 2, 3])] }))
+    feed.change((draft) => assignChanges(draft, { at: 1, members: [member([1, 2, 3])] }))
     expect(feed.since(id)).toBeNull()
-    feed.change((draft) => settle(draft, { at: 1, members: [member([1, 5, 3])] }))
+    feed.change((draft) => assignChanges(draft, { at: 1, members: [member([1, 5, 3])] }))
     expect(feed.since(id)).toMatchObject({ patches: [{ op: 'replace', path: ['members', 0, 'bars', 1], value: 5 }] })
   })
 })

@@ -4,7 +4,7 @@ import { rootGroup } from '../../../src/kv/part.js'
 import { noMembers } from '../../../src/raft/state/configuration.js'
 import { present } from '../../base/rx/present.js'
 import { wallNowOf } from '../../base/time/clock.js'
-import { Feed, type FeedEvent, settle } from '../../kv/dashboard/feed.js'
+import { assignChanges, Feed, type FeedEvent } from '../../kv/dashboard/feed.js'
 import type { Dashboard, Member, StatusMetrics, Vitals } from '../../kv/dashboard/state.js'
 import { shardsOf } from '../../kv/json/shards.js'
 import { randomId } from '../../service/randomId.js'
@@ -50,7 +50,7 @@ export const liveDashboard = (context: HttpContext): LiveDashboard => {
 
   const looked$ = timer(0, lookMs, scheduler).pipe(
     exhaustMap(() => look(context, tokenIn([...followers].at(-1)!))),
-    tap((seen) => feed.change((draft) => settle(draft, { ...draft, ...seen, at: now() }))),
+    tap((seen) => feed.change((draft) => assignChanges(draft, { ...draft, ...seen, at: now() }))),
     share(),
   )
 

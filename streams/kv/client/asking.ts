@@ -103,10 +103,10 @@ export const inRange = <T>(prefix: string, use: (range: KeyRange) => Observable<
 
 /** Fails with a `ClientError` when the signal is aborted. It does not subscribe if that has happened already. */
 export const failingOnAbort =
-  <T>(signal: Signal | undefined, isInDoubt = (): boolean => false): MonoTypeOperatorFunction<T> =>
+  <T>(signal: Signal | undefined, mayBeApplied = (): boolean => false): MonoTypeOperatorFunction<T> =>
   (source$) =>
     new Observable((subscriber) => {
-      subscriber.add(whenAborted(signal).subscribe((cause) => subscriber.error(new ClientError(abortedWith(cause, isInDoubt())))))
+      subscriber.add(whenAborted(signal).subscribe((cause) => subscriber.error(new ClientError(abortedWith(cause, mayBeApplied())))))
       return subscriber.closed ? undefined : source$.subscribe(subscriber)
     })
 

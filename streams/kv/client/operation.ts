@@ -19,7 +19,7 @@ export class Operation {
   /** True while it is in a batch without an answer. */
   isAway = false
   /** True if an earlier attempt may have arrived. */
-  isInDoubt = false
+  mayBeApplied = false
   /** The servers at which the client has stopped waiting for an earlier attempt. */
   lateAt: Set<string> | undefined
   /** True for a read that must not see the writes after it: it finds where a watch begins. */
@@ -57,9 +57,9 @@ export class Operation {
 
   /** The outcome of an operation that the client gives up. */
   outcomeAt(giving: 'deadline' | 'close' | 'abort', why: string | null): Outcome {
-    const inDoubt = !this.reads && (this.isInDoubt || this.isAway)
-    if (giving === 'abort') return abortedWith(this.signal?.reason, inDoubt)
-    if (inDoubt) return indeterminate(giving === 'deadline' ? `no answer came within ${this.timeoutMs} ms` : 'this client was closed')
+    const mayBeApplied = !this.reads && (this.mayBeApplied || this.isAway)
+    if (giving === 'abort') return abortedWith(this.signal?.reason, mayBeApplied)
+    if (mayBeApplied) return indeterminate(giving === 'deadline' ? `no answer came within ${this.timeoutMs} ms` : 'this client was closed')
     return giving === 'close' ? closed : unavailable(this.timeoutMs, why)
   }
 
@@ -67,7 +67,7 @@ export class Operation {
   beginAnew(): void {
     this.ticket?.session.release(this.ticket.serial)
     this.ticket = null
-    this.isInDoubt = false
+    this.mayBeApplied = false
     this.attempts = 0
   }
 

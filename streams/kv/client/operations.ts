@@ -107,10 +107,10 @@ export class Operations {
     this.among.at(next).adopt(operation)
   }
 
-  /** True if another group is known to have its keys. A write in doubt stays: only this group knows if it was done. */
-  private isElsewhere({ command, reads, isInDoubt }: Operation): boolean {
+  /** True if another group is known to have its keys. A write that may be applied stays: only this group knows. */
+  private isElsewhere({ command, reads, mayBeApplied }: Operation): boolean {
     const group = this.among.parts.groupOf(command)
-    return (reads || !isInDoubt) && group !== rootGroup && group !== this.among.group
+    return (reads || !mayBeApplied) && group !== rootGroup && group !== this.among.group
   }
 
   /** No server leads here. Hands over what other groups can do meanwhile. */
@@ -249,13 +249,13 @@ export class Operations {
       case 'Again':
         return this.retry(operation)
       case 'InDoubt':
-        operation.isInDoubt = true
+        operation.mayBeApplied = true
         return operation.isRepeatable() ? this.retry(operation) : this.end(operation, indeterminate(verdict.why))
       case 'Elsewhere':
         return this.handOver(operation, verdict.part)
       case 'SessionEnded':
         if (operation.ticket?.session === this.session) this.session = null
-        if (operation.isInDoubt) return this.end(operation, indeterminate('the session under which it may have been applied has ended'))
+        if (operation.mayBeApplied) return this.end(operation, indeterminate('the session under which it may have been applied has ended'))
         operation.ticket = null
         return this.retry(operation)
       case 'HistoryEnded':
@@ -273,8 +273,8 @@ export class Operations {
     this.hasHistoryEnded = true
     for (const operation of this.open) {
       if (operation.isAway) continue
-      const mayBeDone = operation.isInDoubt && !operation.reads
-      this.end(operation, mayBeDone ? indeterminate('the cluster has another history now') : historyEnded)
+      const mayBeApplied = operation.mayBeApplied && !operation.reads
+      this.end(operation, mayBeApplied ? indeterminate('the cluster has another history now') : historyEnded)
     }
   }
 

@@ -54,8 +54,8 @@ export const indeterminate = (why: string): ClientFailure => ({
 })
 
 /** The outcome of an operation whose signal was aborted with the reason `cause`. */
-export const abortedWith = (cause: unknown, isInDoubt: boolean): ClientFailure =>
-  isInDoubt
+export const abortedWith = (cause: unknown, mayBeApplied: boolean): ClientFailure =>
+  mayBeApplied
     ? { _tag: 'Indeterminate', message: indeterminate('the wait was aborted').message, cause }
     : { _tag: 'Aborted', message: 'Aborted: nothing was changed.', cause }
 

@@ -46,14 +46,14 @@ export class Feed<State extends object> {
 }
 
 /** Makes a draft equal to `next`, and touches only what differs. So the patches are short. */
-export const settle = (draft: object, next: object): void => {
+export const assignChanges = (draft: object, next: object): void => {
   const to = draft as Record<string, unknown>
   if (Array.isArray(draft) && Array.isArray(next) && draft.length > next.length) draft.length = next.length
   for (const name of Object.keys(to)) if (!Object.hasOwn(next, name)) Reflect.deleteProperty(to, name)
   for (const [name, value] of Object.entries(next) as ReadonlyArray<[string, unknown]>) {
     const old = to[name]
     if (old === value) continue
-    if (isTree(old) && isTree(value) && Array.isArray(old) === Array.isArray(value)) settle(old, value)
+    if (isTree(old) && isTree(value) && Array.isArray(old) === Array.isArray(value)) assignChanges(old, value)
     else to[name] = value
   }
 }

@@ -20,8 +20,8 @@ export class Pending {
   asked: string | null = null
   /** True if no attempt is in progress, because there is no leader, or no session yet. */
   isWaiting = false
-  /** True if an attempt to write may have arrived. */
-  isInDoubt = false
+  /** True if an attempt to write may have arrived, and had no answer. */
+  mayBeApplied = false
 
   constructor(
     readonly request: GatewayRequest,
@@ -46,22 +46,22 @@ export class Pending {
     return this.id === null ? this.request.request : { ...this.request.request, caller: this.id }
   }
 
-  /** An attempt may have arrived and had no answer. A read changes nothing, so it never leaves a doubt. */
+  /** An attempt may have arrived and had no answer. That does not matter for a read, which changes nothing. */
   lostAnswer(): void {
-    this.isInDoubt = !this.reads
+    this.mayBeApplied = !this.reads
   }
 
   /** Its outcome if it waits no longer for a leader. */
   withoutLeaderAt(now: number): GatewayOutcome {
     const waitedMs = Math.min(now - this.begunAt, this.leaderWaitMs, this.request.timeoutMs)
-    return this.isInDoubt ? indeterminate : { _tag: 'NoLeader', waitedMs }
+    return this.mayBeApplied ? indeterminate : { _tag: 'NoLeader', waitedMs }
   }
 
   /** Its outcome if its time is up; null before that. */
   outcomeAt(now: number): GatewayOutcome | null {
     const { timeoutMs } = this.request
     // A client without an id of its own cannot ask again. So it gets all of its time.
-    const isOnlyChance = this.isInDoubt && this.id !== null
+    const isOnlyChance = this.mayBeApplied && this.id !== null
     const waitedMs = this.isWaiting && !isOnlyChance ? Math.min(this.leaderWaitMs, timeoutMs) : timeoutMs
     if (now - this.begunAt < waitedMs) return null
     if (this.isWaiting) return this.withoutLeaderAt(now)

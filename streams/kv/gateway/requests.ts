@@ -162,10 +162,10 @@ export class Requests {
   }
 
   private onResult(one: Pending, result: KvResult): void {
-    const { id, isInDoubt } = one
+    const { id, mayBeApplied } = one
     if (id === null || !hidesEarlierResult(result)) return this.end(one, { _tag: 'Replied', result })
     if (isSessionLost(result)) this.sessions.drop(id.session)
-    if (isInDoubt) return this.end(one, indeterminate)
+    if (mayBeApplied) return this.end(one, indeterminate)
     if (!isSessionLost(result)) return this.end(one, { _tag: 'Replied', result })
     one.id = null
     this.attempt(one)
@@ -176,7 +176,7 @@ export class Requests {
    * done.
    */
   private onNotDone(one: Pending, refusal: NotLeader | Overloaded): void {
-    if (refusal._tag === 'Overloaded' && !one.isInDoubt) this.end(one, refusal)
+    if (refusal._tag === 'Overloaded' && !one.mayBeApplied) this.end(one, refusal)
     else one.isWaiting = true
   }
 

@@ -61,7 +61,7 @@ const canCheck = ({ users }: HttpContext, token: string | null, isLastCheck: boo
 type Attempt =
   | { readonly _tag: 'Ended'; readonly outcome: Routed }
   | { readonly _tag: 'NotDone'; readonly leader: string | null }
-  | { readonly _tag: 'InDoubt' }
+  | { readonly _tag: 'Unanswered' }
 
 const executeElsewhere = (
   { context: { options, addresses, connector }, elsewhere }: Places,
@@ -80,7 +80,7 @@ const executeElsewhere = (
     const batch = { method: 'POST', path: batchPath({ consistency }), headers, body: encodeRequests([encodeRequest(request)]) }
     const begunAt = scheduler.now()
     const unknown: Routed = reads ? { _tag: 'NoAnswer', waitedMs: timeoutMs } : indeterminate
-    let [turn, doubts] = [0, 0]
+    let [turn, unanswered] = [0, 0]
     let named: string | null = null
 
     const attempt = (): Observable<Attempt> => {
@@ -91,16 +91,16 @@ const executeElsewhere = (
       const leader = machines.find((one) => addresses.urlOf(one) === url) ?? null
       return exchange(connector, originOf(groupEndpoint(url, group)), batch, maxAnswerBytes).pipe(
         map((exchanged) => attemptOf(leader, exchanged)),
-        timeout({ first: isRepeatable ? attemptMs * 2 ** doubts : timeoutMs, scheduler, with: () => of<Attempt>({ _tag: 'InDoubt' }) }),
+        timeout({ first: isRepeatable ? attemptMs * 2 ** unanswered : timeoutMs, scheduler, with: () => of<Attempt>({ _tag: 'Unanswered' }) }),
       )
     }
     const outcomeAfter = (last: Attempt): Routed | null => {
       named = last._tag === 'NotDone' && named === null ? last.leader : null
-      if (last._tag === 'InDoubt') return isRepeatable && ++doubts > 0 ? null : unknown
-      const mayBeDone = doubts > 0 && !reads
+      if (last._tag === 'Unanswered') return isRepeatable && ++unanswered > 0 ? null : unknown
+      const mayBeApplied = unanswered > 0 && !reads
       if (last._tag === 'Ended')
-        return mayBeDone && (last.outcome._tag !== 'Replied' || hidesEarlierResult(last.outcome.result)) ? unknown : last.outcome
-      return !mayBeDone && scheduler.now() - begunAt >= leaderWaitMs ? { _tag: 'NoLeader', waitedMs: leaderWaitMs } : null
+        return mayBeApplied && (last.outcome._tag !== 'Replied' || hidesEarlierResult(last.outcome.result)) ? unknown : last.outcome
+      return !mayBeApplied && scheduler.now() - begunAt >= leaderWaitMs ? { _tag: 'NoLeader', waitedMs: leaderWaitMs } : null
     }
     return defer(attempt).pipe(
       map(outcomeAfter),
@@ -120,7 +120,7 @@ const attemptOf = (leader: string | null, exchanged: Exchange): Attempt => {
     case 'Answered': {
       const [reply = indeterminate] = delivery.replies
       if (!isFailure(reply)) return replied(reply)
-      return reply._tag === 'Overloaded' ? ended(reply) : { _tag: 'InDoubt' }
+      return reply._tag === 'Overloaded' ? ended(reply) : { _tag: 'Unanswered' }
     }
     case 'Misdirected':
       return { _tag: 'NotDone', leader: delivery.leader }
@@ -134,7 +134,7 @@ const attemptOf = (leader: string | null, exchanged: Exchange): Attempt => {
       return replied({ _tag: 'AuthRefused', reason: 'status' in exchanged && exchanged.status === 401 ? 'UserEmpty' : 'PermissionDenied' })
     case 'Lost':
       // A server that cannot check the token yet says 503 before it reads the batch.
-      return 'status' in exchanged && exchanged.status === 503 ? { _tag: 'NotDone', leader: null } : { _tag: 'InDoubt' }
+      return 'status' in exchanged && exchanged.status === 503 ? { _tag: 'NotDone', leader: null } : { _tag: 'Unanswered' }
   }
 }
 

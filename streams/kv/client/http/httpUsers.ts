@@ -97,7 +97,7 @@ export const httpUsers = (options: HttpUsersOptions): HttpUsers => {
 
   const ask = async <A>({ path, body, isChange = false, answer }: Question<A>, how?: WaitOptions): Promise<A> => {
     const signal = signalIn(how)
-    const isInDoubt = isChange && signal?.aborted !== true
+    const mayBeApplied = isChange && signal?.aborted !== true
     const bytes = Buffer.from(body === undefined ? '' : JSON.stringify(body))
     const request = { method: body === undefined ? 'GET' : 'POST', path, headers: { 'content-type': 'application/json' }, body: bytes }
     let why: string | null = null
@@ -120,7 +120,7 @@ export const httpUsers = (options: HttpUsersOptions): HttpUsers => {
             throw new ClientError(failure)
           }),
         ),
-        failingOnAbort(signal, () => isInDoubt),
+        failingOnAbort(signal, () => mayBeApplied),
       ),
     )
   }

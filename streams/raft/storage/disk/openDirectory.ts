@@ -202,7 +202,7 @@ const run = (
       closing$.next(null)
       if (!closing)
         concat(
-          files.settle().pipe(catchError(() => EMPTY)),
+          files.whenIdle().pipe(catchError(() => EMPTY)),
           writer.mark().pipe(catchError(() => EMPTY)),
           defer(() => handles.release()),
         ).subscribe(closed$)
@@ -210,7 +210,7 @@ const run = (
       return closed$
     },
   }
-  return concat(slotIsCurrent ? EMPTY : writer.settle({ currentTerm, votedFor }), writer.begin(), writer.forget(), of(disk), closed$)
+  return concat(slotIsCurrent ? EMPTY : writer.updateCopies({ currentTerm, votedFor }), writer.begin(), writer.forget(), of(disk), closed$)
 }
 
 const checkOwner = (

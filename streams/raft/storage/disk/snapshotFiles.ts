@@ -72,7 +72,7 @@ export class SnapshotFiles {
   }
 
   /** Completes when no call is in flight. */
-  settle(): Observable<never> {
+  whenIdle(): Observable<never> {
     return this.row(() => EMPTY)
   }
 

@@ -136,7 +136,7 @@ export class Writer {
   }
 
   /** Writes `hardState` to the copies that do not have it yet. */
-  settle(hardState: HardState): Observable<never> {
+  updateCopies(hardState: HardState): Observable<never> {
     const { lastIndex: firstIndex, commitIndex } = this.state
     const write = { snapshot: null, hardState, truncateFrom: null, firstIndex, entries: [], commitIndex }
     return this.append([{ _tag: 'Persist', seq: writeSeq(0), write }])
