@@ -1,17 +1,10 @@
-/** The environment of `npm run harness -- quick-tests`. It adds a line for each test file to the file that `MEASURED` names. */
-import { createHook } from 'node:async_hooks'
 import { appendFileSync } from 'node:fs'
 import { relative } from 'node:path'
-import Environment from './jestEnvironment.js'
+import Environment from './watchingEnvironment.js'
 
-const sockets = new Set(['TCPSERVERWRAP', 'TCPWRAP', 'PIPEWRAP', 'PROCESSWRAP', 'WORKER', 'MESSAGEPORT'])
-/** Jest has a timer of its own for each test. */
-const isOfJest = () => /jest-(circus|runner|worker)/.test(new Error().stack.split('\n').slice(4, 10).join())
-
+/** The environment of `npm run harness -- test-lists`. It adds a line for each test file to the file that `MEASURED` names. */
 export default class extends Environment {
-  #begun = process.cpuUsage()
-  #isReal = false
-  #hook = createHook({ init: (_, type) => (this.#isReal ||= sockets.has(type) || (type === 'Timeout' && !isOfJest())) }).enable()
+  #begunMs = performance.now()
   #path
 
   constructor(config, context) {
@@ -20,9 +13,8 @@ export default class extends Environment {
   }
 
   async teardown() {
-    this.#hook.disable()
     await super.teardown()
-    const { user, system } = process.cpuUsage(this.#begun)
-    appendFileSync(process.env.MEASURED, `${JSON.stringify({ path: this.#path, cpuMs: (user + system) / 1_000, isReal: this.#isReal })}\n`)
+    const measured = { path: this.#path, ms: Math.round(performance.now() - this.#begunMs), isReal: this.realUse !== null }
+    appendFileSync(process.env.MEASURED, `${JSON.stringify(measured)}\n`)
   }
 }
