@@ -1,4 +1,3 @@
-import { getHeapStatistics } from 'node:v8'
 import { withDefaults } from '../../src/options/given.js'
 import { createRaft, type Raft } from '../raft/server/createRaft.js'
 import type { RaftOptions } from '../raft/server/options.js'
@@ -9,6 +8,7 @@ import { partsOfStore } from '../store/parts.js'
 import type { CommandTypeOf, StateOf } from '../store/define/slice.js'
 import { raftAnswers } from './admin/raftAnswers.js'
 import { storeAnswers } from './admin/storeAnswers.js'
+import { oldSpaceHere } from './heapLimit.js'
 import { othersIn, type ReplicaOptions } from './options.js'
 import { sizeFamilies } from './probes.js'
 import { openReplica, type Replica } from './replica.js'
@@ -42,7 +42,7 @@ export const openStoreOn = <Slices extends Readonly<Record<string, AnySlice>>>(
 ): Promise<Store<StateOf<Slices>, CommandTypeOf<Slices>> & Replica> =>
   openReplica(platform, options, (parts, events) => {
     const others = withDefaults({ onTrouble: events.notice, lingerMs: 2 }, othersIn(options))
-    const heap = heapOf(getHeapStatistics().heap_size_limit)
+    const heap = heapOf(oldSpaceHere())
     const server = platform.createStore({ onEvent: events.report.bind(events), heap, ...others, ...parts })
     return {
       server,

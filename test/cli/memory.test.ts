@@ -1,7 +1,8 @@
 import { describe, expect, it } from '@jest/globals'
 import { of } from 'rxjs'
 import { firstLimits, snapshotsFor, tooLittleMemory } from '../../cli/server/firstLimits.js'
-import { oldSpaceOf, shareOf } from '../../cli/server/memory.js'
+import { shareOf } from '../../cli/server/memory.js'
+import { oldSpaceOf } from '../../streams/open/heapLimit.js'
 import { memoryWarnings } from '../../cli/server/warnings.js'
 import { limitsFrom, unlimited } from '../../src/kv/limits.js'
 import { emptyStore } from '../../src/kv/store.js'
@@ -31,6 +32,7 @@ describe('the first limits of a store in memory', () => {
   it('follow the heap without its part for new objects', () => {
     const flags = ['--max-old-space-size=500', '--max_old_space_size=96']
     expect([oldSpaceOf(288 * MiB, flags), oldSpaceOf(4_288 * MiB, [''])]).toEqual([96 * MiB, 4_096 * MiB])
+    expect([oldSpaceOf(224 * MiB, [''], 32), oldSpaceOf(288 * MiB, flags, 32)]).toEqual([32 * MiB, 96 * MiB]) // in a worker
   })
 })
 

@@ -3,7 +3,12 @@ import type { LoggedIndexes } from './entry.js'
 import { inMiB } from '../values/size.js'
 import { CannotApply } from './cannotApply.js'
 import { measuring } from '../values/measure.js'
+import type { Contents } from '../rows/contents.js'
+import type { Lines } from '../rows/lines.js'
 import { areCounted, withCounted } from '../table/counted.js'
+import { inside, isTable, partAt, type PlacedTable } from '../table/inside.js'
+
+type State = Readonly<Record<string, unknown>>
 
 /** The memory that the engine gives to objects. Only `openStore` knows it, so no web page loads this file. */
 export interface Heap {
@@ -11,8 +16,13 @@ export interface Heap {
   readonly maxStateBytes: number
   /** The warning for a larger state. */
   readonly warningAt: (stateBytes: number) => string
-  /** No limit has seen the indexes that the log does not name yet. Throws `CannotApply` if they could fill the heap. */
-  readonly checkingRoom: (indexes: LoggedIndexes, state: Readonly<Record<string, unknown>>) => TimeSliced<void>
+  /**
+   * Before the indexes of a snapshot are built. No limit has seen those that the log does not name yet, and those that
+   * took the state beyond `limit` when it named them. Throws `CannotApply` if they could fill the heap.
+   */
+  readonly checkingRoom: (indexes: LoggedIndexes, state: State, limit: number | null) => TimeSliced<void>
+  /** The same after a command, which has added entries to the indexes of these tables. */
+  readonly checkRoom: (tables: ReadonlyArray<PlacedTable>, replica: { readonly state: State; readonly stateBytes: number }) => void
 }
 
 /** A state may take twice its size. */
@@ -26,14 +36,48 @@ export const heapOf = (heapBytes: number): Heap => ({
   warningAt: (stateBytes) =>
     `The state has ${inMiB(stateBytes)}, and this process has a heap of ${inMiB(heapBytes)}. ` +
     `Give it ${heapPerByte} times maxStateBytes, with Node's --max-old-space-size.`,
-  *checkingRoom(indexes, state) {
-    if (heapBytes === Infinity || areCounted(indexes, state)) return
+  *checkingRoom(indexes, state, limit) {
+    if (heapBytes === Infinity) return
     const before = yield* measuring(state)
+    const isSeenByLimit = areCounted(indexes, state) && before.bytes <= (limit ?? Infinity)
+    if (isSeenByLimit) return
     const { bytes } = yield* measuring(yield* withCounted(indexes, state))
-    if (bytes <= before.bytes || bytes * leastHeapPerByte <= heapBytes) return
-    throw new CannotApply(
-      `With the new indexes of this code the state has ${inMiB(bytes)}, and this process has a heap of ${inMiB(heapBytes)}. ` +
-        "Remove an index, or raise Node's --max-old-space-size. Nothing is lost.",
-    )
+    if (fits(bytes, heapBytes)) return
+    const isBeyondLimit = before.bytes > (limit ?? Infinity)
+    const seen = isBeyondLimit ? yield* measuring(yield* withCounted([], state)) : before
+    if (bytes > seen.bytes) throw noRoom(bytes, heapBytes)
+  },
+  checkRoom(tables, { state, stateBytes }) {
+    let unseen = 0
+    for (const { path } of tables) {
+      const table = partAt(state, path)
+      if (isTable(table)) unseen += uncountedLengthOf(table[inside].contents)
+    }
+    if (unseen > 0 && !fits(stateBytes + unseen, heapBytes)) throw noRoom(stateBytes + unseen, heapBytes)
   },
 })
+
+const fits = (stateBytes: number, heapBytes: number): boolean => stateBytes * leastHeapPerByte <= heapBytes
+
+const noRoom = (stateBytes: number, heapBytes: number): CannotApply =>
+  new CannotApply(
+    `With the new indexes of this code the state has ${inMiB(stateBytes)}, and this process has a heap of ${inMiB(heapBytes)}. ` +
+      "Remove an index, or raise Node's --max-old-space-size. Nothing is lost.",
+  )
+
+/** The characters of the built indexes that the log does not name. */
+const uncountedLengthOf = ({ indexes, counted }: Contents): number =>
+  indexes.reduce((sum, { fields, entries }) => {
+    const isCounted = counted.indexes.some((named) => named.length === fields.length && named.every((field, i) => field === fields[i]))
+    return isCounted || entries === null ? sum : sum + lengthOf(entries)
+  }, 0)
+
+/** A command changes few branches, so only those are added up again. */
+const lengths = new WeakMap<Lines, number>()
+
+const lengthOf = (tree: Lines): number => {
+  if (tree.children === null) return tree.text.length
+  const length = lengths.get(tree) ?? tree.children.reduce((sum, child) => sum + lengthOf(child), 0)
+  lengths.set(tree, length)
+  return length
+}

@@ -309,10 +309,16 @@ function* reformatting(draft: Draft, index: number, { logFormat, maxStateBytes, 
 
 type Format = Extract<StoreEntry, { readonly _tag: 'Format' }>
 
-const change = ({ onChange }: Rules, draft: Draft, made: ReplicaChange, end: Pick<Reduced, 'state' | 'reply' | 'growth'>): void => {
+const change = (
+  { onChange, heap, reducing }: Rules,
+  draft: Draft,
+  made: ReplicaChange,
+  end: Pick<Reduced, 'state' | 'reply' | 'growth'>,
+): void => {
   draft.isChecked &&= end.state === draft.state
   draft.state = end.state
   draft.stateBytes += end.growth ?? 0
+  heap?.checkRoom(reducing.tables, draft)
   draft.changes.push(made)
   onChange?.(made, end)
 }

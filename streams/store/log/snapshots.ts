@@ -157,7 +157,7 @@ export function* restoring(snapshot: Snapshot, rules: Rules): TimeSliced<Replica
     jobs = noJobs,
     hashCheck = null,
   } = header
-  if (rules.heap !== undefined) yield* rules.heap.checkingRoom(indexesOf(rules.reducing.tables), read)
+  if (rules.heap !== undefined) yield* rules.heap.checkingRoom(indexesOf(rules.reducing.tables), read, maxStateBytes)
   const state = yield* withOwnIndexes(rules.reducing, read)
   const isChecked = header.isChecked === true
   return {

@@ -156,6 +156,30 @@ describe('indexes', () => {
     expect(store('n2').getState().rows.size).toBe(1)
   })
 
+  it.each(['replays', 'follows'])('that are new stop a server which %s commands, before they fill its heap', (how) => {
+    const { endOf, restart, followers, store } = running({ rows: plain }, { heap: heapOf(60_000) })
+    const { id } = followers()[0]!
+    if (how === 'follows') restart(id, { slices: { rows } })
+    endOf(plain.put([text(100), tagged(500)]))
+    if (how === 'replays') restart(id, { slices: { rows } })
+    expect(last(store(id).stopped$)).toMatchObject({ message: expect.stringContaining('With the new indexes of this code') })
+  })
+
+  it('that took the state beyond its limit are not built at a server whose heap they could fill', () => {
+    const { endOf, restart, followers, leader, run, store } = running(
+      { rows: plain },
+      { maxStateBytes: 20_000, snapshots: { everyEntries: 1 } },
+    )
+    endOf(plain.put([text(100), tagged(500)]))
+    const [large, small] = followers().map(({ id }) => id)
+    restart(large!, { slices: { rows } })
+    leader().raft.transferLeadership(large)
+    run(5_000)
+    endOf(plain.put(['key', tagged(0)]))
+    restart(small!, { slices: { rows }, heap: heapOf(60_000) })
+    expect(last(store(small!).stopped$)).toMatchObject({ message: expect.stringContaining('With the new indexes of this code') })
+  })
+
   it('count as the leader has them, also at servers with other ones', () => {
     const { endOf, restart, followers, leader, run, sizes } = running({ rows: plain }, { snapshots: { everyEntries: 1 } })
     endOf(plain.put(['key', tagged(2)]))
