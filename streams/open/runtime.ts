@@ -19,6 +19,7 @@ import type { HostStorage } from '../raft/storage/hostStorage.js'
 import type { OpenStorage, Storage } from '../raft/storage/storage.js'
 import type { TunedReplica } from './options.js'
 import { TcpPort } from './tcpPort.js'
+import { trapsIn } from './traps.js'
 
 /** What a server runs on: a data directory and a TCP port. Nothing is opened before the server starts. */
 export interface Runtime {
@@ -68,6 +69,7 @@ export const pilotedRuntime = (
     listen === null || given !== undefined
       ? null
       : new TcpPort({ ...tcpSettings({ ...tcp, id, clusterId, listen, peers: {}, secret, tls, scheduler }), admitAdmin }, { ...own })
+  if (tcpPort !== null) trapsIn(options, events.event$).subscribe(events.notice)
   const port = given ?? tcpPort ?? noPort(options.peers.get(id)!)
   const files = diskStorage(data, { id, notify: notifying(events), ...disk })
   const autopilot = new Autopilot({ ...options, clientPort, scheduler, port, ...directoryOf(options, files, disk) }, events)

@@ -1,4 +1,4 @@
-import type { NodeId } from '../ids.js'
+import { byCodeUnit, type NodeId } from '../ids.js'
 import { isQuorum } from '../quorum.js'
 import { type Address, isSameAddress } from '../state/address.js'
 import { type Member, memberOf, type Simple } from '../state/configuration.js'
@@ -159,13 +159,24 @@ const odd = (count: number): number => (count % 2 === 1 ? count : count - 1)
 /** Silence demotes, it does not remove. */
 const demote: Policy = (situation, { demoteAfterMs }) => {
   const { voters } = situation.configuration
-  const id = voters.length > 3 ? silentAmong(situation, voters, demoteAfterMs) : undefined
-  if (id === undefined) return null
+  if (voters.length <= 3) return null
+  const id = silentAmong(situation, voters, demoteAfterMs)
+  if (id === undefined) return silentAnchors(situation, demoteAfterMs)
   return {
     _tag: 'Demoted',
     change: { demote: [id] },
     message: `${id} is silent, and a learner until it is back: ${voters.length - 1} replicas vote.`,
   }
+}
+
+/** An operator who shrinks the cluster may have stopped the wrong replicas. */
+const silentAnchors = (situation: Situation, forMs: number): Remedy | null => {
+  const silent = situation.configuration.voters.map(({ id }) => id).filter((id) => isSilent(situation, id, forMs))
+  if (silent.length === 0) return null
+  const message =
+    `No answer comes from ${namesText(silent)}. The first three names of \`peers\` in alphabetical order (${namesText(anchorsAmong(situation.self.peers))}) are never demoted. ` +
+    'To shrink the cluster, start these again and stop others. Or give every replica `peers` without them.'
+  return { _tag: 'Waiting', message }
 }
 
 const remove: Policy = (situation, { removeAfterMs }) => {
@@ -196,10 +207,14 @@ const askers = ({ self, configuration, heard }: Situation): ReadonlyArray<Status
   heard.filter(({ id, incarnation }) => memberOf(configuration, id)?.incarnation !== incarnation && !self.expelled.includes(incarnation))
 
 /** The first three founders are who remains after shrinking, and who must not bootstrap again. */
-const isAnchor = ({ self }: Situation, id: NodeId): boolean => self.peers.slice(0, 3).includes(id)
+export const anchorsAmong = (peers: ReadonlyArray<NodeId>): ReadonlyArray<NodeId> => [...peers].sort(byCodeUnit).slice(0, 3)
+
+const isAnchor = ({ self }: Situation, id: NodeId): boolean => anchorsAmong(self.peers).includes(id)
+
+const isSilent = (situation: Situation, id: NodeId, forMs: number): boolean => (contactOf(situation, id)?.silentMs ?? 0) >= forMs
 
 const silentAmong = (situation: Situation, members: ReadonlyArray<Member>, forMs: number): NodeId | undefined =>
-  members.find(({ id }) => !isAnchor(situation, id) && (contactOf(situation, id)?.silentMs ?? 0) >= forMs)?.id
+  members.find(({ id }) => !isAnchor(situation, id) && isSilent(situation, id, forMs))?.id
 
 const contactOf = ({ contacts }: Situation, id: NodeId): Contact | undefined => contacts.find((contact) => contact.id === id)
 

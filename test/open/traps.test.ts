@@ -1,0 +1,52 @@
+import { describe, expect, it } from '@jest/globals'
+import { from } from 'rxjs'
+import type { ReplicaEvent } from '../../src/raft/autopilot/events.js'
+import { defaultHealing, nextRemedy } from '../../src/raft/autopilot/healing.js'
+import type { Status } from '../../src/raft/autopilot/status.js'
+import { nodeId } from '../../src/raft/ids.js'
+import { votersOnly } from '../../src/raft/state/configuration.js'
+import { type ReplicaOptions, tunedReplica } from '../../streams/open/options.js'
+import { trapsIn } from '../../streams/open/traps.js'
+
+const peersOf = (names: string): string => names.replace(/\w+/g, (name, at: number) => `${name}=127.0.0.1:${7_000 + at}`)
+
+const warningsOf = (options: Partial<ReplicaOptions>, ...tags: ReadonlyArray<ReplicaEvent['_tag']>): ReadonlyArray<string> => {
+  const warnings: string[] = []
+  const event$ = from(tags.map((_tag): ReplicaEvent => ({ _tag, level: 'info', message: '' })))
+  trapsIn(tunedReplica({ id: 'n1', data: 'data', peers: peersOf('n1 n2 n3'), ...options }), event$).subscribe((text) => warnings.push(text))
+  return warnings
+}
+
+describe('a founder that may still found', () => {
+  it('says so once, when its cluster has a leader', () => {
+    expect(warningsOf({}, 'Waiting', 'Founding')).toEqual([])
+    expect(warningsOf({}, 'Leader', 'Leader')).toEqual([expect.stringContaining('set `mayFound: false`')])
+  })
+
+  it.each([{ mayFound: false }, { id: 'n4', address: '127.0.0.1:7100' }])('is none with %j', (options) => {
+    expect(warningsOf(options, 'Leader')).toEqual([])
+  })
+})
+
+describe('the three founders that always vote', () => {
+  it('are named at the start, if others stand first in `peers`', () => {
+    expect(warningsOf({ id: 'n8', peers: peersOf('n8 n9 n10 n11 n12') })).toEqual([expect.stringContaining('are n10, n11 and n12')])
+    expect(warningsOf({ peers: peersOf('n3 n1 n2 n5 n4') })).toEqual([])
+  })
+
+  it('are named by the leader, if the cluster cannot shrink because they are silent', () => {
+    const ids = ['n10', 'n11', 'n12', 'n8', 'n9'].map(nodeId)
+    const remedyWithout = (...silent: ReadonlyArray<string>) => {
+      const contacts = ids.map((id) =>
+        silent.includes(id)
+          ? { id, silentMs: 6_000, answeringMs: null, isCaughtUp: false }
+          : { id, silentMs: 0, answeringMs: 6_000, isCaughtUp: true },
+      )
+      const self = { id: nodeId('n10'), peers: ids, expelled: [] } as unknown as Status
+      return nextRemedy({ self, configuration: votersOnly(ids), contacts, heard: [] }, defaultHealing)
+    }
+    expect(remedyWithout('n11', 'n12')).toMatchObject({ _tag: 'Waiting', message: expect.stringContaining('from n11 and n12.') })
+    expect(remedyWithout('n9', 'n12')).toMatchObject({ _tag: 'Demoted', change: { demote: ['n9'] } })
+    expect(remedyWithout()).toBeNull()
+  })
+})
