@@ -10,14 +10,17 @@ import { printable } from '../../streams/base/text/printable.js'
 const maxValueBytes = 16 << 20
 
 /** The argument, or for `-` all of stdin, unchanged. */
-export const valueOf = async (argument: string, io: CommandCall['io']): Promise<either.Either<Outcome, Uint8Array>> => {
+export const valueOf = async (
+  argument: string,
+  io: CommandCall['io'],
+  advice = 'split the value over several keys',
+): Promise<either.Either<Outcome, Uint8Array>> => {
   if (argument !== '-') return either.right(Buffer.from(argument))
   const chunks: Uint8Array[] = []
   let bytes = 0
   for await (const chunk of io.stdin as AsyncIterable<Uint8Array>) {
     bytes += chunk.length
-    if (bytes > maxValueBytes)
-      return either.left(usage('ValueTooLarge', `More than ${maxValueBytes} bytes came on stdin: split the value over several keys.`))
+    if (bytes > maxValueBytes) return either.left(usage('ValueTooLarge', `More than ${maxValueBytes} bytes came on stdin: ${advice}.`))
     chunks.push(chunk)
   }
   return either.right(Buffer.concat(chunks))

@@ -48,7 +48,7 @@ export const peerAddressOf = ({ host, peerPort: port = defaultPort }: WrittenAdd
 
 /** Reads an entry of the option `peers`, or an address alone. Left: what is wrong with it. */
 export const readReplica = (text: string): either.Either<string, ReplicaAddress> => {
-  if (text === 'local') return either.left("a replica with `peers: 'local'` has no port, so give it 'n1=127.0.0.1:7501'")
+  if (text === 'local') return either.left("a replica with `peers: 'local'` is found by its directory: give --data DIR in place of this")
   const read: either.Either<string, WrittenAddress & { readonly id?: NodeId }> = text.includes('=')
     ? writtenPeer(text)
     : writtenAddress(text)

@@ -8,9 +8,9 @@ import { adminFrame, Ending, isChange, maxRequestBytes, type Request } from '../
 import { frameType } from '../../streams/raft/network/tcp/frame.js'
 import type { ReplicaAddress } from '../config/peer.js'
 import { type Details, type Failure, type Outcome, refused, unknown, usage } from '../outcome.js'
-import { size } from '../view/format.js'
+import { counted, size } from '../view/format.js'
 import type { Cluster } from './cluster.js'
-import { connect, type Connection } from './connection.js'
+import { connect, type Connection, type KeptConnection } from './connection.js'
 
 /** A replica sends a keep-alive each second, unless its application blocks it. */
 const silenceMs = 30_000
@@ -30,13 +30,17 @@ export interface Question<A> {
   readonly onResult: (result: A) => Outcome | Promise<Outcome>
   /** Ends the request, as if the connection broke. */
   readonly signal?: AbortSignal
+  /** For one `Dispatch` after another. */
+  readonly kept?: KeptConnection
 }
 
 /** Asks one replica after another, and the leader that they name. A request that one has taken is never sent again. */
 export const ask = async <A>(cluster: Cluster, question: Question<A>): Promise<Outcome> => {
-  if (adminFrame(question.request).length > maxRequestBytes)
-    return usage('Usage', `A request has at most ${size(maxRequestBytes)}: split it.`)
-  const replicas = [...cluster.replicas]
+  const { length } = adminFrame(question.request)
+  if (length > maxRequestBytes)
+    return usage('Usage', `This request has ${counted(length, 'byte')}, and the limit is ${size(maxRequestBytes)}: split it.`)
+  const last = question.kept?.replica ?? null
+  const replicas = last === null ? [...cluster.replicas] : [last, ...cluster.replicas.filter((other) => other !== last)]
   const searching = AbortSignal.timeout(cluster.timeoutMs ?? searchMs)
   for (;;) {
     const passed: Passed[] = []
@@ -68,18 +72,23 @@ const nowhere = (passed: ReadonlyArray<Passed>): Failure<'Refused'> => {
 
 /** Asks one replica, and never another one instead. */
 export const askOne = async <A>(cluster: Cluster, replica: ReplicaAddress, question: Question<A>): Promise<Outcome | Elsewhere> => {
-  const connection = await connect(cluster, replica)
+  const open = question.kept?.take(replica) ?? null
+  const connection = open === null ? await connect(cluster, replica) : either.right(open)
   if (either.isLeft(connection)) return { ...connection.left, _tag: 'Elsewhere', leader: null }
   const { socket } = connection.right
   const timeoutMs = cluster.timeoutMs ?? question.timeoutMs
   const deadline = timeoutMs === null ? undefined : setTimeout(() => socket.destroy(new Timeout(`it took over ${timeoutMs} ms`)), timeoutMs)
   if (question.signal !== undefined) addAbortSignal(question.signal, socket)
+  let isKept = false
   try {
     socket.write(adminFrame(question.request))
-    return await answerOn(connection.right, question)
+    const answer = await answerOn(connection.right, question)
+    isKept = question.kept !== undefined && answer._tag !== 'Elsewhere'
+    if (isKept) question.kept?.keep(replica, connection.right)
+    return answer
   } finally {
     clearTimeout(deadline)
-    socket.destroy()
+    if (!isKept) socket.destroy()
   }
 }
 

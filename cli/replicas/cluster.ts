@@ -1,12 +1,16 @@
 import { either } from 'fp-ts'
+import { existsSync } from 'node:fs'
+import { readText } from '../../streams/base/text/file.js'
 import { secretsIn } from '../../streams/base/tls/secret.js'
+import { LocalPort, localPortFile } from '../../streams/open/admin/localPort.js'
 import { secretSockets } from '../../streams/raft/network/tcp/secretSockets.js'
 import { plainSockets, type Sockets } from '../../streams/raft/network/tcp/sockets.js'
 import { TlsSockets } from '../../streams/raft/network/tcp/tlsSockets.js'
 import { credentialsOf } from '../client/credentials.js'
+import { decoded } from '../client/memberLines.js'
 import type { CommandCall } from '../command.js'
 import type { ReplicaAddress } from '../config/peer.js'
-import { type Outcome, usage } from '../outcome.js'
+import { type Outcome, refused, usage } from '../outcome.js'
 import { secretIn } from '../server/secret.js'
 
 /** The replicas of `openStore` or `openRaft`, and the way to call them. */
@@ -20,11 +24,30 @@ export interface Cluster {
 
 /** Does `work` with the cluster that the settings name. */
 export const withCluster = async (call: CommandCall, work: (cluster: Cluster) => Promise<Outcome>): Promise<Outcome> => {
-  const { replicas, cluster: name, timeoutMs } = call.settings
-  if (replicas === undefined)
-    return usage('Usage', 'Say where the replicas are, as in their option `peers`: --replicas n1=10.0.0.1:7501,… or RXRAFT_REPLICAS.')
+  const { replicas, data, cluster: name, timeoutMs } = call.settings
+  const isDataFlag = call.options['data'] !== undefined
+  if (isDataFlag && call.options['replicas'] !== undefined) return usage('Usage', 'give only one of --replicas and --data')
+  if (data !== undefined && (isDataFlag || replicas === undefined)) {
+    const local = await localReplicaIn(data)
+    return either.isLeft(local) ? local.left : work({ ...local.right, name, timeoutMs })
+  }
+  if (replicas === undefined) return usage('Usage', unnamed)
   const sockets = await socketsFor(call)
   return either.isLeft(sockets) ? sockets.left : work({ replicas, sockets: sockets.right, name, timeoutMs })
+}
+
+const unnamed =
+  "Say where the replicas are, as in their option `peers`: --replicas n1=10.0.0.1:7501,… or RXRAFT_REPLICAS. For `peers: 'local'`, name its directory with --data."
+
+/** The replica with `peers: 'local'` that runs on this data directory. */
+const localReplicaIn = async (data: string): Promise<either.Either<Outcome, Pick<Cluster, 'replicas' | 'sockets'>>> => {
+  const file = localPortFile(data)
+  const text = existsSync(file) ? await readText(file) : either.right('')
+  if (either.isLeft(text)) return either.left(refused('Denied', `${text.left} Run the command as the user of the replica.`))
+  const port = decoded(LocalPort, text.right)
+  if (port === null)
+    return either.left(refused('NotRunning', `No replica with \`peers: 'local'\` runs on ${data}: start it. Name others with --replicas.`))
+  return either.right({ replicas: [{ id: null, address: port.address }], sockets: secretSockets(secretsIn(file, port.secret)) })
 }
 
 const socketsFor = async ({ settings, io }: CommandCall): Promise<either.Either<Outcome, Sockets>> => {

@@ -18,6 +18,39 @@ const welcomeMs = 3_000
 export interface Connection {
   readonly socket: Socket
   readonly frames: AsyncGenerator<Frame, void>
+  /** True if it waits for another request after a `Dispatch`. Former releases hang up. */
+  readonly takesMore: boolean
+}
+
+/** A replica hangs up after a minute without a request. One that crossed that would have an unknown outcome. */
+const maxIdleMs = 20_000
+
+/** Keeps the connection of one `Dispatch` for the next. */
+export class KeptConnection {
+  /** The replica that has taken the last request. */
+  replica: ReplicaAddress | null = null
+  private idle: { readonly connection: Connection; readonly since: number } | null = null
+
+  /** The connection to this replica, if it is still open. Any other is closed. */
+  take(replica: ReplicaAddress): Connection | null {
+    const { idle } = this
+    this.idle = null
+    if (idle === null) return null
+    if (replica === this.replica && idle.connection.socket.readable && performance.now() - idle.since < maxIdleMs) return idle.connection
+    idle.connection.socket.destroy()
+    return null
+  }
+
+  keep(replica: ReplicaAddress, connection: Connection): void {
+    this.replica = replica
+    this.idle = { connection, since: performance.now() }
+    if (!connection.takesMore) this.close()
+  }
+
+  close(): void {
+    this.idle?.connection.socket.destroy()
+    this.idle = null
+  }
 }
 
 /** Calls a replica, and checks who answers. Left: why it takes no request. */
@@ -30,17 +63,21 @@ export const connect = async (cluster: Cluster, replica: ReplicaAddress): Promis
   const deadline = setTimeout(() => socket.destroy(late), patienceMs)
   let isConnected = false
   socket.once('connect', () => (isConnected = true))
-  const refusal = await greet(cluster, replica, connection).catch((error: unknown) => {
+  const welcome = await greet(cluster, replica, connection).catch((error: unknown) => {
     const { code, message } = error as NodeJS.ErrnoException
     return isConnected && error !== late ? hungUp(cluster) : refused('Unavailable', `It is not reached (${code ?? message}).`)
   })
   clearTimeout(deadline)
-  if (refusal === null) return either.right(connection)
+  if ('id' in welcome) return either.right({ ...connection, takesMore: welcome.takesMore === true })
   socket.destroy()
-  return either.left(refusal)
+  return either.left(welcome)
 }
 
-const greet = async (cluster: Cluster, { id }: ReplicaAddress, { socket, frames }: Connection): Promise<Failure<'Refused'> | null> => {
+const greet = async (
+  cluster: Cluster,
+  { id }: ReplicaAddress,
+  { socket, frames }: Omit<Connection, 'takesMore'>,
+): Promise<Welcome | Failure<'Refused'>> => {
   const { sockets, name } = cluster
   const unproven = (peer: typeof id): Failure<'Refused'> | null => {
     const rejection = sockets.rejection(socket, peer)
@@ -57,7 +94,7 @@ const greet = async (cluster: Cluster, { id }: ReplicaAddress, { socket, frames 
   if (id !== null && welcome.id !== id) return refused('OtherReplica', `It is ${welcome.id}, not ${id}: correct --replicas.`)
   if (name !== undefined && welcome.cluster !== name)
     return refused('OtherReplica', `It belongs to the cluster ${welcome.cluster}, not to ${name}: correct --replicas or --cluster.`)
-  return unproven(welcome.id)
+  return unproven(welcome.id) ?? welcome
 }
 
 const hungUp = ({ sockets }: Cluster): Failure<'Refused'> => {

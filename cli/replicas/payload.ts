@@ -10,22 +10,39 @@ const name = 'The payload'
 
 /** The argument, or for `-` the text on stdin. */
 export const payloadIn = async (argument: string, io: Io): Promise<either.Either<Outcome, string>> => {
-  const bytes = await valueOf(argument, io)
+  const bytes = await valueOf(argument, io, 'split the payload over several commands')
   return either.isLeft(bytes) ? bytes : either.mapLeft((why: string) => usage('Usage', why))(textIn(name, bytes.right))
 }
 
+/** Where a payload comes from. Only an argument has passed a shell. */
+export type Source = 'argument' | 'stdin' | 'line'
+
 /** Why a payload is no JSON, or would arrive changed; null if it fits. */
-export const mistakeIn = (text: string): string | null => {
+export const mistakeIn = (text: string, source: Source): string | null => {
   try {
     const json = jsonIn(name, text)
-    return either.isLeft(json)
-      ? `${json.left} A text needs double quotes, inside those of the shell: '"b17"'.`
-      : (changesIn(text)[0] ?? null)
+    if (either.isRight(json)) return changesIn(text)[0] ?? null
+    const mistake = source === 'line' ? json.left.replace('line 1: ', '') : json.left
+    return mistake + adviceOn(text.trim(), source)
   } catch (error) {
     if (error instanceof RangeError) return `${name} is nested too deeply.`
     throw error
   }
 }
+
+/** A further sentence for the mistakes whose cause can be seen; else empty. */
+const adviceOn = (text: string, source: Source): string => {
+  if (source === 'line' && /[[{,]$/.test(text)) return ' Each line must be one whole payload, without a comma after it.'
+  if (source === 'stdin' && isWhole(text.split('\n', 1)[0]!)) return ' For a payload on each line, use --lines.'
+  const lacksQuotes = !text.includes('"') && /\p{L}/u.test(text.replace(/true|false|null/g, ''))
+  if (!lacksQuotes) return ''
+  return source === 'argument' ? ` A text needs double quotes, inside those of the shell: '"b17"'.` : ' A text needs double quotes.'
+}
+
+const isWhole = (text: string): boolean => either.isRight(jsonIn(name, text))
+
+/** True for digits that a number would round, as those of a long id. */
+export const isRounded = (written: string): boolean => /^-?\d{16,}$/.test(written) && String(Number(written)) !== written
 
 const changesIn = (text: string): ReadonlyArray<string> => {
   const changes: string[] = []
@@ -37,8 +54,7 @@ const changesIn = (text: string): ReadonlyArray<string> => {
       if (path().at(-1) === '$bytes' && Buffer.from(String(value), 'base64').toString('base64') !== value)
         changes.push(`${name} has $bytes that are not in base64.`)
       const written = text.slice(offset, offset + length)
-      if (/^-?\d{16,}$/.test(written) && String(value) !== written)
-        changes.push(`${name} has ${written}, which a number would round: write it as a text.`)
+      if (isRounded(written)) changes.push(`${name} has ${written}, which a number would round: write it as a text.`)
     },
   })
   return changes

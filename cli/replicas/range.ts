@@ -1,4 +1,5 @@
 import { either } from 'fp-ts'
+import { visit } from 'jsonc-parser'
 import { type IndexValue, isIndexValue } from '../../src/store/rows/order.js'
 import { InvalidOption } from '../../src/options/invalidOption.js'
 import type { Range } from '../../streams/open/admin/protocol.js'
@@ -6,6 +7,7 @@ import { textOption, wholeOption } from '../client/values.js'
 import type { CommandCall } from '../command.js'
 import { jsonIn } from '../json.js'
 import { type Outcome, usage } from '../outcome.js'
+import { isRounded } from './payload.js'
 
 const exclusive = [
   ['limit', 'all', 'count'],
@@ -13,6 +15,7 @@ const exclusive = [
   ['is', 'to'],
   ['backup', 'stale'],
   ['backup', 'replicas'],
+  ['backup', 'data'],
 ]
 
 /** The rows that the flags of `rxraft state` ask for. Throws `InvalidOption`. */
@@ -43,11 +46,35 @@ export const rangeIn = (call: CommandCall): either.Either<Outcome, Range> => {
   return either.right(Object.fromEntries(Object.entries(range).filter(([, value]) => value !== undefined)))
 }
 
-/** `7` is a number, `ann` and `"7"` are texts, and `["ann",7]` has a value for each of two fields. */
+/**
+ * `7` is a number, `ann` and `"7"` are texts, and `["ann",7]` has a value for each of two fields. Digits that a number
+ * would round are a text.
+ */
 const valuesIn = (flag: string, text: string): ReadonlyArray<IndexValue> => {
+  if (isRounded(text.trim())) return [text.trim()]
   const json = jsonIn(flag, text)
   if (either.isLeft(json) && !/^["[]/.test(text)) return [text]
+  const rounded = literalsIn(text).find(isRounded)
+  if (rounded !== undefined) throw new InvalidOption(flag, `has ${rounded}, which a number would round: write it as a text, "${rounded}"`)
   const values = either.isLeft(json) ? null : [json.right].flat()
   if (values?.every(isIndexValue) === true) return values
   throw new InvalidOption(flag, `takes a text, a number, true or false, or a list of them in JSON, such as '["ann",7]'`)
 }
+
+/** The numbers and booleans in a text of JSON, as they were typed. */
+const literalsIn = (text: string): ReadonlyArray<string> => {
+  const typed: string[] = []
+  visit(text, {
+    onLiteralValue: (value: unknown, at, length) => void (typeof value !== 'string' && typed.push(text.slice(at, at + length))),
+  })
+  return typed
+}
+
+/** The first bound that is no text, as it was typed: `1.50` is not the text `1.5`. */
+export const typedLiteralOf = (call: CommandCall): string | undefined =>
+  ['is', 'from', 'to']
+    .flatMap((name) => {
+      const text = textOption(call, name)
+      return text !== null && either.isRight(jsonIn(name, text)) ? literalsIn(text) : []
+    })
+    .find((typed) => !isRounded(typed))

@@ -18,7 +18,7 @@ import { counted, size } from '../view/format.js'
 import { printable } from '../../streams/base/text/printable.js'
 import { ask, outcomeOf, type Question } from './ask.js'
 import { withCluster } from './cluster.js'
-import { rangeIn } from './range.js'
+import { rangeIn, typedLiteralOf } from './range.js'
 
 /** Rows are printed as they come. Any other value passes through the memory. */
 const maxValueBytes = 64 << 20
@@ -53,7 +53,8 @@ const stateIn = (file: LargeBytes): StateAt => {
 
 const tooLarge: CommandError = { _tag: 'ValueTooLarge', message: `This value has more than ${size(maxValueBytes)}: name a part of it.` }
 
-const printing = ({ json, io }: CommandCall, range: Range): Required<Pick<Question<Shown>, 'onOutput' | 'onResult'>> => {
+const printing = (call: CommandCall, range: Range): Required<Pick<Question<Shown>, 'onOutput' | 'onResult'>> => {
+  const { json, io } = call
   const value: string[] = []
   let bytes = 0
   return {
@@ -69,7 +70,7 @@ const printing = ({ json, io }: CommandCall, range: Range): Required<Pick<Questi
         const parsed = JSON.parse(value.join('')) as Json
         return done({ index, version, value: parsed }, json ? '' : `${JSON.stringify(parsed, null, 2)}\n`)
       }
-      const note = noteOn(page, range)
+      const note = noteOn(page, range.by === undefined ? undefined : typedLiteralOf(call))
       if (note !== null) await print(io.stderr, `rxraft: ${note}\n`)
       return done({ index, version, ...page }, range.limit === 0 ? `${page.count}\n` : '')
     },
@@ -79,9 +80,8 @@ const printing = ({ json, io }: CommandCall, range: Range): Required<Pick<Questi
 const rowAsJson = (_: string, key: string, row: string): string => `{"key":${key},"row":${row}}\n`
 const rowAsText = (_: string, key: string, row: string): string => `${printable(JSON.parse(key) as string)}\t${row}\n`
 
-const noteOn = ({ count, next }: NonNullable<Shown['page']>, { is = [], from = [], to = [] }: Range): string | null => {
+const noteOn = ({ count, next }: NonNullable<Shown['page']>, other: string | undefined): string | null => {
   if (next !== null) return `these are the first of ${counted(count, 'row')}: go on with --after ${next}, or use --all`
   if (count > 0) return null
-  const other = [...is, ...from, ...to].find((value) => typeof value !== 'string')
   return other === undefined ? 'there is no such row' : `there is no such row. If ${other} is a text there, write '"${other}"'`
 }

@@ -8,7 +8,7 @@ export const client = ['endpoints', 'peers', 'portBase', 'timeoutMs', 'user', 'p
 export const ofGroup = [...client, 'group'] as const
 
 /** The settings that lead to the replicas of `openStore` or `openRaft`. */
-export const ofReplicas = ['replicas', 'secretFile', 'cluster'] as const
+export const ofReplicas = ['replicas', 'data', 'secretFile', 'cluster'] as const
 
 /** The settings of a server that runs. */
 export const server = [

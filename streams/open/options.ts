@@ -23,7 +23,7 @@ export interface ReplicaOptions extends WaitOptions {
   readonly id: string | undefined
   /**
    * The founders, usually three. Further replicas need not be named. An entry without a name takes the first label of
-   * its host, and one without a port has 7501. `'local'` is one replica without a port, for development.
+   * its host, and one without a port has 7501. `'local'` is one replica for development, which no other reaches.
    */
   readonly peers: Peers | undefined
   /** The data directory of this replica. It is made if it is missing. */
@@ -72,7 +72,7 @@ export interface Place {
   readonly peers: ReadonlyMap<NodeId, Address>
   /** Without a host, the replica finds it out. */
   readonly own: { readonly host: string | null; readonly port: number }
-  /** Null: it has no port. */
+  /** Null: it has no port for other replicas. */
   readonly listen: Address | null
 }
 

@@ -1,5 +1,5 @@
 import type { Readable } from 'node:stream'
-import { firstValueFrom, map, merge, takeUntil } from 'rxjs'
+import { firstValueFrom, map, merge, type Observable, takeUntil } from 'rxjs'
 import type { NodeId } from '../../src/raft/ids.js'
 import { signalIn, type WaitOptions, whenAborted } from '../base/abort.js'
 import { IterableObservable } from '../base/rx/iterable.js'
@@ -18,6 +18,7 @@ import type { AdmitAdmin } from '../raft/network/tcp/options.js'
 import { accessOf } from './admin/access.js'
 import type { Answers } from './admin/answers.js'
 import type { Administered } from './admin/raftAnswers.js'
+import { servingLocally } from './admin/localPort.js'
 import { serveAdmin } from './admin/serve.js'
 import { rejectionText, rewordRejections } from './advice.js'
 import { type ReplicaOptions, tunedReplica } from './options.js'
@@ -134,5 +135,17 @@ export const openReplica = async <S extends { start(): void }>(
     events.event$.complete()
   })
   stall$.pipe(takeUntil(raft.stopped$)).subscribe()
+  if (tuned.listen === null && platform.port === undefined)
+    await untilServing(servingLocally({ ...tuned, scheduler, admitAdmin }).pipe(takeUntil(raft.stopped$)), events)
   return Object.assign(server, { event$: new IterableObservable(events.event$), health, backup, ...probesOf(health, raft, families) })
 }
+
+/** Keeps the port open, and resolves when it serves. The replica goes on without one that cannot be opened. */
+const untilServing = (serving$: Observable<void>, events: Events): Promise<void> =>
+  new Promise((resolve) => {
+    const error = ({ message }: Pick<Error, 'message'>): void => {
+      events.notice(`The command line cannot reach this replica: ${message}`)
+      resolve()
+    }
+    serving$.subscribe({ next: resolve, complete: resolve, error })
+  })

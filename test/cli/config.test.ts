@@ -122,7 +122,7 @@ describe('configuration', () => {
     [{ flags: { endpoints: 'localhost' } }, '--endpoints/0 is "localhost", not HOST:PORT, http://HOST:PORT or https://HOST:PORT'],
     [{ flags: { peers: 'n1=h:1/2,n1=h:3/4' } }, '--peers/1 is "n1=h:3/4", not another server: the list names n1 twice'],
     [{ flags: { replicas: 'h:1 h:2 n1=h n1=g' } }, '--replicas/3 is "n1=g", not another server: the list names n1 twice'],
-    [{ flags: { replicas: 'local' } }, /has no port, so give it 'n1=127.0.0.1:7501'$/],
+    [{ flags: { replicas: 'local' } }, /give --data DIR in place of this$/],
   ] as const)('%j is refused', (sources, sentence) => {
     const config = configOf({ ...nothing, ...sources })
     const [told = '', ...more] = either.isLeft(config) ? config.left : []

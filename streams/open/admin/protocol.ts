@@ -4,7 +4,7 @@ import { Address } from '../../../src/raft/state/address.js'
 import { frameOf, frameType } from '../../raft/network/tcp/frame.js'
 
 /*
- * The command line at the port of a replica. Each request has a connection of its own:
+ * The command line at the port of a replica. A request has a connection of its own:
  *
  *   command  → admin   empty, in place of a hello
  *   replica  ← admin   Welcome. Or the close frame of a refusal, which is also the answer of former releases
@@ -13,6 +13,7 @@ import { frameOf, frameType } from '../../raft/network/tcp/frame.js'
  *   replica  ← admin   Ending
  *
  * The request waits for the welcome. So the command knows that a replica without a welcome has done nothing.
+ * After the ending of a `Dispatch`, a replica whose welcome says `takesMore` waits for the next request.
  */
 
 export const maxRequestBytes = 16 << 20
@@ -22,7 +23,7 @@ export const adminFrame = (value: Welcome | Request | Ending): Uint8Array => fra
 
 const orNull = <C extends t.Mixed>(codec: C) => t.union([codec, t.null])
 
-export const Welcome = t.type({ id: NodeId, cluster: t.string })
+export const Welcome = t.intersection([t.type({ id: NodeId, cluster: t.string }), t.partial({ takesMore: t.boolean })])
 export type Welcome = t.TypeOf<typeof Welcome>
 
 const Values = t.readonlyArray(t.union([t.string, t.number, t.boolean]))

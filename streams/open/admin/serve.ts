@@ -9,7 +9,7 @@ import type { AdmitAdmin } from '../../raft/network/tcp/options.js'
 import { messageOf } from '../../raft/storage/disk/errors.js'
 import { type Access, denialOf } from './access.js'
 import type { Answer, Answers, Caller } from './answers.js'
-import { decodedFrame, framesOf } from './frames.js'
+import { decodedFrame, type Frame, framesOf } from './frames.js'
 import { adminFrame, type Ending, isChange, keepAliveMs, maxRequestBytes, refused, Request, unknown, type Welcome } from './protocol.js'
 
 export const maxCallers = 8
@@ -54,9 +54,9 @@ const converse = async (socket: Socket, host: string, isAllowed: () => boolean, 
   }
   const end = (ending: Ending): void => void (socket.writable && socket.end(adminFrame(ending)))
 
-  socket.write(adminFrame(welcome))
-  const request = await patiently(requestFrom(socket))
-  socket.resume() // Only a socket that is read notices that its caller has left.
+  socket.write(adminFrame({ ...welcome, takesMore: true }))
+  const frames = framesOf(socket, maxRequestBytes)
+  let request = requestIn(await patiently(frames.next()))
 
   const send = (piece: Uint8Array): void => {
     // A change may remove the member whose certificate asks for it. That caller still learns the end.
@@ -72,17 +72,32 @@ const converse = async (socket: Socket, host: string, isAllowed: () => boolean, 
   const log: Caller['log'] = (action) =>
     events.holds({ _tag: 'Notice', level: 'info', message: `The command line at ${host} ${action}.` }, 0)
 
-  const keepAlive = interval(keepAliveMs, scheduler).subscribe(() => socket.writableNeedDrain || send(new Uint8Array(0)))
-  end(isAllowed() ? await answered(request, { signal, write, log }, answers) : noMember)
-  keepAlive.unsubscribe()
+  const answer = (): Promise<Ending> => {
+    const keepAlive = interval(keepAliveMs, scheduler).subscribe(() => socket.writableNeedDrain || send(new Uint8Array(0)))
+    const answering = isAllowed() ? answered(request, { signal, write, log }, answers) : Promise.resolve(noMember)
+    return answering.finally(() => keepAlive.unsubscribe())
+  }
+
+  // Only a socket that is read notices that its caller has left.
+  while (request?._tag === 'Dispatch') {
+    const next = frames.next().catch(() => noFrame)
+    const ending = await answer()
+    if (socket.writable) socket.write(adminFrame(ending))
+    if (socket.writableNeedDrain) await patiently(once(socket, 'drain', { signal }))
+    const frame = await patiently(next)
+    if (frame.done === true) return void socket.destroy()
+    request = requestIn(frame)
+  }
+  await frames.return()
+  socket.resume()
+  end(await answer())
   if (!signal.aborted) await patiently(once(socket, 'close'))
 }
 
+const noFrame: IteratorResult<Frame, void> = { done: true, value: undefined }
+
 /** Null if it is not understood. */
-const requestFrom = async (socket: Socket): Promise<Request | null> => {
-  for await (const frame of framesOf(socket, maxRequestBytes)) return decodedFrame(Request, frame)
-  return null
-}
+const requestIn = (next: IteratorResult<Frame, void>): Request | null => (next.done === true ? null : decodedFrame(Request, next.value))
 
 /** It never rejects: no request ends a replica. */
 const answered = async (request: Request | null, caller: Caller, answers: Answers): Promise<Ending> => {

@@ -57,8 +57,11 @@ const activate = async (store: AnyStore, { version }: RequestOf<'Activate'>, { s
 }
 
 const dispatch = async (store: AnyStore, { type, payload, user }: RequestOf<'Dispatch'>, { signal, log }: Caller): Promise<Ending> => {
+  const { reducing, maxCommandBytes } = partsOfStore(store)
+  // The objects of a long text could fill the heap.
+  if (payload !== null && leastLengthOfJson(payload) > maxCommandBytes) return tooLarge(payload, maxCommandBytes)
   try {
-    const command = { type, payload: payloadIn(type, payload, partsOfStore(store).reducing.reducerOf(type)) }
+    const command = { type, payload: payloadIn(type, payload, reducing.reducerOf(type)) }
     // The payload was written for the state that the operator has seen, and an activation may come first.
     const dispatched = store.dispatch<unknown, unknown>(command, {
       signal,
@@ -74,8 +77,28 @@ const dispatch = async (store: AnyStore, { type, payload, user }: RequestOf<'Dis
   } catch (error) {
     if (error instanceof InvalidCommand) return refused(error.name, error.message)
     if (!(error instanceof DispatchError)) throw error
+    if (error.reason._tag === 'Overloaded' && error.reason.limit === 'maxCommandBytes') return tooLarge(payload ?? '', maxCommandBytes)
     return error.mayBeApplied ? unknown(error.message) : refused(error.reason._tag, error.message)
   }
+}
+
+const tooLarge = (payload: string, maxBytes: number): Ending => {
+  const bytes = Buffer.byteLength(payload)
+  const grown = bytes > maxBytes ? '' : ', and more as an entry of the log'
+  const message = `The payload has ${bytes} bytes${grown}, and maxCommandBytes is ${maxBytes}: split it, or raise that option. Nothing was proposed.`
+  return refused('Overloaded', message, { bytes, maxBytes })
+}
+
+/** The characters of JSON without the white space between its values. An escape counts as one. */
+const leastLengthOfJson = (json: string): number => {
+  let [length, isInText] = [0, false]
+  for (let i = 0; i < json.length; i++) {
+    const character = json[i]!
+    if (character === '"') isInText = !isInText
+    if (character === '\\') i += json[i + 1] === 'u' ? 5 : 1
+    if (isInText || character > ' ') length++
+  }
+  return length
 }
 
 /** The payload as a program would give it. A codec of io-ts may have another form in JSON. Throws `InvalidCommand`. */

@@ -1,6 +1,9 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
+import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
+import { type AddressInfo, connect, createServer } from 'node:net'
 import { join } from 'node:path'
+import { pipeline } from 'node:stream'
 import { utf8 } from '../../../streams/index.js'
 import { openRaft, restoreReplica } from '../../../streams/node.js'
 import { freePorts } from '../../e2e/processes.js'
@@ -115,6 +118,7 @@ describe('rxraft dispatch', () => {
     ['box/noted 1e999', { code: 1, reason: 'InvalidCommand' }],
     ['box/noted 1 --as=', { code: 1, reason: 'InvalidOption' }],
     ['box/noted ann', { code: 2, message: saying('double quotes') }],
+    ['box/noted {"a":1,}', { code: 2, message: 'The payload is no JSON (line 1: a comma too many).' }],
     ['box/noted {"$ref":1}', { code: 2, message: saying('write $$ref') }],
     ['box/noted 9007199254740993', { code: 2, message: saying('round') }],
     ['box/noted 1 --cluster staging', { code: 1, reason: 'OtherReplica' }],
@@ -128,6 +132,40 @@ describe('rxraft dispatch', () => {
   it('refuses a payload that is too deep or too long', async () => {
     expect(await rxraft('dispatch box/noted -', '['.repeat(1e5) + ']'.repeat(1e5))).toMatchObject({ message: saying('too deeply') })
     expect(await rxraft('dispatch box/noted -', `"${'x'.repeat(5 << 20)}"`)).toMatchObject({ message: saying('maxCommandBytes') })
+  })
+
+  it('names the size of a long payload and the limit, before it reads the payload', async () => {
+    const message = saying('has 6000003 bytes, and maxCommandBytes is 4194304')
+    expect(await rxraft('dispatch box/booked -', `[${'{},'.repeat(2e6)}1]`)).toMatchObject({ code: 1, reason: 'Overloaded', message })
+    const almost = `"${'x'.repeat((4 << 20) - 2)}"`
+    expect(await rxraft('dispatch box/noted -', almost)).toMatchObject({ message: saying('4194304 bytes, and more as an entry') })
+    expect(await rxraft('dispatch box/noted -', `[${' '.repeat(5e6)}"${'\\u0041'.repeat(8e5)}"]`)).toMatchObject({ code: 0 })
+  }, 60_000)
+
+  it.each([
+    ['--lines', 'ann', 'no JSON (invalid symbol). A text needs double quotes.\n'],
+    ['--lines', '{\n"a": 1\n}', 'Each line must be one whole payload'],
+    ['-', '1\n2', 'use --lines'],
+  ])('with %s, gives advice that fits %j', async (flag, input, advice) => {
+    expect(await rxraft(`dispatch box/noted ${flag}`, input)).toMatchObject({ code: 2, message: saying(advice) })
+  })
+
+  it('sends all lines over one connection, and says at a signal where to go on', async () => {
+    let connections = 0
+    const relay = createServer((caller) => {
+      connections++
+      pipeline(caller, connect(ports[0]!, '127.0.0.1'), caller, () => undefined)
+    }).listen(0, '127.0.0.1')
+    await once(relay, 'listening')
+    const lines = Array.from({ length: 5_000 }, (_, i) => `${i + 1}\n`).join('')
+    await stores[0]!.dispatch(box.noted(0)).result()
+    const sending = start(env, `dispatch box/noted --lines --replicas 127.0.0.1:${(relay.address() as AddressInfo).port}`, lines)
+    await until(() => Number(stores[0]!.getState().box.note) >= 5)
+    sending.interrupt$.next('SIGINT')
+    const outcome = await sending.ended.finally(() => relay.close())
+    const last = Number(await stores[0]!.read((state) => state.box.note))
+    expect(outcome).toMatchObject({ code: 1, reason: 'Interrupted', reduced: last, message: saying(`go on with line ${last + 1}.`) })
+    expect(connections).toBe(1)
   })
 
   it('sends lines in order, goes on after a decline, and stops at any other failure', async () => {

@@ -91,7 +91,11 @@ const executeElsewhere = (
       const leader = machines.find((one) => addresses.urlOf(one) === url) ?? null
       return exchange(connector, originOf(groupEndpoint(url, group)), batch, maxAnswerBytes).pipe(
         map((exchanged) => attemptOf(leader, exchanged)),
-        timeout({ first: isRepeatable ? attemptMs * 2 ** unanswered : timeoutMs, scheduler, with: () => of<Attempt>({ _tag: 'Unanswered' }) }),
+        timeout({
+          first: isRepeatable ? attemptMs * 2 ** unanswered : timeoutMs,
+          scheduler,
+          with: () => of<Attempt>({ _tag: 'Unanswered' }),
+        }),
       )
     }
     const outcomeAfter = (last: Attempt): Routed | null => {
