@@ -9,7 +9,7 @@ import { wholeOption } from '../client/values.js'
 import type { Command, CommandCall } from '../command.js'
 import { done, type Outcome, refused, usage } from '../outcome.js'
 import { simSettings } from '../sim/options.js'
-import { runOptionsOf, simulateOptionsOf, simulatorFor } from '../sim/run.js'
+import { runOptionsOf, runSeed } from '../sim/run.js'
 import { count } from '../view/format.js'
 
 /** A run that was read or simulated. */
@@ -44,16 +44,12 @@ const recordedIn = async (call: CommandCall, span: Span): Promise<either.Either<
   return read(file, span)
 }
 
-const simulated = (call: CommandCall, span: Span): either.Either<Outcome, Recorded> => {
+const simulated = async (call: CommandCall, span: Span): Promise<either.Either<Outcome, Recorded>> => {
   const settings = simSettings(call)
   if (either.isLeft(settings)) return settings
   const seed = settings.right.seed!
-  const { workload, ...asked } = runOptionsOf(settings.right)
   const run = new RecordedRun(span)
-  const { violation } = simulatorFor(seed, workload).simulate(seed, {
-    ...simulateOptionsOf(seed, asked),
-    inspect: (step, at) => run.see(lineOf({ ...step, at })),
-  })
+  const { violation } = await runSeed(seed, runOptionsOf(settings.right), (step, at) => run.see(lineOf({ ...step, at })))
   const title = `Seed ${seed}${violation === null ? '' : `: ${violation.name}, at ${violation.at} ms`}`
   return either.right({ run, title, isFailed: violation !== null })
 }

@@ -9,7 +9,8 @@ import { commandFor, passed, violated } from './one.js'
 import type { SimSettings } from './options.js'
 import { pool } from './pool.js'
 import { SimReporter } from './progress.js'
-import { runOptionsOf, type RunReport } from './run.js'
+import type { RunReport } from './report.js'
+import { runOptionsOf } from './run.js'
 import { add, metricsOf, hoursOf, linearizableOf, nothing, speedOf, type Tally, withoutEffect } from './tally.js'
 
 /** Runs as many seeds as asked for, on all cores. It ends at the first violation. */

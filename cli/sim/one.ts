@@ -1,9 +1,9 @@
-import type { Shrunk } from '../../streams/testing/simulate/shrink.js'
 import type { CommandCall } from '../command.js'
 import { type Details, done, type Outcome, refused, unknown } from '../outcome.js'
-import { count, counted } from '../view/format.js'
+import { count } from '../view/format.js'
 import type { SimSettings } from './options.js'
-import { reportOf, runOptionsOf, type RunReport, type RunSettings, simulateOptionsOf, simulatorFor } from './run.js'
+import type { RunReport } from './report.js'
+import { runOptionsOf, runSeed, type RunSettings, simulatorFor } from './run.js'
 import { add, metricsOf, linearizableOf, nothing, type Tally } from './tally.js'
 
 /** The command that repeats a run. */
@@ -37,27 +37,17 @@ export const passed = ({ linearizable }: Pick<Tally, 'linearizable'>, text: stri
 /**
  * Runs one seed in this process. With `--explain`, a failing run is first made small and then described step by step.
  */
-export const one = (settings: SimSettings, seed: number, { io, json }: Pick<CommandCall, 'io' | 'json'>): Outcome => {
-  const { workload, ...asked } = runOptionsOf(settings)
-  const options = simulateOptionsOf(seed, asked)
-  const { simulate, shrink, explain } = simulatorFor(seed, workload)
-  const before = process.cpuUsage()
-  const run = simulate(seed, options)
-  const { user, system } = process.cpuUsage(before)
-  const report = reportOf(run, (user + system) / 1_000)
-  const details = { ...metricsOf(add(nothing, report)), hash: report.hash }
+export const one = async (settings: SimSettings, seed: number, { io, json }: Pick<CommandCall, 'io' | 'json'>): Promise<Outcome> => {
+  const options = runOptionsOf(settings)
+  const report = await runSeed(seed, options)
+  const { violation, hash } = report
+  const details = { ...metricsOf(add(nothing, report)), hash }
   if (settings.explain) {
-    if (run.violation !== null) io.stderr.write(`Seed ${seed} fails: ${run.violation.message}\nShrinking the run can take minutes.\n`)
-    const shrunk = run.violation === null ? null : shrink(seed, options)
-    ;(json ? io.stderr : io.stdout).write(`${explain(seed, shrunk?.options ?? options)}\n${madeSmall(shrunk)}`)
+    const { workload, ...asked } = options
+    if (violation !== null) io.stderr.write(`Seed ${seed} fails: ${violation.message}\nShrinking the run can take minutes.\n`)
+    ;(json ? io.stderr : io.stdout).write(await simulatorFor(seed, workload).explain(seed, asked))
   }
-  return run.violation === null ? passed(report, summaryOf(report), details) : violated(settings, report, details)
-}
-
-const madeSmall = (shrunk: Shrunk | null): string => {
-  if (shrunk === null) return ''
-  const faults = shrunk.result.plan.reduce((sum, round) => sum + round.faults.length, 0)
-  return `made small in ${counted(shrunk.runs, 'run')}; faults left: ${faults}\n`
+  return violation === null ? passed(report, summaryOf(report), details) : violated(settings, report, details)
 }
 
 const summaryOf = ({ seed, hash, simulatedMs, steps, elections, commits, operations, linearizable, cpuMs }: RunReport): string =>

@@ -1,6 +1,6 @@
 import { type ChildProcess, fork } from 'node:child_process'
 import { Observable } from 'rxjs'
-import type { RunOptions, RunReport } from './run.js'
+import type { RunOptions, RunReport } from './report.js'
 
 /** A worker ended before it answered: it ran out of memory, or was killed. */
 export class WorkerEnded extends Error {

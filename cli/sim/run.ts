@@ -1,23 +1,12 @@
-import type { FaultCount, Simulated, SimulatedLinearizability, SimulateOptions } from '../../streams/testing/simulate/options.js'
-import type { SimulatedViolation } from '../../streams/testing/simulate/violation.js'
+import type { SimulateOptions } from '../../streams/testing/simulate/options.js'
 import { keyValueService } from '../../streams/testing/service/service.js'
-import { replicatedStore } from '../../streams/testing/store/replicatedStore.js'
 import { explain, shrink, simulate } from '../../streams/testing/simulate.js'
 import { type Simulator, simulating } from '../../streams/testing/simulate/simulating.js'
-import type { FaultName } from '../../streams/testing/simulate/faults/index.js'
 import { directoryDisk } from '../../streams/testing/simulate/directoryDisk.js'
-import type { DiskKind, SimSettings, WorkloadKind } from './options.js'
-
-/** The options of one run: plain values, which pass between processes. */
-export interface RunOptions {
-  readonly forMs: number
-  readonly servers?: number
-  readonly operationsPerSecond?: number
-  readonly clients?: number
-  readonly disk?: DiskKind
-  readonly workload?: WorkloadKind
-  readonly faults?: ReadonlyArray<FaultName>
-}
+import { counted } from '../view/format.js'
+import type { SimSettings, WorkloadKind } from './options.js'
+import type { Inspect, RunOptions, RunReport, SeedRunner } from './report.js'
+import { storeRunner } from './store.js'
 
 /** The settings that concern each run. */
 export const runOptionsOf = ({ forMs, servers, operationsPerSecond, clients, disk, workload, faults }: RunSettings): RunOptions => ({
@@ -29,16 +18,6 @@ export const runOptionsOf = ({ forMs, servers, operationsPerSecond, clients, dis
   ...(workload === null ? {} : { workload }),
   ...(faults === null ? {} : { faults }),
 })
-
-const registers: Simulator = { simulate, shrink, explain }
-const simulators: Readonly<Record<WorkloadKind, Simulator>> = {
-  registers,
-  kv: simulating(keyValueService),
-  store: simulating(replicatedStore),
-}
-
-/** The tools for one seed. Unless a workload is asked for, every third seed runs the key/value service. */
-export const simulatorFor = (seed: number, workload: WorkloadKind = seed % 3 === 1 ? 'kv' : 'registers'): Simulator => simulators[workload]
 
 /**
  * The options of `simulate` for one seed. Unless a disk is asked for, every fourth seed has the real one, and every
@@ -59,24 +38,34 @@ export const simulateOptionsOf = (
 
 export type RunSettings = Pick<SimSettings, 'forMs' | 'servers' | 'operationsPerSecond' | 'clients' | 'disk' | 'workload' | 'faults'>
 
-/** The report of a run. */
-export interface RunReport {
-  readonly seed: number
-  readonly hash: string
-  readonly simulatedMs: number
-  readonly steps: number
-  readonly elections: number
-  readonly commits: number
-  readonly operations: number
-  readonly linearizable: SimulatedLinearizability
-  readonly recoveries: number
-  readonly faults: Readonly<Record<string, FaultCount>>
-  readonly violation: SimulatedViolation | null
-  /** Processor time of this run alone. */
-  readonly cpuMs: number
+const runnerOf = ({ simulate, shrink, explain }: Simulator): SeedRunner => ({
+  run: (seed, options, inspect) => {
+    const run = simulate(seed, { ...simulateOptionsOf(seed, options), ...(inspect && { inspect }) })
+    const { hash, simulatedMs, steps, elections, commits, operations, linearizable, recoveries, faults, violation } = run
+    return { seed, hash, simulatedMs, steps, elections, commits, operations, linearizable, recoveries, faults, violation }
+  },
+  explain: (seed, asked) => {
+    const options = simulateOptionsOf(seed, asked)
+    const shrunk = shrink(seed, options)
+    if (shrunk === null) return `${explain(seed, options)}\n`
+    const faults = shrunk.result.plan.reduce((sum, round) => sum + round.faults.length, 0)
+    return `${explain(seed, shrunk.options)}\nmade small in ${counted(shrunk.runs, 'run')}; faults left: ${faults}\n`
+  },
+})
+
+const runners: Readonly<Record<WorkloadKind, SeedRunner>> = {
+  registers: runnerOf({ simulate, shrink, explain }),
+  kv: runnerOf(simulating(keyValueService)),
+  store: storeRunner,
 }
 
-export const reportOf = (run: Simulated, cpuMs: number): RunReport => {
-  const { seed, hash, simulatedMs, steps, elections, commits, operations, linearizable, recoveries, faults, violation } = run
-  return { seed, hash, simulatedMs, steps, elections, commits, operations, linearizable, recoveries, faults, violation, cpuMs }
+/** The tools for one seed. Unless a workload is asked for, every third seed runs the key/value service. */
+export const simulatorFor = (seed: number, workload: WorkloadKind = seed % 3 === 1 ? 'kv' : 'registers'): SeedRunner => runners[workload]
+
+/** Runs one seed in this process. */
+export const runSeed = async (seed: number, { workload, ...options }: RunOptions, inspect?: Inspect): Promise<RunReport> => {
+  const before = process.cpuUsage()
+  const facts = await simulatorFor(seed, workload).run(seed, options, inspect)
+  const { user, system } = process.cpuUsage(before)
+  return { ...facts, cpuMs: (user + system) / 1_000 }
 }

@@ -1,6 +1,6 @@
 import type { FaultCount, SimulatedLinearizability } from '../../streams/testing/simulate/options.js'
 import { count } from '../view/format.js'
-import type { RunReport } from './run.js'
+import type { RunReport } from './report.js'
 
 const msPerHour = 3_600_000
 

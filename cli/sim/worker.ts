@@ -1,11 +1,9 @@
-import { reportOf, type RunOptions, simulateOptionsOf, simulatorFor } from './run.js'
+import type { RunOptions } from './report.js'
+import { runSeed } from './run.js'
 
 /** A process for each core. It receives a seed, simulates, and sends the report. */
-process.on('message', ({ seed, options: { workload, ...options } }: { readonly seed: number; readonly options: RunOptions }) => {
-  const before = process.cpuUsage()
-  const run = simulatorFor(seed, workload).simulate(seed, simulateOptionsOf(seed, options))
-  const { user, system } = process.cpuUsage(before)
-  process.send!(reportOf(run, (user + system) / 1_000))
+process.on('message', ({ seed, options }: { readonly seed: number; readonly options: RunOptions }) => {
+  void runSeed(seed, options).then((report) => process.send!(report))
 })
 
 // The process that started this one has ended.

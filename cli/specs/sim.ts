@@ -7,7 +7,7 @@ const runOptions: CommandSpec['options'] = [
   ['--servers <N>', 'servers in each cluster, from 3 to 9 (default: 3, 5 or 7, by the seed)'],
   ['--ops-per-second <N>', 'rate of operations of all its clients together (default: 10)'],
   ['--clients <N>', 'clients of each cluster, each with one operation in flight (default: 5)'],
-  ['--disk <KIND>', 'real: with the files of a server; memory: without (default: real for every fourth seed)'],
+  ['--disk <KIND>', 'real: with the files of a server; memory: without (default: real for every fourth seed; always for the store)'],
   ['--faults <NAMES>', 'only these faults, as in blackout,flippedBit (default: all; each seed leaves some out)'],
 ]
 

@@ -10,7 +10,7 @@ import { runOptionsOf, simulateOptionsOf, simulatorFor } from '../../cli/sim/run
 import type { FaultName } from '../../streams/testing/simulate/faults/index.js'
 import { simSettings } from '../../cli/sim/options.js'
 import { simLine } from '../../cli/sim/progress.js'
-import type { RunReport } from '../../cli/sim/run.js'
+import type { RunReport } from '../../cli/sim/report.js'
 import { add, metricsOf, linearizableOf, nothing, withoutEffect } from '../../cli/sim/tally.js'
 import type { CommandCall } from '../../cli/command.js'
 import { exitCodeOf } from '../../cli/outcome.js'

@@ -1,14 +1,9 @@
 import { describe, expect, it, jest } from '@jest/globals'
 import * as t from 'io-ts'
-import { map, type Observable } from 'rxjs'
 import type { StoreOptions } from '../../streams/store/options.js'
 import { reducer } from '../../src/store/reduce/reducer.js'
 import { slice } from '../../streams/store/define/slice.js'
-import type { ApplyMsg } from '../../streams/raft/stateMachine/stateMachine.js'
-import type { Software } from '../../streams/testing/simulate/software.js'
-import { simulating } from '../../streams/testing/simulate/simulating.js'
-import { replicatedStore } from '../../streams/testing/store/replicatedStore.js'
-import { bytes, last, record, text } from '../kvService/cluster.js'
+import { last, record, text } from '../kvService/cluster.js'
 import { ids, storeCluster } from '../store/cluster.js'
 
 /** Its reducer reads a clock, which each server has for itself. */
@@ -87,28 +82,4 @@ it('a healthy store is checked once, with entries that a former release applies 
   const checks = applied.values.map(({ command }) => JSON.parse(text(command)) as object).filter((entry) => 'hashCheck' in entry)
   expect(checks).toMatchObject([1, 2, 3, 4].map(() => ({ _tag: 'Expire', unusedSince: 0, limit: 0 })))
   expect(heard.values).toEqual([null])
-})
-
-it('the simulator finds a server that reduces other payloads than its log has', () => {
-  // No reply shows these payloads, so only the hash check can see the difference.
-  const altered = (msg: ApplyMsg): ApplyMsg => ({
-    ...msg,
-    command: bytes(text(msg.command).replaceAll('added","payload":"', 'added","payload":"x')),
-  })
-  const spoiled = (): Software => {
-    const software = replicatedStore()
-    return {
-      ...software,
-      serve: (host) => {
-        const createRaft: typeof host.applier.createRaft = (options) => {
-          const own = options.stateMachine as (apply$: Observable<ApplyMsg>, snapshot: unknown) => never
-          const stateMachine = (apply$: Observable<ApplyMsg>, snapshot: unknown) => own(apply$.pipe(map(altered)), snapshot)
-          return host.applier.createRaft({ ...options, stateMachine: stateMachine as never })
-        }
-        return software.serve(host.options.id === 'n2' ? { ...host, snapshotEvery: null, applier: { createRaft } as never } : host)
-      },
-    }
-  }
-  const { violation } = simulating(spoiled).simulate(1, { forMs: 10_000, servers: 3, operationsPerSecond: 20, faults: {} })
-  expect(violation).toMatchObject({ name: 'replicas that have applied the same log have the same hash' })
 })

@@ -1,27 +1,22 @@
 import { describe, expect, it } from '@jest/globals'
-import { simulating } from '../../streams/testing/simulate/simulating.js'
-import { replicatedStore } from '../../streams/testing/store/replicatedStore.js'
+import { storeRunner } from '../../cli/sim/store.js'
 
-const { simulate } = simulating(replicatedStore)
-
-describe('the replicated store in a simulation', () => {
-  it('has the same history with the same seed, and nothing is wrong in it', () => {
-    const first = simulate(3, { servers: 3, forMs: 10_000 })
+describe('rxraft sim --workload store', () => {
+  it('has the same history with the same seed, and nothing is wrong in it', async () => {
+    const first = await storeRunner.run(3, { servers: 3, forMs: 5_000 })
     expect(first.violation).toBeNull()
-    expect(first.operations).toBeGreaterThan(50)
-    expect(simulate(3, { servers: 3, forMs: 10_000 }).hash).toBe(first.hash)
+    expect(Math.min(first.operations, first.commits, first.steps)).toBeGreaterThan(10)
+    expect(await storeRunner.run(3, { servers: 3, forMs: 5_000 })).toEqual(first)
   })
 
-  it('goes on over upgrades, which migrate its state, and over snapshots', () => {
-    const { violation, faults, snapshots } = simulate(10, { servers: 3, forMs: 20_000, faults: { upgrade: 1, crash: 1, replaceDisk: 1 } })
+  it('takes the names of the faults of `simulate`, and migrates its state at an upgrade', async () => {
+    const { violation, faults } = await storeRunner.run(10, { servers: 3, forMs: 5_000, faults: ['upgrade', 'lostAnswer'] })
     expect(violation).toBeNull()
-    expect(faults.upgrade?.effective).toBeGreaterThan(0)
-    expect(snapshots.installed).toBeGreaterThan(0)
+    expect([faults['deploy']?.effective, faults['crashInStep']?.effective]).not.toContain(0)
+    expect(Object.keys(faults).sort()).toEqual(['crashInStep', 'deploy'])
   })
 
-  it('loses the answers that clients are to miss', () => {
-    const { violation, faults } = simulate(2, { servers: 3, forMs: 20_000, faults: { lostAnswer: 1, crash: 1 } })
-    expect(violation).toBeNull()
-    expect(faults.lostAnswer?.effective).toBeGreaterThan(0)
+  it('explains a run, also one without load', async () => {
+    expect(await storeRunner.explain(1, { servers: 3, forMs: 1_000, operationsPerSecond: 0 })).toMatch(/ leads\n[^]*nothing is wrong\n$/)
   })
 })

@@ -4,7 +4,7 @@ import type { networkFaults } from '../simulate/faults/network.js'
 export type StoreFaultName =
   | keyof typeof networkFaults
   | ('crash' | 'crashInStep' | 'crashMajority' | 'blackout' | 'restart' | 'pause' | 'suspend' | 'stall' | 'longIsolation')
-  | ('powerLoss' | 'tornWrite' | 'slowDisk' | 'hungDisk' | 'failingDisk' | 'fullDisk' | 'emptyDisk')
+  | ('powerLoss' | 'tornWrite' | 'slowDisk' | 'hungDisk' | 'failingDisk' | 'fullDisk' | 'emptyDisk' | 'flippedBit')
   | ('clockRate' | 'wrongClock')
   | ('offline' | 'flakyPage' | 'reload' | 'slowPage' | 'hungDatabase' | 'closedDatabase')
   | ('transfer' | 'rollingRestart' | 'replaceMachines' | 'scale' | 'removeServer' | 'clone' | 'deploy' | 'restore' | 'recover')

@@ -12,6 +12,7 @@ export type StoreRule =
   | 'changes without a gap'
   | 'pages show their view'
   | 'members'
+  | 'Raft'
   | 'progress'
   | 'checked nothing'
   | 'real I/O'

@@ -8,9 +8,9 @@ import { Nemesis } from './faults/nemesis.js'
 import { planOf } from './faults/plan.js'
 import type { PlannedStoreFault, TunedOptions } from './options.js'
 import type { SimulatedStore } from './result.js'
-import { withSimulatedGlobals } from './runtime/globals.js'
-import { endOf, Process, type Run } from './runtime/process.js'
-import { drive, Time } from './runtime/time.js'
+import { endOf, type Run } from './runtime/process.js'
+import { Time } from './runtime/time.js'
+import { inVirtualTime } from './runtime/virtual.js'
 import { type Failure, messageOf, stateText, Story } from './story.js'
 import { watchJobs } from './throws.js'
 import { pagesCatchUp } from './users/browser.js'
@@ -26,19 +26,17 @@ export interface Outcome {
   readonly visits: Readonly<Record<string, number>>
 }
 
-const maxActionsAtOnce = 1_000_000
 /** Open pages keep a cluster busy. They close so long after the last visit, and open again at the end. */
 const pagesStayMs = 30_000
 
 /** One run of a seed. */
-export const runOnce = async (seed: number, makeApp: () => AnyApp, options: TunedOptions): Promise<Outcome> => {
+export const runOnce = async (seed: number, makeApp: () => AnyApp, options: TunedOptions, inspect?: Run['inspect']): Promise<Outcome> => {
   const makeWeb = await loadWeb()
   const time = new Time()
   const story = new Story(time)
-  const run: Run = { seed, time, story, startsAt: options.startsAt }
-  const operator = new Process('the test', run)
+  const run: Run = { seed, time, story, startsAt: options.startsAt, inspect }
   let nemesis: Nemesis | undefined
-  operator.after(0, () => {
+  await inVirtualTime(run, (operator) => {
     const app = makeApp()
     checkApp(app, options)
     const cluster = new Cluster(app, run, operator)
@@ -46,25 +44,13 @@ export const runOnce = async (seed: number, makeApp: () => AnyApp, options: Tune
     const web = app.serve === undefined ? null : makeWeb(cluster)
     const users = Object.keys(app.users ?? {}).map((name) => new User(name, cluster, web))
     nemesis = new Nemesis({ cluster, users, browsers: users.flatMap(({ browser }) => browser ?? []), options })
-    play(nemesis).then(() => operator.end(), operator.threw)
+    return play(nemesis)
   })
-  await withSimulatedGlobals(() =>
-    drive(() => {
-      if (time.actionsAtOnce > maxActionsAtOnce) story.fail('progress', 'The time stands still: some code repeats itself without a pause.')
-      if (!operator.isAlive || story.failure !== null) return false
-      try {
-        time.step()
-      } catch (error) {
-        operator.threw(error)
-      }
-      return true
-    }),
-  )
   if (nemesis === undefined) throw story.failure!.cause
   const { cluster, users } = nemesis.scene
-  const { history, reduced } = cluster.truth
+  const { history, reducedCount } = cluster.checks
   return {
-    result: { state: history.last.state, simulatedMs: time.now, commands: reduced, faults: nemesis.counts, story: story.lines },
+    result: { state: history.last.state, simulatedMs: time.now, commands: reducedCount, faults: nemesis.counts, story: story.lines },
     failure: story.failure,
     hash: story.hash.hex,
     plan: nemesis.begun,
@@ -87,7 +73,7 @@ const loadWeb = async (): Promise<(cluster: Cluster) => Web> => {
 /** The course of a run. The time stops at the first failure, so no later wait ends. */
 const play = async (nemesis: Nemesis): Promise<void> => {
   const { cluster, users, browsers, options } = nemesis.scene
-  const { app, operator, truth, run } = cluster
+  const { app, operator, checks, run } = cluster
   const { story } = run
   const { eventuallyMs } = options
 
@@ -96,7 +82,7 @@ const play = async (nemesis: Nemesis): Promise<void> => {
   let isSetUp = false
   cluster.request(operator, (store) => endOf((app.previous ?? app).setup?.(store))).then(() => (isSetUp = true), operator.threw)
   if (!(await operator.until(() => isSetUp, eventuallyMs))) story.fail('progress', '`setup` does not end.')
-  truth.reduced = 0
+  checks.reducedCount = 0
 
   for (const user of users) user.begin(options)
   await nemesis.follow(options.plan ?? planOf(run.seed, app, options))
@@ -109,17 +95,17 @@ const play = async (nemesis: Nemesis): Promise<void> => {
   await pagesCatchUp(cluster, browsers)
   const closing = operator.after(pagesStayMs, () => browsers.forEach((browser) => browser.close()))
   await operator.sleep(options.idleMs)
-  const unmet = (): ReturnType<typeof breach> => breach(() => app.eventually?.(truth.history.last.state))
+  const unmet = (): ReturnType<typeof breach> => breach(() => app.eventually?.(checks.history.last.state))
   if (!(await operator.until(() => unmet() === null, eventuallyMs, 1_000))) {
     const { why = '', cause } = unmet() ?? {}
-    story.fail('eventually', `After ${eventuallyMs} ms, the rule still ${why}\nThe state: ${stateText(truth.history.last.state)}`, cause)
+    story.fail('eventually', `After ${eventuallyMs} ms, the rule still ${why}\nThe state: ${stateText(checks.history.last.state)}`, cause)
   }
   if (closing.closed) for (const browser of browsers) browser.reload()
   closing.unsubscribe()
   await cluster.allEqual()
   await pagesCatchUp(cluster, browsers)
 
-  if (truth.reduced === 0)
+  if (checks.reducedCount === 0)
     story.fail('checked nothing', 'No command was reduced after `setup`. Give `users` or jobs whose commands are not all declined.')
   const ends = new Set(users.flatMap((user) => [...user.ends]))
   if (ends.has('Refused') && !ends.has('Reduced') && !ends.has('Declined'))

@@ -1,5 +1,6 @@
 import type { StoreCommand } from '../../../src/store/log/entry.js'
 import { stateTextOf } from '../../../src/store/values/text.js'
+import type { DispatchEvent } from '../../store/dispatch/dispatch.js'
 import { TraceHash } from '../simulate/traceHash.js'
 import type { StoreRule } from './result.js'
 
@@ -53,6 +54,12 @@ export const cut = (text: string, length: number): string => (text.length <= len
 /** Test runners load modules in a realm of their own, so `instanceof Error` misses the errors of Node. */
 export const messageOf = (error: unknown): string => String((error as Partial<Error> | null | undefined)?.message ?? error)
 
-export const commandText = ({ type, payload }: StoreCommand): string => (payload === undefined ? type : `${type} ${stateTextOf(payload)}`)
+export const commandText = ({ type, payload }: StoreCommand, user: string | null = null): string =>
+  `${type}${payload === undefined ? '' : ` ${stateTextOf(payload)}`}${user === null ? '' : ` of ${user}`}`
+
+export const endText = (end: DispatchEvent): string => {
+  if ('reason' in end) return `${end._tag} (${stateText(end.reason ?? null)})`
+  return 'message' in end ? `${end._tag} (${end.message})` : end._tag
+}
 
 export const stateText = (state: unknown): string => cut(stateTextOf(state), 2_000)

@@ -25,7 +25,7 @@ export const watchJobs = ({ store, process }: Running): void => {
 }
 
 /** The options of `serveStore` at a replica. Those of the application serve for the previous release too. */
-export const watchedServe = ({ app, run, truth }: Cluster): AnyApp['serve'] & { onTrouble(warning: string): void } => {
+export const watchedServe = ({ app, run, checks }: Cluster): AnyApp['serve'] & { onTrouble(warning: string): void } => {
   const watched =
     <Args extends ReadonlyArray<unknown>, Result>(name: string, call: (...args: Args) => Result) =>
     (...args: Args): Result => {
@@ -42,7 +42,7 @@ export const watchedServe = ({ app, run, truth }: Cluster): AnyApp['serve'] & { 
     onTrouble: (warning) => (isBugReport(warning) ? run.story.fail('no throw', warning) : warn(warning)),
     ...(typeof view === 'function' && {
       view: watched('`view`', (...[state, ...rest]: Parameters<typeof view>) =>
-        view(app.previous ? { ...truth.reducing.initial, ...state } : state, ...rest),
+        view(app.previous ? { ...checks.reducing.initial, ...state } : state, ...rest),
       ),
     }),
     ...(typeof mayDispatch === 'function' && { mayDispatch: watched('`mayDispatch`', mayDispatch) }),

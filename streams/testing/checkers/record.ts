@@ -92,6 +92,8 @@ export interface CommittedConfiguration {
 export class ClusterRecord {
   readonly servers = new Map<NodeId, ServerRecord>()
   readonly committed = new Window<Committed>()
+  /** The end of the newest snapshot that a server had when it was first seen. It was committed before the watch. */
+  firstSnapshotIndex = 0
   /** Null until a server was seen that knows its members. */
   configuration: CommittedConfiguration | null = null
   /** Servers whose disks were lost. Another disk under the same name is another server. */
@@ -126,6 +128,7 @@ export class ClusterRecord {
     if (record === undefined) {
       record = new ServerRecord(before)
       this.servers.set(after.id, record)
+      this.firstSnapshotIndex = Math.max(this.firstSnapshotIndex, before.log.base.index)
       this.commit(before, before.log.base.index)
     } else if ((moved & Moved.started) !== 0) {
       this.beforeRestart.term = record.ackedTerm

@@ -29,7 +29,8 @@ export const stateMachineSafety: CheckOf = (record) => {
         if (effect._tag === 'Restore') {
           const { index, term } = effect.base
           if (index <= last) return `${id} goes back from ${last} to the snapshot of ${index}`
-          if (index > record.committed.last) return `${id} restores a snapshot of ${index}, which is not known to be committed`
+          if (index > Math.max(record.committed.last, record.firstSnapshotIndex))
+            return `${id} restores a snapshot of ${index}, which is not known to be committed`
           const known = record.committed.at(index)
           if (known !== undefined && known.term !== term)
             return `${id} restores a snapshot of ${index}/${term}, where one of term ${known.term} is committed`

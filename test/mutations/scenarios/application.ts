@@ -2,9 +2,11 @@ import { tunedOptions } from '../../../streams/testing/app/checkOptions.js'
 import { operatorActs } from '../../../streams/testing/app/faults/operator.js'
 import { pageFaults } from '../../../streams/testing/app/faults/pages.js'
 import { faultNames, lackOf } from '../../../streams/testing/app/faults/plan.js'
+import { journalOf } from '../../../streams/testing/app/journal/app.js'
 import type { StoreFaultName } from '../../../streams/testing/app/options.js'
 import { runOnce } from '../../../streams/testing/app/run.js'
 import { bankOf, options } from '../../app/bank.js'
+import { jobsOf } from '../../app/jobs.js'
 import { tillOf } from '../../app/till.js'
 import type { Scenario } from './scenario.js'
 
@@ -24,11 +26,25 @@ const applicationUnder = (
   },
 })
 
+/** Each lets another replica take the jobs, perhaps from a snapshot. */
+const jobFaults: ReadonlyArray<StoreFaultName> = ['crash', 'blackout', 'isolate', 'pause', 'transfer', 'emptyDisk']
+
 /** Seeds that draw from one family of faults find its mistakes sooner than those that draw from all. */
 export const applications: ReadonlyArray<Scenario> = [
   applicationUnder('application with pages', (fault) => fault in pageFaults || fault === 'longIsolation'),
   applicationUnder('application with clocks', (fault) => fault === 'wrongClock' || fault === 'clockRate'),
   applicationUnder('application with an operator', (fault) => fault in operatorActs),
   applicationUnder('application with two versions', (fault) => fault === 'deploy' || fault === 'reload', tillOf),
+  applicationUnder('application with jobs', (fault) => jobFaults.includes(fault), jobsOf),
   applicationUnder('application'),
 ]
+
+/** Ten seconds of the application of `rxraft sim --workload store`. */
+export const replicatedStore: Scenario = {
+  name: 'replicated store',
+  checks: ['replicated store'],
+  run: async (seed) => {
+    const { failure } = await runOnce(seed, journalOf(seed, 5, seed % 4 === 3) as never, tunedOptions({ durationMs: 10_000, pauseMs: 400 }))
+    return failure === null ? [] : [{ check: 'replicated store', why: `${failure.rule}: ${failure.message}` }]
+  },
+}

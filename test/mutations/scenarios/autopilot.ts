@@ -1,7 +1,7 @@
+import { playByHand } from '../../raft/autopilot/byHand.js'
+import { foundingUnderFaults } from '../../raft/autopilot/founding.js'
 import { rules } from '../../raft/autopilot/rules.js'
-import { checks, simulateReplicas } from '../../raft/autopilot/simulation.js'
-import { World } from '../../raft/autopilot/world.js'
-import { type Scenario, spread } from './scenario.js'
+import type { Scenario } from './scenario.js'
 
 const histories = Object.entries(rules)
 
@@ -9,15 +9,18 @@ const histories = Object.entries(rules)
 export const autopilotRules: Scenario = {
   name: 'rules of replicas',
   checks: ['rule of replicas'],
-  run: (seed) => {
-    const [name, play] = histories[seed % histories.length]!
-    try {
-      play(new World(spread(seed)))
-      return []
-    } catch (error) {
-      return [{ check: 'rule of replicas', why: `${name}: ${(error as Error).message}` }]
-    }
+  run: async (seed) => {
+    const [name, history] = histories[seed % histories.length]!
+    const failure = await playByHand(seed, history)
+    return failure === null ? [] : [{ check: 'rule of replicas', why: `${name}: ${failure}` }]
   },
 }
 
-export const replicas: Scenario = { name: 'replicas', checks, run: (seed) => simulateReplicas(seed).violations }
+export const replicas: Scenario = {
+  name: 'replicas',
+  checks: ['founding'],
+  run: async (seed) => {
+    const failure = await playByHand(seed, foundingUnderFaults)
+    return failure === null ? [] : [{ check: 'founding', why: failure }]
+  },
+}

@@ -1,14 +1,13 @@
 import { keyValueService } from '../../../streams/testing/service/service.js'
 import type { SimulateOptions } from '../../../streams/testing/simulate/options.js'
 import { simulating } from '../../../streams/testing/simulate/simulating.js'
-import { replicatedStore as storeOnEachMachine } from '../../../streams/testing/store/replicatedStore.js'
 import type { Scenario } from './scenario.js'
 
-const simulated = (name: string, options: Omit<SimulateOptions, 'workload'>, software = keyValueService): Scenario => ({
+const simulated = (name: string, options: Omit<SimulateOptions, 'workload'>): Scenario => ({
   name,
   checks: [name],
   run: (seed) => {
-    const { violation } = simulating(software).simulate(seed, { forMs: 10_000, ...options })
+    const { violation } = simulating(keyValueService).simulate(seed, { forMs: 10_000, ...options })
     return violation === null ? [] : [{ check: name, why: `${violation.name}: ${violation.message}` }]
   },
 })
@@ -23,6 +22,3 @@ export const formerLeaders = simulated('former leaders', {
   faults: { isolate: 1 },
   tuning: { checkQuorum: false, leases: null },
 })
-
-/** Ten seconds of `createStore` on every machine of the simulator, with all faults and checks. */
-export const replicatedStore = simulated('replicated store', { operationsPerSecond: 20 }, storeOnEachMachine)

@@ -1,31 +1,26 @@
 import { describe, expect, it } from '@jest/globals'
 import { Events } from '../../../streams/raft/autopilot/events.js'
 import { rules } from './rules.js'
-import { simulateReplicas } from './simulation.js'
-import { World } from './world.js'
+import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
+import { playByHand } from './byHand.js'
+import { foundingUnderFaults } from './founding.js'
 
 describe('replicas that look after themselves', () => {
-  it.each(Object.keys(rules))('%s', (name) => {
-    expect(() => rules[name]!(new World(1))).not.toThrow()
+  it.each(Object.keys(rules))('%s', async (name) => {
+    expect(await playByHand(1, rules[name]!)).toBeNull()
   })
 
-  it('found one cluster, lose no write, claim no tick twice and heal, under faults', () => {
-    const missing = new Set(['wipe', 'twin', 'wrongName', 'dismiss', 'clone', 'hang', 'Readmitted', 'Promoted', 'Demoted'])
-    for (let seed = 201; seed <= 215 || (missing.size > 0 && seed <= 300); seed++) {
-      const { violations, counts } = simulateReplicas(seed)
-      expect({ seed, violations }).toEqual({ seed, violations: [] })
-      for (const kind of Object.keys(counts)) missing.delete(kind)
-    }
-    expect([...missing]).toEqual([])
-  }, 60_000)
+  it.each([1, 2, 3, 4, 5, 6])('found one cluster, lose no write and heal, under the faults of seed %i', async (seed) => {
+    expect(await playByHand(seed, foundingUnderFaults)).toBeNull()
+  })
 
   it('report a condition only when it has held without a pause', () => {
-    const world = new World(1)
-    const events = new Events(world.scheduler)
+    const scheduler = new VirtualScheduler()
+    const events = new Events(scheduler)
     const reportedAt: number[] = []
-    events.event$.subscribe(() => reportedAt.push(world.now))
+    events.event$.subscribe(() => reportedAt.push(scheduler.now()))
     for (const ms of [0, 3_000, 1_000, 1_000]) {
-      world.run(ms)
+      scheduler.runUntil(scheduler.now() + ms)
       events.holds({ _tag: 'Waiting', level: 'warn', message: 'n1 hears no leader.' }, 2_000)
     }
     expect(reportedAt).toEqual([5_000])

@@ -1,5 +1,6 @@
 import { count, tool } from '../../../bench/tool.js'
-import { simulateReplicas } from './simulation.js'
+import { playByHand } from './byHand.js'
+import { foundingUnderFaults } from './founding.js'
 
 const { seeds, firstSeed, explain } = tool('replicas', 'Simulates clusters that found and heal themselves. Exits with 1 at a violation.')
   .option('--seeds <N>', 'the number of clusters', count, 1_000)
@@ -11,12 +12,13 @@ const { seeds, firstSeed, explain } = tool('replicas', 'Simulates clusters that 
 const total: Record<string, number> = {}
 let failed = 0
 for (let seed = firstSeed; seed < firstSeed + seeds; seed++) {
-  const { violations, counts, world } = simulateReplicas(seed)
-  for (const [kind, n] of Object.entries(counts)) total[kind] = (total[kind] ?? 0) + n
-  if (violations.length === 0) continue
+  let events: ReadonlyArray<{ readonly _tag: string; readonly message: string }> = []
+  const failure = await playByHand(seed, (cluster) => (({ events } = cluster), foundingUnderFaults(cluster)))
+  for (const { _tag } of events) total[_tag] = (total[_tag] ?? 0) + 1
+  if (failure === null) continue
   failed++
-  if (explain) for (const { at, machine, message } of world.events) console.log(at, machine.id, machine.ip, message)
-  for (const { check, why } of violations) console.log(`seed ${seed}: ${check}: ${why}`)
+  if (explain) for (const { message } of events) console.log(message)
+  console.log(`seed ${seed}: ${failure}`)
 }
 console.log(`${seeds} seeds, ${failed} failed. ${JSON.stringify(total)}`)
 process.exitCode = failed === 0 ? 0 : 1

@@ -8,7 +8,6 @@ import { createRaft, type StateMachine } from '../../../streams/index.js'
 import { Autopilot } from '../../../streams/raft/autopilot/autopilot.js'
 import { type ClusterRecord, noCluster } from '../../../src/raft/autopilot/clusterRecord.js'
 import { memoryStorage } from '../../../streams/raft/storage/memory/memoryStorage.js'
-import { peersOf } from './world.js'
 
 /** A single replica whose state machine needs 20 ms for a command. `start` keeps its disk. */
 const replica = (leaderNoop = true) => {
@@ -19,7 +18,7 @@ const replica = (leaderNoop = true) => {
     const autopilot = new Autopilot({
       id: nodeId('n1'),
       cluster: 'shop',
-      peers: peersOf('n1'),
+      peers: new Map([[nodeId('n1'), { host: 'n1.example', port: 7501 }]]),
       mayFound: true,
       heals: null,
       healing: defaultHealing,

@@ -1,501 +1,512 @@
 import { deepStrictEqual as equal, match, ok } from 'node:assert'
-import { defaultHealing } from '../../../src/raft/autopilot/healing.js'
 import { nodeId } from '../../../src/raft/ids.js'
-import { memberOf, members, noMembers, versionOf, votersOnly } from '../../../src/raft/state/configuration.js'
+import { memberOf, members, versionOf, votersOnly } from '../../../src/raft/state/configuration.js'
 import { newestVersion } from '../../../src/raft/state/version.js'
 import { present } from '../../../streams/base/rx/present.js'
-import type { AutopilotOptions } from '../../../streams/raft/autopilot/autopilot.js'
-import { type Machine, peersOf, type World, writes } from './world.js'
+import type { ReplicaOptions } from '../../../streams/open/options.js'
+import type { AppMachine as Machine } from '../../../streams/testing/app/cluster/machine.js'
+import { copyOf } from '../../../streams/testing/app/cluster/volume.js'
+import { type ClusterByHand, isReady, writes } from './byHand.js'
 
 /* The rules of docs/replicas.md, each as a short history. A rule that is broken throws. */
 
 const founders = ['n1', 'n2', 'n3']
 const five = [...founders, 'n4', 'n5']
 
-const startAll = (world: World, ids: ReadonlyArray<string>, options: Partial<AutopilotOptions> = {}) =>
-  ids.map((id) => world.start(world.add(id, options)))
+const start = (machine: Machine): Machine => (machine.start(), machine)
+const kill = (machine: Machine): void => machine.crash('lost', 0)
+const storeOf = ({ running }: Machine) => running!.store
+const configure = (machine: Machine, options: Partial<ReplicaOptions>): unknown => Object.assign(machine.options, options)
+
+const startAll = (cluster: ClusterByHand, ids: ReadonlyArray<string>, options: Partial<ReplicaOptions> = {}) =>
+  ids.map((id) => start(cluster.machine(id, options)))
 
 /** An operator removes n4, and adds it again. When healing has removed it for its silence, it may return. */
-const expectReturn = (world: World): void => {
-  const [n4] = startAll(world, ['n4']) as [Machine]
-  ok(world.until(() => world.isReady(n4)) !== null)
-  const { raft } = world.leader()!.store!
-  const { id, incarnation, peerAddress } = memberOf(world.committed!.configuration, nodeId('n4'))!
+const expectReturn = async (cluster: ClusterByHand): Promise<void> => {
+  const [n4] = startAll(cluster, ['n4']) as [Machine]
+  ok(await cluster.until(() => isReady(n4)))
+  const { raft } = storeOf(cluster.leader()!)
+  const { id, incarnation, peerAddress } = memberOf(cluster.committed!.configuration, nodeId('n4'))!
   raft.changeMembership({ remove: [id] })
-  world.run(5_000)
-  world.crash(n4)
+  await cluster.wait(5_000)
+  kill(n4)
   raft.changeMembership({ add: [{ id, incarnation: incarnation!, peerAddress: peerAddress!, learner: true }] })
-  ok(world.until(() => world.isMember(n4)) !== null, 'it is not added')
-  ok(world.until(() => !world.isMember(n4)) !== null, 'it is not removed')
-  world.run(3_000)
-  world.start(n4)
-  ok(world.until(() => world.isMember(n4) && world.isReady(n4)) !== null, 'it does not return')
+  ok(await cluster.until(() => cluster.isMember(n4)), 'it is not added')
+  ok(await cluster.until(() => !cluster.isMember(n4)), 'it is not removed')
+  await cluster.wait(3_000)
+  start(n4)
+  ok(await cluster.until(() => cluster.isMember(n4) && isReady(n4)), 'it does not return')
 }
 
 /** The voters become these within `ms`, and are ready. */
-const expectVoters = (world: World, ids: ReadonlyArray<string>, ms = 15_000): void => {
+const expectVoters = async (cluster: ClusterByHand, ids: ReadonlyArray<string>, ms = 15_000): Promise<void> => {
   const isSo = (): boolean =>
-    world.voters().join() === ids.join() &&
-    world.machines.every((one) => !ids.includes(one.id) || !world.isMember(one) || world.isReady(one))
-  ok(world.until(isSo, ms) !== null, `the voters are [${world.voters().join()}], not [${ids.join()}]`)
+    cluster.voters().join() === ids.join() &&
+    cluster.machines.every((one) => !ids.includes(one.name) || !cluster.isMember(one) || isReady(one))
+  ok(await cluster.until(isSo, ms), `the voters are [${cluster.voters().join()}], not [${ids.join()}]`)
 }
 
-const expectWrite = (world: World, machine: Machine, token: string): void => {
-  const end$ = machine.store!.dispatch(writes.made(token))
-  world.until(() => present(end$) !== null, 5_000)
+const expectWrite = async (cluster: ClusterByHand, machine: Machine, token: string): Promise<void> => {
+  await cluster.until(() => machine.running !== null)
+  const end$ = storeOf(machine).dispatch(writes.made(token))
+  await cluster.until(() => present(end$) !== null, 5_000)
   equal(present(end$)?._tag, 'Reduced')
 }
 
 /** A cluster that has the write `a`. */
-const running = (world: World, ids = founders, options: Partial<AutopilotOptions> = {}) => {
-  const machines = startAll(world, ids, options)
-  expectVoters(world, ids)
-  expectWrite(world, machines[0]!, 'a')
-  world.run(300)
-  world.events.length = 0
+const running = async (cluster: ClusterByHand, ids = founders, options: Partial<ReplicaOptions> = {}) => {
+  const machines = startAll(cluster, ids, options)
+  await expectVoters(cluster, ids)
+  await expectWrite(cluster, machines[0]!, 'a')
+  await cluster.wait(300)
+  cluster.events.length = 0
   return machines as [Machine, Machine, Machine, Machine, Machine]
 }
 
-const said = ({ events }: World, tag: string): ReadonlyArray<string> =>
+const said = ({ events }: ClusterByHand, tag: string): ReadonlyArray<string> =>
   events.filter(({ _tag }) => _tag === tag).map(({ message }) => message)
-const changes = (world: World): ReadonlyArray<string> =>
-  ['Readmitted', 'Added', 'Promoted', 'Demoted', 'Removed'].flatMap((tag) => said(world, tag))
-const stateOf = ({ store }: Machine): string => store!.getState().writes
+const changes = (cluster: ClusterByHand): ReadonlyArray<string> =>
+  ['Readmitted', 'Added', 'Promoted', 'Demoted', 'Removed'].flatMap((tag) => said(cluster, tag))
+const stateOf = (machine: Machine): unknown => storeOf(machine).getState()['writes']
 
-const replace = (world: World, ...machines: ReadonlyArray<Machine>): void => {
-  for (const machine of machines) world.wipe(machine)
-  for (const machine of machines) world.start(machine)
+const replace = (...machines: ReadonlyArray<Machine>): void => {
+  for (const machine of machines) machine.wipe()
+  for (const machine of machines) start(machine)
 }
 
 /** Lets time pass, and looks every 100 ms that this holds. */
-const expectAlways = (world: World, ms: number, isSo: () => boolean): void =>
-  equal(
-    world.until(() => !isSo(), ms),
-    null,
-  )
+const expectAlways = async (cluster: ClusterByHand, ms: number, isSo: () => boolean): Promise<void> =>
+  ok(!(await cluster.until(() => !isSo(), ms)))
 
-const hasLeft = ({ store }: Machine): boolean => JSON.stringify(present(store!.stopped$)).includes('An operator has removed')
+const hasLeft = (cluster: ClusterByHand, { name, isUp }: Machine): boolean =>
+  !isUp && said(cluster, 'Stopped').some((message) => message.includes(`An operator has removed ${name}`))
 
 /** Three replicas that an operator has made, at this cluster version. */
-const madeByHand = (world: World, version: number, options: Partial<AutopilotOptions> = {}): ReadonlyArray<Machine> => {
-  world.versionOf = () => version
-  const machines = founders.map((id) => world.add(id, options))
+const madeByHand = async (
+  cluster: ClusterByHand,
+  version: number,
+  options: Partial<ReplicaOptions> = {},
+): Promise<ReadonlyArray<Machine>> => {
+  cluster.version = version
+  const machines = founders.map((id) => cluster.machine(id, options))
   for (const machine of machines) {
-    machine.disk = world.newDisk({ ...votersOnly(founders.map(nodeId)), version })
-    machine.disk.record = { founding: { clusterId: 'made-by-hand', founders: [] }, expelled: [] }
-    world.start(machine)
+    await cluster.init(machine, { ...votersOnly(founders.map(nodeId)), version })
+    start(machine)
   }
-  expectVoters(world, founders)
+  await expectVoters(cluster, founders)
   return machines
 }
 
-export const rules: Readonly<Record<string, (world: World) => void>> = {
-  'silence never means that there is no cluster': (world) => {
-    startAll(world, ['n1', 'n2'])
-    world.run(10_000)
-    equal(said(world, 'Founding'), [])
-    match(said(world, 'Waiting')[0]!, /has none of n3\. n3 at n3\.example:7501/)
-    startAll(world, ['n3'])
-    expectVoters(world, founders)
-    equal(said(world, 'Founding').length, 3)
+export const rules: Readonly<Record<string, (cluster: ClusterByHand) => Promise<void>>> = {
+  'silence never means that there is no cluster': async (cluster) => {
+    startAll(cluster, ['n1', 'n2'])
+    await cluster.wait(10_000)
+    equal(said(cluster, 'Founding'), [])
+    match(said(cluster, 'Waiting')[0]!, /has none of n3\. n3 at n3:7501/)
+    startAll(cluster, ['n3'])
+    await expectVoters(cluster, founders)
+    equal(said(cluster, 'Founding').length, 3)
   },
 
-  'founders need the same list': (world) => {
-    startAll(world, ['n1', 'n2'])
-    startAll(world, ['n3'], { peers: peersOf(...five) })
-    world.run(5_000)
-    equal(said(world, 'Founding'), [])
-    match(said(world, 'Waiting').join(), /n3 has the peers n1, n2, n3, n4 and n5/)
+  'founders need the same list': async (cluster) => {
+    startAll(cluster, ['n1', 'n2'])
+    startAll(cluster, ['n3'], { peers: five })
+    await cluster.wait(5_000)
+    equal(said(cluster, 'Founding'), [])
+    match(said(cluster, 'Waiting').join(), /n3 has the peers n1, n2, n3, n4 and n5/)
   },
 
-  'only a replica in peers founds': (world) => {
-    startAll(world, founders, { mayFound: false })
-    startAll(world, ['n4'])
-    world.run(5_000)
-    equal(said(world, 'Founding'), [])
-    match(said(world, 'Waiting').join(), /n4 is empty, and waits: no replica with data has answered, and only those/)
+  'only a replica in peers founds': async (cluster) => {
+    startAll(cluster, founders, { mayFound: false })
+    startAll(cluster, ['n4'])
+    await cluster.wait(5_000)
+    equal(said(cluster, 'Founding'), [])
+    match(said(cluster, 'Waiting').join(), /n4 is empty, and waits: no replica with data has answered, and only those/)
   },
 
-  'founding can be forbidden, and joining goes on': (world) => {
-    const machines = running(world)
-    for (const machine of machines) machine.options = { mayFound: false }
-    replace(world, machines[2])
-    expectVoters(world, founders)
-    replace(world, ...machines)
-    world.run(10_000)
-    equal([said(world, 'Founding'), world.leader()], [[], undefined])
+  'founding can be forbidden, and joining goes on': async (cluster) => {
+    const machines = await running(cluster)
+    for (const machine of machines) configure(machine, { mayFound: false })
+    replace(machines[2])
+    await expectVoters(cluster, founders)
+    replace(...machines)
+    await cluster.wait(10_000)
+    equal([said(cluster, 'Founding'), cluster.leader()], [[], null])
   },
 
-  'empty disks never outvote one with data, also when it falls silent': (world) => {
-    const [n1, n2, n3, n4, n5] = running(world, five)
-    replace(world, n1, n2, n3)
-    world.crash(n5)
-    ok(world.until(() => said(world, 'Joining').length === 3) !== null)
-    world.crash(n4)
-    world.run(10_000)
-    equal(said(world, 'Founding'), [])
+  'empty disks never outvote one with data, also when it falls silent': async (cluster) => {
+    const [n1, n2, n3, n4, n5] = await running(cluster, five)
+    replace(n1, n2, n3)
+    kill(n5)
+    ok(await cluster.until(() => said(cluster, 'Joining').length === 3))
+    kill(n4)
+    await cluster.wait(10_000)
+    equal(said(cluster, 'Founding'), [])
     equal(
-      [n1, n2, n3].filter((one) => world.stateOf(one)!.log.lastIndex > 0).map(({ id }) => id),
+      [n1, n2, n3].filter((one) => one.server!.log.lastIndex > 0).map(({ id }) => id),
       [],
     )
   },
 
-  'two foundings never exchange an entry, and a directory with data stays in its own': (world) => {
-    const [n1, n2, n3, n4, n5] = running(world, five)
-    for (const machine of [n4, n5]) world.crash(machine)
-    replace(world, n1, n2, n3)
-    ok(world.until(() => world.isReady(n1)) !== null)
-    expectWrite(world, n1, 'b')
-    const before = n4.disk.storage.stored().log.lastIndex
-    world.start(n4)
-    world.run(8_000)
-    equal([stateOf(n1), n4.disk.storage.stored().log.lastIndex, said(world, 'Added')], [' b', before, []])
-    match(said(world, 'Rejected').join(), /They never mix/)
+  'two foundings never exchange an entry, and a directory with data stays in its own': async (cluster) => {
+    const [n1, n2, n3, n4, n5] = await running(cluster, five)
+    const before = n4.server!.log.lastIndex
+    cluster.turnChecksOff()
+    for (const machine of [n4, n5]) kill(machine)
+    replace(n1, n2, n3)
+    ok(await cluster.until(() => isReady(n1)))
+    await expectWrite(cluster, n1, 'b')
+    start(n4)
+    await cluster.wait(8_000)
+    equal([stateOf(n1), n4.server!.log.lastIndex, said(cluster, 'Added')], [' b', before, []])
+    match(said(cluster, 'Rejected').join(), /They never mix/)
   },
 
-  'a founder that has voted does not return to an earlier founding': (world) => {
+  'a founder that has voted does not return to an earlier founding': async (cluster) => {
     // n3 alone has the first entry of a founding. Then a second n3 founds anew, and n2 alone has that first entry.
-    const [n1, n2, n3] = startAll(world, founders) as [Machine, Machine, Machine]
-    const twin = world.add('n3')
-    const apart = new Set<Machine>()
-    const leadsNext = (wanted: Machine): void => {
-      world.onState = ({ role }, machine) => {
-        if (role._tag === 'Leader') apart.add(machine)
-      }
-      world.mayStand = (machine) => machine === wanted
-      ok(world.until(() => apart.has(wanted)) !== null)
+    const [n1, n2, n3] = startAll(cluster, founders) as [Machine, Machine, Machine]
+    const twin = cluster.machine('n3')
+    const apart = new Set<Machine | undefined>()
+    const leadsNext = async (wanted: Machine): Promise<void> => {
+      cluster.onState = ({ role }, machine) => void (role._tag === 'Leader' && apart.add(machine))
+      cluster.passes = (from, to, message) => !apart.has(from) && !apart.has(to) && (message?._tag !== 'PreVote' || from === wanted)
+      ok(await cluster.until(() => apart.has(wanted)))
     }
-    world.isCut = (from, to) => apart.has(from) || apart.has(to)
-    leadsNext(n3)
-    world.start(twin)
-    leadsNext(n2)
-    world.mayStand = () => true
-    world.onState = () => undefined
-    const side = new Set([n1, n3])
-    world.isCut = (from, to) => side.has(from) !== side.has(to)
-    const ends = [n3, n2].map((machine) => machine.store!.dispatch(writes.made(machine.id)))
-    world.run(15_000)
+    cluster.turnChecksOff()
+    await leadsNext(n3)
+    start(twin)
+    await leadsNext(n2)
+    const side = new Set<Machine | undefined>([n1, n3])
+    cluster.passes = (from, to) => side.has(from) === side.has(to)
+    const ends = [n3, n2].map((machine) => storeOf(machine).dispatch(writes.made(machine.id)))
+    await cluster.wait(15_000)
     equal(
       ends.map((end$) => present(end$)?._tag),
       [undefined, 'Reduced'],
     )
   },
 
-  'a founder that has joined founds anew if the first entry is lost': (world) => {
-    const machines = founders.map((id) => world.add(id))
-    for (const machine of machines) machine.disk = world.newDisk(noMembers, 'lost')
+  'a founder that has joined founds anew if the first entry is lost': async (cluster) => {
+    const machines = startAll(cluster, founders)
     const [n1, n2, n3] = machines as [Machine, Machine, Machine]
     // n1 wins the first election. Its first entry reaches no disk, and no other replica.
-    world.mayStand = (machine) => machine === n1
-    world.onState = ({ role, currentTerm }, machine) => {
-      if (machine === n1 && role._tag === 'Candidate' && n1.disk.storage.stored().currentTerm === currentTerm)
-        n1.disk.hangsUntil = world.now + 5_000
-      if (role._tag === 'Leader') world.isCut = (from, to) => from === n1 && (to === n2 || world.stateOf(to)?.currentTerm === currentTerm)
+    cluster.passes = (from, _, message) => message?._tag !== 'PreVote' || from === n1
+    cluster.onState = ({ role }) => {
+      if (role._tag !== 'Leader') return
+      n1.disk.setFaults({ hung: true })
+      cluster.passes = (from, to, message) => from !== n1 || (to !== n2 && message === undefined)
     }
-    for (const machine of machines) world.start(machine)
-    ok(world.until(() => world.stateOf(n1)!.log.lastIndex > 0) !== null)
-    replace(world, n3)
-    ok(world.until(() => said(world, 'Joining').length > 0) !== null)
-    world.run(100)
-    world.crash(n1)
-    world.crash(n3)
-    equal(
-      machines.map(({ disk }) => disk.storage.stored().log.lastIndex),
-      [0, 0, 0],
-    )
-    Object.assign(world, { mayStand: () => true, onState: () => undefined, isCut: () => false })
-    for (const machine of machines) world.start(machine)
-    expectVoters(world, founders, 20_000)
+    cluster.turnChecksOff()
+    ok(await cluster.until(() => (n1.server?.log.lastIndex ?? 0) > 0))
+    replace(n3)
+    ok(await cluster.until(() => said(cluster, 'Joining').length > 0))
+    await cluster.wait(100)
+    equal([n2.server!.log.lastIndex, n3.server!.log.lastIndex, n1.server!.writeProgress.index], [0, 0, 0])
+    kill(n1)
+    kill(n3)
+    n1.disk.setFaults({ hung: false })
+    Object.assign(cluster, { passes: () => true, onState: () => undefined })
+    for (const machine of machines) start(machine)
+    await expectVoters(cluster, founders, 20_000)
   },
 
-  'a learner whose disk hangs is not promoted, and holds up no other remedy': (world) => {
-    const [n1, n2] = running(world)
-    const [n4, n5] = ['n4', 'n5'].map((id) => world.add(id)) as [Machine, Machine]
-    n5.disk.hangsUntil = world.now + 40_000
-    for (const machine of [n4, n5]) world.start(machine)
-    world.run(10_000)
-    equal([world.voters(), world.isMember(n5)], [founders, true])
-    replace(world, n2)
-    ok(world.until(() => said(world, 'Readmitted').length > 0, 8_000) !== null)
-    expectVoters(world, five, 40_000)
-    expectWrite(world, n1, 'b')
+  'a learner whose disk hangs is not promoted, and holds up no other remedy': async (cluster) => {
+    const [n1, n2] = await running(cluster)
+    const [n4, n5] = ['n4', 'n5'].map((id) => cluster.machine(id)) as [Machine, Machine]
+    // Its directory is made, and its log is still empty.
+    cluster.onState = () => {
+      if (!members(cluster.leader()!.server!.log.configuration).includes(n5.name)) return
+      cluster.onState = () => undefined
+      cluster.hangDisk(n5, 40_000)
+    }
+    for (const machine of [n4, n5]) start(machine)
+    await cluster.wait(10_000)
+    equal([cluster.voters(), cluster.isMember(n5)], [founders, true])
+    replace(n2)
+    ok(await cluster.until(() => said(cluster, 'Readmitted').length > 0, 8_000))
+    await expectVoters(cluster, five, 40_000)
+    await expectWrite(cluster, n1, 'b')
   },
 
-  'a learner whose disk begins to hang is promoted neither by healing nor by an operator': (world) => {
-    const [n1] = running(world)
-    const [n4] = startAll(world, ['n4']) as [Machine]
-    ok(world.until(() => world.isReady(n4)) !== null)
-    const [n5] = startAll(world, ['n5']) as [Machine]
-    ok(world.until(() => world.isMember(n5)) !== null)
-    world.run(200)
-    n4.disk.hangsUntil = world.now + 30_000
-    expectWrite(world, n1, 'b')
-    world.run(5_000)
-    equal(world.voters(), founders)
-    const stage$ = world.leader()!.store!.raft.changeMembership({ promote: ['n4'] })
-    startAll(world, ['n6'])
-    expectVoters(world, [...founders, 'n5', 'n6'], 8_000)
+  'a learner whose disk begins to hang is promoted neither by healing nor by an operator': async (cluster) => {
+    const [n1] = await running(cluster)
+    const [n4] = startAll(cluster, ['n4']) as [Machine]
+    ok(await cluster.until(() => isReady(n4)))
+    const [n5] = startAll(cluster, ['n5']) as [Machine]
+    ok(await cluster.until(() => cluster.isMember(n5)))
+    await cluster.wait(200)
+    cluster.hangDisk(n4, 30_000)
+    await expectWrite(cluster, n1, 'b')
+    await cluster.wait(5_000)
+    equal(cluster.voters(), founders)
+    const stage$ = storeOf(cluster.leader()!).raft.changeMembership({ promote: ['n4'] })
+    startAll(cluster, ['n6'])
+    await expectVoters(cluster, [...founders, 'n5', 'n6'], 8_000)
     equal(present(stage$)?._tag, 'CatchingUp')
   },
 
-  'one founder takes no second voter until all lists have three names': (world) => {
-    const [n1] = running(world, ['n1'], { peers: peersOf('n1') })
-    startAll(world, ['n2', 'n3'])
-    world.run(8_000)
-    equal(world.voters(), ['n1'])
-    match(said(world, 'Waiting').join(), /n1 stays the only voter/)
-    world.crash(n1)
-    n1.options = {}
-    world.start(n1)
-    expectVoters(world, founders)
-    world.run(300) // The joint configuration has these voters already.
-    equal([said(world, 'Promoted').length, world.machines.map(stateOf)], [1, [' a', ' a', ' a']])
+  'one founder takes no second voter until all lists have three names': async (cluster) => {
+    const [n1] = await running(cluster, ['n1'], { peers: ['n1'] })
+    startAll(cluster, ['n2', 'n3'])
+    await cluster.wait(8_000)
+    equal(cluster.voters(), ['n1'])
+    match(said(cluster, 'Waiting').join(), /n1 stays the only voter/)
+    kill(n1)
+    configure(n1, { peers: founders })
+    start(n1)
+    await expectVoters(cluster, founders)
+    await cluster.wait(300) // The joint configuration has these voters already.
+    equal([said(cluster, 'Promoted').length, cluster.machines.map(stateOf)], [1, [' a', ' a', ' a']])
   },
 
-  'a wiped replica votes again within ten seconds, also the leader, and after a snapshot': (world) => {
-    running(world)
-    for (let i = 0; i < 25; i++) expectWrite(world, world.leader()!, 'b')
-    const leader = world.leader()!
-    replace(world, leader)
-    expectVoters(world, founders, 10_000)
+  'a wiped replica votes again within ten seconds, also the leader, and after a snapshot': async (cluster) => {
+    await running(cluster)
+    for (let i = 0; i < 25; i++) await expectWrite(cluster, cluster.leader()!, 'b')
+    const leader = cluster.leader()!
+    replace(leader)
+    await expectVoters(cluster, founders, 10_000)
     equal(stateOf(leader), ` a${' b'.repeat(25)}`)
   },
 
-  'two processes with one name do not take turns': (world) => {
-    running(world)
-    const follower = world.machines.find((machine) => machine !== world.leader())!
-    startAll(world, [follower.id])
-    world.run(15_000)
-    equal(changes(world), [])
-    match(said(world, 'Waiting').join(), /A second process has the name/)
+  'two processes with one name do not take turns': async (cluster) => {
+    await running(cluster)
+    const follower = cluster.machines.find((machine) => machine !== cluster.leader())!
+    startAll(cluster, [follower.id])
+    await cluster.wait(15_000)
+    equal(changes(cluster), [])
+    match(said(cluster, 'Waiting').join(), /A second process has the name/)
   },
 
-  'from three to five, to three and to five, with kept volumes': (world) => {
-    running(world)
-    const [n4] = startAll(world, ['n4'])
-    world.run(8_000)
-    equal([world.voters(), world.isReady(n4!)], [founders, true])
-    const further = [n4!, ...startAll(world, ['n5'])]
-    expectVoters(world, five)
-    for (const machine of further) world.crash(machine)
-    expectVoters(world, founders)
-    equal(members(world.committed!.configuration), five)
-    world.crash(world.machines[0]!)
-    expectWrite(world, world.machines[1]!, 'b')
-    for (const machine of world.machines) world.start(machine)
-    expectVoters(world, five)
+  'from three to five, to three and to five, with kept volumes': async (cluster) => {
+    await running(cluster)
+    const [n4] = startAll(cluster, ['n4'])
+    await cluster.wait(8_000)
+    equal([cluster.voters(), isReady(n4!)], [founders, true])
+    const further = [n4!, ...startAll(cluster, ['n5'])]
+    await expectVoters(cluster, five)
+    for (const machine of further) kill(machine)
+    await expectVoters(cluster, founders)
+    equal(members(cluster.committed!.configuration), five)
+    kill(cluster.machines[0]!)
+    await expectWrite(cluster, cluster.machines[1]!, 'b')
+    for (const machine of cluster.machines) start(machine)
+    await expectVoters(cluster, five)
   },
 
-  'at most five vote, and a founder has its vote back before a further replica gets it': (world) => {
-    const [n1] = running(world, five)
-    startAll(world, ['n6', 'n7'])
-    world.run(8_000)
-    equal(world.voters(), five)
-    replace(world, n1)
-    world.run(12_000)
-    equal(world.voters(), five)
+  'at most five vote, and a founder has its vote back before a further replica gets it': async (cluster) => {
+    const [n1] = await running(cluster, five)
+    startAll(cluster, ['n6', 'n7'])
+    await cluster.wait(8_000)
+    equal(cluster.voters(), five)
+    replace(n1)
+    await cluster.wait(12_000)
+    equal(cluster.voters(), five)
   },
 
-  'a readmission beside a learner ends with three voters': (world) => {
-    const [n1] = running(world)
-    startAll(world, ['n4'])
-    world.run(5_000)
-    replace(world, n1)
-    world.run(12_000)
-    equal([world.voters(), said(world, 'Waiting')], [founders, []])
+  'a readmission beside a learner ends with three voters': async (cluster) => {
+    const [n1] = await running(cluster)
+    startAll(cluster, ['n4'])
+    await cluster.wait(5_000)
+    replace(n1)
+    await cluster.wait(12_000)
+    equal([cluster.voters(), said(cluster, 'Waiting')], [founders, []])
   },
 
-  'the first three founders are never demoted': (world) => {
-    const [n1] = running(world, five)
-    world.crash(n1)
-    world.run(15_000)
-    equal(changes(world), [])
+  'the first three founders are never demoted': async (cluster) => {
+    const [n1] = await running(cluster, five)
+    kill(n1)
+    await cluster.wait(15_000)
+    equal(changes(cluster), [])
     equal(
-      world.machines.slice(1).map(({ autopilot }) => autopilot!.failureTolerance()),
+      cluster.machines.slice(1).map((machine) => storeOf(machine).health().failureTolerance),
       [1, 1, 1, 1],
     )
   },
 
-  'a learner that is silent for long is removed, and asks again': (world) => {
-    running(world, founders, { healing: { ...defaultHealing, removeAfterMs: 8_000 } })
-    const [n4] = startAll(world, ['n4']) as [Machine]
-    world.until(() => world.isReady(n4))
-    world.crash(n4)
-    world.run(6_000)
-    ok(world.isMember(n4))
-    world.run(4_000)
-    ok(!world.isMember(n4))
-    world.start(n4)
-    ok(world.until(() => world.isMember(n4) && world.isReady(n4)) !== null)
+  'a learner that is silent for long is removed, and asks again': async (cluster) => {
+    await running(cluster, founders, { heal: { removeAfterMs: 8_000 } })
+    const [n4] = startAll(cluster, ['n4']) as [Machine]
+    await cluster.until(() => isReady(n4))
+    kill(n4)
+    await cluster.wait(6_000)
+    ok(cluster.isMember(n4))
+    await cluster.wait(4_000)
+    ok(!cluster.isMember(n4))
+    start(n4)
+    ok(await cluster.until(() => cluster.isMember(n4) && isReady(n4)))
   },
 
-  'a replica that an operator has removed learns it, and stays out under the next leader': (world) => {
-    running(world)
-    const [n4] = startAll(world, ['n4']) as [Machine]
-    world.until(() => world.isReady(n4))
-    const leader = world.leader()!
-    leader.store!.raft.changeMembership({ remove: ['n4'] })
-    const reason = (): string => JSON.stringify(present(n4.store!.stopped$))
-    world.run(5_000)
-    match(reason(), /An operator has removed n4/)
-    for (const machine of world.machines) world.crash(machine)
-    for (const machine of world.machines) if (machine !== leader) world.start(machine)
-    world.run(8_000)
-    match(reason(), /An operator has removed n4/)
-    ok(!world.isMember(n4))
+  'a replica that an operator has removed learns it, and stays out under the next leader': async (cluster) => {
+    await running(cluster)
+    const [n4] = startAll(cluster, ['n4']) as [Machine]
+    await cluster.until(() => isReady(n4))
+    const leader = cluster.leader()!
+    storeOf(leader).raft.changeMembership({ remove: ['n4'] })
+    await cluster.wait(5_000)
+    ok(hasLeft(cluster, n4))
+    cluster.events.length = 0
+    for (const machine of cluster.machines) kill(machine)
+    for (const machine of cluster.machines) if (machine !== leader) start(machine)
+    await cluster.wait(8_000)
+    ok(hasLeft(cluster, n4))
+    ok(!cluster.isMember(n4))
   },
 
-  'a removal stays if the leader dies as it acknowledges it, also its own': (world) => {
-    running(world, five)
+  'a removal stays if the leader dies as it acknowledges it, also its own': async (cluster) => {
+    await running(cluster, five)
     for (const isOwn of [false, true]) {
-      const leader = world.leader()!
-      const gone = isOwn ? leader : world.machines.findLast((one) => one !== leader && world.isMember(one))!
-      const stage$ = leader.store!.raft.changeMembership({ remove: [gone.id] })
-      stage$.subscribe(({ _tag }) => _tag === 'Committed' && (world.isCut = (from, to) => from === leader || to === leader))
-      ok(world.until(() => present(stage$)?._tag === 'Committed') !== null)
-      world.crash(leader)
-      leader.disk.record = { ...leader.disk.record, expelled: [] } // The crash may come before that write.
-      world.isCut = () => false
-      world.start(leader)
-      world.run(8_000)
-      equal([said(world, 'Added'), world.isMember(gone), hasLeft(gone)], [[], false, true])
+      const leader = cluster.leader()!
+      const gone = isOwn ? leader : cluster.machines.findLast((one) => one !== leader && cluster.isMember(one))!
+      const stage$ = storeOf(leader).raft.changeMembership({ remove: [gone.id] })
+      stage$.subscribe(({ _tag }) => _tag === 'Committed' && cluster.network.isolate(leader.id))
+      ok(await cluster.until(() => present(stage$)?._tag === 'Committed'))
+      kill(leader)
+      await cluster.forgetExpelled(leader) // The crash may come before that write.
+      cluster.network.rejoin(leader.id)
+      start(leader)
+      await cluster.wait(8_000)
+      equal([said(cluster, 'Added'), cluster.isMember(gone), hasLeft(cluster, gone)], [[], false, true])
     }
   },
 
-  'before cluster version 3, statuses spread a removal, and the operator is warned': (world) => {
-    madeByHand(world, 2, { heals: true, healing: { ...defaultHealing, removeAfterMs: 4_000 } })
-    const [n4] = startAll(world, ['n4']) as [Machine]
-    ok(world.until(() => world.isReady(n4)) !== null)
-    world.crash(n4)
-    ok(world.until(() => !world.isMember(n4)) !== null)
-    world.start(n4)
-    ok(world.until(() => world.isReady(n4)) !== null)
-    world.leader()!.store!.raft.changeMembership({ remove: ['n4'] })
-    world.run(5_000)
-    const { configuration } = world.committed!
-    equal([hasLeft(n4), versionOf(configuration), 'expelled' in configuration], [true, 2, false])
-    match(said(world, 'Notice').join(), /^The log cannot record that n4 must stay out, because n\d, n\d and n4 did not report/)
+  'before cluster version 3, statuses spread a removal, and the operator is warned': async (cluster) => {
+    await madeByHand(cluster, 2, { heal: { removeAfterMs: 4_000 } })
+    const [n4] = startAll(cluster, ['n4']) as [Machine]
+    ok(await cluster.until(() => isReady(n4)))
+    kill(n4)
+    ok(await cluster.until(() => !cluster.isMember(n4)))
+    start(n4)
+    ok(await cluster.until(() => isReady(n4)))
+    storeOf(cluster.leader()!).raft.changeMembership({ remove: ['n4'] })
+    await cluster.wait(5_000)
+    const { configuration } = cluster.committed!
+    equal([hasLeft(cluster, n4), versionOf(configuration), 'expelled' in configuration], [true, 2, false])
+    match(said(cluster, 'Notice').join(), /^The log cannot record that n4 must stay out, because n\d, n\d and n4 did not report/)
   },
 
-  'a replica that an operator has added again is no longer expelled': (world) => {
-    running(world, founders, { healing: { ...defaultHealing, removeAfterMs: 8_000 } })
-    expectReturn(world)
+  'a replica that an operator has added again is no longer expelled': async (cluster) => {
+    await running(cluster, founders, { heal: { removeAfterMs: 8_000 } })
+    await expectReturn(cluster)
   },
 
-  'before cluster version 3, a replica that an operator has added again is no longer expelled': (world) => {
-    madeByHand(world, 2, { heals: true, healing: { ...defaultHealing, removeAfterMs: 8_000 } })
-    expectReturn(world)
+  'before cluster version 3, a replica that an operator has added again is no longer expelled': async (cluster) => {
+    await madeByHand(cluster, 2, { heal: { removeAfterMs: 8_000 } })
+    await expectReturn(cluster)
   },
 
-  'a former directory that healing has replaced is not expelled': (world) => {
-    const [, , n3] = running(world)
-    const { disk } = n3
-    replace(world, n3)
-    expectVoters(world, founders)
-    world.crash(n3)
-    n3.disk = disk
-    world.start(n3)
-    expectVoters(world, founders)
+  'a former directory that healing has replaced is not expelled': async (cluster) => {
+    const [, , n3] = await running(cluster)
+    const { volume } = n3
+    cluster.turnChecksOff()
+    replace(n3)
+    await expectVoters(cluster, founders)
+    kill(n3)
+    n3.volume = volume
+    start(n3)
+    await expectVoters(cluster, founders)
   },
 
-  'a refused clone neither moves the member nor keeps its next directory out': (world) => {
-    running(world)
-    const original = world.machines.find((machine) => machine !== world.leader())!
-    const clone = world.clone(original)
-    for (const token of ['b', 'c']) expectWrite(world, original, token)
-    world.run(300)
-    world.start(clone)
-    expectAlways(world, 15_000, () => world.isReady(original))
-    equal(said(world, 'Moved'), [])
-    replace(world, original)
-    expectVoters(world, founders)
-    world.crash(clone)
+  'a refused clone neither moves the member nor keeps its next directory out': async (cluster) => {
+    await running(cluster)
+    const original = cluster.machines.find((machine) => machine !== cluster.leader())!
+    const clone = Object.assign(cluster.machine(original.name), { volume: copyOf(original.volume) })
+    for (const token of ['b', 'c']) await expectWrite(cluster, original, token)
+    await cluster.wait(300)
+    start(clone)
+    await expectAlways(cluster, 15_000, () => isReady(original))
+    equal(said(cluster, 'Moved'), [])
+    replace(original)
+    ok(await cluster.until(() => cluster.isMember(original) && isReady(original), 15_000))
   },
 
-  'machines can be replaced one by one, each as soon as all are ready': (world) => {
-    const machines = running(world)
+  'machines can be replaced one by one, each as soon as all are ready': async (cluster) => {
+    const machines = await running(cluster)
     for (const machine of machines) {
-      replace(world, machine)
-      ok(world.until(() => machines.every((one) => world.isReady(one))) !== null)
-      equal(world.voters(), founders)
+      replace(machine)
+      ok(await cluster.until(() => machines.every((one) => isReady(one))))
+      equal(cluster.voters(), founders)
     }
     equal(machines.map(stateOf), [' a', ' a', ' a'])
   },
 
-  'a learner stays ready when a second one comes, which is ready when both vote': (world) => {
-    running(world)
-    const [n4] = startAll(world, ['n4']) as [Machine]
-    ok(world.until(() => world.isReady(n4), 1_500) !== null)
-    const [n5] = startAll(world, ['n5']) as [Machine]
-    expectAlways(world, 6_000, () => world.isReady(n4) && (!world.isReady(n5) || world.voters().length === 5))
-    ok(world.isReady(n5))
-    const [n6] = startAll(world, ['n6']) as [Machine]
-    ok(world.until(() => world.isReady(n6), 1_500) !== null)
+  'a learner stays ready when a second one comes, which is ready when both vote': async (cluster) => {
+    await running(cluster)
+    const [n4] = startAll(cluster, ['n4']) as [Machine]
+    ok(await cluster.until(() => isReady(n4), 1_500))
+    const [n5] = startAll(cluster, ['n5']) as [Machine]
+    await expectAlways(cluster, 6_000, () => isReady(n4) && (!isReady(n5) || cluster.voters().length === 5))
+    ok(isReady(n5))
+    const [n6] = startAll(cluster, ['n6']) as [Machine]
+    ok(await cluster.until(() => isReady(n6), 1_500))
   },
 
-  'a learner does not wait for another one that is down': (world) => {
-    const [, , , n4, n5] = running(world, five)
-    for (const machine of [n4, n5]) world.crash(machine)
-    expectVoters(world, founders)
-    world.start(n4)
-    ok(world.until(() => world.isReady(n4), 3_000) !== null)
+  'a learner does not wait for another one that is down': async (cluster) => {
+    const [, , , n4, n5] = await running(cluster, five)
+    for (const machine of [n4, n5]) kill(machine)
+    await expectVoters(cluster, founders)
+    start(n4)
+    ok(await cluster.until(() => isReady(n4), 3_000))
   },
 
-  'learners are ready if the leader wants fewer voters than they expect': (world) => {
-    running(world, founders, { healing: { ...defaultHealing, maxVoters: 3 } })
-    const further = startAll(world, ['n4', 'n5'])
-    ok(world.until(() => further.every((one) => world.isReady(one)), 7_000) !== null)
-    equal(world.voters(), founders)
+  'learners are ready if the leader wants fewer voters than they expect': async (cluster) => {
+    await running(cluster, founders, { heal: { maxVoters: 3 } })
+    const further = startAll(cluster, ['n4', 'n5'])
+    ok(await cluster.until(() => further.every((one) => isReady(one)), 7_000))
+    equal(cluster.voters(), founders)
   },
 
-  'a replica that serves no read is not ready, and the others stay ready': (world) => {
-    running(world)
-    const leader = world.leader()!
-    const [ill, well] = world.machines.filter((machine) => machine !== leader) as [Machine, Machine]
-    const faults = [() => (world.maySpeak = (machine) => machine !== ill), () => (ill.disk.hangsUntil = world.now + 4_000)]
+  'a replica that serves no read is not ready, and the others stay ready': async (cluster) => {
+    await running(cluster)
+    const leader = cluster.leader()!
+    const [ill, well] = cluster.machines.filter((machine) => machine !== leader) as [Machine, Machine]
+    const faults = [
+      () => (cluster.passes = (from, _, message) => from !== ill || message === undefined),
+      () => cluster.hangDisk(ill, 4_000),
+    ]
     for (const fault of faults) {
       fault()
-      expectWrite(world, well, 'b')
-      expectAlways(world, 3_000, () => world.isReady(leader) && world.isReady(well))
-      ok(!world.isReady(ill))
-      world.maySpeak = () => true
-      ok(world.until(() => world.isReady(ill), 5_000) !== null)
+      await expectWrite(cluster, well, 'b')
+      await expectAlways(cluster, 3_000, () => isReady(leader) && isReady(well))
+      ok(!isReady(ill))
+      cluster.passes = () => true
+      ok(await cluster.until(() => isReady(ill), 5_000))
     }
   },
 
-  'all stop, and return at new addresses without a leader': (world) => {
-    const [n1, n2, , n4, n5] = running(world, five)
-    for (const machine of [n1, n2]) world.crash(machine)
-    expectWrite(world, n4, 'b')
-    for (const machine of world.machines) world.crash(machine)
-    for (const machine of world.machines) machine.ip = world.newIp()
+  'all stop, and return at new addresses without a leader': async (cluster) => {
+    const [n1, n2, , n4, n5] = await running(cluster, five)
+    for (const machine of [n1, n2]) kill(machine)
+    await expectWrite(cluster, n4, 'b')
+    for (const machine of cluster.machines) kill(machine)
+    cluster.turnChecksOff()
+    const moved = [n5, n4].map(({ name, volume }) => Object.assign(cluster.machine(name), { volume }))
     // n1 lacks the last write. So n4 or n5 must lead, and they can find each other only through n1.
-    for (const machine of [n5, n4, n1]) world.start(machine)
-    expectWrite(world, n1, 'c')
+    for (const machine of [...moved, n1]) start(machine)
+    await expectWrite(cluster, n1, 'c')
     equal(stateOf(n1), ' a b c')
   },
 
-  'a rolling restart changes no members': (world) => {
-    for (const machine of running(world, five)) {
-      machine.store!.close()
-      world.run(1_500)
-      world.crash(machine)
-      world.start(machine)
-      ok(world.until(() => world.isReady(machine), 5_000) !== null)
+  'a rolling restart changes no members': async (cluster) => {
+    for (const machine of await running(cluster, five)) {
+      storeOf(machine).close()
+      await cluster.wait(1_500)
+      kill(machine)
+      start(machine)
+      ok(await cluster.until(() => isReady(machine), 5_000))
     }
-    equal(changes(world), [])
+    equal(changes(cluster), [])
   },
 
-  'a cluster that an operator made keeps its members, unless healing is asked for': (world) => {
-    const machines = madeByHand(world, newestVersion)
-    const [n4] = startAll(world, ['n4']) as [Machine]
-    world.run(8_000)
-    equal([said(world, 'Founding'), changes(world)], [[], []])
+  'a cluster that an operator made keeps its members, unless healing is asked for': async (cluster) => {
+    const machines = await madeByHand(cluster, newestVersion)
+    const [n4] = startAll(cluster, ['n4']) as [Machine]
+    await cluster.wait(8_000)
+    equal([said(cluster, 'Founding'), changes(cluster)], [[], []])
     for (const machine of machines) {
-      world.crash(machine)
-      machine.options = { heals: true }
-      world.start(machine)
+      kill(machine)
+      configure(machine, { heal: true })
+      start(machine)
     }
-    ok(world.until(() => world.isReady(n4)) !== null)
+    ok(await cluster.until(() => isReady(n4)))
   },
 }

@@ -3,16 +3,23 @@ import { replaced } from '../../../../src/store/log/replica.js'
 import { textOf } from '../../../../src/store/values/text.js'
 import type { StoreChange } from '../../../store/read/views.js'
 import { statePosition } from '../../../raft/server/position.js'
+import { allChecks } from '../../checkers/all.js'
+import { Checks } from '../../checkers/checker.js'
 
-/** A change, with the state after it. */
-export interface Moment extends Omit<StoreChange, 'patches'> {
+/** A change of the store, as the first replica has applied it. */
+export interface Change extends Omit<StoreChange, 'patches'> {
+  /** The state after it. */
   readonly state: State
+  /** The version of that state. */
   readonly version: number
 }
 
-/** The changes of one log. A restore and a recovery begin another history. */
+/** The record of one log. A restore and a recovery begin another history. */
 export class History {
-  readonly moments: Moment[]
+  /** In the order of the log. The first one stands for the empty log. */
+  readonly changes: Change[]
+  /** Raft's checkers, which see each step of the replicas of this history. */
+  readonly raftChecks = new Checks(allChecks)
   /** The newest index that a command or a read has shown to anyone. */
   seenIndex = 0
   /** The newest index that any replica has applied. */
@@ -23,25 +30,25 @@ export class History {
     initial: State,
     readonly inheritedIndex: number,
   ) {
-    this.moments = [{ ...replaced(0, null, initial), position: statePosition(0, null), state: initial, version: 0 }]
+    this.changes = [{ ...replaced(0, null, initial), position: statePosition(0, null), state: initial, version: 0 }]
   }
 
-  get last(): Moment {
-    return this.moments.at(-1)!
+  get last(): Change {
+    return this.changes.at(-1)!
   }
 
-  /** The number of moments up to this index of the log. */
+  /** The number of changes up to this index of the log. */
   countUpTo(index: number): number {
-    return this.moments.findLastIndex((moment) => moment.index <= index) + 1
+    return this.changes.findLastIndex((change) => change.index <= index) + 1
   }
 
-  /** The commands of one entry. */
-  within(index: number): ReadonlyArray<Moment> {
-    return this.moments.slice(this.countUpTo(index - 1), this.countUpTo(index))
+  /** The changes of one entry. */
+  changesAt(index: number): ReadonlyArray<Change> {
+    return this.changes.slice(this.countUpTo(index - 1), this.countUpTo(index))
   }
 
   stateAt(index: number): State {
-    return this.moments[this.countUpTo(index) - 1]!.state
+    return this.changes[this.countUpTo(index) - 1]!.state
   }
 }
 

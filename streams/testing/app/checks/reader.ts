@@ -1,27 +1,58 @@
+import { catchError, defer, merge, NEVER, repeat, take, tap, timer } from 'rxjs'
+import type { State } from '../../../../src/store/reduce/reducing.js'
+import type { Store } from '../../../store/createStore.js'
+import { partsOfStore } from '../../../store/parts.js'
 import type { StateChange } from '../../../store/read/changes.js'
+import { whole } from '../../simulate/random.js'
+import { type Process, randomFor } from '../runtime/process.js'
 import type { History } from './history.js'
 
-/** A reader of `changes` that keeps its position on the volume of its replica, and goes on there after a restart. */
-export class Reader {
-  position: string | undefined
-  /** The number of moments that it has passed. */
-  count = 1
-  /** A reader reduces the log by itself, so it may be ahead of all replicas. */
-  private readonly unjudged: StateChange<unknown>[] = []
+const pauseMs = { min: 1, max: 1_000 }
 
-  take(change: StateChange<unknown>): void {
+/**
+ * A reader of `changes` that keeps its position on the volume of its replica. It goes on there after a restart, and
+ * after the pauses that it makes, also in the middle of a batch.
+ */
+export class Reader {
+  /** The number of the history's changes that it has passed. */
+  count = 1
+  private position: string | undefined
+  /** The changes that it has got, and that the history lacks so far. */
+  private readonly unchecked: StateChange<State>[] = []
+
+  follow(store: Store<State>, history: History, process: Process): void {
+    const { story, seed } = process.run
+    const random = randomFor(seed, `reader of ${process.name} ${this.count}`)
+    // Each new subscription replays the log, so they get longer with it.
+    const some$ = defer(() => store.changes({ after: this.position }).pipe(take(whole(random, { min: 1, max: 50 + this.count }))))
+    const change$ = some$.pipe(
+      tap((change) => this.take(change)),
+      repeat({ delay: () => timer(whole(random, pauseMs), process.scheduler) }),
+      catchError(() => NEVER), // It fails with its store. One that fails alone stays behind, and the run reports that.
+    )
+    merge(change$, partsOfStore(store).replica$)
+      .pipe(process.whileAlive())
+      .subscribe(() => {
+        const gap = this.gapIn(history)
+        if (gap !== null) story.fail('changes without a gap', `At ${store.id}, ${gap}`)
+      })
+  }
+
+  private take(change: StateChange<State>): void {
     this.position = change.position
-    this.unjudged.push(change)
+    this.unchecked.push(change)
   }
 
   /** Says where it has missed or repeated a change; null if it has not. */
-  gapIn(history: History): string | null {
-    while ((this.unjudged[0]?.index ?? Infinity) <= history.appliedIndex) {
-      const { _tag, index, position } = this.unjudged.shift()!
-      const expected = history.moments[this.count]?.position
-      if (_tag === 'Command' ? position !== expected : history.countUpTo(index) < this.count)
-        return `\`changes\` gives ${position} where the log has ${expected ?? 'nothing more'}.`
-      this.count = _tag === 'Command' ? this.count + 1 : history.countUpTo(index)
+  private gapIn(history: History): string | null {
+    while ((this.unchecked[0]?.index ?? Infinity) <= history.appliedIndex) {
+      const { _tag, index, position } = this.unchecked.shift()!
+      const expected = history.changes[this.count]?.position
+      // A whole state stands for all changes up to its index.
+      const count = _tag === 'Command' ? this.count + 1 : history.countUpTo(index)
+      const isNext = _tag === 'Command' ? position === expected : count >= this.count
+      if (!isNext) return `\`changes\` gives ${position} where the log has ${expected ?? 'nothing more'}.`
+      this.count = count
     }
     return null
   }

@@ -9,7 +9,7 @@ import type { Target } from '../../simulate/faults/fault.js'
 import { nameOf } from '../../simulate/names.js'
 import { oneOf, whole } from '../../simulate/random.js'
 import type { AnyApp } from '../application.js'
-import { Truth } from '../checks/truth.js'
+import { StoreChecks } from '../checks/checks.js'
 import { type Process, randomFor, type Run } from '../runtime/process.js'
 import { userCodes } from '../users/code.js'
 import { AppMachine, type Running } from './machine.js'
@@ -28,7 +28,7 @@ export class Cluster implements Target<AppMachine> {
   readonly network: MemoryNetwork
   readonly conditions: Target['conditions']
   readonly observer = { unreachable: 0 }
-  readonly truth: Truth
+  readonly checks: StoreChecks
   readonly userCodeOf: ReturnType<typeof userCodes>
   /** Emits each replica when it is open. */
   readonly opened$ = new Subject<Running>()
@@ -47,7 +47,7 @@ export class Cluster implements Target<AppMachine> {
     const [delayMs, tellsEnds] = [{ min: 1, max: 5 }, random() < 0.5]
     this.conditions = { calmDelayMs: delayMs, tellsEnds, tuning: app }
     this.network = memoryNetwork({ scheduler: run.time.protocol, random, delayMs, tellsEnds })
-    this.truth = new Truth(app, run.story)
+    this.checks = new StoreChecks(app, run.story)
     this.userCodeOf = userCodes(app)
     this.restWhenIdle()
   }
@@ -76,7 +76,7 @@ export class Cluster implements Target<AppMachine> {
    */
   isLeftBehind({ id, release }: AppMachine): boolean {
     const hasNoVote = this.servers.some(({ running }) => running?.store.health().learners.includes(id) === true)
-    return hasNoVote && release !== this.app && this.truth.isOfApp(this.truth.history.last)
+    return hasNoVote && release !== this.app && this.checks.hasAppVersion(this.checks.history.last)
   }
 
   readonly claim = (what: string): (() => void) | null => {
@@ -104,7 +104,7 @@ export class Cluster implements Target<AppMachine> {
   /** Waits until each replica has applied, and given to its reader, all that any replica has now. */
   async allEqual(): Promise<void> {
     await this.allReady()
-    const count = Math.max(2, this.truth.history.moments.length)
+    const count = Math.max(2, this.checks.history.changes.length)
     await this.waitFor(() => this.servers.flatMap(({ id, volume }) => (volume.reader.count < count ? `${id} lacks changes.` : [])))
   }
 

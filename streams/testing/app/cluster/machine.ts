@@ -2,6 +2,7 @@ import { type Subject, type SchedulerLike, Subscription } from 'rxjs'
 import type { NodeId } from '../../../../src/raft/ids.js'
 import type { Server } from '../../../../src/raft/state/server.js'
 import { present } from '../../../base/rx/present.js'
+import type { ReplicaOptions } from '../../../open/options.js'
 import { OpenError } from '../../../open/replica.js'
 import type { MemoryNetwork } from '../../../raft/network/memory/memoryNetwork.js'
 import type { StopReason } from '../../../raft/server/stopReason.js'
@@ -14,7 +15,7 @@ import { MonotonicClock } from '../../simulate/monotonicClock.js'
 import { SimulatedDisk } from '../../simulate/simulatedDisk.js'
 import type { AnySlices, SimulatedRelease } from '../application.js'
 import { falseReadiness } from '../checks/readiness.js'
-import type { Truth } from '../checks/truth.js'
+import type { StoreChecks } from '../checks/checks.js'
 import { Process, ProcessGate, randomFor, type Run } from '../runtime/process.js'
 import { SimulatedPort } from './port.js'
 import { openSimulated, type SimulatedReplica } from './replica.js'
@@ -40,7 +41,7 @@ interface Surroundings {
   readonly operator: Process
   readonly network: MemoryNetwork
   readonly observer: { unreachable: number }
-  readonly truth: Truth
+  readonly checks: StoreChecks
   readonly opened$: Subject<Running>
   readonly app: SimulatedRelease<AnySlices>
   isLeftBehind(machine: AppMachine): boolean
@@ -64,6 +65,8 @@ export class AppMachine implements TargetMachine {
   crashAfterSteps = 0
   downMs = restartMs
   clockErrorMs = 0
+  /** The options in which its next replica differs from the others. */
+  options: Partial<ReplicaOptions> = {}
   private readonly random: () => number
   private started: Started | null = null
   private standstill = Subscription.EMPTY
@@ -91,7 +94,7 @@ export class AppMachine implements TargetMachine {
 
   start(): void {
     if (this.isUp) return
-    const { id: host, name: id, release, volume, disk, random, around } = this
+    const { id: host, name: id, release, options, volume, disk, random, around } = this
     const process = new Process(host, around.run, { start: ++this.starts, clockErrorMs: () => this.clockErrorMs })
     const gate = new ProcessGate(around.run.time.protocol, process.enter)
     const scheduler = new MonotonicClock(gate)
@@ -103,7 +106,7 @@ export class AppMachine implements TargetMachine {
       const port = new SimulatedPort(id, host, process, scheduler, around)
       const fileSystem = disk.mount(volume.directory, process)
       const watch = (store: Store<State>): void => this.supervise(process, store)
-      openSimulated({ id, release, process, scheduler, port, fileSystem, random, watch }).then(
+      openSimulated({ id, release, options, process, scheduler, port, fileSystem, random, watch }).then(
         (store) => process.enter(() => this.opened({ host, process, store }, scheduler)),
         (error: unknown) => error instanceof OpenError || process.threw(error), // The supervisor has its reason.
       )
@@ -168,10 +171,13 @@ export class AppMachine implements TargetMachine {
   }
 
   private supervise(process: Process, store: Store<State>): void {
-    const { run, truth } = this.around
-    truth.watch(store, this.volume.reader)
-    store.raft.inspect$.pipe(process.whileAlive()).subscribe(() => {
+    const { run, checks } = this.around
+    checks.watchStore(store, this.volume.reader, process)
+    // Raft's checkers know one server under each name, so they do not see a copy.
+    if (this.id === this.name) checks.watchRaft(store, process)
+    store.raft.inspect$.pipe(process.whileAlive()).subscribe((step) => {
       run.time.wake()
+      run.inspect?.(step, run.time.now)
       if (this.crashAfterSteps > 0 && --this.crashAfterSteps === 0) this.crash('kept', this.downMs)
     })
     store.raft.role$.subscribe((role) => role === 'Leader' && run.story.tell(this.id, 'leads'))
@@ -180,14 +186,14 @@ export class AppMachine implements TargetMachine {
 
   private opened(running: Running, scheduler: SchedulerLike): void {
     const { process, store } = running
-    const { run, truth } = this.around
+    const { run, checks } = this.around
     /** The calls of a store that stops are rejected, and its process ends anyway. */
     const error = (thrown: unknown): void => {
       if (present(store.stopped$) === null) process.threw(thrown)
     }
     this.running = running
     store.raft.state$.pipe(process.whileAlive()).subscribe((server) => (this.server = server))
-    falseReadiness(store, truth.history, scheduler).subscribe((why) => run.story.fail('members', why))
+    falseReadiness(store, checks.history, scheduler).subscribe((why) => run.story.fail('members', why))
     this.around.opened$.next(running)
     process.follow(this.release.replica?.(store), error)
   }

@@ -18,7 +18,7 @@ type Content =
   | { readonly _tag: 'Unreachable' | 'Ended' }
 
 /** `memoryNetwork` reads only `to`, so it carries these between hosts as it carries messages between servers. */
-type Packet = Content & { readonly from: NodeId; readonly to: NodeId }
+export type Packet = Content & { readonly from: NodeId; readonly to: NodeId }
 
 const probeTimeoutMs = 2_000
 

@@ -21,6 +21,7 @@ export type SimulatedReplica = Store<State> & Replica
 interface Parts {
   readonly id: NodeId
   readonly release: SimulatedRelease<AnySlices>
+  readonly options: Partial<ReplicaOptions>
   readonly process: Process
   /** The clock on the protocol's timeline. */
   readonly scheduler: SchedulerLike
@@ -44,7 +45,8 @@ const ofMachines = {
 }
 
 /** `openStore` on a simulated disk and port. */
-export const openSimulated = ({ id, release, process, scheduler, port, fileSystem, random, watch }: Parts): Promise<SimulatedReplica> => {
+export const openSimulated = (parts: Parts): Promise<SimulatedReplica> => {
+  const { id, release, process, scheduler, port, fileSystem, random, watch } = parts
   const createStore = (options: StoreOptions<AnySlices>): Store<State> => {
     const store = storeOver((given) => createRaft({ ...given, scheduler }), { ...options, scheduler: process.scheduler })
     watch(store)
@@ -55,5 +57,6 @@ export const openSimulated = ({ id, release, process, scheduler, port, fileSyste
   }
   const disk = { fileSystem, scheduler, segmentBytes: oneOf(random, [20_000, 1 << 20]), growBytes: 4_096 }
   const defaults = { snapshots: { everyEntries: oneOf(random, [10, 50, 1_000]) }, heap: heapOf(Infinity) }
-  return openStoreOn({ disk, port, stall$: NEVER, createStore }, { ...defaults, ...release, ...ofMachines, id, log, random, scheduler })
+  const options = { ...defaults, ...release, ...ofMachines, id, log, random, scheduler, ...parts.options }
+  return openStoreOn({ disk, port, stall$: NEVER, createStore }, options)
 }

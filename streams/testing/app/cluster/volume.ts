@@ -40,5 +40,5 @@ export const recoveredVolume = async (survivor: Volume): Promise<FirstVolume> =>
 }
 
 /** The operator's tools meet no fault, and take no time. */
-const filesOf = ({ directory }: Volume): FileSystem =>
+export const filesOf = ({ directory }: Volume): FileSystem =>
   new SimulatedFiles(directory, false, (call) => queueMicrotask(() => atOnce(call))).fileSystem

@@ -14,8 +14,8 @@ const lookMs = { min: 500, max: 4_000 }
 
 export const deploy: StoreFault['act'] = async (scene, random) => {
   const { cluster, browsers } = scene
-  const { app, truth, operator } = cluster
-  const isActive = (): boolean => truth.isOfApp(truth.history.last)
+  const { app, checks, operator } = cluster
+  const isActive = (): boolean => checks.hasAppVersion(checks.history.last)
   // A restore may have brought the former version back.
   if (cluster.servers.every(({ release }) => release === app) && isActive()) return false
   if (!isActive() && cluster.servers.every(({ release }) => release !== app) && random() < 0.5) await falseStart(cluster, random)
@@ -46,7 +46,7 @@ const install = (cluster: Cluster, release: Release, name: string, random: () =>
  * The new code runs for a while, at some replicas or at all, and is not activated. Most often the former code returns.
  */
 const falseStart = async (cluster: Cluster, random: () => number): Promise<void> => {
-  const { app, truth, operator, run } = cluster
+  const { app, checks, operator, run } = cluster
   const { version = 1, previous } = app
   const throwing = (): never => {
     throw new Error('The simulation has planted this mistake.')
@@ -58,7 +58,7 @@ const falseStart = async (cluster: Cluster, random: () => number): Promise<void>
   const goesBack = random() < 0.7
   await install(cluster, { ...app, ...options }, `version ${version} with ${flaw}`, random, oneOf(random, [1, Infinity, Infinity]))
   await operator.sleep(whole(random, lookMs))
-  if (truth.isOfApp(truth.history.last)) run.story.fail('progress', `Version ${version} is active in spite of ${flaw}.`)
+  if (checks.hasAppVersion(checks.history.last)) run.story.fail('progress', `Version ${version} is active in spite of ${flaw}.`)
   if (goesBack) await install(cluster, previous!, 'the previous release', random)
 }
 

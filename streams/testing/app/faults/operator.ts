@@ -1,11 +1,12 @@
 import { nodeId } from '../../../../src/raft/ids.js'
 import { membersOf } from '../../../../src/raft/state/configuration.js'
+import { decayed } from '../../simulate/decay.js'
 import { oneRunning } from '../../simulate/faults/processes.js'
 import { oneOf, whole } from '../../simulate/random.js'
 import type { Cluster } from '../cluster/cluster.js'
 import { AppMachine } from '../cluster/machine.js'
 import { founders } from '../cluster/replica.js'
-import { copyOf, type FirstVolume, recoveredVolume, restoredVolume } from '../cluster/volume.js'
+import { copyOf, emptyVolume, type FirstVolume, recoveredVolume, restoredVolume } from '../cluster/volume.js'
 import { deploy } from './deployment.js'
 import type { StoreFault } from './fault.js'
 import { ask, close, downMs, oneByOne, tell } from './handling.js'
@@ -29,6 +30,17 @@ const replacing =
     }
     return oneByOne(cluster, random, replace, count)
   }
+
+/** A bit flips on the volume of a stopped replica. If the replica refuses that volume, it gets an empty one. */
+const flippedBit: Act = ({ cluster }, random) => {
+  const flip = async (machine: AppMachine): Promise<void> => {
+    tell(cluster, `restarts ${machine.id}, and a bit of its volume flips meanwhile`)
+    await close(cluster, machine, downMs.max)
+    const directory = decayed(machine.volume.directory, random)
+    machine.volume = directory === null ? emptyVolume() : { ...machine.volume, directory }
+  }
+  return oneByOne(cluster, random, flip, 1)
+}
 
 const transfer: Act = async ({ cluster }) => {
   const leader = cluster.leader()
@@ -106,7 +118,7 @@ const clone: Act = async ({ cluster }, random, forMs) => {
 const beginHistory = async (cluster: Cluster, founder: AppMachine, { volume, inheritedIndex }: FirstVolume): Promise<true> => {
   for (const machine of cluster.machines) machine.wipe()
   founder.volume = volume
-  cluster.truth.beginHistory(inheritedIndex)
+  cluster.checks.beginHistory(inheritedIndex)
   await cluster.allEqual()
   return true
 }
@@ -141,6 +153,7 @@ export const operatorActs = {
   rollingRestart: { weight: 3, turn: 'operator', act: rollingRestart },
   deploy: { weight: 10, turn: 'operator', needs: 'previous', act: deploy },
   emptyDisk: { weight: 2, turn: 'operator', act: replacing(1) },
+  flippedBit: { weight: 1, turn: 'alone', act: flippedBit },
   replaceMachines: { weight: 2, turn: 'operator', act: replacing(Infinity) },
   scale: { weight: 2, turn: 'operator', act: scale },
   removeServer: { weight: 2, forMs, turn: 'alone', act: removeServer },

@@ -56,7 +56,7 @@ const slowPage: Act = async (browser, cluster, random, forMs) => {
   link.bytesPerMs = Math.ceil((partLength / heartbeatMs) * oneOf(random, [1, 1, 4]))
   run.story.tell('fault', `the link of ${name} carries ${link.bytesPerMs} kB a second`)
   await operator.sleep(forMs)
-  const lacking = browser.awaiting()
+  const lacking = browser.catchingUp()
   await cluster.waitFor(() => (run.time.now - link.connectedAt > Math.min(steadyHeartbeats * heartbeatMs, 60_000) ? [] : lacking()))
   link.bytesPerMs = Infinity
   run.story.tell('fault', `is over: the link of ${name} is slow`)
@@ -71,7 +71,7 @@ const hungDatabase: Act = async (browser, cluster, _, forMs) => {
   data.isHung = data.hasFailed = true
   cluster.run.story.tell('fault', `the IndexedDB of ${name} hangs`)
   await cluster.operator.sleep(forMs)
-  await cluster.waitFor(browser.awaiting())
+  await cluster.waitFor(browser.catchingUp())
   data.isHung = false
   cluster.run.story.tell('fault', `is over: the IndexedDB of ${name} hangs`)
   return hadEffect()

@@ -9,6 +9,7 @@ import {
   Subscription,
 } from 'rxjs'
 import type { HeapScheduler } from '../../../base/time/heapScheduler.js'
+import type { Inspection } from '../../../raft/loop/run.js'
 import { seeded } from '../../random.js'
 import type { Alarm } from '../../simulate/alarm.js'
 import { Gate } from '../../simulate/gate.js'
@@ -27,6 +28,8 @@ export interface Run {
   readonly story: Story
   /** The wall clock at the beginning. */
   readonly startsAt: number
+  /** Gets each step of each Raft server, and its time. */
+  readonly inspect?: ((step: Inspection, atMs: number) => void) | undefined
 }
 
 /** Each part of a run has its own random numbers. So it draws the same ones when shrinking removes another part. */

@@ -1,43 +1,29 @@
-import { Subscription } from 'rxjs'
 import { InvalidOption } from '../../../../src/options/invalidOption.js'
-import type { DispatchEvent } from '../../../store/dispatch/dispatch.js'
-import { type ConnectedStore, connectStore } from '../../../store/page/connectStore.js'
-import { offlineStorage } from '../../../store/page/offline/offlineStorage.js'
-import type { PageStatus } from '../../../store/page/status.js'
 import type { State } from '../../../../src/store/reduce/reducing.js'
 import type { Command } from '../../../store/define/slice.js'
-import { some } from '../../simulate/random.js'
+import type { DispatchEvent } from '../../../store/dispatch/dispatch.js'
+import type { User } from '../../../store/serve/user.js'
 import type { History } from '../checks/history.js'
-import { Views } from '../checks/views.js'
 import type { Cluster } from '../cluster/cluster.js'
 import { Process } from '../runtime/process.js'
 import { commandText } from '../story.js'
 import type { UserCode } from './code.js'
 import { Link } from './link.js'
+import { Page } from './page.js'
 import { SiteData } from './siteData.js'
 import type { Web } from './web.js'
 
-interface Page {
-  readonly process: Process
-  readonly store: ConnectedStore<State>
-  readonly views: Views
-  /** The index of its last acknowledged command in each history. */
-  readonly written: Map<History, number>
-}
-
-/** The browser of a user. It has one page from the login on. */
+/** The browser of a user. It has one page from the login on, and its link and its data outlive each page. */
 export class Browser {
   readonly link = new Link()
   readonly data = new SiteData()
-  /** The code of its page. */
+  /** The code of the present page. */
   code: UserCode
-  /** The last page of each code. A visit may outlast its page. */
-  private readonly stores = new Map<UserCode, ConnectedStore<State>>()
-  private page: Page | null = null
+  /** The last page of each code. A visit may go on after a page of another version has replaced its own. */
+  private readonly pages = new Map<UserCode, Page>()
+  /** The result of `authenticate`. Null if the application has no users. */
+  private user: User | null = null
   private loads = 0
-  private loadedAt = 0
-  /** The commands that have not ended, by their waits. */
-  private readonly commands = new Map<Subscription, Command>()
 
   constructor(
     readonly name: string,
@@ -47,113 +33,87 @@ export class Browser {
     this.code = cluster.userCodeOf(cluster.app.previous?.version)
   }
 
+  /** The number of commands that the page reports as pending. */
   get pending(): number {
-    return this.page?.store.status.getState().pending ?? 0
+    return this.page?.status.pending ?? 0
   }
 
-  get phase(): PageStatus['phase'] {
-    return this.page?.store.status.getState().phase ?? 'Loading'
+  get isLoading(): boolean {
+    return this.page === undefined || this.page.status.phase === 'Loading'
   }
 
   async logIn(): Promise<void> {
-    const { app } = this.cluster
-    const { authenticate = () => true } = app.serve!
-    const verdict = (await authenticate(this.token())) ?? false
-    if (verdict === false) throw new InvalidOption('serve.tokenOf', `must give ${this.name} a token that \`authenticate\` accepts`)
-    const user = verdict === true ? null : typeof verdict === 'string' ? { id: verdict } : verdict
-    this.load(user)
+    const { authenticate = () => true } = this.cluster.app.serve!
+    const result = (await authenticate(this.token())) ?? false
+    if (result === false) throw new InvalidOption('serve.tokenOf', `must give ${this.name} a token that \`authenticate\` accepts`)
+    if (result !== true) this.user = typeof result === 'string' ? { id: result } : result
+    this.load()
   }
 
-  /** The page ends without a last word. */
   close(): void {
-    this.page?.process.end()
+    this.page?.close()
   }
 
   reload(): void {
+    if (this.page === undefined) return
     this.close()
-    if (this.page !== null) this.load(this.page.views.user)
+    this.load()
   }
 
-  getState(code = this.code): State {
-    return this.stores.get(code)!.getState()
+  getState(code: UserCode): State {
+    return this.pages.get(code)!.store.getState()
   }
 
-  dispatch(command: Command, signal: AbortSignal): Promise<DispatchEvent> {
-    const { process, store, views, written } = this.page!
-    const judge = this.cluster.truth.commands.dispatched(command, views.user?.id ?? null, this.code.version)
-    return new Promise((resolve) => {
-      const waiting = new Subscription(() => resolve({ _tag: 'Indeterminate' }))
-      const end = (event: DispatchEvent): void => {
-        const history = judge(event)
-        if (history !== null && 'index' in event && store.status.getState().fit === 'Current') {
-          written.set(history, Math.max(event.index, written.get(history) ?? 0))
-          views.check(store.getState(), written)
-        }
-        if (event._tag === 'Indeterminate' && !signal.aborted && !this.mayNotKnow())
-          this.cluster.run.story.fail('each command once', `${commandText(command)} of ${this.name} is indeterminate without a cause.`)
-        resolve(event)
-        waiting.unsubscribe()
-      }
-      this.commands.set(waiting, command)
-      waiting.add(() => this.commands.delete(waiting))
-      process.lifetime.add(waiting)
-      process.enter(() => store.dispatch(command, { signal }).pipe(process.whileAlive()).subscribe(end))
-    })
+  /** A command of a visit that has this code. */
+  dispatch(code: UserCode, command: Command, signal: AbortSignal): Promise<DispatchEvent> {
+    if (code === this.code) return this.page!.dispatch(command, signal)
+    return Promise.resolve({ _tag: 'Stopped', message: 'A page of another version has replaced that of the visit.' })
   }
 
-  /** Returns a function that says what the page still lacks of the present: a state, or the end of a command. */
-  awaiting(): () => ReadonlyArray<string> {
-    const { truth } = this.cluster
-    const { history } = truth
-    const [{ index }, commands] = [history.last, [...this.commands]]
+  /** Notes the present state and the pending commands. The returned function names those that the page lacks. */
+  catchingUp(): () => ReadonlyArray<string> {
+    const { checks } = this.cluster
+    const { history } = checks
+    const { index } = history.last
+    const pending = this.page?.pending ?? new Set()
+    const calls = [...pending]
     return () => {
-      const hasState = this.phase === 'Received' && this.page!.views.find(this.getState(), history, index) !== null
-      const status = this.page?.store.status.getState()
-      const isTold = status?.fit !== 'Current' && status?.version === history.last.version
-      if (!hasState && !isTold && history === truth.history) return [`The page of ${this.name} lacks entry ${index}.`]
-      return commands.flatMap(([waiting, command]) => (waiting.closed ? [] : `${this.name} waits for the end of ${commandText(command)}.`))
+      const isHistoryOver = history !== checks.history
+      if (!isHistoryOver && !this.hasCaughtUp(history, index)) return [`The page of ${this.name} lacks entry ${index}.`]
+      return calls.filter((call) => pending.has(call)).map(({ command }) => `${this.name} waits for the end of ${commandText(command)}.`)
     }
   }
 
-  /** True if the page may have lost its session or its database. The fastest clock runs ten times as fast. */
-  private mayNotKnow(): boolean {
-    const { app, truth, run } = this.cluster
-    const ttlMs = Math.min(...[app, app.previous].map((release) => release?.sessionTtlMs ?? 600_000))
-    return this.data.hasFailed || truth.histories.length > 1 || run.time.now - this.loadedAt > ttlMs / 10
+  /** Undefined before the login. */
+  private get page(): Page | undefined {
+    return this.pages.get(this.code)
+  }
+
+  private hasCaughtUp(history: History, index: number): boolean {
+    if (this.page === undefined) return false
+    const { status, views, store } = this.page
+    // A page of another version gets no state. It only learns which version is active.
+    if (status.fit !== 'Current' && status.version === history.last.version) return true
+    return status.phase === 'Received' && views.find(store.getState(), history, index) !== null
   }
 
   private readonly token = (): string => this.cluster.app.serve!.tokenOf?.(this.name) ?? this.name
 
-  private load(user: Views['user']): void {
-    const { app, run, servers, truth, userCodeOf } = this.cluster
-    const process = new Process(`the page of ${this.name}`, run, { start: ++this.loads, globals: (page) => this.data.globalsOf(page) })
-    const { scheduler, random } = process
+  private load(): void {
+    const { name, user, token, data, cluster } = this
+    const { run, servers } = cluster
+    const process = new Process(`the page of ${name}`, run, { start: ++this.loads, globals: (page) => data.globalsOf(page) })
     // Any replica may serve the files, so a new page can come before its version.
-    const code = (this.code = userCodeOf(servers[this.loads % servers.length]!.release.version))
-    const views = new Views(this.name, user, code, app, truth, run.story)
-    this.loadedAt = run.time.now
-    process.enter(() => {
-      const store = connectStore({
-        url: some(random, servers, servers.length).map(({ id }) => `ws://${id}`),
-        slices: code.slices,
-        version: code.version,
-        token: this.token,
-        webSocket: this.web.socketsOf(process, this.link),
-        offline: app.serve!.offline === true ? offlineStorage({ name: 'simulated', user: views.user?.id ?? null }) : undefined,
-        scheduler,
-        random,
-      })
-      const written = new Map<History, number>()
-      this.stores.set(code, store)
-      this.page = { process, store, views, written }
-      store.state$.subscribe((state) => store.status.getState().phase !== 'Loading' && views.check(state, written))
-      process.follow(code.page?.(store, this.name))
-    })
+    const { release } = servers[this.loads % servers.length]!
+    const code = cluster.userCodeOf(release.version)
+    const webSocket = this.web.socketsOf(process, this.link)
+    this.code = code
+    process.enter(() => this.pages.set(code, new Page({ name, user, token, code, process, webSocket, data }, cluster)))
   }
 }
 
 /** Waits until each page shows all that any replica has now. */
 export const pagesCatchUp = (cluster: Cluster, browsers: ReadonlyArray<Browser>): Promise<void> => {
-  const pages = browsers.map((browser) => browser.awaiting())
+  const pages = browsers.map((browser) => browser.catchingUp())
   return cluster.waitFor(() => pages.flatMap((lacking) => lacking()))
 }

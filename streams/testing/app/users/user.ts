@@ -1,33 +1,40 @@
 import { firstValueFrom } from 'rxjs'
-import type { WaitOptions } from '../../../base/abort.js'
-import { Dispatched, type DispatchError, type DispatchEvent } from '../../../store/dispatch/dispatch.js'
 import type { State } from '../../../../src/store/reduce/reducing.js'
-import type { Command } from '../../../store/define/slice.js'
+import type { WaitOptions } from '../../../base/abort.js'
 import { ReadError } from '../../../raft/sinks/reading.js'
+import type { Command } from '../../../store/define/slice.js'
+import { Dispatched, type DispatchError, type DispatchEvent } from '../../../store/dispatch/dispatch.js'
 import { oneOf, whole } from '../../simulate/random.js'
 import type { SimulatedUser } from '../application.js'
 import type { Cluster } from '../cluster/cluster.js'
 import type { TunedOptions } from '../options.js'
 import { endOf, Process, randomFor } from '../runtime/process.js'
-import { commandText, stateText } from '../story.js'
+import { commandText, endText } from '../story.js'
 import { isExpected, isNamed } from '../throws.js'
 import { Browser } from './browser.js'
 import type { UserCode } from './code.js'
 import type { Web } from './web.js'
 
+/** A person waits so long for a page that is loading. */
+const loadingMs = 5_000
+
 /** A person who visits the application again and again, and outlives pages and replicas. */
 export class User {
+  /** Null without `serve`. Then replicas dispatch for the user. */
   readonly browser: Browser | null
+  /** The number of visits that have begun. */
   visits = 0
   /** The ways in which the commands of this user have ended. */
   readonly ends = new Set<DispatchEvent['_tag']>()
   /** The code of the present visit. */
   private code: UserCode
   private isVisiting = false
-  private readonly process: Process
-  private readonly leaving = new AbortController()
   /** The commands that have not ended. */
   private readonly pending = new Map<Dispatched, Command>()
+  /** It aborts when the faults are over. */
+  private readonly leaving = new AbortController()
+  private readonly process: Process
+  private readonly random: () => number
 
   constructor(
     readonly name: string,
@@ -35,103 +42,115 @@ export class User {
     web: Web | null,
   ) {
     this.process = new Process(name, cluster.run)
+    this.random = randomFor(cluster.run.seed, `visits of ${name}`)
     this.code = cluster.userCodeOf(cluster.app.version)
     this.browser = web === null ? null : new Browser(name, cluster, web)
   }
 
   begin({ visits, pauseMs }: TunedOptions): void {
-    const most = (typeof visits === 'object' ? visits[this.name] : visits) ?? Infinity
-    this.process.enter(() => void this.visit(most, pauseMs).catch(this.process.threw))
+    const maxVisits = typeof visits === 'object' ? visits[this.name] : visits
+    this.process.enter(() => this.process.follow(this.repeatVisits(maxVisits ?? Infinity, pauseMs)))
   }
 
+  /** No further visit begins. */
   leave(): void {
     this.process.enter(() => this.leaving.abort())
   }
 
+  /** Null if the last visit and all commands have ended. */
   whyBusy(): string | null {
     const [command] = this.pending.values()
     if (command !== undefined) return `${this.name} still waits for the end of ${commandText(command)}.`
-    return this.isVisiting
-      ? `The visit of ${this.name} does not end. End its loop when \`signal\` aborts, or raise \`eventuallyMs\`.`
-      : null
+    if (this.isVisiting) return `The visit of ${this.name} does not end. End its loop when \`signal\` aborts, or raise \`eventuallyMs\`.`
+    return null
   }
 
-  private async visit(most: number, pauseMs: number): Promise<void> {
-    const { name, process, cluster } = this
-    const user = this.asSeenByVisits()
+  private async repeatVisits(maxVisits: number, pauseMs: number): Promise<void> {
     await this.browser?.logIn()
-    while (this.visits < most) {
-      await process.sleep(whole(user.random, { min: 1, max: pauseMs }))
-      if (user.signal.aborted) return
-      this.visits++
-      this.isVisiting = true
-      this.code = this.browser?.code ?? cluster.userCodeOf(cluster.truth.history.last.version)
-      try {
-        await endOf(this.code.users![name]!(user))
-      } catch (error) {
-        if (!isExpected(error) && !(user.signal.aborted && isNamed(error, 'AbortError'))) throw error
-      }
-      this.isVisiting = false
+    while (this.visits < maxVisits) {
+      await this.process.sleep(whole(this.random, { min: 1, max: pauseMs }))
+      if (this.leaving.signal.aborted) return
+      await this.visit()
     }
   }
 
-  private asSeenByVisits(): SimulatedUser<State> {
-    const { name, process, cluster, browser } = this
-    const random = randomFor(cluster.run.seed, `visits of ${name}`)
-    const request: SimulatedUser<State>['request'] = (route) => cluster.request(process, route)
+  private async visit(): Promise<void> {
+    const { name, cluster, browser } = this
+    this.visits++
+    this.isVisiting = true
+    this.code = browser?.code ?? cluster.userCodeOf(cluster.checks.history.last.version)
+    try {
+      await endOf(this.code.users![name]!(this.argument))
+    } catch (error) {
+      const hasLeft = this.leaving.signal.aborted && isNamed(error, 'AbortError')
+      if (!isExpected(error) && !hasLeft) throw error
+    }
+    this.isVisiting = false
+  }
+
+  /** The argument of a visit. */
+  private get argument(): SimulatedUser<State> {
+    const { name, random, process, cluster } = this
     return {
       name,
       random,
-      request,
       signal: this.leaving.signal,
       dispatch: (command, options) => this.dispatch(command, options) as never,
-      read: (select, options) =>
-        request((store) => store.read(select, options)).catch((error: unknown) => {
-          throw isNamed(error, 'DispatchError') ? new ReadError({ _tag: 'Stopped' }) : error
-        }),
-      getState: () => browser?.getState(this.code) ?? cluster.anyReplica(random)?.store.getState() ?? cluster.truth.history.last.state,
+      read: (select, options) => this.read(select, options),
+      getState: () => this.getState(),
+      request: (route) => cluster.request(process, route),
       pick: (values) => oneOf(random, [...values]),
       sleep: (ms) => process.sleep(ms),
     }
   }
 
+  private getState(): State {
+    const { browser, cluster } = this
+    if (browser !== null) return browser.getState(this.code)
+    return cluster.anyReplica(this.random)?.store.getState() ?? cluster.checks.history.last.state
+  }
+
+  private async read<T>(select?: (state: State) => T, options?: WaitOptions): Promise<T> {
+    try {
+      return await this.cluster.request(this.process, (store) => store.read(select, options))
+    } catch (error) {
+      const hasReplicaDied = isNamed(error, 'DispatchError')
+      throw hasReplicaDied ? new ReadError({ _tag: 'Stopped' }) : error
+    }
+  }
+
+  /** Throws `InvalidCommand`, as a store does. */
   private dispatch(command: Command, options: WaitOptions | undefined): Dispatched {
-    const { name, process, cluster, browser } = this
+    const { name, process, cluster } = this
     const { story } = cluster.run
     this.code.reducing.checked(command)
     story.tell(name, `dispatches ${commandText(command)}`)
     const withdrawal = new AbortController()
     const dispatched = new Dispatched(() => withdrawal.abort()).abortWith(options?.signal)
-    const end = (event: DispatchEvent): void => {
-      const detail = 'reason' in event ? ` (${stateText(event.reason ?? null)})` : 'message' in event ? ` (${event.message})` : ''
-      if (event._tag !== 'Reduced') story.tell(name, `gets ${event._tag}${detail} for ${commandText(command)}`)
-      this.ends.add(event._tag)
+    const ended = (end: DispatchEvent): void => {
+      if (end._tag !== 'Reduced') story.tell(name, `gets ${endText(end)} for ${commandText(command)}`)
+      this.ends.add(end._tag)
       this.pending.delete(dispatched)
-      dispatched.end(event)
+      dispatched.end(end)
     }
     this.pending.set(dispatched, command)
-    const ended =
-      browser === null
-        ? this.dispatchAtReplica(command, withdrawal.signal)
-        : browser.code === this.code
-          ? browser.dispatch(command, withdrawal.signal)
-          : Promise.resolve<DispatchEvent>({ _tag: 'Stopped', message: 'A page of another version has replaced that of the visit.' })
-    ended.then((event) => this.look().then(() => end(event))).catch(process.threw)
+    this.send(command, withdrawal.signal).then(ended).catch(process.threw)
     return dispatched
   }
 
-  /** A person waits some seconds for a page that is loading. */
-  private async look(): Promise<void> {
-    await this.process.sleep(1)
-    await this.process.until(() => this.browser?.phase !== 'Loading', 5_000, 10)
+  private async send(command: Command, signal: AbortSignal): Promise<DispatchEvent> {
+    const { browser, process } = this
+    const end = await (browser?.dispatch(this.code, command, signal) ?? this.dispatchAtReplica(command, signal))
+    await process.sleep(1)
+    // A reload may have ended the command. The visit goes on when the new page shows a state.
+    if (browser !== null) await process.until(() => !browser.isLoading, loadingMs, 10)
+    return end
   }
 
   private async dispatchAtReplica(command: Command, signal: AbortSignal): Promise<DispatchEvent> {
-    const { version } = this.code
+    const options = { signal, user: this.name, version: this.code.version }
     try {
-      return await this.cluster.request(this.process, (store) =>
-        firstValueFrom(store.dispatch(command, { signal, user: this.name, version })),
-      )
+      return await this.cluster.request(this.process, (store) => firstValueFrom(store.dispatch(command, options)))
     } catch (error) {
       if (isNamed(error, 'DispatchError')) return (error as DispatchError).reason
       // The previous release may not know the command.

@@ -1,6 +1,6 @@
-import { mapRows } from '../../../src/store/table/derived.js'
-import { table } from '../../../src/store/table/table.js'
-import type { SliceDraft, Table } from '../../../src/store/table/types.js'
+import { mapRows } from '../../../../src/store/table/derived.js'
+import { table } from '../../../../src/store/table/table.js'
+import type { SliceDraft, Table } from '../../../../src/store/table/types.js'
 
 /* The table in the store of a simulation. Few keys and values make commands meet each other's rows. */
 
@@ -33,8 +33,10 @@ export const play = (cards: SliceDraft<Cards>, seed: number, user: string | null
 /** The table of the next version. An indexed field of each row is another. */
 export const migratedCards = (cards: Cards): Table<Card> => mapRows(cards, (card) => ({ ...card, points: 1 - card.points }))
 
-/** A search whose index gives other rows than `filter` does. Null if there is none. */
+/** A wrong key, or a search whose index gives other rows than `filter` does. Null if there is none. */
 export const wrongSearchIn = (cards: Cards): string | null => {
+  const unknown = [...cards.keys()].find((key) => !keys.includes(key))
+  if (unknown !== undefined) return `no command has made the row ${JSON.stringify(unknown)}`
   for (const tag of tags) {
     const found = JSON.stringify([...cards.by('tags', tag).keys()])
     const filtered = JSON.stringify([...cards].filter(([, card]) => card.tags.includes(tag)).map(([key]) => key))

@@ -1,12 +1,12 @@
 import * as t from 'io-ts'
-import { crc32 } from '../../../src/crc32.js'
-import type { Migration } from '../../../src/store/log/migration.js'
-import { type Answer, answer, decline } from '../../../src/store/reduce/reply.js'
-import { reducer, type ReducerContext } from '../../../src/store/reduce/reducer.js'
-import { type Command, slice } from '../../store/define/slice.js'
-import type { SliceDraft } from '../../../src/store/table/types.js'
-import { utf8 } from '../../raft/wire/codec.js'
-import { oneOf } from '../simulate/random.js'
+import { crc32 } from '../../../../src/crc32.js'
+import type { Migration } from '../../../../src/store/log/migration.js'
+import { type Answer, answer, decline } from '../../../../src/store/reduce/reply.js'
+import { reducer, type ReducerContext } from '../../../../src/store/reduce/reducer.js'
+import { type Command, slice } from '../../../store/define/slice.js'
+import type { SliceDraft } from '../../../../src/store/table/types.js'
+import { utf8 } from '../../../raft/wire/codec.js'
+import { oneOf } from '../../simulate/random.js'
 import { type Cards, migratedCards, noCards, play } from './cards.js'
 
 /** What the store of a simulation holds. It stays small, and yet shows every command and their order. */
@@ -60,13 +60,9 @@ const kinds = [journal.added, journal.added, journal.added, journal.addedLater, 
 /** The next command. No other has its token. */
 export const drawCommand = (random: () => number, token: string): Command<string, unknown, unknown, string> => oneOf(random, kinds)(token)
 
-/** The migrations that a release has. */
-export const migrationsTo = (release: number): Readonly<Record<number, Migration>> =>
-  Object.fromEntries(Array.from({ length: release - 1 }, (_, i) => [i + 2, migrationTo(i + 2)]))
+const toSecond: Migration = (state) => {
+  const before = state['journal'] as Journal
+  return { ...state, journal: { ...before, versions: [...before.versions, 2], cards: migratedCards(before.cards) } }
+}
 
-const migrationTo =
-  (version: number): Migration =>
-  (state) => {
-    const before = state['journal'] as Journal
-    return { ...state, journal: { ...before, versions: [...before.versions, version], cards: migratedCards(before.cards) } }
-  }
+export const migrations: Readonly<Record<number, Migration>> = { 2: toSecond }

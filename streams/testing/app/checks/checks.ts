@@ -1,0 +1,95 @@
+import { pairwise } from 'rxjs'
+import { declined, Reducing, type State } from '../../../../src/store/reduce/reducing.js'
+import type { Store } from '../../../store/createStore.js'
+import type { DispatchOptions } from '../../../store/dispatch/dispatch.js'
+import { partsOfStore } from '../../../store/parts.js'
+import type { AnyApp } from '../application.js'
+import type { Process } from '../runtime/process.js'
+import { commandText, stateText, type Story } from '../story.js'
+import { CommandCheck } from './commands.js'
+import { type Change, History } from './history.js'
+import type { Reader } from './reader.js'
+import { checkReads } from './reads.js'
+import { fingerprintOf, ReplicaCheck } from './replicas.js'
+import { breach } from './rule.js'
+
+/** All checks of a store. The first replica that applies an entry writes the history, and all else must agree. */
+export class StoreChecks {
+  /** The last one is the present one. */
+  readonly histories: History[] = []
+  readonly reducing: Reducing
+  readonly commands: CommandCheck
+  /** The number of commands that were neither declined nor threw. */
+  reducedCount = 0
+  /** The positions of the commands that the story has. A recovered replica applies them again. */
+  private readonly toldPositions = new Set<string>()
+  private replicas!: ReplicaCheck
+
+  constructor(
+    private readonly app: AnyApp,
+    private readonly story: Story,
+  ) {
+    this.reducing = new Reducing(app.slices)
+    this.commands = new CommandCheck(this.histories, { ...app, reducing: this.reducing }, story)
+    this.beginHistory(0)
+  }
+
+  get history(): History {
+    return this.histories.at(-1)!
+  }
+
+  /** False for a state of the previous version. The rules of the application are not written for that. */
+  hasAppVersion({ version }: Change): boolean {
+    return version === (this.app.version ?? 1)
+  }
+
+  beginHistory(inheritedIndex: number): void {
+    this.histories.push(new History(this.reducing.initial, inheritedIndex))
+    this.replicas = new ReplicaCheck(this.history, this.story, (change) => this.recorded(change))
+    this.commands.beginHistory()
+  }
+
+  /** Checks the states of a store, its `changes`, and each call of its `dispatch` and `read`. */
+  watchStore(store: Store<State>, reader: Reader, process: Process): void {
+    const { history, replicas } = this
+    partsOfStore(store)
+      .replica$.pipe(pairwise())
+      .subscribe(([before, after]) => replicas.applied(store.id, before, after))
+    reader.follow(store, history, process)
+    checkReads(store, history, this.story)
+    const dispatch = store.dispatch.bind(store)
+    store.dispatch = (...[command, options]: [Parameters<typeof dispatch>[0], DispatchOptions?]) => {
+      const dispatched = dispatch(command, options)
+      dispatched.subscribe(this.commands.dispatched(command, options?.user ?? null, options?.version))
+      return dispatched as never
+    }
+  }
+
+  /** Checks each step of its Raft server. */
+  watchRaft({ raft }: Store<State>, process: Process): void {
+    const { raftChecks } = this.history
+    raft.inspect$.pipe(process.whileAlive()).subscribe((step) => {
+      const violation = raftChecks.see(step)
+      if (violation !== null) this.story.fail('Raft', `${violation.name}: ${violation.message}`)
+    })
+  }
+
+  /** The history has got a change. */
+  private recorded(change: Change): void {
+    const { story, app } = this
+    this.tell(change)
+    story.hash.text(fingerprintOf(change.state))
+    this.commands.logged(change)
+    if (!this.hasAppVersion(change)) return
+    const broken = breach(() => app.always?.(change.state))
+    if (broken !== null) story.fail('always', `The rule ${broken.why}\nThe state: ${stateText(change.state)}`, broken.cause)
+  }
+
+  private tell({ command, problem, position }: Change): void {
+    if (command === null || this.toldPositions.has(position)) return
+    this.toldPositions.add(position)
+    if (problem === null) this.reducedCount++
+    const verb = problem === null ? 'reduces' : problem === declined ? 'declines' : `throws (${problem}) at`
+    this.story.tell('store', `${verb} ${commandText(command, command.user)}`)
+  }
+}

@@ -1,0 +1,113 @@
+import { Subscription } from 'rxjs'
+import type { State } from '../../../../src/store/reduce/reducing.js'
+import type { Command } from '../../../store/define/slice.js'
+import type { DispatchEvent } from '../../../store/dispatch/dispatch.js'
+import { type ConnectedStore, connectStore } from '../../../store/page/connectStore.js'
+import { offlineStorage } from '../../../store/page/offline/offlineStorage.js'
+import type { ConnectTuning } from '../../../store/page/options.js'
+import type { PageStatus } from '../../../store/page/status.js'
+import type { User } from '../../../store/serve/user.js'
+import { some } from '../../simulate/random.js'
+import type { History } from '../checks/history.js'
+import { Views } from '../checks/views.js'
+import type { Cluster } from '../cluster/cluster.js'
+import type { Process } from '../runtime/process.js'
+import { commandText } from '../story.js'
+import type { UserCode } from './code.js'
+import type { SiteData } from './siteData.js'
+
+/** The things that a page gets from its browser. */
+interface PageParts {
+  /** The name of the simulated user. */
+  readonly name: string
+  /** The same user, as `authenticate` has given it. */
+  readonly user: User | null
+  readonly token: () => string
+  readonly code: UserCode
+  readonly process: Process
+  readonly webSocket: ConnectTuning['webSocket']
+  readonly data: SiteData
+}
+
+/** A simulated clock runs at most so many times too fast. */
+const fastestClock = 10
+const defaultSessionTtlMs = 600_000
+
+/** One load of a page, with the checks of its states and its commands. Make it as code of its process. */
+export class Page {
+  readonly store: ConnectedStore<State>
+  readonly views: Views
+  /** The commands that have not ended. */
+  readonly pending = new Set<{ readonly command: Command }>()
+  /** The index of its last acknowledged command in each history. */
+  private readonly written = new Map<History, number>()
+  private readonly loadedAt: number
+
+  constructor(
+    private readonly parts: PageParts,
+    private readonly cluster: Cluster,
+  ) {
+    const { name, user, token, code, process, webSocket } = parts
+    const { app, run, servers, checks } = cluster
+    const { scheduler, random } = process
+    const url = some(random, servers, servers.length).map(({ id }) => `ws://${id}`)
+    const offline = app.serve!.offline === true ? offlineStorage({ name: 'simulated', user: user?.id ?? null }) : undefined
+    this.loadedAt = run.time.now
+    this.views = new Views(name, user, code, app, checks, run.story)
+    this.store = connectStore({ url, slices: code.slices, version: code.version, token, webSocket, offline, scheduler, random })
+    this.store.state$.subscribe((state) => {
+      if (this.status.phase !== 'Loading') this.views.check(state, this.written)
+    })
+    process.follow(code.page?.(this.store, name))
+  }
+
+  get status(): PageStatus {
+    return this.store.status.getState()
+  }
+
+  /** The page ends without a last message. */
+  close(): void {
+    this.parts.process.end()
+  }
+
+  /** Resolves as `Indeterminate` if the page closes first. */
+  dispatch(command: Command, signal: AbortSignal): Promise<DispatchEvent> {
+    const { process, user, code } = this.parts
+    const checkEnd = this.cluster.checks.commands.dispatched(command, user?.id ?? null, code.version)
+    const call = { command }
+    this.pending.add(call)
+    return new Promise((resolve) => {
+      const waiting = new Subscription(() => {
+        this.pending.delete(call)
+        resolve({ _tag: 'Indeterminate' })
+      })
+      const ended = (end: DispatchEvent): void => {
+        const history = checkEnd(end)
+        if (history !== null && 'index' in end) this.checkShown(history, end.index)
+        if (end._tag === 'Indeterminate' && !signal.aborted) this.checkIndeterminate(command)
+        resolve(end)
+        waiting.unsubscribe()
+      }
+      process.lifetime.add(waiting)
+      process.enter(() => this.store.dispatch(command, { signal }).pipe(process.whileAlive()).subscribe(ended))
+    })
+  }
+
+  /** A page of the active version shows its command when that is acknowledged. */
+  private checkShown(history: History, index: number): void {
+    if (this.status.fit !== 'Current') return
+    this.written.set(history, Math.max(index, this.written.get(history) ?? 0))
+    this.views.check(this.store.getState(), this.written)
+  }
+
+  /** A page knows the end of each command, unless it has lost its database or its session. */
+  private checkIndeterminate(command: Command): void {
+    const { app, checks, run } = this.cluster
+    const { data, name } = this.parts
+    const ttlMs = Math.min(app.sessionTtlMs ?? defaultSessionTtlMs, app.previous?.sessionTtlMs ?? defaultSessionTtlMs)
+    const mayHaveExpired = run.time.now - this.loadedAt > ttlMs / fastestClock
+    const hasNewHistory = checks.histories.length > 1
+    if (data.hasFailed || mayHaveExpired || hasNewHistory) return
+    run.story.fail('each command once', `${commandText(command, name)} is indeterminate without a cause.`)
+  }
+}
