@@ -40,7 +40,7 @@ describe('pureStore', () => {
   it('migrates over several versions, builds indexes, and adds new slices', () => {
     const state = migrate({ seats: { a: { owner: 'ann' } }, cents: 5 }, 1)
     expect([state.cents, state.seats.by('owner', 'ann').size]).toEqual([500, 1])
-    expect(migrate({ seats: {} }, 1).cents).toBe(7)
+    expect(migrate({ cents: 1 }, 2).cents).toBe(100)
     expect(migrate({ cents: 1 }, 2).seats.size).toBe(0)
   })
 

@@ -115,7 +115,7 @@ export const StoreEntry = t.union([
   /** Begins the state: later servers may have other initial values. The first one counts. */
   t.intersection([t.type({ _tag: t.literal('Begin') }), Versioned]),
   /** Raises the version. `initial` has the slices that are new. It counts only in the stage that began at `since`. */
-  t.intersection([t.type({ _tag: t.literal('Raise') }), Versioned, t.partial({ since: t.number })]),
+  t.intersection([t.type({ _tag: t.literal('Raise') }), Versioned, t.partial({ since: t.number, hash: t.number })]),
   /** Raises the format. The first limit of size is this one, or twice the size of the state if that is more. */
   t.intersection([t.type({ _tag: t.literal('Format'), logFormat: t.number, maxStateBytes: t.number }), Conversions]),
   /** Sets the limit of size. */

@@ -25,6 +25,8 @@ const cameWith = {
   bareObjects: 3,
   /** A reducer fails if it writes to a prototype, or nests a known value too deeply. */
   strictReducers: 3,
+  /** The members try a migration in turns, and agree on the hash of its result, which `Raise` carries. */
+  agreedMigrations: 4,
   /** The hash of a page's batch covers its user. */
   usersInHashes: 4,
 } as const

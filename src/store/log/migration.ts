@@ -1,15 +1,14 @@
 import type { TimeSliced } from '../../service/timeSlices.js'
 import type { Versioned } from './entry.js'
-import { resultIsTooLarge } from '../values/size.js'
+import { digestOf, hashOfDigest } from './digest.js'
 import { indexing, keepingIndexes, withIndexes } from '../rows/contents.js'
 import { CannotApply } from './cannotApply.js'
 import { measuring } from '../values/measure.js'
-import { frozen, type Reducing, type State, type Terms } from '../reduce/reducing.js'
+import { frozen, type Reducing, type State } from '../reduce/reducing.js'
 import { replicable } from '../values/replicable.js'
 import { indexesOf, withCounted } from '../table/counted.js'
 import { tableFrom } from '../table/derived.js'
 import { inside, isRecord, isTable, partAt, type PlacedTable, tablesIn, withPartAt } from '../table/inside.js'
-import { checkingRows } from '../table/oversized.js'
 import { tableOf } from '../table/table.js'
 import { stateTextOf } from '../values/text.js'
 import { unawaited } from '../reduce/unawaited.js'
@@ -42,53 +41,63 @@ export function* begun(reducing: Reducing, entry: Versioned): TimeSliced<State> 
 }
 
 /** The part of a replica from which a migration begins. */
-interface Before {
+export interface Before {
   readonly version: number
   readonly logFormat: number
   readonly state: State
 }
 
-/**
- * The state after the migrations up to the version of an entry. Throws `CannotApply`, also as soon as the result has
- * more than `maxBytes`.
- */
-export function* migrating(code: Code, before: Before, raised: Versioned, maxBytes = Infinity): TimeSliced<State> {
-  return yield* withOwnIndexes(code.reducing, yield* migratingRows(code, before, raised, maxBytes), before.state)
+/** The state after migrations, without indexes. */
+export interface Migrated {
+  readonly state: State
+  /** The names of the slices that they have returned. The others come from `initial`. */
+  readonly returned: ReadonlyArray<string>
 }
 
-/** All of that which can fail. It builds no index. */
+/** A `Raise`. From format 4 on it has the hash on which the members have agreed in their last trial. */
+export type Raised = Versioned & { readonly hash?: number | undefined }
+
+/** The state after the migrations up to the version of an entry. Throws `CannotApply`. */
+export function* migrating(code: Code, before: Before, raised: Raised): TimeSliced<State> {
+  const migrated = yield* migratingRows(code, before, raised, Infinity)
+  if (raised.hash !== undefined && raised.hash !== (yield* hashOfResult(migrated))) throw unreached(code, before, raised)
+  return yield* withOwnIndexes(code.reducing, migrated.state, before.state)
+}
+
+const unreached = ({ migrations }: Code, before: Before, { version }: Raised): CannotApply => {
+  const steps = Array.from({ length: version - before.version }, (_, i) => before.version + 1 + i)
+  const names = (all: ReadonlyArray<number>): string => all.map((to) => `migrations[${to}]`).join(', ')
+  const lacking = steps.filter((to) => migrations[to] === undefined)
+  const what = lacking.length > 0 ? `Its code lacks ${names(lacking)}` : `Its ${names(steps)} gives another one`
+  return new CannotApply(
+    `This server cannot reach the state with which version ${version} began. ${what}. Start it with the migration that the store ` +
+      'was activated with. Or start it with an empty data directory, if the other servers run: it then gets their state.',
+  )
+}
+
+/** It leaves out the slices of `initial`, in which the members may differ. The order of slices does not count. */
+export const hashOfResult = ({ state, returned }: Migrated): TimeSliced<number> =>
+  hashOfDigest(digestOf(Object.fromEntries([...returned].sort().map((name) => [name, state[name]]))))
+
+/** Runs the migrations. Throws `CannotApply`, also as soon as their tables have more than `maxBytes`. */
 export function* migratingRows(
-  { migrations }: Code,
+  { migrations }: Pick<Code, 'migrations'>,
   { version, logFormat, state }: Before,
   raised: Versioned,
   maxBytes: number,
-): TimeSliced<State> {
+): TimeSliced<Migrated> {
   // Else `replicable` would measure in one turn all that a migration replaces.
   yield* measuring(state)
   const hasTables = supports({ logFormat }, 'tables')
   let next = state
   for (let to = version + 1; to <= raised.version; to++) next = yield* step(migrations[to], next, to, maxBytes)
-  if (maxBytes < Infinity) checkNoneForgotten(state, next, raised)
   const slices = Object.entries({ ...initialIn(raised), ...next }).map(([name, slice]) => {
     const checked = replicable(state[name], slice, { name: `state.${name}`, logFormat, mayAddTables: hasTables })
     if ('value' in checked) return [name, checked.value] as const
     throw new CannotApply(`After the migration to version ${raised.version}, ${checked.path} is ${checked.what}: mend it.`)
   })
-  const migrated = Object.freeze(Object.fromEntries(slices))
-  if (!hasTables) return frozen(migrated)
-  const counted = yield* withCounted(raised.indexes ?? [], migrated)
-  if ((yield* measuring(counted)).bytes > maxBytes) throw new CannotApply(resultIsTooLarge)
-  // Only a trial has a limit. An entry that is in the log already must not fail for one row.
-  const made = maxBytes === Infinity ? [] : tablesIn(counted).filter(({ path, table }) => table !== partAt(state, path))
-  for (const { table } of made) yield* checkingRows(table[inside].contents)
-  return counted
-}
-
-/** A slice that a migration leaves out begins anew. For one with a table, a trial takes that for a mistake. */
-const checkNoneForgotten = (state: State, next: State, { initial }: Versioned): void => {
-  const names = tablesIn(state).map(({ path }) => path[0])
-  const forgotten = names.find((name) => Object.hasOwn(initial, name) && !Object.hasOwn(next, name))
-  if (forgotten !== undefined) throw new CannotApply(`It leaves out the slice ${forgotten}, whose rows would be lost: return it too.`)
+  const all = Object.freeze(Object.fromEntries(slices))
+  return { state: hasTables ? yield* withCounted(raised.indexes ?? [], all) : frozen(all), returned: Object.keys(next) }
 }
 
 function* step(migration: Migration | undefined, state: State, to: number, maxBytes: number): TimeSliced<State> {
@@ -102,19 +111,6 @@ function* step(migration: Migration | undefined, state: State, to: number, maxBy
   } catch (cause) {
     throw new CannotApply(`The migration to version ${to} failed: mend it, and start this server again. Nothing is lost.`, { cause })
   }
-}
-
-/** As with a command, a state beyond its limit may stay as large as it is. */
-export const limitOfMigration = ({ stateBytes, maxStateBytes }: Terms): number => Math.max(stateBytes, maxStateBytes ?? Infinity)
-
-/** The longest problem of a migration that is written into the log. */
-const maxProblem = 500
-
-/** What a trial has thrown, without the advice for a server that has stopped. */
-export const problemOfMigration = (error: unknown): string => {
-  const thrown = error instanceof CannotApply ? (error.cause ?? error) : error
-  const { message = thrown } = Object(thrown) as { readonly message?: unknown }
-  return typeof message === 'string' ? message.slice(0, maxProblem) : 'It threw a value that is no error.'
 }
 
 /** The fields of a `Begin` or a `Raise` of this code. */
@@ -133,7 +129,8 @@ export const initialTooLarge = (bytes: number): string =>
   `The store cannot begin or raise its version: \`initial\` takes ${bytes} bytes in the log, which is more than maxCommandBytes. ` +
   'Raise that option on every server, or begin with less and fill the state by commands.'
 
-const initialIn = ({ initial, tables = [] }: Versioned): State =>
+/** The `initial` of an entry, with its tables. */
+export const initialIn = ({ initial, tables = [] }: Versioned): State =>
   tables.reduce((state: State, given) => {
     const path = given as PlacedTable['path']
     return withPartAt(state, path, tableFrom(partAt(state, path) as State))

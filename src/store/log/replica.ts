@@ -32,7 +32,7 @@ import { CannotApply, checkFormat, checkVersion, unknownEntry } from './cannotAp
 import { measuring } from '../values/measure.js'
 import { begun, type Code, migrating } from './migration.js'
 import { withCounted } from '../table/counted.js'
-import { inside, tablesIn, withPartAt } from '../table/inside.js'
+import { digestOf } from './digest.js'
 import { partsOf, textOf, valueOf, withoutBareMarks } from '../values/text.js'
 import { inVersion } from '../reduce/conversions.js'
 import type { Reduced, Reducing, State, Terms } from '../reduce/reducing.js'
@@ -215,10 +215,6 @@ function* applying(rules: Rules, draft: Draft, msg: Committed, entry: Exclude<St
 /** False if commands may have changed the state since the last trial. Older releases raise all the same. */
 const isTried = ({ since }: { readonly since?: number | undefined }, { rollout, logFormat }: Draft): boolean =>
   since === undefined || !supports({ logFormat }, 'trials') || since === rollout.since
-
-/** The state with the hash of each table in its place. A whole table would stay in the memory until the next check. */
-export const digestOf = (state: State): State =>
-  tablesIn(state).reduce((digest, { path, table }) => withPartAt(digest, path, [table.size, table[inside].contents.hash]), state)
 
 const check = (draft: Draft, index: number, command: HashCommand): void => {
   if (command._tag === 'CheckHashes') [draft.checkedState, draft.isChecked] = [digestOf(draft.state), true]

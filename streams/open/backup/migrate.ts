@@ -3,7 +3,9 @@ import { inTimeSlices } from '../../raft/stateMachine/inTimeSlices.js'
 import { byTime } from '../../raft/stateMachine/timeSlices.js'
 import { inMemory } from '../../raft/storage/disk/largeBytes.js'
 import type { App, AppState } from '../../store/define/app.js'
-import { limitOfMigration, migrating, problemOfMigration, versionedOf } from '../../../src/store/log/migration.js'
+import { versionedOf, withOwnIndexes } from '../../../src/store/log/migration.js'
+import { limitOfMigration, problemOfMigration } from '../../../src/store/log/trial.js'
+import { triedTwice } from '../../store/versions/trying.js'
 import { type StoreOptions, tunedStore } from '../../store/options.js'
 import { Reducing } from '../../../src/store/reduce/reducing.js'
 import { replicaOf } from '../../store/log/snapshots.js'
@@ -31,9 +33,12 @@ export const tryMigration = async <A extends App & { readonly maxStateBytes?: nu
   const read = await firstValueFrom(replicaOf({ index: base.index, data }, code, scheduler)).catch(failing('The backup cannot be read.'))
   if (read.version === version) throw new BackupError(`The backup has version ${version} already: raise \`version\`, or take an older one.`)
   const before = { ...read, logFormat: newestLogFormat, maxStateBytes: maxStateBytes ?? read.maxStateBytes }
-  const work = migrating(code, before, versionedOf(code.reducing, version, true), limitOfMigration(before))
-  const migrated = firstValueFrom(inTimeSlices(scheduler, () => byTime(scheduler, work)))
-  return (await migrated.catch(failing(`The migration from version ${read.version} to ${version} failed.`))) as AppState<A>
+  const trial = { code, before, raised: versionedOf(code.reducing, version, true), maxBytes: limitOfMigration(before) }
+  const state = await firstValueFrom(triedTwice(trial, scheduler)).catch(
+    failing(`The migration from version ${read.version} to ${version} failed.`),
+  )
+  const indexing = withOwnIndexes(code.reducing, state, before.state)
+  return (await firstValueFrom(inTimeSlices(scheduler, () => byTime(scheduler, indexing)))) as AppState<A>
 }
 
 const failing =

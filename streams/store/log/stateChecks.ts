@@ -1,11 +1,9 @@
 import { BehaviorSubject, skip } from 'rxjs'
-import { crc32 } from '../../../src/crc32.js'
 import type { TimeSliced } from '../../../src/service/timeSlices.js'
 import { bytesOfEntry, hashEntry } from '../../../src/store/log/entry.js'
 import { type HashChecks, hashChecks, type HashChecksOptions } from '../../service/hashCheck/hashChecks.js'
-import { utf8 } from '../../raft/wire/codec.js'
 import { type ReplicaState, replaced } from '../../../src/store/log/replica.js'
-import { piecesOf, textOf } from '../../../src/store/values/text.js'
+import { hashOfDigest } from '../../../src/store/log/digest.js'
 
 export interface StateChecksOptions extends Pick<
   HashChecksOptions<ReplicaState>,
@@ -38,19 +36,8 @@ export const stateChecks = (options: StateChecksOptions): StateChecks => {
 
 const advice = 'A reducer may read the clock or random numbers, or the servers run different code: mend that (docs/hash-checks.md).'
 
-const charactersPerSlice = 1 << 14
-
-/** A `Buffer` counts as its bytes: the snapshot of an older release does not say that it was one. */
 function* hashing({ checkedState }: ReplicaState): TimeSliced<number | null> {
-  if (checkedState === null) return null
-  let [sum, text] = [0, '']
-  for (const piece of piecesOf(checkedState, 4, textOf)) {
-    if ((text += piece).length < charactersPerSlice) continue
-    sum = crc32(utf8.encode(text), sum)
-    text = ''
-    yield
-  }
-  return crc32(utf8.encode(text), sum)
+  return checkedState === null ? null : yield* hashOfDigest(checkedState)
 }
 
 const served = (store$: BehaviorSubject<ReplicaState>, { isStopped$ }: HashChecks): BehaviorSubject<ReplicaState> => {

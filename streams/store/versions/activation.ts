@@ -12,8 +12,9 @@ import {
   timer,
 } from 'rxjs'
 import { members } from '../../../src/raft/state/configuration.js'
+import { leaderOf } from '../../../src/raft/state/server.js'
 import { rolloutEntry } from '../../../src/store/log/entry.js'
-import { isInProgress, sentenceOf, type Stage } from '../../../src/store/log/rollout.js'
+import { isInProgress, leaderLast, sentenceOf, type Stage } from '../../../src/store/log/rollout.js'
 import { type Aborted, aborted, signalIn, type WaitOptions, whenAborted } from '../../base/abort.js'
 import { optional, whole } from '../../../src/options/checks.js'
 import { present } from '../../base/rx/present.js'
@@ -92,7 +93,8 @@ const activating = (parts: VersionParts, version: number, given = parts.store$.v
     if (stage._tag === 'Waiting') return unlessNews(heldUp)
     if (stage._tag === 'Failed' && since !== given.since) return of(heldUp)
     // A member with the snapshot of an older release does not know the stage, and would never answer.
-    const triers = supports({ logFormat }, 'trials') ? members(present(raft.state$)!.log.configuration) : [raft.id]
+    const server = present(raft.state$)!
+    const triers = supports({ logFormat }, 'trials') ? leaderLast(members(server.log.configuration), leaderOf(server)) : [raft.id]
     const trying: Stage = { _tag: 'Trying', version, members: triers }
     return execute(rolloutEntry({ _tag: 'Enter', since, stage: trying })).pipe(ignoreElements())
   }

@@ -1,28 +1,38 @@
 import type { TimeSliced } from '../../../src/service/timeSlices.js'
 import type { Versioned } from '../../../src/store/log/entry.js'
-import { migrating } from '../../../src/store/log/migration.js'
+import { type Code, migrating, withOwnIndexes } from '../../../src/store/log/migration.js'
+import { type Trial, trialRun, type Tried } from '../../../src/store/log/trial.js'
 import type { State } from '../../../src/store/reduce/reducing.js'
 import { stateTextOf } from '../../../src/store/values/text.js'
 
 /** The last trial of a migration has the very state that `Raise` will find. So `Raise` takes its work over. */
 export interface HeadStart {
-  readonly begin: typeof migrating
+  /** A run of the trial, which also builds the indexes. */
+  readonly begin: (code: Code, trial: Trial) => TimeSliced<Tried>
   /** The same result as `migrating`. */
   readonly finish: typeof migrating
   readonly forget: () => void
 }
 
 export const newHeadStart = (): HeadStart => {
-  let begun: { readonly state: State; readonly target: string; readonly rest: () => TimeSliced<State> } | null = null
+  let begun: { readonly state: State; readonly target: string; readonly rest: () => TimeSliced<Tried> } | null = null
   return {
-    begin: (code, before, raised, maxBytes) => {
-      begun = { state: before.state, target: targetOf(raised), rest: shared(migrating(code, before, raised, maxBytes)) }
+    begin: (code, trial) => {
+      begun = { state: trial.before.state, target: targetOf(trial.raised), rest: shared(indexedRun(code, trial)) }
       return begun.rest()
     },
-    finish: (code, before, raised) =>
-      begun?.state === before.state && begun.target === targetOf(raised) ? begun.rest() : migrating(code, before, raised),
+    *finish(code, before, raised) {
+      const tried = begun?.state === before.state && begun.target === targetOf(raised) ? yield* begun.rest() : null
+      // With another hash, `migrating` says what this server needs.
+      return tried !== null && tried.hash === (raised.hash ?? tried.hash) ? tried.state : yield* migrating(code, before, raised)
+    },
     forget: () => (begun = null),
   }
+}
+
+function* indexedRun({ reducing }: Code, trial: Trial): TimeSliced<Tried> {
+  const { state, hash } = yield* trialRun(trial)
+  return { state: yield* withOwnIndexes(reducing, state, trial.before.state), hash }
 }
 
 const targetOf = ({ version, initial, tables = [], indexes = [] }: Versioned): string => stateTextOf([version, initial, tables, indexes])

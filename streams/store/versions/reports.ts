@@ -1,4 +1,4 @@
-import { distinctUntilChanged, EMPTY, filter, map, merge, mergeMap, type Observable, skip, switchMap, take, timer } from 'rxjs'
+import { distinctUntilChanged, EMPTY, filter, from, map, merge, mergeMap, type Observable, skip, switchMap, take, timer } from 'rxjs'
 import type { ReplicaEvent } from '../../../src/raft/autopilot/events.js'
 import { sentenceOf, type Stage } from '../../../src/store/log/rollout.js'
 import { afterReplay } from '../log/warnings.js'
@@ -46,12 +46,33 @@ export const reports = (parts: VersionParts): Observable<ReplicaEvent> => {
   )
   return merge(
     stage$,
+    from(idleMigrations(parts)).pipe(
+      map((name) => event('warn', `${name} has no effect, because \`version\` is ${parts.version}: raise that option.`)),
+    ),
+    unmigrated(parts).pipe(
+      map((to) =>
+        event(
+          'warn',
+          `Version ${to} has no migration, so it takes the state as it is. If that is meant, write \`${to}: (state) => state\` in \`migrations\`.`,
+        ),
+      ),
+    ),
     lateConversions(parts).pipe(
       map((to) => event('warn', `commandMigrations[${to}] came after the activation, and has no effect: raise \`version\`.`)),
     ),
     afterReplay(raft, raised$).pipe(map(({ version }) => event('info', `The store has activated version ${version}.`))),
   )
 }
+
+/** The options refuse a migration beyond the version, but for version 1: one program may run as both versions. */
+const idleMigrations = ({ version, migrations, commandMigrations = {} }: VersionParts): ReadonlyArray<string> =>
+  Object.entries({ migrations, commandMigrations }).flatMap(([name, all]) => (version + 1 in all ? `${name}[${version + 1}]` : []))
+
+/** Emits this code's version if the store will go there without a migration, which may have been deleted too early. */
+const unmigrated = ({ store$, caughtUp$, version, migrations }: VersionParts): Observable<number> =>
+  version === 1 || version in migrations
+    ? EMPTY
+    : caughtUp$.pipe(mergeMap(() => (store$.value.version > 0 && store$.value.version < version ? [version] : [])))
 
 /** Emits the keys of `commandMigrations` that the activation of this code's version has not brought into force. */
 const lateConversions = (parts: VersionParts): Observable<number> =>

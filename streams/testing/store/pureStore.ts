@@ -3,7 +3,8 @@ import { atOnce } from '../../../src/service/timeSlices.js'
 import { check, orNull, record, whole } from '../../../src/options/checks.js'
 import { withDefaults } from '../../../src/options/given.js'
 import { checkUser } from '../../../src/store/log/users.js'
-import { migrating, versionedOf, withOwnIndexes } from '../../../src/store/log/migration.js'
+import { versionedOf, withOwnIndexes } from '../../../src/store/log/migration.js'
+import { firstRun, secondRun } from '../../../src/store/log/trial.js'
 import { type StoreOptions, tunedStore } from '../../store/options.js'
 import type { ReducerContext } from '../../../src/store/reduce/reducer.js'
 import { InvalidCommand, newestTerms, Reducing, type State } from '../../../src/store/reduce/reducing.js'
@@ -26,7 +27,7 @@ export interface PureStore<S, Type extends string = string> {
    * `InvalidCommand`.
    */
   readonly reduce: <V = unknown, E = never>(state: S, command: Command<Type, V, E>, context?: Partial<ReducerContext>) => Reduction<S, V, E>
-  /** Migrates a state of the version `from` to that of the application. Throws the error that would stop a server. */
+  /** Migrates a state of the version `from` to that of the application. Throws where an activation would fail. */
   readonly migrate: (state: Readonly<Record<string, unknown>>, from: number) => S
 }
 
@@ -68,10 +69,8 @@ export const pureStore = <Slices extends Readonly<Record<string, AnySlice>>>(
   const migrate = (state: State, from: number): State => {
     check({ state, from }, { state: record, from: whole(1, newest) })
     const before = { version: from, logFormat: newestLogFormat, state: freeze(state, true) }
-    // With a limit it is a trial, which has all checks of an activation.
-    return atOnce(
-      migrating({ reducing, migrations, version: newest }, before, versionedOf(reducing, newest, true), Number.MAX_SAFE_INTEGER),
-    )
+    const trial = { code: { migrations }, before, raised: versionedOf(reducing, newest, true), maxBytes: Infinity }
+    return atOnce(withOwnIndexes(reducing, atOnce(secondRun(trial, atOnce(firstRun(trial)))), before.state))
   }
 
   return { initial, reduce, migrate } as PureStore<StateOf<Slices>, CommandTypeOf<Slices>>

@@ -1,5 +1,6 @@
 import { isAlarmed } from '../../../../src/service/hashCheck/hashCheck.js'
-import { digestOf, type ReplicaState } from '../../../../src/store/log/replica.js'
+import { digestOf } from '../../../../src/store/log/digest.js'
+import type { ReplicaState } from '../../../../src/store/log/replica.js'
 import type { State } from '../../../../src/store/reduce/reducing.js'
 import { applyPatches } from '../../../../src/store/values/patched.js'
 import { stateTextOf } from '../../../../src/store/values/text.js'
