@@ -9,7 +9,7 @@ import { Reducing } from '../src/store/reduce/reducing.js'
 import { alarms, ofAlarms } from '../test/store/jobs/alarms.js'
 
 const reducing = new Reducing({ alarms })
-const letters = { Done: 'd', Failed: 'f', StillDue: 's', CutOff: 'o' }
+const letters = { Done: 'd', Failed: 'f', StillDue: 's', CutOff: 'o', Paused: 'p', Remade: 'r' }
 
 type Rows = Record<'times' | 'start' | 'ended', string> & Partial<Record<'edits' | 'fails' | 'asked' | 'hands', string>>
 
@@ -20,15 +20,17 @@ type Rows = Record<'times' | 'start' | 'ended', string> & Partial<Record<'edits'
 const expectDue = (works: ReadonlyArray<string>, { times, start, ended, edits = '', fails = '', asked = '', hands = '' }: Rows): void => {
   const scheduler = new TestScheduler((actual, expected) => expect(actual).toEqual(expected))
   scheduler.run(({ cold, hot, expectObservable }) => {
-    const store$ = new BehaviorSubject({ state: reducing.initial })
+    const store$ = new BehaviorSubject({ state: reducing.initial, changes: [] })
     const [start$, cutOff$, hands$] = [new Subject<string>(), new Subject<string>(), new Subject<string>()]
     const dispatch = (command: Command): Observable<DispatchEvent> => {
       if (fails[scheduler.now()] === 'r') return of({ _tag: 'Overloaded', limit: 'maxPending' })
-      store$.next(reducing.reduce(store$.value.state, command, 1))
+      store$.next({ state: reducing.reduce(store$.value.state, command, 1).state, changes: [] })
       return of({ _tag: 'Reduced', index: 1 })
     }
     for (const { 0: id, index } of times.matchAll(/\w/g)) dispatch(alarms.set({ [id]: index }))
-    hot(edits).subscribe((edit) => dispatch(edit === 'x' ? alarms.deleted('a') : alarms.set({ a: scheduler.now() })))
+    hot(edits).subscribe((edit) =>
+      dispatch(edit === 'x' ? alarms.deleted('a') : alarms.set({ a: edit === 'n' ? times.indexOf('a') : scheduler.now() })),
+    )
     let count = 0
     const work = ({ id, at }: DueRun<unknown>): Observable<Command> => {
       start$.next(id)
@@ -44,6 +46,8 @@ const expectDue = (works: ReadonlyArray<string>, { times, start, ended, edits = 
       dispatch,
       runs,
       scheduler,
+      log: { notes: [], isOpen$: of(false), write: () => of(true) },
+      onOddTime: () => undefined,
       holder: () => ({}) as never,
       onCutOff: () => cutOff$.next('o'),
     })
@@ -98,6 +102,14 @@ describe('due', () => {
       edits: '---m------',
       start: '-a---a----',
       ended: '-----d---d',
+    }))
+
+  it('runs a row that is made anew with its time, and drops the command for the former row', () =>
+    expectDue(['----(k|)'], {
+      times: '-a--------',
+      edits: '--xn------',
+      start: '-a---a----',
+      ended: '-----r---d',
     }))
 
   it('lets other rows pass one that has failed', () =>

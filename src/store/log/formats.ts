@@ -29,6 +29,8 @@ const cameWith = {
   agreedMigrations: 4,
   /** The hash of a page's batch covers its user. */
   usersInHashes: 4,
+  /** The holder of due work notes the runs that it suspects. */
+  runNotes: 4,
 } as const
 
 /** A rule or a kind of entry that came with a format. */

@@ -1,6 +1,6 @@
 import * as t from 'io-ts'
 
-/* The log's part in jobs that run on one replica: fencing tokens, and the claims of ticks (docs/jobs.md). */
+/* The log's part in jobs that run on one replica: fencing tokens, claims of ticks, and notes of runs (docs/jobs.md). */
 
 /** The most schedules whose last tick a store remembers. It is part of the log's format. */
 export const maxSchedules = 1_000
@@ -9,7 +9,24 @@ export const maxSchedules = 1_000
 export const Claimed = t.type({ name: t.string, at: t.number, by: t.string, hasEnded: t.boolean })
 export type Claimed = t.TypeOf<typeof Claimed>
 
-export const Jobs = t.type({ token: t.number, ticks: t.readonlyArray(Claimed) })
+/** The most notes of runs that a store keeps; it forgets the oldest. It is part of the log's format. */
+export const maxRunNotes = 1_000
+
+/** How often the work of a due row was begun and has not ended. A count of 0 deletes the note. */
+export const RunNote = t.type({ row: t.string, count: t.number, pausedUntil: t.union([t.number, t.null]) })
+export type RunNote = t.TypeOf<typeof RunNote>
+
+/** Beyond so many jobs in one term, each counts as held. */
+const maxHeld = 1_000
+
+export const Jobs = t.intersection([
+  t.type({ token: t.number, ticks: t.readonlyArray(Claimed) }),
+  /** The snapshots of older releases lack these. `held` names the jobs of the last term that had any. */
+  t.partial({
+    runs: t.readonlyArray(t.type({ name: t.string, note: RunNote })),
+    held: t.type({ term: t.number, names: t.readonlyArray(t.string) }),
+  }),
+])
 export type Jobs = t.TypeOf<typeof Jobs>
 
 export const noJobs: Jobs = { token: 0, ticks: [] }
@@ -20,6 +37,7 @@ export const JobEntry = t.union([
   t.type({ _tag: t.literal('Hold'), term: t.number, name: t.string, wallMs: t.number }),
   t.type({ _tag: t.literal('ClaimTick'), term: t.union([t.number, t.null]), tick: Claimed }),
   t.type({ _tag: t.literal('EndTick'), name: t.string, at: t.number }),
+  t.type({ _tag: t.literal('NoteRun'), term: t.number, name: t.string, note: RunNote }),
 ])
 export type JobEntry = t.TypeOf<typeof JobEntry>
 
@@ -42,9 +60,31 @@ export const applyJob = (jobs: Jobs, entry: JobEntry, term: number): readonly [J
   const last = lastIn(jobs)
   if (entry._tag === 'EndTick') return last?.at === entry.at ? result('Granted', withTick({ ...last, hasEnded: true })) : result('Late')
   if (entry.term !== null && entry.term !== term) return result('Late')
-  if (entry._tag === 'Hold') return result('Granted', { ...jobs, token: Math.max(jobs.token + 1, entry.wallMs) })
+  if (entry._tag === 'Hold') return result('Granted', { ...withHeld(jobs, name, term), token: Math.max(jobs.token + 1, entry.wallMs) })
+  if (entry._tag === 'NoteRun') return result('Granted', withNote(jobs, name, entry.note))
   const { tick } = entry
   if (last === null) return jobs.ticks.length < maxSchedules ? result('Granted', withTick(tick)) : result('Full')
   if (tick.at > last.at) return result('Granted', withTick(tick))
   return result(tick.at === last.at && tick.by === last.by ? 'Granted' : 'Late')
+}
+
+const withNote = (jobs: Jobs, name: string, note: RunNote): Jobs => {
+  const others = (jobs.runs ?? []).filter((run) => run.name !== name || run.note.row !== note.row)
+  return { ...jobs, runs: note.count === 0 ? others : [...others, { name, note }].slice(-maxRunNotes) }
+}
+
+export const runNotesOf = ({ runs = [] }: Jobs, name: string): ReadonlyArray<RunNote> =>
+  runs.filter((run) => run.name === name).map(({ note }) => note)
+
+const heldIn = ({ held }: Jobs, term: number): ReadonlyArray<string> => (held?.term === term ? held.names : [])
+
+const withHeld = (jobs: Jobs, name: string, term: number): Jobs => ({
+  ...jobs,
+  held: { term, names: [...new Set([...heldIn(jobs, term), name])].slice(0, maxHeld) },
+})
+
+/** True if it is certain that the leader of this term has not held the job. */
+export const isUnheld = (jobs: Jobs, name: string, term: number): boolean => {
+  const names = heldIn(jobs, term)
+  return (jobs.held !== undefined || jobs.token === 0) && names.length < maxHeld && !names.includes(name)
 }

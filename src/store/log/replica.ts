@@ -203,6 +203,7 @@ function* applying(rules: Rules, draft: Draft, msg: Committed, entry: Exclude<St
       draft.pagesKey ??= entry.key
       return { _tag: 'Done' }
     case 'Hold':
+    case 'NoteRun':
     case 'ClaimTick':
     case 'EndTick': {
       const [jobs, result] = applyJob(draft.jobs, entry, msg.term)

@@ -4,6 +4,7 @@ import {
   concatMap,
   defer,
   distinctUntilChanged,
+  EMPTY,
   filter,
   finalize,
   firstValueFrom,
@@ -21,6 +22,7 @@ import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { kindOf } from '../../../src/options/kind.js'
 import { present } from '../../base/rx/present.js'
 import { wallNowOf } from '../../base/time/clock.js'
+import { warn } from '../../base/warn.js'
 import { randomId } from '../../service/randomId.js'
 import type { Filled } from '../../../src/filled.js'
 import type { Raft } from '../../raft/server/raftServer.js'
@@ -32,10 +34,11 @@ import { draining } from './draining.js'
 import { type DueParts, dueRuns, indexIn } from './due/due.js'
 import { type AnyDueOptions, type DueEvent, type DueOptions, tunedDue } from './due/options.js'
 import { DueReport } from './due/report.js'
-import { checkJobName, jobLog, type ProposeJob } from './log.js'
-import { Runs } from './runs.js'
+import { checkJobName, jobLog, type ProposeJob, runLog } from './log.js'
+import { failureText, Runs } from './runs.js'
 import { isAhead, type ScheduleEvent, type ScheduleOptions, type Tick, Ticking, tunedSchedule } from './schedule.js'
 import { type Holder, type Holding, type JobOptions, Singletons, type Work } from './singleton.js'
+import { unheld } from './unheld.js'
 
 /** Jobs that run on one replica at a time (docs/jobs.md). Every replica makes the same calls. */
 export interface StoreJobs<S = unknown, Type extends string = string> {
@@ -92,9 +95,11 @@ interface Jobs {
 export const jobsOf = (parts: Parts): Jobs => {
   const { raft, execute, store$, isStopped$, version, scheduler, onTrouble } = parts
   const propose = jobLog(execute, store$, version)
-  const singletons = new Singletons(raft, propose, wallNowOf(scheduler), () => store$.value.version, isStopped$)
+  const warnings = (name: string): Observable<unknown> => unheld(name, raft.state$, store$, scheduler).pipe(tap(onTrouble))
+  const singletons = new Singletons(raft, propose, wallNowOf(scheduler), () => store$.value.version, warnings, isStopped$)
   const runs = new Runs(parts.drainMs, scheduler)
   const dueReports = new Set<DueReport>()
+  const explain = failureWarnings()
   /** A singleton that can still emit while it is stopped. A new version cuts no run off. */
   const reporting = <T>(
     name: string,
@@ -110,7 +115,7 @@ export const jobsOf = (parts: Parts): Jobs => {
       checkJobName(name)
       fn('work', work)
       const turn$ = combineLatest([versionsFor(options, parts), runs.isDraining$], (active, isDraining) => (isDraining ? null : active))
-      return singletons.run(name, ({ holder }) => work(holder()), turn$)
+      return singletons.run(name, ({ holder }) => defer(() => work(holder()) ?? EMPTY).pipe(tap({ error: explain(name) })), turn$)
     },
     schedule: (name, options, work) => {
       checkJobName(name)
@@ -136,13 +141,28 @@ export const jobsOf = (parts: Parts): Jobs => {
             report.add(event)
             emit(event)
           }
-          return dueRuns(name, tuned, { ...parts, holder: holding.holder, runs, onCutOff }).pipe(tap((event) => report.add(event)))
+          const log = runLog(name, holding.term, propose, store$)
+          return dueRuns(name, tuned, { ...parts, holder: holding.holder, runs, log, onCutOff, onOddTime: report.oddTime }).pipe(
+            tap((event) => report.add(event)),
+          )
         }).pipe(finalize(() => dueReports.delete(report)))
       })
     },
     claimTick: claiming(parts, propose),
   }
   return { jobs, dueReports, raft: draining(raft, runs, () => singletons.resign()) }
+}
+
+/** Says once for a store what the error of a singleton leads to. The process may end before a log is written. */
+const failureWarnings = (): ((name: string) => (error: unknown) => void) => {
+  let hasWarned = false
+  return (name) => (error) => {
+    if (hasWarned) return
+    hasWarned = true
+    warn(
+      `The singleton ${JSON.stringify(name)} failed: ${failureText(error)}. Its stream ends with that error, and an error that no subscriber handles ends the process. To go on, add \`.pipe(retry({ delay: 1_000 }))\`.`,
+    )
+  }
 }
 
 /** Emits each active version under which a job may run. Throws `InvalidOption`. */

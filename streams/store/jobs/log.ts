@@ -1,5 +1,5 @@
-import { concatMap, filter, map, type Observable, take, tap } from 'rxjs'
-import { type JobEntry, type JobResult, maxSchedules } from '../../../src/store/log/jobs.js'
+import { type BehaviorSubject, concatMap, filter, map, type Observable, take, tap } from 'rxjs'
+import { type JobEntry, type JobResult, maxSchedules, type RunNote, runNotesOf } from '../../../src/store/log/jobs.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { warn } from '../../base/warn.js'
 import type { Execute } from '../dispatch/executor.js'
@@ -30,6 +30,23 @@ export const jobLog = (execute: Execute, replica$: Observable<ReplicaState>, own
       }),
     )
 }
+
+/** The notes of one job in the log. */
+export interface RunLog {
+  /** Those that former holders have left. */
+  readonly notes: ReadonlyArray<RunNote>
+  /** True once the log has a format with notes; replays. */
+  readonly isOpen$: Observable<boolean>
+  /** Emits once: false if another replica leads by now. */
+  readonly write: (note: RunNote) => Observable<boolean>
+}
+
+/** The notes of a job's runs, for its holder in this term. */
+export const runLog = (name: string, term: number, propose: ProposeJob, replica$: BehaviorSubject<ReplicaState>): RunLog => ({
+  notes: runNotesOf(replica$.value.jobs, name),
+  isOpen$: replica$.pipe(map((replica) => supports(replica, 'runNotes'))),
+  write: (note) => propose({ _tag: 'NoteRun', term, name, note }).pipe(map(({ verdict }) => verdict === 'Granted')),
+})
 
 const maxNameLength = 128
 

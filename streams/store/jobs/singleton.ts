@@ -13,7 +13,9 @@ import {
   type Observable,
   type ObservableInput,
   switchMap,
+  take,
   takeUntil,
+  tap,
 } from 'rxjs'
 import type { Server } from '../../../src/raft/state/server.js'
 import type { Claimed } from '../../../src/store/log/jobs.js'
@@ -68,6 +70,8 @@ export class Singletons {
     private readonly propose: ProposeJob,
     private readonly wallNow: () => number,
     private readonly version: () => number,
+    /** Warns if the leader does not hold a job. */
+    private readonly unheld: (name: string) => Observable<unknown>,
     isStopped$: BehaviorSubject<boolean>,
   ) {
     const { term$ } = this
@@ -98,10 +102,24 @@ export class Singletons {
       if (this.running.has(name))
         throw new InvalidOption('name', `${JSON.stringify(name)} runs at this store already: subscribe once, or share()`)
       this.running.add(name)
+      let isFree = false
+      const free = (): void => {
+        if (!isFree) this.running.delete(name)
+        isFree = true
+      }
+      const warning = turn$
+        .pipe(
+          filter((turn) => turn !== null),
+          take(1),
+          concatMap(() => this.unheld(name)),
+        )
+        .subscribe()
       return combineLatest([this.term$, turn$.pipe(distinctUntilChanged())]).pipe(
         switchMap(([term, turn]) => (term === null || turn === null ? EMPTY : this.hold(name, term, work))),
         takeUntil(this.raft.stopped$),
-        finalize(() => this.running.delete(name)),
+        // The name is free before the end is passed on: after `share()`, a `retry()` subscribes again within that call.
+        tap({ error: free, complete: free, unsubscribe: free }),
+        finalize(() => warning.unsubscribe()),
       )
     })
   }

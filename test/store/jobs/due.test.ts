@@ -95,6 +95,43 @@ describe('due', () => {
     expect([ends().includes('Done good'), runs.at(-1)!.attempt]).toEqual([true, 2])
   })
 
+  it.each([
+    ['deleted', alarms.deleted('a')],
+    ['cleared', alarms.set({ a: null })],
+  ])('runs a row that is %s and made anew with its time in one batch', (_, removal) => {
+    const { cluster, first, runs, ends, lines } = ringing({ a: 1_900 }, slowly(500))
+    for (const command of [alarms.set({}), removal, alarms.set({ a: [1_900] })]) first.dispatch(command)
+    cluster.run(2_000)
+    expect(runs).toMatchObject([
+      { key: 'ring:a:1900', row: { at: 1_900 } },
+      { key: 'ring:a:1900', row: { at: [1_900] } },
+    ])
+    expect([ends(), lines]).toEqual([['Remade a', 'Done a'], [expect.stringContaining('the same key')]])
+  })
+
+  it('runs a row once that is only changed during its run', () => {
+    const { cluster, first, ends } = ringing({ a: 1_900 }, slowly(500))
+    for (const command of [alarms.set({}), alarms.set({ b: null }), alarms.set({ a: [1_900, 9e12] })]) first.dispatch(command)
+    cluster.run(2_000)
+    expect(ends()).toEqual(['Done a'])
+  })
+
+  it.each([
+    [1.8e9, [expect.stringMatching(/row "a" is due at once.*seconds/)]],
+    [1.8e15, [expect.stringMatching(/row "a" never comes/)]],
+    [{ seconds: 1.8e9 }, [expect.stringMatching(/row "a" is an object/)]],
+    [0, []],
+    [Number.MAX_SAFE_INTEGER, []],
+  ])('warns once of the time %j, if it cannot be meant', (time, warnings) => {
+    const { cluster, clock, first, lines } = ringing({})
+    clock.offMs = 1.8e12
+    for (const id of ['a', 'b']) {
+      first.dispatch(alarms.set({ [id]: time }))
+      cluster.run(100)
+    }
+    expect(lines.filter((line) => line.includes('"ring"'))).toEqual(warnings)
+  })
+
   it('runs the next step of a row whose command sets its time to now', () => {
     const { ends } = ringing({ a: 1_900 }, (run) => (run.at === 1_900 ? alarms.renewed(run.id) : rung(run)))
     expect(ends()).toEqual(['Done a', 'Done a'])

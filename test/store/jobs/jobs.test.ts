@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, it, jest } from '@jest/globals'
 import { readFileSync } from 'node:fs'
-import { BehaviorSubject, finalize, NEVER, type Observable, of, throwError, timer } from 'rxjs'
+import { BehaviorSubject, finalize, NEVER, type Observable, of, retry, share, throwError, timer } from 'rxjs'
 import { applyJob, maxSchedules, noJobs } from '../../../src/store/log/jobs.js'
 import type { Holder, ScheduleEvent, ScheduleOptions, Tick } from '../../../streams/store.js'
 import { jobLog } from '../../../streams/store/jobs/log.js'
@@ -55,7 +55,7 @@ describe('a singleton', () => {
   })
 
   it('emits the values and the error of its work, runs once for a name, and completes with its store', () => {
-    const { cluster, first } = holding()
+    const [{ cluster, first }, warned] = [holding(), warnings()]
     const values = record(first.singleton('values', () => of(1, 2)))
     const failing = record(first.singleton('failing', () => throwError(() => new Error('broken'))))
     const twice = record(first.singleton('job', () => NEVER))
@@ -64,6 +64,27 @@ describe('a singleton', () => {
     expect([failing.error, twice.error].map(String)).toEqual(['Error: broken', expect.stringContaining('runs at this store already')])
     first.kill()
     expect(values.completed).toBe(true)
+    expect(warned).toEqual([[expect.stringMatching(/"failing" failed: broken.*retry/)]])
+  })
+
+  it('can be shared and retried, and keeps its name meanwhile', () => {
+    const [{ cluster, first }, warned] = [holding(), warnings()]
+    let runs = 0
+    const job$ = first.singleton('shared', () => (++runs < 4 ? throwError(() => new Error('broken')) : NEVER))
+    const retried = record(job$.pipe(share(), retry(3)))
+    cluster.run(200)
+    expect([runs, retried.error, warned.length]).toEqual([4, undefined, 1])
+    expect(String(record(job$).error)).toContain('runs at this store already')
+  })
+
+  it('that only followers subscribe to is reported once by each', () => {
+    const lines: string[] = []
+    const cluster = storeCluster({ counter }, { onTrouble: (line) => lines.push(line), snapshots: { everyEntries: 2 } })
+    for (const store of cluster.startAll()) store.singleton('held', () => NEVER).subscribe()
+    cluster.run(1_000)
+    for (const store of cluster.followers()) store.singleton('mail', () => NEVER).subscribe()
+    cluster.run(70_000)
+    expect(lines).toEqual(Array(2).fill(expect.stringContaining(`"mail" does not run, because the leader, ${cluster.leader().id},`)))
   })
 })
 

@@ -31,6 +31,8 @@ export interface AttemptParts {
   readonly dispatch: (command: Command) => Observable<DispatchEvent>
   /** False once the row has another time, or none. A reducer may then decline. */
   readonly isDue: () => boolean
+  /** True if the row was made anew. A command for the former row would clear the time of the new one. */
+  readonly drops: () => boolean
   readonly timeoutMs: number
   readonly scheduler: SchedulerLike
 }
@@ -38,7 +40,7 @@ export interface AttemptParts {
 /** Runs work, and dispatches its commands one after the other. Emits once, at the end: its failure, or null. */
 export const attempt = (
   work: (signal: HostSignal) => unknown,
-  { dispatch, isDue, timeoutMs, scheduler }: AttemptParts,
+  { dispatch, isDue, drops, timeoutMs, scheduler }: AttemptParts,
 ): Observable<Failure | null> =>
   defer(() => {
     const controller = new AbortController()
@@ -60,6 +62,7 @@ export const attempt = (
       finalize(() => isDone || controller.abort()),
     )
     const send = (command: Command): Observable<unknown> => {
+      if (drops()) return EMPTY
       if (ofCommand !== undefined) return of(ofCommand.unsent.push(command))
       return defer(() => dispatch(command)).pipe(
         tap((event) => {

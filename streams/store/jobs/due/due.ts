@@ -11,25 +11,36 @@ import {
   repeat,
   Subject,
   switchMap,
+  tap,
   timer,
 } from 'rxjs'
-import { headOfEntry } from '../../../../src/store/rows/contents.js'
+import { type Contents, headOfEntry } from '../../../../src/store/rows/contents.js'
 import { type Lines, noLines } from '../../../../src/store/rows/lines.js'
 import { keyOfHead } from '../../../../src/store/rows/order.js'
 import { wallNowOf } from '../../../base/time/clock.js'
 import type { State } from '../../../../src/store/reduce/reducing.js'
 import { type AnyTable, inside, isTable, partAt } from '../../../../src/store/table/inside.js'
+import type { ReplicaChange } from '../../../../src/store/log/replica.js'
+import { sharedChangesBetween, type TableChanges } from '../../../../src/store/table/changes.js'
+import type { RunLog } from '../log.js'
 import type { Runs } from '../runs.js'
 import { maxWaitMs } from '../schedule.js'
 import type { Holder, HostSignal } from '../singleton.js'
 import { attempt, type AttemptParts, type Failure } from './attempt.js'
 import type { DueEvent, DueTime, TunedDue } from './options.js'
 import { DueQueue, hasTime, type Now, timeOf } from './queue.js'
+import { objectIn, oddNumberIn } from './oddTimes.js'
+import { removedBy } from './remade.js'
+import { Suspects } from './suspects.js'
 
 export interface DueParts extends Pick<AttemptParts, 'dispatch' | 'scheduler'> {
-  readonly store$: Observable<unknown> & Pick<BehaviorSubject<{ readonly state: State }>, 'value'>
+  readonly store$: Observable<unknown> &
+    Pick<BehaviorSubject<{ readonly state: State; readonly changes: ReadonlyArray<ReplicaChange> }>, 'value'>
   readonly holder: () => Required<Holder>
   readonly runs: Runs
+  readonly log: RunLog
+  /** Gets a search for a time that cannot be meant. */
+  readonly onOddTime: (find: () => string | null) => void
   /** Gets `CutOff`, which comes when the stream is unsubscribed. */
   readonly onCutOff: (event: DueEvent) => void
 }
@@ -48,23 +59,22 @@ interface Retry {
  *   ends     -----f-d---d--     f: Failed, d: Done
  */
 export const dueRuns = (name: string, options: TunedDue, parts: DueParts): Observable<DueEvent> => {
-  const { concurrency, retryMs, timeoutMs, path } = options
-  const { store$, holder, runs, scheduler, onCutOff } = parts
+  const { concurrency } = options
+  const { store$, runs, scheduler } = parts
   const queue = new DueQueue<Retry>()
   const ended$ = new Subject<void>()
   const wallNow = wallNowOf(scheduler)
+  const suspects = new Suspects(parts.log, options, wallNow)
   const now = (): Now => ({ wall: wallNow(), steady: scheduler.now() })
-  const index = (): Lines => indexIn(store$.value.state, options)
   const hasRoom = (): boolean => queue.runs < concurrency && !runs.isDraining
+  const follow = follower(queue, options, parts)
 
   /** Work may fail at once, and leave room for ever. So one turn starts a limited number. */
   function* startable(): Generator<string, void> {
-    queue.follow(index()) // Also without room, or the changes would add up to more than the queue can follow.
     for (let started = 0; started < concurrency && hasRoom(); started++) {
       const entry = queue.take(now())
       if (entry === null) return
       yield entry
-      queue.follow(index())
     }
   }
 
@@ -73,41 +83,98 @@ export const dueRuns = (name: string, options: TunedDue, parts: DueParts): Obser
     return ms === Infinity ? EMPTY : timer(Math.min(Math.ceil(ms), maxWaitMs), scheduler)
   }
 
-  const run = (entry: string): Observable<DueEvent> => {
-    const time = dueTimeOf(name, entry)
-    const { attempt: count, unsent } = queue.noteOf(entry) ?? { attempt: 1 }
-    const isDue = (): boolean => {
-      queue.follow(index())
-      return queue.has(entry)
-    }
-    const work = (signal: HostSignal): unknown => {
-      if (!hasTime(entry)) throw new TypeError(`${options.at} must be milliseconds since 1970, or null.`)
-      const row = (partAt(store$.value.state, path) as AnyTable)[inside].rowAt(time.id)
-      return unsent ?? options.work({ ...holder(), ...time, row, signal, attempt: count })
-    }
-    const end = (failure: Failure | null): DueEvent => {
-      const isStillDue = isDue()
-      queue.end(entry)
-      ended$.next()
-      if (failure !== null) {
-        const pauseMs = Math.min(retryMs.min * 2 ** (count - 1), retryMs.max)
-        queue.retry(entry, scheduler.now() + pauseMs, { attempt: count + 1, unsent: failure.unsent })
-        return { _tag: 'Failed', ...time, error: failure.error, attempt: count }
-      }
-      if (time.at > wallNow()) queue.putBack(entry) // The clock was set back, so its reducer may have found it early.
-      return { _tag: isStillDue ? 'StillDue' : 'Done', ...time }
-    }
-    return attempt(work, { dispatch: dispatchAfter(time.at, parts), isDue, timeoutMs, scheduler }).pipe(
-      map(end),
-      runs.counted(() => onCutOff({ _tag: 'CutOff', ...time })),
-    )
+  const end: RunParts['end'] = (entry, retry) => {
+    queue.end(entry)
+    if (retry !== undefined) queue.retry(entry, scheduler.now() + retry.inMs, retry.note)
+    ended$.next()
   }
 
-  return merge(store$.pipe(map(index), distinctUntilChanged()), ended$, runs.isDraining$).pipe(
+  const event$ = merge(store$.pipe(map(follow), distinctUntilChanged()), ended$, runs.isDraining$).pipe(
     auditTime(0, scheduler),
     switchMap(() => defer(startable).pipe(repeat({ delay: nextTime }))),
-    mergeMap(run),
+    mergeMap((entry) => run(entry, dueTimeOf(name, entry), options, { ...parts, queue, suspects, follow, end })),
   )
+  return suspects.holding(runs.isDraining$, event$)
+}
+
+interface RunParts extends DueParts {
+  readonly queue: DueQueue<Retry>
+  readonly suspects: Suspects
+  readonly follow: () => unknown
+  readonly end: (entry: string, retry?: { readonly inMs: number; readonly note: Retry }) => void
+}
+
+/** A row that must run alone looks again after this time. */
+const turnMs = 50
+
+/** One run of an entry that the queue has given, or its pause. Emits its end. */
+const run = (entry: string, time: DueTime, options: TunedDue, parts: RunParts): Observable<DueEvent> => {
+  const { retryMs, timeoutMs, path } = options
+  const { store$, queue, suspects, holder, runs, scheduler, onCutOff, end } = parts
+  const lostRuns = suspects.lostRuns(entry)
+  const note = queue.noteOf(entry) ?? { attempt: 1 + lostRuns }
+  const { attempt: count, unsent } = note
+  const pause$ = queue.noteOf(entry) === undefined ? suspects.pause(entry) : null
+  if (pause$ !== null) {
+    return pause$.pipe(
+      tap((inMs) => end(entry, { inMs, note })),
+      map((forMs) => ({ _tag: 'Paused', ...time, lostRuns, forMs })),
+    )
+  }
+  if (suspects.mustWait(entry)) {
+    end(entry, { inMs: turnMs, note })
+    return EMPTY
+  }
+
+  let hasDropped = false
+  const isDue = (): boolean => (parts.follow(), queue.has(entry) && !queue.isRemade(entry))
+  const drops = (): boolean => (hasDropped ||= !isDue() && queue.isRemade(entry))
+  const work = (signal: HostSignal): unknown => {
+    if (!isDue()) return undefined // The row has changed while its run was noted.
+    if (!hasTime(entry)) throw new TypeError(`${options.at} must be milliseconds since 1970, or null.`)
+    const row = (partAt(store$.value.state, path) as AnyTable)[inside].rowAt(time.id)
+    return unsent ?? options.work({ ...holder(), ...time, row, signal, attempt: count })
+  }
+  const endOf = (failure: Failure | null): DueEvent => {
+    const isStillDue = isDue()
+    const retry = { inMs: Math.min(retryMs.min * 2 ** (count - 1), retryMs.max), note: { attempt: count + 1, unsent: failure?.unsent } }
+    end(entry, failure !== null && isStillDue ? retry : undefined)
+    if (failure !== null) return { _tag: 'Failed', ...time, error: failure.error, attempt: count }
+    if (time.at > wallNowOf(scheduler)()) queue.putBack(entry) // The clock was set back, so it may be early.
+    return { _tag: hasDropped ? 'Remade' : isStillDue ? 'StillDue' : 'Done', ...time }
+  }
+  const attempt$ = attempt(work, { dispatch: dispatchAfter(time.at, parts), isDue, drops, timeoutMs, scheduler })
+  return (unsent === undefined ? suspects.watching(entry, count, attempt$) : attempt$).pipe(
+    map(endOf),
+    runs.counted(() => onCutOff({ _tag: 'CutOff', ...time })),
+  )
+}
+
+/** Makes the function that gives the queue the present state. It returns a value that changes with the queue's work. */
+const follower = (queue: DueQueue<Retry>, options: TunedDue, { store$, scheduler, onOddTime }: DueParts): (() => unknown) => {
+  const definition = { name: options.at, fields: [options.field] }
+  let last: Contents | undefined
+  let turn: object = {}
+  return () => {
+    const { state, changes } = store$.value
+    const table = partAt(state, options.path)
+    const [before, after] = [last, isTable(table) ? table[inside].contents : undefined]
+    if (before?.rows === after?.rows) return turn
+    last = after
+    const index = indexIn(state, options)
+    if (queue.follow(index)) {
+      turn = index
+      onOddTime(() => oddNumberIn(index, wallNowOf(scheduler)()))
+    }
+    const changed = (): TableChanges | null => (before && after ? sharedChangesBetween(before, after) : null)
+    onOddTime(() => objectIn(changed(), options.field))
+    const taken = changes.length > 1 ? (changed()?.linesIn(definition) ?? []).filter((entry) => queue.isTaken(entry)) : []
+    for (const entry of removedBy(changes, taken, options)) {
+      queue.renew(entry)
+      turn = {}
+    }
+    return turn
+  }
 }
 
 /** Lets the millisecond `at` pass. So a reducer that sets the time of the row to `now` gives it another time. */

@@ -22,6 +22,11 @@ export interface DueOptions<S, Row, Indexes, Type extends string = string> exten
   readonly concurrency?: number
   /** The pause after a failure. It doubles from `min` to `max`. Default 1,000 to 60,000. */
   readonly retryMs?: { readonly min: number; readonly max: number }
+  /**
+   * The pause of a row whose work has ended or blocked several holders. It doubles from `min` to `max` with each
+   * further one. Default a minute to a day.
+   */
+  readonly pauseMs?: { readonly min: number; readonly max: number }
   /** Work that takes longer fails, and its signal is aborted. Default 60,000. */
   readonly timeoutMs?: number
 }
@@ -40,7 +45,7 @@ export interface DueTime {
 export interface DueRun<Row> extends DueTime, Required<Holder> {
   /** The row, as it is at the start of the run. */
   readonly row: Row
-  /** 1, and one more after each failure. A new holder begins with 1 again. */
+  /** 1, and one more after each failure. A new holder begins with 1, plus the lost runs that the log has counted. */
   readonly attempt: number
 }
 
@@ -54,25 +59,30 @@ export type DueEvent = DueTime &
     | { readonly _tag: 'StillDue' }
     /** This replica has lost the job during the run. The next holder repeats it. */
     | { readonly _tag: 'CutOff' }
+    /** So many noted runs of the row were lost with their holders. It does not run for `forMs`. */
+    | { readonly _tag: 'Paused'; readonly lostRuns: number; readonly forMs: number }
+    /** The row was made anew with the same time during the run. Its commands are dropped, and the new row runs. */
+    | { readonly _tag: 'Remade' }
   )
 
 export type AnyDueOptions = DueOptions<State, unknown, Record<string, number>>
 
-/** The options with their defaults, and the `path` of the table. Throws `InvalidOption`. */
+/** The options with their defaults, the `path` of the table, and the `field` of its time. Throws `InvalidOption`. */
 export const tunedDue = (options: AnyDueOptions, { initial, tables }: Reducing, maxPending: number) => {
   const most = Math.ceil(maxPending / 2)
   const tuned: Required<Omit<AnyDueOptions, 'since'>> = withDefaults(
-    { concurrency: Math.min(16, most), retryMs: { min: 1_000, max: 60_000 }, timeoutMs: 60_000 },
+    { concurrency: Math.min(16, most), retryMs: { min: 1_000, max: 60_000 }, pauseMs: { min: 60_000, max: 86_400_000 }, timeoutMs: 60_000 },
     options,
   )
-  check(tuned, { rows: fn, at: text, work: fn, concurrency: whole(1, most), retryMs: span(), timeoutMs: whole() })
+  check(tuned, { rows: fn, at: text, work: fn, concurrency: whole(1, most), retryMs: span(), pauseMs: span(), timeoutMs: whole() })
   const rows: unknown = tuned.rows(initial)
   const [placed, twin] = tables.filter(({ table }) => table === rows)
   if (placed === undefined || twin !== undefined)
     throw new InvalidOption('rows', 'must return a whole table of the state, which has its own call of `table()`')
-  if (placed.table[inside].contents.indexes.find(({ name }) => name === tuned.at)?.fields.length !== 1)
+  const [field, second] = placed.table[inside].contents.indexes.find(({ name }) => name === tuned.at)?.fields ?? []
+  if (field === undefined || second !== undefined)
     throw new InvalidOption('at', `must name an index of one field: add .index(${JSON.stringify(tuned.at)}) to the table`)
-  return { ...tuned, path: placed.path }
+  return { ...tuned, path: placed.path, field }
 }
 
 export type TunedDue = ReturnType<typeof tunedDue>

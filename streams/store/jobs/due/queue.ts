@@ -9,6 +9,14 @@ export interface Now {
   readonly steady: number
 }
 
+interface Run {
+  readonly entry: string
+  /** The entries of its row that have come due meanwhile. */
+  readonly behind: string[]
+  /** True once its entry has left the index. If the index has it again, that is a new time. */
+  hasLeft: boolean
+}
+
 /** A larger change, such as a migration, would take too long to follow. The queue begins anew, as at a new holder. */
 const [maxLeaves, maxChanges] = [2_048, 10_000]
 
@@ -25,8 +33,8 @@ export class DueQueue<Note> {
   private pausing = noLines
   /** By entry: what its next run must know, and its line in `pausing`. */
   private readonly failed = new Map<string, { readonly note: Note; readonly line: string }>()
-  /** By the head of a row that runs: its entries that have come due meanwhile. */
-  private readonly running = new Map<string, string[]>()
+  /** By the head of its row. */
+  private readonly running = new Map<string, Run>()
 
   get runs(): number {
     return this.running.size
@@ -36,22 +44,42 @@ export class DueQueue<Note> {
     return lineAt(this.index, entry.slice(0, -1)) !== undefined
   }
 
+  /** True for an entry that runs, pauses or has stayed due. */
+  isTaken(entry: string): boolean {
+    return this.has(entry) && lineAt(this.waiting, entry.slice(0, -1)) === undefined
+  }
+
+  /** True if an entry that runs has left the index, and has come again. */
+  isRemade(entry: string): boolean {
+    return this.runOf(entry)?.hasLeft === true && this.has(entry)
+  }
+
   noteOf(entry: string): Note | undefined {
     return this.failed.get(entry)?.note
   }
 
-  /** Takes in a newer index. */
-  follow(index: Lines): void {
+  /** Takes in a newer index. Returns false if it is the same. */
+  follow(index: Lines): boolean {
+    if (index === this.index) return false
     const isUntouched = this.waiting.size === this.index.size && this.failed.size === 0
     const changes = isUntouched ? null : difference(this.index, index, maxLeaves)
     this.index = index
     if (changes === null || changes.removed.length + changes.added.length > maxChanges) {
+      for (const run of this.running.values()) run.hasLeft ||= !this.has(run.entry)
       this.waiting = index
       this.pausing = noLines
-      return this.failed.clear()
+      this.failed.clear()
+      return true
     }
-    for (const entry of changes.removed) this.forget(entry)
+    for (const entry of changes.removed) this.remove(entry)
     for (const entry of changes.added) this.putBack(entry)
+    return true
+  }
+
+  /** Takes in that an entry has left the index and has come again, both since the last index. */
+  renew(entry: string): void {
+    this.remove(entry)
+    this.putBack(entry)
   }
 
   /** The time until `take` may give an entry. */
@@ -63,23 +91,25 @@ export class DueQueue<Note> {
   take(now: Now): string | null {
     while (this.waitMs(now) <= 0) {
       const entry = this.shift(now)
-      const behind = this.running.get(headOfEntry(entry))
+      const behind = this.running.get(headOfEntry(entry))?.behind
       if (timeOf(entry) > now.wall)
         this.putBack(entry) // The clock was set back during its pause.
       else if (behind !== undefined) behind.push(entry)
       else {
-        this.running.set(headOfEntry(entry), [])
+        this.running.set(headOfEntry(entry), { entry, behind: [], hasLeft: false })
         return entry
       }
     }
     return null
   }
 
-  /** Ends a run. Its entry comes again only after `retry` or `putBack`. */
+  /** Ends a run. Its entry comes again only after `retry` or `putBack`, or if it was made anew. */
   end(entry: string): void {
-    for (const other of this.running.get(headOfEntry(entry))!) this.putBack(other)
+    const { behind, hasLeft } = this.runOf(entry)!
+    for (const other of behind) this.putBack(other)
     this.running.delete(headOfEntry(entry))
     this.forget(entry)
+    if (hasLeft) this.putBack(entry)
   }
 
   retry(entry: string, steadyAt: number, note: Note): void {
@@ -101,6 +131,17 @@ export class DueQueue<Note> {
     }
     this.pausing = minus(this.pausing, line!)
     return entryIn(line!)
+  }
+
+  private runOf(entry: string): Run | undefined {
+    const run = this.running.get(headOfEntry(entry))
+    return run?.entry === entry ? run : undefined
+  }
+
+  private remove(entry: string): void {
+    const run = this.runOf(entry)
+    if (run !== undefined) run.hasLeft = true
+    this.forget(entry)
   }
 
   private forget(entry: string): void {

@@ -1,0 +1,25 @@
+import type { Patch } from 'immer'
+import type { ReplicaChange } from '../../../../src/store/log/replica.js'
+import { headOfEntry } from '../../../../src/store/rows/contents.js'
+import { keyOfHead } from '../../../../src/store/rows/order.js'
+import type { TunedDue } from './options.js'
+import { timeOf } from './queue.js'
+
+/**
+ * Those of the entries that one of these commands has taken out of the index. A later one may have put them back, and
+ * the index alone does not show that.
+ */
+export const removedBy = (
+  changes: ReadonlyArray<Pick<ReplicaChange, 'patches'>>,
+  entries: ReadonlyArray<string>,
+  { path, field: timeField }: Pick<TunedDue, 'path' | 'field'>,
+): ReadonlyArray<string> => {
+  if (entries.length === 0) return []
+  const patches = changes.flatMap((change) => change.patches()).filter((patch) => path.every((key, i) => patch.path[i] === key))
+  const takesTime = (entry: string, { op, path: whole, value }: Patch): boolean => {
+    const [key, field, deeper] = whole.slice(path.length)
+    if (key !== keyOfHead(headOfEntry(entry))) return false
+    return field === undefined ? op === 'remove' : field === timeField && deeper === undefined && ![value].flat().includes(timeOf(entry))
+  }
+  return entries.filter((entry) => patches.some((patch) => takesTime(entry, patch)))
+}
