@@ -5,8 +5,20 @@ import { join } from 'node:path'
 import { asyncScheduler, concatMap, firstValueFrom, Subscription, take, toArray } from 'rxjs'
 import { z } from 'zod'
 import { utf8 } from '../../streams/index.js'
-import { openStore, restoreReplica } from '../../streams/node.js'
-import { answer, connectStore, type Migration, offlineStorage, slice, table, tableFrom } from '../../streams/store.js'
+import { openStore, restoreReplica, tryMigration } from '../../streams/node.js'
+import {
+  answer,
+  type App,
+  type AppState,
+  connectStore,
+  mapRows,
+  type Migration,
+  offlineStorage,
+  slice,
+  type Store,
+  table,
+  tableFrom,
+} from '../../streams/store.js'
 import { database, write } from '../../streams/store/page/offline/database.js'
 import { isTable } from '../../src/store/table/inside.js'
 import { serveStore, type StoreListening } from '../../streams/ws.js'
@@ -22,6 +34,9 @@ import { emptyDatabases } from '../store/serve/databases.js'
  *   store.backup   after Ann has paid 1, Ben has paid 2, and a job has run
  *   n1/            a snapshot of that, and a log in which Ann's page pays 10 and 100. Then the replica was killed
  *   page.json      the IndexedDB of that page. It has no answer for the 100, and has not sent 1,000 more
+ *
+ * The release d0dd6440 wrote the same into d0dd6440-store.txt, with a table and without the job. Its log begins with
+ * the activation of version 2, which doubles the cents.
  */
 
 const account = (cents: number, owner: string | null) => ({ cents, owner, seal: Uint8Array.of(1, 2) })
@@ -44,7 +59,6 @@ lockAsBrowsersDo()
 beforeEach(() => {
   root = mkdtempSync(join(tmpdir(), 'rxraft-release-'))
   lifetime = new Subscription()
-  writeFiles(root, readFileSync('test/releases/8c9c6284-store.txt', 'utf8'))
 })
 afterEach(() => {
   lifetime.unsubscribe()
@@ -59,27 +73,39 @@ const open: typeof openStore = async (options) => {
   return store
 }
 
-describe('a store of 8c9c6284', () => {
-  it('opens from its directory, and its offline page applies each pending command once', async () => {
-    emptyDatabases()
-    const { name, records } = JSON.parse(readFileSync(join(root, 'page.json'), 'utf8')) as { name: string; records: Record<string, string> }
-    const puts = Object.entries(records).map(([key, text]) => ({ _tag: 'Put', key, record: utf8.encode(text) }) as const)
-    await firstValueFrom(database(name, asyncScheduler).pipe(concatMap((opened) => write(opened, puts))))
+const unpack = (release: string): void => writeFiles(root, readFileSync(`test/releases/${release}-store.txt`, 'utf8'))
 
+/** Ann's page, from its IndexedDB. It stays offline until `reconnect`, which gives the answers to its two commands. */
+const restoredPage = async <A extends App>(app: A, store: Store<unknown>) => {
+  emptyDatabases()
+  const { name, records } = JSON.parse(readFileSync(join(root, 'page.json'), 'utf8')) as { name: string; records: Record<string, string> }
+  const puts = Object.entries(records).map(([key, text]) => ({ _tag: 'Put', key, record: utf8.encode(text) }) as const)
+  await firstValueFrom(database(name, asyncScheduler).pipe(concatMap((opened) => write(opened, puts))))
+
+  const served$ = serveStore(store, { port: 0, authenticate: (token) => token, view: (state) => state, mayDispatch: () => true })
+  const { port } = await new Promise<StoreListening>((resolve) => lifetime.add(served$.subscribe(resolve)))
+  const tap = Object.assign(wireTap(), { isOffline: true })
+  const offline = offlineStorage({ name: 'bank', user: 'ann' })
+  const page = connectStore<A['slices']>({ ...app, url: `ws://127.0.0.1:${port}`, token: 'ann', webSocket: tap.webSocket, offline })
+  lifetime.add(() => page.close())
+  await until(page.status$, ({ phase }) => phase === 'Restored')
+  const reconnect = (): Promise<unknown> => {
+    tap.isOffline = false
+    return firstValueFrom(page.restored$.pipe(take(2), toArray()))
+  }
+  return { page, reconnect }
+}
+
+describe('a store of 8c9c6284', () => {
+  beforeEach(() => unpack('8c9c6284'))
+
+  it('opens from its directory, and its offline page applies each pending command once', async () => {
     const store = await open({ ...at('n1'), ...alone, slices: { accounts } })
     expect(await store.read()).toEqual(stateWith(111))
-    const served$ = serveStore(store, { port: 0, authenticate: (token) => token, view: (state) => state, mayDispatch: () => true })
-    const { port } = await new Promise<StoreListening>((resolve) => lifetime.add(served$.subscribe(resolve)))
-    const tap = Object.assign(wireTap(), { isOffline: true })
-    const offline = offlineStorage({ name: 'bank', user: 'ann' })
-    const page = connectStore({ url: `ws://127.0.0.1:${port}`, slices: { accounts }, token: 'ann', webSocket: tap.webSocket, offline })
-    lifetime.add(() => page.close())
-    await until(page.status$, ({ phase }) => phase === 'Restored')
+    const { page, reconnect } = await restoredPage({ slices: { accounts } }, store)
     expect(page.getState()).toEqual(stateWith(11))
 
-    tap.isOffline = false
-    const ends = await firstValueFrom(page.restored$.pipe(take(2), toArray()))
-    expect(ends).toMatchObject([{ event: { answer: 111 } }, { event: { answer: 1_111 } }])
+    expect(await reconnect()).toMatchObject([{ event: { answer: 111 } }, { event: { answer: 1_111 } }])
     expect([page.getState(), await store.read()]).toEqual([stateWith(1_111), stateWith(1_111)])
     await page[Symbol.asyncDispose]()
   }, 60_000)
@@ -95,5 +121,46 @@ describe('a store of 8c9c6284', () => {
     const second = await open({ ...at('second'), ...alone, slices, version: 2 })
     expect(await second.read((state) => state.accounts.range('owner').toJSON())).toEqual(stateWith(1).accounts)
     expect(second.size()).toEqual({ bytes: first.size().bytes, maxBytes: 1e6 })
+  }, 60_000)
+})
+
+describe('a store of d0dd6440', () => {
+  beforeEach(() => unpack('d0dd6440'))
+
+  const initial = table<Account>().index('owner')
+  const inTable = slice({
+    name: 'accounts',
+    initial,
+    reducers: (reducer) => ({
+      paid: reducer(z.tuple([z.string(), z.number()]), (rows, [id, cents], { user }) => {
+        rows.set(id, account((rows.get(id)?.cents ?? 0) + cents, user))
+        return answer(rows.get(id)!.cents)
+      }),
+    }),
+  })
+  const doubled: Migration = (state) => ({
+    accounts: mapRows(state['accounts'] as typeof initial, (row) => ({ ...row, cents: 2 * row.cents })),
+  })
+  const app = { slices: { accounts: inTable }, version: 2, migrations: { 2: doubled } }
+  const rowsOf = (state: AppState<typeof app>): unknown => state.accounts.range('owner').toJSON()
+  const rowsWith = (cents: number) => ({ a: account(cents, 'ann'), $é: account(4, 'ben') })
+
+  it('opens from its directory, and its offline page applies each pending command once', async () => {
+    const store = await open({ ...at('n1'), ...alone, ...app })
+    expect(await store.read(rowsOf)).toEqual(rowsWith(112))
+    const { page, reconnect } = await restoredPage(app, store)
+    expect(rowsOf(page.getState())).toEqual(rowsWith(12))
+
+    expect(await reconnect()).toMatchObject([{ event: { answer: 112 } }, { event: { answer: 1_112 } }])
+    expect([rowsOf(page.getState()), await store.read(rowsOf)]).toEqual([rowsWith(1_112), rowsWith(1_112)])
+    await page[Symbol.asyncDispose]()
+  }, 60_000)
+
+  it('opens from its backup, which is migrated as its trial says', async () => {
+    expect(rowsOf(await tryMigration(join(root, 'store.backup'), app))).toEqual(rowsWith(2))
+    await restoreReplica(join(root, 'store.backup'), at('first'))
+    const store = await open({ ...at('first'), ...alone, ...app })
+    await store.activate()
+    expect(await store.read(rowsOf)).toEqual(rowsWith(2))
   }, 60_000)
 })
