@@ -117,7 +117,7 @@ const syntaxRules = [
   syntax(['src/store/table/identity.ts'], ...published, ...purity, noPlatform),
   syntax(['streams'], ...published, ...noClock, noConsole, noExit),
   syntax(['streams/base/time/clock.ts'], ...published, noConsole, noExit),
-  syntax(['streams/testing/app/runtime/globals.ts'], ...published, noExit), // It replaces the clocks and the console.
+  syntax(['streams/testing/app/runtime'], ...published, noExit), // It replaces the clocks and the console.
   syntax(['streams/base/warn.ts'], ...published, ...noClock, noExit),
 ]
 

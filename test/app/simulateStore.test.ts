@@ -2,7 +2,6 @@ import { describe, expect, it } from '@jest/globals'
 import { pbkdf2 } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import { mock } from 'node:test'
-import { setTimeout as realTimeout } from 'node:timers'
 import { promisify } from 'node:util'
 import * as t from 'io-ts'
 import { firstValueFrom, throwError, timer } from 'rxjs'
@@ -197,7 +196,6 @@ describe('a run fails, and says why', () => {
     ['progress', 'The visit of ann does not end', only(() => new Promise(() => undefined))],
     ['checked nothing', 'No command was reduced', only(({ dispatch }) => dispatch(counter.refused()).outcome())],
     ['real I/O', 'ann waits for a file', only(() => readFile('package.json'))],
-    ['real I/O', 'a real timer', only(() => new Promise((resolve) => realTimeout(resolve, 1)))],
     ['real I/O', '`fetch`', only(() => fetch('data:,a'))],
     ['real I/O', 'thread pool', only(() => promisify(pbkdf2)('a', 'b', 1, 8, 'sha256'))],
     ['repeatable', 'second: ', only(({ dispatch }) => dispatch(counter.added(outside++)).result())],

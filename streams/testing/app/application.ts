@@ -15,8 +15,9 @@ export type AnySlices = Readonly<Record<string, AnySlice>>
 // eslint-disable-next-line @typescript-eslint/no-invalid-void-type -- an assertion returns nothing
 type Holds = boolean | void
 
-/** A user of an application in `simulateStore`. */
-export interface SimulatedUser<S, Type extends string = string> {
+/** A user of an application in `simulateStore`. Without `Type`, a visit fits any application, and takes any command. */
+// eslint-disable-next-line @typescript-eslint/no-explicit-any -- with `string`, no application could give it its user
+export interface SimulatedUser<S, Type extends string = any> {
   /** The key of this user in `users`. */
   readonly name: string
   /** Dispatches at the user's page. Without `serve`, a replica dispatches with the name as `user`. */
@@ -75,7 +76,7 @@ interface PreviousRelease extends Omit<SimulatedRelease<AnySlices>, 'replica' | 
   readonly replica?: (store: Store<any, any>) => unknown
   readonly setup?: (store: Store<any, any>) => unknown
   readonly page?: (store: ConnectedStore<any, any>, user: string) => unknown
-  readonly users?: Readonly<Record<string, (user: SimulatedUser<any, any>) => unknown>>
+  readonly users?: Readonly<Record<string, (user: SimulatedUser<any>) => unknown>>
 }
 /* eslint-enable @typescript-eslint/no-explicit-any */
 

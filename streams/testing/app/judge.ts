@@ -1,7 +1,9 @@
 import { fn, whole } from '../../../src/options/checks.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import type { State } from '../../../src/store/reduce/reducing.js'
+import { warn } from '../../base/warn.js'
 import type { AnyApp } from './application.js'
+import { differenceText } from './checks/difference.js'
 import { tunedOptions } from './checkOptions.js'
 import type { SimulateStoreOptions } from './options.js'
 import { type SimulatedStore, SimulationError, type StoreRule } from './result.js'
@@ -22,22 +24,50 @@ export const judge = async (seed: number, app: () => AnyApp, options: SimulateSt
   if (failure?.cause instanceof InvalidOption && failure.atMs === 0) throw failure.cause
   if (failure !== null && ofWholeRuns.includes(failure.rule)) throw errorOf(seed, options, first.result.story, failure)
   const second = await run(options)
-  if (second.hash !== first.hash || second.failure?.rule !== failure?.rule) throw errorOf(seed, options, [], difference(first, second))
+  const isSame = second.hash === first.hash && second.failure?.rule === failure?.rule
+  if (!isSame && !differsInIds(first, second)) throw errorOf(seed, options, [], difference(first, second))
+  if (!isSame) warnOfIds()
   if (failure === null) return first.result
   const shrunk = await shrink(run, { options, outcome: first }, tunedOptions(options))
   throw errorOf(seed, shrunk.options, shrunk.outcome.result.story, shrunk.outcome.failure!)
 }
 
+const linesOf = ({ result, failure }: Outcome): ReadonlyArray<string> => [
+  ...result.story.filter((line) => !isWarning(line)),
+  failure === null ? 'passes' : `fails: ${failure.message}`,
+]
+
+/** A text that may be an id, also at the end of a line that was cut. */
+const id = /"[\w-]{8,}"|[\w-]{16,}|[\w-]*…$/g
+
+/** True if the same things have happened at the same times, with other ids. */
+const differsInIds = (first: Outcome, second: Outcome): boolean => {
+  const withoutIds = (outcome: Outcome): string =>
+    linesOf(outcome)
+      .map((line) => line.replace(id, ''))
+      .join('\n')
+  return linesOf(first).join('\n') !== linesOf(second).join('\n') && withoutIds(first) === withoutIds(second)
+}
+
+const ofIds =
+  'A library that keeps a pool of random bytes, such as nanoid, gives other ids in each run. So does a function of `node:crypto` that was imported by name under jest. Ids from `crypto.randomUUID()` repeat.'
+
+let hasWarnedOfIds = false
+
+const warnOfIds = (): void => {
+  if (!hasWarnedOfIds) warn(`A seed of simulateStore repeats its run, but not its ids. ${ofIds}`)
+  hasWarnedOfIds = true
+}
+
 const difference = (first: Outcome, second: Outcome): Omit<Failure, 'atMs'> => {
-  const linesOf = ({ result, failure }: Outcome): ReadonlyArray<string> => [
-    ...result.story.filter((line) => !isWarning(line)),
-    failure === null ? 'passes' : `fails: ${failure.message}`,
-  ]
   const [a, b] = [linesOf(first), linesOf(second)]
   const at = a.findIndex((line, i) => line !== b[i])
   const message = [
     'The same seed gave another run the second time. Make all variables and fakes inside the function that returns the application, and take time and random numbers from the globals.',
-    ...(at < 0 ? ['The states differ, or the ends of long commands.'] : [`  first:  ${a[at]!.trim()}`, `  second: ${b[at]!.trim()}`]),
+    ofIds,
+    ...(at < 0
+      ? ['From the first state to the second:', differenceText(first.result.state, second.result.state)]
+      : [`  first:  ${a[at]!.trim()}`, `  second: ${b[at]!.trim()}`]),
   ]
   return { rule: 'repeatable', message: message.join('\n'), cause: first.failure?.cause }
 }

@@ -2,7 +2,8 @@ import { InvalidOption } from '../../../src/options/invalidOption.js'
 import type { State } from '../../../src/store/reduce/reducing.js'
 import type { AnyApp } from './application.js'
 import { checkApp } from './checkOptions.js'
-import { breach } from './checks/rule.js'
+import { culpritText } from './checks/difference.js'
+import { type Breach, breach } from './checks/rule.js'
 import { Cluster } from './cluster/cluster.js'
 import { Nemesis } from './faults/nemesis.js'
 import { planOf } from './faults/plan.js'
@@ -11,7 +12,7 @@ import type { SimulatedStore } from './result.js'
 import { endOf, type Run } from './runtime/process.js'
 import { Time } from './runtime/time.js'
 import { inVirtualTime } from './runtime/virtual.js'
-import { type Failure, messageOf, stateText, Story } from './story.js'
+import { type Failure, messageOf, Story } from './story.js'
 import { watchJobs } from './throws.js'
 import { pagesCatchUp } from './users/browser.js'
 import { User } from './users/user.js'
@@ -95,10 +96,11 @@ const play = async (nemesis: Nemesis): Promise<void> => {
   await pagesCatchUp(cluster, browsers)
   const closing = operator.after(pagesStayMs, () => browsers.forEach((browser) => browser.close()))
   await operator.sleep(options.idleMs)
-  const unmet = (): ReturnType<typeof breach> => breach(() => app.eventually?.(checks.history.last.state))
+  const unmet = (state = checks.history.last.state): Breach | null => breach(() => app.eventually?.(state))
   if (!(await operator.until(() => unmet() === null, eventuallyMs, 1_000))) {
     const { why = '', cause } = unmet() ?? {}
-    story.fail('eventually', `After ${eventuallyMs} ms, the rule still ${why}\nThe state: ${stateText(checks.history.last.state)}`, cause)
+    const place = culpritText(checks.history.last.state, (state) => unmet(state) === null)
+    story.fail('eventually', `After ${eventuallyMs} ms, the rule still ${why}\n${place}`, cause)
   }
   if (closing.closed) for (const browser of browsers) browser.reload()
   closing.unsubscribe()

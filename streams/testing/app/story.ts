@@ -62,4 +62,4 @@ export const endText = (end: DispatchEvent): string => {
   return 'message' in end ? `${end._tag} (${end.message})` : end._tag
 }
 
-export const stateText = (state: unknown): string => cut(stateTextOf(state), 2_000)
+export const stateText = (state: unknown): string => cut(stateTextOf(state), 500)

@@ -44,7 +44,7 @@ const textOf = ({ currentTerm, votedFor, commitIndex, snapshot, log }: Recovered
  */
 export const decayed = (directory: SimulatedDirectory, random: () => number): SimulatedDirectory | null => {
   const before = either.toUnion(foundIn(directory.copy()))
-  const aged = directory.aged(random)
+  const aged = directory.aged(random, 'cluster.json') // It is text without a checksum.
   const after = foundIn(aged.copy())
   if (either.isLeft(after)) return null
   if (after.right !== before)

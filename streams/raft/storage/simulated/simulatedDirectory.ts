@@ -68,9 +68,9 @@ export class SimulatedDirectory {
     return new SimulatedDirectory(new Map(Array.from(this.names, ([name, file]) => [name, file.copy()])))
   }
 
-  /** The same with one flipped bit in one file. */
-  aged(random: () => number): SimulatedDirectory {
-    const files = [...this.names].filter(([, { size }]) => size > 0)
+  /** The same with one flipped bit in one file, which is not `spared`. */
+  aged(random: () => number, spared?: string): SimulatedDirectory {
+    const files = [...this.names].filter(([name, { size }]) => size > 0 && name !== spared)
     const [name, { size }] = files[Math.floor(random() * files.length)]!
     return this.withFlippedBit(name, Math.floor(random() * size) * 8 + Math.floor(random() * 8))
   }

@@ -5,8 +5,9 @@ import type { DispatchOptions } from '../../../store/dispatch/dispatch.js'
 import { partsOfStore } from '../../../store/parts.js'
 import type { AnyApp } from '../application.js'
 import type { Process } from '../runtime/process.js'
-import { commandText, stateText, type Story } from '../story.js'
+import { commandText, type Story } from '../story.js'
 import { CommandCheck } from './commands.js'
+import { culpritText, differenceText } from './difference.js'
 import { type Change, History } from './history.js'
 import type { Reader } from './reader.js'
 import { checkReads } from './reads.js'
@@ -82,7 +83,13 @@ export class StoreChecks {
     this.commands.logged(change)
     if (!this.hasAppVersion(change)) return
     const broken = breach(() => app.always?.(change.state))
-    if (broken !== null) story.fail('always', `The rule ${broken.why}\nThe state: ${stateText(change.state)}`, broken.cause)
+    if (broken === null) return
+    const before = this.history.changes.at(-2)!
+    const place =
+      change.command === null
+        ? culpritText(change.state, (state) => breach(() => app.always?.(state)) === null)
+        : `${commandText(change.command, change.command.user)} has changed:\n${differenceText(before.state, change.state)}`
+    story.fail('always', `The rule ${broken.why}\n${place}`, broken.cause)
   }
 
   private tell({ command, problem, position }: Change): void {

@@ -5,7 +5,8 @@ import type { State } from '../../../../src/store/reduce/reducing.js'
 import { applyPatches } from '../../../../src/store/values/patched.js'
 import { stateTextOf } from '../../../../src/store/values/text.js'
 import { positionText } from '../../../raft/server/position.js'
-import { stateText, type Story } from '../story.js'
+import type { Story } from '../story.js'
+import { differenceText } from './difference.js'
 import type { Change, History } from './history.js'
 
 const fingerprints = new WeakMap<State, string>()
@@ -51,7 +52,10 @@ export class ReplicaCheck {
       const patched = applyPatches(history.last.state, change.patches())
       const isLast = i === changes.length - 1
       if (isLast && !isEqual(patched, after.state))
-        this.story.fail('changes without a gap', `The patches of entry ${change.index} do not give its state.`)
+        this.story.fail(
+          'changes without a gap',
+          `The patches of entry ${change.index} do not give its state:\n${differenceText(patched, after.state)}`,
+        )
       const { version } = i < replacedAt ? before : after
       history.changes.push({ ...change, position: positionText(change), state: isLast ? after.state : patched, version })
       this.onRecorded(history.last)
@@ -65,7 +69,7 @@ export class ReplicaCheck {
     this.sizes.set(index, expectedBytes)
     if (!isEqual(state, expected))
       fail(
-        `A reducer may use only its draft, its payload and its context.\n${id} has: ${stateText(state)}\nAnother: ${stateText(expected)}`,
+        `A reducer may use only its draft, its payload and its context.\nFrom another replica to ${id}:\n${differenceText(expected, state)}`,
       )
     if (stateBytes !== expectedBytes) fail(`It counts ${stateBytes} bytes, and another one ${expectedBytes}.`)
     if (isAlarmed(hashCheck)) fail(`The hash check raises an alarm: ${JSON.stringify(hashCheck)}`)

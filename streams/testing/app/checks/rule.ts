@@ -1,7 +1,12 @@
 import { messageOf } from '../story.js'
 
+export interface Breach {
+  readonly why: string
+  readonly cause?: unknown
+}
+
 /** How a rule of the application is broken; null if it holds. */
-export const breach = (rule: () => unknown): { readonly why: string; readonly cause?: unknown } | null => {
+export const breach = (rule: () => unknown): Breach | null => {
   try {
     const result = rule()
     if (typeof (result as Partial<Promise<unknown>> | null | undefined)?.then === 'function') {

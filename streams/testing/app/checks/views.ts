@@ -1,15 +1,18 @@
 import type { User } from '../../../store/serve/user.js'
 import type { State } from '../../../../src/store/reduce/reducing.js'
 import type { AnyApp } from '../application.js'
-import { stateText, type Story } from '../story.js'
+import type { Story } from '../story.js'
 import type { UserCode } from '../users/code.js'
+import { culpritText, differenceText } from './difference.js'
 import { canonical, type History, type Change } from './history.js'
-import { breach } from './rule.js'
+import { type Breach, breach } from './rule.js'
 import type { StoreChecks } from './checks.js'
 
 /** Compares the states of a user's page with the view of that user, computed anew from each state of the log. */
 export class Views {
   private readonly texts = new WeakMap<State, string>()
+  /** The last state for which `pagesAlways` has held. */
+  private lastShown: State | null = null
 
   constructor(
     private readonly name: string,
@@ -25,13 +28,23 @@ export class Views {
     const { name, checks, story } = this
     const change = checks.histories.reduceRight((found: Change | null, one) => found ?? this.find(state, one, written.get(one) ?? 0), null)
     if (change === null) {
-      const what =
-        this.find(state, checks.history, 0) === null ? 'shows a state that its view never had' : 'lacks its own acknowledged command'
-      return story.fail('pages show their view', `The page of ${name} ${what}.\nThe page: ${stateText(state)}`)
+      const { last } = checks.history
+      const isOld = this.find(state, checks.history, 0) !== null
+      const what = isOld ? 'lacks its own acknowledged command' : 'shows a state that its view never had'
+      const difference = differenceText(this.viewOf(last.state, last.version), state)
+      return story.fail('pages show their view', `The page of ${name} ${what}. From its newest view to the page:\n${difference}`)
     }
-    const broken = checks.hasAppVersion(change) ? breach(() => this.app.pagesAlways?.(state, name)) : null
-    if (broken !== null)
-      story.fail('pagesAlways', `At the page of ${name}, the rule ${broken.why}\nThe page: ${stateText(state)}`, broken.cause)
+    if (!checks.hasAppVersion(change)) return
+    const breachIn = (shown: State): Breach | null => breach(() => this.app.pagesAlways?.(shown, name))
+    const broken = breachIn(state)
+    const { lastShown } = this
+    this.lastShown = state
+    if (broken === null) return
+    const place =
+      lastShown === null
+        ? culpritText(state, (part) => breachIn(part) === null)
+        : `The page has changed:\n${differenceText(lastShown, state)}`
+    story.fail('pagesAlways', `At the page of ${name}, the rule ${broken.why}\n${place}`, broken.cause)
   }
 
   /** The newest change, from this index on, whose view is the state. */

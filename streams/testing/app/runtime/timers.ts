@@ -1,6 +1,9 @@
+import { AsyncLocalStorage } from 'node:async_hooks'
+import nodeTimers from 'node:timers'
 import { isPromise } from 'node:util/types'
 import { Subscription } from 'rxjs'
 import type { Process } from './process.js'
+import { type Call, type Callback, replace, type Undo } from './replace.js'
 
 const maxDelayMs = 2 ** 31 - 1
 
@@ -15,6 +18,8 @@ export class Timer {
   private action = Subscription.EMPTY
   private isClosed = false
   private number: number | undefined
+  /** Runs a function with the values that each `AsyncLocalStorage` had when the timer was made. */
+  private readonly inContext = AsyncLocalStorage.snapshot()
 
   constructor(
     private readonly owner: Process,
@@ -34,7 +39,7 @@ export class Timer {
     this.action.unsubscribe()
     this.action = this.owner.clock.schedule(() => {
       if (this.repeats) this.refresh()
-      const returned = this.ring()
+      const returned = this.inContext(this.ring)
       if (isPromise(returned)) returned.catch(this.owner.threw)
     }, this.ms)
     return this
@@ -58,31 +63,39 @@ export class Timer {
     return true
   }
 
+  [Symbol.dispose](): void {
+    this.close()
+  }
+
   [Symbol.toPrimitive](): number {
     if (!numbered.has(this.owner)) numbered.set(this.owner, [])
     return (this.number ??= numbered.get(this.owner)!.push(this))
   }
 }
 
-/** `setTimeout` of `node:timers/promises`. */
-export const sleep = (owner: Process, ms: unknown, value?: unknown, { signal }: { signal?: AbortSignal } = {}): Promise<unknown> =>
-  new Promise((resolve, reject) => {
-    const ring = (): void => {
-      signal?.removeEventListener('abort', abort)
-      resolve(value)
-    }
-    const abort = (): void => {
-      timer.close()
-      reject(Object.assign(new Error('The operation was aborted', { cause: signal?.reason }), { name: 'AbortError', code: 'ABORT_ERR' }))
-    }
-    const timer = new Timer(owner, ring, delayOf(ms))
-    if (signal?.aborted === true) abort()
-    else signal?.addEventListener('abort', abort, { once: true })
-  })
-
 /** `AbortSignal.timeout`. */
-export const timeoutSignal = (owner: Process, ms: number): AbortSignal => {
+const timeoutSignal = ({ caller }: Call, ms: number): AbortSignal => {
   const controller = new AbortController()
-  owner.clock.schedule(() => controller.abort(new DOMException('The operation was aborted due to timeout', 'TimeoutError')), ms)
+  caller.clock.schedule(() => controller.abort(new DOMException('The operation was aborted due to timeout', 'TimeoutError')), ms)
   return controller.signal
 }
+
+const clear =
+  (name: 'clearTimeout' | 'clearInterval' | 'clearImmediate') =>
+  ({ caller }: Call, handle: unknown): void => {
+    const timer = Timer.of(caller, handle)
+    if (timer !== undefined) timer.close()
+    else if (typeof handle === 'object') nodeTimers[name](handle as never) // One that `adopt.ts` has taken over.
+  }
+
+/** The global timers run on the clock of the simulated process that calls them. */
+export const timers = (): ReadonlyArray<Undo> => [
+  ...['setTimeout', 'setInterval'].map((name) =>
+    replace(globalThis, name, ({ caller }, ring: Callback, ms: unknown, ...args: unknown[]) => {
+      return new Timer(caller, () => ring(...args), delayOf(ms), name === 'setInterval')
+    }),
+  ),
+  replace(globalThis, 'setImmediate', ({ caller }, ring: Callback, ...args: unknown[]) => new Timer(caller, () => ring(...args), 0)),
+  ...(['clearTimeout', 'clearInterval', 'clearImmediate'] as const).map((name) => replace(globalThis, name, clear(name))),
+  replace(AbortSignal, 'timeout', timeoutSignal),
+]

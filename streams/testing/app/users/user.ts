@@ -89,7 +89,7 @@ export class User {
   }
 
   /** The argument of a visit. */
-  private get argument(): SimulatedUser<State> {
+  private get argument(): SimulatedUser<State, string> {
     const { name, random, process, cluster } = this
     return {
       name,
