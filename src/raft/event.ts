@@ -29,8 +29,11 @@ export type RaftEvent =
    * or `ReadRefused`. The next request comes after the answer.
    */
   | { readonly _tag: 'ReadRequested'; readonly request: RequestId }
-  /** The process was paused for about `forMs`: it was suspended, stopped, or had no processor. */
-  | { readonly _tag: 'Paused'; readonly forMs: number }
+  /**
+   * The process was paused for about `forMs`: it was suspended, stopped, or had no processor. `isAnnounced`: it leads,
+   * and its followers were told to wait.
+   */
+  | { readonly _tag: 'Paused'; readonly forMs: number; readonly isAnnounced?: true }
   /**
    * A request to change the members (§6). Answered by `ConfigurationAppended` or `MembershipRefused`. Later steps
    * report the outcome of the entry.

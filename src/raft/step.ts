@@ -30,6 +30,7 @@ import { handOver, requestTransfer, targetEnded } from './rules/transfer.js'
 import { isSameFollower } from './state/role.js'
 import { withRun } from './state/runs.js'
 import { draftOf, isUnchanged, leads, type Server, type ServerDraft } from './state/server.js'
+import { excuseFollowers } from './rules/checkQuorum.js'
 
 /** The result of one event: the next state of the server, and the effects to perform. */
 export interface Step {
@@ -88,6 +89,7 @@ const decide = (server: ServerDraft, event: RaftEvent, at: number): Decisions =>
     case 'ReadRequested':
       return readRequested(server, event.request, at)
     case 'Paused':
+      if (event.isAnnounced === true && leads(server)) excuseFollowers(server, at)
       return paused(server)
     case 'MembershipRequested':
       return leads(server) ? changeMembership(server, event.request, event.change, at) : refuseMembership(server, event.request)

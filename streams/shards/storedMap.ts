@@ -5,9 +5,10 @@ import type { ShardMap } from '../../src/shards/map.js'
 import type { ApplyMsg } from '../raft/stateMachine/stateMachine.js'
 import type { OpenStorage } from '../raft/storage/storage.js'
 import { Reducing } from '../../src/store/reduce/reducing.js'
-import { applyEntries, emptyReplica, type Rules } from '../../src/store/log/replica.js'
+import { emptyReplica, type Rules } from '../../src/store/log/replica.js'
 import { restoring } from '../store/log/snapshots.js'
 import { mapStore } from './mapSlice.js'
+import { applyEntries } from '../../src/store/log/apply.js'
 
 /* The map in the storage of a machine that does not run. It says which of the replicas beside it count. */
 

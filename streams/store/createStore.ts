@@ -1,5 +1,5 @@
-import { type BehaviorSubject, merge, type Observable, type SchedulerLike, type Subscription, takeUntil, timer } from 'rxjs'
-import { outdated, refusal } from '../../src/store/dispatch/outbox.js'
+import { merge, type Observable, type SchedulerLike, type Subscription, takeUntil, timer } from 'rxjs'
+import { refusal } from '../../src/store/dispatch/outbox.js'
 import { signalIn } from '../base/abort.js'
 import { disposing, type Disposing } from '../base/dispose.js'
 import { optional, whole } from '../../src/options/checks.js'
@@ -10,9 +10,7 @@ import type { ChangesOptions } from '../raft/server/changes.js'
 import { createRaft } from '../raft/server/createRaft.js'
 import { defaultTuning } from '../raft/server/options.js'
 import type { Raft, StopReason } from '../raft/server/createRaft.js'
-import { wallNowOf } from '../base/time/clock.js'
 import { warn } from '../base/warn.js'
-import { type Execute, executor } from './dispatch/executor.js'
 import { checkUser } from '../../src/store/log/users.js'
 import { type StateChange, stateChanges } from './read/changes.js'
 import { Dispatched, type DispatchOptions } from './dispatch/dispatch.js'
@@ -23,21 +21,20 @@ import { type StoreOptions, tunedStore } from './options.js'
 import { Outbox } from './dispatch/outbox.js'
 import { withParts } from './parts.js'
 import { Reducing } from '../../src/store/reduce/reducing.js'
-import { isReduced, type ReplicaState, type StoreResult } from '../../src/store/log/replica.js'
+import { isReduced, type Made, type StoreResult } from '../../src/store/log/replica.js'
 import type { Command, CommandTypeOf, StateOf } from './define/slice.js'
 import { streamedSnapshotOf } from './log/snapshots.js'
 import { stateChecks } from './log/stateChecks.js'
-import { timeWarnings, upkeep } from './log/upkeep.js'
+import { timeWarnings } from './lead/upkeep.js'
 import type { Activating } from './versions/activation.js'
 import { isOutdated } from '../../src/store/reduce/conversions.js'
 import { newHeadStart } from './versions/headStart.js'
-import { outlastingPauses } from './versions/pause.js'
 import { versionsOf } from './versions/versions.js'
 import { type Views, viewsOf } from './read/views.js'
 import { firstLimitOf, sizeWarnings, timed } from './log/warnings.js'
 import type { AnySlice } from '../../src/store/reduce/definition.js'
-import { supports } from '../../src/store/log/formats.js'
-import { isReduce, type StoreEntry } from '../../src/store/log/entry.js'
+import { outdated } from '../../src/store/dispatch/problems.js'
+import { type Writes, writesOf } from './writes.js'
 
 /* eslint-disable @typescript-eslint/unified-signatures -- a callback has only the last signature */
 
@@ -71,8 +68,8 @@ export interface Store<S, Type extends string = string> extends Views<S>, Linear
   /** Ends at once, like a killed process. */
   kill(): void
   /**
-   * Dispatches a command, once, from any server. It is sent to the leader until it is answered, and every server
-   * reduces it once. Commands of one server keep their order. Throws `InvalidCommand` if no server could reduce it.
+   * Dispatches a command, once, from any server. It is sent to the leader until it is answered, and takes
+   * effect once. Commands of one server keep their order. Throws `InvalidCommand` if no server could reduce it.
    */
   dispatch<V = unknown, E = never>(command: Command<Type, V, E>, options?: DispatchOptions): Dispatched<V, E>
   /** The same as a callback, which gets an index too: `commands.map(store.dispatch)`. */
@@ -108,15 +105,6 @@ const warnOfStart = ({ id, stopped$ }: Pick<Raft, 'id' | 'stopped$'>, scheduler:
     .pipe(takeUntil(stopped$))
     .subscribe(() => warn(`A command waits at ${id}, and that store was never started: call \`start()\`.`))
 
-const executorOf = (raft: Raft<Uint8Array, StoreResult>, store$: BehaviorSubject<ReplicaState>, scheduler: SchedulerLike): Execute => {
-  const wallNow = wallNowOf(scheduler)
-  // An older release would take a retry with another stamp for another batch.
-  const stamp = (entry: StoreEntry): StoreEntry =>
-    isReduce(entry) && supports(store$.value, 'now') ? { ...entry, now: Math.floor(wallNow()) } : entry
-  const execute = executor((bytes) => raft.propose(bytes), scheduler, stamp)
-  return outlastingPauses(execute, store$)
-}
-
 /** Throws `InvalidOption`. */
 const checkedDispatch = (options: DispatchOptions | undefined): DispatchOptions => {
   const signal = signalIn(options, 'user', 'version')
@@ -139,10 +127,17 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
   const reducing = new Reducing(slices)
   const rules = { reducing, version, migrations, commandMigrations: tuned.commandMigrations }
   const headStart = newHeadStart()
-  const machine = machineOf({ ...rules, heap, migrate: headStart.finish, reduce: timed(reducing, scheduler, onTrouble) }, scheduler)
+  const [madeHere, timing] = [new Map<string, Made>(), timed(reducing.reduce, scheduler, onTrouble)]
+  const machine = machineOf(
+    { ...rules, heap, migrate: headStart.finish, reduce: timing.reduce, madeHere: (id) => madeHere.get(id) },
+    scheduler,
+  )
   const { stateMachine, store$, take, check, isRestoring } = machine
+  const limits = { maxCommandBytes, firstLimit: firstLimitOf(heap) }
+  const writes: Writes = writesOf({ ...tuned, ...limits, raft: () => raft, reducing, machine, madeHere, timed: timing })
+  const { execute } = writes
   const { raft, checks } = replicatedService(
-    { ...tuned, stateMachineVersion: version, stateMachine, snapshots: { ...snapshots, take, check } },
+    { ...tuned, ...writes.hooks, stateMachineVersion: version, stateMachine, snapshots: { ...snapshots, take, check } },
     {
       makeRaft,
       snapshot: () => streamedSnapshotOf(store$.value, scheduler),
@@ -152,16 +147,17 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
   const { stopped$ } = raft
   const { served$, isStopped$ } = checks
   const readIndex = machine.readIndexOf(raft)
-  const execute = executorOf(raft, store$, scheduler)
-  const parts = { ...tuned, raft, reducing, store$, execute }
-  const versions = versionsOf({ ...parts, readIndex, headStart, maxCommandBytes })
-  const working = jobsOf({ ...parts, settled$: versions.settled$, isStopped$, dispatch: (command) => store.dispatch(command) })
+  const versions = versionsOf({ ...tuned, raft, reducing, store$, execute, readIndex, headStart, maxCommandBytes })
+  const dispatch = (command: Command): Dispatched => store.dispatch(command)
+  const working = jobsOf({ ...tuned, raft, reducing, store$, execute, settled$: versions.settled$, isStopped$, dispatch })
   const { jobs, dueReports } = working
   const close = (): Observable<StopReason> => working.raft.close()
-  const outbox = new Outbox({ ...parts, journal: undefined, replica$: store$, isReduced, maxCommandBytes: () => maxCommandBytes })
+  const bounds = { maxPending: tuned.maxPending, lingerMs: tuned.lingerMs, maxCommandBytes: () => maxCommandBytes }
+  const outbox = new Outbox({ ...bounds, execute, reducing, scheduler, replica$: store$, isReduced })
   stopped$.subscribe((reason) => outbox.stop('message' in reason ? reason.message : undefined))
-  const views = viewsOf({ ...parts, store$: served$, stopped$, outbox }) as Views<StateOf<Slices>>
-  const upkeep$ = upkeep({ ...parts, replica: () => store$.value, maxCommandBytes, firstLimit: firstLimitOf(heap) })
+  const views = viewsOf({ store$: served$, stopped$, outbox, reducing, version, scheduler, maxHistory: tuned.maxHistory }) as Views<
+    StateOf<Slices>
+  >
   let keeping: Subscription | undefined
   let warning: Subscription | undefined
   const store: Store<StateOf<Slices>> = {
@@ -172,7 +168,7 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
     start: () => {
       warning?.unsubscribe()
       raft.start()
-      const work$ = merge(outbox.run$, upkeep$, versions.run$, checks.run$, machine.boundReplay(raft))
+      const work$ = merge(writes.run(), outbox.run$, versions.run$, checks.run$, machine.boundReplay(raft))
       keeping ??= merge(work$, timeWarnings(raft, store$), sizeWarnings(raft, store$, heap, scheduler))
         .pipe(takeUntil(stopped$))
         .subscribe(onTrouble)

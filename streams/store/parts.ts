@@ -8,6 +8,8 @@ import type { Converting } from '../../src/store/reduce/conversions.js'
 
 /** The internals of a store that `serveStore` needs. */
 export interface StoreParts extends Converting {
+  /** That of this server's code. */
+  readonly version: number
   readonly replica$: BehaviorSubject<ReplicaState>
   readonly execute: Execute
   readonly readIndex: ReadIndex

@@ -6,30 +6,28 @@ import { slice } from '../../streams/store/define/slice.js'
 import { last, record, text } from '../kvService/cluster.js'
 import { ids, storeCluster } from '../store/cluster.js'
 
-/** Its reducer reads a clock, which each server has for itself. */
-const stampsWith = (clock: number) =>
-  slice({
-    name: 'stamps',
-    initial: [] as number[],
-    reducers: { stamped: reducer(t.void, (draft: number[]) => void draft.push(clock)), cleared: reducer(t.void, () => []) },
-  })
-const stamps = stampsWith(0)
+const stamps = slice({
+  name: 'stamps',
+  initial: [] as number[],
+  reducers: { stamped: reducer(t.void, (draft: number[]) => void draft.push(1)), cleared: reducer(t.void, () => []) },
+})
 
-const clusterWith = (clocks: ReadonlyArray<number>, options: Partial<StoreOptions<{ stamps: typeof stamps }>> = {}) => {
+/** n1 leads. Each server gets its own number in place of the 1 that the leader has written. */
+const clusterWith = (numbers: ReadonlyArray<number>, options: Partial<StoreOptions<{ stamps: typeof stamps }>> = {}) => {
   const cluster = storeCluster({ stamps }, options)
-  const start = (id: string) => cluster.start(id, { slices: { stamps: stampsWith(clocks[ids.indexOf(id)]!) } })
-  const stores = ids.map(start)
+  for (const [i, id] of ids.entries()) cluster.tamperers.set(id, (entry) => entry.replace('"value":1', `"value":${numbers[i]}`))
+  const stores = ids.map((id) => cluster.start(id, { electionPriority: id === 'n1' ? 100 : 0 }))
   stores[0]!.dispatch(stamps.stamped())
-  return { ...cluster, start, stores }
+  return { ...cluster, stores }
 }
 
-describe('a reducer that reads a clock', () => {
+describe('a replica that differs', () => {
   it('raises an alarm on the console by default, and stops no server', () => {
     const warned = jest.spyOn(console, 'warn').mockImplementation(() => undefined)
     const { run, stores } = clusterWith([1, 1, 2])
     const heard = record(stores[0]!.hashAlarm$)
     run(62_000)
-    expect(heard.values).toMatchObject([null, { servers: ['n3'], outvoted: ['n3'], message: expect.stringContaining('read the clock') }])
+    expect(heard.values).toMatchObject([null, { servers: ['n3'], outvoted: ['n3'], message: expect.stringContaining('at n3 differs') }])
     expect(warned.mock.calls).toEqual([1, 2].map(() => [`rxraft: ${heard.values[1]!.message}`]))
     warned.mockRestore()
     const ended = record(stores[2]!.dispatch(stamps.stamped()))
@@ -71,6 +69,19 @@ describe('a reducer that reads a clock', () => {
   })
 })
 
+it('a change that does not fit is reported, raises the alarm, and stops no server', () => {
+  const said: string[] = []
+  const { run, stores, tamperers, crash, start } = clusterWith([1, 1, 1], { hashCheckMs: 1_000, onTrouble: (text) => said.push(text) })
+  run(2_000)
+  tamperers.set('n3', (entry) => entry.replace('"path":[1]', '"path":[5,1]'))
+  crash('n3')
+  const [heard, stopped] = [record(stores[0]!.hashAlarm$), record(start('n3').stopped$)]
+  stores[0]!.dispatch(stamps.stamped())
+  run(5_000)
+  expect(said).toEqual([expect.stringMatching(/^A change of stamps\/stamped \(entry \d+\) does not fit/)])
+  expect([heard.values.at(-1)?.outvoted, stopped.values]).toEqual([['n3'], []])
+})
+
 it('a healthy store is checked once, with entries that a former release applies without an effect', () => {
   const cluster = clusterWith([1, 1, 1], { hashCheckMs: 1_000, snapshots: { everyEntries: 2 } })
   cluster.run(500)
@@ -79,7 +90,9 @@ it('a healthy store is checked once, with entries that a former release applies 
   cluster.crash('n2')
   const heard = record(cluster.start('n2').hashAlarm$)
   cluster.run(10_000)
-  const checks = applied.values.map(({ command }) => JSON.parse(text(command)) as object).filter((entry) => 'hashCheck' in entry)
+  const checks = applied.values
+    .map(({ command }) => JSON.parse(text(command).split('\n')[0]!) as object)
+    .filter((entry) => 'hashCheck' in entry)
   expect(checks).toMatchObject([1, 2, 3, 4].map(() => ({ _tag: 'Expire', unusedSince: 0, limit: 0 })))
   expect(heard.values).toEqual([null])
 })

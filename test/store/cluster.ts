@@ -8,6 +8,7 @@ import { slice, type StateOf } from '../../streams/store/define/slice.js'
 import { VirtualScheduler } from '../../streams/base/time/heapScheduler.js'
 import { seededRandom, last } from '../kvService/cluster.js'
 import type { AnySlice } from '../../src/store/reduce/definition.js'
+import { tampering } from './tampering.js'
 
 export interface Todo {
   id: string
@@ -47,9 +48,12 @@ export const storeCluster = <S extends Slices>(slices: S, options: Partial<Store
   const network = memoryNetwork({ scheduler, random, delayMs: { min: 1, max: 3 } })
   const disks = new Map(ids.map((id) => [id, memoryStorage(ids)]))
   const stores = new Map<string, Store<StateOf<S>>>()
+  /** By the server: changes the entries that it receives, from its next start on. */
+  const tamperers = new Map<string, (text: string) => string>()
 
   const make = (id: string, own: Partial<StoreOptions<S>> = {}): Store<StateOf<S>> => {
-    const store = createStore({ slices, storage: disks.get(id)!, ...options, ...own, id, network: network.join(id), scheduler, random })
+    const joined = tamperers.has(id) ? tampering(network.join(id), tamperers.get(id)!) : network.join(id)
+    const store = createStore({ slices, storage: disks.get(id)!, ...options, ...own, id, network: joined, scheduler, random })
     stores.set(id, store)
     return store
   }
@@ -64,6 +68,7 @@ export const storeCluster = <S extends Slices>(slices: S, options: Partial<Store
   return {
     scheduler,
     network,
+    tamperers,
     make,
     start,
     startAll: () => ids.map((id) => start(id)),

@@ -48,6 +48,14 @@ export const hearFollower = (leader: LeaderDraft, from: NodeId, at: number): voi
   if (progress !== undefined && progress.heardAt !== at) leader.role = leader.role.withProgress(heard(progress, at))
 }
 
+/**
+ * Not in the thesis: a leader that has blocked could hear nobody. If its followers were told to wait, it gives them
+ * another election timeout to answer. No lease rests on that.
+ */
+export const excuseFollowers = (leader: LeaderDraft, at: number): void => {
+  leader.role = leader.role.withFollowers(leader.role.followers.map((progress) => heard(progress, at)))
+}
+
 /** After so many heartbeats without an answer, the leader treats the requests in flight as lost. */
 const maxSilentHeartbeats = 3
 export const isSilent = ({ silentHeartbeats }: Progress): boolean => silentHeartbeats >= maxSilentHeartbeats

@@ -5,6 +5,7 @@ import type { LoggedCommand, Reply } from '../log/entry.js'
 import type { JobResult } from '../log/jobs.js'
 import { enqueue, itemsOf, type Queue, queueOf } from './queue.js'
 import { stateIsFull } from '../values/size.js'
+import { changesTooLarge, isNotInForce, outdated } from './problems.js'
 
 /*
  * The commands that were dispatched here and have not ended. They are sent in order, one batch at a time, under a
@@ -92,7 +93,7 @@ export interface Answered {
     | Refused
     /** The log has an empty batch under this serial, so no try of this one is ever reduced. */
     | { readonly _tag: 'Fenced' }
-    | { readonly _tag: ClientRefusal['_tag'] | JobResult['_tag'] | 'Done' | 'Paused' }
+    | { readonly _tag: ClientRefusal['_tag'] | JobResult['_tag'] | 'Done' | 'Paused' | 'Stale' | 'Answered' }
   /** True if an earlier try may have reached a log. */
   readonly mayBeApplied: boolean
 }
@@ -102,8 +103,8 @@ export type Ending =
   | { readonly _tag: 'Reduced'; readonly index: number; readonly answer?: unknown }
   | { readonly _tag: 'Declined'; readonly index: number; readonly reason: unknown }
   | { readonly _tag: 'Threw'; readonly index: number; readonly message: string }
-  | { readonly _tag: 'Overloaded'; readonly limit: 'maxPending' | 'maxCommandBytes' | 'maxStateBytes' }
-  | { readonly _tag: 'NotInForce'; readonly since: number }
+  | { readonly _tag: 'Overloaded'; readonly limit: 'maxPending' | 'maxCommandBytes' | 'maxStateBytes'; readonly message?: string }
+  | { readonly _tag: 'NotInForce'; readonly since: number; readonly message?: string }
   | { readonly _tag: 'Refused'; readonly message: string; readonly isOutdated?: true }
   | { readonly _tag: 'Stopped'; readonly message?: string }
   | { readonly _tag: 'Aborted' }
@@ -149,9 +150,6 @@ type Next<C> = Transition<OutboxState<C>, OutboxEffect<C>>
 export const emptyOutbox: OutboxState<never> = { phase: { _tag: 'Idle' }, session: null, batches: [], waiting: queueOf([]) }
 
 export const indeterminate: Ending = { _tag: 'Indeterminate' }
-
-/** The problem of a command whose version is not the active one. */
-export const outdated = 'It was made for another version of the store.'
 
 export const refusal = (message: string): Ending => ({ _tag: 'Refused', message, ...(message === outdated && { isOutdated: true }) })
 
@@ -283,7 +281,7 @@ const answered = <C extends QueuedCommand>(state: OutboxState<C>, { result, mayB
   }
   const session = result._tag === 'Reduced' || isRestored ? state.session : null
   if (result._tag === 'UnknownSession' && !mayBeApplied) return gather(...unbatch({ ...state, session }))
-  const endings = commands.map((command, i) => [command, result._tag === 'Reduced' ? endingIn(result, i) : indeterminate] as const)
+  const endings = commands.map((command, i) => [command, result._tag === 'Reduced' ? endingIn(result, i, command) : indeterminate] as const)
   const idle: OutboxState<C> = { ...state, phase: { _tag: 'Idle' }, session, batches: state.batches.slice(1) }
   return linger(idle, [{ _tag: 'End', endings }], sizeOf(state), conditions)
 }
@@ -323,14 +321,16 @@ const whyUnfit = ({ bytes, since, command }: QueuedCommand, { version, maxComman
   return command?.user === undefined || whyNoUsers === null ? null : { _tag: 'Refused', message: whyNoUsers }
 }
 
-const endingIn = ({ index, problems, replies }: Reduced, i: number): Ending => {
+const endingIn = ({ index, problems, replies }: Reduced, i: number, { since }: QueuedCommand): Ending => {
   const reply = replies?.[i] ?? null
   if (reply !== null)
     return reply.isDeclined ? { _tag: 'Declined', index, reason: reply.value } : { _tag: 'Reduced', index, answer: reply.value }
   const message = problems[i] ?? null
   if (message === stateIsFull) return { _tag: 'Overloaded', limit: 'maxStateBytes' }
   if (message === outdated) return refusal(message)
-  return message === null ? { _tag: 'Reduced', index } : { _tag: 'Threw', index, message }
+  if (message === changesTooLarge) return { _tag: 'Overloaded', limit: 'maxStateBytes', message }
+  if (message === null) return { _tag: 'Reduced', index }
+  return isNotInForce(message) ? { _tag: 'NotInForce', since, message } : { _tag: 'Threw', index, message }
 }
 
 const each = <C>(commands: ReadonlyArray<C>, ending: Ending): Endings<C> => commands.map((command) => [command, ending])

@@ -5,6 +5,8 @@ import { RolloutCommand } from './rollout.js'
 import { crc32 } from '../../crc32.js'
 import { decodeUtf8, encodeUtf8 } from '../../platform.js'
 import { stateTextOf, textOf, valueOf } from '../values/text.js'
+import { NoteEntry } from './notes.js'
+import { joinedBytes, lineFeed } from './byteLines.js'
 
 /** A command of a store, as a value: `slice` makes functions that make them. */
 export interface StoreCommand<P = unknown> {
@@ -103,7 +105,27 @@ export const recoveryEntry = (pagesKey: string): StoreEntry => ({
   pagesKey,
 })
 
-/** An entry in the log of a store. */
+/** Names a batch: a retry has the same hash, and another batch under the same serial has another. */
+export const BatchKey = t.type({ session: t.number, serial: t.number, hash: t.number })
+export type BatchKey = t.TypeOf<typeof BatchKey>
+
+export const isSameBatch = (a: BatchKey, b: BatchKey): boolean => a.session === b.session && a.serial === b.serial && a.hash === b.hash
+
+/** A batch on its way to the leader. `isRetry`: a former leader may have got it. */
+const BatchRequest = t.intersection([LoggedReduce, BatchKey, t.partial({ isRetry: t.boolean })])
+export type BatchRequest = t.TypeOf<typeof BatchRequest>
+
+/**
+ * What the leader's reducers did with a batch. This is the first line of the entry, and its body follows (body.ts). It
+ * was made on the state `base`, and names the next one `id`. A body that is too large for one entry begins in `Part`s.
+ * `part` counts those that came before.
+ */
+const ChangesHead = t.type({ _tag: t.keyof({ Changes: null, Part: null }), id: t.string, base: t.string, part: t.number })
+export type ChangesEntry = t.TypeOf<typeof ChangesHead> & { readonly body: Uint8Array }
+
+const Paths = t.readonlyArray(t.string)
+
+/** An entry in the log of a store, but for `ChangesEntry`. */
 export const StoreEntry = t.union([
   Register,
   LoggedReduce,
@@ -116,8 +138,20 @@ export const StoreEntry = t.union([
   t.intersection([t.type({ _tag: t.literal('Begin') }), Versioned]),
   /** Raises the version. `initial` has the slices that are new. It counts only in the stage that began at `since`. */
   t.intersection([t.type({ _tag: t.literal('Raise') }), Versioned, t.partial({ since: t.number, hash: t.number })]),
-  /** Raises the format. The first limit of size is this one, or twice the size of the state if that is more. */
-  t.intersection([t.type({ _tag: t.literal('Format'), logFormat: t.number, maxStateBytes: t.number }), Conversions]),
+  /**
+   * Raises the format. The first limit of size is this one, or twice the size of the state if that is more. `paths` are
+   * those of `initial` with which the state began.
+   */
+  t.intersection([
+    t.type({ _tag: t.literal('Format'), logFormat: t.number, maxStateBytes: t.number }),
+    Conversions,
+    t.partial({ paths: Paths }),
+  ]),
+  /** Adds the parts of a leader's `initial` that are new to the log. It counts only under `version`. */
+  t.intersection([t.type({ _tag: t.literal('Extend'), paths: Paths }), Versioned]),
+  /** A batch that its session has decided already. */
+  t.type({ _tag: t.literal('Retry'), ...BatchKey.props }),
+  NoteEntry,
   /** Sets the limit of size. */
   t.type({ _tag: t.literal('Limit'), maxStateBytes: t.number }),
   /** Names the indexes of a leader whose code has other ones, and no other version. */
@@ -128,7 +162,8 @@ export const StoreEntry = t.union([
 ])
 export type StoreEntry = t.TypeOf<typeof StoreEntry>
 
-export const isReduce = (entry: StoreEntry): entry is LoggedReduce => entry._tag === 'Reduce' || entry._tag === 'ReduceWithUsers'
+export const isReduce = (entry: StoreEntry | ChangesEntry): entry is LoggedReduce =>
+  entry._tag === 'Reduce' || entry._tag === 'ReduceWithUsers'
 
 /** The entry of a batch. Its fields and those of its commands get one order, so that a retry has one hash. */
 export const reduceEntry = ({ session, serial, commands, hash }: Omit<LoggedReduce, '_tag' | 'now'>): LoggedReduce => ({
@@ -152,8 +187,44 @@ export const hashOfBatch = (batch: LoggedReduce): number => batch.hash ?? crc32(
 
 export const bytesOfEntry = (entry: StoreEntry): Uint8Array => encodeUtf8('tables' in entry ? stateTextOf(entry) : textOf(entry))
 
+/** The entries of a body, each of at most `maxBytes`. The last one counts. */
+export const entriesOfChanges = (
+  names: Pick<ChangesEntry, 'id' | 'base'>,
+  body: ReadonlyArray<Uint8Array>,
+  maxBytes: number,
+): ReadonlyArray<Uint8Array> => {
+  const entries: Uint8Array[] = []
+  const headOf = (_tag: ChangesEntry['_tag']): Uint8Array => encodeUtf8(`${textOf({ _tag, ...names, part: entries.length })}\n`)
+  for (let rest = joinedBytes(body); ;) {
+    const head = headOf('Changes')
+    if (head.length + rest.length <= Math.max(maxBytes, head.length + 1)) return [...entries, joinedBytes([head, rest])]
+    const length = Math.max(1, maxBytes - head.length)
+    entries.push(joinedBytes([headOf('Part'), rest.subarray(0, length)]))
+    rest = rest.subarray(length)
+  }
+}
+
 /** Null for an entry that this release does not know. */
-export const entryIn = (bytes: Uint8Array): StoreEntry | null => {
-  const value = valueOf(decodeUtf8(bytes))
-  return StoreEntry.is(value) ? value : null
+export const entryIn = (bytes: Uint8Array): StoreEntry | ChangesEntry | null => {
+  const end = bytes.indexOf(lineFeed) + 1
+  const value = parsed(decodeUtf8(end === 0 ? bytes : bytes.subarray(0, end)))
+  if (end === 0) return StoreEntry.is(value) ? value : null
+  return ChangesHead.is(value) ? { ...value, body: bytes.subarray(end) } : null
+}
+
+export const textOfRequest = (batch: BatchRequest): string =>
+  textOf({ ...reduceEntry(batch), ...(batch.isRetry === true && { isRetry: true }) })
+
+/** Null if the text is no batch. */
+export const requestIn = (text: string): BatchRequest | null => {
+  const value = parsed(text)
+  return BatchRequest.is(value) ? value : null
+}
+
+const parsed = (text: string): unknown => {
+  try {
+    return valueOf(text)
+  } catch {
+    return null
+  }
 }

@@ -6,7 +6,7 @@
 export const firstLogFormat = 1
 
 /** The newest format that this release knows. */
-export const newestLogFormat = 3
+export const newestLogFormat = 4
 
 const cameWith = {
   users: 2,
@@ -27,6 +27,8 @@ const cameWith = {
   strictReducers: 3,
   /** The members try a migration in turns, and agree on the hash of its result, which `Raise` carries. */
   agreedMigrations: 4,
+  /** The leader reduces, and the log holds the changes. It also knows the paths of `initial`. */
+  changes: 4,
   /** The hash of a page's batch covers its user. */
   usersInHashes: 4,
   /** The holder of due work notes the runs that it suspects. */

@@ -1,43 +1,17 @@
-import { crc32 } from '../../crc32.js'
-import { beginCheck, type HashCheck, type HashCommand, withReport } from '../../service/hashCheck/hashCheck.js'
-import { serial, type SessionId, sessionId } from '../../service/ids.js'
-import { defaultClientLimits } from '../../service/limits.js'
+import type { HashCheck } from '../../service/hashCheck/hashCheck.js'
+import { serial, type SessionId } from '../../service/ids.js'
 import { emptyList } from '../../service/sortedList.js'
-import {
-  admit,
-  type ClientRefusal,
-  type Clients,
-  expire,
-  forkClients,
-  noClients,
-  register,
-  remember,
-  sealClients,
-} from '../../service/sessions.js'
-import { atOnce, type TimeSliced } from '../../service/timeSlices.js'
-import {
-  entryIn,
-  hashOfBatch,
-  isReduce,
-  type LoggedCommand,
-  type LoggedReduce,
-  type Reply,
-  type StoreEntry,
-  type Versioned,
-} from './entry.js'
-import { applyJob, type JobResult, type Jobs, noJobs } from './jobs.js'
-import { outdated } from '../dispatch/outbox.js'
-import { applyRollout, isPaused, noRollout, type Rollout } from './rollout.js'
-import { CannotApply, checkFormat, checkVersion, unknownEntry } from './cannotApply.js'
-import { measuring } from '../values/measure.js'
-import { begun, type Code, migrating } from './migration.js'
-import { withCounted } from '../table/counted.js'
-import { digestOf } from './digest.js'
-import { partsOf, textOf, valueOf, withoutBareMarks } from '../values/text.js'
-import { inVersion } from '../reduce/conversions.js'
-import type { Reduced, Reducing, State, Terms } from '../reduce/reducing.js'
+import { type ClientRefusal, type Clients, noClients } from '../../service/sessions.js'
+import type { BatchKey, BatchRequest, LoggedCommand, Reply } from './entry.js'
+import { type JobResult, type Jobs, noJobs } from './jobs.js'
+import { noRollout, type Rollout } from './rollout.js'
+import { type Code, migrating } from './migration.js'
+import type { Reducing, State, Terms } from '../reduce/reducing.js'
 import type { Heap } from './heap.js'
-import { firstLogFormat, supports } from './formats.js'
+import { firstLogFormat } from './formats.js'
+import type { Note } from './notes.js'
+import { noPaths, type Paths } from './paths.js'
+import type { Patches } from './edits.js'
 
 /** A committed entry. */
 export interface Committed {
@@ -47,7 +21,7 @@ export interface Committed {
 }
 
 /** The change that a command made to the state. `StoreChange` is the same for programs, and explains the fields. */
-export interface ReplicaChange extends Pick<Reduced, 'patches' | 'problem'> {
+export interface ReplicaChange extends Pick<Ending, 'patches' | 'problem'> {
   readonly index: number
   /** The place of the command in its batch. Infinity for the last one. */
   readonly part: number
@@ -70,10 +44,15 @@ export interface BatchAnswer {
   readonly replyBytes?: number
 }
 
+export type BatchResult = BatchAnswer | ClientRefusal
+
 /** The answers of the state machine. */
 export type StoreResult =
-  | BatchAnswer
-  | ClientRefusal
+  | BatchResult
+  /** The leader has proposed the entry of this batch. So its dispatcher finds the result by the batch. */
+  | { readonly _tag: 'Answered'; readonly batch: BatchKey; readonly result: BatchResult }
+  /** The entry was made on another state, or for a former format. It has done nothing. */
+  | { readonly _tag: 'Stale' }
   | JobResult
   | { readonly _tag: 'Registered'; readonly session: SessionId }
   | { readonly _tag: 'Done' }
@@ -81,7 +60,7 @@ export type StoreResult =
   | { readonly _tag: 'Paused' }
 
 /** The replicated state after the command at `appliedIndex`. It is the same on every server. */
-export interface ReplicaState extends Terms {
+export interface ReplicaState extends Omit<Terms, 'paths'> {
   readonly appliedIndex: number
   /** The version in force. 0: the first leader has not begun the state yet. */
   readonly version: number
@@ -89,6 +68,12 @@ export interface ReplicaState extends Terms {
   /** The keys of the `commandMigrations` that are in force. */
   readonly conversions: ReadonlyArray<number>
   readonly state: State
+  /** Names the last entry that changed anything on which the end of a reducer depends. No name is used twice. */
+  readonly stateId: string
+  /** The parts of a large change that have come so far. Nobody sees them. */
+  readonly parts: { readonly id: string; readonly term: number; readonly bodies: ReadonlyArray<Uint8Array> } | null
+  readonly notes: ReadonlyArray<Note>
+  readonly paths: Paths
   readonly clients: Clients<BatchAnswer>
   /** Signs the sessions of pages; null before the first server has served pages. */
   readonly pagesKey: string | null
@@ -102,6 +87,10 @@ export interface ReplicaState extends Terms {
   readonly checkedState: State | null
   /** True if the state has not changed since that check. */
   readonly isChecked: boolean
+  /** The last entry since this server's snapshot that has run code of the application; 0 if none has. */
+  readonly codeIndex: number
+  /** The first change since then that did not fit the state of this server. */
+  readonly misfit: { readonly index: number; readonly type: string } | null
   /** The changes since the previous replica. */
   readonly changes: ReadonlyArray<ReplicaChange>
 }
@@ -121,12 +110,18 @@ export const emptyReplica = ({ initial: state }: Pick<Reducing, 'initial'>): Rep
   stateBytes: 0,
   maxStateBytes: null,
   state,
+  stateId: '',
+  parts: null,
+  notes: [],
+  paths: noPaths,
   clients: emptyClients(),
   pagesKey: null,
   jobs: noJobs,
   hashCheck: null,
   checkedState: null,
   isChecked: false,
+  codeIndex: 0,
+  misfit: null,
   changes: [],
 })
 
@@ -137,187 +132,31 @@ export interface Rules extends Code {
   readonly reduce?: Reducing['reduce']
   /** Migrates in the place of `migrating`, with the same result. */
   readonly migrate?: typeof migrating
-  /** Gets each change, with the state after it and the reply of its reducer. */
-  readonly onChange?: (change: ReplicaChange, end: Pick<Reduced, 'state' | 'reply'>) => void
+  /** The work behind an entry that this server has made as the leader, and need not do again. */
+  readonly madeHere?: (id: string) => Made | undefined
 }
 
-type Draft = { -readonly [Field in Exclude<keyof ReplicaState, 'changes'>]: ReplicaState[Field] } & { readonly changes: ReplicaChange[] }
-
-type Entry = Pick<Committed, 'index' | 'term'>
-
-/** The replica after some entries, and their results in the same order. */
-export interface AppliedEntries {
-  readonly store: ReplicaState
-  readonly results: ReadonlyArray<StoreResult>
+/** A command that has ended, as dispatchers and readers get it. */
+export interface Ending {
+  readonly command: LoggedCommand
+  readonly problem: string | null
+  readonly reply: Reply | undefined
+  readonly patches: Patches
+  readonly growth: number
+  /** True if it has changed the state. */
+  readonly isEdit: boolean
 }
 
-/**
- * The replica after these entries, and their results. Throws a `StateMachineError` for an entry that this code cannot
- * execute: skipping it would make this server differ from the others.
- */
-export const applyEntries = (rules: Rules, replica: ReplicaState, msgs: ReadonlyArray<Committed>): AppliedEntries =>
-  atOnce(applyingEntries(rules, replica, msgs))
-
-/** The same in time slices, which may end after each command: a batch of heavy reducers must let heartbeats pass. */
-export function* applyingEntries(rules: Rules, replica: ReplicaState, msgs: ReadonlyArray<Committed>): TimeSliced<AppliedEntries> {
-  const draft: Draft = { ...replica, clients: forkClients(replica.clients), changes: [] }
-  const results: StoreResult[] = []
-  for (const msg of msgs) {
-    const entry = entryIn(msg.command)
-    if (entry === null) throw unknownEntry(msg.index)
-    results.push(isReduce(entry) ? yield* reducingOnce(rules, draft, msg, entry) : yield* applying(rules, draft, msg, entry))
-  }
-  sealClients(draft.clients)
-  return { store: { ...draft, appliedIndex: msgs.at(-1)?.index ?? replica.appliedIndex }, results }
+/** A batch as the leader has reduced it, and the state after it. */
+export interface Made {
+  readonly batch: BatchRequest
+  readonly endings: ReadonlyArray<Ending>
+  readonly state: State
 }
 
-function* applying(rules: Rules, draft: Draft, msg: Committed, entry: Exclude<StoreEntry, LoggedReduce>): TimeSliced<StoreResult> {
-  const { index } = msg
-  switch (entry._tag) {
-    case 'Register':
-      return { _tag: 'Registered', session: register(draft.clients, defaultClientLimits, index) }
-    case 'Expire':
-      expire(draft.clients, entry)
-      draft.pagesKey = entry.pagesKey ?? draft.pagesKey
-      if (entry.hashCheck !== undefined) check(draft, index, entry.hashCheck)
-      if (entry.rollout !== undefined) draft.rollout = applyRollout(draft.rollout, entry.rollout, index, draft.version)
-      return { _tag: 'Done' }
-    case 'Begin':
-      if (draft.version === 0) yield* beginning(rules, draft, msg, entry)
-      return { _tag: 'Done' }
-    case 'Raise':
-      if (entry.version > draft.version && isTried(entry, draft)) yield* raising(rules, draft, msg, entry)
-      return { _tag: 'Done' }
-    case 'Format':
-      if (entry.logFormat > draft.logFormat) yield* reformatting(draft, index, entry)
-      return { _tag: 'Done' }
-    case 'Limit':
-      draft.maxStateBytes = entry.maxStateBytes
-      if (draft.rollout.stage?._tag === 'Failed') draft.rollout = noRollout // The migration may fit now.
-      return { _tag: 'Done' }
-    case 'Indexes':
-      draft.state = yield* withCounted(entry.indexes, draft.state)
-      draft.stateBytes = (yield* measuring(draft.state)).bytes
-      return { _tag: 'Done' }
-    case 'PagesKey':
-      draft.pagesKey ??= entry.key
-      return { _tag: 'Done' }
-    case 'Hold':
-    case 'NoteRun':
-    case 'ClaimTick':
-    case 'EndTick': {
-      const [jobs, result] = applyJob(draft.jobs, entry, msg.term)
-      draft.jobs = jobs
-      return result
-    }
-  }
-}
-
-/** False if commands may have changed the state since the last trial. Older releases raise all the same. */
-const isTried = ({ since }: { readonly since?: number | undefined }, { rollout, logFormat }: Draft): boolean =>
-  since === undefined || !supports({ logFormat }, 'trials') || since === rollout.since
-
-const check = (draft: Draft, index: number, command: HashCommand): void => {
-  if (command._tag === 'CheckHashes') [draft.checkedState, draft.isChecked] = [digestOf(draft.state), true]
-  draft.hashCheck = command._tag === 'CheckHashes' ? beginCheck(draft.hashCheck, index, command) : withReport(draft.hashCheck, command)
-}
-
-function* reducingOnce(
-  rules: Rules,
-  draft: Draft,
-  { index, term, command: bytes }: Committed,
-  entry: LoggedReduce,
-): TimeSliced<StoreResult> {
-  const { session, serial: first, commands } = entry
-  const checksum = crc32(bytes)
-  const now = supports(draft, 'now') ? entry.now : undefined
-  const hash = now === undefined ? (entry.hash ?? checksum) : hashOfBatch(entry)
-  const { clients } = draft
-  const caller = { _tag: 'Session', session: sessionId(session), serial: serial(first), firstUnanswered: serial(first) } as const
-  const known = admit(clients, defaultClientLimits, index, caller, hash)
-  if (known !== null) return known
-  if (isPaused(draft)) return { _tag: 'Paused' }
-  const ends: { readonly problem: string | null; readonly reply: Reply | null }[] = []
-  for (const [i, logged] of commands.entries()) {
-    const fitting = supports(draft, 'commandVersions') ? inVersion(rules, logged, draft) : logged
-    const command = fitting ?? logged
-    if (fitting !== null && rules.reducing.reducerOf(command.type) === undefined) {
-      throw new CannotApply(
-        `The code of this server has no reducer for ${command.type} (entry ${index}), and other servers have one. Install the same code here. A new reducer needs \`since\` and a new version of the store.`,
-      )
-    }
-    const reduced: Reduced =
-      fitting === null
-        ? { state: draft.state, patches: () => [], problem: outdated }
-        : (rules.reduce ?? rules.reducing.reduce)(draft.state, command, draft.version, draft, now)
-    const { patches, problem, reply = null } = reduced
-    const part = i === commands.length - 1 ? Infinity : i
-    change(rules, draft, { index, part, term, checksum, command, session, serial: first + i, patches, problem }, reduced)
-    ends.push({ problem, reply })
-    yield
-  }
-  const answer: BatchAnswer = { _tag: 'Reduced', index, problems: ends.map(({ problem }) => problem), ...repliesIn(ends, draft) }
-  remember(clients, defaultClientLimits, index, caller, { hash, result: answer })
-  return answer
-}
-
-/**
- * Older releases keep no replies. So these count only in a format that all servers know, or they would end other
- * sessions.
- */
-const repliesIn = (ends: ReadonlyArray<{ readonly reply: Reply | null }>, { logFormat }: Draft): Partial<BatchAnswer> => {
-  if (ends.every(({ reply }) => reply === null)) return {}
-  const replies = ends.map(({ reply }) => reply)
-  return { replies, replyBytes: supports({ logFormat }, 'replies') ? textOf(replies).length : 0 }
-}
-
-function* beginning(rules: Rules, draft: Draft, msg: Committed, entry: Versioned): TimeSliced<void> {
-  checkVersion(rules, entry.version)
-  checkFormat(msg.index, entry.logFormat)
-  draft.maxStateBytes = entry.maxStateBytes ?? null
-  yield* replacing(rules, draft, msg, entry, yield* begun(rules.reducing, entry))
-}
-
-function* raising(rules: Rules, draft: Draft, msg: Committed, entry: Versioned): TimeSliced<void> {
-  checkVersion(rules, entry.version)
-  checkFormat(msg.index, entry.logFormat)
-  yield* replacing(rules, draft, msg, entry, yield* (rules.migrate ?? migrating)(rules, draft, entry))
-}
-
-function* replacing(rules: Rules, draft: Draft, { index, term }: Entry, to: Versioned, state: State): TimeSliced<void> {
-  draft.version = to.version
-  draft.rollout = noRollout
-  draft.logFormat = Math.max(draft.logFormat, to.logFormat ?? firstLogFormat)
-  if (supports(draft, 'commandVersions')) draft.conversions = to.conversions ?? []
-  draft.stateBytes = (yield* measuring(state)).bytes
-  change(rules, draft, replaced(index, term, state), { state })
-}
-
-/** In format 1, a server that was restored from a snapshot had lost prototypes that the others had. Now all do. */
-function* reformatting(draft: Draft, index: number, { logFormat, maxStateBytes, conversions = [] }: Format): TimeSliced<void> {
-  checkFormat(index, logFormat)
-  if (!supports(draft, 'exactValues')) draft.state = valueOf(withoutBareMarks((yield* partsOf(draft.state, 4)).join(''))) as State
-  draft.logFormat = logFormat
-  draft.conversions = conversions
-  draft.rollout = noRollout // The snapshots of older releases lack it, so the members may differ in it.
-  draft.stateBytes = (yield* measuring(draft.state)).bytes
-  draft.maxStateBytes ??= Math.max(maxStateBytes, 2 * draft.stateBytes)
-}
-
-type Format = Extract<StoreEntry, { readonly _tag: 'Format' }>
-
-const change = (
-  { onChange, heap, reducing }: Rules,
-  draft: Draft,
-  made: ReplicaChange,
-  end: Pick<Reduced, 'state' | 'reply' | 'growth'>,
-): void => {
-  draft.isChecked &&= end.state === draft.state
-  draft.state = end.state
-  draft.stateBytes += end.growth ?? 0
-  heap?.checkRoom(reducing.tables, draft)
-  draft.changes.push(made)
-  onChange?.(made, end)
+/** A replica while entries are applied to it. */
+export type ReplicaDraft = { -readonly [Field in Exclude<keyof ReplicaState, 'changes'>]: ReplicaState[Field] } & {
+  readonly changes: ReplicaChange[]
 }
 
 /** The change by which the whole state became another. */

@@ -2,14 +2,14 @@ import * as t from 'io-ts'
 import type { TimeSliced } from '../../service/timeSlices.js'
 import { maxDepth } from '../values/plain.js'
 import { filling, jsonOfLine } from '../rows/contents.js'
-import { linesOf, pacer, textsIn } from '../rows/lines.js'
+import { pacer, textsIn } from '../rows/lines.js'
 import { headOfKey, headOfLine, keyOfHead } from '../rows/order.js'
 import { measureOf, measuring } from '../values/measure.js'
 import type { State } from '../reduce/reducing.js'
 import { type AnyTable, inside, isTable } from '../table/inside.js'
 import { tableOf } from '../table/table.js'
 import { stateTextOf, valueOf } from '../values/text.js'
-import { decodeUtf8 } from '../../platform.js'
+import { lineFeed, linesOfBytes } from './byteLines.js'
 
 /*
  * A state as short lines, so that a snapshot is written and read in pieces. A line has a key, a tab, and the JSON of
@@ -66,7 +66,8 @@ const emptyOf = new Map<string, () => Parent>([
 
 /** The state in these lines. Its tables have no indexes. Throws if the lines are damaged. */
 export function* readingState(data: Uint8Array): TimeSliced<State> {
-  const lines = linesOfBytes(data)
+  if (data.at(-1) !== lineFeed) throw new Error('It ends too early.')
+  const lines = linesOfBytes([data])
   const state = {}
   const open: Parent[] = [state]
   const isPauseDue = pacer()
@@ -108,17 +109,4 @@ const nextOf = (lines: Iterator<string, void>): string => {
   const next = lines.next()
   if (next.done === true) throw new Error('It ends too early.')
   return next.value
-}
-
-/** One character outside of Latin-1 doubles the memory of all lines that are decoded with it. So blocks are short. */
-const blockBytes = 4_096
-const lineFeed = 0x0a
-
-function* linesOfBytes(data: Uint8Array): Generator<string, void> {
-  if (data.at(-1) !== lineFeed) return
-  for (let start = 0; start < data.length;) {
-    const end = data.indexOf(lineFeed, Math.min(start + blockBytes, data.length - 1)) + 1
-    yield* linesOf(decodeUtf8(data.subarray(start, end)))
-    start = end
-  }
 }

@@ -3,10 +3,11 @@ import { flawOf } from '../values/plain.js'
 import { CannotApply } from '../log/cannotApply.js'
 import { frozen, type Reducing } from './reducing.js'
 import { unawaited } from './unawaited.js'
+import { supports } from '../log/formats.js'
 
 /**
  * Makes a command of a version from one of the version before, or returns null to refuse it. Both are as the log holds
- * them, so no schema runs after it. Every server runs it, so it must be deterministic.
+ * them, so no schema runs after it. The leader runs it.
  *
  * @example
  * const toCents: CommandMigration = (command) =>
@@ -28,10 +29,14 @@ export const conversionsOf = ({ commandMigrations = {} }: Converting): Conversio
 interface InForce {
   readonly version: number
   readonly conversions: ReadonlyArray<number>
+  readonly logFormat: number
 }
 
 /** The versions through which a command is converted. Null if they do not lead to the active one. */
-const stepsFrom = (version: number, { version: active, conversions }: InForce): ReadonlyArray<number> | null => {
+const stepsFrom = (version: number, inForce: InForce, own: Converting['commandMigrations'] = {}): ReadonlyArray<number> | null => {
+  const { version: active } = inForce
+  // While every replica reduced, all had to convert alike.
+  const conversions = supports(inForce, 'changes') ? Object.keys(own).map(Number) : inForce.conversions
   const steps = conversions.filter((to) => to > version && to <= active)
   return steps.length === active - version ? steps : null
 }
@@ -48,7 +53,7 @@ export const inVersion = (
   const { version: active } = inForce
   if (logged.version === undefined || logged.version === active) return logged
   const { version, user, ...given } = logged
-  const steps = stepsFrom(version, inForce)
+  const steps = stepsFrom(version, inForce, commandMigrations)
   if (steps === null) return null
   const missing = steps.find((to) => commandMigrations[to] === undefined)
   if (missing !== undefined)
@@ -69,4 +74,6 @@ export const inVersion = (
 
 /** True if a command of this version is too old for the log, or for this code. */
 export const isOutdated = ({ commandMigrations = {} }: Converting, version: number | undefined, inForce: InForce): boolean =>
-  version !== undefined && version < inForce.version && (stepsFrom(version, inForce)?.some((to) => !(to in commandMigrations)) ?? true)
+  version !== undefined &&
+  version < inForce.version &&
+  (stepsFrom(version, inForce, commandMigrations)?.some((to) => !(to in commandMigrations)) ?? true)

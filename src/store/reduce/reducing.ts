@@ -1,15 +1,24 @@
-import { enablePatches, freeze, Immer, type Patch } from 'immer'
+import { enablePatches, freeze, Immer } from 'immer'
 import * as either from '../../either.js'
 import type { LoggedCommand, Reply, StoreCommand } from '../log/entry.js'
 import { flawOf, isBytes, leastLengthOf, sentenceOf } from '../values/plain.js'
 import { stateIsFull } from '../values/size.js'
-import { trust } from '../values/measure.js'
+import { measureOf, trust } from '../values/measure.js'
 import { withoutPollution } from './pollution.js'
 import { replicable } from '../values/replicable.js'
-import { type AnyTable, inside, type PlacedTable, tablesIn, tablesOfSlice, withPartAt } from '../table/inside.js'
+import {
+  type AnyTable,
+  copyOf,
+  inside,
+  isRecord,
+  type PlacedTable,
+  tablesIn,
+  tablesOfSlice,
+  type UsedRows,
+  withPartAt,
+} from '../table/inside.js'
 import { piecesOf, stateTextOf, textOf, valueOf } from '../values/text.js'
 import { unawaited } from './unawaited.js'
-import { lazy } from '../../lazy.js'
 import { InvalidOption } from '../../options/invalidOption.js'
 import { explain } from '../../options/explain.js'
 import { validated } from '../../options/standardSchema.js'
@@ -18,6 +27,8 @@ import type { AnyReducer } from './reducer.js'
 import { type Answer, type Decline, isDecline, isReply } from './reply.js'
 import { type AnySlice, definition, type SliceDefinition } from './definition.js'
 import { newestLogFormat, supports } from '../log/formats.js'
+import { withOwnBytes } from './ownBytes.js'
+import { foreignFieldsOf, noPaths, type Paths } from '../log/paths.js'
 
 /** The state of all slices, by their names. */
 export type State = Readonly<Record<string, unknown>>
@@ -25,13 +36,12 @@ export type State = Readonly<Record<string, unknown>>
 /** The end of one command. A reducer that throws leaves the state as it was; then `problem` says why. */
 export interface Reduced {
   readonly state: State
-  /** The patches of tables cost a fifth of a command, and most servers have no reader for them. */
-  readonly patches: () => ReadonlyArray<Patch>
   readonly problem: string | null
   /** Absent unless the reducer answered or declined. */
   readonly reply?: Reply
   /** By how many bytes the state is larger than before. Absent if it is the same. */
   readonly growth?: number
+  readonly usedRows?: UsedRows
 }
 
 /** The rules of the log under which a command is reduced, and the size of the state before it. */
@@ -41,6 +51,8 @@ export interface Terms {
   readonly stateBytes: number
   /** Null before format 3. */
   readonly maxStateBytes: number | null
+  /** Those of `initial` that the log knows. */
+  readonly paths?: Paths
 }
 
 export const newestTerms: Terms = { logFormat: newestLogFormat, stateBytes: 0, maxStateBytes: null }
@@ -85,15 +97,19 @@ const maxProblem = 1_000
 /** The longest answer or reason, as JSON. Every server keeps it for a retry, so this is part of the log's format. */
 const maxReply = 1 << 16
 
+/** The name of the slice that a command belongs to. */
+export const sliceOf = (type: string): string => type.slice(0, type.indexOf('/'))
+
 /** The slices of a store as one pure function. */
 export class Reducing {
   readonly initial: State
   /** The tables of the initial state. A table of a later state has the indexes of the one at its place. */
   readonly tables: ReadonlyArray<PlacedTable>
   readonly slices: ReadonlyMap<string, SliceDefinition<unknown>>
+  private foreign: { readonly paths: Paths; readonly fields: ReturnType<typeof foreignFieldsOf> } | undefined
 
   constructor(slices: Readonly<Record<string, AnySlice>>) {
-    enablePatches()
+    enablePatches() // Programs give the patches of a store to immer's `applyPatches`.
     const definitions = Object.entries(slices).map(([name, slice]) => [name, definitionIn(name, slice)] as const)
     this.slices = new Map(definitions)
     const given = Object.fromEntries(definitions.map(([name, { initial }]) => [name, initial]))
@@ -123,7 +139,7 @@ export class Reducing {
     if (known === undefined) throw new InvalidCommand(type, 'no slice of this store has such a reducer')
     const logged = known.schema === undefined ? encoded(known.codec, payload) : validated(known.schema, payload, 'payload')
     if (either.isLeft(logged)) throw new InvalidCommand(type, logged.left)
-    const sent = copyOf(type, logged.right, maxBytes)
+    const sent = checkedCopy(type, logged.right, maxBytes)
     return { sent, command: sent ?? { type } }
   }
 
@@ -131,64 +147,80 @@ export class Reducing {
   checkedAtPage(given: StoreCommand, maxBytes = Infinity): Checked {
     const checked = this.checked(given, maxBytes)
     const isAsChecked = checked.sent === null || this.reducerOf(given.type)!.schema === undefined
-    return isAsChecked ? checked : { ...checked, sent: copyOf(given.type, given.payload, maxBytes) }
+    return isAsChecked ? checked : { ...checked, sent: checkedCopy(given.type, given.payload, maxBytes) }
   }
 
   readonly reduce = (state: State, { type, payload, user }: LoggedCommand, version: number, terms = newestTerms, now?: number): Reduced => {
     const { codec, recipe } = this.reducerOf(type)!
-    const name = type.slice(0, type.indexOf('/'))
-    const failed = (problem: string): Reduced => ({ state, patches: noPatches, problem: problem.slice(0, maxProblem) })
+    const name = sliceOf(type)
+    const failed = (problem: string): Reduced => ({ state, problem: problem.slice(0, maxProblem) })
     let replied: Pick<Reduced, 'reply'> = {}
     try {
       const decoded = codec.decode(payload)
       if (decoded._tag === 'Left') return failed(explain(decoded.left))
       const reduced = (draft: unknown): unknown => {
         const run = (): unknown => unawaited(recipe(draft, decoded.right, contextOf(terms, { version, user, now })))
-        const returned = withoutPollution(run, supports(terms, 'strictReducers'))
+        const returned = withProblem(() => withoutPollution(run, supports(terms, 'strictReducers')))
         if (!isReply(returned)) return returned
         replied = { reply: replyOf(returned) }
         if (isDecline(returned)) throw new Error(declined) // Immer then discards the draft.
         return returned.state
       }
-      return { ...changed(state, name, reduced, terms), problem: null, ...replied }
+      return { ...changed(state, name, keeping(this.foreignFields(terms).get(name), reduced), terms), problem: null, ...replied }
     } catch (error) {
       return { ...failed(problemOf(error)), ...(replied.reply?.isDeclined === true && replied) }
     }
   }
+
+  private foreignFields({ paths = noPaths }: Terms): ReturnType<typeof foreignFieldsOf> {
+    if (this.foreign?.paths !== paths) this.foreign = { paths, fields: foreignFieldsOf(this.initial, paths) }
+    return this.foreign.fields
+  }
 }
+
+type SliceRecipe = (draft: unknown) => unknown
+
+/** Other code has brought these fields. They stay if this code returns another slice, so that a deployment can be undone. */
+const keeping = (fields: ReadonlyArray<string> | undefined, recipe: SliceRecipe): SliceRecipe =>
+  fields === undefined
+    ? recipe
+    : (draft) => {
+        const returned = recipe(draft)
+        if (returned === draft || !isRecord(returned) || !isRecord(draft)) return returned
+        const lost = fields.filter((field) => Object.hasOwn(draft, field) && !Object.hasOwn(returned, field))
+        return lost.length === 0
+          ? returned
+          : Object.assign(copyOf(returned), Object.fromEntries(lost.map((field) => [field, draft[field]])))
+      }
 
 /** The state after a recipe has changed one slice. Throws if it must stay as it was. */
-const changed = (state: State, name: string, recipe: (draft: unknown) => unknown, terms: Terms): Omit<Reduced, 'problem'> => {
+const changed = (state: State, name: string, given: SliceRecipe, terms: Terms): Omit<Reduced, 'problem'> => {
   const { logFormat, stateBytes } = terms
   const [before, limit] = [state[name], terms.maxStateBytes ?? Infinity]
-  const table = tableIn(before)
-  const [next, made] =
+  const [table, usedRows] = [tableIn(before), new Map() as UsedRows]
+  const hasBytes = !supports(terms, 'changes') || hasBytesIn(before)
+  const recipe: SliceRecipe = hasBytes && supports(terms, 'changes') ? (draft) => withOwnBytes(draft, given) : given
+  // Immer makes no draft of bytes. So a reducer gets them as they are, and returns others or nothing.
+  const next =
     table !== undefined
-      ? [table[inside].produce(before, { immer, name, recipe, maxGrowth: limit }), []]
+      ? table[inside].produce(before, { immer, name, recipe, maxGrowth: limit, usedRows })
       : isBytes(before)
-        ? bytesWithPatches(before, recipe)
-        : immer.produceWithPatches(before, recipe)
-  if (Object.is(next, before) && before !== undefined) return { state, patches: noPatches }
+        ? freeze(recipe(before) ?? before, true)
+        : immer.produce(before, recipe)
+  if (Object.is(next, before) && before !== undefined) return { state }
   const checked = replicable(before, next, { name, logFormat })
   if ('what' in checked) throw new Error(sentenceOf(checked))
-  const { value, growth, reorderings } = checked
+  const { value, growth, addsBytes } = checked
   if (growth > 0 && stateBytes + growth > limit) throw new Error(stateIsFull)
-  if (table === undefined && typeof value === 'object' && value !== null) withoutTables.add(value)
-  const patches =
-    table === undefined ? patchesOfImmer(name, exact([...made, ...reorderings], value)) : patchesOfTables(name, table, before, value)
-  return { state: Object.freeze({ ...state, [name]: value }), patches, growth }
+  if (typeof value === 'object' && value !== null) {
+    if (table === undefined) withoutTables.add(value)
+    if (!hasBytes && !addsBytes) withoutBytes.add(value)
+  }
+  return { state: Object.freeze({ ...state, [name]: value }), growth, usedRows }
 }
 
-const noPatches: Reduced['patches'] = () => []
-
-const patchesOfImmer = (name: string, patches: ReadonlyArray<Patch>): Reduced['patches'] =>
-  lazy(() => patches.map((patch) => ({ ...patch, path: [name, ...patch.path] })))
-
-const patchesOfTables = (name: string, table: AnyTable, before: unknown, after: unknown): Reduced['patches'] =>
-  lazy(() => table[inside].patches(name, before, after))
-
-/** Slices that have no table. No reducer adds one, so a large record is searched only once. */
-const withoutTables = new WeakSet<object>()
+/** Slices that have no table, and those that have no bytes. So a large record is searched only once. */
+const [withoutTables, withoutBytes] = [new WeakSet<object>(), new WeakSet<object>()]
 
 const tableIn = (slice: unknown): AnyTable | undefined => {
   if (typeof slice !== 'object' || slice === null || withoutTables.has(slice)) return undefined
@@ -197,9 +229,8 @@ const tableIn = (slice: unknown): AnyTable | undefined => {
   return table
 }
 
-/** Immer refuses a path that leads through the key `constructor`. */
-const exact = (patches: ReadonlyArray<Patch>, value: unknown): ReadonlyArray<Patch> =>
-  patches.some(({ path }) => path.slice(0, -1).includes('constructor')) ? [{ op: 'replace', path: [], value }] : patches
+const hasBytesIn = (slice: unknown): boolean =>
+  typeof slice === 'object' && slice !== null && !withoutBytes.has(slice) && measureOf(slice).hasBytes
 
 /** A command of a page as the log will hold it. Left: why no server may reduce it. `version` is the one in force. */
 export const admitted = (reducing: Reducing, { type, payload }: StoreCommand, version: number): either.Either<string, StoreCommand> => {
@@ -218,9 +249,23 @@ export const admitted = (reducing: Reducing, { type, payload }: StoreCommand, ve
   }
 }
 
+/** Reads what a recipe throws while its draft is still there: the message may be a getter over that. */
+const withProblem = <T>(run: () => T): T => {
+  try {
+    return run()
+  } catch (thrown) {
+    throw new Error(problemOf(thrown), { cause: thrown })
+  }
+}
+
 const problemOf = (thrown: unknown): string => {
-  if (isReply(thrown)) return 'Return `answer(…)` or `decline(…)`: do not throw it.'
-  return thrown instanceof Error ? thrown.message : String(thrown)
+  try {
+    if (isReply(thrown)) return 'Return `answer(…)` or `decline(…)`: do not throw it.'
+    const message: unknown = thrown instanceof Error ? thrown.message : String(thrown)
+    return typeof message === 'string' ? message : `An error with the message ${JSON.stringify(message)}`
+  } catch {
+    return 'It threw a value that cannot be shown.'
+  }
 }
 
 const commandOf = (type: string, payload: unknown): StoreCommand => (payload === undefined ? { type } : { type, payload })
@@ -237,7 +282,7 @@ const flawIn = (value: unknown, path: string): string | null => {
   return flaw === null ? null : sentenceOf(flaw)
 }
 
-const copyOf = (type: string, payload: unknown, maxBytes: number): StoreCommand | null => {
+const checkedCopy = (type: string, payload: unknown, maxBytes: number): StoreCommand | null => {
   const flaw = flawIn(payload, 'payload')
   if (flaw !== null) throw new InvalidCommand(type, flaw)
   return leastLengthOf(payload, maxBytes) > maxBytes ? null : (valueOf(textOf(commandOf(type, payload))) as StoreCommand)
@@ -252,12 +297,6 @@ const replyOf = (returned: Answer<unknown, unknown> | Decline<unknown>): Reply =
   const text = textOf({ isDeclined, value })
   if (text.length > maxReply) throw new Error(`A reply has at most ${maxReply} characters as JSON: keep a larger value in the state.`)
   return freeze(valueOf(text) as Reply, true)
-}
-
-/** Immer makes no draft of bytes. So a reducer gets them as they are, and returns others or nothing. */
-const bytesWithPatches = (before: Uint8Array, reduced: (bytes: Uint8Array) => unknown): readonly [unknown, ReadonlyArray<Patch>] => {
-  const next = freeze(reduced(before) ?? before, true)
-  return [next, [{ op: 'replace', path: [], value: next }]]
 }
 
 /** A frozen copy, as it would come out of the log. A table becomes a record. */

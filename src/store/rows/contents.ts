@@ -80,6 +80,13 @@ export function* filling(sorted: Iterable<string | null>): TimeSliced<Contents> 
   return { ...noContents, rows, rowBytes, hash }
 }
 
+/** The same table without rows. */
+export const emptied = ({ counted, indexes }: Contents): Contents => ({
+  ...noContents,
+  counted: { indexes: counted.indexes, bytes: 0 },
+  indexes: indexes.map(({ name, fields }) => ({ name, fields, entries: noLines })),
+})
+
 export const counts = ({ counted }: Contents, indexes: ReadonlyArray<Fields>): boolean =>
   counted.indexes === indexes || JSON.stringify(counted.indexes) === JSON.stringify(indexes)
 

@@ -1,7 +1,7 @@
 import { freeze, isDraftable } from 'immer'
 import { atOnce } from '../../service/timeSlices.js'
 import { stateIsFull } from '../values/size.js'
-import { bytesOfContents, type Contents, counting, indexing, noContents, withIndexes, withRow } from '../rows/contents.js'
+import { bytesOfContents, type Contents, emptied, indexing, withRow } from '../rows/contents.js'
 import { lineAt } from '../rows/lines.js'
 import { headOfLine, keyOfHead } from '../rows/order.js'
 import type { TableRun } from './inside.js'
@@ -34,6 +34,7 @@ export class DraftedTable extends Searchable {
   /** By their heads. */
   readonly #open = new Map<string, OpenRow>()
   readonly #used = new Set<string>()
+  #isCleared = false
 
   constructor(contents: Contents, path: string, run: TableRun) {
     super()
@@ -70,8 +71,8 @@ export class DraftedTable extends Searchable {
   clear(): void {
     this.#open.clear()
     this.#used.clear()
-    const empty = atOnce(counting(noContents, this.#contents.counted.indexes))
-    this.#contents = atOnce(indexing(withIndexes(empty, this.#contents.indexes)))
+    this.#isCleared = true
+    this.#contents = emptied(this.#contents)
   }
 
   /** The contents at the end of the reducer. A row that it has set is frozen, as immer would. */
@@ -79,6 +80,11 @@ export class DraftedTable extends Searchable {
     for (const [head, open] of table.#open) table.#writeOpen(head, open)
     for (const open of table.#open.values()) if (open._tag === 'Given') freeze(open.row, true)
     return table.#contents
+  }
+
+  /** The heads of all rows that may have changed. Null after `clear()`. */
+  static usedHeads(table: DraftedTable): ReadonlyArray<string> | null {
+    return table.#isCleared ? null : [...table.#open.keys()]
   }
 
   protected contentsWith(index?: string): Contents {

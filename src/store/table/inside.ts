@@ -1,4 +1,4 @@
-import type { Immer, Patch } from 'immer'
+import type { Immer } from 'immer'
 import type { TimeSliced } from '../../service/timeSlices.js'
 import type { Contents } from '../rows/contents.js'
 
@@ -32,7 +32,12 @@ export interface TableRun {
   readonly recipe: (draft: unknown) => unknown
   /** The reducer is stopped when a table has grown by more. */
   readonly maxGrowth: number
+  /** The run fills it. */
+  readonly usedRows: UsedRows
 }
+
+/** By the field of a table: the heads of the rows that a reducer had in its hands. None if it has replaced all rows. */
+export type UsedRows = Map<string | undefined, ReadonlyArray<string>>
 
 export interface TableInside {
   readonly contents: Contents
@@ -59,8 +64,6 @@ export interface TableInside {
   changesSince(before: AnyTable, maxLeaves: number): ReadonlyArray<RowChange> | null
   /** The slice that has this table, after a reducer. */
   produce(slice: unknown, run: TableRun): unknown
-  /** The patches from one slice with tables to another. Immer has made none for the rows. */
-  patches(name: string, before: unknown, after: unknown): ReadonlyArray<Patch>
 }
 
 export const isTable = (value: unknown): value is AnyTable => typeof value === 'object' && value !== null && inside in value

@@ -29,11 +29,13 @@ export const produceWithTables = (slice: unknown, run: TableRun): unknown => {
   const produced = isTable(slice) ? orElse(reduce(base), base) : immer.produce(base, reduce)
   if (produced === base && tables.every(({ table, draft }) => finished.get(draft)!.rows === table[inside].contents.rows)) return slice
   return tables.reduce(
-    (state: State, { path, table }) => {
+    (state: State, { path, table, draft }) => {
       const part = partAt(state, path)
       const contents = isTable(part) ? part[inside].contents : finished.get(part)
       if (contents === undefined) throw new Error(`${path.join('.')} must stay a table. Does the reducer return a value by mistake?`)
       if (isTable(part)) atOnce(checkingRows(table[inside].contents, contents.rows))
+      const heads = part === draft ? DraftedTable.usedHeads(draft) : null
+      if (heads !== null) run.usedRows.set(path[1], heads)
       return withPartAt(state, path, sameOr(table, contents, run))
     },
     { [name]: produced },

@@ -1,4 +1,3 @@
-import type { Patch } from 'immer'
 import { atOnce, type TimeSliced } from '../../service/timeSlices.js'
 import {
   bytesOfContents,
@@ -15,7 +14,6 @@ import { lineAt, linesIn } from '../rows/lines.js'
 import { headOfKey, headOfLine, keyOfHead } from '../rows/order.js'
 import { list, text } from '../../options/checks.js'
 import { InvalidOption } from '../../options/invalidOption.js'
-import { diff } from '../values/diff.js'
 import { stateTextOf } from '../values/text.js'
 import { changesBetween } from './changes.js'
 import { sharedRowOfLine } from './identity.js'
@@ -158,9 +156,5 @@ class Inside implements TableInside {
 
   produce(slice: unknown, run: TableRun): unknown {
     return produceWithTables(slice, run)
-  }
-
-  patches(name: string, before: unknown, after: unknown): ReadonlyArray<Patch> {
-    return diff(before, after, [name])
   }
 }

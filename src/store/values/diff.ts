@@ -1,7 +1,6 @@
 import type { Patch } from 'immer'
 import { isBytes } from './plain.js'
 import { gapsBetween } from './gaps.js'
-import { isInteger } from './replicable.js'
 import { type AnyTable, inside, isTable } from '../table/inside.js'
 import { stateTextOf } from './text.js'
 
@@ -34,9 +33,16 @@ export const diff = (before: unknown, after: unknown, path: Patch['path']): Read
     return stateTextOf(before) === stateTextOf(after) ? [] : replaced
   const patches =
     kind === 'array' ? ofArray(before as unknown[], after as unknown[], path) : ofObject(before as Parts, after as Parts, path)
-  const isShorter = patches.length <= fewPatches || patches.filter((patch) => patch.path.length === path.length + 1).length <= sizeOf(after)
-  return isShorter ? patches : replaced
+  if (patches.length <= fewPatches) return patches
+  const own = patches.filter((patch) => patch.path.length === path.length + 1)
+  return own.length <= sizeOf(after) && (kind === 'object' || movesOf(own, sizeOf(before)) <= maxMoves) ? patches : replaced
 }
+
+/** Each item that is added to a list, or removed from it, moves those behind it. So many moves take some 50 ms. */
+const maxMoves = 1e8
+
+const movesOf = (patches: ReadonlyArray<Patch>, length: number): number =>
+  patches.reduce((moves, { op, path }) => moves + (op === 'replace' ? 0 : Math.max(0, length - Number(path.at(-1)))), 0)
 
 /** Null if the table is shorter than its changes. A changed row is in one leaf of each table. */
 const ofTable = (before: AnyTable, after: AnyTable, path: Patch['path']): ReadonlyArray<Patch> | null =>
@@ -70,3 +76,6 @@ const ofObject = (before: Parts, after: Parts, path: Patch['path']): ReadonlyArr
   })
   return [...removed, ...changed]
 }
+
+/** An object sorts such keys by itself. */
+const isInteger = (key: string): boolean => /^(0|[1-9]\d{0,8})$/.test(key)

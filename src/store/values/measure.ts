@@ -13,6 +13,7 @@ export interface Measure {
   /** The levels of objects and arrays. */
   readonly height: number
   readonly hasTable: boolean
+  readonly hasBytes: boolean
 }
 
 /** Null: its measure was not needed yet. */
@@ -45,6 +46,7 @@ interface Measured {
   bytes: number
   height: number
   hasTable: boolean
+  hasBytes: boolean
 }
 
 /**
@@ -63,12 +65,13 @@ export function* measuring(root: unknown): TimeSliced<Measure> {
       parent.bytes += bytesOfKey(keyOf(parent)) + measure.bytes
       parent.height = Math.max(parent.height, measure.height + 1)
       parent.hasTable ||= measure.hasTable
+      parent.hasBytes ||= measure.hasBytes
       parent.count++
     }
     if (parent.count < parent.length) next = parent.value[keyOf(parent)]
     else {
-      const { value, bytes, height, hasTable } = path.pop()!
-      known.set(Object.freeze(value), { bytes, height, hasTable })
+      const { value, bytes, height, hasTable, hasBytes } = path.pop()!
+      known.set(Object.freeze(value), { bytes, height, hasTable, hasBytes })
       next = value
     }
     if (steps % partsPerStep === 0) yield
@@ -80,10 +83,10 @@ const keyOf = ({ keys, count }: Measured): string | number => keys?.[count] ?? c
 const begun = (value: object): Measured => {
   const keys = Array.isArray(value) ? null : Object.keys(value)
   const length = (keys ?? (value as ReadonlyArray<unknown>)).length
-  return { value: value as Measured['value'], keys, length, count: 0, bytes: containerBytes, height: 1, hasTable: false }
+  return { value: value as Measured['value'], keys, length, count: 0, bytes: containerBytes, height: 1, hasTable: false, hasBytes: false }
 }
 
-const leaf = (bytes: number): Measure => ({ bytes, height: 0, hasTable: false })
+const leaf = (bytes: number): Measure => ({ bytes, height: 0, hasTable: false, hasBytes: false })
 const [ofNothing, ofScalar] = [leaf(0), leaf(scalarBytes)]
 
 /** Undefined for an object or an array that is not measured yet. */
@@ -92,8 +95,8 @@ const readyMeasureOf = (value: unknown): Measure | undefined => {
   if (typeof value !== 'object' || value === null) return value === undefined ? ofNothing : ofScalar
   const measure = known.get(value)
   if (measure !== null && measure !== undefined) return measure
-  if (isTable(value)) return { bytes: containerBytes + value[inside].bytes, height: 0, hasTable: true }
+  if (isTable(value)) return { bytes: containerBytes + value[inside].bytes, height: 0, hasTable: true, hasBytes: false }
   if (!isBytes(value)) return undefined
   addKnown(value)
-  return leaf(bytesOfBytes(value))
+  return { ...leaf(bytesOfBytes(value)), hasBytes: true }
 }

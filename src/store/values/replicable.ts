@@ -1,4 +1,4 @@
-import { current, isDraft, type Patch } from 'immer'
+import { current, isDraft } from 'immer'
 import {
   arrayWithNames,
   type Flaw,
@@ -31,10 +31,8 @@ export interface Replicable {
   readonly value: unknown
   /** By how many bytes it is larger than before. */
   readonly growth: number
-  /**
-   * No patch of immer says that a key was deleted and set again, which moves it to the end. These replace such objects.
-   */
-  readonly reorderings: ReadonlyArray<Patch>
+  /** True if it may have bytes where the former slice had none. */
+  readonly addsBytes: boolean
 }
 
 export interface ReplicableOptions {
@@ -54,7 +52,7 @@ export const replicable = (before: unknown, next: unknown, options: ReplicableOp
     // A slice that is too deep already may stay so, or it could never be mended.
     if (supports(options, 'strictReducers') && walk.depth > maxDepth && walk.depth > measureOf(before).height)
       return { path: options.name, what: tooDeep }
-    return { value, growth: walk.growth, reorderings: walk.reorderings }
+    return { value, growth: walk.growth, addsBytes: walk.addsBytes }
   } catch (error) {
     if (error instanceof Unfit) return { path: options.name + walk.path.map(stepOf).join(''), what: error.message }
     throw error
@@ -70,7 +68,7 @@ const maxCheckedKeys = 1_000
 
 class Walk {
   readonly path: (string | number)[] = []
-  readonly reorderings: Patch[] = []
+  addsBytes = false
   growth = 0
   /** The deepest level of a known part that has moved. */
   depth = 0
@@ -103,7 +101,9 @@ class Walk {
   }
 
   private replaced(before: unknown, next: unknown): unknown {
-    this.growth += measureOf(next).bytes - measureOf(before).bytes
+    const { bytes, hasBytes } = measureOf(next)
+    this.growth += bytes - measureOf(before).bytes
+    this.addsBytes ||= hasBytes
     return next
   }
 
@@ -135,7 +135,6 @@ class Walk {
     const [formerKeys, allKeys] = [Object.keys(former), Reflect.ownKeys(next)]
     const prototype = supports(this.options, 'bareObjects') && Object.getPrototypeOf(next) === null ? null : Object.prototype
     const [keys, changed] = [[] as string[], new Map<string, unknown>()]
-    const firstReordering = this.reorderings.length
     let [isOrdinary, inPlace] = [Object.getPrototypeOf(next) === prototype, 0]
     for (const key of allKeys as string[]) {
       refuse(whatIsUnfitKey(key))
@@ -159,8 +158,6 @@ class Walk {
     const value = isOrdinary && changed.size === 0 ? next : copied(next, keys, changed, prototype)
     if (inPlace === formerKeys.length) return value
     for (const key of formerKeys) if (!Object.hasOwn(value, key)) this.growth -= bytesOfKey(key) + measureOf(former[key]).bytes
-    if (!keepsOrder(formerKeys, value, keys))
-      this.reorderings.splice(firstReordering, Infinity, { op: 'replace', path: [...this.path], value })
     return value
   }
 }
@@ -171,12 +168,3 @@ const refuse = (what: string | null): void => {
 
 const copied = (record: Parts, keys: ReadonlyArray<string>, changed: ReadonlyMap<string, unknown>, prototype: object | null): Parts =>
   Object.setPrototypeOf(Object.fromEntries(keys.map((key) => [key, changed.has(key) ? changed.get(key) : record[key]])), prototype) as Parts
-
-/** An object sorts such keys by itself. */
-export const isInteger = (key: string): boolean => /^(0|[1-9]\d{0,8})$/.test(key)
-
-/** True if the keys that stay come first, in their former order. */
-const keepsOrder = (formerKeys: ReadonlyArray<string>, next: Parts, keys: ReadonlyArray<string>): boolean => {
-  const names = keys.filter((key) => !isInteger(key))
-  return formerKeys.filter((key) => Object.hasOwn(next, key) && !isInteger(key)).every((key, i) => key === names[i])
-}

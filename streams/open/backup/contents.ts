@@ -25,7 +25,7 @@ import { stopped } from '../../raft/sinks/stopped.js'
 export const storeContents = async (store: Pick<Store<unknown>, 'read' | 'raft'>, options: WaitOptions): Promise<Contents> => {
   const { replica$, scheduler } = partsOfStore(store)
   const [replica, { log }] = await store.read(() => [replica$.value, present(store.raft.state$)!] as const, options)
-  const kept = { ...replica, clients: emptyClients(), pagesKey: null, hashCheck: null, rollout: noRollout }
+  const kept = { ...replica, clients: emptyClients(), pagesKey: null, hashCheck: null, rollout: noRollout, parts: null, notes: [] }
   const snapshot = await firstValueFrom(snapshotOf(kept, scheduler))
   return contentsOf(log, snapshot, snapshot.index)
 }

@@ -127,7 +127,7 @@ export class Asks implements Beside {
  * Only members may ask, each from its own data directory, as with proposals. A new server knows no member but its
  * leader.
  */
-const isMember = (server: Server | null, id: NodeId, incarnation: string | null): boolean => {
+export const isMember = (server: Server | null, id: NodeId, incarnation: string | null): boolean => {
   if (server === null) return false
   const named = incarnationOf(server.log.configuration, id)
   return named === undefined ? leaderOf(server) === id : named === null || named === incarnation

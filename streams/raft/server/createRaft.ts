@@ -6,7 +6,7 @@ import { type Settings, settingsOf } from '../../../src/raft/settings.js'
 import { type Recovered, restart, type Server } from '../../../src/raft/state/server.js'
 import { raft } from '../loop/raft.js'
 import type { Inspection } from '../loop/run.js'
-import { bothBeside } from '../loop/sources.js'
+import { type Beside, bothBeside } from '../loop/sources.js'
 import { throughImmer } from '../loop/throughImmer.js'
 import { applied, type AppliedSink } from '../sinks/applied.js'
 import { electionTimer } from '../sinks/electionTimer.js'
@@ -37,6 +37,13 @@ import { views } from './views.js'
 export type { Raft } from './raftServer.js'
 export type { StopReason } from './stopReason.js'
 
+/** @internal What a store adds to its server. Its leader runs reducers before it proposes. */
+export interface StoreHooks extends Pick<Settings, 'holdsVersion'> {
+  readonly beside?: Beside
+  /** True while the leader may block for longer than an election timeout. */
+  readonly isPatient?: () => boolean
+}
+
 /** What `createRaft` is to the compiler if its commands are no bytes, and it has no codec. */
 type NeedsCodec = 'Commands that are no Uint8Array need the option codec, such as utf8 or json().'
 
@@ -64,9 +71,9 @@ export function createRaft<C = Uint8Array, R = undefined>(
 ): [C] extends [Uint8Array] ? Raft<C, R> : Uint8Array extends C ? Raft<C, R> : NeedsCodec
 /** Makes a Raft server (§5) of options whose type does not say if they have a codec. `propose` checks each command. */
 export function createRaft<C = Uint8Array, R = undefined>(options: RaftOptions<C, R>): Raft<C, R>
-export function createRaft<C, R>(options: RaftOptions<C, R> & Pick<Settings, 'holdsVersion'>): Raft<C, R> | NeedsCodec {
+export function createRaft<C, R>(options: RaftOptions<C, R> & StoreHooks): Raft<C, R> | NeedsCodec {
   checkNames(options)
-  const { network, snapshots, step = checkedStep, random = Math.random } = options
+  const { network, snapshots, step = checkedStep, random = Math.random, isPatient } = options
   const scheduler = clockOf(options.scheduler ?? defaultClock)
   const codec = options.codec ?? (bytes as unknown as Codec<C>) // `commandBytes` checks each command.
   const tuning = tuned(options)
@@ -85,8 +92,8 @@ export function createRaft<C, R>(options: RaftOptions<C, R> & Pick<Settings, 'ho
   const policy = snapshotPolicy({ ...location.policy, scheduler, maxEveryBytes: Math.max(1, tuning.maxLogBytes - maxCommandBytes) })
   const asks = options.answer && asksOf(options, observed, { id, answer: options.answer, maxAsked: maxReads })
   const timers = [
-    electionTimer({ timeoutMs: tuning.electionTimeoutMs, priority: tuning.electionPriority, random, scheduler }),
-    heartbeat({ heartbeatMs: tuning.heartbeatMs, scheduler, isTogether: options.group !== undefined }),
+    electionTimer({ timeoutMs: tuning.electionTimeoutMs, priority: tuning.electionPriority, random, scheduler, isPatient }),
+    heartbeat({ heartbeatMs: tuning.heartbeatMs, scheduler, isTogether: options.group !== undefined, isPatient }),
   ]
   const sinks = [clients.sink, readers.sink, members.sink, ...leases.sinks, operators.sink, flush({ scheduler })]
   const stateMachine = [policy.sink, lastRuns({ storage: () => lifecycle.storage!, scheduler }), machine.sink]
@@ -105,7 +112,7 @@ export function createRaft<C, R>(options: RaftOptions<C, R> & Pick<Settings, 'ho
       stateMachine,
       network,
       user: observed.user(initial, lifecycle.storage!, leases.constants, asks !== undefined),
-      beside: bothBeside(removalOf(options, observed), asks),
+      beside: bothBeside(bothBeside(removalOf(options, observed), asks), options.beside),
       storage: { ...opened, maxWaitingSends, checkSnapshot: snapshots?.check, snapshotSink: snapshots?.sink },
       rejected: observed.onRejected,
     })

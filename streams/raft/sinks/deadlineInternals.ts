@@ -3,10 +3,11 @@ import { type OperatorFunction, type SchedulerLike, Observable, type Subscriptio
 /**
  * The common part of both timers. Each value starts the timer again with a new `delayMs(value)`. When the time is up,
  * the timer emits that value. It has at most one pending action. If the new time is later, only a number changes, so a
- * timer that starts again with every heartbeat costs almost nothing.
+ * timer that starts again with every heartbeat costs almost nothing. While `isHeld`, it starts again in place of
+ * emitting.
  */
 export const deadline =
-  <A, B>(delayMs: (armed: A) => number, fire: (armed: A) => B, scheduler: SchedulerLike): OperatorFunction<A, B> =>
+  <A, B>(delayMs: (armed: A) => number, fire: (armed: A) => B, scheduler: SchedulerLike, isHeld?: () => boolean): OperatorFunction<A, B> =>
   (arm$) =>
     new Observable<B>((subscriber) => {
       let armed: { readonly value: A } | null = null
@@ -26,24 +27,23 @@ export const deadline =
         if (armed === null) return
         if (pendingDueMs < deadlineMs) return wakeAt(deadlineMs)
         const { value } = armed
+        if (isHeld?.() === true) return arm(value)
         armed = null
         subscriber.next(fire(value))
       }
 
+      const arm = (value: A): void => {
+        armed = { value }
+        try {
+          deadlineMs = scheduler.now() + delayMs(value)
+        } catch (error) {
+          return subscriber.error(error) // `delayMs` calls the user's `random`, which may throw.
+        }
+        if (pending === undefined || pendingDueMs > deadlineMs) wakeAt(deadlineMs)
+      }
+
       subscriber.add(() => pending?.unsubscribe())
       subscriber.add(
-        arm$.subscribe({
-          next: (value) => {
-            armed = { value }
-            try {
-              deadlineMs = scheduler.now() + delayMs(value)
-            } catch (error) {
-              return subscriber.error(error) // `delayMs` calls the user's `random`, which may throw.
-            }
-            if (pending === undefined || pendingDueMs > deadlineMs) wakeAt(deadlineMs)
-          },
-          error: (error: unknown) => subscriber.error(error),
-          complete: () => subscriber.complete(),
-        }),
+        arm$.subscribe({ next: arm, error: (error: unknown) => subscriber.error(error), complete: () => subscriber.complete() }),
       )
     })

@@ -13,6 +13,8 @@ export interface ElectionTimerOptions {
   /** Uniform in [0, 1). */
   readonly random: () => number
   readonly scheduler: SchedulerLike
+  /** @internal While it is true, a timeout is followed by the next one, and by no event. */
+  readonly isPatient?: (() => boolean) | undefined
 }
 
 /**
@@ -22,7 +24,7 @@ export interface ElectionTimerOptions {
  *   effects  --a--b---------     a and b arm it, with a timeout of 5 ms
  *   events   ----------B----
  */
-export const electionTimer = ({ timeoutMs: { min, max }, priority = 100, random, scheduler }: ElectionTimerOptions): Sink => {
+export const electionTimer = ({ timeoutMs: { min, max }, priority = 100, random, scheduler, isPatient }: ElectionTimerOptions): Sink => {
   const longerMs = Math.ceil((max * (100 - priority)) / 100)
   const draw = (span: ElectionTimerOptions['timeoutMs']): number => span.min + Math.floor(random() * (span.max - span.min + 1))
   return sinkOf(
@@ -31,6 +33,7 @@ export const electionTimer = ({ timeoutMs: { min, max }, priority = 100, random,
       ({ soon }) => (soon === true ? draw(soonMs) : longerMs + draw({ min, max })),
       ({ generation }: EffectOf<'ArmElectionTimer'>): RaftEvent => ({ _tag: 'ElectionTimedOut', generation }),
       scheduler,
+      isPatient,
     ),
   )
 }

@@ -15,20 +15,26 @@ export const heartbeat = ({
   heartbeatMs,
   scheduler,
   isTogether = false,
+  isPatient,
 }: {
   readonly heartbeatMs: number
   readonly scheduler: SchedulerLike
   /** True: the heartbeats of all groups on this machine leave together. They come earlier for that, never later. */
   readonly isTogether?: boolean
-}): Sink =>
-  sinkOf(
-    ['ArmHeartbeat'],
-    deadline(
-      () => (isTogether ? untilCommonBeat(scheduler.now(), heartbeatMs) : heartbeatMs),
-      ({ generation }: EffectOf<'ArmHeartbeat'>): RaftEvent => ({ _tag: 'HeartbeatDue', generation }),
-      scheduler,
-    ),
-  )
+  /** @internal True while the followers wait longer. A heartbeat that is late then reports the pause. */
+  readonly isPatient?: (() => boolean) | undefined
+}): Sink => {
+  let armedAt = 0
+  const due = ({ generation }: EffectOf<'ArmHeartbeat'>): RaftEvent => {
+    const lateMs = isPatient?.() === true ? scheduler.now() - armedAt - heartbeatMs : 0
+    return lateMs > heartbeatMs ? { _tag: 'Paused', forMs: lateMs, isAnnounced: true } : { _tag: 'HeartbeatDue', generation }
+  }
+  const delayMs = (): number => {
+    armedAt = scheduler.now()
+    return isTogether ? untilCommonBeat(armedAt, heartbeatMs) : heartbeatMs
+  }
+  return sinkOf(['ArmHeartbeat'], deadline(delayMs, due, scheduler))
+}
 
 /**
  * The time until the clock shows a multiple of `heartbeatMs`. If that is less than half the interval, it is half an

@@ -131,7 +131,8 @@ export const checking = <S extends HashChecked>(options: CheckingOptions<S>): Ob
   return merge(begin$, report$).pipe(ignoreElements())
 }
 
-const checkOf = (configuration: Configuration): CheckHashes => ({
+/** The command that begins a check of these members. */
+export const checkOf = (configuration: Configuration): CheckHashes => ({
   _tag: 'CheckHashes',
   voters: voterSets(configuration),
   members: membersOf(configuration).map(({ id, incarnation }) => ({ id, incarnation })),

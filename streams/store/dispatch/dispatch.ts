@@ -10,8 +10,8 @@ import { type Stopped, stoppedSentence } from '../../raft/sinks/stopped.js'
  *
  *  - `Reduced`: it is committed, and the state of this server has it. `index` is its index in the log;
  *  - `Declined`: it is committed, and its reducer returned `decline(reason)`. The state is as it was;
- *  - `Threw`: it is committed, and its reducer threw the same on every server. The state is as it was;
- *  - `Overloaded`, `NotInForce`, `Refused`, `Stopped`, `Aborted`: it was not proposed, or the state had no room for it;
+ *  - `Threw`: it is committed, and its reducer threw. The state is as it was;
+ *  - `Overloaded`, `NotInForce`, `Refused`, `Stopped`, `Aborted`: it has changed nothing, and no reducer's verdict counts;
  *  - `Indeterminate`: its session was lost, this server or page stopped, or its signal was aborted, before the end was
  *    known. It may be reduced.
  */
@@ -39,9 +39,12 @@ export interface DispatchOptions extends WaitOptions {
 export type DispatchFailure<E = unknown> =
   | Declined<E>
   | { readonly _tag: 'Threw'; readonly index: number; readonly message: string }
-  | { readonly _tag: 'Overloaded'; readonly limit: 'maxPending' | 'maxCommandBytes' | 'maxStateBytes' }
-  /** The reducer came with version `since`, and that is not active yet: see `activation()`. */
-  | { readonly _tag: 'NotInForce'; readonly since: number }
+  | { readonly _tag: 'Overloaded'; readonly limit: 'maxPending' | 'maxCommandBytes' | 'maxStateBytes'; readonly message?: string }
+  /**
+   * The reducer came with version `since`, and that is not active yet: see `activation()`. With a `message`: the code of
+   * the leader lacks it, as it may during a deployment.
+   */
+  | { readonly _tag: 'NotInForce'; readonly since: number; readonly message?: string }
   /**
    * The server does not take this command: it does not fit the server's code, or its user may not dispatch it.
    * `isOutdated`: it was made for a version that is not active any more.
@@ -79,9 +82,10 @@ const sentence = (reason: DispatchFailure): string => {
     case 'Threw':
       return `The reducer threw, and the state is as it was: ${reason.message}`
     case 'Overloaded':
-      if (reason.limit === 'maxStateBytes') return `Overloaded, and the state is as it was. ${stateIsFull}`
+      if (reason.limit === 'maxStateBytes') return `Overloaded, and the state is as it was. ${reason.message ?? stateIsFull}`
       return `Overloaded: ${reason.limit} is reached. Nothing was proposed.`
     case 'NotInForce':
+      if (reason.message !== undefined) return `The state is as it was. ${reason.message}`
       return `This command came with version ${reason.since} of the store, which is not active yet. Nothing was proposed.`
     case 'Refused':
       return `The server does not take this command, and nothing was proposed: ${reason.message}`

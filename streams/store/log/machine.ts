@@ -1,4 +1,4 @@
-import { exhaustMap, filter, ignoreElements, type Observable, type SchedulerLike } from 'rxjs'
+import { concatMap, exhaustMap, filter, from, ignoreElements, type Observable, type SchedulerLike, Subject, tap, timer } from 'rxjs'
 import type { LogIndex } from '../../../src/raft/ids.js'
 import { members } from '../../../src/raft/state/configuration.js'
 import { present } from '../../base/rx/present.js'
@@ -8,8 +8,11 @@ import type { Raft } from '../../raft/server/raftServer.js'
 import type { ReadEvent } from '../../raft/sinks/reading.js'
 import { type TimeSlicedMachine, timeSlicedMachine } from '../../raft/stateMachine/timeSlicedMachine.js'
 import { byTime } from '../../raft/stateMachine/timeSlices.js'
-import { applyingEntries, emptyReplica, type ReplicaState, type Rules, type StoreResult } from '../../../src/store/log/replica.js'
+import { emptyReplica, type ReplicaState, type Rules, type StoreResult } from '../../../src/store/log/replica.js'
 import { checkSnapshot, replicaOf, streamedSnapshotOf } from './snapshots.js'
+import { applyingEntries } from '../../../src/store/log/apply.js'
+import { supports } from '../../../src/store/log/formats.js'
+import { repeatWhile } from '../../base/rx/repeating.js'
 
 export type ReadIndex = () => Observable<ReadEvent<LogIndex>>
 
@@ -19,7 +22,9 @@ export interface StoreMachine extends TimeSlicedMachine<ReplicaState, StoreResul
    * the state is still an older one.
    */
   readonly readIndexOf: (raft: Pick<Raft, 'readIndex'>) => ReadIndex
-  /** Takes a snapshot whenever a restart would replay the log for too long. Emits nothing. */
+  /** The result of each entry, after `store$` has emitted the replica that has it. */
+  readonly result$: Observable<StoreResult>
+  /** Takes a snapshot whenever a restart would replay the log for too long, or need code for it. Emits nothing. */
   readonly boundReplay: (raft: Pick<Raft, 'id' | 'state$' | 'snapshot'>) => Observable<never>
 }
 
@@ -28,6 +33,9 @@ const replayMs = 6_000
 
 /** A larger state waits longer, so that its snapshots cost a fixed part of the work. */
 const bytesPerReplayMs = 18_000
+
+/** Between two tries of a snapshot that must be taken. */
+const againMs = 1_000
 
 /** The state machine of a store. */
 export const machineOf = (rules: Rules, scheduler: SchedulerLike): StoreMachine => {
@@ -57,17 +65,27 @@ export const machineOf = (rules: Rules, scheduler: SchedulerLike): StoreMachine 
     maxAppliesPerSlice: 256,
   })
   const boundReplay: StoreMachine['boundReplay'] = (raft) => {
-    // All members reduce the same commands. Each has its own bound, so that they do not all write at the same time.
+    // All members apply the same entries. Each has its own bound, so that they do not all write at the same time.
     const share = (): number => 1 - (Math.max(0, members(present(raft.state$)!.log.configuration).indexOf(raft.id)) % 4) / 10
-    const isDue = ({ stateBytes }: ReplicaState): boolean =>
+    const isLong = ({ stateBytes }: ReplicaState): boolean =>
       appliedMs >= replayMs / 2 && appliedMs >= share() * Math.max(replayMs, stateBytes / bytesPerReplayMs)
+    // Most replicas come while the log has no such entry, so the log is asked only until it begins after the last one.
+    let base = 0
+    const needsCode = (replica: ReplicaState): boolean =>
+      supports(replica, 'changes') &&
+      replica.codeIndex > base &&
+      replica.codeIndex > (base = present(raft.state$)?.log.base.index ?? Infinity)
+    const shrunk$ = timer(0, scheduler).pipe(concatMap(() => shrinking(raft, machine.take)))
     return machine.store$.pipe(
-      filter(isDue),
-      exhaustMap(() => shrinking(raft, machine.take)),
+      filter((replica) => isLong(replica) || needsCode(replica)),
+      exhaustMap(() => shrunk$.pipe(repeatWhile(() => needsCode(machine.store$.value), againMs, scheduler))),
       ignoreElements(),
     )
   }
   const readIndexOf: StoreMachine['readIndexOf'] = (raft) => () =>
     raft.readIndex().pipe(filter(({ _tag }) => _tag !== 'Read' || !machine.isRestoring()))
-  return { ...machine, readIndexOf, check: (snapshot) => checkSnapshot(snapshot, rules, scheduler), boundReplay }
+  const result$ = new Subject<StoreResult>()
+  const stateMachine: StoreMachine['stateMachine'] = (apply$, snapshot) =>
+    from(machine.stateMachine(apply$, snapshot)).pipe(tap(({ result }) => result$.next(result)))
+  return { ...machine, stateMachine, result$, readIndexOf, check: (snapshot) => checkSnapshot(snapshot, scheduler), boundReplay }
 }

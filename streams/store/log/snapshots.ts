@@ -23,6 +23,9 @@ import { linesOfState, readingState } from '../../../src/store/log/stateLines.js
 import { indexesOf } from '../../../src/store/table/counted.js'
 import { joined, piecesOf, valueOf, withoutBareMarks } from '../../../src/store/values/text.js'
 import { firstLogFormat, supports } from '../../../src/store/log/formats.js'
+import { Note } from '../../../src/store/log/notes.js'
+import { base64Of, bytesOfBase64 } from '../../../src/base64.js'
+import { lineFeed } from '../../../src/store/log/byteLines.js'
 
 const Answer = t.intersection([
   t.type({ serial: t.number, hash: t.number, index: t.number, problems: t.readonlyArray(t.union([t.string, t.null])) }),
@@ -55,6 +58,11 @@ const Header = t.type({
   hashCheck: t.union([HashCheck, t.null, t.undefined]),
   /** True if the state has not changed since that check. */
   isChecked: t.union([t.boolean, t.undefined]),
+  /** These came with format 4 of the log. The `count` bodies of the parts follow the header, each as a line of base64. */
+  stateId: t.union([t.string, t.undefined]),
+  parts: t.union([t.type({ id: t.string, term: t.number, count: t.number }), t.undefined]),
+  notes: t.union([t.readonlyArray(Note), t.undefined]),
+  paths: t.union([t.readonlyArray(t.string), t.undefined]),
   state: t.union([t.UnknownRecord, t.undefined]),
 })
 type Header = t.TypeOf<typeof Header>
@@ -105,12 +113,14 @@ const inPieces = (replica: ReplicaState): StateInPieces => ({
     }
     for (const text of joined(piecesOf({ format: 2, ...header }, 4))) yield utf8.encode(text)
     yield utf8.encode('\n')
+    for (const body of replica.parts?.bodies ?? []) yield utf8.encode(`${base64Of(body)}\n`)
     yield* encoded(linesOfState(replica.state))
   },
 })
 
 const headerOf = (replica: ReplicaState): Partial<Header> => {
   const { appliedIndex, version, logFormat, maxStateBytes, clients, pagesKey, jobs, rollout, conversions, hashCheck, isChecked } = replica
+  const { stateId, parts, notes, paths } = replica
   const sessions = [...clients.sessions.inOrderOfUse().entries].map(
     ([id, { usedAt, value: firstUnanswered }]): t.TypeOf<typeof Session> => {
       const answers: t.TypeOf<typeof Answer>[] = []
@@ -133,6 +143,8 @@ const headerOf = (replica: ReplicaState): Partial<Header> => {
     ...(rollout !== noRollout && { rollout }),
     ...(conversions.length > 0 && { conversions }),
     ...(hashCheck && { hashCheck, isChecked }),
+    ...(supports(replica, 'changes') && { stateId, notes, paths: [...paths] }),
+    ...(parts && { parts: { id: parts.id, term: parts.term, count: parts.bodies.length } }),
   }
 }
 
@@ -142,13 +154,16 @@ const headerOf = (replica: ReplicaState): Partial<Header> => {
 export const replicaOf = (snapshot: Snapshot, rules: Rules, scheduler: SchedulerLike): Observable<ReplicaState> =>
   inTimeSlices(scheduler, () => byTime(scheduler, restoring(snapshot, rules)))
 
-/** Fails as `replicaOf` would. It builds no index. */
-export const checkSnapshot = (snapshot: Snapshot, rules: Rules, scheduler: SchedulerLike): Observable<unknown> =>
-  inTimeSlices(scheduler, () => byTime(scheduler, readingSnapshot(snapshot, rules)))
+/**
+ * Fails if the snapshot holds no store. It builds no index. One for newer code passes, so that this server stops at it,
+ * and says what it needs.
+ */
+export const checkSnapshot = (snapshot: Snapshot, scheduler: SchedulerLike): Observable<unknown> =>
+  inTimeSlices(scheduler, () => byTime(scheduler, readingSnapshot(snapshot, { version: Infinity })))
 
 /** The work of `replicaOf`. */
 export function* restoring(snapshot: Snapshot, rules: Rules): TimeSliced<ReplicaState> {
-  const [header, read] = yield* readingSnapshot(snapshot, rules)
+  const [header, read, bodies] = yield* readingSnapshot(snapshot, rules)
   const {
     appliedIndex,
     version,
@@ -168,6 +183,10 @@ export function* restoring(snapshot: Snapshot, rules: Rules): TimeSliced<Replica
     state,
     stateBytes: (yield* measuring(state)).bytes,
     maxStateBytes,
+    stateId: header.stateId ?? '',
+    parts: header.parts === undefined ? null : { id: header.parts.id, term: header.parts.term, bodies },
+    notes: header.notes ?? [],
+    paths: new Set(header.paths),
     clients: clientsOf(header),
     pagesKey,
     jobs,
@@ -176,25 +195,35 @@ export function* restoring(snapshot: Snapshot, rules: Rules): TimeSliced<Replica
     hashCheck,
     checkedState: isChecked ? digestOf(state) : null,
     isChecked,
+    codeIndex: 0,
+    misfit: null,
     changes: [replaced(appliedIndex, null, state)],
   }
 }
 
-const [format2, lineFeed] = ['{"format":2,', 0x0a]
+const format2 = '{"format":2,'
 
-/** The first line of a snapshot, and its state, whose tables have no indexes. Throws `CannotApply`. */
-export function* readingSnapshot({ index, data }: Snapshot, rules: Pick<Rules, 'version'>): TimeSliced<readonly [Header, State]> {
+/** The first line of a snapshot, its state, whose tables have no indexes, and its parts. Throws `CannotApply`. */
+export function* readingSnapshot(
+  { index, data }: Snapshot,
+  rules: Pick<Rules, 'version'>,
+): TimeSliced<readonly [Header, State, ReadonlyArray<Uint8Array>]> {
   const unfit = (cause?: unknown): CannotApply =>
     new CannotApply(`The snapshot of index ${index} holds no store: take it from another server.`, { cause })
   const hasLines = utf8.decode(data.subarray(0, format2.length)) === format2
-  const end = hasLines ? data.indexOf(lineFeed) + 1 : data.length
+  let end = hasLines ? data.indexOf(lineFeed) + 1 : data.length
   const decoded = Header.decode(parsed(utf8.decode(data.subarray(0, end))))
   if (either.isLeft(decoded) || decoded.right.appliedIndex > index) throw unfit()
   const header = decoded.right
   checkVersion(rules, header.version)
   checkFormat(index, header.logFormat)
   try {
-    return [header, header.state ?? (yield* readingState(data.subarray(end)))]
+    const bodies: Uint8Array[] = []
+    while (bodies.length < (header.parts?.count ?? 0)) {
+      bodies.push(bytesOfBase64(utf8.decode(data.subarray(end, (end = data.indexOf(lineFeed, end) + 1)))))
+      yield
+    }
+    return [header, header.state ?? (yield* readingState(data.subarray(end))), bodies]
   } catch (cause) {
     throw unfit(cause)
   }

@@ -4,6 +4,8 @@ import { bytesOfEntry, hashEntry } from '../../../src/store/log/entry.js'
 import { type HashChecks, hashChecks, type HashChecksOptions } from '../../service/hashCheck/hashChecks.js'
 import { type ReplicaState, replaced } from '../../../src/store/log/replica.js'
 import { hashOfDigest } from '../../../src/store/log/digest.js'
+import { encodeUtf8 } from '../../../src/platform.js'
+import { crc32 } from '../../../src/crc32.js'
 
 export interface StateChecksOptions extends Pick<
   HashChecksOptions<ReplicaState>,
@@ -28,16 +30,19 @@ export const stateChecks = (options: StateChecksOptions): StateChecks => {
     },
     mayCheck: () => store$.value.version > 0,
     hasChanged: ({ isChecked }) => !isChecked,
-    hashing,
+    hashing: (replica) => hashing(options.raft.id, replica),
     encode: (command) => bytesOfEntry(hashEntry(command)),
   })
   return { ...checks, served$: stopIfOutvoted ? served(store$, checks) : store$ }
 }
 
-const advice = 'A reducer may read the clock or random numbers, or the servers run different code: mend that (docs/hash-checks.md).'
+const advice = 'A program may have written to bytes of the state, or replicas differed before their upgrade (docs/hash-checks.md).'
 
-function* hashing({ checkedState }: ReplicaState): TimeSliced<number | null> {
-  return checkedState === null ? null : yield* hashOfDigest(checkedState)
+/** A replica that has left a change out agrees with no other, so the check raises the alarm. */
+function* hashing(id: string, { checkedState, misfit }: ReplicaState): TimeSliced<number | null> {
+  if (checkedState === null) return null
+  const hash = yield* hashOfDigest(checkedState)
+  return misfit === null ? hash : crc32(encodeUtf8(id), hash)
 }
 
 const served = (store$: BehaviorSubject<ReplicaState>, { isStopped$ }: HashChecks): BehaviorSubject<ReplicaState> => {

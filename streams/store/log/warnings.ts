@@ -1,4 +1,15 @@
-import { filter, map, merge, type Observable, type SchedulerLike, skipWhile, switchMap, take, throttleTime } from 'rxjs'
+import {
+  distinctUntilChanged,
+  filter,
+  map,
+  merge,
+  type Observable,
+  type SchedulerLike,
+  skipWhile,
+  switchMap,
+  take,
+  throttleTime,
+} from 'rxjs'
 import { inMiB, stateIsFull } from '../../../src/store/values/size.js'
 import { wallNowOf } from '../../base/time/clock.js'
 import type { Raft } from '../../raft/server/raftServer.js'
@@ -21,7 +32,7 @@ export const afterReplay = (raft: Pick<Raft, 'state$'>, replica$: Observable<Rep
 const nearlyFull = 0.8
 const repeatMs = 600_000
 
-/** Emits a warning before the state reaches its limit or fills the heap, and when commands are refused. */
+/** Emits a warning before the state reaches its limit or fills the heap, and when commands are refused or do not fit. */
 export const sizeWarnings = (
   raft: Pick<Raft, 'state$'>,
   store$: Observable<ReplicaState>,
@@ -31,7 +42,17 @@ export const sizeWarnings = (
   const replica$ = afterReplay(raft, store$)
   const when = (isSo: (replica: ReplicaState) => boolean, say: (replica: ReplicaState) => string): Observable<string> =>
     replica$.pipe(filter(isSo), throttleTime(repeatMs, scheduler), map(say))
+  const misfit$ = store$.pipe(
+    map(({ misfit }) => misfit),
+    distinctUntilChanged(),
+    filter((misfit) => misfit !== null),
+    map(
+      ({ type, index }) =>
+        `A change of ${type} (entry ${index}) does not fit the state of this server, and is left out (docs/hash-checks.md).`,
+    ),
+  )
   return merge(
+    misfit$,
     when(
       ({ stateBytes, maxStateBytes }) => stateBytes >= nearlyFull * (maxStateBytes ?? Infinity),
       ({ stateBytes, maxStateBytes }) =>
@@ -52,22 +73,40 @@ export const sizeWarnings = (
 /** A reducer is slow if each of its last runs took `slowMs`, and together they took an election timeout. */
 const [slowMs, slowTogetherMs] = [15, 300]
 
-/** `reducing.reduce`, with a warning for each reducer that is slow. */
-export const timed = ({ reduce }: Reducing, scheduler: SchedulerLike, onTrouble: (warning: string) => void): Reducing['reduce'] => {
+/** A run that takes so long has come near an election timeout. */
+const blockingMs = 150
+
+export interface Timed {
+  /** `reducing.reduce`, with a warning for each reducer that is slow. */
+  readonly reduce: Reducing['reduce']
+  /** True if the last run of this reducer here has blocked its server. */
+  readonly isSlow: (type: string) => boolean
+}
+
+export const timed = (reduce: Reducing['reduce'], scheduler: SchedulerLike, onTrouble: (warning: string) => void): Timed => {
   const now = wallNowOf(scheduler)
   /** By the type of the command. Infinity: it was reported. */
   const slowRunsMs = new Map<string, number>()
-  return (state, command, ...terms) => {
-    const begunAt = now()
-    const reduced = reduce(state, command, ...terms)
-    const [ms, before] = [now() - begunAt, slowRunsMs.get(command.type) ?? 0]
-    if (before === Infinity) return reduced
+  const blocking = new Set<string>()
+  const note = (type: string, ms: number): void => {
+    if (ms >= blockingMs) blocking.add(type)
+    else blocking.delete(type)
+    const before = slowRunsMs.get(type) ?? 0
+    if (before === Infinity) return
     const together = ms < slowMs ? 0 : before + ms
     // One run alone may have waited for a processor.
     const isSlow = before > 0 && together >= slowTogetherMs
-    slowRunsMs.set(command.type, isSlow ? Infinity : together)
-    if (isSlow) onTrouble(slowReducer(command.type, ms))
-    return reduced
+    slowRunsMs.set(type, isSlow ? Infinity : together)
+    if (isSlow) onTrouble(slowReducer(type, ms))
+  }
+  return {
+    isSlow: (type) => blocking.has(type),
+    reduce: (state, command, ...terms) => {
+      const begunAt = now()
+      const reduced = reduce(state, command, ...terms)
+      note(command.type, now() - begunAt)
+      return reduced
+    },
   }
 }
 

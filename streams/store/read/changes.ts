@@ -9,8 +9,10 @@ import { isAfter, type Position, positionIn, positionText } from '../../raft/ser
 import type { Raft } from '../../raft/server/raftServer.js'
 import { applyPatches } from '../../../src/store/values/patched.js'
 import { declined, type State } from '../../../src/store/reduce/reducing.js'
-import { type AppliedEntries, applyingEntries, emptyReplica, type ReplicaState, type Rules } from '../../../src/store/log/replica.js'
+import { emptyReplica, type ReplicaState, type Rules } from '../../../src/store/log/replica.js'
 import { restoring } from '../log/snapshots.js'
+import { type AppliedEntries, applyingEntries } from '../../../src/store/log/apply.js'
+import { completed } from '../../../src/store/log/paths.js'
 
 /**
  * A value of `changes`: a command, or a whole state that replaces all that came before. `state` is the state after it.
@@ -43,7 +45,7 @@ interface Parts {
 }
 
 /**
- * The changes of a store after a position. The log has only commands. So a reader that is behind reduces them again,
+ * The changes of a store after a position. A reader that is behind applies the log again,
  * from the last snapshot on, with a replica of its own. One that has caught up takes the server's replica and its
  * changes.
  */
@@ -68,7 +70,7 @@ const replaying =
   (entries: Cursor<Change>, { rules, store$ }: Parts, after: Position | null): Cursor<StateChange<State>> =>
   (reader) => {
     const step = entries(reader)
-    const { initial } = rules.reducing
+    const complete = completed(rules.reducing.initial, rules.version)
     const recent: Recent[] = []
     let replica = emptyReplica(rules.reducing)
     let work: Iterator<StateChange<State> | undefined, void> | null = null
@@ -106,9 +108,8 @@ const replaying =
       if (done === true) work = null
       if (change === undefined || (kept !== null && !isAfter(positionIn(change.position), kept))) return 'skipped'
       kept = null
-      // The code may have a slice that the log gets only with the next version.
-      const isWhole = Object.keys(initial).every((name) => Object.hasOwn(change.state, name))
-      return { value: isWhole ? change : { ...change, state: Object.freeze({ ...initial, ...change.state }) } }
+      const state = complete({ ...replica, state: change.state })
+      return { value: state === change.state ? change : { ...change, state } }
     }
   }
 

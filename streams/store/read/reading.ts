@@ -20,6 +20,7 @@ import { optimisticOf } from '../dispatch/optimistic.js'
 import type { Outbox } from '../dispatch/outbox.js'
 import type { Reducing, State } from '../../../src/store/reduce/reducing.js'
 import { shallow } from './shallow.js'
+import { completed } from '../../../src/store/log/paths.js'
 
 /**
  * A value that changes, in the form that React takes. `getState` returns the same object until the value changes.
@@ -77,6 +78,8 @@ export interface ReadingOptions<R> {
   readonly reducing: Reducing
   /** At a page that names its version. Its state never has another one. */
   readonly builtFor?: number | undefined
+  /** At a server: the version of its code. */
+  readonly version?: number | undefined
   readonly scheduler: SchedulerLike
 }
 
@@ -96,20 +99,21 @@ export const readingOf = <R extends VersionedState>({
   reducing,
   scheduler,
   builtFor,
+  version: ownVersion,
 }: ReadingOptions<R>): Reading<State> => {
   const { initial } = reducing
-  const complete = completed(initial)
+  const complete = completed(initial, ownVersion)
   const state$ = store$.pipe(
-    map(({ state }) => complete(state)),
+    map((replica) => complete(replica)),
     distinctUntilChanged(),
   )
   const predict = optimisticOf(reducing, wallNowOf(scheduler))
   const getOptimistic = (): State => {
     const replica = store$.value
-    const { state, user = null } = replica
+    const { user = null } = replica
     const version = builtFor ?? replica.version
     const logFormat = version > 0 ? replica.logFormat : undefined
-    return predict({ state: complete(state), version, user, logFormat }, (skipped) => outbox.unsettled(replica, skipped))
+    return predict({ state: complete(replica), version, user, logFormat }, (skipped) => outbox.unsettled(replica, skipped))
   }
   // `store$` comes last, because it emits at once, and its subscriber may dispatch.
   const optimistic$ = merge(outbox.changed$, store$).pipe(map(getOptimistic), distinctUntilChanged())
@@ -126,7 +130,7 @@ export const readingOf = <R extends VersionedState>({
       fn('select', part)
       return untilStopped(state$.pipe(map(part), isEqual === shallow ? withoutRepeats() : distinctUntilChanged(isEqual)), stopped$)
     },
-    ...externalStore(state$, () => complete(store$.value.state), initial),
+    ...externalStore(state$, () => complete(store$.value), initial),
     optimistic: externalStore(optimistic$, getOptimistic, initial),
     optimistic$: untilStopped(optimistic$, stopped$),
   }
@@ -147,17 +151,3 @@ const withoutRepeats =
 /** The stream, until the server or the page has stopped. */
 export const untilStopped = <T>(stream$: Observable<T>, stopped$: Observable<unknown>): IterableObservable<T> =>
   new IterableObservable(stream$.pipe(takeUntil(stopped$), inOrder()))
-
-/**
- * The state, with the initial values of slices that are only in the code so far. The same state gives the same value
- * again, because React compares them.
- */
-export const completed = (initial: State): ((state: State) => State) => {
-  let last: State = initial
-  let whole: State = initial
-  return (state) => {
-    if (state === last) return whole
-    last = state
-    return (whole = Object.keys(initial).every((name) => Object.hasOwn(state, name)) ? state : Object.freeze({ ...initial, ...state }))
-  }
-}

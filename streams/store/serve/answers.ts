@@ -2,10 +2,8 @@ import { filter, interval, map, type Observable, of, race, take } from 'rxjs'
 import { serial, sessionId } from '../../../src/service/ids.js'
 import type { Answer, BatchName, Propose } from '../../../src/store/page/messages.js'
 import { failed, type Failed } from '../../../src/store/page/server.js'
-import { outdated } from '../../../src/store/dispatch/outbox.js'
 import { isPaused } from '../../../src/store/log/rollout.js'
-import { stateIsFull } from '../../../src/store/values/size.js'
-import type { Executed } from '../dispatch/executor.js'
+import type { Execute, Executed } from '../dispatch/executor.js'
 import type { BatchAnswer, ReplicaState } from '../../../src/store/log/replica.js'
 import type { PagesContext } from './context.js'
 import type { Feed } from './feed.js'
@@ -13,7 +11,8 @@ import { majorityMs } from './freshness.js'
 import type { User } from './options.js'
 import { isLogged, proposalOf } from './proposals.js'
 import { isProof, proofOf } from './signing.js'
-import { reduceEntry, type StoreEntry } from '../../../src/store/log/entry.js'
+import { reduceEntry } from '../../../src/store/log/entry.js'
+import { isOfStore } from '../../../src/store/dispatch/problems.js'
 
 /**
  * Answers the proposal of a page, and notes its session in `page`.
@@ -35,7 +34,7 @@ export const answerTo = (
     take(1),
     map(() => failed('noMajority')),
   )
-  const execute = (proposed: StoreEntry, answerOf: (executed: Executed) => Answer): Observable<Answer | Failed> =>
+  const execute = (proposed: Parameters<Execute>[0], answerOf: (executed: Executed) => Answer): Observable<Answer | Failed> =>
     race(store.execute(proposed).pipe(map(answerOf)), tooLate$)
 
   if (entry._tag === 'Register')
@@ -53,16 +52,19 @@ export const answerTo = (
   const proposal = proposalOf(entry, user, context)
   if (proposal._tag === 'Unfit') return of(failed('badBatch'))
   if (proposal._tag === 'Refused' && !isRetry) return of(answer(proposal, false))
-  return execute(proposal._tag === 'Entry' ? proposal.entry : reduceEntry({ ...batch, commands: [] }), ({ result, mayBeApplied }) => {
-    const first = isRetry !== false && result._tag === 'DifferentCommand' ? rememberedAnswer(replica$.value, batch) : result
-    if (first?._tag !== 'Reduced') return unknownSession(batch.session, mayBeApplied || result._tag !== 'UnknownSession')
-    if (isRetry && isFence(first)) return answer({ _tag: 'Fenced' }, false)
-    if (first !== result && !isLogged(entry, user, context)) return unknownSession(batch.session, true)
-    const { index, replies } = first
-    const problems = options.view === undefined ? first.problems : withheld(first)
-    feeds.confirm(page.feed!, batch, index)
-    return answer({ _tag: 'Reduced', index, problems, ...(replies && { replies }) }, mayBeApplied)
-  })
+  return execute(
+    proposal._tag === 'Entry' ? { ...proposal.entry, isRetry } : reduceEntry({ ...batch, commands: [] }),
+    ({ result, mayBeApplied }) => {
+      const first = isRetry !== false && result._tag === 'DifferentCommand' ? rememberedAnswer(replica$.value, batch) : result
+      if (first?._tag !== 'Reduced') return unknownSession(batch.session, mayBeApplied || result._tag !== 'UnknownSession')
+      if (isRetry && isFence(first)) return answer({ _tag: 'Fenced' }, false)
+      if (first !== result && !isLogged(entry, user, context)) return unknownSession(batch.session, true)
+      const { index, replies } = first
+      const problems = options.view === undefined ? first.problems : withheld(first)
+      feeds.confirm(page.feed!, batch, index)
+      return answer({ _tag: 'Reduced', index, problems, ...(replies && { replies }) }, mayBeApplied)
+    },
+  )
 }
 
 export const rememberedAnswer = ({ clients }: ReplicaState, batch: BatchName): BatchAnswer | undefined =>
@@ -77,7 +79,7 @@ const unknownSession = (session: number, mayBeApplied: boolean): Answer => answe
 /** The message of an error may quote any part of the state. */
 const withheld = ({ problems }: BatchAnswer): BatchAnswer['problems'] =>
   problems.map((problem) =>
-    problem === null || problem === stateIsFull || problem === outdated
+    problem === null || isOfStore(problem)
       ? problem
       : 'The server keeps the message to itself. A reducer gives a page a reason with `decline`.',
   )

@@ -3,7 +3,7 @@ import { KnownVersion } from '../../../src/raft/state/version.js'
 import { Serial, serial as serialOf, sessionId } from '../../../src/service/ids.js'
 import { defaultClientLimits } from '../../../src/service/limits.js'
 import { whyNoUsers } from '../../../src/store/log/users.js'
-import { outdated, type Refused } from '../../../src/store/dispatch/outbox.js'
+import type { Refused } from '../../../src/store/dispatch/outbox.js'
 import type { PageMessage } from '../../../src/store/page/messages.js'
 import { admitted } from '../../../src/store/reduce/reducing.js'
 import { isReduced } from '../../../src/store/log/replica.js'
@@ -13,6 +13,7 @@ import type { PagesContext } from './context.js'
 import type { User } from './options.js'
 import { supports } from '../../../src/store/log/formats.js'
 import { hashOfBatch, loggedCommand, type LoggedCommand, type LoggedReduce, reduceEntry } from '../../../src/store/log/entry.js'
+import { outdated } from '../../../src/store/dispatch/problems.js'
 
 type Batch = Extract<Extract<PageMessage, { readonly _tag: 'Propose' }>['entry'], { readonly _tag: 'Reduce' }>
 

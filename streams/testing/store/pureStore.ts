@@ -7,10 +7,11 @@ import { versionedOf, withOwnIndexes } from '../../../src/store/log/migration.js
 import { firstRun, secondRun } from '../../../src/store/log/trial.js'
 import { type StoreOptions, tunedStore } from '../../store/options.js'
 import type { ReducerContext } from '../../../src/store/reduce/reducer.js'
-import { InvalidCommand, newestTerms, Reducing, type State } from '../../../src/store/reduce/reducing.js'
+import { InvalidCommand, newestTerms, Reducing, sliceOf, type State } from '../../../src/store/reduce/reducing.js'
 import type { Command, CommandTypeOf, StateOf } from '../../store/define/slice.js'
 import type { AnySlice } from '../../../src/store/reduce/definition.js'
 import { newestLogFormat } from '../../../src/store/log/formats.js'
+import { editOf } from '../../../src/store/log/edits.js'
 
 /** The end of a command at a `PureStore`, and the state after it. Only `Reduced` can change the state. */
 export type Reduction<S, V = unknown, E = unknown> = { readonly state: S } & (
@@ -53,13 +54,9 @@ export const pureStore = <Slices extends Readonly<Record<string, AnySlice>>>(
     const { since } = reducing.reducerOf(command.type)!
     if (since > version) throw new InvalidCommand(command.type, `it came with version ${since}, and version ${version} is in force`)
     const indexed = atOnce(withOwnIndexes(reducing, freeze(before, true)))
-    const { state, patches, problem, reply } = reducing.reduce(
-      indexed,
-      { ...command, ...(user !== null && { user }) },
-      version,
-      newestTerms,
-      now,
-    )
+    const reduced = reducing.reduce(indexed, { ...command, ...(user !== null && { user }) }, version, newestTerms, now)
+    const { state, problem, reply } = reduced
+    const [, patches] = editOf(indexed, reduced, sliceOf(command.type))
     if (reply?.isDeclined === true) return { _tag: 'Declined', state, reason: reply.value }
     return problem === null
       ? { _tag: 'Reduced', state, answer: reply?.value, patches: patches() }

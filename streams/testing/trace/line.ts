@@ -137,7 +137,7 @@ const TraceEvent = t.union([
   t.intersection([t.type({ _tag: t.literal('Received'), message: TraceMessage }), t.partial({ incarnation, run: TraceRun })]),
   t.type({ _tag: t.literal('Proposed'), request: t.number, commands: list(bytes) }),
   t.type({ _tag: t.literal('ReadRequested'), request: t.number }),
-  t.type({ _tag: t.literal('Paused'), forMs: t.number }),
+  t.intersection([t.type({ _tag: t.literal('Paused'), forMs: t.number }), t.partial({ isAnnounced: t.literal(true) })]),
   t.type({ _tag: t.literal('MembershipRequested'), request: t.number, change: TraceChange }),
   t.type({ _tag: t.literal('TransferRequested'), request: t.number, to: orNull(name) }),
   t.type({ _tag: t.literal('Flush') }),

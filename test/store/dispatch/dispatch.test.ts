@@ -120,8 +120,8 @@ describe('a session', () => {
     expect(follower!.getState().counter).toBe(2)
   })
 
-  it('that is lost while the outcome is unknown ends its commands as `Indeterminate`, and none is sent again', () => {
-    const cluster = storeCluster(slices, { sessionTtlMs: 1_000 })
+  it('that is lost while the outcome is hidden in a snapshot ends its commands as `Indeterminate`, and none is sent again', () => {
+    const cluster = storeCluster(slices, { sessionTtlMs: 1_000, snapshots: { everyEntries: 1 } })
     cluster.startAll()
     cluster.run(2_000)
     const [follower] = cluster.followers()

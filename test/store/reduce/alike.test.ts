@@ -7,6 +7,7 @@ import { slice } from '../../../streams/store/define/slice.js'
 import { stateTextOf, textOf, valueOf } from '../../../src/store/values/text.js'
 import { record } from '../../kvService/cluster.js'
 import { counter, storeCluster } from '../cluster.js'
+import { withPatches } from './patches.js'
 
 class Bytes extends Uint8Array {}
 class List extends Array<number> {}
@@ -86,8 +87,8 @@ it.each([...Object.keys(values).map(box.made), box.used('a'), box.counted('const
   'a page has the state of its server after $type $payload',
   (command) => {
     const reducing = new Reducing({ box })
-    const { state, patches, problem } = reducing.reduce(reducing.initial, command, 1)
-    const page: State = applyPatches(reducing.initial, valueOf(stateTextOf(patches())) as ReturnType<typeof patches>)
+    const { state, patches, problem } = withPatches(reducing, reducing.initial, command)
+    const page: State = applyPatches(reducing.initial, valueOf(stateTextOf(patches)) as typeof patches)
     expect(problem).toBeNull()
     expect(described(page)).toEqual(described(state))
   },

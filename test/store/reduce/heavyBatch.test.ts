@@ -2,6 +2,7 @@ import { expect, it } from '@jest/globals'
 import * as t from 'io-ts'
 import { slice } from '../../../streams/store.js'
 import { storeCluster } from '../cluster.js'
+import { record } from '../../kvService/cluster.js'
 
 it('a batch of heavy reducers lets other work run between its commands, and is shown as a whole', () => {
   const order: string[] = []
@@ -31,12 +32,11 @@ it('a batch of heavy reducers lets other work run between its commands, and is s
 
   expect(order.slice(0, 4)).toEqual(['reduce', 'other', 'reduce', 'other'])
   expect(sums).toEqual([0, 5])
-  expect(warnings).toEqual(Array(3).fill(expect.stringContaining('The reducer heavy/added takes 100 ms')))
+  expect(warnings).toEqual([expect.stringContaining('The reducer heavy/added takes 100 ms')])
 
-  // A reader of the changes reduces the batch again.
+  // A reader of the changes runs no reducer.
   order.length = 0
-  leader.changes().subscribe()
+  const { values } = record(leader.changes())
   cluster.run(1_000)
-  expect(order.filter((what) => what === 'reduce')).toHaveLength(5)
-  expect(order.indexOf('other')).toBeLessThan(5)
+  expect([order, values.at(-1)?.state]).toEqual([[], { heavy: 5 }])
 })

@@ -5,11 +5,12 @@ import { utf8 } from '../../../streams/raft/wire/codec.js'
 import { lacksTime } from '../../../src/store/reduce/context.js'
 import { Reducing } from '../../../src/store/reduce/reducing.js'
 import { answer } from '../../../src/store/reduce/reply.js'
-import { applyEntries, emptyReplica } from '../../../src/store/log/replica.js'
+import { emptyReplica } from '../../../src/store/log/replica.js'
 import { slice } from '../../../streams/store/define/slice.js'
 import { checkSlices } from '../../../streams/testing/store/checkSlices.js'
 import { pureStore } from '../../../streams/testing/store/pureStore.js'
 import { storeCluster } from '../cluster.js'
+import { applyEntries } from '../../../src/store/log/apply.js'
 
 const times = slice({
   name: 'times',
@@ -37,7 +38,7 @@ const applied = (logFormat: number, ...batches: ReadonlyArray<string>) => {
 }
 
 describe('the time of a command', () => {
-  it('is that of its server, at every replica and after a restart', () => {
+  it('is that of the leader, at every replica and after a restart', () => {
     const cluster = storeCluster({ times })
     cluster.startAll()
     cluster.store('n2').dispatch(times.noted())
@@ -48,7 +49,7 @@ describe('the time of a command', () => {
     cluster.crash('n1')
     cluster.start('n1')
     cluster.run(2_000)
-    for (const id of ['n1', 'n2', 'n3']) expect(cluster.store(id).getState().times).toEqual([expect.any(Number), 2_000])
+    for (const id of ['n1', 'n2', 'n3']) expect(cluster.store(id).getState().times).toEqual([expect.any(Number), 2_003])
   })
 
   it('does not make a retry another command', () => {

@@ -6,6 +6,7 @@ import { applyPatches } from '../../../src/store/values/patched.js'
 import { reducer } from '../../../src/store/reduce/reducer.js'
 import { slice } from '../../../streams/store/define/slice.js'
 import { counter, todos } from '../cluster.js'
+import { withPatches } from './patches.js'
 
 const anything = slice({
   name: 'any',
@@ -26,8 +27,6 @@ const problemOf = (...args: Parameters<typeof admitted>) => {
   const logged = admitted(...args)
   return logged._tag === 'Left' ? logged.left : null
 }
-
-const withPatches = (reduced: ReturnType<Reducing['reduce']>) => ({ ...reduced, patches: reduced.patches() })
 
 describe('a payload', () => {
   const itself: unknown[] = []
@@ -87,11 +86,11 @@ describe('a payload', () => {
 
 describe('a reducer', () => {
   it('changes its slice alone, and the state is frozen', () => {
-    const { state, patches, problem } = reducing.reduce(initial, todos.added({ id: 'a', text: 'b' }), 1)
+    const { state, patches, problem } = withPatches(reducing, initial, todos.added({ id: 'a', text: 'b' }))
     expect(state).toEqual({ ...initial, todos: [{ id: 'a', text: 'b', done: false }] })
     expect(state['any']).toBe(initial['any'])
     expect(Object.isFrozen((state['todos'] as unknown[])[0])).toBe(true)
-    expect(patches()).toEqual([{ op: 'add', path: ['todos', 0], value: { id: 'a', text: 'b', done: false } }])
+    expect(patches).toEqual([{ op: 'add', path: ['todos', 0], value: { id: 'a', text: 'b', done: false } }])
     expect(problem).toBeNull()
   })
 
@@ -100,7 +99,7 @@ describe('a reducer', () => {
     [anything.spoilt('undefined'), 'any.kept is undefined: only JSON values and Uint8Arrays can be replicated'],
     [{ type: 'counter/added', payload: 'x' }, 'number is a string of 1 characters, not number'],
   ])('that fails, or gives what cannot be replicated, leaves the state as it was: %#', (command, problem) => {
-    expect(withPatches(reducing.reduce(initial, command, 1))).toEqual({ state: initial, patches: [], problem })
+    expect(withPatches(reducing, initial, command)).toEqual({ state: initial, patches: [], problem })
   })
 
   it('has its clocks and randomness in `prepare`, which runs once, where the command is made', () => {
@@ -136,10 +135,10 @@ it('a slice may be bytes as a whole', () => {
     },
   })
   const pictures = new Reducing({ picture })
-  const { state, patches, problem } = pictures.reduce(pictures.initial, picture.drawn([2]), 1)
+  const { state, patches, problem } = withPatches(pictures, pictures.initial, picture.drawn([2]))
   expect({ state, problem }).toEqual({ state: { picture: Uint8Array.of(1, 2) }, problem: null })
-  expect(applyPatches(pictures.initial, patches())).toEqual(state)
-  expect(withPatches(pictures.reduce(state, picture.drawn([]), 1))).toEqual({ state, patches: [], problem: null })
+  expect(applyPatches(pictures.initial, patches)).toEqual(state)
+  expect(withPatches(pictures, state, picture.drawn([]))).toEqual({ state, patches: [], problem: null })
 })
 
 it('a large value is written in short pieces, and a part at a time', () => {

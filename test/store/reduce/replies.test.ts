@@ -6,10 +6,12 @@ import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
 import { utf8 } from '../../../streams/raft/wire/codec.js'
 import { answer, decline, slice } from '../../../streams/store.js'
 import { Reducing } from '../../../src/store/reduce/reducing.js'
-import { applyEntries, emptyReplica, type ReplicaState } from '../../../src/store/log/replica.js'
+import { emptyReplica, type ReplicaState } from '../../../src/store/log/replica.js'
 import { restoring, snapshotOf } from '../../../streams/store/log/snapshots.js'
 import { record } from '../../kvService/cluster.js'
 import { ids, storeCluster } from '../cluster.js'
+import { applyEntries } from '../../../src/store/log/apply.js'
+import { withPatches } from './patches.js'
 
 const slots = slice({
   name: 'slots',
@@ -66,8 +68,7 @@ describe('a reducer replies', () => {
     [false, 'the answer is an object of the class Date'],
     [true, 'A reply has at most 65536 characters'],
   ])('but not with a value that no server could keep: %s', (isLong, problem) => {
-    const reduced = reducing.reduce(reducing.initial, slots.unfit(isLong), 1)
-    expect({ ...reduced, patches: reduced.patches() }).toEqual({
+    expect(withPatches(reducing, reducing.initial, slots.unfit(isLong))).toEqual({
       state: reducing.initial,
       patches: [],
       problem: expect.stringContaining(problem),

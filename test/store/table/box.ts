@@ -4,10 +4,11 @@ import { logIndex, term } from '../../../src/raft/ids.js'
 import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
 import { utf8 } from '../../../streams/raft/wire/codec.js'
 import { answer, decline, slice, table } from '../../../streams/store.js'
-import { applyEntries, type ReplicaState, type Rules } from '../../../src/store/log/replica.js'
+import type { ReplicaState, Rules } from '../../../src/store/log/replica.js'
 import { restoring, snapshotOf } from '../../../streams/store/log/snapshots.js'
 import { stateTextOf } from '../../../src/store/values/text.js'
 import { record } from '../../kvService/cluster.js'
+import { applyEntries } from '../../../src/store/log/apply.js'
 
 export interface Booking {
   owner: string | null

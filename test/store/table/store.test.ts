@@ -144,15 +144,14 @@ const stampsOf = (stamp: () => number) =>
 
 it('a hash check accepts a table from a snapshot, and finds the server at which one row differs', () => {
   const stamps = stampsOf(() => 1)
-  const { endOf, restart, store, run } = running({ stamps }, { hashCheckMs: 1_000, snapshots: { everyEntries: 1 } })
+  const { endOf, restart, store, run, tamperers } = running({ stamps }, { hashCheckMs: 1_000, snapshots: { everyEntries: 1 } })
   for (const id of ['b', 'a']) endOf(stamps.put(id))
-  let stamp = 1
-  restart('n3', { slices: { stamps: stampsOf(() => stamp) } })
+  tamperers.set('n3', (entry) => entry.replace('d\t{"at":1}', 'd\t{"at":2}'))
+  restart('n3')
   const alarms = ids.map((id) => record(store(id).hashAlarm$).values)
   endOf(stamps.put('c'))
   run(5_000)
   expect(alarms.flat().filter((alarm) => alarm !== null)).toEqual([])
-  stamp = 2
   endOf(stamps.put('d'))
   run(5_000)
   expect(alarms[0]!.at(-1)?.message).toContain('at n3 differs')

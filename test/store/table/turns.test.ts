@@ -6,6 +6,8 @@ import { createStore, mapRows, type Migration, slice, type StoreOptions, type Ta
 import { partsOfStore } from '../../../streams/store/parts.js'
 import { last, record, seededRandom } from '../../kvService/cluster.js'
 import { running } from './cluster.js'
+import { heapOf } from '../../../src/store/log/heap.js'
+import { counter } from '../cluster.js'
 
 /* Nothing walks a whole table in one turn. Work is counted in the characters that are parsed, written or decoded. */
 
@@ -124,26 +126,17 @@ describe('with a large table', () => {
   })
 })
 
-it('a restart replays at most six seconds of reducers, and snapshots are no more frequent than that needs', () => {
-  let [wallMs, runs] = [0, 0]
-  const slow = slice({
-    name: 'slow',
-    initial: 0,
-    reducers: (reducer) => ({
-      added: reducer((sum) => {
-        wallMs += 500
-        runs++
-        return sum + 1
-      }),
-    }),
-  })
-  const { scheduler, restart, endOf, store } = running({ slow })
+it('a restart replays at most six seconds of entries, and snapshots are no more frequent than that needs', () => {
+  let wallMs = 0
+  const { scheduler, restart, endOf, store } = running({ counter })
+  // Each command that is applied asks the heap for room.
+  const heap = { ...heapOf(Infinity), checkRoom: () => void (wallMs += 500) }
   Object.assign(scheduler, { wallNow: () => wallMs })
-  restart('n1')
+  restart('n1', { heap })
   const { values } = record(store('n1').raft.state$)
-  for (let i = 0; i < 40; i++) endOf(slow.added())
+  for (let i = 1; i < 40; i++) endOf(counter.added(1))
   expect(new Set(values.map(({ log }) => log.base.index).filter((index) => index > 0)).size).toBe(3)
-  runs = 0
-  restart('n1')
-  expect([runs, store('n1').getState().slow]).toEqual([40 % 12, 40])
+  wallMs = 0
+  restart('n1', { heap })
+  expect([wallMs, store('n1').getState().counter]).toEqual([500 * (40 % 12), 39])
 })

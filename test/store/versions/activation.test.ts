@@ -6,12 +6,13 @@ import { type Deployment, nextMove } from '../../../src/store/log/rollout.js'
 import { defaultClock } from '../../../streams/base/time/defaultClock.js'
 import { versionedOf } from '../../../src/store/log/migration.js'
 import { Reducing } from '../../../src/store/reduce/reducing.js'
-import { applyEntries, emptyReplica, type ReplicaState } from '../../../src/store/log/replica.js'
+import { emptyReplica, type ReplicaState } from '../../../src/store/log/replica.js'
 import { replicaOf, snapshotOf } from '../../../streams/store/log/snapshots.js'
 import { mapRows, tableFrom } from '../../../src/store/table/derived.js'
 import { last, record } from '../../kvService/cluster.js'
 import { counter, ids } from '../cluster.js'
 import { broken, mended, onlyForThree, running, slices, toCents, withMigration } from './deployment.js'
+import { applyEntries } from '../../../src/store/log/apply.js'
 
 describe('an activation', () => {
   it('names at every server who holds it up, and is reported', async () => {

@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import { type Deployment, nextMove, type Stage } from '../../../src/store/log/rollout.js'
 import { inCents } from '../../app/till.js'
-import { last, record, seededRandom } from '../../kvService/cluster.js'
+import { record, seededRandom } from '../../kvService/cluster.js'
 import { counter, ids } from '../cluster.js'
 import { mended, running } from './deployment.js'
 
@@ -54,12 +54,12 @@ describe('beside an older release', () => {
 })
 
 describe('a migration of commands', () => {
-  it('that later code has dropped stops that server, which would lose an acknowledged command', async () => {
+  it('may be dropped by later code, and the commands that it has converted stay', async () => {
     const { deploy, store, after } = running()
     deploy(converting)
     await after(500, store('n1').dispatch(counter.added(5), { version: 1 }).result())
     deploy({ ...mended, version: 3 }, ['n3'])
-    expect(last(store('n3').stopped$)).toMatchObject({ message: expect.stringContaining('commandMigrations[2]') })
+    expect(store('n3').getState()).toEqual({ counter: 800 })
   })
 
   it('that comes after its activation waits for the next one, and says so', () => {

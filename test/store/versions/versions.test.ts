@@ -5,13 +5,13 @@ import { asyncScheduler, firstValueFrom } from 'rxjs'
 import { readFileSync } from 'node:fs'
 import { logIndex } from '../../../src/raft/ids.js'
 import { Reducing } from '../../../src/store/reduce/reducing.js'
-import { applyEntries } from '../../../src/store/log/replica.js'
 import { replicaOf } from '../../../streams/store/log/snapshots.js'
 import { reducer } from '../../../src/store/reduce/reducer.js'
 import { slice } from '../../../streams/store/define/slice.js'
 import { utf8 } from '../../../streams/raft/wire/codec.js'
 import { last, record } from '../../kvService/cluster.js'
 import { ids, storeCluster } from '../cluster.js'
+import { applyEntries } from '../../../src/store/log/apply.js'
 
 /** Version 1 has a name as one text; version 2 has two, and a second slice. */
 const people = slice({

@@ -1,7 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { BatchName, LogPosition } from '../../../../src/store/page/messages.js'
 import type { StoreParts } from '../../parts.js'
-import { completed } from '../../read/reading.js'
 import type { State } from '../../../../src/store/reduce/reducing.js'
 import type { ReplicaState } from '../../../../src/store/log/replica.js'
 import type { ReportError } from '../access.js'
@@ -9,6 +8,7 @@ import { Feed, type Feeds, type Follower, sliceText, type SliceText } from '../f
 import type { TunedServeStore, User } from '../options.js'
 import { Readers } from './readers.js'
 import { isOrdinary, type Picks, type Read, runView } from './reads.js'
+import { completed } from '../../../../src/store/log/paths.js'
 
 /** The pages of one user with the same rights. */
 interface Viewer {
@@ -32,7 +32,7 @@ export class UserViews implements Feeds<User | null> {
   private readonly byId = new Map<string | null, Set<Viewer>>()
   private readonly byFeed = new Map<Feed, Viewer>()
   private readonly readers = new Readers<Viewer>()
-  private readonly complete: (state: State) => State
+  private readonly complete: (replica: ReplicaState) => State
   private replica: ReplicaState
   private hasWarned = false
   private hasWarnedOfSlice = false
@@ -42,7 +42,7 @@ export class UserViews implements Feeds<User | null> {
     private readonly options: TunedServeStore,
     private readonly report: ReportError,
   ) {
-    this.complete = completed(store.reducing.initial)
+    this.complete = completed(store.reducing.initial, store.version)
     this.replica = this.withAllSlices(store.replica$.value)
   }
 
@@ -92,7 +92,7 @@ export class UserViews implements Feeds<User | null> {
 
   /** A view gets the state that `getState` gives: with the slices of a version that is not active yet. */
   private withAllSlices(replica: ReplicaState): ReplicaState {
-    const state = this.complete(replica.state)
+    const state = this.complete(replica)
     return state === replica.state ? replica : { ...replica, state }
   }
 

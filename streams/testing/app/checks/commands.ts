@@ -1,9 +1,9 @@
-import { outdated } from '../../../../src/store/dispatch/outbox.js'
 import type { StoreCommand } from '../../../../src/store/log/entry.js'
 import type { DispatchEvent } from '../../../store/dispatch/dispatch.js'
 import { commandText, type Story } from '../story.js'
 import { type Code, type CommandKeys, keyOfDispatch, keysOfChange, keysOfDispatch } from './commandKeys.js'
 import type { Change, History } from './history.js'
+import { outdated } from '../../../../src/store/dispatch/problems.js'
 
 /** The end of a command that names its entry. */
 type Acknowledged = Extract<DispatchEvent, { readonly index: number }>

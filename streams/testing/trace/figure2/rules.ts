@@ -64,8 +64,10 @@ export const happen = (model: Model, server: ModelServer, line: TraceLine): Done
       return versionsRaised(server, line)
     case 'Ended':
       return leaderEnded(server, line, event)
-    case 'TransferRequested':
     case 'Paused':
+      if (event.isAnnounced === true) server.heardAt = new Map([...server.heardAt.keys()].map((id) => [id, line.at]))
+      return done()
+    case 'TransferRequested':
     case 'Unreachable':
       return done()
     case 'RunHeard': {

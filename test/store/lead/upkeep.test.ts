@@ -1,18 +1,18 @@
 import { describe, expect, it } from '@jest/globals'
-import { BehaviorSubject, combineLatest, EMPTY, from, NEVER } from 'rxjs'
+import { BehaviorSubject, combineLatest, EMPTY, from, map, NEVER } from 'rxjs'
 import { sessionId } from '../../../src/service/ids.js'
 import { logIndex, nodeId } from '../../../src/raft/ids.js'
 import { votersOnly } from '../../../src/raft/state/configuration.js'
 import type { Role } from '../../../src/raft/state/role.js'
 import type { Proposal, ProposalEvent } from '../../../streams/raft/sinks/proposal.js'
-import { executor } from '../../../streams/store/dispatch/executor.js'
+import { untilAnswered } from '../../../streams/store/dispatch/executor.js'
 import { lacksTime } from '../../../src/store/reduce/context.js'
 import { Reducing } from '../../../src/store/reduce/reducing.js'
 import { emptyReplica, type ReplicaState, type StoreResult } from '../../../src/store/log/replica.js'
 import { slice } from '../../../streams/store/define/slice.js'
 import { table } from '../../../src/store/table/table.js'
 import { valueOf } from '../../../src/store/values/text.js'
-import { timeWarnings, upkeep, type UpkeepOptions } from '../../../streams/store/log/upkeep.js'
+import { timeWarnings, upkeep, type UpkeepOptions } from '../../../streams/store/lead/upkeep.js'
 import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
 import { utf8 } from '../../../streams/raft/wire/codec.js'
 import { record } from '../../kvService/cluster.js'
@@ -32,14 +32,16 @@ const raftWith = (version: number, members: number, options: Partial<UpkeepOptio
     proposed.push({ at: scheduler.now(), entry: valueOf(utf8.decode(bytes)) })
     return EMPTY as never
   }
-  let replica: ReplicaState = { ...emptyReplica(reducing), version, logFormat: version === 0 ? 1 : 2 }
+  const store$ = new BehaviorSubject<ReplicaState>({ ...emptyReplica(reducing), version, logFormat: version === 0 ? 1 : 2 })
+  const isCurrent$ = role$.pipe(map((role) => role === 'Leader'))
+  const become = (next: Partial<ReplicaState>): void => store$.next({ ...store$.value, ...next })
   const state$ = combineLatest([known$, cluster$], (stateMachineVersion, version) => {
     const configuration = { ...votersOnly([nodeId('n1'), nodeId('n2')]), version, stateMachineVersion }
-    return { id: 'n1', lastRuns: [], commitIndex: 1, log: { configuration, configurationAt: () => configuration } }
+    return { id: 'n1', lastRuns: [], commitIndex: 1, log: { base: { index: 0 }, configuration, configurationAt: () => configuration } }
   })
   const limits = { sessionTtlMs: 1_000_000, maxCommandBytes: 1_000, firstLimit: 5_000, onTrouble: (text: string) => said.push(text) }
   const raft = { role$, propose, state$ } as never
-  upkeep({ raft, replica: () => replica, reducing, version: 3, scheduler, ...limits, ...options }).subscribe()
+  upkeep({ raft, store$, isCurrent$, reducing, version: 3, scheduler, ...limits, ...options }).subscribe()
   return {
     raft,
     role$,
@@ -47,9 +49,9 @@ const raftWith = (version: number, members: number, options: Partial<UpkeepOptio
     cluster$,
     proposed,
     said,
-    become: (next: Partial<ReplicaState>): void => void (replica = { ...replica, ...next }),
+    become,
     runUntil: (ms: number): void => scheduler.runUntil(ms),
-    reach: (next: number): void => void (replica = { ...replica, version: next }),
+    reach: (next: number): void => become({ version: next }),
   }
 }
 
@@ -95,10 +97,10 @@ describe('a leader', () => {
     known$.next(2)
     proposed.length = 1
     become({ logFormat: 3, maxStateBytes: 5_000 })
-    runUntil(650)
+    runUntil(550)
     expect(proposed).toEqual([
       { at: 500, entry: { _tag: 'Format', logFormat: 3, maxStateBytes: 5_000 } },
-      { at: 600, entry: { _tag: 'Raise', version: 2, initial, logFormat: 3, tables: [], indexes: [] } },
+      { at: 500, entry: { _tag: 'Raise', version: 2, initial, logFormat: 3, tables: [], indexes: [] } },
     ])
   })
 
@@ -154,8 +156,7 @@ describe('an entry', () => {
   ])('that %s', (_, tries, mayBeApplied) => {
     const scheduler = new VirtualScheduler()
     const left = [...tries]
-    const execute = executor(() => (left.length > 0 ? from(left.shift()!) : NEVER) as never, scheduler)
-    const { values } = record(execute({ _tag: 'Register' }))
+    const { values } = record(untilAnswered(() => (left.length > 0 ? from(left.shift()!) : NEVER) as never, scheduler))
     const answerAt = 50 * (tries.length - 1)
     scheduler.runUntil(answerAt - 1)
     expect(values).toEqual([])

@@ -1,0 +1,59 @@
+import { type Observable, Subject } from 'rxjs'
+import { decodeUtf8, encodeUtf8 } from '../../../src/platform.js'
+import { messageSeq, type NodeId } from '../../../src/raft/ids.js'
+import type { Message } from '../../../src/raft/messages.js'
+import { leads, type Server } from '../../../src/raft/state/server.js'
+import type { Request } from '../../../src/store/lead/chain.js'
+import { requestIn } from '../../../src/store/log/entry.js'
+import type { Beside } from '../../raft/loop/sources.js'
+import { isMember } from '../../raft/server/asks.js'
+
+/**
+ * Carries batches to the leader, which must reduce them before Raft gets anything. They travel as a `Propose` whose first
+ * command is empty, because every network carries that message. Nothing answers: the dispatcher reads the log. So a
+ * message may be lost, or come twice.
+ */
+export interface Channel extends Beside {
+  /** The batches that reach this server while it leads, also its own. */
+  readonly request$: Observable<Request>
+  /** Sends the JSON of a batch. */
+  readonly send: (leader: NodeId, text: string) => void
+}
+
+const mark = new Uint8Array(0)
+
+/** While `isPatient`, it also keeps pre-votes from this server, so that no impatient one replaces the leader. */
+export const channelOf = (server: () => Server | null, isPatient: () => boolean): Channel => {
+  const [message$, request$] = [new Subject<Message>(), new Subject<Request>()]
+  const receive = (from: NodeId, text: string): void => {
+    // The text becomes one line of an entry.
+    const batch = text.includes('\n') ? null : requestIn(text)
+    if (batch !== null) request$.next({ from, batch, text })
+  }
+  return {
+    message$,
+    request$,
+    send: (to, text) => {
+      const { id, currentTerm: term, counters } = server()!
+      if (to === id) receive(id, text)
+      else
+        message$.next({
+          _tag: 'Propose',
+          from: id,
+          to,
+          seq: messageSeq(1),
+          term,
+          heard: counters.heard,
+          commands: [mark, encodeUtf8(text)],
+        })
+    },
+    takes: (event) => {
+      if (event._tag === 'Received' && event.message._tag === 'PreVote') return isPatient()
+      if (event._tag !== 'Received' || event.message._tag !== 'Propose' || event.message.commands[0]?.length !== 0) return false
+      const [{ from, term, commands }, now] = [event.message, server()]
+      const isWanted = now !== null && leads(now) && now.currentTerm === term && isMember(now, from, event.incarnation ?? null)
+      if (isWanted) for (const command of commands.slice(1)) receive(from, decodeUtf8(command))
+      return true
+    },
+  }
+}

@@ -1,0 +1,130 @@
+import {
+  type BehaviorSubject,
+  combineLatest,
+  defer,
+  distinctUntilChanged,
+  EMPTY,
+  filter,
+  ignoreElements,
+  map,
+  merge,
+  mergeMap,
+  type Observable,
+  type SchedulerLike,
+  switchMap,
+  take,
+  timer,
+} from 'rxjs'
+import { membersOf, stateMachineVersionOf, versionOf } from '../../../src/raft/state/configuration.js'
+import { lastRunOf } from '../../../src/raft/state/runs.js'
+import type { Server } from '../../../src/raft/state/server.js'
+import { allows } from '../../../src/raft/state/version.js'
+import { bytesOfEntry } from '../../../src/store/log/entry.js'
+import { present } from '../../base/rx/present.js'
+import { repeatWhile } from '../../base/rx/repeating.js'
+import { expiry } from '../../service/expiry.js'
+import { whileLeading } from '../../service/whileLeading.js'
+import type { Raft } from '../../raft/server/raftServer.js'
+import { initialTooLarge } from '../../../src/store/log/migration.js'
+import { lacksTime } from '../../../src/store/reduce/context.js'
+import type { ReplicaState, StoreResult } from '../../../src/store/log/replica.js'
+import { afterReplay } from '../log/warnings.js'
+import { formatOf, supports } from '../../../src/store/log/formats.js'
+import { type Duty, dutyOf, causesOf, type Known, type Owing } from '../../../src/store/lead/duties.js'
+import { checkOf } from '../../service/hashCheck/checking.js'
+import { isTable, partAt } from '../../../src/store/table/inside.js'
+
+export interface UpkeepOptions extends Owing {
+  readonly raft: Pick<Raft<Uint8Array, StoreResult>, 'role$' | 'propose' | 'state$'>
+  readonly store$: BehaviorSubject<ReplicaState>
+  /** True while this server leads, and its replica has the entries of all former terms. */
+  readonly isCurrent$: Observable<boolean>
+  readonly scheduler: SchedulerLike
+  readonly sessionTtlMs: number
+  readonly onTrouble: (warning: string) => void
+}
+
+/** Between two tries. */
+const retryMs = 100
+
+/** The versions rise a moment after all members have come. Only a longer wait is reported. */
+const patienceMs = 5_000
+
+/** The leader's background work. It performs its duties, and ends unused sessions. Emits nothing. */
+export const upkeep = (options: UpkeepOptions): Observable<never> => {
+  const { raft, store$, isCurrent$, scheduler, sessionTtlMs, maxCommandBytes, onTrouble } = options
+  const known$ = raft.state$.pipe(
+    distinctUntilChanged(Object.is, ({ log, commitIndex }) => log.configurationAt(commitIndex)),
+    map((server) => knownOf(server, store$.value)),
+  )
+  const perform = (duty: Duty): Observable<unknown> => {
+    if (duty._tag === 'None') return EMPTY
+    if (duty._tag === 'AwaitTables') return reporting(() => `${awaitsTables} ${formatAdvice(present(raft.state$)!)}`)
+    if (duty._tag === 'AwaitHashes') return reporting(() => awaitsHashes(duty.members))
+    const bytes = bytesOfEntry(duty.entry)
+    return bytes.length > maxCommandBytes ? reporting(() => initialTooLarge(bytes.length), 0) : raft.propose(bytes)
+  }
+  /** Says why the work stands still, at once or after some time, and again each minute. */
+  const reporting = (why: () => string, afterMs = patienceMs): Observable<unknown> =>
+    timer(afterMs, 60_000, scheduler).pipe(map(() => onTrouble(why())))
+  const duties$ = combineLatest([known$, causes(store$)]).pipe(
+    switchMap(([known]) => {
+      const duty = (): Duty => dutyOf(options, store$.value, known)
+      return defer(() => perform(duty())).pipe(repeatWhile(() => duty()._tag !== 'None', retryMs, scheduler))
+    }),
+  )
+  const lacking$ = store$.pipe(
+    filter(({ version }) => version === options.version),
+    take(1),
+    mergeMap(({ state }) =>
+      options.reducing.tables.filter(({ path }) => partAt(state, path) !== undefined && !isTable(partAt(state, path))),
+    ),
+    map(({ path }) =>
+      onTrouble(`\`initial\` has a table at ${path.join('.')}, and the state has another value: raise \`version\`, and migrate it.`),
+    ),
+  )
+  const expired$ = expiry({ role$: raft.role$, store: () => store$.value, scheduler, ttlMs: sessionTtlMs })
+  return merge(
+    isCurrent$.pipe(switchMap((isCurrent) => (isCurrent ? merge(duties$, lacking$) : EMPTY))),
+    expired$.pipe(mergeMap((entry) => perform({ _tag: 'Propose', entry }))),
+  ).pipe(ignoreElements())
+}
+
+/** Emits when the replica may have another duty. It keeps no former state alive. */
+export const causes = (store$: Observable<ReplicaState>): Observable<unknown> =>
+  store$.pipe(
+    map(causesOf),
+    distinctUntilChanged((a, b) => a.every((cause, i) => cause === b[i])),
+  )
+
+const knownOf = ({ log, commitIndex }: Server, { appliedIndex }: ReplicaState): Known => {
+  const all = log.configurationAt(commitIndex)
+  const feature = allows(versionOf(all), 'storeFormat4') ? 'changes' : allows(versionOf(all), 'storeFormat3') ? 'tables' : 'users'
+  const isCompacted = log.base.index > 0
+  return { version: stateMachineVersionOf(all), logFormat: formatOf(feature), check: checkOf(all), since: appliedIndex, isCompacted }
+}
+
+const awaitsHashes = (members: ReadonlyArray<string>): string =>
+  'The replicas still reduce their log with their own code, so deploy no other reducers yet. The log of changes waits ' +
+  (members.length > 0 ? `for the hash of ${members.join(', ')}: start it.` : 'until their states agree (docs/hash-checks.md).')
+
+const awaitsTables = 'The store has tables, and waits until every member runs a release of rxraft that knows them.'
+
+/** Emits a warning once in a leader's term, if a reducer reads `now` before the log can have it. */
+export const timeWarnings = (raft: UpkeepOptions['raft'], store$: Observable<ReplicaState>): Observable<string> =>
+  whileLeading(
+    raft.role$,
+    afterReplay(raft, store$).pipe(
+      filter((replica) => !supports(replica, 'now') && replica.changes.some(({ problem }) => problem === lacksTime)),
+      take(1),
+      map(() => `${lacksTime} ${formatAdvice(present(raft.state$)!)}`),
+    ),
+  )
+
+/** Names the members that have announced an older release, or none yet. */
+const formatAdvice = ({ id, log, lastRuns }: Server): string => {
+  const older = membersOf(log.configuration).filter(
+    (member) => member.id !== id && !allows(lastRunOf(lastRuns, member.id, member.incarnation)?.version ?? 1, 'storeFormat3'),
+  )
+  return older.length === 0 ? 'A change of members must end first.' : `Upgrade or start ${older.map((one) => one.id).join(', ')}.`
+}

@@ -1,0 +1,107 @@
+import {
+  type BehaviorSubject,
+  combineLatest,
+  distinctUntilChanged,
+  filter,
+  ignoreElements,
+  map,
+  merge,
+  type Observable,
+  ReplaySubject,
+  type SchedulerLike,
+  skip,
+  tap,
+} from 'rxjs'
+import { leaderOf, leads, type Server } from '../../src/raft/state/server.js'
+import { awaitsExtension, type Owing } from '../../src/store/lead/duties.js'
+import { supports } from '../../src/store/log/formats.js'
+import type { Made, ReplicaState, StoreResult } from '../../src/store/log/replica.js'
+import { isPaused } from '../../src/store/log/rollout.js'
+import { present } from '../base/rx/present.js'
+import type { StoreHooks } from '../raft/server/createRaft.js'
+import { defaultTuning, type Tuning } from '../raft/server/options.js'
+import type { Raft } from '../raft/server/raftServer.js'
+import { type Execute, executor } from './dispatch/executor.js'
+import { type Route, submitter } from './dispatch/submit.js'
+import type { StoreMachine } from './log/machine.js'
+import type { Timed } from './log/warnings.js'
+import { channelOf } from './lead/channel.js'
+import { reducingAsLeader } from './lead/lead.js'
+import { patienceOf } from './lead/patience.js'
+import { causes, upkeep } from './lead/upkeep.js'
+
+export interface WriteOptions extends Owing, Partial<Pick<Tuning, 'electionTimeoutMs' | 'maxUncommittedBytes'>> {
+  /** The Raft server is made later, with the hooks. */
+  readonly raft: () => Raft<Uint8Array, StoreResult>
+  readonly machine: Pick<StoreMachine, 'store$' | 'result$' | 'isRestoring'>
+  readonly madeHere: Map<string, Made>
+  readonly timed: Timed
+  readonly sessionTtlMs: number
+  readonly scheduler: SchedulerLike
+  readonly onTrouble: (warning: string) => void
+}
+
+/** The way of a server's writes: to the leader, and as the leader into the log. */
+export interface Writes {
+  readonly hooks: Required<Pick<StoreHooks, 'beside' | 'isPatient'>>
+  readonly execute: Execute
+  /** Subscribe to it before anything is executed. Emits nothing. */
+  readonly run: () => Observable<never>
+}
+
+export const writesOf = (options: WriteOptions): Writes => {
+  const { raft, machine, scheduler, electionTimeoutMs = defaultTuning.electionTimeoutMs } = options
+  const { maxUncommittedBytes = defaultTuning.maxUncommittedBytes } = options
+  const { store$, result$, isRestoring } = machine
+  const server = (): Server | null => present(raft().state$)
+  const isPatient = patienceOf(store$, server, scheduler)
+  const channel = channelOf(server, isPatient)
+  const route$ = new ReplaySubject<Route | null>(1)
+  route$.next(null)
+  const restored$ = store$.pipe(
+    skip(1),
+    filter(({ changes }) => changes[0]?.term === null),
+  )
+  const submit = submitter({ route$, restored$, result$, send: channel.send, silenceMs: electionTimeoutMs.max, scheduler })
+
+  const isReducible = (replica: ReplicaState): boolean =>
+    supports(replica, 'changes') && !isPaused(replica) && !awaitsExtension(options, replica)
+
+  const run = (): Observable<never> => {
+    const { state$ } = raft()
+    const isCurrent$ = combineLatest([state$, store$]).pipe(
+      map(([now]) => hasFormerTerms(now) && !isRestoring()),
+      distinctUntilChanged(),
+    )
+    const mayReduce$ = combineLatest([isCurrent$, causes(store$)]).pipe(map(([isCurrent]) => isCurrent && isReducible(store$.value)))
+    const leader = { ...options, ...options.timed, raft: raft(), store$ }
+    return merge(
+      // The leader listens before its own dispatchers learn that it leads.
+      reducingAsLeader({ ...leader, mayReduce$, request$: channel.request$, maxUncommittedBytes }),
+      upkeep({ ...leader, isCurrent$ }),
+      routes(state$, store$).pipe(
+        tap((route) => route$.next(route)),
+        ignoreElements(),
+      ),
+    )
+  }
+  return {
+    hooks: { beside: channel, isPatient },
+    execute: executor({ propose: (entry) => raft().propose(entry), submit, store$, scheduler }),
+    run,
+  }
+}
+
+/** True if this server leads, and has applied all entries of former terms. Without a no-op it cannot know (§8). */
+const hasFormerTerms = (server: Server): boolean =>
+  leads(server) && (!server.settings.leaderNoop || server.log.termAt(server.lastApplied) === server.currentTerm)
+
+/** A batch waits at its own server during a migration, so that it can still be withdrawn. */
+const routes = (state$: Observable<Server>, store$: BehaviorSubject<ReplicaState>): Observable<Route | null> =>
+  combineLatest([state$, store$]).pipe(
+    map(([server, replica]) => {
+      const leader = isPaused(replica) ? null : leaderOf(server)
+      return leader === null ? null : { leader, term: server.currentTerm }
+    }),
+    distinctUntilChanged((a, b) => a?.leader === b?.leader && a?.term === b?.term),
+  )
