@@ -8,7 +8,7 @@ const shared = {
   setupFiles: ['<rootDir>/test/propertySeed.ts'],
   moduleNameMapper: {
     '^rxraft$': '<rootDir>/streams/index.ts',
-    '^rxraft/(core|kv|node|testing|lab|sinks|etcd|store|ws|level)$': '<rootDir>/streams/$1.ts',
+    '^rxraft/(core|kv|node|testing|lab|sinks|etcd|store|ws|react|level)$': '<rootDir>/streams/$1.ts',
     '^(\\.{1,2}/.*)\\.js$': '$1',
   },
   transform: {

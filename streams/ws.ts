@@ -6,6 +6,6 @@
  */
 export type { Authenticated, PartOf, ServeStoreOptions, ServeStoreTuning, User, UserOf } from './store/serve/options.js'
 export { serveStore, type StoreListening } from './store/serve/serveStore.js'
-export { type LookupValue, where } from './store/serve/views/where.js'
+export { type LookupValue, where } from '../src/store/query/where.js'
 export type { WebSocketNetworkOptions, WebSocketUrls } from './raft/network/ws/options.js'
 export { webSocketNetwork } from './raft/network/ws/webSocketNetwork.js'

@@ -9,7 +9,7 @@ import { apiOf } from './releases/api.js'
 import { lacking } from './releases/lacking.js'
 
 /** The names that a user can import, by entry of the package. */
-const entries = ['index', 'core', 'kv', 'node', 'testing', 'lab', 'sinks', 'etcd', 'store', 'ws', 'level'].map((name) => ({
+const entries = ['index', 'core', 'kv', 'node', 'testing', 'lab', 'sinks', 'etcd', 'store', 'ws', 'react', 'level'].map((name) => ({
   entry: name === 'index' ? 'rxraft' : `rxraft/${name}`,
   source: `../streams/${name}.js`,
   golden: `./surface/${name}.txt`,

@@ -39,6 +39,7 @@ room('streams/lab', 'streams/raft', 'src/shards')
 room('streams/service', 'streams/raft')
 room('streams/kv', 'streams/service', 'src/shards')
 room('streams/store', 'streams/service', 'src/store')
+room('streams/react', 'streams/store')
 room('streams/shards', 'streams/kv', 'streams/store')
 room('streams/recorder', 'streams/shards')
 room('streams/open', 'streams/recorder')
@@ -133,7 +134,7 @@ describe('lines with comments have at most 120 characters', () => {
 
 describe('the modules that a browser loads', () => {
   const browser = (): ReadonlyArray<Source> =>
-    reachedFrom(...['index', 'core', 'kv', 'testingInBrowsers', 'lab', 'sinks', 'store'].map((entry) => `streams/${entry}.ts`))
+    reachedFrom(...['index', 'core', 'kv', 'testingInBrowsers', 'lab', 'sinks', 'store', 'react'].map((entry) => `streams/${entry}.ts`))
   const leaves = imports((i) => i.target.startsWith('node:') || isIn(i.target, 'cli') || i.target === 'commander')
 
   it('reaches no module of Node and no command', () => {
@@ -178,7 +179,7 @@ describe('the modules behind an entry', () => {
     expect(packages('streams/core.ts')).not.toContain('rxjs')
   })
 
-  it.each(['index', 'core', 'kv', 'node', 'testingInBrowsers', 'lab', 'sinks', 'etcd', 'store', 'ws', 'level'])(
+  it.each(['index', 'core', 'kv', 'node', 'testingInBrowsers', 'lab', 'sinks', 'etcd', 'store', 'ws', 'react', 'level'])(
     'streams/%s.ts names each of its exports, but those of former releases',
     (entry) => {
       const [source] = reachedFrom(`streams/${entry}.ts`)

@@ -36,6 +36,7 @@ const entries = {
   etcd: 'rxraft/etcd',
   store: 'rxraft/store',
   ws: 'rxraft/ws',
+  react: 'rxraft/react',
   level: 'rxraft/level',
 }
 
@@ -124,7 +125,9 @@ const installing = {
     const versioned = (name) => `${name}@${packageAt('node_modules', name).version}`
     for (const folder of ['', 'dependencies']) cpSync(join(root, 'test/package', folder), consumer, { recursive: true })
     // Those of the lock file: a later immer has other bundles.
-    const beside = [...Object.keys(packageAt().dependencies), 'rxjs', '@bufbuild/protobuf', 'ws', 'classic-level', 'zod'].map(versioned)
+    const beside = [...Object.keys(packageAt().dependencies), 'rxjs', '@bufbuild/protobuf', 'ws', 'classic-level', 'react', 'zod'].map(
+      versioned,
+    )
     await run('npm', 'install', '--prefer-offline', '--no-audit', '--no-fund', tarball, ...beside)
   },
 }

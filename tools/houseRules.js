@@ -63,6 +63,7 @@ const importRules = [
   imports(['streams/raft/storage/level'], onlyPackages(...node, 'classic-level'), noSchedulers),
   imports(['streams/api/etcd/protobuf.ts'], onlyPackages(...node, '@bufbuild/protobuf/wire'), noSchedulers),
   imports(['streams/store/serve', 'streams/raft/network/ws'], onlyPackages(...node, 'ws'), noSchedulers),
+  imports(['streams/react'], onlyPackages('react')),
   imports(['streams/base/time'], onlyPackages(...reactive)),
   imports(['streams/testing'], onlyPackages(...reactive, 'rxjs/testing')),
   imports(['streams/testing/app'], onlyPackages(...node, 'ws')),

@@ -1,9 +1,10 @@
-import { firstValueFrom } from 'rxjs'
+import { filter, firstValueFrom, timer } from 'rxjs'
 import { memoryNetwork, memoryStorage } from 'rxraft'
-import { createStore, slice, table } from 'rxraft/store'
+import { connectStore, createStore, slice, table } from 'rxraft/store'
+import { serveStore } from 'rxraft/ws'
 import { z } from 'zod'
 
-const awayAfterMs = 200 // For real pages take a minute, and let them dispatch `seen` every 20 seconds.
+const awayAfterMs = 1_500 // For real pages take a minute.
 
 const online = slice({
   name: 'online',
@@ -23,6 +24,17 @@ store.start()
 const left$ = store.due('leave', { rows: (state) => state.online, at: 'until', work: ({ id }) => online.left(id) })
 
 store.select((state) => [...state.online.keys()]).subscribe((users) => console.log(`Online: ${users.join() || 'nobody'}`))
-store.dispatch(online.seen(), { user: 'ann' })
+
+serveStore(store, {
+  port: 0,
+  authenticate: (token) => token, // Check it!
+  view: (state) => state,
+  mayDispatch: () => false,
+  onPage: (user) => timer(0, awayAfterMs / 3).subscribe(() => store.dispatch(online.seen(), { user: user.id })),
+}).subscribe(({ port }) => {
+  const page = connectStore({ url: `ws://127.0.0.1:${port}`, slices: { online }, token: 'ann' })
+  void firstValueFrom(page.state$.pipe(filter((state) => state.online.has('ann')))).then(() => page.close())
+})
+
 await firstValueFrom(left$)
 store.close()

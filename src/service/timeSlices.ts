@@ -9,6 +9,28 @@ export const atOnce = <T>(work: Generator<unknown, T>): T => {
   }
 }
 
+/** Work that several callers may wait for. Each of them goes on with it, and all get its one result or its error. */
+export const shared = <T>(work: TimeSliced<T>): (() => TimeSliced<T>) => {
+  let outcome: (() => T) | undefined
+  const step = (): void => {
+    try {
+      const { done, value } = work.next()
+      if (done === true) outcome = () => value
+    } catch (error) {
+      outcome = () => {
+        throw error
+      }
+    }
+  }
+  return function* () {
+    for (;;) {
+      if (outcome === undefined) step()
+      if (outcome !== undefined) return outcome()
+      yield
+    }
+  }
+}
+
 /** Values that are read a page at a time. Other work gets a turn between two pages. A page may be empty. */
 export type Pages<T> = Iterable<ReadonlyArray<T>>
 

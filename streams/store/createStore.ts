@@ -16,6 +16,7 @@ import { type StateChange, stateChanges } from './read/changes.js'
 import { Dispatched, type DispatchOptions } from './dispatch/dispatch.js'
 import { jobsOf, type StoreJobs } from './jobs/jobs.js'
 import { type LinearizableReads, linearizableReads } from './read/linearizableReads.js'
+import { type StoreQueries, storeQueries } from './read/queries.js'
 import { machineOf } from './log/machine.js'
 import { type StoreOptions, tunedStore } from './options.js'
 import { Outbox } from './dispatch/outbox.js'
@@ -48,7 +49,8 @@ import { type Writes, writesOf } from './writes.js'
  *   store.start()
  * }
  */
-export interface Store<S, Type extends string = string> extends Views<S>, LinearizableReads<S>, StoreJobs<S, Type>, Activating, Disposing {
+export interface Store<S, Type extends string = string>
+  extends Views<S>, LinearizableReads<S>, StoreQueries<S>, StoreJobs<S, Type>, Activating, Disposing {
   readonly id: string
   /** The Raft server that holds the log. */
   readonly raft: Raft<Uint8Array, StoreResult>
@@ -186,6 +188,7 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
     changes: (how) => stateChanges({ raft, rules, store$, isStopped$, scheduler }, how) as IterableObservable<StateChange<StateOf<Slices>>>,
     ...views,
     ...linearizableReads({ raft: versions, state: () => (isStopped$.value ? null : views.getState()), scheduler, maxReads }),
+    ...storeQueries({ store$: served$, stopped$, getState: views.getState, read: (select, how) => store.read(select, how) }),
     ...(jobs as StoreJobs<StateOf<Slices>>),
     ...versions.activating,
     ...disposing(close),

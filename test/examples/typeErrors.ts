@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url'
 
 export const root = fileURLToPath(new URL('../..', import.meta.url))
 
-export const entries = ['index', 'core', 'kv', 'node', 'testing', 'lab', 'sinks', 'etcd', 'store', 'ws', 'level'] as const
+export const entries = ['index', 'core', 'kv', 'node', 'testing', 'lab', 'sinks', 'etcd', 'store', 'ws', 'react', 'level'] as const
 export type Entry = (typeof entries)[number]
 
 export const importedAs = (entry: Entry): string => (entry === 'index' ? 'rxraft' : `rxraft/${entry}`)

@@ -12,6 +12,7 @@ const entries = {
   etcd: require('rxraft/etcd'),
   store: require('rxraft/store'),
   ws: require('rxraft/ws'),
+  react: require('rxraft/react'),
   level: require('rxraft/level'),
 }
 

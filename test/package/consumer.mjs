@@ -5,6 +5,7 @@ import * as kv from 'rxraft/kv'
 import * as lab from 'rxraft/lab'
 import * as level from 'rxraft/level'
 import * as node from 'rxraft/node'
+import * as react from 'rxraft/react'
 import * as sinks from 'rxraft/sinks'
 import * as store from 'rxraft/store'
 import * as ws from 'rxraft/ws'
@@ -12,7 +13,7 @@ import * as testing from 'rxraft/testing'
 import { agree } from './agree.cjs'
 import { sameClasses } from './sameClasses.cjs'
 
-const entries = { index, core, kv, node, testing, lab, sinks, etcd, store, ws, level }
+const entries = { index, core, kv, node, testing, lab, sinks, etcd, store, ws, react, level }
 
 sameClasses(entries)
 await agree(index)

@@ -4,9 +4,11 @@ import { Reduce, Register, type Reply } from '../log/entry.js'
 /*
  * The messages between a page and its server, as JSON with the bytes of `textOf`:
  *
- *   page     Hello          Propose          Propose
- *   server         Welcome          Changes          Answer  Changes
- *                  Snapshot and its parts
+ *   page     Hello          Ask Ask Ready           Propose                  Ask
+ *   server         Welcome                Snapshot          Changes  Answer      Changes
+ *
+ * The state of a page has parts: the slices of its view, and the results of its queries. Snapshots and patches carry
+ * both alike. A page asks only a server whose `Welcome` has `queries`.
  */
 
 /** The entry of the last change in a state. An index and a term name one entry of a log for ever (§5.3). */
@@ -16,6 +18,16 @@ export type LogPosition = t.TypeOf<typeof LogPosition>
 /** The first serial of a batch, in its session. */
 const BatchName = t.type({ session: t.number, serial: t.number })
 export type BatchName = t.TypeOf<typeof BatchName>
+
+/** The hashes of the slices that a page has, by their names. They are void for another user. */
+const Holds = t.type({ user: t.nullable(t.string), hashes: t.record })
+
+/** How many results a page may follow, and how long the key of a query may be. */
+const QueryLimits = t.type({ maxQueries: t.number, maxKeyLength: t.number })
+export type QueryLimits = t.TypeOf<typeof QueryLimits>
+
+/** A page may ask for so many rights beside its results. */
+export const maxStoredResults = 50
 
 export const PageMessage = t.union([
   t.intersection([
@@ -31,8 +43,25 @@ export const PageMessage = t.union([
      * The slices that the page wants, the proof of its session, the newest format whose states it can read, and its
      * version. Older releases do not send them, and ignore them.
      */
-    t.partial({ slices: t.array(t.string), proof: t.nullable(t.string), logFormat: t.number, version: t.optional(t.number) }),
+    t.partial({
+      slices: t.array(t.string),
+      proof: t.nullable(t.string),
+      logFormat: t.number,
+      version: t.optional(t.number),
+      holds: t.optional(Holds),
+      asks: t.optional(t.boolean),
+    }),
   ]),
+  /**
+   * What the page wants of a query from now on. `Right`: only its refusal, if the user may not have it. `hash` is that
+   * of the result which the page has.
+   */
+  t.intersection([
+    t.type({ _tag: t.literal('Ask'), query: t.string, wants: t.literal('Result', 'Right', 'Nothing') }),
+    t.partial({ hash: t.string }),
+  ]),
+  /** The page has asked for all that it shows. If its `Hello` has `asks`, the snapshot waits for this. */
+  t.type({ _tag: t.literal('Ready') }),
   /** Proposes an entry. The proof shows that the session is the page's own. */
   t.intersection([
     t.type({ _tag: t.literal('Propose'), entry: t.union([Register, Reduce]), proof: t.nullable(t.string) }),
@@ -42,6 +71,8 @@ export const PageMessage = t.union([
 ])
 export type PageMessage = t.TypeOf<typeof PageMessage>
 export type Hello = Extract<PageMessage, { readonly _tag: 'Hello' }>
+export type Ask = Extract<PageMessage, { readonly _tag: 'Ask' }>
+export type Ready = Extract<PageMessage, { readonly _tag: 'Ready' }>
 export type Propose = Extract<PageMessage, { readonly _tag: 'Propose' }>
 
 const Patch = t.intersection([
@@ -63,7 +94,7 @@ export const ServerMessage = t.union([
      * `isResumed`: changes follow, and no snapshot. `isRolledBack`: a majority confirms that the log ends before the
      * state of the page, as it does when all disks were replaced by older copies. Older releases lack these.
      */
-    t.partial({ user: t.nullable(t.string), isResumed: t.boolean, isRolledBack: t.boolean }),
+    t.partial({ user: t.nullable(t.string), isResumed: t.boolean, isRolledBack: t.boolean, queries: t.optional(QueryLimits) }),
   ]),
   /** All that the page sees. Its text follows in `parts` messages. */
   t.intersection([
@@ -77,8 +108,11 @@ export const ServerMessage = t.union([
       reduced: t.nullable(BatchName),
       parts: t.number,
     }),
-    /** False if the state does not know the page's session, so that `reduced` says nothing. Older releases lack it. */
-    t.partial({ hasSession: t.boolean }),
+    /**
+     * `hasSession` is false if the state does not know the page's session, so that `reduced` says nothing. The text
+     * lacks the parts in `kept`, whose hashes the page has shown. Older releases lack these.
+     */
+    t.partial({ hasSession: t.boolean, kept: t.optional(t.readonlyArray(t.string)) }),
   ]),
   t.type({ _tag: t.literal('Changes'), changes: t.array(BatchPatches) }),
   t.type({

@@ -1,5 +1,14 @@
 import type { Transition } from '../../transition.js'
-import { type Answer, closeCodes, type Hello, type PageMessage, type Propose, type ServerMessage } from './messages.js'
+import {
+  type Answer,
+  type Ask,
+  closeCodes,
+  type Hello,
+  type PageMessage,
+  type Propose,
+  type Ready,
+  type ServerMessage,
+} from './messages.js'
 
 /*
  * A server's end of the connection to one page. `U` is the page's user, or null if it has none. The page hears nothing
@@ -67,6 +76,8 @@ export type ServerEffect<U> =
   /** The user is the same, and may have other rights. */
   | { readonly _tag: 'Renew'; readonly user: U }
   | { readonly _tag: 'Propose'; readonly propose: Propose; readonly user: U }
+  | Ask
+  | Ready
   | { readonly _tag: 'Send'; readonly message: ServerMessage }
   | { readonly _tag: 'Ping' }
   | { readonly _tag: 'Close'; readonly code: number; readonly reason: string }
@@ -85,6 +96,7 @@ export const stepServer = <U extends { readonly id: string } | null>(
   const to = (next: Phase<U>, ...effects: ReadonlyArray<ServerEffect<U>>) => [{ phase: next, isHeard }, effects] as const
   const close = (why: Closing) => to({ _tag: 'Closed' }, { _tag: 'Close', code: closings[why][0], reason: closings[why][1] })
   if (phase._tag === 'Closed') return [state, event._tag === 'HeartbeatDue' ? [{ _tag: 'Terminate' }] : []]
+  const isAdmitted = phase._tag === 'Serving' || phase._tag === 'Proposing'
   switch (event._tag) {
     case 'Hello':
       if (phase._tag !== 'Opened') return close('badMessage')
@@ -104,16 +116,17 @@ export const stepServer = <U extends { readonly id: string } | null>(
     case 'Propose':
       if (phase._tag !== 'Serving') return close('badMessage')
       return to({ ...phase, _tag: 'Proposing' }, { _tag: 'Propose', propose: event, user: phase.user })
+    case 'Ask':
+    case 'Ready':
+      return isAdmitted ? [state, [event]] : close('badMessage')
     case 'Answer':
       return phase._tag === 'Proposing' ? to({ ...phase, _tag: 'Serving' }, { _tag: 'Send', message: event }) : [state, []]
     case 'Heard':
       return [{ phase, isHeard: true }, []]
-    case 'HeartbeatDue': {
+    case 'HeartbeatDue':
       if (!isHeard || phase._tag === 'Opened') return to({ _tag: 'Closed' }, { _tag: 'Terminate' })
       // A page of an older release waits for its welcome as long as it hears heartbeats.
-      const isAdmitted = phase._tag === 'Serving' || phase._tag === 'Proposing'
       return [{ phase, isHeard: false }, isAdmitted ? [{ _tag: 'Ping' }, { _tag: 'Send', message: { _tag: 'Alive' } }] : [{ _tag: 'Ping' }]]
-    }
     case 'Failed':
       return close(event.why)
   }

@@ -123,7 +123,7 @@ const reducerOf = (payload: unknown, recipe: unknown, options: unknown = {}): un
   return checkedReducer('', { ...checks, recipe, prepare: prepare ?? null, since })
 }
 
-const isCodec = (value: unknown): boolean =>
+export const isCodec = (value: unknown): boolean =>
   ['is', 'decode', 'encode'].every(
     (method) => typeof (value as Readonly<Record<string, unknown>> | null | undefined)?.[method] === 'function',
   )

@@ -1,6 +1,7 @@
 import type { Immer } from 'immer'
 import type { TimeSliced } from '../../service/timeSlices.js'
-import type { Contents } from '../rows/contents.js'
+import type { Contents, IndexDefinition } from '../rows/contents.js'
+import type { Selection } from './types.js'
 
 /*
  * The seam between tables and the rest of the store. It reaches the code of tables only through a table, so a page
@@ -11,6 +12,21 @@ export const inside: unique symbol = Symbol.for('rxraft.table')
 
 /** The method by which `shallow` compares tables and selections. */
 export const hasSameRows: unique symbol = Symbol.for('rxraft.hasSameRows')
+
+/** The key of a selection's `Reach`. */
+export const reach: unique symbol = Symbol.for('rxraft.reach')
+
+/** The lines of an index on which a selection depends: from `low` on, and below `high`. Null: no bound. */
+export interface Reach {
+  /** Null: the lines of the rows themselves. */
+  readonly index: IndexDefinition | null
+  readonly low: string | null
+  readonly high: string | null
+}
+
+export type AnySelection = Selection<unknown> & { readonly [reach]: Reach }
+
+export const isSelection = (value: unknown): value is AnySelection => typeof value === 'object' && value !== null && reach in value
 
 export interface AnyTable {
   readonly [inside]: TableInside

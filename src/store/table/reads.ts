@@ -4,9 +4,9 @@ import { headOfLine, headOfValue, isIndexValue, keyOfHead } from '../rows/order.
 import { flag, optional, record, text, whole } from '../../options/checks.js'
 import { InvalidOption } from '../../options/invalidOption.js'
 import { kindOf } from '../../options/kind.js'
-import { hasSameRows } from './inside.js'
+import { hasSameRows, reach, type Reach } from './inside.js'
 import { frozenRowOfLine, headOf } from './rowText.js'
-import { headsIn, isSameSpan, nextOf, type Query, rowLinesIn, type Span, spanOf, wholeSpan } from './span.js'
+import { headsIn, isSameSpan, nextOf, type Query, reachOf, rowLinesIn, type Span, spanOf, wholeSpan } from './span.js'
 import type { PageOptions, RangeOptions } from './types.js'
 
 /* The reads that tables, their drafts and selections share. */
@@ -83,11 +83,13 @@ abstract class AnyRows {
 
 class Selected extends AnyRows {
   readonly #span: Span
+  readonly #query: Query
   readonly #read: RowReader
 
-  constructor(span: Span, read: RowReader) {
+  constructor(span: Span, query: Query, read: RowReader) {
     super()
     this.#span = span
+    this.#query = query
     this.#read = read
   }
 
@@ -97,6 +99,10 @@ class Selected extends AnyRows {
 
   get [spanKey](): Span {
     return this.#span
+  }
+
+  get [reach](): Reach {
+    return reachOf(this.#span, this.#query)
   }
 
   get next(): string | null {
@@ -145,7 +151,7 @@ export abstract class Searchable extends AnyRows {
   #select(contents: Contents, index: Index | null, query: Query): Selected {
     if (index !== null && query.after !== null && query.after.split('\t').length !== index.fields.length + 1)
       throw new InvalidOption('after', 'must be the `next` of the page before')
-    return new Selected(spanOf(contents, index, query), (line, position) => this.rowAt(line, position))
+    return new Selected(spanOf(contents, index, query), query, (line, position) => this.rowAt(line, position))
   }
 }
 

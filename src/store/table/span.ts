@@ -2,6 +2,7 @@ import { type Contents, headOfEntry, type Index, isSameIndex } from '../rows/con
 import { above, lineAt, type Lines, linesIn, rankOf } from '../rows/lines.js'
 import { headOfKey, headOfLine, keyOfHead } from '../rows/order.js'
 import { sharedChangesBetween } from './changes.js'
+import type { Reach } from './inside.js'
 import { checkIndex } from './oversized.js'
 
 /** Lines that follow each other in a table, or in one of its indexes: from the rank `start` on, and before `end`. */
@@ -39,7 +40,7 @@ export const spanOf = (contents: Contents, index: Index | null, { low, high, aft
   const tree = treeOf({ contents, index })
   let [start, end] = [low === null ? 0 : rankOf(tree, low), high === null ? tree.size : rankOf(tree, high)]
   if (after !== null) {
-    const last = index === null ? headOfKey(after) : `${after}\t`
+    const last = headOfCursor(index, after)
     if (isReversed) end = Math.min(end, rankOf(tree, last))
     else start = Math.max(start, rankOf(tree, above(last)))
   }
@@ -47,6 +48,18 @@ export const spanOf = (contents: Contents, index: Index | null, { low, high, aft
   const isCut = size < end - start
   return { contents, index, start: isReversed ? end - size : start, end: isReversed ? end : start + size, isReversed, isCut }
 }
+
+/** A change of another line leaves the span as it is. It ends with the first line that its limit has left out. */
+export const reachOf = (span: Span, { low, high, after }: Query): Reach => {
+  const { index, start, end, isReversed, isCut } = span
+  const headAt = (rank: number): string => (index === null ? headOfLine(lineOfRank(span, rank)) : lineOfRank(span, rank).slice(0, -1))
+  const last = after === null ? null : headOfCursor(index, after)
+  return isReversed
+    ? { index, low: isCut ? headAt(start - 1) : low, high: last !== null && (high === null || last < high) ? last : high }
+    : { index, low: last !== null && (low === null || last >= low) ? above(last) : low, high: isCut ? above(headAt(end)) : high }
+}
+
+const headOfCursor = (index: Index | null, after: string): string => (index === null ? headOfKey(after) : `${after}\t`)
 
 /** The `after` of the next page: the last key, or the last entry of the index. */
 export const nextOf = (span: Span): string | null => {

@@ -13,6 +13,8 @@ import { type PageState, hasBatch, loading } from './pageState.js'
 import { type Connection, PageConnection } from './connection.js'
 import type { RestoredCommand, PageJournal } from './offline/types.js'
 import { type ConnectOptions, tunedConnect } from './options.js'
+import type { Querying } from './queries/types.js'
+import type { Queries } from '../../../src/store/query/query.js'
 import { Cut } from './socket.js'
 import { type PageStatus, statusOf } from './status.js'
 import type { AnySlice } from '../../../src/store/reduce/definition.js'
@@ -60,15 +62,17 @@ export interface ConnectedStore<S, Type extends string = string> extends Reading
  * store.select((state) => state.counter).subscribe((sum) => console.log(sum))
  * await store.dispatch(counter.added(2)).result() // committed, and reduced here
  */
-export const connectStore = <Slices extends Readonly<Record<string, AnySlice>>>(
-  options: ConnectOptions<Slices>,
-): ConnectedStore<StateOf<Slices>, CommandTypeOf<Slices>> => {
-  const { slices, maxPending, offline, ...tuned } = tunedConnect(options)
+export const connectStore = <Slices extends Readonly<Record<string, AnySlice>>, Q extends Queries = never>(
+  options: ConnectOptions<Slices, Q>,
+): ConnectedStore<StateOf<Slices>, CommandTypeOf<Slices>> & QueryingIf<Q> => {
+  const { slices, maxPending, offline, queries: remote, ...tuned } = tunedConnect(options)
   record('slices', slices)
   const { scheduler, builtFor } = tuned
   const reducing = new Reducing(slices)
   const page$ = new BehaviorSubject<PageState>(loading(reducing.initial, offline?.user))
   const stopped$ = new AsyncSubject<void>()
+  const page = { page$, reducing, scheduler, builtFor }
+  const queries = remote?.attach({ ...page, stopped$, isStoring: offline !== undefined })
   const onOtherUser = (user: string | null): void => {
     if (offline === undefined) return outbox.event$.next({ _tag: 'UserChanged' })
     throw new Cut(`The token is that of the user ${JSON.stringify(user)}, and \`offline\` names ${JSON.stringify(offline.user)}.`, true)
@@ -80,9 +84,9 @@ export const connectStore = <Slices extends Readonly<Record<string, AnySlice>>>(
     outbox.stop('The page was closed.')
     await closing
   }
-  const connection = new PageConnection({ ...tuned, page$, reducing, onOtherUser, store: (batch) => journal?.store(batch) ?? of(null) })
+  const connection = new PageConnection({ ...tuned, ...page, queries, onOtherUser, store: (batch) => journal?.store(batch) ?? of(null) })
   const { connection$, execute } = connection
-  const journal: PageJournal | undefined = offline?.visit({ page$, reducing, scheduler, maxPending, builtFor, outbox: () => outbox, close })
+  const journal: PageJournal | undefined = offline?.visit({ ...page, maxPending, results: queries, outbox: () => outbox, close })
   const maxCommandBytes = (): number => connection.maxCommandBytes
   const outbox: Outbox<PageState> = new Outbox({
     execute,
@@ -94,7 +98,7 @@ export const connectStore = <Slices extends Readonly<Record<string, AnySlice>>>(
     maxPending,
     maxCommandBytes,
   })
-  const reading = readingOf({ store$: page$, stopped$, outbox, reducing, scheduler, builtFor }) as Reading<StateOf<Slices>>
+  const reading = readingOf({ store$: queries?.page$ ?? page$, stopped$, outbox, reducing, scheduler, builtFor })
   const status = statusOf({ page$, outbox, builtFor, unsaved$: journal?.unsaved$ })
   const ready$: Observable<unknown> = journal?.ready$ ?? of(null)
   const initialConnection: Connection = { _tag: 'Connecting', url: tuned.urls[0]! }
@@ -105,7 +109,8 @@ export const connectStore = <Slices extends Readonly<Record<string, AnySlice>>>(
     )
     .subscribe()
   return {
-    ...reading,
+    ...(reading as Reading<StateOf<Slices>>),
+    ...((queries?.querying(reading) ?? withoutQueries) as QueryingIf<Q> & object),
     connection$: untilStopped(connection$, stopped$),
     connection: externalStore(connection$, () => connection$.value, initialConnection),
     status$: untilStopped(status.status$, stopped$),
@@ -117,6 +122,15 @@ export const connectStore = <Slices extends Readonly<Record<string, AnySlice>>>(
     ...disposing(close),
   }
 }
+
+/** A page without the option has none of these methods in its type. */
+type QueryingIf<Q extends Queries> = [Q] extends [never] ? unknown : Querying<Q>
+
+const lacksQueries = (): never => {
+  throw new InvalidOption('queries', 'must be given to `connectStore`: write `queries: remoteQueries()`')
+}
+
+const withoutQueries: Querying<Queries> = { query$: lacksQueries, queryStore: lacksQueries, query: lacksQueries }
 
 const signalAtPage = (options: DispatchOptions | undefined): Signal | undefined => {
   if (options?.user !== undefined) throw new InvalidOption('user', 'is no option at a page: its server takes the user from the token')

@@ -32,7 +32,8 @@ import type { Reducing } from '../../../src/store/reduce/reducing.js'
 import { textOf } from '../../../src/store/values/text.js'
 import { reader } from './framing.js'
 import type { ConnectTuning } from './options.js'
-import { changed, fits, loading, type PageState, received } from './pageState.js'
+import { changed, fits, holdsOf, loading, type PageState, received } from './pageState.js'
+import type { AskingConnection } from './queries/types.js'
 import { Cut, textsFrom, WrongState } from './socket.js'
 import { newestLogFormat } from '../../../src/store/log/formats.js'
 
@@ -60,9 +61,12 @@ export interface PageConnectionOptions extends Omit<ConnectTuning, 'maxPending'>
   readonly urls: ReadonlyArray<string>
   readonly page$: BehaviorSubject<PageState>
   readonly reducing: Reducing
+  readonly queries?: AskingConnection | undefined
 }
 
-/** The page's way to the servers: it runs `stepClient` with one connection at a time, and after each cut with another. */
+/**
+ * The page's way to the servers: it runs `stepClient` with one connection at a time, and after each cut with another.
+ */
 export class PageConnection {
   readonly connection$: BehaviorSubject<Connection>
   /** The longest entry that the last server takes. */
@@ -80,6 +84,7 @@ export class PageConnection {
     this.turn = Math.floor(random() * urls.length)
     this.connection$ = new BehaviorSubject<Connection>({ _tag: 'Connecting', url: urls[this.turn]! })
     this.backoff = new Backoff({ ...reconnectMs, random })
+    options.queries?.message$.subscribe((message) => this.outgoing$.next(textOf(message)))
   }
 
   /** Follows the servers until it is unsubscribed. Emits nothing. */
@@ -163,20 +168,22 @@ export class PageConnection {
     }
   }
 
-  private welcome({ maxCommandBytes, user = null }: Welcome): void {
-    const { page$, reducing, onOtherUser } = this.options
+  private welcome({ maxCommandBytes, user = null, queries: limits }: Welcome): void {
+    const { page$, reducing, onOtherUser, queries } = this.options
     const known = page$.value
     if (known.user !== user && known.phase !== 'Unidentified') onOtherUser(user)
     this.maxCommandBytes = maxCommandBytes
     if (known.user !== user || known.phase === 'Unidentified') page$.next(loading(reducing.initial, user))
+    queries?.welcomed(limits)
   }
 
   private receive(snapshot: WholeSnapshot, session: number | null): void {
-    const { page$, reducing, builtFor } = this.options
+    const { page$, reducing, builtFor, queries } = this.options
     this.backoff.reset()
     // Without a place, each connection begins with a snapshot.
     if (!fits(snapshot.version, builtFor)) return page$.next({ ...page$.value, version: snapshot.version, place: null })
-    page$.next(received(page$.value, snapshot, session, reducing.tables))
+    const state = { ...page$.value.state, ...queries?.held() }
+    page$.next(received({ ...page$.value, state }, snapshot, session, reducing.tables))
   }
 
   private token(): Observable<string | null> {
@@ -191,7 +198,7 @@ export class PageConnection {
 
   /** No entry has term 0. So with that term the server catches up with the page, and then sends a snapshot. */
   private hello({ token, session, proof }: Greet): Hello {
-    const { page$, reducing, builtFor: version } = this.options
+    const { page$, reducing, builtFor: version, queries } = this.options
     const { history, place, appliedIndex } = page$.value
     const has = history === null ? null : { history, place: place ?? { index: appliedIndex, term: 0 } }
     return {
@@ -204,11 +211,14 @@ export class PageConnection {
       slices: Object.keys(reducing.initial),
       logFormat: newestLogFormat,
       version,
+      holds: holdsOf(page$.value),
+      asks: queries && true,
     }
   }
 
   private lost(error: unknown): Observable<never> {
-    const { page$, urls } = this.options
+    const { page$, urls, queries } = this.options
+    queries?.lost()
     this.turn = (this.turn + 1) % urls.length
     // A message that could not be read or applied would fail again after the same changes: begin with a snapshot.
     if (!(error instanceof Cut) || error instanceof WrongState) page$.next({ ...page$.value, place: null })

@@ -5,6 +5,8 @@ import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { checkSpelling } from '../../../src/options/misspelt.js'
 import { defaultClock, withClock } from '../../base/time/defaultClock.js'
 import type { OfflineStorage } from './offline/types.js'
+import type { RemoteQueries } from './queries/types.js'
+import type { Queries } from '../../../src/store/query/query.js'
 import type { AnySlice } from '../../../src/store/reduce/definition.js'
 import { webSocketUrl } from '../../base/net/webSocketUrl.js'
 
@@ -36,7 +38,10 @@ export interface PageSocket {
  * }
  * connectStore(options)
  */
-export interface ConnectOptions<Slices extends Readonly<Record<string, AnySlice>>> extends Partial<ConnectTuning> {
+export interface ConnectOptions<
+  Slices extends Readonly<Record<string, AnySlice>>,
+  Q extends Queries = Queries,
+> extends Partial<ConnectTuning> {
   /** The address of `serveStore`, or those of several servers. After a cut the next one is tried. */
   readonly url: string | ReadonlyArray<string>
   /** The slices of the servers, or some of them. The page gets no others. */
@@ -46,6 +51,8 @@ export interface ConnectOptions<Slices extends Readonly<Record<string, AnySlice>
    * (docs/versions.md). Default: the page takes any version.
    */
   readonly version?: number | undefined
+  /** Lets the page follow the queries of its servers: see `remoteQueries`. Default: it has only its view. */
+  readonly queries?: RemoteQueries<Q> | undefined
   /** Keeps the state and the pending commands when the page is closed: see `offlineStorage`. Default: they are lost. */
   readonly offline?: OfflineStorage | undefined
 }
@@ -91,14 +98,16 @@ export const tunedConnect = <Slices extends Readonly<Record<string, AnySlice>>>(
     scheduler: defaultClock,
     random: Math.random,
   }
-  const { url, slices, offline, version, ...tuning } = withClock(withDefaults(defaults, options))
+  const { url, slices, offline, queries, version, ...tuning } = withClock(withDefaults(defaults, options))
   const urls = typeof url === 'string' ? [url] : url
   if (!Array.isArray(urls) || urls.length === 0) throw new InvalidOption('url', 'must be an address, or an array with some')
   for (const one of urls) webSocketUrl('url', one)
-  checkSpelling(options, ['version'])
+  checkSpelling(options, ['version', 'queries'])
   if (version !== undefined) whole()('version', version)
   if (offline !== undefined && typeof (offline as Partial<OfflineStorage> | null)?.visit !== 'function')
     throw new InvalidOption('offline', 'must be made by `offlineStorage({ name, user })`')
+  if (queries !== undefined && typeof (queries as Partial<RemoteQueries> | null)?.attach !== 'function')
+    throw new InvalidOption('queries', 'must be `remoteQueries<typeof queries>()`: a page needs only their type')
   if (tuning.webSocket === undefined)
     throw new InvalidOption('webSocket', 'must be given, because this platform has none: in Node 20, `WebSocket` of the package ws')
   check<ConnectTuning>(tuning as ConnectTuning, {
@@ -110,5 +119,5 @@ export const tunedConnect = <Slices extends Readonly<Record<string, AnySlice>>>(
     scheduler,
     random: fn,
   })
-  return { ...(tuning as ConnectTuning), urls: urls as ReadonlyArray<string>, slices, offline, builtFor: version }
+  return { ...(tuning as ConnectTuning), urls: urls as ReadonlyArray<string>, slices, offline, queries, builtFor: version }
 }

@@ -1,11 +1,14 @@
 import { freeze } from 'immer'
+import { atOnce } from '../../../src/service/timeSlices.js'
+import { hashing } from '../../../src/store/page/hash.js'
+import { slicesIn } from '../../../src/store/page/results.js'
 import type { SessionId } from '../../../src/service/ids.js'
 import { applyPatches } from '../../../src/store/values/patched.js'
 import type { State } from '../../../src/store/reduce/reducing.js'
 import { type PlacedTable, withTables } from '../../../src/store/table/inside.js'
 import { valueOf } from '../../../src/store/values/text.js'
 import type { WholeSnapshot } from '../../../src/store/page/client.js'
-import type { BatchName, BatchPatches, LogPosition } from '../../../src/store/page/messages.js'
+import type { BatchName, BatchPatches, Hello, LogPosition } from '../../../src/store/page/messages.js'
 
 /** The state as a page knows it. */
 export interface PageState {
@@ -19,6 +22,7 @@ export interface PageState {
   readonly appliedIndex: number
   /** The active version. The state of a page that was built for another one stays as it was. */
   readonly version: number
+  /** The slices, and the results of queries under their keys. */
   readonly state: State
   readonly place: LogPosition | null
   /** The last batch of the page's session that the state has. Serial -1: it has none. */
@@ -41,14 +45,16 @@ export const loading = (initial: State, user?: string | null): PageState => ({
   recent: { after: 0, batches: [] },
 })
 
-/** After a snapshot, which replaces all. */
+/** After a snapshot, which replaces all. The parts that the server has left out stay as they are. */
 export const received = (
-  { user }: PageState,
-  { history, appliedIndex, version, place, text, ...snapshot }: WholeSnapshot,
+  { user, state: held }: PageState,
+  { history, appliedIndex, version, place, text, kept = [], ...snapshot }: WholeSnapshot,
   session: number | null,
   tables: ReadonlyArray<PlacedTable> = [],
 ): PageState => {
-  const state = withTables(freeze(valueOf(text) as State, true), tables)
+  if (!kept.every((name) => Object.hasOwn(held, name))) throw new Error('A snapshot does not fit the state.')
+  const parts = { ...Object.fromEntries(kept.map((name) => [name, held[name]])), ...freeze(valueOf(text) as State, true) }
+  const state = withTables(Object.freeze(parts), tables)
   const reduced = snapshot.reduced ?? (session === null ? null : { session, serial: -1 })
   return { phase: 'Received', user, history, appliedIndex, version, place, reduced, state, recent: { after: appliedIndex, batches: [] } }
 }
@@ -72,6 +78,12 @@ export const changed = (
     reduced: own?.batch ?? before.reduced,
     recent: { after: batches.at(-maxRecent - 1)?.index ?? before.recent.after, batches: batches.slice(-maxRecent) },
   }
+}
+
+/** The hashes of the slices that a server has sent. A server without a view goes on from the place, and needs none. */
+export const holdsOf = ({ history, place, user, state }: PageState): Hello['holds'] => {
+  if (history === null || (place !== null && place.term > 0)) return undefined
+  return { user, hashes: Object.fromEntries(Object.entries(slicesIn(state)).map(([name, slice]) => [name, atOnce(hashing(slice))])) }
 }
 
 /** True unless the page was built for another version than this one. */

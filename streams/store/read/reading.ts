@@ -128,7 +128,7 @@ export const readingOf = <R extends VersionedState>({
     state$: untilStopped(state$, stopped$),
     select: (part, isEqual = shallow) => {
       fn('select', part)
-      return untilStopped(state$.pipe(map(part), isEqual === shallow ? withoutRepeats() : distinctUntilChanged(isEqual)), stopped$)
+      return untilStopped(state$.pipe(map(part), isEqual === shallow ? withoutRepeats(isEqual) : distinctUntilChanged(isEqual)), stopped$)
     },
     ...externalStore(state$, () => complete(store$.value), initial),
     optimistic: externalStore(optimistic$, getOptimistic, initial),
@@ -137,14 +137,14 @@ export const readingOf = <R extends VersionedState>({
 }
 
 /**
- * `distinctUntilChanged(shallow)`, but it compares each value with the one before, and not with the last that it has
+ * `distinctUntilChanged`, but it compares each value with the one before, and not with the last that it has
  * emitted. An old selection would keep all of its table in the memory, and would share less and less with the new one.
  */
-const withoutRepeats =
-  <T>(): MonoTypeOperatorFunction<T> =>
+export const withoutRepeats =
+  <T>(isEqual: (a: T, b: T) => boolean): MonoTypeOperatorFunction<T> =>
   (value$) =>
     value$.pipe(
-      scan((last: { value: T; isNew: boolean } | null, value) => ({ value, isNew: last === null || !shallow(last.value, value) }), null),
+      scan((last: { value: T; isNew: boolean } | null, value) => ({ value, isNew: last === null || !isEqual(last.value, value) }), null),
       mergeMap((last) => (last!.isNew ? [last!.value] : [])),
     )
 

@@ -1,5 +1,19 @@
 import { inspect } from 'node:util'
-import { catchError, concat, defer, EMPTY, map, type Observable, of, switchMap, takeWhile, timeout, timer } from 'rxjs'
+import {
+  catchError,
+  concat,
+  defer,
+  EMPTY,
+  map,
+  Observable,
+  of,
+  Subscription,
+  switchMap,
+  takeWhile,
+  type TeardownLogic,
+  timeout,
+  timer,
+} from 'rxjs'
 import type { StoreCommand } from '../../../src/store/log/entry.js'
 import { repeatAfter } from '../../base/rx/repeating.js'
 import { wallNowOf } from '../../base/time/clock.js'
@@ -49,6 +63,22 @@ export class Access {
       switchMap((verdict) => concat(of(verdict), this.expiry(verdict))),
       takeWhile(({ _tag }) => _tag === 'Granted', true),
     )
+  }
+
+  /** Tells `onPage` that a page has come, and at the unsubscription that it has gone. Emits nothing. */
+  visit(user: User | null): Observable<never> {
+    const guarded = (call: () => void): void => {
+      try {
+        call()
+      } catch (error) {
+        this.report('`onPage` has failed', error)
+      }
+    }
+    return new Observable(() => {
+      const visit = new Subscription()
+      guarded(() => visit.add(teardownIn(this.options.onPage?.(user))))
+      return () => guarded(() => visit.unsubscribe())
+    })
   }
 
   /** Why the user may not dispatch the command; null if they may. */
@@ -107,6 +137,12 @@ export class Access {
   private now(): number {
     return wallNowOf(this.options.scheduler)()
   }
+}
+
+const teardownIn = (returned: unknown): TeardownLogic => {
+  const given = unawaited(returned) as { readonly unsubscribe?: unknown } | undefined
+  if (given === undefined || typeof given === 'function' || typeof given.unsubscribe === 'function') return given as TeardownLogic
+  throw new TypeError('It must return nothing, a function or a subscription, and no promise.')
 }
 
 /** An error may quote the token, which must stay out of logs. A short one is no secret, and may be part of any word. */

@@ -23,10 +23,10 @@ import { isOfStore } from '../../../src/store/dispatch/problems.js'
 export const answerTo = (
   { entry, proof, isRetry }: Propose,
   user: User | null,
-  page: { session: number | null; readonly feed: Feed | null },
+  page: { session: number | null; readonly feed: Pick<Feed, 'confirm'> | null },
   context: PagesContext,
 ): Observable<Answer | Failed> => {
-  const { store, options, feeds } = context
+  const { store, options } = context
   const { replica$ } = store
   // A migration may take longer, and another server would wait for it too.
   const tooLate$ = interval(majorityMs, options.scheduler).pipe(
@@ -61,7 +61,7 @@ export const answerTo = (
       if (first !== result && !isLogged(entry, user, context)) return unknownSession(batch.session, true)
       const { index, replies } = first
       const problems = options.view === undefined ? first.problems : withheld(first)
-      feeds.confirm(page.feed!, batch, index)
+      page.feed!.confirm(batch, index)
       return answer({ _tag: 'Reduced', index, problems, ...(replies && { replies }) }, mayBeApplied)
     },
   )

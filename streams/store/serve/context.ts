@@ -4,13 +4,13 @@ import type { ReportBug } from '../../base/http/bugs.js'
 import type { StoreParts } from '../parts.js'
 import type { Access } from './access.js'
 import type { Feeds } from './feed.js'
-import type { TunedServeStore, User } from './options.js'
+import type { TunedServeStore } from './options.js'
 
 /** What the pages of one server share. */
 export interface PagesContext {
   readonly store: StoreParts
   readonly options: TunedServeStore
-  readonly feeds: Feeds<User | null>
+  readonly feeds: Feeds
   readonly access: Access
   readonly reportBug: ReportBug
   /** Emits once, when the store has the key that it keeps. */

@@ -1,11 +1,52 @@
-import type { SchedulerLike } from 'rxjs'
-import { diff } from '../../../src/store/values/diff.js'
-import type { BatchName, LogPosition } from '../../../src/store/page/messages.js'
-import type { State } from '../../../src/store/reduce/reducing.js'
+import type { Patch } from 'immer'
+import type { Observable } from 'rxjs'
+import type { Ask, BatchName, Hello, LogPosition, QueryLimits, Ready } from '../../../src/store/page/messages.js'
+import type { CaughtUp, Closing } from '../../../src/store/page/server.js'
 import type { ReplicaState } from '../../../src/store/log/replica.js'
-import { stateTextOf } from '../../../src/store/values/text.js'
-import { Ring } from './ring.js'
-import { StateTexts } from './stateTexts.js'
+import { supports } from '../../../src/store/log/formats.js'
+import type { User } from './user.js'
+
+/** The feeds of a server: those of the whole state, or those of views and queries. */
+export interface Feeds {
+  /** Undefined if pages cannot ask for queries. */
+  readonly limits: QueryLimits | undefined
+  join(page: Follower, user: User | null, log: CaughtUp['log']): Feed
+  /** Takes the next replica, and wakes the pages that it concerns. */
+  update(replica: ReplicaState): void
+}
+
+/** A page, as its feed sees it. */
+export interface Follower {
+  readonly hello: Hello
+  /** There may be something new to send. */
+  pump(): void
+  close(why: Closing): void
+}
+
+/** What one page gets. The page takes the next text when its connection has room, so nothing queues up. */
+export interface Feed {
+  /** True if changes lead on from the state with which the page came. */
+  readonly isResumed: boolean
+  /** A message, or the work on a text, which emits at most one. Null: there is nothing to say. */
+  next(): string | Observable<FeedText> | null
+  /** Makes sure that the feed says that it has this batch, which the replica has from `index` on. */
+  confirm(batch: BatchName, index: number): void
+  /** Takes the user of a token that was checked again. Returns true if the rights may be others. */
+  renew(user: User | null): boolean
+  ask(message: Ask | Ready): void
+  leave(): void
+}
+
+export type FeedText = SnapshotText | { readonly _tag: 'Changes'; readonly message: string }
+
+export interface SnapshotText {
+  readonly _tag: 'Snapshot'
+  readonly replica: ReplicaState
+  readonly place: LogPosition | null
+  readonly parts: ReadonlyArray<string>
+  /** The names of the parts of the state that the page has already. */
+  readonly kept?: ReadonlyArray<string>
+}
 
 /** The patches of one slice, as JSON without brackets. */
 export interface SliceText {
@@ -16,98 +57,38 @@ export interface SliceText {
   readonly hasProtoKey: boolean
 }
 
-/** A change as the ring keeps it. Each page takes the slices that it has named. */
+export const sliceText = (name: string, patches: ReadonlyArray<Patch>, json: string): SliceText => ({
+  name,
+  text: json.slice(1, -1),
+  count: patches.length,
+  hasProtoKey: patches.some(({ path }) => path.includes('__proto__')),
+})
+
+/** One step of a state. */
 export interface ChangeText {
   /** The text up to the first patch. */
   readonly head: string
   readonly slices: ReadonlyArray<SliceText>
 }
 
-/** A page, as its feed sees it. */
-export interface Follower {
-  /** In the ring. */
-  readonly position: number
-  /** There may be something new to send. */
-  pump(): void
-  /** The feed cannot go on. */
-  abandon(): void
-}
-
-/** The feeds of a server. */
-export interface Feeds<User> {
-  /** Adds a page to the feed of its user. Null if that has failed. */
-  join(page: Follower, user: User): Feed | null
-  leave(page: Follower, feed: Feed): void
-  /** Makes sure that the feed says that it has this batch, which the replica has from `index` on. */
-  confirm(feed: Feed, batch: BatchName, index: number): void
-  /** Takes the next replica, and wakes the pages that it concerns. */
-  update(replica: ReplicaState): void
-}
-
-export interface FeedOptions {
-  readonly state: State
-  readonly place: LogPosition | null
-  readonly replica: () => ReplicaState
-  readonly maxRingBytes: number
-  /** True if a page may be sent changes from before it came. A view may have shrunk since. */
-  readonly hasPast: boolean
-  readonly scheduler: SchedulerLike
-}
-
-/** A state that some pages follow, and its last changes. Each is written once for all of them. */
-export class Feed {
-  readonly pages = new Set<Follower>()
-  readonly ring: Ring<ChangeText>
-  readonly texts: StateTexts
-  readonly hasPast: boolean
-  state: State
-
-  constructor({ state, place, replica, maxRingBytes, hasPast, scheduler }: FeedOptions) {
-    this.state = state
-    this.hasPast = hasPast
-    this.ring = new Ring(maxRingBytes, place)
-    this.texts = new StateTexts({ replica: () => ({ ...replica(), state: this.state }), ring: this.ring, scheduler })
-  }
-
-  /** Goes on to a state that has these batches. Returns false if there was nothing to say. */
-  advance(state: State, place: LogPosition, batches: ReadonlyArray<BatchName>, write = sliceText): boolean {
-    const names = new Set([...Object.keys(this.state), ...Object.keys(state)])
-    const slices = [...names].map((name) => write(name, this.state[name], state[name])).filter(({ count }) => count > 0)
-    this.state = state
-    if (slices.length === 0 && batches.length === 0) return false
-    // All batches share one item of the ring. So a page gets its batch and the effect in the same message.
-    const heads = (batches.length > 0 ? batches : [noBatch]).map((batch) => `${JSON.stringify({ place, batch }).slice(0, -1)},"patches":[`)
-    const head = heads.join(']},')
-    const bytes = slices.reduce((sum, { text }) => sum + Buffer.byteLength(text), head.length)
-    this.ring.add(place, { head, slices }, bytes)
-    return true
-  }
-
-  /** The state became another one, and no change leads to it. */
-  restart(state: State): void {
-    this.state = state
-    this.ring.restart()
-  }
-
-  pump(): void {
-    for (const page of this.pages) page.pump()
-    if (!this.hasPast && [...this.pages].every(({ position }) => position === this.ring.end)) this.ring.forget()
-  }
+/** All batches share one change. So a page gets its batch and the effect in the same message. */
+export const changeText = (place: LogPosition, batches: ReadonlyArray<BatchName>, slices: ReadonlyArray<SliceText>): ChangeText => {
+  const heads = (batches.length > 0 ? batches : [noBatch]).map((batch) => `${JSON.stringify({ place, batch }).slice(0, -1)},"patches":[`)
+  return { head: heads.join(']},'), slices }
 }
 
 /** No session has this id. */
 const noBatch: BatchName = { session: 0, serial: 0 }
 
-export const sliceText = (name: string, before: unknown, after: unknown): SliceText => {
-  const patches = diff(before, after, [name])
-  return {
-    name,
-    text: stateTextOf(patches).slice(1, -1),
-    count: patches.length,
-    hasProtoKey: patches.some(({ path }) => path.includes('__proto__')),
-  }
-}
+/** The message with these changes. */
+export const messageOf = (changes: ReadonlyArray<ChangeText>): string =>
+  `{"_tag":"Changes","changes":[${changes.map(({ head, slices }) => `${head}${slices.map(({ text }) => text).join()}]}`).join()}]}`
 
-/** The JSON of a change, with the patches of the slices that have these names. Null: of all slices. */
-export const changeText = ({ head, slices }: ChangeText, names: ReadonlySet<string> | null): string =>
-  `${head}${slices.flatMap(({ name, text }) => (names?.has(name) === false ? [] : [text])).join()}]}`
+/** A page of an older release names no slices. It applies a snapshot faster than so many patches of a list. */
+const manyPatches = 100
+
+/** True if a page of an older release needs a snapshot in place of this change. */
+export const needsSnapshot = (hello: Hello, { slices }: ChangeText): boolean =>
+  slices.some(
+    ({ count, hasProtoKey }) => (hello.slices === undefined && count > manyPatches) || (hasProtoKey && !supports(hello, 'tables')),
+  )

@@ -1,11 +1,12 @@
 import type { Server as HttpServer } from 'node:http'
 import type { Server as HttpsServer } from 'node:https'
-import type { SchedulerLike } from 'rxjs'
+import type { SchedulerLike, TeardownLogic } from 'rxjs'
 import type { StoreCommand } from '../../../src/store/log/entry.js'
 import { check, fn, having, list, optional, scheduler, text, whole } from '../../../src/options/checks.js'
 import { withDefaults } from '../../../src/options/given.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { checkSpelling } from '../../../src/options/misspelt.js'
+import { checkQueries, type Queries } from '../../../src/store/query/query.js'
 import type { State } from '../../../src/store/reduce/reducing.js'
 import { defaultClock } from '../../raft/server/options.js'
 import { warn } from '../../base/warn.js'
@@ -38,6 +39,15 @@ export interface ServeStoreOptions<S = unknown, Type extends string = string, Re
   // As a rest parameter, the context is never undefined in a view, and a test that calls one may leave it out.
   readonly view?: (state: S, user: UserOf<Result>, ...context: ReadonlyArray<{ readonly version: number }>) => PartOf<S>
   /**
+   * The queries that pages may follow, by their names (docs/queries.md). They need a `view`, which has only what each
+   * page needs all the time. Default: none.
+   */
+  readonly queries?: Queries<S, UserOf<Result>>
+  /**
+   * Is called when a page is let in. The function or the subscription that it returns is ended when that page has gone.
+   */
+  readonly onPage?: (user: UserOf<Result>) => TeardownLogic
+  /**
    * True if the user may dispatch the command. Else it ends as `Refused`, with the sentence that this returns. The
    * payload is the one that will be replicated, and `version` is the one that it was made for. Needed with users.
    * Default: true.
@@ -61,6 +71,7 @@ export interface ServeStoreOptions<S = unknown, Type extends string = string, Re
  *   host: '0.0.0.0', path: '/store', authenticate: (token) => token === 'f1a7c1e0b9d24d6e',
  *   hostNames: ['todos.example.org'], corsOrigins: ['https://app.example.org'], maxConnections: 100,
  *   maxMessageBytes: 1 << 16, maxBufferedBytes: 1 << 20, maxRingBytes: 4 << 20, heartbeatMs: 10_000, scheduler,
+ *   maxQueries: 100, maxQueryRows: 10_000, maxQueryBytes: 8 << 20,
  *   reauthenticateMs: 60_000, onTrouble: (warning) => console.error(warning),
  * }
  * serveStore(store, { port: 7501, ...tuning }).subscribe()
@@ -95,6 +106,12 @@ export interface ServeStoreTuning<Result extends Authenticated = boolean> {
    * state. Default 4 MiB.
    */
   readonly maxRingBytes: number
+  /** The most queries that one page may follow. The next one is refused. Default 100. */
+  readonly maxQueries: number
+  /** The most rows in the selections of all queries of one page. A query beyond them is refused. Default 10,000. */
+  readonly maxQueryRows: number
+  /** The same for the size of their results, as JSON. Default 8 MiB. */
+  readonly maxQueryBytes: number
   /** The time between two keep-alives. A page that sends none in that time is cut off. Default 10,000. */
   readonly heartbeatMs: number
   /**
@@ -115,6 +132,9 @@ const defaults = {
   maxMessageBytes: 1 << 16,
   maxBufferedBytes: 1 << 20,
   maxRingBytes: 4 << 20,
+  maxQueries: 100,
+  maxQueryRows: 10_000,
+  maxQueryBytes: 8 << 20,
   heartbeatMs: 10_000,
   onTrouble: warn,
 }
@@ -127,9 +147,11 @@ export type TunedServeStore = ReturnType<typeof tunedServeStore>
 /** The options with defaults. Throws `InvalidOption`. */
 export const tunedServeStore = (options: AnyServeStoreOptions) => {
   const tuned = withDefaults({ ...defaults, scheduler: defaultClock }, options)
-  checkSpelling(options, ['authenticate', 'reauthenticateMs', 'view', 'mayDispatch', 'defaultVersion'])
+  checkSpelling(options, ['authenticate', 'reauthenticateMs', 'view', 'queries', 'onPage', 'mayDispatch', 'defaultVersion'])
   if ((tuned.port === undefined) === (tuned.server === undefined))
     throw new InvalidOption('port', 'must be given, or else `server`, and never both')
+  if (tuned.queries !== undefined && tuned.view === undefined)
+    throw new InvalidOption('view', 'must be given with `queries`, or else each page gets the whole state: `() => ({})` gives it nothing')
   check<AnyServeStoreOptions>(tuned, {
     port: optional(whole(0, 65_535)),
     server: optional(having('on', 'address')),
@@ -138,6 +160,8 @@ export const tunedServeStore = (options: AnyServeStoreOptions) => {
     authenticate: fn,
     reauthenticateMs: whole(),
     view: optional(fn),
+    queries: optional(checkQueries),
+    onPage: optional(fn),
     mayDispatch: optional(fn),
     defaultVersion: optional(whole()),
     hostNames: list(text),
@@ -146,6 +170,9 @@ export const tunedServeStore = (options: AnyServeStoreOptions) => {
     maxMessageBytes: whole(1_024),
     maxBufferedBytes: whole(),
     maxRingBytes: whole(),
+    maxQueries: whole(),
+    maxQueryRows: whole(),
+    maxQueryBytes: whole(),
     heartbeatMs: whole(),
     onTrouble: fn,
     scheduler,

@@ -51,11 +51,15 @@ export const servePage = (socket: WebSocket, wire: EventEmitter, context: PagesC
         sender = new Sender(socket, effect.hello, context, (why) => outcome$.next(failed(why)))
         sender.welcome(effect.user, effect.log)
         // Without a majority each server sends its pages on, again and again. A long snapshot must still arrive.
-        return failed$.pipe(filter(({ why }) => why !== 'noMajority' || !sender!.isInTransfer))
+        return merge(failed$.pipe(filter(({ why }) => why !== 'noMajority' || !sender!.isInTransfer)), access.visit(effect.user))
       case 'Propose':
         return answerTo(effect.propose, effect.user, sender!, context)
       case 'Renew':
         sender!.renew(effect.user)
+        return EMPTY
+      case 'Ask':
+      case 'Ready':
+        sender!.feed!.ask(effect)
         return EMPTY
       case 'Send':
         sender!.send(effect.message)

@@ -7,7 +7,7 @@ interface Item<Change> {
 }
 
 /**
- * The last changes of a feed. All its pages read from it, so a page that is behind needs no queue of its own. A
+ * The last changes of the whole state. All pages read from it, so a page that is behind needs no queue of its own. A
  * position is the number of changes before it.
  *
  *   changes    0 1 2 3 4 5 6
@@ -47,15 +47,8 @@ export class Ring<Change> {
 
   /** The state became another one, and no change leads to it. */
   restart(): void {
-    this.forget()
-    this.first++
+    this.first = this.end + 1
     this.before = null
-  }
-
-  /** Drops the changes that are kept. */
-  forget(): void {
-    this.before = this.place
-    this.first = this.end
     this.items = []
     this.bytes = 0
   }

@@ -18,8 +18,8 @@ import type { PagesContext } from './context.js'
 import { cutOff } from './freshness.js'
 import { servePage } from './page.js'
 import { SocketServer } from '../../raft/network/ws/socketServer.js'
-import { UserViews } from './views/userViews.js'
-import { wholeState } from './wholeState.js'
+import { Views } from './views/views.js'
+import { WholeState } from './wholeState.js'
 
 /**
  * Where pages can connect.
@@ -60,7 +60,7 @@ const listen = (
   const { host, port, path, maxConnections, maxMessageBytes } = options
   const lifetime = new Subscription()
   const report = errorReporter(options.onTrouble)
-  const feeds = options.view === undefined ? wholeState(store, options) : new UserViews(store, options, report)
+  const feeds = options.view === undefined ? new WholeState(store, options) : new Views(store, options, report)
   const bug$ = new Subject<Failed>()
   const failed$ = merge(bug$, cutOff(store))
   const context = { store, options, feeds, key$, failed$, access: new Access(options, report), reportBug: bugReporter(options.onTrouble) }

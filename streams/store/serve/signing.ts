@@ -1,4 +1,5 @@
-import { createHmac, timingSafeEqual } from 'node:crypto'
+import { createCipheriv, createHmac, timingSafeEqual } from 'node:crypto'
+import type { Cursors } from '../../../src/store/query/sources.js'
 
 const sign = (key: string, text: string): string => createHmac('sha256', key).update(text).digest('base64url')
 
@@ -16,3 +17,28 @@ export const isProof = (key: string, session: number, proof: string | null, user
 
 /** Names the log of a cluster. One that is made anew has another key, so it has another name. */
 export const historyOf = (key: string): string => sign(key, 'history').slice(0, 16)
+
+/**
+ * Seals cursors, which show the values of an index. A cursor's signature is the nonce of its encryption. So every
+ * server seals it alike, and opens it only in the same scope.
+ */
+export const cursorsOf = (key: string): Cursors => {
+  const mac = (...parts: ReadonlyArray<string>): Buffer => createHmac('sha256', key).update(JSON.stringify(parts)).digest()
+  const nonceOf = (scope: string, cursor: string): Buffer => mac('cursor', scope, cursor).subarray(0, nonceBytes)
+  const crypt = (nonce: Buffer, bytes: Buffer): Buffer => createCipheriv('aes-256-ctr', mac('cursors'), nonce).update(bytes)
+  return {
+    seal: (scope, cursor) => {
+      const nonce = nonceOf(scope, cursor)
+      return Buffer.concat([nonce, crypt(nonce, Buffer.from(cursor, 'utf16le'))]).toString('base64url')
+    },
+    open: (scope, sealed) => {
+      const bytes = Buffer.from(sealed, 'base64url')
+      if (bytes.length < nonceBytes) return null
+      const nonce = bytes.subarray(0, nonceBytes)
+      const cursor = crypt(nonce, bytes.subarray(nonceBytes)).toString('utf16le')
+      return timingSafeEqual(nonce, nonceOf(scope, cursor)) ? cursor : null
+    },
+  }
+}
+
+const nonceBytes = 16

@@ -1,46 +1,121 @@
-import type { StoreParts } from '../parts.js'
-import { applyPatches } from '../../../src/store/values/patched.js'
+import { map, type Observable } from 'rxjs'
+import { isAlarmed } from '../../../src/service/hashCheck/hashCheck.js'
 import type { ReplicaState } from '../../../src/store/log/replica.js'
-import { Feed, type Feeds } from './feed.js'
+import type { BatchName, LogPosition } from '../../../src/store/page/messages.js'
+import type { CaughtUp } from '../../../src/store/page/server.js'
+import type { State } from '../../../src/store/reduce/reducing.js'
+import { diff } from '../../../src/store/values/diff.js'
+import { applyPatches } from '../../../src/store/values/patched.js'
+import { stateTextOf } from '../../../src/store/values/text.js'
+import type { StoreParts } from '../parts.js'
+import {
+  type ChangeText,
+  changeText,
+  type Feed,
+  type Feeds,
+  type FeedText,
+  type Follower,
+  messageOf,
+  needsSnapshot,
+  sliceText,
+} from './feed.js'
 import type { TunedServeStore } from './options.js'
+import { Ring } from './ring.js'
+import { StateTexts } from './stateTexts.js'
+
+/** A message holds more than one change, up to this size. */
+const messageBytes = 1 << 16
+
+/** Before every change that a ring has. */
+const beforeAll = -1
 
 /**
- * The one feed of a server without a `view`. It has a change for each entry of the log, as the feeds of the other
- * servers have. So a page goes on at any of them.
+ * The feeds of a server without a `view`. They share a ring with a change for each entry of the log, as the rings of
+ * the other servers have. So a page goes on at any of them.
  */
-export const wholeState = ({ replica$ }: StoreParts, { maxRingBytes, scheduler }: TunedServeStore): Feeds<unknown> => {
-  const last = replica$.value.changes.at(-1)
-  const place = last === undefined || last.command === null ? null : { index: last.index, term: last.term! }
-  const feed = new Feed({ state: replica$.value.state, place, replica: () => replica$.value, maxRingBytes, hasPast: true, scheduler })
-  return {
-    join: (page) => {
-      feed.pages.add(page)
-      return feed
-    },
-    leave: (page) => void feed.pages.delete(page),
-    confirm: () => undefined,
-    update: (replica) => {
-      try {
-        advance(feed, replica)
-      } catch (error) {
-        // The ring lacks a change, so no page may go on in it.
-        feed.restart(replica.state)
-        throw error
-      }
-      if (replica.changes.length > 0) feed.pump()
-    },
-  }
-}
+export class WholeState implements Feeds {
+  readonly limits = undefined
+  private readonly pages = new Set<Follower>()
+  private readonly ring: Ring<ChangeText>
+  private readonly texts: StateTexts
+  private state: State
 
-const advance = (feed: Feed, { changes, state }: ReplicaState): void => {
-  let end = 0
-  while (end < changes.length) {
-    const begin = end
-    const { index, term, command, session, serial } = changes[begin]!
-    while (changes[end]?.index === index) end++
-    const patches = changes.slice(begin, end).flatMap((change) => change.patches())
-    const next = end === changes.length ? state : applyPatches(feed.state, patches)
-    if (command === null) feed.restart(next)
-    else feed.advance(next, { index, term: term! }, [{ session: session!, serial: serial! }])
+  constructor(
+    private readonly store: Pick<StoreParts, 'replica$'>,
+    { maxRingBytes, scheduler }: TunedServeStore,
+  ) {
+    const { changes, state } = store.replica$.value
+    const last = changes.at(-1)
+    this.state = state
+    this.ring = new Ring(maxRingBytes, last === undefined || last.command === null ? null : { index: last.index, term: last.term! })
+    this.texts = new StateTexts({ replica: () => ({ ...store.replica$.value, state: this.state }), ring: this.ring, scheduler })
+  }
+
+  join(page: Follower, _: unknown, log: CaughtUp['log']): Feed {
+    const { ring, texts, pages } = this
+    const { hello } = page
+    const names = hello.slices === undefined ? null : new Set(hello.slices)
+    // No snapshot may be older than the state with which the page came.
+    const has = log === 'Same' ? hello.has!.place : null
+    let position = has === null || isAlarmed(this.store.replica$.value.hashCheck) ? beforeAll : (ring.after(has) ?? beforeAll)
+    const snapshot = (isPresent: boolean): Observable<FeedText> =>
+      texts.textOf(names, isPresent, has?.index).pipe(
+        map((text) => {
+          position = text.position
+          return { ...text, _tag: 'Snapshot' }
+        }),
+      )
+    const named = ({ head, slices }: ChangeText): ChangeText => ({ head, slices: slices.filter(({ name }) => names?.has(name) !== false) })
+    pages.add(page)
+    return {
+      isResumed: position !== beforeAll,
+      next: () => {
+        if (!ring.has(position)) return snapshot(false)
+        const changes = ring.from(position, messageBytes)
+        if (changes.some((change) => needsSnapshot(hello, change))) return snapshot(true)
+        position += changes.length
+        return changes.length === 0 ? null : messageOf(changes.map(named))
+      },
+      confirm: () => undefined,
+      renew: () => false,
+      ask: () => page.close('badMessage'),
+      leave: () => void pages.delete(page),
+    }
+  }
+
+  update(replica: ReplicaState): void {
+    try {
+      this.advance(replica)
+    } catch (error) {
+      // The ring lacks a change, so no page may go on in it.
+      this.state = replica.state
+      this.ring.restart()
+      throw error
+    }
+    if (replica.changes.length > 0) for (const page of this.pages) page.pump()
+  }
+
+  private advance({ changes, state }: ReplicaState): void {
+    let end = 0
+    while (end < changes.length) {
+      const begin = end
+      const { index, term, command, session, serial } = changes[begin]!
+      while (changes[end]?.index === index) end++
+      const patches = changes.slice(begin, end).flatMap((change) => change.patches())
+      const next = end === changes.length ? state : applyPatches(this.state, patches)
+      if (command === null) this.ring.restart()
+      else this.add(next, { index, term: term! }, { session: session!, serial: serial! })
+      this.state = next
+    }
+  }
+
+  private add(next: State, place: LogPosition, batch: BatchName): void {
+    const slices = Object.keys({ ...this.state, ...next }).flatMap((name) => {
+      const patches = diff(this.state[name], next[name], [name])
+      return patches.length === 0 ? [] : [sliceText(name, patches, stateTextOf(patches))]
+    })
+    const change = changeText(place, [batch], slices)
+    const bytes = slices.reduce((sum, { text }) => sum + Buffer.byteLength(text), change.head.length)
+    this.ring.add(place, change, bytes)
   }
 }

@@ -30,11 +30,10 @@ const sharing = () => {
       store: { ...store, replica$ },
       options: { scheduler: cluster.scheduler },
       access: { whyNot: () => null },
-      feeds: { confirm: () => undefined },
     } as unknown as PagesContext
     const entry = { _tag: 'Reduce' as const, session, serial: 0, commands: [notes.added('text')] }
     const propose = { _tag: 'Propose' as const, entry, proof: proofOf('key', session, id), ...(isRetry !== undefined && { isRetry }) }
-    const answers = record(answerTo(propose, { id }, { session, feed: null }, context))
+    const answers = record(answerTo(propose, { id }, { session, feed: { confirm: () => undefined } }, context))
     cluster.run(100)
     return (answers.values[0] as { result: { _tag: string } }).result._tag
   }

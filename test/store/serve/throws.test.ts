@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
 import { config } from 'rxjs'
-import { Feed } from '../../../streams/store/serve/feed.js'
 import { Ring } from '../../../streams/store/serve/ring.js'
-import { Readers } from '../../../streams/store/serve/views/readers.js'
+import { Texts } from '../../../streams/store/serve/views/texts.js'
+import { Readers } from '../../../src/store/query/readers.js'
 import { app, notes } from './app.js'
 
 /** Each of these would end a process. */
@@ -46,12 +46,12 @@ describe('a throw', () => {
   })
 
   it('while the change of a view is written ends the pages of its user', async () => {
-    const { ended, warnings } = await endedBy(() => jest.spyOn(Feed.prototype, 'advance').mockImplementationOnce(bug))
+    const { ended, warnings } = await endedBy(() => jest.spyOn(Texts.prototype, 'change').mockImplementationOnce(bug))
     expect([ended, warnings]).toEqual([['ada'], [expect.stringContaining('a bug')]])
   })
 
   it.each([
-    ['the whole state', () => jest.spyOn(Feed.prototype, 'advance').mockImplementationOnce(bug), withoutUsers],
+    ['the whole state', () => jest.spyOn(Ring.prototype, 'add').mockImplementationOnce(bug), withoutUsers],
     ['views', () => jest.spyOn(Readers.prototype, 'concerned').mockImplementationOnce(bug), {}],
   ])('in what all pages share ends them, and they miss no change of %s', async (_, breakIt, options) => {
     expect(await endedBy(breakIt, options)).toEqual({ ended: ['ada', 'bob'], warnings: [expect.stringContaining('a bug')] })
@@ -59,7 +59,7 @@ describe('a throw', () => {
 
   it('in `onTrouble` becomes a warning', async () => {
     const warn = jest.spyOn(console, 'warn').mockImplementation(() => undefined)
-    await endedBy(() => jest.spyOn(Feed.prototype, 'advance').mockImplementationOnce(bug), { onTrouble: bug })
+    await endedBy(() => jest.spyOn(Texts.prototype, 'change').mockImplementationOnce(bug), { onTrouble: bug })
     expect(warn.mock.calls).toEqual([[expect.stringContaining('`onTrouble` has failed')]])
   })
 })

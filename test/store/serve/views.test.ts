@@ -1,12 +1,13 @@
 import { describe, expect, it } from '@jest/globals'
 import * as fc from 'fast-check'
 import { freeze, produce } from 'immer'
-import { BehaviorSubject } from 'rxjs'
-import { changeText } from '../../../streams/store/serve/feed.js'
+import { BehaviorSubject, isObservable } from 'rxjs'
+import { Readers } from '../../../src/store/query/readers.js'
+import { runView } from '../../../src/store/query/view.js'
+import { Run } from '../../../src/store/query/reads.js'
+import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
 import { tunedServeStore } from '../../../streams/store/serve/options.js'
-import { Readers } from '../../../streams/store/serve/views/readers.js'
-import { runView } from '../../../streams/store/serve/views/reads.js'
-import { UserViews } from '../../../streams/store/serve/views/userViews.js'
+import { Views } from '../../../streams/store/serve/views/views.js'
 import { emptyReplica } from '../../../src/store/log/replica.js'
 import { where } from '../../../streams/ws.js'
 
@@ -57,17 +58,22 @@ const views: ReadonlyArray<(state: State) => object> = [
   (state) => ({ text: JSON.stringify(state.byUser) }),
 ]
 
+const seenBy = (view: (state: State) => unknown, state: object) => {
+  const run = new Run(state as never)
+  return { seen: runView(run, view as never), reads: run.reads }
+}
+
 it('a view gives what it gives without tracking, and is run again whenever that changes', () => {
   fc.assert(
     fc.property(fc.constantFrom(...views), fc.array(edit, { minLength: 20, maxLength: 30 }), (view, edits) => {
       let state = freeze<State>({ list: [], map: {}, byUser: {} }, true)
       for (const change of edits) {
-        const { seen, reads } = runView(view as never, state as never)
+        const { seen, reads } = seenBy(view, state)
         expect(JSON.stringify(seen)).toBe(JSON.stringify(view(state)))
         const readers = new Readers<string>()
         for (const read of reads) readers.add(read, 'view')
         const next = produce(state, change)
-        const shown = readers.concerned(state, next).size === 0 ? seen : runView(view as never, next as never).seen
+        const shown = readers.concerned(state, next).size === 0 ? seen : seenBy(view, next).seen
         expect(JSON.stringify(shown)).toBe(JSON.stringify(view(next)))
         for (const read of reads) readers.delete(read, 'view')
         expect(readers).toEqual(new Readers())
@@ -95,7 +101,7 @@ it.each([
   ['a Set', () => ({ list: new Set() }), 'an object of the class Set'],
   ['a change of the state', (state: State) => Object.assign(state.map, { a: 1 }), 'cannot change the state'],
 ])('a view fails with %s', (_, view, message) => {
-  expect(() => runView(view as never, freeze({ map: {} }, true))).toThrow(message)
+  expect(() => seenBy(view, freeze({ map: {} }, true))).toThrow(message)
 })
 
 describe('1,000 pages of different users, with 20,000 items in all', () => {
@@ -107,24 +113,34 @@ describe('1,000 pages of different users, with 20,000 items in all', () => {
   /** What a change costs. The first user has two pages. */
   const costOf = (view: (state: State, id: string) => object, change: (draft: State) => unknown, count = 1_000) => {
     const cost = { views: 0, woken: [] as string[], bytes: 0, warnings: [] as string[] }
+    const scheduler = new VirtualScheduler()
     const replica = emptyReplica({ initial: initial as never })
     const options = tunedServeStore({
       port: 0,
+      scheduler,
       view: (state, user) => (cost.views++, view(state as never, user!.id) as never),
       onTrouble: (warning) => cost.warnings.push(warning),
     })
-    const feeds = new UserViews({ replica$: new BehaviorSubject(replica), reducing: { initial } } as never, options, (what) =>
+    const feeds = new Views({ replica$: new BehaviorSubject(replica), reducing: { initial } } as never, options, (what) =>
       cost.warnings.push(what),
     )
     for (const id of ['u0', ...users.slice(0, count)]) {
       const pump = (): void => {
-        cost.woken.push(id)
-        for (const one of feed.ring.from(0, Infinity)) cost.bytes += changeText(one, null).length
+        const text$ = feed.next()
+        if (!isObservable(text$)) return
+        text$.subscribe((text) => {
+          if (text._tag === 'Snapshot') return
+          cost.woken.push(id)
+          cost.bytes += text.message.length
+        })
       }
-      const feed = feeds.join({ position: 0, pump, abandon: () => undefined }, { id })!
+      const feed = feeds.join({ hello: { slices: Object.keys(initial) } as never, pump, close: () => undefined }, { id })
+      pump()
     }
+    scheduler.runUntil(1)
     cost.views = 0
     feeds.update({ ...replica, state: produce(initial, (draft) => void change(draft)) as never })
+    scheduler.runUntil(2)
     return cost
   }
 
@@ -140,7 +156,7 @@ describe('1,000 pages of different users, with 20,000 items in all', () => {
   ])('%s: a change runs one view, and wakes the pages of its user', (_, view, change) => {
     const { bytes, ...cost } = costOf(view, change)
     expect(cost).toEqual({ views: 1, woken: ['u0', 'u0'], warnings: [] })
-    expect(bytes).toBeLessThan(2 * 150)
+    expect(bytes).toBeLessThan(2 * 180)
   })
 
   it('a shared item concerns its readers', () => {

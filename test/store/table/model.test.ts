@@ -1,7 +1,7 @@
 import { expect, it } from '@jest/globals'
 import fc from 'fast-check'
 import * as t from 'io-ts'
-import { sliceText } from '../../../streams/store/serve/feed.js'
+import { diff } from '../../../src/store/values/diff.js'
 import { applyPatches, decline, shallow, slice, type SliceDraft, type Table } from '../../../streams/store.js'
 import { type PageState, changed, loading, received } from '../../../streams/store/page/pageState.js'
 import { Reducing, type State } from '../../../src/store/reduce/reducing.js'
@@ -9,7 +9,7 @@ import { digestOf } from '../../../src/store/log/digest.js'
 import { emptyReplica } from '../../../src/store/log/replica.js'
 import { measureOf } from '../../../src/store/values/measure.js'
 import { indexesOf, withCounted } from '../../../src/store/table/counted.js'
-import { partsOf, valueOf } from '../../../src/store/values/text.js'
+import { partsOf, stateTextOf, valueOf } from '../../../src/store/values/text.js'
 import { atOnce } from '../../../src/service/timeSlices.js'
 import { after, type Booking, box, restored } from './box.js'
 
@@ -145,7 +145,7 @@ it('a table is a map with filters, at a server, after a snapshot, after its patc
         expect(shallow(was, is)).toBe(ofAnn(rowsBefore) === ofAnn(model.rows))
 
         copy = applyPatches(copy, replica.changes[0]!.patches())
-        const patches = valueOf(`[${sliceText('box', before.state['box'], replica.state['box']).text}]`) as never
+        const patches = valueOf(stateTextOf(diff(before.state['box'], replica.state['box'], ['box']))) as never
         page = changed(page, [{ place: { index: i, term: 1 }, batch: { session: 0, serial: 0 }, patches }], null, reducing.tables)
         const kept = replica
         if (payload.isRestored) {

@@ -22,6 +22,8 @@ import { messageIn } from '../framing.js'
  *   state                 the last state that a tab has received, without the rows of its tables
  *   row PATH KEY          a row of a table in that state. The path and the key are JSON
  *   position              where that state stands in the log, and the tab that has stored it
+ *   query KEY             the key of a query whose result is stored
+ *   result KEY            that result
  *   tab ID                a tab that has stored commands
  *   command ID NUMBER     a pending command of that tab
  */
@@ -48,6 +50,13 @@ export const StoredState = t.type({
 
 export const StoredRow = t.tuple([t.string, t.unknown])
 
+export const StoredResult = t.type({
+  shape: t.number,
+  history: t.string,
+  version: t.number,
+  result: t.type({ sources: t.array(t.record) }),
+})
+
 export const StoredCommand = t.type({
   /** The bytes that are sent. */
   text: t.string,
@@ -63,6 +72,9 @@ export const allCommands = beginningWith('command ')
 /** The rows of the table at this path, or of all tables. */
 export const rowsOf = (path?: ReadonlyArray<unknown>): Range => beginningWith(path === undefined ? 'row ' : `row ${JSON.stringify(path)} `)
 export const rowKey = (path: ReadonlyArray<unknown>, key: string): string => rowsOf(path).from + JSON.stringify(key)
+export const queries = beginningWith('query ')
+export const queryKey = (key: string): string => `query ${key}`
+export const resultKey = (key: string): string => `result ${key}`
 export const tabKey = (tab: string): string => `tab ${tab}`
 export const commandsOf = (tab: string): Range => beginningWith(`command ${tab} `)
 export const commandKey = (tab: string, number: number): string => `command ${tab} ${String(number).padStart(16, '0')}`

@@ -2,6 +2,7 @@ import { freeze } from 'immer'
 import { concatMap, defer, firstValueFrom, map, retry, type SchedulerLike, timer } from 'rxjs'
 import { locked } from '../../../base/browser/locks.js'
 import { type RecordWrite, type Records, remove } from '../../../raft/storage/records/records.js'
+import { slicesIn } from '../../../../src/store/page/results.js'
 import type { Reducing, State } from '../../../../src/store/reduce/reducing.js'
 import { inside, isTable, partAt, type PlacedTable, tablesIn, withPartAt, withTables } from '../../../../src/store/table/inside.js'
 import { fits, type PageState } from '../pageState.js'
@@ -64,7 +65,7 @@ export class StateRecords {
       if (other?.history === history && other.appliedIndex > appliedIndex) return
       const before = other?.tab === tab ? this.stored : null
       const tables = tablesIn(state)
-      const rest = tables.reduce((parts, { path }) => withPartAt(parts, path, {}), state)
+      const rest = tables.reduce((parts, { path }) => withPartAt(parts, path, {}), slicesIn(state))
       const position = { history, appliedIndex }
       await write(records, [
         ...(before === null ? [remove(rowsOf())] : []),

@@ -9,6 +9,7 @@ import {
   interval,
   map,
   Observable,
+  pairwise,
   of,
   ReplaySubject,
   Subscription,
@@ -28,6 +29,7 @@ import { valueOf } from '../../../../src/store/values/text.js'
 import { CommandRecords } from './commandRecords.js'
 import { commandsOf, database, inTime, isLost, removeKey, tabs, valueIn, write } from './database.js'
 import { commandsIn, mayHaveBatch } from './restored.js'
+import { ResultRecords } from './resultRecords.js'
 import { StateRecords } from './stateRecords.js'
 import { StorageTasks } from './storageTasks.js'
 import type { OfflinePage, PageJournal, RestoredCommand } from './types.js'
@@ -61,6 +63,7 @@ export class TabJournal implements PageJournal {
   private readonly lifetime = new Subscription()
   private readonly commands = new CommandRecords(this.tab)
   private readonly state: StateRecords
+  private readonly results: ResultRecords | undefined
   private readonly tasks: StorageTasks
   /** The pending commands that were dispatched in this page. */
   private readonly own = new Set<Pending>()
@@ -74,11 +77,18 @@ export class TabJournal implements PageJournal {
     private readonly page: OfflinePage,
     private readonly options: TabJournalOptions,
   ) {
-    const { page$, maxPending, scheduler } = page
+    const { page$, maxPending, scheduler, results } = page
     this.state = new StateRecords({ ...page, name: options.name, tab: this.tab, shape: options.version })
+    this.results = results && new ResultRecords(results, options.version)
     this.restored$ = new ReplaySubject(2 * maxPending)
     this.tasks = new StorageTasks((task) => from(this.run(task)), scheduler)
     this.lifetime.add(page$.pipe(auditTime(pauseMs, scheduler)).subscribe(() => this.tasks.flush()))
+    // A result that is refused goes at once.
+    const dropped$ = results?.kept$.pipe(
+      pairwise(),
+      filter(([before, after]) => [...before.keys()].some((key) => !after.has(key))),
+    )
+    this.lifetime.add(dropped$?.subscribe(() => this.tasks.flush()))
     this.lifetime.add(interval(pauseMs, scheduler).subscribe(() => this.tasks.event$.next({ _tag: 'AdoptionDue' })))
   }
 
@@ -171,6 +181,7 @@ export class TabJournal implements PageJournal {
       .restore(records, page$.value)
       .catch(this.survive('The stored state cannot be read, so the page waits for a server'))
     if (restored !== null) page$.next(restored)
+    await this.restoreResults(records)
     await this.adopt(records, true, this.state.formerVersion)
   }
 
@@ -199,8 +210,9 @@ export class TabJournal implements PageJournal {
 
   /** The state goes first: it has the effects of the commands that are deleted. */
   private async save(records: Records): Promise<void> {
-    const page = this.page.page$.value
-    if (page.phase === 'Received') await this.state.store(records, page).catch(this.survive('The state is not stored'))
+    await this.restoreResults(records)
+    await this.results?.deleteOthers(records).catch(this.survive('Results that the page has dropped stay stored'))
+    await this.storeState(records).catch(this.survive('The state is not stored'))
     await this.commands.deleteEnded(records).catch(this.survive('Commands that have ended stay stored'))
     await this.commands.save(records).catch((error: unknown) => {
       this.survive('Commands are not stored, so they are lost if the page is closed')(error)
@@ -209,6 +221,17 @@ export class TabJournal implements PageJournal {
     const waiting = [...this.setAside]
     this.setAside.clear()
     if (waiting.length > 0) this.page.outbox().restore({ batches: [], waiting }, true)
+  }
+
+  private async storeState(records: Records): Promise<void> {
+    const [page, kept] = [this.page.page$.value, this.page.results?.kept$.value]
+    if (page.phase !== 'Received') return
+    await this.state.store(records, page)
+    await this.results?.store(records, kept!, page)
+  }
+
+  private async restoreResults(records: Records): Promise<void> {
+    await this.results?.restore(records, () => this.page.page$.value).catch(this.survive('The stored results cannot be read'))
   }
 
   private putAside(commands: ReadonlyArray<Pending>): void {

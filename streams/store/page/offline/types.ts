@@ -5,6 +5,7 @@ import type { DispatchEvent } from '../../dispatch/dispatch.js'
 import type { Journal, Outbox, Pending } from '../../dispatch/outbox.js'
 import type { Reducing } from '../../../../src/store/reduce/reducing.js'
 import type { PageState } from '../pageState.js'
+import type { KeptResults } from '../queries/types.js'
 
 /*
  * The seam between `connectStore` and `offlineStorage`. It has only types, so a page without the option loads none of
@@ -42,6 +43,7 @@ export interface OfflinePage {
   readonly scheduler: SchedulerLike
   readonly maxPending: number
   readonly builtFor: number | undefined
+  readonly results: KeptResults | undefined
   readonly outbox: () => Pick<Outbox<PageState>, 'restore' | 'event$' | 'size'>
   readonly close: () => Promise<void>
 }

@@ -1,7 +1,7 @@
-import { type Parts, shapeOf } from '../../../../src/store/values/diff.js'
-import { isTable } from '../../../../src/store/table/inside.js'
-import { picked, valuesAt } from '../../../../src/store/table/picked.js'
-import type { Table } from '../../../../src/store/table/types.js'
+import { type Parts, shapeOf } from '../values/diff.js'
+import { isTable } from '../table/inside.js'
+import { picked, valuesAt } from '../table/picked.js'
+import type { Table } from '../table/types.js'
 import { marks, trackedBy } from './reads.js'
 
 /** A value by which items are found, such as the id of a user or of a team. */
@@ -14,8 +14,8 @@ type FieldOf<Item> = Item extends unknown ? keyof Item & string : never
 
 /**
  * The items of a list whose field has this value, or is an array that contains it. With several fields or values, one
- * match is enough. In a `view` it uses an index: the view runs again only when such an item changes. With `filter` it
- * would run at each change of the list.
+ * match is enough. In a `view` or a query it uses an index: that runs again only when such an item changes. With
+ * `filter` it would run at each change of the list.
  *
  * @example
  * const todos = [{ text: 'write', owner: 'ann', sharedWith: ['ben'] }, { text: 'read', owner: 'cleo', sharedWith: [] }]

@@ -1,23 +1,25 @@
-import { flawOf } from '../../../../src/store/values/plain.js'
-import { type Parts, shapeOf } from '../../../../src/store/values/diff.js'
-import type { State } from '../../../../src/store/reduce/reducing.js'
-import { type AnyTable, inside, isTable, partAt, type PlacedTable } from '../../../../src/store/table/inside.js'
-import { type Lookup, picked } from '../../../../src/store/table/picked.js'
-import { unawaited } from '../../../../src/store/reduce/unawaited.js'
+import { flawOf } from '../values/plain.js'
+import { type Parts, shapeOf } from '../values/diff.js'
+import type { State } from '../reduce/reducing.js'
+import { type AnySelection, type AnyTable, isSelection, isTable, partAt, type PlacedTable, reach } from '../table/inside.js'
+import { above } from '../rows/lines.js'
+import { headOfLine } from '../rows/order.js'
+import { type Lookup, picked } from '../table/picked.js'
 
 /**
- * A thing that a view has read: the keys that lead to a value, which it depends on as a whole. A mark behind the keys
- * narrows that:
+ * A thing that a view or a query has read: the keys that lead to a value, which it depends on as a whole. A mark
+ * behind the keys narrows that:
  *
  *  - `kind`: only whether the value is an object or an array;
  *  - `keys`: only the keys of the object;
- *  - `lookup`, a field and a value: only the items of the collection that have this value in this field.
+ *  - `lookup`, a field and a value: only the items of the collection that have this value in this field;
+ *  - `range`, the fields of an index, a group and two bounds: only the rows that have a line between them.
  *
  * Behind a table, a key is that of a row.
  */
 export type Read = ReadonlyArray<unknown>
 
-export const marks = { kind: Symbol('kind'), keys: Symbol('keys'), lookup: Symbol('lookup') } as const
+export const marks = { kind: Symbol('kind'), keys: Symbol('keys'), lookup: Symbol('lookup'), range: Symbol('range') } as const
 
 /** A view that lists a larger object depends on all of it. So the reads of a view stay few. */
 const maxKeys = 64
@@ -40,17 +42,43 @@ export interface EarlierRun {
   readonly picks: Picks
 }
 
-export interface ViewRun {
-  readonly seen: State
-  readonly reads: ReadonlyArray<Read>
-  readonly picks: Picks
+/** A call of a table's method that finds rows by a key or in an order. */
+export interface Search {
+  readonly table: PlacedTable['path']
+  readonly method: 'get' | 'by' | 'range'
+  readonly args: ReadonlyArray<unknown>
 }
 
-/** A run that has not ended. */
-interface Running {
-  readonly reads: Read[]
-  readonly picks: Map<string, AnyTable>
-  readonly earlier: EarlierRun | null
+/** Stands between a function and its searches. `perform` does one, with these arguments. */
+export type Searching = (search: Search, perform: (args: Search['args']) => unknown) => unknown
+
+/** One run of a function on a state. Its result stays the same until one of `reads` changes. */
+export class Run {
+  readonly reads: Read[] = []
+  readonly picks = new Map<string, AnyTable>()
+
+  constructor(
+    private readonly state: State,
+    readonly earlier: EarlierRun | null = null,
+  ) {}
+
+  /** The state, behind proxies that record what is read. */
+  tracked(searching: Searching = ({ args }, perform) => perform(args)): State {
+    return proxyOf(this.state, [], { run: this, searching })
+  }
+
+  /**
+   * A result without proxies, and without keys whose value is undefined. Throws if it cannot be sent to a page. Only a
+   * query may have selections.
+   */
+  plain(result: unknown, of: 'view' | 'query'): unknown {
+    return plain(result, of, new Set(this.picks.values()))
+  }
+}
+
+interface Tracking {
+  readonly run: Run
+  readonly searching: Searching
 }
 
 const proxies = new WeakMap<object, Tracked>()
@@ -58,21 +86,12 @@ const proxies = new WeakMap<object, Tracked>()
 /** Undefined for a value that is no proxy. */
 export const trackedBy = (value: unknown): Tracked | undefined => proxies.get(value as object)
 
-/** Runs a view. The result stays the same until one of `reads` changes. Throws if it is no state. */
-export const runView = (view: (state: State) => unknown, state: State, earlier: EarlierRun | null = null): ViewRun => {
-  const run: Running = { reads: [], picks: new Map(), earlier }
-  const result = unawaited(view(proxyOf(state, [], run)))
-  if (shapeOf(result) !== 'object')
-    throw new TypeError(`A view must return an object with slices, not ${Array.isArray(result) ? 'an array' : typeof result}.`)
-  return { seen: plain(result) as State, reads: run.reads, picks: run.picks }
-}
-
 /**
  * The items of an array are not tracked: a view that touches the array depends on all of it, and runs at full speed.
  */
-const proxyOf = (value: Parts, path: Read, run: Running): Parts => {
-  if (isTable(value)) return proxyOfTable(value, path as PlacedTable['path'], run)
-  const record = (...marked: Read): void => void run.reads.push([...path, ...marked])
+const proxyOf = (value: Parts, path: Read, tracking: Tracking): Parts => {
+  if (isTable(value)) return proxyOfTable(value, path as PlacedTable['path'], tracking)
+  const record = (...marked: Read): void => void tracking.run.reads.push([...path, ...marked])
   const isArray = Array.isArray(value)
   const parts = new Map<string, unknown>()
   let isWhole = false
@@ -88,7 +107,7 @@ const proxyOf = (value: Parts, path: Read, run: Running): Parts => {
     if (parts.has(key) || isWhole) return parts.get(key) ?? part
     const isLeaf = shapeOf(part) === 'leaf' || !Object.hasOwn(value, key)
     if (isLeaf) record(key)
-    parts.set(key, isLeaf ? part : proxyOf(part as Parts, [...path, key], run))
+    parts.set(key, isLeaf ? part : proxyOf(part as Parts, [...path, key], tracking))
     return parts.get(key)
   }
   // The state is frozen, and a proxy of a frozen object may not return other parts. So the target is an empty one.
@@ -114,19 +133,26 @@ const proxyOf = (value: Parts, path: Read, run: Running): Parts => {
   return proxy
 }
 
-/** `get`, `has` and `by` depend on the rows that they could find. Any other read depends on all of the table. */
-const proxyOfTable = (table: AnyTable & Parts, path: PlacedTable['path'], { reads, picks, earlier }: Running): Parts => {
+/**
+ * `get`, `has`, `by` and `range` depend on the rows that they could find. Any other read depends on all of the table.
+ */
+const proxyOfTable = (table: AnyTable & Parts, path: PlacedTable['path'], { run, searching }: Tracking): Parts => {
+  const { reads, picks, earlier } = run
   const record = (...marked: Read): void => void reads.push([...path, ...marked])
-  const narrowed = (method: string | symbol, [first, second]: ReadonlyArray<unknown>): Read => {
-    if (method === 'get' || method === 'has') return [first]
-    const index = method === 'by' ? table[inside].contents.indexes.find(({ name }) => name === first) : undefined
-    return index === undefined ? [] : [marks.lookup, index.fields[0], [second].flat()[0]]
+  const perform = (method: string | symbol, args: Search['args']): unknown => {
+    // A call that throws depends on all of the table.
+    const at = reads.push(path) - 1
+    const found: unknown = Reflect.apply(Reflect.get(table, method) as () => unknown, table, args)
+    if (method === 'get' || method === 'has') reads[at] = [...path, args[0]]
+    else if (isSelection(found)) reads[at] = [...path, ...rangeOf(found)]
+    return found
   }
   const proxy = new Proxy(table, {
     get: (_, key) => {
       const part: unknown = Reflect.get(table, key)
-      if (typeof part === 'function' && key !== 'constructor')
-        return (...args: ReadonlyArray<unknown>): unknown => (record(...narrowed(key, args)), Reflect.apply(part, table, args))
+      if (key === 'get' || key === 'by' || key === 'range')
+        return (...args: Search['args']) => searching({ table: path, method: key, args }, (given) => perform(key, given))
+      if (typeof part === 'function' && key !== 'constructor') return (...args: Search['args']) => perform(key, args)
       if (part !== undefined) record()
       return part
     },
@@ -142,8 +168,15 @@ const proxyOfTable = (table: AnyTable & Parts, path: PlacedTable['path'], { read
   return proxy
 }
 
+/** Ranges whose lines all begin with the same value are a group. So a change is compared with few of them. */
+const rangeOf = ({ [reach]: { index, low, high } }: AnySelection): Read => {
+  const first = headOfLine(low ?? '')
+  const isGrouped = first !== '' && high !== null && high <= above(first)
+  return [marks.range, JSON.stringify(index?.fields ?? null), isGrouped ? first : '', low, high]
+}
+
 const isFrozen = (): never => {
-  throw new TypeError('A view cannot change the state: return a new object.')
+  throw new TypeError('A view or a query cannot change the state: return a new object.')
 }
 
 /** Frozen parts that have no proxy and no flaw in them. */
@@ -152,25 +185,26 @@ const sound = new WeakSet<object>()
 /** What a record gives for the id of a user such as `constructor`, if it has no such key. It counts as undefined. */
 const inherited = new Set(Object.getOwnPropertyNames(Object.prototype).map((key): unknown => Reflect.get({}, key)))
 
-/** The value without proxies, and without keys whose value is undefined. Throws if it cannot be sent to a page. */
-const plain = (value: unknown): unknown => {
+const plain = (value: unknown, of: 'view' | 'query', picks: ReadonlySet<unknown>): unknown => {
   const tracked = trackedBy(value)
   tracked?.record()
   if (tracked !== undefined) return tracked.value
   if (value === 0) return 0 // Arithmetic gives -0, which JSON lacks.
-  // A table of `mapRows` is made now, so that its failure is that of the view.
+  if (picks.has(value) || (of === 'query' && isSelection(value))) return value
+  // A table of `mapRows` is made now, because its function may read the state.
   if (sound.has(value as object) || (isTable(value) && value.size >= 0)) return value
   const kind = shapeOf(value)
   if (kind === 'leaf' || (kind === 'object' && !isOrdinary(value as Parts))) {
-    const flaw = flawOf(value, 'a part of the view')
-    if (flaw !== null) throw new TypeError(`The view has ${flaw.what}: a page gets only JSON values and Uint8Arrays.`)
+    const flaw = flawOf(value, '')
+    if (flaw !== null) throw new TypeError(`The ${of} has ${flaw.what}: a page gets only JSON values and Uint8Arrays.`)
     return value
   }
+  const inner = (part: unknown): unknown => plain(part, of, picks)
   const given = Object.entries(value as Parts)
   const copy =
     kind === 'array'
-      ? Array.from(value as unknown[], plain)
-      : Object.fromEntries(given.flatMap(([key, part]) => (part === undefined || inherited.has(part) ? [] : [[key, plain(part)]])))
+      ? Array.from(value as unknown[], inner)
+      : Object.fromEntries(given.flatMap(([key, part]) => (part === undefined || inherited.has(part) ? [] : [[key, inner(part)]])))
   if (!Object.isFrozen(value) || !given.every(([key, part]) => isSound(part) && (copy as Parts)[key] === part)) return copy
   sound.add(value as object)
   return value

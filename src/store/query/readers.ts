@@ -1,9 +1,10 @@
-import { type Parts, shapeOf } from '../../../../src/store/values/diff.js'
-import { gapsBetween } from '../../../../src/store/values/gaps.js'
-import { shallow } from '../../read/shallow.js'
-import { sharedChangesBetween } from '../../../../src/store/table/changes.js'
-import { type AnyTable, inside, isTable } from '../../../../src/store/table/inside.js'
-import { valuesAt } from '../../../../src/store/table/picked.js'
+import { type Parts, shapeOf } from '../values/diff.js'
+import { gapsBetween } from '../values/gaps.js'
+import type { Fields } from '../rows/entries.js'
+import { headOfLine } from '../rows/order.js'
+import { sharedChangesBetween, type TableChanges } from '../table/changes.js'
+import { type AnyTable, inside, isTable } from '../table/inside.js'
+import { valuesAt } from '../table/picked.js'
 import { marks, type Read } from './reads.js'
 
 /** Who has read which part of the state, as a tree with the shape of the state. */
@@ -35,7 +36,7 @@ export class Readers<Reader> {
     const [former, next] = [before as Parts, after as Parts]
     for (const [key, part] of this.below) {
       if (typeof key === 'string') part.concerned(own(former, key), own(next, key), found)
-      else if (key === marks.keys && !shallow(Object.keys(former), Object.keys(next))) part.all(found)
+      else if (key === marks.keys && !hasSameKeys(former, next)) part.all(found)
       else if (key === marks.lookup) part.finding(changedItems(former, next), found)
     }
     return found
@@ -47,7 +48,22 @@ export class Readers<Reader> {
     for (const { key } of changes.rows) this.below.get(key)?.all(found)
     const rows = changes.rows.flatMap((change) => [change.before, change.after])
     this.below.get(marks.lookup)?.finding(rows, found)
+    this.below.get(marks.range)?.reaching(changes, found)
     return found
+  }
+
+  /** The readers of the ranges in which a changed row had or has a line. */
+  private reaching(changes: TableChanges, found: Set<Reader>): void {
+    for (const [index, groups] of this.below) {
+      const fields = JSON.parse(index as string) as Fields | null
+      for (const line of changes.linesIn(fields && { name: '', fields }))
+        for (const group of ['', headOfLine(line)]) groups.below.get(group)?.around(line, found)
+    }
+  }
+
+  private around(line: string, found: Set<Reader>): void {
+    for (const [low, { below }] of this.below as Bounds<Reader>)
+      if (low === null || low <= line) for (const [high, part] of below as Bounds<Reader>) if (high === null || line < high) part.all(found)
   }
 
   /** The readers of the lookups that find one of these items. */
@@ -61,6 +77,13 @@ export class Readers<Reader> {
     for (const part of this.below.values()) part.all(found)
     return found
   }
+}
+
+type Bounds<Reader> = Map<string | null, Readers<Reader>>
+
+const hasSameKeys = (a: Parts, b: Parts): boolean => {
+  const [former, next] = [Object.keys(a), Object.keys(b)]
+  return former.length === next.length && former.every((key, i) => key === next[i])
 }
 
 const own = (parts: Parts, key: string): unknown => (Object.hasOwn(parts, key) ? parts[key] : undefined)

@@ -1,0 +1,7 @@
+/**
+ * rxraft/react: hooks for the queries, the state and the status of a page. It needs the package `react` beside this
+ * one, of version 18 or later.
+ *
+ * @module rxraft/react
+ */
+export { useQuery, useSelect } from './react/hooks.js'

@@ -1,0 +1,58 @@
+import { useMemo, useRef, useSyncExternalStore } from 'react'
+import type { QueryResult } from '../../src/store/page/results.js'
+import type { Asked, Queries, QueryValue } from '../../src/store/query/query.js'
+import type { Querying } from '../store/page/queries/types.js'
+import { checkedKey } from '../store/read/queryError.js'
+import type { ExternalStore } from '../store/read/reading.js'
+import { shallow } from '../store/read/shallow.js'
+
+/**
+ * Follows a query while the component is mounted. Equal arguments are the same query, so they need no `useMemo`. On a
+ * server it renders as `Loading`.
+ *
+ * @example
+ * import type { Query, Querying } from 'rxraft/store'
+ *
+ * const useTitle = (page: Querying<{ title: Query<unknown, unknown, string, string> }>, id: string) =>
+ *   useQuery(page, 'title', id).value ?? 'Loading…'
+ */
+export const useQuery = <Q extends Queries, Name extends keyof Q & string>(
+  page: Querying<Q>,
+  name: Name,
+  ...args: Asked<Q[Name]>
+): QueryResult<QueryValue<Q[Name]>> => {
+  const key = checkedKey(name, args[0])
+  const { subscribe, getState, getInitialState } = useMemo(() => page.queryStore(name, ...args), [page, key])
+  return useSyncExternalStore(subscribe, getState, getInitialState)
+}
+
+/**
+ * A part of `page`, `page.optimistic`, `page.status` or `page.connection`, by default all of it. The component renders
+ * again when `isEqual` says that the part differs. Default: `shallow`. On a server it has the initial value.
+ *
+ * @example
+ * import type { ConnectedStore } from 'rxraft/store'
+ *
+ * const useSum = (page: ConnectedStore<{ counter: number }>) => useSelect(page.optimistic, ({ counter }) => counter)
+ */
+export const useSelect = <S, T = S>(
+  { subscribe, getState, getInitialState }: ExternalStore<S>,
+  part: (state: S) => T = all as (state: S) => T,
+  isEqual: (a: T, b: T) => boolean = shallow,
+): T => {
+  const last = useRef<{ readonly state: S; readonly part: (state: S) => T; readonly value: T } | null>(null)
+  const partOf = (state: S): T => {
+    const known = last.current
+    if (known !== null && known.state === state && known.part === part) return known.value
+    const value = part(state)
+    last.current = { state, part, value: known !== null && isEqual(known.value, value) ? known.value : value }
+    return last.current.value
+  }
+  return useSyncExternalStore(
+    subscribe,
+    () => partOf(getState()),
+    () => partOf(getInitialState()),
+  )
+}
+
+const all = (state: unknown): unknown => state

@@ -1,0 +1,68 @@
+import type * as t from 'io-ts'
+import * as either from '../../../src/either.js'
+import { fn, optional, record } from '../../../src/options/checks.js'
+import { explain } from '../../../src/options/explain.js'
+import { InvalidOption } from '../../../src/options/invalidOption.js'
+import { checkSpelling } from '../../../src/options/misspelt.js'
+import { isStandardSchema, type StandardSchema, validated } from '../../../src/options/standardSchema.js'
+import type { AnyQuery, Query, QueryOptions } from '../../../src/store/query/query.js'
+import { isCodec } from '../../../src/store/reduce/reducer.js'
+import { answering } from '../read/answering.js'
+import { answeredBy } from '../read/queries.js'
+
+/** `query` for the state `S` and the users of an application. */
+export interface QueryFor<S, User> {
+  /** With an io-ts codec. */
+  <Args, Input, Value>(codec: t.Type<Args, Input>, options: QueryOptions<S, User, Args, Value>): Query<S, User, Input, Value>
+  /** With a Standard Schema. */
+  <Input, Args, Value>(schema: StandardSchema<Input, Args>, options: QueryOptions<S, User, Args, Value>): Query<S, User, Input, Value>
+  /** Without arguments. */
+  <Value>(options: QueryOptions<S, User, undefined, Value>): Query<S, User, undefined, Value>
+}
+
+/**
+ * A query: a part of the state that pages and servers follow with `query$` (docs/queries.md). The schema checks its
+ * arguments at the server. Name the type of the state, or use the `query` of `queryFor`, which knows it. Throws
+ * `InvalidOption`.
+ *
+ * @example
+ * import { z } from 'zod'
+ *
+ * const above = query(z.number(), { select: (state: { counter: number }, limit) => state.counter > limit })
+ * store.query$(above, 10).subscribe(({ value }) => console.log(value))
+ */
+export function query<Input, Args, Value, S, User = unknown>(
+  schema: StandardSchema<Input, Args> | t.Type<Args, Input>,
+  options: QueryOptions<S, User, Args, Value>,
+): Query<S, User, Input, Value>
+/** The same without arguments. */
+export function query<Value, S, User = unknown>(options: QueryOptions<S, User, undefined, Value>): Query<S, User, undefined, Value>
+export function query(...given: ReadonlyArray<unknown>): AnyQuery {
+  const options = given.at(-1) as AnyQuery
+  record('options', options)
+  checkSpelling(options, ['allow', 'select'])
+  const { allow, select } = options
+  fn('select', select)
+  optional(fn)('allow', allow)
+  const made = { allow, select, parse: given.length === 1 ? noArgs : parserOf(given[0]), [answeredBy]: answering }
+  return made
+}
+
+/**
+ * `query` with the types of an application: its state, and the user that `authenticate` names.
+ *
+ * @example
+ * import { z } from 'zod'
+ *
+ * const query = queryFor<{ notes: Record<string, string> }>()
+ * const note = query(z.string(), { allow: (_, id, { user }) => id === user.id, select: ({ notes }, id) => notes[id] })
+ */
+export const queryFor = <S, User = { readonly id: string }>(): QueryFor<S, User> => query
+
+const noArgs: AnyQuery['parse'] = (input) => (input === undefined ? either.right(undefined) : either.left('it takes no arguments'))
+
+const parserOf = (schema: unknown): AnyQuery['parse'] => {
+  if (isCodec(schema)) return (input) => either.mapLeft(explain)((schema as t.Type<unknown>).decode(input))
+  if (isStandardSchema(schema)) return (input) => validated(schema, input, 'args')
+  throw new InvalidOption('schema', 'must be a Standard Schema (zod, valibot, arktype) or an io-ts codec: write query(schema, { select })')
+}

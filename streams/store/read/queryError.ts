@@ -1,0 +1,52 @@
+import { defaultIfEmpty, filter, firstValueFrom, map, merge, type Observable } from 'rxjs'
+import { text } from '../../../src/options/checks.js'
+import { InvalidOption } from '../../../src/options/invalidOption.js'
+import { inOrder, queryKey, type QueryRefused, type QueryResult } from '../../../src/store/page/results.js'
+import { flawOf } from '../../../src/store/values/plain.js'
+import { type Aborted, aborted, signalIn, type WaitOptions, whenAborted } from '../../base/abort.js'
+import { stopped, type Stopped } from '../../raft/sinks/stopped.js'
+
+/**
+ * The error that `query` rejects with. `reason` says why there is no value.
+ *
+ * @example
+ * const isDenied = (error: unknown) => error instanceof QueryError && error.reason._tag === 'Refused' && error.reason.reason === 'Denied'
+ */
+export class QueryError extends Error {
+  override readonly name = 'QueryError'
+  /** A query changes nothing. */
+  readonly mayBeApplied = false
+
+  constructor(
+    readonly reason: QueryRefused | Aborted | Stopped,
+    options?: { readonly cause?: unknown },
+  ) {
+    super(reason._tag === 'Refused' ? reason.message : `${reason._tag}: the query has no answer.`, options)
+  }
+}
+
+/** The first value that is live. */
+export const liveValue = <T>(result$: Observable<QueryResult<T>>, options: WaitOptions | undefined): Promise<T> => {
+  const aborted$ = whenAborted(signalIn(options)).pipe(
+    map((cause) => {
+      throw new QueryError(aborted, { cause })
+    }),
+  )
+  const value$ = result$.pipe(
+    filter((result) => result._tag === 'Live' || result._tag === 'Refused'),
+    defaultIfEmpty(stopped),
+    map((result) => {
+      if (result._tag !== 'Live') throw new QueryError(result)
+      return result.value
+    }),
+  )
+  return firstValueFrom(merge(aborted$, value$))
+}
+
+/** The key of a query that a program asks for. Throws `InvalidOption`. */
+export const checkedKey = (name: string, args: unknown): string => {
+  text('name', name)
+  const flaw = args === undefined ? null : flawOf(inOrder(args), 'args')
+  if (flaw !== null) throw new InvalidOption(flaw.path, `is ${flaw.what}, and the arguments of a query must be JSON`)
+  return queryKey(name, args)
+}
