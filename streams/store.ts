@@ -4,6 +4,11 @@
  *
  * @module rxraft/store
  */
+import { onTableWarning } from '../src/store/table/warnings.js'
+import { warn } from './base/warn.js'
+
+onTableWarning(warn)
+
 export type { LoggedCommand, StoreCommand } from '../src/store/log/entry.js'
 export type { Signal, WaitOptions } from './base/abort.js'
 export type { StandardSchema } from '../src/options/standardSchema.js'
@@ -64,6 +69,16 @@ export {
 export { type Command, type CommandTypeOf, type Slice, slice, type SliceOptions, type StateOf } from './store/define/slice.js'
 export { filterRows, mapRows, tableFrom } from '../src/store/table/derived.js'
 export { table } from '../src/store/table/table.js'
-export type { PageOptions, RangeOptions, Rows, Selection, SliceDraft, Table, TableDraft, TableReads } from '../src/store/table/types.js'
+export type {
+  IndexOptions,
+  PageOptions,
+  RangeOptions,
+  Rows,
+  Selection,
+  SliceDraft,
+  Table,
+  TableDraft,
+  TableReads,
+} from '../src/store/table/types.js'
 export { type Activation, ActivationError } from './store/versions/activation.js'
 export type { CommandMigration } from '../src/store/reduce/conversions.js'

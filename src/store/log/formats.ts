@@ -33,6 +33,8 @@ const cameWith = {
   usersInHashes: 4,
   /** The holder of due work notes the runs that it suspects. */
   runNotes: 4,
+  /** A table refuses a search that would miss its rows, and shows them under a key. */
+  strictSearches: 4,
 } as const
 
 /** A rule or a kind of entry that came with a format. */

@@ -9,6 +9,7 @@ import { replicable } from '../values/replicable.js'
 import { indexesOf, withCounted } from '../table/counted.js'
 import { tableFrom } from '../table/derived.js'
 import { inside, isRecord, isTable, partAt, type PlacedTable, tablesIn, withPartAt } from '../table/inside.js'
+import { hasFormerReads, slicedAsIn } from '../table/formerReads.js'
 import { tableOf } from '../table/table.js'
 import { stateTextOf } from '../values/text.js'
 import { unawaited } from '../reduce/unawaited.js'
@@ -90,7 +91,7 @@ export function* migratingRows(
   yield* measuring(state)
   const hasTables = supports({ logFormat }, 'tables')
   let next = state
-  for (let to = version + 1; to <= raised.version; to++) next = yield* step(migrations[to], next, to, maxBytes)
+  for (let to = version + 1; to <= raised.version; to++) next = yield* slicedAsIn({ logFormat }, step(migrations[to], next, to, maxBytes))
   const slices = Object.entries({ ...initialIn(raised), ...next }).map(([name, slice]) => {
     const checked = replicable(state[name], slice, { name: `state.${name}`, logFormat, mayAddTables: hasTables })
     if ('value' in checked) return [name, checked.value] as const
@@ -102,7 +103,7 @@ export function* migratingRows(
 
 function* step(migration: Migration | undefined, state: State, to: number, maxBytes: number): TimeSliced<State> {
   try {
-    const next: unknown = unawaited(migration?.(state)) ?? state
+    const next: unknown = unawaited(migration?.(hasFormerReads() ? withoutRowsKeys(state) : state)) ?? state
     // The parts of a promise or of an array are no slices: all of the state would be lost.
     if (!isRecord(next)) throw new TypeError('A migration must return the next state.')
     let room = maxBytes
@@ -112,6 +113,13 @@ function* step(migration: Migration | undefined, state: State, to: number, maxBy
     throw new CannotApply(`The migration to version ${to} failed: mend it, and start this server again. Nothing is lost.`, { cause })
   }
 }
+
+/** The same state with its tables made anew, as `hasFormerReads` has them. */
+const withoutRowsKeys = (state: State): State =>
+  tablesIn(state).reduce(
+    (next, { path, table }) => (Object.hasOwn(table, 'rows') ? withPartAt(next, path, tableOf(table[inside].contents)) : next),
+    state,
+  )
 
 /** The fields of a `Begin` or a `Raise` of this code. */
 export const versionedOf = ({ initial, tables }: Reducing, version: number, hasTables: boolean): Versioned =>

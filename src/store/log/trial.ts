@@ -118,7 +118,7 @@ function* hashOfState(work: TimeSliced<Migrated>): TimeSliced<number | null> {
   }
 }
 
-/** The same table, which throws if it is read as a record. A table has no own keys, so it would seem to be empty. */
+/** The same table, which throws if it is read as a record. Its rows are no keys of it, so they would be lost. */
 const watched = ({ path, table }: PlacedTable): AnyTable => {
   const refuse = (): never => {
     throw new TypeError(

@@ -5,6 +5,7 @@ import { flawOf, isBytes, leastLengthOf, sentenceOf } from '../values/plain.js'
 import { stateIsFull } from '../values/size.js'
 import { measureOf, trust } from '../values/measure.js'
 import { withoutPollution } from './pollution.js'
+import { readingAsIn } from '../table/formerReads.js'
 import { replicable } from '../values/replicable.js'
 import {
   type AnyTable,
@@ -160,7 +161,7 @@ export class Reducing {
       if (decoded._tag === 'Left') return failed(explain(decoded.left))
       const reduced = (draft: unknown): unknown => {
         const run = (): unknown => unawaited(recipe(draft, decoded.right, contextOf(terms, { version, user, now })))
-        const returned = withProblem(() => withoutPollution(run, supports(terms, 'strictReducers')))
+        const returned = withProblem(() => withoutPollution(() => readingAsIn(terms, run), supports(terms, 'strictReducers')))
         if (!isReply(returned)) return returned
         replied = { reply: replyOf(returned) }
         if (isDecline(returned)) throw new Error(declined) // Immer then discards the draft.

@@ -1,6 +1,6 @@
 import type { TimeSliced } from '../../service/timeSlices.js'
 import { bytesOfText } from '../values/size.js'
-import { bytesOfEntries, entriesOf, type Fields, valueAt } from './entries.js'
+import { bytesOfEntries, entriesOf, type Fields, type Indexed, isDotted, isLeftOut, valueAt } from './entries.js'
 import { building, lineAt, type Lines, linesIn, noLines, pacer, withLine } from './lines.js'
 import { headOfLine } from './order.js'
 import { sorting } from './sorting.js'
@@ -28,14 +28,15 @@ export interface Counted {
   readonly bytes: number
 }
 
-export interface IndexDefinition {
+export interface IndexDefinition extends Indexed {
   readonly name: string
-  readonly fields: Fields
 }
 
 export interface Index extends IndexDefinition {
   /** Null until the index is built. */
   readonly entries: Lines | null
+  /** The number of rows for which `isLeftOut` holds. */
+  readonly leftOut?: number
 }
 
 export const noContents: Contents = { rows: noLines, rowBytes: 0, counted: { indexes: [], bytes: 0 }, hash: 0, indexes: [] }
@@ -84,7 +85,7 @@ export function* filling(sorted: Iterable<string | null>): TimeSliced<Contents> 
 export const emptied = ({ counted, indexes }: Contents): Contents => ({
   ...noContents,
   counted: { indexes: counted.indexes, bytes: 0 },
-  indexes: indexes.map(({ name, fields }) => ({ name, fields, entries: noLines })),
+  indexes: indexes.map(({ name, fields, withNull }) => ({ name, fields, withNull, entries: noLines })),
 })
 
 export const counts = ({ counted }: Contents, indexes: ReadonlyArray<Fields>): boolean =>
@@ -105,23 +106,38 @@ export function* counting(contents: Contents, indexes: ReadonlyArray<Fields>): T
 /** The same rows with these indexes. One that the contents have already stays built. */
 export const withIndexes = (contents: Contents, definitions: ReadonlyArray<IndexDefinition>): Contents => {
   const indexes = definitions.map(
-    ({ name, fields }) => contents.indexes.find((index) => isSameIndex(index, { name, fields })) ?? { name, fields, entries: null },
+    ({ name, fields, withNull }) =>
+      contents.indexes.find((index) => isSameIndex(index, { name, fields, withNull })) ?? { name, fields, withNull, entries: null },
   )
   const isSame = indexes.length === contents.indexes.length && indexes.every((index, i) => index === contents.indexes[i])
   return isSame ? contents : { ...contents, indexes }
 }
 
 export const isSameIndex = (a: IndexDefinition, b: IndexDefinition): boolean =>
-  a.name === b.name && a.fields.length === b.fields.length && a.fields.every((field, i) => field === b.fields[i])
+  a.name === b.name &&
+  a.withNull === b.withNull &&
+  a.fields.length === b.fields.length &&
+  a.fields.every((field, i) => field === b.fields[i])
 
 /** The contents with this index built, by default with all. */
 export function* indexing(contents: Contents, name?: string): TimeSliced<Contents> {
   const indexes: Index[] = []
   for (const index of contents.indexes) {
     if (index.entries !== null || (name ?? index.name) !== index.name) indexes.push(index)
-    else indexes.push({ ...index, entries: yield* sorting(linesIn(contents.rows), (line) => entriesOfLine(index, line)) })
+    else indexes.push(yield* built(index, contents.rows))
   }
   return indexes.every((index, i) => index === contents.indexes[i]) ? contents : { ...contents, indexes }
+}
+
+function* built(index: Index, rows: Lines): TimeSliced<Index> {
+  let leftOut = 0
+  const entries = yield* sorting(linesIn(rows), (line) => {
+    const row = parsed(line)
+    const found = entriesOf(index, line, row)
+    if (found.length === 0 && isLeftOut(index, row)) leftOut++
+    return found
+  })
+  return { ...index, entries, leftOut }
 }
 
 /**
@@ -144,12 +160,12 @@ export function* keepingIndexes(contents: Contents, former: Contents): TimeSlice
   return { ...contents, indexes }
 }
 
-/** An array counts as changed. */
+/** An array counts as changed, and so does a nested field. */
 const isUntouched = ({ fields }: Index, former: unknown, next: unknown): boolean =>
-  fields.every((field) => valueAt(former, field) === valueAt(next, field))
+  fields.every((field) => valueAt(former, field) === valueAt(next, field) && !isDotted(field))
 
 /** The entries that an index has for a row. */
-export const entriesOfLine = (index: IndexDefinition, line: string): ReadonlyArray<string> => entriesOf(index.fields, line, parsed(line))
+export const entriesOfLine = (index: IndexDefinition, line: string): ReadonlyArray<string> => entriesOf(index, line, parsed(line))
 
 const parsed = (line: string): unknown => JSON.parse(jsonOfLine(line))
 
@@ -158,12 +174,13 @@ type ParsedLine = readonly [line: string | undefined, row: unknown]
 
 const reindexed = (index: Index, [formerLine, former]: ParsedLine, [nextLine, next]: ParsedLine): Index => {
   if (index.entries === null || isUntouched(index, former, next)) return index
-  const before = formerLine === undefined ? [] : entriesOf(index.fields, formerLine, former)
-  const after = nextLine === undefined ? [] : entriesOf(index.fields, nextLine, next)
+  const before = formerLine === undefined ? [] : entriesOf(index, formerLine, former)
+  const after = nextLine === undefined ? [] : entriesOf(index, nextLine, next)
   let { entries } = index
   for (const entry of without(before, after)) entries = withLine(entries, entry.slice(0, -1))
   for (const entry of without(after, before)) entries = withLine(entries, entry.slice(0, -1), entry)
-  return entries === index.entries ? index : { name: index.name, fields: index.fields, entries }
+  const gained = Number(after.length === 0 && isLeftOut(index, next)) - Number(before.length === 0 && isLeftOut(index, former))
+  return entries === index.entries && gained === 0 ? index : { ...index, entries, leftOut: (index.leftOut ?? 0) + gained }
 }
 
 /** Most rows have one entry in an index, and need no set. */
@@ -179,7 +196,7 @@ const bytesInIndexes = (indexes: ReadonlyArray<Fields>, line: string | undefined
 const bytesOfLine = (line: string | undefined): number => (line === undefined ? 0 : bytesOfText(line))
 
 /** FNV-1a, and then the last steps of MurmurHash3. Without those, the changes of two rows would often cancel out. */
-const hashOfLine = (line: string | undefined): number => {
+export const hashOfLine = (line: string | undefined): number => {
   if (line === undefined) return 0
   let hash = 0x811c9dc5
   for (let i = 0; i < line.length; i++) hash = Math.imul(hash ^ line.charCodeAt(i), 0x01000193)

@@ -1,13 +1,20 @@
 import { bytesOfText, widthOf } from '../values/size.js'
-import { headOfLine, headOfValue, type IndexValue, isIndexValue } from './order.js'
+import { headOfLine, headOfNull, headOfValue, type IndexValue, isIndexValue } from './order.js'
 
 /* The entries that an index has for one row. The row is its parsed JSON. */
 
 /** The fields of one index. */
 export type Fields = ReadonlyArray<string>
 
+/** What decides on the entries of an index. */
+export interface Indexed {
+  readonly fields: Fields
+  /** True: a field after the first that has no value counts as null. Undefined: the program has not said. */
+  readonly withNull?: boolean | undefined
+}
+
 /** The values of each field of an index in one row. */
-type Values = ReadonlyArray<ReadonlyArray<IndexValue>>
+type Values = ReadonlyArray<ReadonlyArray<IndexValue | null>>
 
 /**
  * The entries of a row are made in one turn, and each repeats its key. So their number has a limit, and so has their
@@ -27,16 +34,31 @@ export const oversizedAdvice =
 
 export const isOversized = (fields: Fields, line: string, row: unknown): boolean => exceedsLimits(valuesOf(fields, row), line)
 
-export const entriesOf = (fields: Fields, line: string, row: unknown): ReadonlyArray<string> => {
-  const [all, head] = [valuesOf(fields, row), headOfLine(line)]
+export const entriesOf = ({ fields, withNull }: Indexed, line: string, row: unknown): ReadonlyArray<string> => {
+  const [all, head] = [valuesOf(fields, row, withNull), headOfLine(line)]
   if (exceedsLimits(all, line)) return [`${oversizedHead}${head}\n`]
+  if (all.some(isEmpty)) return []
   let starts = ['']
   for (const values of all) {
-    const parts = values.map(headOfValue)
+    const parts = values.map(headOfValueOrNull)
     starts = parts.length === 1 ? starts.map((start) => start + parts[0]!) : parts.map((part) => starts[0]! + part)
   }
   return starts.map((start) => `${start}${head}\n`)
 }
+
+export const headOfValueOrNull = (value: IndexValue | null): string => (value === null ? headOfNull : headOfValue(value))
+
+export const isDotted = (field: string): boolean => field.includes('.')
+
+/** True for a row without entries that a search may expect: by its first field, or by a nested one. */
+export const isLeftOut = ({ fields, withNull }: Indexed, row: unknown): boolean => {
+  if (fields.some(isDotted))
+    return fields.some((field) => valueAt(row, field) === undefined && field.split('.').reduce(valueAt, row) !== undefined)
+  if (fields.length === 1 || withNull !== undefined) return false
+  return !valuesOf(fields.slice(0, 1), row).some(isEmpty) && valuesOf(fields, row).some(isEmpty)
+}
+
+const isEmpty = ({ length }: ReadonlyArray<unknown>): boolean => length === 0
 
 /** The size of these entries, without making them. It is part of the log's format. */
 export const bytesOfEntries = (fields: Fields, line: string, row: unknown): number => {
@@ -57,14 +79,14 @@ const bytesOf = (all: Values, line: string): number => {
 }
 
 /** Each number counts as the longest does, so that a full store can still count down. */
-const lengthOf = (value: IndexValue): number => (typeof value === 'number' ? 18 : headOfValue(value).length)
+const lengthOf = (value: IndexValue | null): number => (typeof value === 'number' ? 18 : headOfValueOrNull(value).length)
 
 /**
  * The values of each field. An entry takes one of each, so a row without a value in a field has none. An array counts
  * for each of its items. Only the first array does, or their numbers would multiply.
  */
-const valuesOf = (fields: Fields, row: unknown): Values => {
-  const all: IndexValue[][] = []
+const valuesOf = (fields: Fields, row: unknown, withNull = false): Values => {
+  const all: (IndexValue | null)[][] = []
   let hasArray = false
   for (const field of fields) {
     const value = valueAt(row, field)
@@ -72,9 +94,10 @@ const valuesOf = (fields: Fields, row: unknown): Values => {
     else if (Array.isArray(value) && !hasArray) {
       all.push([...new Set(value.filter(isIndexValue))])
       hasArray = true
-    } else return [[]]
+    } else if (withNull) all.push([])
+    else return [[]]
   }
-  return all
+  return withNull ? all.map((values, i) => (i > 0 && isEmpty(values) ? [null] : values)) : all
 }
 
 /** In the JSON of a store, a key that begins with `$` has one more. */

@@ -1,3 +1,4 @@
+import { hashOfLine } from '../rows/contents.js'
 import { frozenRowOfLine } from './rowText.js'
 
 /*
@@ -5,18 +6,23 @@ import { frozenRowOfLine } from './rowText.js'
  * same object for as long as a program holds it.
  */
 
-const held = new Map<string, WeakRef<object>>()
+const held = new Map<string | number, { readonly line: string; readonly row: WeakRef<object> }>()
+
+/** V8 hashes a longer text by its length alone, so rows of one size would make the map a list. */
+const maxHashedLength = 16_383
 
 /** Goes round, and forgets the rows that the garbage collector has taken. */
 let sweeping = held.entries()
 
 /** The row of a line. Unless `isKept`, a row that no program holds yet may be another object the next time. */
 export const sharedRowOfLine = (line: string, isKept: boolean): unknown => {
-  const known = held.get(line)?.deref()
+  const key = line.length > maxHashedLength ? hashOfLine(line) : line
+  const found = held.get(key)
+  const known = found?.line === line ? found.row.deref() : undefined
   if (known !== undefined) return known
   const row = frozenRowOfLine(line)
   if (!isKept || typeof row !== 'object' || row === null) return row
-  held.set(line, new WeakRef(row))
+  held.set(key, { line, row: new WeakRef(row) })
   sweep()
   sweep()
   return row
@@ -25,5 +31,5 @@ export const sharedRowOfLine = (line: string, isKept: boolean): unknown => {
 const sweep = (): void => {
   const next = sweeping.next()
   if (next.done === true) sweeping = held.entries()
-  else if (next.value[1].deref() === undefined) held.delete(next.value[0])
+  else if (next.value[1].row.deref() === undefined) held.delete(next.value[0])
 }

@@ -1,8 +1,12 @@
 import type { Contents, Index } from '../rows/contents.js'
+import { headOfValueOrNull } from '../rows/entries.js'
 import { above } from '../rows/lines.js'
-import { headOfLine, headOfValue, isIndexValue, keyOfHead } from '../rows/order.js'
+import { headOfLine, type IndexValue, isIndexValue, keyOfHead } from '../rows/order.js'
 import { flag, optional, record, text, whole } from '../../options/checks.js'
 import { InvalidOption } from '../../options/invalidOption.js'
+import { cursorOf, placeIn } from './cursor.js'
+import { hasFormerReads } from './formerReads.js'
+import { checkLeftOut } from './leftOut.js'
 import { kindOf } from '../../options/kind.js'
 import { hasSameRows, reach, type Reach } from './inside.js'
 import { frozenRowOfLine, headOf } from './rowText.js'
@@ -16,8 +20,11 @@ export type RowReader = (line: string, position: number) => unknown
 
 const spanKey: unique symbol = Symbol.for('rxraft.span')
 
-/** `node:assert` compares only own properties, and would take any two tables for equal. */
-const rowsKey = Symbol.for('rxraft.rows')
+/** A copy by a spread gets this key, so no state takes it. */
+const mark = Symbol.for('rxraft.rows')
+const markProperty: PropertyDescriptor = { enumerable: true, value: true }
+
+/** `shallowEqual`, `deepEqual` and `structuredClone` see only own properties. Without it all tables look the same. */
 const rowsProperty: PropertyDescriptor = {
   enumerable: true,
   get(this: AnyRows) {
@@ -30,7 +37,8 @@ const maxShown = 100
 
 abstract class AnyRows {
   constructor() {
-    Object.defineProperty(this, rowsKey, rowsProperty)
+    Object.defineProperty(this, mark, markProperty)
+    if (!hasFormerReads()) Object.defineProperty(this, 'rows', rowsProperty)
   }
 
   abstract get [spanKey](): Span
@@ -106,7 +114,7 @@ class Selected extends AnyRows {
   }
 
   get next(): string | null {
-    return nextOf(this.#span)
+    return cursorOf(this.#span.index, nextOf(this.#span))
   }
 
   protected rowAt(line: string, position: number): unknown {
@@ -129,7 +137,9 @@ export abstract class Searchable extends AnyRows {
   by(name: string, value: unknown, options: PageOptions = {}): Selected {
     const [contents, index] = this.#indexed(name)
     const low = headOfValues(index, value)
-    return this.#select(contents, index, { ...pageIn(options), low, high: above(low) })
+    const page = pageIn(options)
+    checkLeftOut(index, [value].flat().length)
+    return this.#select(contents, index, { ...page, after: placeIn(page.after, index, low), low, high: above(low) })
   }
 
   range(first: string | RangeOptions<unknown> = {}, second: RangeOptions<unknown> = {}): Selected {
@@ -137,7 +147,11 @@ export abstract class Searchable extends AnyRows {
     const options = typeof first === 'string' ? second : first
     const page = pageIn(options, 'from', 'to')
     const boundOf = (value: unknown): string | null => (value === undefined ? null : index ? headOfValues(index, value) : headOf(value))
-    return this.#select(contents, index, { ...page, low: boundOf(options.from), high: boundOf(options.to) })
+    const [low, high] = [boundOf(options.from), boundOf(options.to)]
+    if (page.isReversed && low !== null && high !== null && low > high && !hasFormerReads())
+      throw new InvalidOption('from', 'is above `to`. It is the lower bound also with `reverse`: swap the two')
+    if (index !== null) checkLeftOut(index, Math.max([options.from].flat().length, [options.to].flat().length))
+    return this.#select(contents, index, { ...page, after: placeIn(page.after, index), low, high })
   }
 
   #indexed(name: string): readonly [Contents, Index] {
@@ -155,12 +169,14 @@ export abstract class Searchable extends AnyRows {
   }
 }
 
-const headOfValues = ({ name, fields }: Index, given: unknown): string => {
+const headOfValues = ({ name, fields, withNull }: Index, given: unknown): string => {
   const values: ReadonlyArray<unknown> = Array.isArray(given) ? given : [given]
   if (values.length === 0 || values.length > fields.length)
     throw new TypeError(`The index ${name} takes a value for ${fields.join(', then for ')}, and got ${values.length} values.`)
-  if (values.every(isIndexValue)) return values.map(headOfValue).join('')
-  throw new TypeError(`The index ${name} has only texts, numbers and booleans, not ${kindOf(values.find((one) => !isIndexValue(one)))}.`)
+  const fits = (value: unknown, i: number): value is IndexValue | null =>
+    isIndexValue(value) || (value === null && i > 0 && withNull === true)
+  if (values.every(fits)) return values.map(headOfValueOrNull).join('')
+  throw new TypeError(`The index ${name} has only texts, numbers and booleans, not ${kindOf(values.find((one, i) => !fits(one, i)))}.`)
 }
 
 /** Throws `InvalidOption`. A misspelt bound would give other rows, so no unknown name passes. */

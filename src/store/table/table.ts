@@ -12,7 +12,7 @@ import {
 } from '../rows/contents.js'
 import { lineAt, linesIn } from '../rows/lines.js'
 import { headOfKey, headOfLine, keyOfHead } from '../rows/order.js'
-import { list, text } from '../../options/checks.js'
+import { flag, list, optional, record, text } from '../../options/checks.js'
 import { InvalidOption } from '../../options/invalidOption.js'
 import { stateTextOf } from '../values/text.js'
 import { changesBetween } from './changes.js'
@@ -21,7 +21,7 @@ import { type AnyTable, inside, type RowChange, type TableInside, type TableRun 
 import { produceWithTables } from './produce.js'
 import { Searchable } from './reads.js'
 import { frozenRowOfLine, headOf } from './rowText.js'
-import type { Table } from './types.js'
+import type { IndexOptions, Table } from './types.js'
 
 /**
  * Makes an empty table, for the `initial` of a slice: as the slice itself, or as one of its fields. A command costs the
@@ -77,11 +77,16 @@ class FrozenTable extends Searchable {
     return line === undefined ? undefined : sharedRowOfLine(line, true)
   }
 
-  index(name: string, fields: ReadonlyArray<string> = [name]): AnyTable {
+  index(name: string, fields: ReadonlyArray<string> = [name], options: IndexOptions = {}): AnyTable {
     text('name', name)
     list(text)('fields', fields)
     if (fields.length === 0) throw new InvalidOption('fields', 'must name a field of the rows')
-    return this.#inside.withIndex({ name, fields: [...fields] })
+    record('options', options)
+    const { withNull, ...unknown } = options
+    for (const other of Object.keys(unknown)) throw new InvalidOption(other, 'is no option of an index: there is withNull')
+    optional(flag)('withNull', withNull)
+    if (withNull !== undefined && fields.length === 1) throw new InvalidOption('withNull', 'is for an index of several fields')
+    return this.#inside.withIndex({ name, fields: [...fields], withNull })
   }
 
   protected contentsWith(index?: string): Contents {

@@ -27,7 +27,7 @@ export interface Selection<Row> extends Rows<Row> {
 export interface PageOptions {
   /** The most rows. Default: all. */
   readonly limit?: number | undefined
-  /** The `next` of the page before. It stays valid when rows change. */
+  /** The `next` of the page before, of the same search. It stays valid when rows change. */
   readonly after?: string | null | undefined
   /** True: the last row comes first. */
   readonly reverse?: boolean | undefined
@@ -35,10 +35,19 @@ export interface PageOptions {
 
 /** A range of keys, or of the values of an index. */
 export interface RangeOptions<Value> extends PageOptions {
-  /** The lowest value in the range. Default: no bound. */
+  /** The lowest value in the range, also with `reverse`. Default: no bound. */
   readonly from?: Value | undefined
   /** The lowest value above the range. Default: no bound. */
   readonly to?: Value | undefined
+}
+
+/** The options of an index of several fields. */
+export interface IndexOptions {
+  /**
+   * For a row that has no value in a field after the first. True: the field counts as null, which comes before all
+   * values. False: the row is left out. Default: it is left out, and a search that may miss it warns once.
+   */
+  readonly withNull?: boolean
 }
 
 /** The reads of a table. `Indexes` has the values that each index takes, by its name. */
@@ -66,7 +75,14 @@ export interface Table<Row, Indexes = unknown> extends TableReads<Row, Indexes> 
   index<Name extends string, const Fields extends readonly [IndexedField<Row>, ...IndexedField<Row>[]]>(
     name: Name,
     fields: Fields,
+    options?: IndexOptions & { readonly withNull?: false },
   ): Table<Row, Indexes & Record<Name, Beginnings<{ [At in keyof Fields]: ValueAt<Row, Fields[At]> }>>>
+  /** The same, in which each field after the first may be null. */
+  index<Name extends string, const Fields extends readonly [IndexedField<Row>, ...IndexedField<Row>[]]>(
+    name: Name,
+    fields: Fields,
+    options: IndexOptions & { readonly withNull: true },
+  ): Table<Row, Indexes & Record<Name, Beginnings<{ [At in keyof Fields]: ValueAt<Row, Fields[At]> | (At extends '0' ? never : null) }>>>
   /** Only for the compiler: no table has this field. */
   readonly '~table': { readonly row: Row; readonly indexes: Indexes }
 }

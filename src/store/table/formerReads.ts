@@ -1,0 +1,32 @@
+import type { TimeSliced } from '../../service/timeSlices.js'
+import { supports } from '../log/formats.js'
+
+/*
+ * Before format 4 a table refused fewer searches, had other cursors, and showed no key. The entries of that time must
+ * end as they did. Their reducers and migrations may read any table, also one that they make, so no argument can tell it.
+ */
+
+let isFormer = false
+
+/** True while code runs for an entry of such a format. */
+export const hasFormerReads = (): boolean => isFormer
+
+/** Runs the code of an application for an entry of this format. */
+export const readingAsIn = <T>(terms: { readonly logFormat: number }, run: () => T): T => {
+  const outer = isFormer
+  isFormer = !supports(terms, 'strictSearches')
+  try {
+    return run()
+  } finally {
+    isFormer = outer
+  }
+}
+
+/** The same for work in time slices. */
+export function* slicedAsIn<T>(terms: { readonly logFormat: number }, work: TimeSliced<T>): TimeSliced<T> {
+  for (;;) {
+    const step = readingAsIn(terms, () => work.next())
+    if (step.done === true) return step.value
+    yield
+  }
+}

@@ -1,0 +1,106 @@
+import { afterEach, describe, expect, it, jest } from '@jest/globals'
+import assert from 'node:assert'
+import { atOnce } from '../../../src/service/timeSlices.js'
+import { migratingRows } from '../../../src/store/log/migration.js'
+import { newestTerms, Reducing } from '../../../src/store/reduce/reducing.js'
+import { inside } from '../../../src/store/table/inside.js'
+import { answer, slice, type Table, tableFrom } from '../../../streams/store.js'
+
+afterEach(() => void jest.restoreAllMocks())
+
+const goods = tableFrom({ a: { price: 5, name: 'tea' }, b: { price: 7, name: 'jam' }, c: { price: 7, name: 'oil' } })
+  .index('price')
+  .index('name')
+const nested = tableFrom<unknown>({ a: {}, b: { address: { city: 'Rome' } } }).index('address.city')
+const keysOf = (rows: { keys(): Iterable<string> }): string => [...rows.keys()].join('')
+
+const mistakes: ReadonlyArray<[string, () => { readonly size: number }, string]> = [
+  ['the cursor of another index', () => goods.range('price', { after: goods.range('name', { limit: 1 }).next }), 'another search'],
+  ['the cursor of an index for the keys', () => goods.range({ after: goods.range('name', { limit: 1 }).next }), 'another search'],
+  ['the cursor of another value', () => goods.by('price', 5, { after: goods.by('price', 7, { limit: 1 }).next }), 'another search'],
+  ['a nested field', () => nested.by('address.city', 'Rome'), 'no nested field'],
+  ['swapped bounds', () => goods.range('price', { from: 9, to: 0, reverse: true }), 'swap the two'],
+  ['swapped keys', () => goods.range({ from: 'z', to: 'a', reverse: true }), 'swap the two'],
+]
+
+describe.each(mistakes)('a search with %s', (_, search, sentence) => {
+  it('is refused', () => expect(search).toThrow(sentence))
+
+  it('finds nothing in the reducer of a former format, as it did then', () => {
+    const one = slice({ name: 'one', initial: 0, reducers: (reducer) => ({ asked: reducer(() => answer(search().size)) }) })
+    const { reduce, initial } = new Reducing({ one })
+    const [former, present] = [3, 4].map((logFormat) => reduce(initial, one.asked(), 1, { ...newestTerms, logFormat }))
+    expect([former!.reply?.value, present!.problem]).toEqual([0, expect.stringContaining(sentence)])
+  })
+})
+
+it('searches that have worked go on', () => {
+  expect(keysOf(goods.range('name', { after: 'tjam\tb' }))).toBe('ca') // The cursor of an older release.
+  expect(keysOf(goods.range({ after: 'a' }))).toBe('bc')
+  expect(keysOf(goods.range('price', { from: 9, to: 0 }))).toBe('')
+  expect(
+    keysOf(
+      tableFrom({ a: { 'a.b': 1 } })
+        .index('a.b')
+        .by('a.b', 1),
+    ),
+  ).toBe('a')
+})
+
+describe('a row without a second field', () => {
+  const seats = tableFrom<{ show: string; seat?: number | null }>({
+    a: { show: 'x', seat: 1 },
+    b: { show: 'x', seat: null },
+    c: { show: 'x' },
+  })
+
+  it('is found with `withNull`, before the others', () => {
+    const all = seats.index('place', ['show', 'seat'], { withNull: true })
+    expect([keysOf(all.by('place', ['x'])), keysOf(all.by('place', ['x', null]))]).toEqual(['bca', 'bc'])
+    expect(keysOf(all.by('place', ['x'], { after: all.by('place', ['x'], { limit: 1 }).next }))).toBe('ca')
+    // @ts-expect-error -- only with the option
+    expect(() => seats.index('place', ['show', 'seat']).by('place', ['x', null])).toThrow('only texts')
+  })
+
+  it('is warned of once, by a search that may miss it', () => {
+    const warnings = jest.spyOn(console, 'warn').mockImplementation(() => undefined).mock.calls
+    const whole = tableFrom({ a: { show: 'x', seat: 1 } }).index('place', ['show', 'seat'])
+    whole.by('place', ['x'])
+    const changed = Reflect.get(whole, inside) as { withRow(key: string, row: unknown): typeof whole }
+    const lacking = changed.withRow('b', { show: 'x', seat: null })
+    lacking.by('place', ['x', 1])
+    seats.index('place', ['show', 'seat'], { withNull: false }).by('place', ['x'])
+    expect(warnings).toEqual([])
+    lacking.by('place', ['x'])
+    lacking.by('place', ['x'])
+    seats.index('other', ['show', 'seat']).range('other')
+    expect(warnings).toEqual([[expect.stringContaining('index place misses')], [expect.stringContaining('index other misses')]])
+  })
+})
+
+describe('code that sees only own properties', () => {
+  const fewer = tableFrom([...goods].slice(1)).index('price')
+
+  it('tells tables and selections apart', () => {
+    // `shallowEqual` compares these.
+    expect(Object.values(goods)).not.toEqual(Object.values(fewer))
+    expect(() => assert.deepEqual(goods.range('price'), fewer.range('price'))).toThrow()
+    assert.deepStrictEqual(goods.by('price', 7), fewer.by('price', 7))
+  })
+
+  it('copies the rows', () => expect(tableFrom(Reflect.get(structuredClone(goods), 'rows') as never).toJSON()).toEqual(goods.toJSON()))
+
+  it('finds none in the migration of a former format', () => {
+    const migrations = { 2: (state: Record<string, unknown>) => ({ keys: Object.keys(state['goods'] as Table<unknown>) }) }
+    const work = migratingRows({ migrations }, { version: 1, logFormat: 3, state: { goods } }, { version: 2, initial: {} }, Infinity)
+    expect(atOnce(work).state).toEqual({ keys: [] })
+  })
+})
+
+it('a long row stays the same object, and is no key of a map, which V8 would hash by its length', () => {
+  const docs = tableFrom({ a: { text: 'a'.repeat(17_000) }, b: { text: 'b'.repeat(17_000) } })
+  const set = jest.spyOn(Map.prototype, 'set')
+  const rows = [...docs.values()]
+  const longKeys = set.mock.calls.filter(([key]) => typeof key === 'string' && key.length > 16_383).length
+  expect([longKeys, docs.get('a') === rows[0], docs.get('b') === rows[1]]).toEqual([0, true, true])
+})
