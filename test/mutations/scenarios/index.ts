@@ -10,6 +10,7 @@ import { disk } from './disk.js'
 import { dividing } from './dividing.js'
 import { divisions } from './divisions.js'
 import { dueRows } from './dueRows.js'
+import { poisonRows } from './poisonRows.js'
 import { ended } from './ended.js'
 import { formerAnswers } from './formerAnswers.js'
 import { formerLife } from './formerLife.js'
@@ -85,6 +86,7 @@ export const scenarios: ReadonlyArray<Scenario> = [
   pageConnections,
   pageDatabases,
   dueRows,
+  poisonRows,
   activation,
   commandLine,
   ...applications,
