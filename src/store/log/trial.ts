@@ -125,8 +125,9 @@ const watched = ({ path, table }: PlacedTable): AnyTable => {
       `It reads the table ${path.join('.')} as a record, which has no rows then: use \`mapRows\`, \`filterRows\`, \`get\` or \`entries\`.`,
     )
   }
-  // `Object.entries`, a spread and `for in` find this one key.
-  const standIn = Object.create(Object.getPrototypeOf(table) as object, { '…': { enumerable: true, get: refuse } }) as AnyTable
+  // `Object.entries`, a spread and `for in` find these keys. A table has one, so a count differs between the runs.
+  const refusing = { enumerable: true, get: refuse }
+  const standIn = Object.create(Object.getPrototypeOf(table) as object, { '…': refusing, '……': refusing }) as AnyTable
   return new Proxy(Object.freeze(standIn), {
     get: (_, key) => {
       const isRow = typeof key === 'string' && !(key in table) && (key in standIn || table[inside].rowAt(key) !== undefined)

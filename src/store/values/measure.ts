@@ -1,4 +1,5 @@
 import { atOnce, type TimeSliced } from '../../service/timeSlices.js'
+import { LargeWeakMap } from './largeWeakMap.js'
 import { isBytes } from './plain.js'
 import { bytesOfBytes, bytesOfText, containerBytes, scalarBytes } from './size.js'
 import { inside, isTable } from '../table/inside.js'
@@ -17,16 +18,16 @@ export interface Measure {
 }
 
 /** Null: its measure was not needed yet. */
-const known = new WeakMap<object, Measure | null>()
+const known = new LargeWeakMap<Measure | null>()
 
-export const isKnown = (value: object): boolean => known.has(value)
+export const isKnown = (value: object): boolean => known.get(value) !== undefined
 
 /** For a frozen object whose parts are known. */
-export const addKnown = (value: object): void => void known.set(value, null)
+export const addKnown = (value: object): void => known.set(value, null)
 
 /** Makes a part of a state known. */
 export const trust = (value: unknown): void => {
-  if (typeof value === 'object' && value !== null && !known.has(value)) measureOf(value)
+  if (typeof value === 'object' && value !== null && !isKnown(value)) measureOf(value)
 }
 
 export const measureOf = (value: unknown): Measure => readyMeasureOf(value) ?? atOnce(measuring(value))
@@ -36,54 +37,60 @@ export const bytesOfKey = (key: string | number): number => (typeof key === 'str
 
 const partsPerStep = 1_024
 
-/** An object whose first parts are measured. */
-interface Measured {
-  readonly value: Readonly<Record<string | number, unknown>>
-  /** Null for an array. */
-  readonly keys: ReadonlyArray<string> | null
+/** An object or an array whose first `count` parts are measured, and their sum. */
+type Open = { -readonly [Field in keyof Measure]: Measure[Field] } & {
+  readonly value: object
+  /** An array has none. */
+  readonly keys: ReadonlyArray<string>
   readonly length: number
   count: number
-  bytes: number
-  height: number
-  hasTable: boolean
-  hasBytes: boolean
 }
 
 /**
- * Measures a state or a part of it, freezes it, and makes it known. It does not recurse: a store of an older release
- * may have grown deeper than the stack.
+ * Measures a state or a part of it, freezes it, and makes it known. It has a stack of its own: a store of an older
+ * release may have grown deeper than that of the engine.
  */
 export function* measuring(root: unknown): TimeSliced<Measure> {
-  const path: Measured[] = []
-  let next = root
+  const ready = readyMeasureOf(root)
+  if (ready !== undefined) return ready
+  const stack = [opened(root as object)]
   for (let steps = 1; ; steps++) {
-    const measure = readyMeasureOf(next)
-    let parent = path.at(-1)
-    if (measure === undefined) path.push((parent = begun(next as object)))
-    else if (parent === undefined) return measure
-    else {
-      parent.bytes += bytesOfKey(keyOf(parent)) + measure.bytes
-      parent.height = Math.max(parent.height, measure.height + 1)
-      parent.hasTable ||= measure.hasTable
-      parent.hasBytes ||= measure.hasBytes
-      parent.count++
-    }
-    if (parent.count < parent.length) next = parent.value[keyOf(parent)]
-    else {
-      const { value, bytes, height, hasTable, hasBytes } = path.pop()!
-      known.set(Object.freeze(value), { bytes, height, hasTable, hasBytes })
-      next = value
+    const top = stack.at(-1)!
+    if (top.count < top.length) {
+      const part: unknown = Reflect.get(top.value, nextKeyOf(top))
+      const measure = readyMeasureOf(part)
+      if (measure === undefined) stack.push(opened(part as object))
+      else add(top, measure)
+    } else {
+      const measure = closed(stack.pop()!)
+      if (stack.length === 0) return measure
+      add(stack.at(-1)!, measure)
     }
     if (steps % partsPerStep === 0) yield
   }
 }
 
-const keyOf = ({ keys, count }: Measured): string | number => keys?.[count] ?? count
+const opened = (value: object): Open => {
+  const keys = Array.isArray(value) ? [] : Object.keys(value)
+  const { length } = Array.isArray(value) ? value : keys
+  return { value, keys, length, count: 0, bytes: containerBytes, height: 1, hasTable: false, hasBytes: false }
+}
 
-const begun = (value: object): Measured => {
-  const keys = Array.isArray(value) ? null : Object.keys(value)
-  const length = (keys ?? (value as ReadonlyArray<unknown>)).length
-  return { value: value as Measured['value'], keys, length, count: 0, bytes: containerBytes, height: 1, hasTable: false, hasBytes: false }
+const nextKeyOf = ({ keys, count }: Open): string | number => keys[count] ?? count
+
+/** Adds the measure of the next part. */
+const add = (open: Open, part: Measure): void => {
+  open.bytes += bytesOfKey(nextKeyOf(open)) + part.bytes
+  open.height = Math.max(open.height, part.height + 1)
+  open.hasTable ||= part.hasTable
+  open.hasBytes ||= part.hasBytes
+  open.count++
+}
+
+const closed = ({ value, bytes, height, hasTable, hasBytes }: Open): Measure => {
+  const measure = { bytes, height, hasTable, hasBytes }
+  known.set(Object.freeze(value), measure)
+  return measure
 }
 
 const leaf = (bytes: number): Measure => ({ bytes, height: 0, hasTable: false, hasBytes: false })
