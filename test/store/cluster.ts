@@ -53,7 +53,7 @@ export const storeCluster = <S extends Slices>(slices: S, options: Partial<Store
 
   const make = (id: string, own: Partial<StoreOptions<S>> = {}): Store<StateOf<S>> => {
     const joined = tamperers.has(id) ? tampering(network.join(id), tamperers.get(id)!) : network.join(id)
-    const store = createStore({ slices, storage: disks.get(id)!, ...options, ...own, id, network: joined, scheduler, random })
+    const store = createStore({ slices, storage: disks.get(id)!, scheduler, ...options, ...own, id, network: joined, random })
     stores.set(id, store)
     return store
   }

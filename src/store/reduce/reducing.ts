@@ -89,8 +89,11 @@ export class InvalidCommand extends Error {
   }
 }
 
-/** The settings of immer are ours alone: a program may change those of its own copy. */
-const immer = new Immer({ autoFreeze: true })
+/**
+ * The settings of immer are ours alone: a program may change those of its own copy. `replicable` freezes what it has
+ * checked. Immer would freeze first, and visit each hole of a list with a far index.
+ */
+const [checkedFirst, frozenFirst] = [new Immer({ autoFreeze: false }), new Immer({ autoFreeze: true })]
 
 /** The longest problem that is kept for a client. */
 const maxProblem = 1_000
@@ -199,6 +202,7 @@ const changed = (state: State, name: string, given: SliceRecipe, terms: Terms): 
   const { logFormat, stateBytes } = terms
   const [before, limit] = [state[name], terms.maxStateBytes ?? Infinity]
   const [table, usedRows] = [tableIn(before), new Map() as UsedRows]
+  const immer = supports(terms, 'changes') ? checkedFirst : frozenFirst
   const hasBytes = !supports(terms, 'changes') || hasBytesIn(before)
   const recipe: SliceRecipe = hasBytes && supports(terms, 'changes') ? (draft) => withOwnBytes(draft, given) : given
   // Immer makes no draft of bytes. So a reducer gets them as they are, and returns others or nothing.

@@ -1,0 +1,97 @@
+import { describe, expect, it } from '@jest/globals'
+import * as t from 'io-ts'
+import { applyNote, endsItsLeader, patienceMsOf } from '../../../src/store/log/notes.js'
+import { slice } from '../../../streams/store.js'
+import { last, record } from '../../kvService/cluster.js'
+import { ids, storeCluster } from '../cluster.js'
+import type { SchedulerAction, SchedulerLike } from 'rxjs'
+
+/** `strike` is called with the server at which the reducer `bad` runs. */
+const running = (strike: (id: string) => void) => {
+  const counterAt = (id: string) =>
+    slice({
+      name: 'counter',
+      initial: 0,
+      reducers: (reducer) => ({ added: reducer(t.number, (sum, n) => sum + n), bad: reducer((sum) => (strike(id), sum + 100)) }),
+    })
+  const counter = counterAt('')
+  const cluster = storeCluster({ counter })
+  const frozenUntil = new Map<string, number>()
+  /** The timers of a frozen server fire late. */
+  const schedulerAt = (id: string): SchedulerLike => ({
+    now: () => cluster.scheduler.now(),
+    schedule: <T>(work: (this: SchedulerAction<T>, state?: T) => void, delay?: number, first?: T) =>
+      cluster.scheduler.schedule<T>(
+        function (state) {
+          const left = (frozenUntil.get(id) ?? 0) - cluster.scheduler.now()
+          if (left > 0) this.schedule(state, left)
+          else work.call(this, state)
+        },
+        delay,
+        first,
+      ),
+  })
+  /** As a blocked event loop: its timers come first afterwards, and then its messages. */
+  const freeze = (id: string, ms: number): void => {
+    frozenUntil.set(id, cluster.scheduler.now() + ms)
+    cluster.network.hold(id)
+    cluster.scheduler.schedule(() => cluster.network.release(id), ms + 1)
+  }
+  // n3 dispatches, and never leads.
+  const start = (id: string) =>
+    cluster.start(id, { slices: { counter: counterAt(id) }, scheduler: schedulerAt(id), electionPriority: id === 'n3' ? 0 : 100 })
+  ids.forEach(start)
+  cluster.store('n3').dispatch(counter.added(0))
+  cluster.run(3_000)
+  return { ...cluster, start, freeze, counter, term: () => last(cluster.store('n3').raft.state$)!.currentTerm }
+}
+
+describe('a reducer that ends its process', () => {
+  it('ends as `Threw` after five leaders, and the other commands of its batch count', () => {
+    const struck: string[] = []
+    const cluster = running((id) => {
+      struck.push(id)
+      cluster.crash(id)
+      cluster.scheduler.schedule(() => void cluster.start(id), 50)
+    })
+    const { counter, store, run } = cluster
+    const ends = [counter.added(1), counter.bad(), counter.added(2)].map((command) => record(store('n3').dispatch(command)).values)
+    run(400_000)
+    expect(ends.flat()).toMatchObject([{ _tag: 'Reduced' }, { _tag: 'Threw', message: endsItsLeader }, { _tag: 'Reduced' }])
+    expect([struck.length, store('n3').getState().counter]).toEqual([5, 3])
+  })
+})
+
+describe('a reducer that blocks for five seconds', () => {
+  it('costs one election, and counts once', () => {
+    const cluster = running((id) => cluster.freeze(id, 5_000))
+    const { counter, store, run, term } = cluster
+    const before = term()
+    const { values } = record(store('n3').dispatch(counter.bad()))
+    run(8_000)
+    expect([values, term()]).toMatchObject([[{ _tag: 'Reduced' }], before + 1])
+    expect(ids.map((id) => store(id).getState().counter)).toEqual([100, 100, 100])
+  })
+
+  it('leaves the followers as impatient as before', () => {
+    const cluster = running((id) => cluster.freeze(id, 5_000))
+    const { counter, store, run, term } = cluster
+    store('n3').dispatch(counter.bad())
+    run(8_000)
+    const before = term()
+    cluster.network.isolate(cluster.leader().id)
+    run(1_500)
+    expect(term()).toBeGreaterThan(before)
+  })
+})
+
+it('the patience doubles with each term of a note, up to 80 seconds, and is only for the leader of that term', () => {
+  const notes = [1, 2, 3, 4, 5].map((terms) =>
+    Array.from({ length: terms }, (_, i) => i + 1).reduce(
+      (all, term) => applyNote(all, { _tag: 'Note', term, batches: [{ session: 1, serial: 0 }] }),
+      [] as ReturnType<typeof applyNote>,
+    ),
+  )
+  expect(notes.map((all, i) => patienceMsOf(all, i + 1))).toEqual([10_000, 20_000, 40_000, 80_000, 80_000])
+  expect(patienceMsOf(notes[0]!, 2)).toBe(0)
+})
