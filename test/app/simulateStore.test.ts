@@ -5,7 +5,7 @@ import { mock } from 'node:test'
 import { promisify } from 'node:util'
 import * as t from 'io-ts'
 import { firstValueFrom, throwError, timer } from 'rxjs'
-import { decline, slice } from '../../streams/store.js'
+import { answer, decline, slice } from '../../streams/store.js'
 import { type SimulatedApp, simulateStore, type SimulateStoreOptions, SimulationError } from '../../streams/testing.js'
 import { faultNames } from '../../streams/testing/app/faults/plan.js'
 
@@ -19,6 +19,7 @@ const counter = slice({
   reducers: (reducer) => ({
     added: reducer(t.number, (sum, n) => sum + n),
     drawn: reducer(() => Math.random()),
+    padded: reducer(() => answer('#'.repeat(3_000))),
     broken: reducer((): number => oh()),
     refused: reducer(() => decline('no')),
   }),
@@ -81,6 +82,12 @@ describe('ordinary code', () => {
     }
     await Promise.all([1, 2].map((seed) => run({ users: { ann } }, { visits: 1 }, seed)))
     expect([drawn.length, new Set(drawn).size]).toEqual([4, 2])
+  })
+
+  it('may have a random reducer, since one run at the leader counts', async () => {
+    const ann: Visit = ({ dispatch }) => dispatch(counter.drawn()).result()
+    const { state } = await run({ serve: {}, users: { ann } }, { faults: ['restart'] })
+    expect(state.counter % 1).toBeGreaterThan(0)
   })
 
   it('finds the globals as they were, also after a throw', async () => {
@@ -164,7 +171,12 @@ it('the reference names each fault', async () => {
 
 describe('each fault can be chosen alone, and has an effect', () => {
   it.each(faultNames)('%s', async (name) => {
-    const app = { serve: { offline: true }, ...(name === 'deploy' && { version: 2, previous: { slices } }) }
+    const large = { users: { ann: ({ dispatch }) => dispatch(counter.padded()).result() }, maxCommandBytes: 1_000 } satisfies Partial<App>
+    const app = {
+      serve: { offline: true },
+      ...(name === 'betweenParts' && large),
+      ...(name === 'deploy' && { version: 2, previous: { slices } }),
+    }
     const { faults } = await run(app, { faults: [name], replicas: name === 'majorityRing' ? 5 : 3, durationMs: 1_500, pauseMs: 400 })
     expect(Object.keys(faults)).toEqual([name])
   })
@@ -180,7 +192,6 @@ describe('a run fails, and says why', () => {
     ['always', 'cannot be async', { always: (() => Promise.resolve(true)) as never }],
     ['pagesAlways', 'At the page of ann', { serve: {}, pagesAlways: (state) => state.counter === 0 }],
     ['eventually', 'still returns false', { eventually: (state) => state.counter < 0 }],
-    ['equal replicas', 'A reducer may use only', only(({ dispatch }) => dispatch(counter.drawn()).result())],
     ['pages show their view', 'never had', { serve: { view: () => ({ counter: Math.random() }) } }],
     ['no throw', 'The code of ann threw: oh', only(() => Promise.reject(new Error('oh')))],
     ['no throw', 'threw: oh', { replica: (store) => store.singleton('job', () => Promise.reject(new Error('oh'))).subscribe() }],
@@ -228,6 +239,7 @@ describe('a run fails, and says why', () => {
     ['did you mean always?', { allways: () => true }, {}],
     ['invariant: would never be called', { invariant: () => false }, {}],
     ['previous.replcia', { previous: { slices, replcia: oh } }, {}],
+    ['no command of `previous.slices`', { previous: { slices, changedReducers: ['added'] } }, {}],
     ['belongs in the third argument', { faults: [] }, {}],
     ['would check nothing', { pagesAlways: () => true }, {}],
     ['maxPending', { maxPending: 0 }, {}],

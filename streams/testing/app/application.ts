@@ -75,6 +75,8 @@ export interface SimulatedRelease<Slices extends AnySlices> extends Omit<
 interface PreviousRelease extends Omit<SimulatedRelease<AnySlices>, 'replica' | 'setup'> {
   readonly replica?: (store: Store<any, any>) => unknown
   readonly setup?: (store: Store<any, any>) => unknown
+  /** The types of the commands whose new reducers are meant to write something else into the former state. */
+  readonly changedReducers?: ReadonlyArray<string>
   readonly page?: (store: ConnectedStore<any, any>, user: string) => unknown
   readonly users?: Readonly<Record<string, (user: SimulatedUser<any>) => unknown>>
 }

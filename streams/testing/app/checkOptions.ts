@@ -2,6 +2,7 @@ import { check, type Check, flag, fn, list, oneOf, optional, record, whole } fro
 import { withDefaults } from '../../../src/options/given.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { checkSpelling } from '../../../src/options/misspelt.js'
+import { Reducing } from '../../../src/store/reduce/reducing.js'
 import type { AnyApp } from './application.js'
 import { faultNames, lackOf } from './faults/plan.js'
 import { defaults, type SimulateStoreOptions, type TunedOptions } from './options.js'
@@ -56,6 +57,18 @@ const checkFunctions = (release: object, path = ''): void => {
     throw new InvalidOption(path + unknown, `would never be called: the functions of an application are ${functions.join(', ')}`)
 }
 
+const checkChangedReducers = (previous: NonNullable<AnyApp['previous']>): void => {
+  checkSpelling(previous, ['changedReducers'], 'previous.')
+  const isType: Check = (name, type) => {
+    if (typeof type !== 'string' || new Reducing(previous.slices).reducerOf(type) === undefined)
+      throw new InvalidOption(
+        name,
+        `has ${JSON.stringify(type)}, which is no command of \`previous.slices\`: write a type such as 'counter/added'`,
+      )
+  }
+  optional(list(isType))('previous.changedReducers', previous.changedReducers)
+}
+
 /** The store and `serveStore` check their own options. Throws `InvalidOption`. */
 export const checkApp = (app: AnyApp, { faults = [], visits = {} }: SimulateStoreOptions): void => {
   record('the application', app)
@@ -68,6 +81,7 @@ export const checkApp = (app: AnyApp, { faults = [], visits = {} }: SimulateStor
   checkFunctions(app)
   checkFunctions(previous ?? {}, 'previous.')
   optional(each(fn))('previous.users', previous?.users)
+  if (previous !== undefined) checkChangedReducers(previous)
   const namesIn = (all: object): string => Object.keys(all).sort().join(', ')
   if (namesIn(previous?.users ?? users) !== namesIn(users))
     throw new InvalidOption('previous.users', `must have the names of \`users\`: ${namesIn(users)}`)

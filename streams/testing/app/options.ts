@@ -5,6 +5,7 @@ export type StoreFaultName =
   | keyof typeof networkFaults
   | ('crash' | 'crashInStep' | 'crashMajority' | 'blackout' | 'restart' | 'pause' | 'suspend' | 'stall' | 'longIsolation')
   | ('powerLoss' | 'tornWrite' | 'slowDisk' | 'hungDisk' | 'failingDisk' | 'fullDisk' | 'emptyDisk' | 'flippedBit')
+  | ('afterReducing' | 'betweenParts')
   | ('clockRate' | 'wrongClock')
   | ('offline' | 'flakyPage' | 'reload' | 'slowPage' | 'hungDatabase' | 'closedDatabase')
   | ('transfer' | 'rollingRestart' | 'replaceMachines' | 'scale' | 'removeServer' | 'clone' | 'deploy' | 'restore' | 'recover')

@@ -7,6 +7,8 @@ export type StoreRule =
   | 'eventually'
   | 'no throw'
   | 'equal replicas'
+  | 'the past stays'
+  | 'previous reducers'
   | 'each command once'
   | 'fresh reads'
   | 'changes without a gap'

@@ -8,7 +8,7 @@ import { withTables } from '../../../src/store/table/inside.js'
 import { realClock } from '../../base/time/clock.js'
 import type { AnySlice } from '../../../src/store/reduce/definition.js'
 
-/** A command after which two servers of a store would differ, and why. */
+/** A command whose reducer is not pure, and why. */
 export interface SliceFlaw {
   /** The position of the command in the list. */
   readonly at: number
@@ -17,10 +17,12 @@ export interface SliceFlaw {
 }
 
 /**
- * Finds reducers that would make the servers of a store differ. It reduces the commands twice: on a server that has
- * reduced all of them, and later on one that was restored from a snapshot before each. A reducer that reads a clock,
- * random numbers, a variable or the identity of an object gives two states. So does one that writes into a
- * `Uint8Array`. Throws `InvalidCommand` for a command that cannot be dispatched, and `InvalidOption` if there is none.
+ * Finds reducers that are not pure. The servers agree even with those, since one run at the leader counts. But a page
+ * runs them too, and its optimistic state would show another result. It reduces the commands twice: one after another,
+ * and later each on a copy of the state before it. A reducer that reads a clock, random numbers, a variable or the
+ * identity of an object gives two states. So does one that writes into a `Uint8Array`.
+ *
+ * Throws `InvalidCommand` for a command that cannot be dispatched, and `InvalidOption` if there is none.
  * A reducer whose commands all throw, are declined or do nothing was not checked, and that is a flaw too. A command may
  * have a `user`, and a `now`, which is 0 by default.
  *

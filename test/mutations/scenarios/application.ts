@@ -1,4 +1,5 @@
 import { tunedOptions } from '../../../streams/testing/app/checkOptions.js'
+import { leaderFaults } from '../../../streams/testing/app/faults/leaders.js'
 import { operatorActs } from '../../../streams/testing/app/faults/operator.js'
 import { pageFaults } from '../../../streams/testing/app/faults/pages.js'
 import { faultNames, lackOf } from '../../../streams/testing/app/faults/plan.js'
@@ -32,6 +33,7 @@ const jobFaults: ReadonlyArray<StoreFaultName> = ['crash', 'blackout', 'isolate'
 /** Seeds that draw from one family of faults find its mistakes sooner than those that draw from all. */
 export const applications: ReadonlyArray<Scenario> = [
   applicationUnder('application with pages', (fault) => fault in pageFaults || fault === 'longIsolation'),
+  applicationUnder('application with leaders', (fault) => fault in leaderFaults || ['crash', 'isolate', 'transfer'].includes(fault)),
   applicationUnder('application with clocks', (fault) => fault === 'wrongClock' || fault === 'clockRate'),
   applicationUnder('application with an operator', (fault) => fault in operatorActs),
   applicationUnder('application with two versions', (fault) => fault === 'deploy' || fault === 'reload', tillOf),

@@ -1,18 +1,27 @@
 import { pairwise } from 'rxjs'
+import { isOfStore } from '../../../../src/store/dispatch/problems.js'
 import { declined, Reducing, type State } from '../../../../src/store/reduce/reducing.js'
 import type { Store } from '../../../store/createStore.js'
 import type { DispatchOptions } from '../../../store/dispatch/dispatch.js'
 import { partsOfStore } from '../../../store/parts.js'
 import type { AnyApp } from '../application.js'
-import type { Process } from '../runtime/process.js'
+import type { Process, Run } from '../runtime/process.js'
 import { commandText, type Story } from '../story.js'
 import { CommandCheck } from './commands.js'
 import { culpritText, differenceText } from './difference.js'
+import { fingerprintOf } from './fingerprint.js'
 import { type Change, History } from './history.js'
+import { PreviousReducerCheck } from './previous.js'
 import type { Reader } from './reader.js'
 import { checkReads } from './reads.js'
-import { fingerprintOf, ReplicaCheck } from './replicas.js'
+import { ReplicaCheck } from './replicas.js'
 import { breach } from './rule.js'
+
+const verbOf = (problem: string | null): string => {
+  if (problem === null) return 'reduces'
+  if (problem === declined) return 'declines'
+  return isOfStore(problem) ? `refuses (${problem})` : `throws (${problem}) at`
+}
 
 /** All checks of a store. The first replica that applies an entry writes the history, and all else must agree. */
 export class StoreChecks {
@@ -24,13 +33,18 @@ export class StoreChecks {
   reducedCount = 0
   /** The positions of the commands that the story has. A recovered replica applies them again. */
   private readonly toldPositions = new Set<string>()
+  private readonly story: Story
+  private readonly previous: PreviousReducerCheck | null
   private replicas!: ReplicaCheck
 
   constructor(
     private readonly app: AnyApp,
-    private readonly story: Story,
+    run: Run,
   ) {
+    const { story } = run
+    this.story = story
     this.reducing = new Reducing(app.slices)
+    this.previous = app.previous === undefined ? null : new PreviousReducerCheck(app, this.reducing, run)
     this.commands = new CommandCheck(this.histories, { ...app, reducing: this.reducing }, story)
     this.beginHistory(0)
   }
@@ -46,7 +60,7 @@ export class StoreChecks {
 
   beginHistory(inheritedIndex: number): void {
     this.histories.push(new History(this.reducing.initial, inheritedIndex))
-    this.replicas = new ReplicaCheck(this.history, this.story, (change) => this.recorded(change))
+    this.replicas = new ReplicaCheck(this.history, this.histories.at(-2), this.story, (change) => this.recorded(change))
     this.commands.beginHistory()
   }
 
@@ -57,7 +71,7 @@ export class StoreChecks {
       .replica$.pipe(pairwise())
       .subscribe(([before, after]) => replicas.applied(store.id, before, after))
     reader.follow(store, history, process)
-    checkReads(store, history, this.story)
+    checkReads(store, history, process)
     const dispatch = store.dispatch.bind(store)
     store.dispatch = (...[command, options]: [Parameters<typeof dispatch>[0], DispatchOptions?]) => {
       const dispatched = dispatch(command, options)
@@ -81,10 +95,10 @@ export class StoreChecks {
     this.tell(change)
     story.hash.text(fingerprintOf(change.state))
     this.commands.logged(change)
-    if (!this.hasAppVersion(change)) return
+    const before = this.history.changes.at(-2)!
+    if (!this.hasAppVersion(change)) return this.previous?.check(before.state, change)
     const broken = breach(() => app.always?.(change.state))
     if (broken === null) return
-    const before = this.history.changes.at(-2)!
     const place =
       change.command === null
         ? culpritText(change.state, (state) => breach(() => app.always?.(state)) === null)
@@ -96,7 +110,6 @@ export class StoreChecks {
     if (command === null || this.toldPositions.has(position)) return
     this.toldPositions.add(position)
     if (problem === null) this.reducedCount++
-    const verb = problem === null ? 'reduces' : problem === declined ? 'declines' : `throws (${problem}) at`
-    this.story.tell('store', `${verb} ${commandText(command, command.user)}`)
+    this.story.tell('store', `${verbOf(problem)} ${commandText(command, command.user)}`)
   }
 }

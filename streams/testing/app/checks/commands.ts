@@ -1,9 +1,9 @@
+import { isOfStore } from '../../../../src/store/dispatch/problems.js'
 import type { StoreCommand } from '../../../../src/store/log/entry.js'
 import type { DispatchEvent } from '../../../store/dispatch/dispatch.js'
 import { commandText, type Story } from '../story.js'
 import { type Code, type CommandKeys, keyOfDispatch, keysOfChange, keysOfDispatch } from './commandKeys.js'
-import type { Change, History } from './history.js'
-import { outdated } from '../../../../src/store/dispatch/problems.js'
+import { canonical, type Change, type History } from './history.js'
 
 /** The end of a command that names its entry. */
 type Acknowledged = Extract<DispatchEvent, { readonly index: number }>
@@ -17,10 +17,6 @@ class Counts extends Map<string, number> {
     this.set(key, this.of(key) + more)
   }
 }
-
-/** True for an end without an index after which the log may have the command. */
-const mayBeLogged = (end: DispatchEvent): boolean =>
-  end._tag === 'Indeterminate' || (end._tag === 'Overloaded' && end.limit === 'maxStateBytes')
 
 /**
  * Checks that the log has each acknowledged command once, an indeterminate one at most once, and no other. Commands
@@ -59,7 +55,7 @@ export class CommandCheck {
         if (history === null) fail(`entry ${end.index} does not have it.`)
         return history
       }
-      if (!mayBeLogged(end)) this.allowed.add(key, -1)
+      if (end._tag !== 'Indeterminate') this.allowed.add(key, -1)
       if (this.isTooOften(keysOfDispatch(this.code, command, user, version), user)) fail('the log has it.')
       return null
     }
@@ -68,7 +64,8 @@ export class CommandCheck {
   /** The present history has got a change. */
   logged(change: Change): void {
     const { command, problem, index, session, serial } = change
-    if (command === null || problem === outdated) return
+    // The leader logs its own refusals too. Their dispatches end without an index.
+    if (command === null || (problem !== null && isOfStore(problem))) return
     const user = command.user ?? null
     const keys = keysOfChange(this.code, change)
     this.inLog.add(keys.ofPayload, 1)
@@ -85,13 +82,25 @@ export class CommandCheck {
   /** Marks the change that an end names, in the newest history that has it. Null if none has it. */
   private acknowledge(key: string, end: Acknowledged, histories: ReadonlyArray<History>): History | null {
     for (const history of histories.toReversed()) {
-      const change = history.changesAt(end.index).find((one) => this.fits(one, key, end))
-      if (change === undefined) continue
+      const fitting = history.changesAt(end.index).filter((one) => this.fits(one, key, end))
+      if (fitting.length === 0) continue
+      const change = this.withReply(fitting, end, history)
       this.acknowledged.add(change)
       history.seenIndex = Math.max(history.seenIndex, end.index)
       return history
     }
     return null
+  }
+
+  /** The one of some equal commands whose reducer gave the reply that the end has. */
+  private withReply(changes: ReadonlyArray<Change>, end: Acknowledged, { replies }: History): Change {
+    const reply = canonical(end._tag === 'Reduced' ? end.answer : end._tag === 'Declined' ? end.reason : undefined)
+    const found = changes.find((change) => !replies.has(change) || canonical(replies.get(change)) === reply)
+    if (found !== undefined) return found
+    const [first] = changes as [Change]
+    const logged = canonical(replies.get(first))
+    this.story.fail('the past stays', `${commandText(first.command!)} got the reply ${reply}, and entry ${end.index} has ${logged}.`)
+    return first
   }
 
   private fits(change: Change, key: string, end: Acknowledged): boolean {

@@ -18,6 +18,8 @@ export interface Change extends Omit<StoreChange, 'patches'> {
 export class History {
   /** In the order of the log. The first one stands for the empty log. */
   readonly changes: Change[]
+  /** The answer or the reason that the reducer of a change gave. A change is absent if no replica has shown that. */
+  readonly replies = new Map<Change, unknown>()
   /** Raft's checkers, which see each step of the replicas of this history. */
   readonly raftChecks = new Checks(allChecks)
   /** The newest index that a command or a read has shown to anyone. */

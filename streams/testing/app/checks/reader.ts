@@ -5,6 +5,9 @@ import { partsOfStore } from '../../../store/parts.js'
 import type { StateChange } from '../../../store/read/changes.js'
 import { whole } from '../../simulate/random.js'
 import { type Process, randomFor } from '../runtime/process.js'
+import type { Story } from '../story.js'
+import { differenceText } from './difference.js'
+import { isEqual, loggedPartOf } from './fingerprint.js'
 import type { History } from './history.js'
 
 const pauseMs = { min: 1, max: 1_000 }
@@ -32,10 +35,7 @@ export class Reader {
     )
     merge(change$, partsOfStore(store).replica$)
       .pipe(process.whileAlive())
-      .subscribe(() => {
-        const gap = this.gapIn(history)
-        if (gap !== null) story.fail('changes without a gap', `At ${store.id}, ${gap}`)
-      })
+      .subscribe(() => this.check(store.id, history, story))
   }
 
   private take(change: StateChange<State>): void {
@@ -43,17 +43,24 @@ export class Reader {
     this.unchecked.push(change)
   }
 
-  /** Says where it has missed or repeated a change; null if it has not. */
-  private gapIn(history: History): string | null {
+  private check(id: string, history: History, story: Story): void {
     while ((this.unchecked[0]?.index ?? Infinity) <= history.appliedIndex) {
-      const { _tag, index, position } = this.unchecked.shift()!
+      const { _tag, index, position, state } = this.unchecked.shift()!
       const expected = history.changes[this.count]?.position
       // A whole state stands for all changes up to its index.
       const count = _tag === 'Command' ? this.count + 1 : history.countUpTo(index)
       const isNext = _tag === 'Command' ? position === expected : count >= this.count
-      if (!isNext) return `\`changes\` gives ${position} where the log has ${expected ?? 'nothing more'}.`
+      if (!isNext)
+        return story.fail(
+          'changes without a gap',
+          `At ${id}, \`changes\` gives ${position} where the log has ${expected ?? 'nothing more'}.`,
+        )
       this.count = count
+      const first = history.changes[count - 1]!
+      const part = loggedPartOf(state, first.state)
+      const hasBegun = first.version > 0
+      if (hasBegun && !isEqual(part, first.state))
+        story.fail('the past stays', `At ${id}, \`changes\` gives another state for ${position}:\n${differenceText(first.state, part)}`)
     }
-    return null
   }
 }

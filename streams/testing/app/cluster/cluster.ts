@@ -12,7 +12,7 @@ import type { AnyApp } from '../application.js'
 import { StoreChecks } from '../checks/checks.js'
 import { type Process, randomFor, type Run } from '../runtime/process.js'
 import { userCodes } from '../users/code.js'
-import { AppMachine, type Running } from './machine.js'
+import { AppMachine, type Proposal, type Running } from './machine.js'
 
 /** The time without faults after which the cluster must have done what is awaited. */
 export const patienceMs = 120_000
@@ -32,6 +32,10 @@ export class Cluster implements Target<AppMachine> {
   readonly userCodeOf: ReturnType<typeof userCodes>
   /** Emits each replica when it is open. */
   readonly opened$ = new Subject<Running>()
+  /** Emits each entry that a store is about to propose. */
+  readonly proposing$ = new Subject<Proposal>()
+  /** A release whose migration was edited after the activation. A replica with it may stop. */
+  edited: AppMachine['release'] | null = null
   /** The number of faults and acts of the operator that go on. */
   disturbances = 0
   /** The time at which the last one began or ended. */
@@ -47,7 +51,7 @@ export class Cluster implements Target<AppMachine> {
     const [delayMs, tellsEnds] = [{ min: 1, max: 5 }, random() < 0.5]
     this.conditions = { calmDelayMs: delayMs, tellsEnds, tuning: app }
     this.network = memoryNetwork({ scheduler: run.time.protocol, random, delayMs, tellsEnds })
-    this.checks = new StoreChecks(app, run.story)
+    this.checks = new StoreChecks(app, run)
     this.userCodeOf = userCodes(app)
     this.restWhenIdle()
   }
@@ -71,10 +75,10 @@ export class Cluster implements Target<AppMachine> {
     return servers.find(({ id }) => id === newest?.id) ?? null
   }
 
-  /**
-   * True for a replica that was away without a vote while a version was activated. It may stop, and needs the new code.
-   */
-  isLeftBehind({ id, release }: AppMachine): boolean {
+  /** True for a replica that may stop, because it cannot follow an activation. Then it gets the right code. */
+  hasWrongCode({ id, release }: AppMachine): boolean {
+    if (release === this.edited) return true
+    // The activation does not wait for a replica that is away without a vote.
     const hasNoVote = this.servers.some(({ running }) => running?.store.health().learners.includes(id) === true)
     return hasNoVote && release !== this.app && this.checks.hasAppVersion(this.checks.history.last)
   }

@@ -28,6 +28,11 @@ export interface Running {
   readonly store: SimulatedReplica
 }
 
+export interface Proposal {
+  readonly machine: AppMachine
+  readonly command: Uint8Array
+}
+
 /** The process of a replica, also while it opens. */
 interface Started {
   readonly process: Process
@@ -43,8 +48,9 @@ interface Surroundings {
   readonly observer: { unreachable: number }
   readonly checks: StoreChecks
   readonly opened$: Subject<Running>
+  readonly proposing$: Subject<Proposal>
   readonly app: SimulatedRelease<AnySlices>
-  isLeftBehind(machine: AppMachine): boolean
+  hasWrongCode(machine: AppMachine): boolean
 }
 
 const restartMs = 100
@@ -106,7 +112,8 @@ export class AppMachine implements TargetMachine {
       const port = new SimulatedPort(id, host, process, scheduler, around)
       const fileSystem = disk.mount(volume.directory, process)
       const watch = (store: Store<State>): void => this.supervise(process, store)
-      openSimulated({ id, release, options, process, scheduler, port, fileSystem, random, watch }).then(
+      const beforeProposal = (command: Uint8Array): void => around.proposing$.next({ machine: this, command })
+      openSimulated({ id, release, options, process, scheduler, port, fileSystem, random, watch, beforeProposal }).then(
         (store) => process.enter(() => this.opened({ host, process, store }, scheduler)),
         (error: unknown) => error instanceof OpenError || process.threw(error), // The supervisor has its reason.
       )
@@ -201,7 +208,7 @@ export class AppMachine implements TargetMachine {
   private exit(reason: StopReason): void {
     const isExpected =
       reason._tag === 'StorageFailed' || reason._tag === 'StorageFull' || (reason._tag === 'NetworkFailed' && !this.isInUse)
-    if ('message' in reason && this.around.isLeftBehind(this)) this.release = this.around.app
+    if ('message' in reason && this.around.hasWrongCode(this)) this.release = this.around.app
     else if ('message' in reason && !isExpected)
       this.around.run.story.fail('no throw', `${this.id} has stopped. ${reason.message}`, 'cause' in reason ? reason.cause : undefined)
     this.crash('kept', this.downMs)

@@ -1,5 +1,6 @@
 import { NEVER, type SchedulerLike } from 'rxjs'
 import type { NodeId } from '../../../../src/raft/ids.js'
+import type { WaitOptions } from '../../../base/abort.js'
 import { openStoreOn } from '../../../open/open.js'
 import type { ReplicaOptions } from '../../../open/options.js'
 import type { Replica } from '../../../open/replica.js'
@@ -14,6 +15,7 @@ import { nameOf } from '../../simulate/names.js'
 import { oneOf } from '../../simulate/random.js'
 import type { AnySlices, SimulatedRelease } from '../application.js'
 import type { Process } from '../runtime/process.js'
+import type { StoreResult } from '../../../../src/store/log/replica.js'
 import { heapOf } from '../../../../src/store/log/heap.js'
 
 export type SimulatedReplica = Store<State> & Replica
@@ -30,6 +32,8 @@ interface Parts {
   readonly random: () => number
   /** Gets the store before it starts. */
   readonly watch: (store: Store<State>) => void
+  /** Gets each entry before Raft does. */
+  readonly beforeProposal: (command: Uint8Array) => void
 }
 
 export const founders: ReadonlyArray<NodeId> = [1, 2, 3].map(nameOf)
@@ -46,9 +50,15 @@ const ofMachines = {
 
 /** `openStore` on a simulated disk and port. */
 export const openSimulated = (parts: Parts): Promise<SimulatedReplica> => {
-  const { id, release, process, scheduler, port, fileSystem, random, watch } = parts
+  const { id, release, process, scheduler, port, fileSystem, random, watch, beforeProposal } = parts
+  const makeRaft: typeof createRaft<Uint8Array, StoreResult> = (options) => {
+    const raft = createRaft({ ...options, scheduler })
+    const propose = raft.propose.bind(raft)
+    raft.propose = (command: Uint8Array, how?: WaitOptions) => (beforeProposal(command), propose(command, how))
+    return raft
+  }
   const createStore = (options: StoreOptions<AnySlices>): Store<State> => {
-    const store = storeOver((given) => createRaft({ ...given, scheduler }), { ...options, scheduler: process.scheduler })
+    const store = storeOver(makeRaft, { ...options, scheduler: process.scheduler })
     watch(store)
     return store
   }

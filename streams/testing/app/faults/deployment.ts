@@ -1,7 +1,9 @@
+import { EMPTY, skip, take } from 'rxjs'
 import { oneOf, whole } from '../../simulate/random.js'
 import type { AnySlices, SimulatedRelease } from '../application.js'
 import type { Cluster } from '../cluster/cluster.js'
 import type { AppMachine } from '../cluster/machine.js'
+import { running } from '../runtime/process.js'
 import type { Browser } from '../users/browser.js'
 import type { Scene, StoreFault } from './fault.js'
 import { ask, close, downMs, oneByOne, tell } from './handling.js'
@@ -21,7 +23,9 @@ export const deploy: StoreFault['act'] = async (scene, random) => {
   if (!isActive() && cluster.servers.every(({ release }) => release !== app) && random() < 0.5) await falseStart(cluster, random)
   const offline = takeOffline(scene, random)
   await install(cluster, app, `version ${app.version ?? 1}`, random)
+  const editing = random() < 0.5 ? editMigration(cluster, random) : null
   await activate(cluster, isActive, random)
+  await editing?.()
   for (const browser of offline) {
     if (random() < 0.5) reload(cluster, browser) // The new page finds the commands of the old one.
     cluster.run.story.tell('fault', `is over: ${browser.name} is offline`)
@@ -53,6 +57,10 @@ const falseStart = async (cluster: Cluster, random: () => number): Promise<void>
   }
   const [flaw, options] = oneOf(random, [
     ['a manual activation', { activation: 'manual' }],
+    [
+      'a migration that differs between replicas',
+      { activation: 'automatic', migrations: withPlanted(app, () => running.getStore()?.name) },
+    ],
     ['a migration that throws', { activation: 'automatic', migrations: { ...app.migrations, [version]: throwing } }],
   ] as const)
   const goesBack = random() < 0.7
@@ -60,6 +68,32 @@ const falseStart = async (cluster: Cluster, random: () => number): Promise<void>
   await operator.sleep(whole(random, lookMs))
   if (checks.hasAppVersion(checks.history.last)) run.story.fail('progress', `Version ${version} is active in spite of ${flaw}.`)
   if (goesBack) await install(cluster, previous!, 'the previous release', random)
+}
+
+/** The migrations of an application, of which the last one also writes a slice of the simulation. */
+const withPlanted = ({ version = 1, migrations }: Release, value: () => unknown): NonNullable<Release['migrations']> => ({
+  ...migrations,
+  [version]: (state) => ({ ...(migrations?.[version]?.(state) ?? state), planted: value() }),
+})
+
+/**
+ * A replica is killed as the version comes into force, and starts with an edited migration. It has no snapshot yet, so
+ * it must stop. The returned function puts the right code back.
+ */
+const editMigration = (cluster: Cluster, random: () => number): (() => Promise<unknown>) => {
+  const { app, operator } = cluster
+  const machine = oneOf(random, cluster.servers)
+  const activated$ = machine.running?.store.version$.pipe(skip(1), take(1)) ?? EMPTY
+  const watching = activated$.subscribe(() => {
+    tell(cluster, `edits the migration, and kills ${machine.id}`)
+    machine.release = cluster.edited = { ...app, migrations: withPlanted(app, () => 'edited') }
+    machine.crash('kept', downMs.min)
+  })
+  return async () => {
+    await operator.sleep(whole(random, lookMs))
+    watching.unsubscribe()
+    return install(cluster, app, 'the right migration', random)
+  }
 }
 
 /** Waits for the activation, and asks for a manual one. A migration that fails with the right code fails the run. */

@@ -4,11 +4,12 @@ import type { AnyApp } from '../application.js'
 import type { PlannedStoreFault, StoreFaultName, TunedOptions } from '../options.js'
 import { randomFor } from '../runtime/process.js'
 import type { StoreFault } from './fault.js'
+import { leaderFaults } from './leaders.js'
 import { machineFaults } from './machines.js'
 import { operatorActs } from './operator.js'
 import { pageFaults } from './pages.js'
 
-export const faults: Readonly<Record<StoreFaultName, StoreFault>> = { ...machineFaults, ...pageFaults, ...operatorActs }
+export const faults: Readonly<Record<StoreFaultName, StoreFault>> = { ...machineFaults, ...leaderFaults, ...pageFaults, ...operatorActs }
 
 export const faultNames = Object.keys(faults) as ReadonlyArray<StoreFaultName>
 

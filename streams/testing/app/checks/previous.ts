@@ -1,0 +1,82 @@
+import { atOnce } from '../../../../src/service/timeSlices.js'
+import type { LoggedCommand } from '../../../../src/store/log/entry.js'
+import { newestLogFormat } from '../../../../src/store/log/formats.js'
+import { migratingRows, versionedOf, withOwnIndexes } from '../../../../src/store/log/migration.js'
+import { pathsOf, placeOf } from '../../../../src/store/log/paths.js'
+import { newestTerms, Reducing, sliceOf, type State } from '../../../../src/store/reduce/reducing.js'
+import { isRecord, partAt } from '../../../../src/store/table/inside.js'
+import type { AnyApp } from '../application.js'
+import { Process, type Run } from '../runtime/process.js'
+import { commandText } from '../story.js'
+import { differenceText } from './difference.js'
+import { canonical, type Change } from './history.js'
+
+const textAt = (state: State, path: string): string => canonical([partAt(state, placeOf(path)) ?? null])
+
+/**
+ * Until the activation, a leader of either release may reduce the former state. A new reducer that has forgotten this
+ * writes the new meaning, and the migration converts that a second time. So both releases reduce each command here.
+ */
+export class PreviousReducerCheck {
+  private readonly former: Reducing
+
+  constructor(
+    private readonly app: AnyApp,
+    private readonly own: Reducing,
+    private readonly run: Run,
+  ) {
+    this.former = new Reducing(app.previous!.slices)
+  }
+
+  /** A change of the previous version, and the state before it. */
+  check(before: State, { command, version, index }: Change): void {
+    if (command === null || this.app.previous!.changedReducers?.includes(command.type) === true) return
+    const isInForce = (reducing: Reducing): boolean => (reducing.reducerOf(command.type)?.since ?? Infinity) <= version
+    if (!isInForce(this.former) || !isInForce(this.own)) return
+    const [expected, written] = [this.former, this.own].map((reducing) => this.reduce(reducing, before, command, version, index)) as [
+      State,
+      State,
+    ]
+    const name = sliceOf(command.type)
+    const differing = this.partsOf(name, expected, written).filter((path) => textAt(expected, path) !== textAt(written, path))
+    if (differing.length === 0) return
+    const path = [before, expected, written].flatMap((state) => this.migratedAmong(differing, state, version))[0]
+    if (path === undefined) return
+    const lines = [
+      `Under version ${version}, the new reducer of ${commandText(command)} writes something else than the previous one, and the migration changes ${path.replace('/', '.')}.`,
+      `Let it keep the former meaning while \`version\` is ${version}. If the difference is meant, name it in \`previous.changedReducers\`.`,
+      'From the previous reducer to the new one:',
+      differenceText(expected, written),
+    ]
+    this.run.story.fail('previous reducers', lines.join('\n'))
+  }
+
+  /** Both reducers get the same clock and the same random numbers. */
+  private reduce(reducing: Reducing, before: State, command: LoggedCommand, version: number, index: number): State {
+    const process = new Process('a reducer', this.run, { start: index })
+    let after = before
+    process.enter(() => {
+      const { command: copy } = structuredClone({ command })
+      after = reducing.reduce(atOnce(withOwnIndexes(reducing, before)), copy, version, newestTerms, process.scheduler.wallNow()).state
+    })
+    process.end()
+    return after
+  }
+
+  /** The fields of a slice, or the slice itself if it has none. */
+  private partsOf(name: string, a: State, b: State): ReadonlyArray<string> {
+    if (!isRecord(a[name]) || !isRecord(b[name])) return [name]
+    return pathsOf({ [name]: { ...a[name], ...b[name] } }).slice(1)
+  }
+
+  private migratedAmong(paths: ReadonlyArray<string>, state: State, version: number): ReadonlyArray<string> {
+    const { migrations = {}, version: newest = 1 } = this.app
+    try {
+      const before = { version, logFormat: newestLogFormat, state }
+      const { state: migrated } = atOnce(migratingRows({ migrations }, before, versionedOf(this.own, newest, true), Infinity))
+      return paths.filter((path) => textAt(state, path) !== textAt(migrated, path))
+    } catch {
+      return [] // The activation reports a migration that throws.
+    }
+  }
+}
