@@ -1,10 +1,10 @@
 import { expect, it } from '@jest/globals'
 import * as t from 'io-ts'
-import { reducer } from '../../src/store/reduce/reducer.js'
-import { answer, decline } from '../../src/store/reduce/reply.js'
-import { slice } from '../../streams/store/define/slice.js'
-import { checkSlices } from '../../streams/testing/store/checkSlices.js'
-import { counter, todos } from './cluster.js'
+import { reducer } from '../../../src/store/reduce/reducer.js'
+import { answer, decline } from '../../../src/store/reduce/reply.js'
+import { slice } from '../../../streams/store/define/slice.js'
+import { checkSlices } from '../../../streams/testing/store/checkSlices.js'
+import { counter, todos } from '../../store/cluster.js'
 
 interface Notes {
   list: { text: string }[]

@@ -1,13 +1,13 @@
 import 'fake-indexeddb/auto'
 import { describe, expect, it } from '@jest/globals'
-import { indexedDbStorage } from '../../streams/raft/storage/indexedDb/indexedDbStorage.js'
-import { entryKey, pieceKey } from '../../streams/raft/storage/records/records.js'
-import type { StorageError } from '../../streams/raft/storage/storage.js'
-import { opened, perform } from '../../streams/testing/conformance/use.js'
-import { storageConformance } from '../../streams/testing/conformance/storageConformance.js'
-import { database, edit, inIndexedDb, makeAs } from '../package/indexedDb.js'
-import { command, persist, pointer } from '../raft/storage/values.js'
-import { lockAsBrowsersDo } from './locks.js'
+import { indexedDbStorage } from '../../../streams/raft/storage/indexedDb/indexedDbStorage.js'
+import { entryKey, pieceKey } from '../../../streams/raft/storage/records/records.js'
+import type { StorageError } from '../../../streams/raft/storage/storage.js'
+import { opened, perform } from '../../../streams/testing/conformance/use.js'
+import { storageConformance } from '../../../streams/testing/conformance/storageConformance.js'
+import { database, edit, inIndexedDb, makeAs } from '../../package/indexedDb.js'
+import { command, persist, pointer } from './values.js'
+import { lockAsBrowsersDo } from '../../browser/locks.js'
 
 const cluster = ['n1', 'n2', 'n3']
 const locks = lockAsBrowsersDo()

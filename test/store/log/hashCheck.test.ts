@@ -1,10 +1,10 @@
 import { describe, expect, it, jest } from '@jest/globals'
 import * as t from 'io-ts'
-import type { StoreOptions } from '../../streams/store/options.js'
-import { reducer } from '../../src/store/reduce/reducer.js'
-import { slice } from '../../streams/store/define/slice.js'
-import { last, record, text } from '../kvService/cluster.js'
-import { ids, storeCluster } from '../store/cluster.js'
+import type { StoreOptions } from '../../../streams/store/options.js'
+import { reducer } from '../../../src/store/reduce/reducer.js'
+import { slice } from '../../../streams/store/define/slice.js'
+import { last, record, text } from '../../kvService/cluster.js'
+import { ids, storeCluster } from '../cluster.js'
 
 const stamps = slice({
   name: 'stamps',

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import { storeRunner } from '../../cli/sim/store.js'
+import { storeRunner } from '../../../cli/sim/store.js'
 
 describe('rxraft sim --workload store', () => {
   it('has the same history with the same seed, and nothing is wrong in it', async () => {
