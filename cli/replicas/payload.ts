@@ -34,7 +34,8 @@ export const mistakeIn = (text: string, source: Source): string | null => {
 const adviceOn = (text: string, source: Source): string => {
   if (source === 'line' && /[[{,]$/.test(text)) return ' Each line must be one whole payload, without a comma after it.'
   if (source === 'stdin' && isWhole(text.split('\n', 1)[0]!)) return ' For a payload on each line, use --lines.'
-  const lacksQuotes = !text.includes('"') && /\p{L}/u.test(text.replace(/true|false|null/g, ''))
+  if (/[:,[]\s*-?(NaN|Infinity)\s*[,\]}]/.test(text)) return ' JSON has no NaN and no Infinity: write a number or null.'
+  const lacksQuotes = /^[\p{L}\d[{][^"]*$/u.test(text) && /\p{L}/u.test(text.replace(/true|false|null/g, ''))
   if (!lacksQuotes) return ''
   return source === 'argument' ? ` A text needs double quotes, inside those of the shell: '"b17"'.` : ' A text needs double quotes.'
 }

@@ -145,6 +145,8 @@ describe('rxraft dispatch', () => {
   it.each([
     ['--lines', 'ann', 'no JSON (invalid symbol). A text needs double quotes.\n'],
     ['--lines', '{\n"a": 1\n}', 'Each line must be one whole payload'],
+    ['--lines', '// rows', 'no JSON (invalid comment token).\n'],
+    ['--lines', '{"a":NaN}', 'JSON has no NaN'],
     ['-', '1\n2', 'use --lines'],
   ])('with %s, gives advice that fits %j', async (flag, input, advice) => {
     expect(await rxraft(`dispatch box/noted ${flag}`, input)).toMatchObject({ code: 2, message: saying(advice) })
