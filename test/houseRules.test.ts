@@ -6,7 +6,7 @@ const violations = [
   ['src/raft/step.ts', 'const wait = async () => 1', 'src is pure'],
   ['src/service/order.ts', "'a'.localeCompare('b')", 'differs between machines'],
   ['src/raft/step.ts', "import { of } from 'rxjs'", 'may import only'],
-  ['src/raft/step.ts', "import { produce } from 'immer'", 'drafts in one place'],
+  ['src/raft/step.ts', "import { produce } from 'immer'", 'drafts in two places'],
   ['streams/raft/sinks/heartbeat.ts', 'const at = Date.now()', 'clock.ts only'],
   ['streams/raft/sinks/heartbeat.ts', "import { asyncScheduler } from 'rxjs'", 'Take the scheduler'],
   ['streams/base/time/clock.ts', "import { hrtime } from 'node:process'", 'may import only'],

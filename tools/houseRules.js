@@ -26,7 +26,7 @@ const noDrafts = {
   regex: '^immer$',
   importNames: ['produce', 'produceWithPatches', 'createDraft', 'finishDraft', 'Immer'],
   allowTypeImports: true,
-  message: 'src makes drafts in one place, after the rules: immerStep.ts.',
+  message: 'src makes drafts in two places: immerStep.ts after the rules of Raft, and reducing.ts for a reducer.',
 }
 
 const noSchedulers = {
@@ -48,7 +48,7 @@ const imports = (folders, ...patterns) => ({
 const importRules = [
   imports(['test', 'marbles', 'bench', 'examples']),
   imports(['src'], onlyPackages(...pure), noDrafts),
-  imports(['src/raft/immerStep.ts'], onlyPackages(...pure)),
+  imports(['src/raft/immerStep.ts', 'src/store/reduce/reducing.ts'], onlyPackages(...pure)),
   imports(['streams'], onlyPackages(...reactive), noSchedulers),
   // Node's modules are used only where bytes leave the process.
   imports(
