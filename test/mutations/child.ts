@@ -8,6 +8,7 @@ import { scenarios } from './scenarios/index.js'
  *   node child.mjs seconds until scenario=seeds …
  *
  * Each scenario gets at most so many seconds and seeds. With `first` for `until`, the first find ends the process.
+ * With `check=NAME`, only that check counts, and its first find does.
  */
 
 /**
@@ -15,14 +16,16 @@ import { scenarios } from './scenarios/index.js'
  */
 const grace = { factor: 3, atLeastMs: 1_000 }
 
-const [seconds = '20', until, ...asked] = process.argv.slice(2)
+const [seconds = '20', until = 'all', ...asked] = process.argv.slice(2)
+const only = /^check=(.*)/.exec(until)?.[1]
 const seedsOf = new Map(asked.map((each) => each.split('=') as [string, string]))
 const tell = (what: object): void => void process.stdout.write(`${JSON.stringify(what)}\n`)
 
 for (const scenario of scenarios.filter(({ name }) => seedsOf.has(name))) {
   const startMs = performance.now()
-  const missing = new Set(scenario.checks)
-  const isDone = (): boolean => until === 'first' && missing.size < scenario.checks.length
+  const checks = scenario.checks.filter((check) => check === (only ?? check))
+  const missing = new Set(checks)
+  const isDone = (): boolean => until !== 'all' && missing.size < checks.length
   let untilMs = Number(seconds) * 1_000
   let seeds = 0
   while (seeds < Number(seedsOf.get(scenario.name)) && missing.size > 0 && !isDone() && performance.now() - startMs < untilMs) {
@@ -30,7 +33,7 @@ for (const scenario of scenarios.filter(({ name }) => seedsOf.has(name))) {
     for (const { check, why } of violations) {
       if (!missing.delete(check)) continue
       const ms = Math.round(performance.now() - startMs)
-      if (missing.size === scenario.checks.length - 1) untilMs = Math.min(untilMs, Math.max(grace.atLeastMs, ms * grace.factor))
+      if (missing.size === checks.length - 1) untilMs = Math.min(untilMs, Math.max(grace.atLeastMs, ms * grace.factor))
       tell({ check, seeds, ms, why })
     }
   }

@@ -33,6 +33,8 @@ export interface Limits {
   readonly timeoutMs: number
   /** True: the first find is enough, and the other checks get no time. */
   readonly quick?: boolean
+  /** Only this check counts, and its first find ends the run. Then the speed of the machine changes nothing. */
+  readonly check?: string
 }
 
 /** Gives the bundler `texts` in place of the files at their paths. */
@@ -51,7 +53,7 @@ const replacing = (texts: ReadonlyMap<string, string>): Plugin => ({
  */
 export const putBack = async (
   mutation: Pick<Mutation, 'patch' | 'scenarios'>,
-  { root, seconds, seeds, seedsOf = {}, timeoutMs, quick = false }: Limits,
+  { root, seconds, seeds, seedsOf = {}, timeoutMs, quick = false, check }: Limits,
 ): Promise<Outcome> => {
   const folder = mkdtempSync(join(tmpdir(), 'rxraft-mutation-'))
   try {
@@ -68,8 +70,9 @@ export const putBack = async (
       plugins: [replacing(patchedFiles(root, mutation.patch))],
     })
     const asked = mutation.scenarios.map((name) => `${name}=${seedsOf[name] ?? seeds}`)
+    const until = check === undefined ? (quick ? 'first' : 'all') : `check=${check}`
     return await found(
-      spawn(process.execPath, [child, String(seconds), quick ? 'first' : 'all', ...asked], {
+      spawn(process.execPath, [child, String(seconds), until, ...asked], {
         cwd: root,
         stdio: ['ignore', 'pipe', 'pipe'],
       }),
