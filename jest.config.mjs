@@ -31,16 +31,36 @@ export const unit = {
   testPathIgnorePatterns: ['/node_modules/', '<rootDir>/test/e2e/'],
 }
 
-/** The files of `npm test`. `npm run harness -- quick-tests` writes this list. */
-const quick = readFileSync(new URL('test/quick.txt', import.meta.url), 'utf8')
-  .split(/\s+/)
-  .filter((path) => path !== '')
-  .map((path) => `<rootDir>/${path}`)
+/** `npm run harness -- test-lists` writes these lists. */
+const listed = (name) =>
+  readFileSync(new URL(`test/${name}.txt`, import.meta.url), 'utf8')
+    .split(/\s+/)
+    .filter((path) => path !== '')
+    .map((path) => `<rootDir>/${path}`)
+
+/** The files of `npm test`. */
+const quick = listed('quick')
+/** The files that use no socket and no real clock. Their environment sees to that. */
+const computing = listed('computing')
+
+const quickReal = quick.filter((path) => !computing.includes(path))
+
+const project = (displayName, testMatch, without, testEnvironment = unit.testEnvironment) => ({
+  ...unit,
+  displayName,
+  testMatch,
+  testPathIgnorePatterns: [...unit.testPathIgnorePatterns, ...without],
+  testEnvironment,
+})
+
+const checked = '<rootDir>/tools/computingEnvironment.js'
 
 export default {
   projects: [
-    { ...unit, displayName: 'quick', testMatch: quick },
-    { ...unit, displayName: 'slow', testPathIgnorePatterns: [...unit.testPathIgnorePatterns, ...quick] },
+    project('quick', quick, quickReal, checked),
+    project('slow', computing, quick, checked),
+    project('quick-real', quick, computing),
+    project('slow-real', unit.testMatch, [...computing, ...quick]),
     // Jest runs a project's global setup only when it runs one of its tests.
     { ...shared, displayName: 'e2e', testMatch: ['<rootDir>/test/e2e/**/*.test.ts'], globalSetup: '<rootDir>/tools/buildOnce.js' },
   ],

@@ -1,8 +1,8 @@
 import { afterAll, expect, it } from '@jest/globals'
-import { execFileSync } from 'node:child_process'
+import { execFileSync, spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 
 const folder = mkdtempSync(join(tmpdir(), 'rxraft-gate-'))
 afterAll(() => rmSync(folder, { recursive: true }))
@@ -19,9 +19,9 @@ const summary = (...given: ReadonlyArray<string>): ReadonlyArray<string> =>
     .trimEnd()
     .split('\n')
 
-it('the gate ends with the ten slowest files of all runs, and their sums', () => {
+it('the gate ends with the times of all files of all runs, and their sums', () => {
   const lines = summary('1', run('a', 2, [1, 3, 5, 7, 9, 11]), run('b', 1, [2, 4, 6, 8, 10, 12]))
-  expect(lines.slice(1, -1).map((line) => parseInt(line))).toEqual([12, 11, 10, 9, 8, 7, 6, 5, 4, 3])
+  expect(lines.slice(1, -1).map((line) => parseInt(line))).toEqual([1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12])
   expect(lines.at(-1)).toBe('10 passed, 3 failed')
 })
 
@@ -29,3 +29,23 @@ it('a step that fails, or a run that leaves no result, counts as one failure', (
   expect(summary('0', run('a', 0, [1])).at(-1)).toBe('5 passed, 0 failed')
   expect(summary('124', run('a', 0, [1]), join(folder, 'missing')).at(-1)).toBe('5 passed, 1 failed')
 })
+
+it('a file among the computing ones fails if it uses a socket or the real clock', () => {
+  const bodies = {
+    socket: "new Promise((done) => { const server = require('node:net').createServer().listen(0, '127.0.0.1', () => server.close(done)) })",
+    clock: 'new Promise((done) => setTimeout(done, 5))',
+    turn: 'new Promise((done) => setTimeout(done))',
+  }
+  for (const [name, body] of Object.entries(bodies)) writeFileSync(join(folder, `${name}.test.js`), `it('waits', () => ${body})`)
+  const config = JSON.stringify({ rootDir: folder, transform: {}, testEnvironment: join(process.cwd(), 'tools/computingEnvironment.js') })
+  const { stdout } = spawnSync(process.execPath, ['node_modules/jest/bin/jest.js', '--json', '-i', '--config', config], {
+    encoding: 'utf8',
+  })
+  const { testResults } = JSON.parse(stdout) as { testResults: ReadonlyArray<{ name: string; status: string; message: string }> }
+  const ends = testResults.map(({ name, status, message }) => [basename(name), status, /uses [\w ]+\. Give/.exec(message)?.[0]])
+  expect(ends.sort()).toEqual([
+    ['clock.test.js', 'failed', 'uses the real clock. Give'],
+    ['socket.test.js', 'failed', 'uses a real socket. Give'],
+    ['turn.test.js', 'passed', undefined],
+  ])
+}, 60_000)

@@ -1,5 +1,6 @@
 import { appendFileSync } from 'node:fs'
 import { relative } from 'node:path'
+import { performance } from 'node:perf_hooks'
 import Environment from './watchingEnvironment.js'
 
 /** The environment of `npm run harness -- test-lists`. It adds a line for each test file to the file that `MEASURED` names. */

@@ -1,6 +1,6 @@
 /**
- * The end of the gate: the ten slowest test files, and a last line that says how many tests passed and failed. Its
- * arguments are the exit status of the gate, and the files that `jest --json` has written.
+ * The end of the gate: the time of each test file with the slowest last, and a last line that says how many tests
+ * passed and failed. Its arguments are the exit status of the gate, and the files that `jest --json` has written.
  */
 import { existsSync, readFileSync } from 'node:fs'
 import { relative } from 'node:path'
@@ -9,13 +9,12 @@ const [status, ...paths] = process.argv.slice(2)
 const runs = paths.filter((path) => existsSync(path)).map((path) => JSON.parse(readFileSync(path, 'utf8')))
 const sum = (field) => runs.reduce((total, run) => total + run[field], 0)
 
-const slowest = runs
+const timings = runs
   .flatMap(({ testResults }) => testResults)
   .map(({ name, startTime, endTime }) => ({ path: relative('.', name), seconds: (endTime - startTime) / 1_000 }))
-  .sort((a, b) => b.seconds - a.seconds)
-  .slice(0, 10)
-if (slowest.length > 0) console.log('The slowest test files:')
-for (const { path, seconds } of slowest) console.log(`${seconds.toFixed(0).padStart(5)} s  ${path}`)
+  .sort((a, b) => a.seconds - b.seconds)
+if (timings.length > 0) console.log('The test files, with the slowest last:')
+for (const { path, seconds } of timings) console.log(`${seconds.toFixed(1).padStart(6)} s  ${path}`)
 
 // A step that fails outside of the tests counts as one failure.
 const failed = Math.max(sum('numFailedTests') + sum('numRuntimeErrorTestSuites'), status === '0' ? 0 : 1)
