@@ -80,5 +80,6 @@ export type {
   TableDraft,
   TableReads,
 } from '../src/store/table/types.js'
+export type { FormerCode } from './store/versions/formerCode.js'
 export { type Activation, ActivationError } from './store/versions/activation.js'
 export type { CommandMigration } from '../src/store/reduce/conversions.js'

@@ -6,6 +6,7 @@ import { present } from '../base/rx/present.js'
 import type { Autopilot } from '../raft/autopilot/autopilot.js'
 import type { Raft } from '../raft/server/raftServer.js'
 import type { Activation } from '../store/versions/activation.js'
+import type { FormerCode } from '../store/versions/formerCode.js'
 
 /** The condition of a replica, for probes and people. */
 export interface ReplicaHealth {
@@ -25,6 +26,8 @@ export interface ReplicaHealth {
   readonly version?: number | null
   /** How far the next version of a store is, or what holds it up. The replica is ready all the same. */
   readonly activation?: Activation | null
+  /** The migrations and former reducers of a store that members need to start, or no longer do. */
+  readonly formerCode?: FormerCode | null
 }
 
 export const healthOf = (autopilot: Autopilot, raft: Pick<Raft, 'id' | 'state$' | 'stopped$'>): ReplicaHealth => {

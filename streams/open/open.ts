@@ -50,7 +50,7 @@ export const openStoreOn = <Slices extends Readonly<Record<string, AnySlice>>>(
       readIndex: partsOfStore(server).settledReadIndex,
       contents: (how) => storeContents(server, how),
       answers: (replica) => storeAnswers(replica, server),
-      condition: () => ({ version: server.getVersion(), activation: server.activation() }),
+      condition: () => ({ version: server.getVersion(), activation: server.activation(), formerCode: server.formerCode() }),
       families: () => [...sizeFamilies(server.size()), ...dueFamilies(partsOfStore(server))],
     }
   })

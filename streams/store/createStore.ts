@@ -29,6 +29,7 @@ import { stateChecks } from './log/stateChecks.js'
 import { timeWarnings } from './lead/upkeep.js'
 import type { Activating } from './versions/activation.js'
 import { isOutdated } from '../../src/store/reduce/conversions.js'
+import { watchingBranches } from './versions/branches.js'
 import { newHeadStart } from './versions/headStart.js'
 import { versionsOf } from './versions/versions.js'
 import { type Views, viewsOf } from './read/views.js'
@@ -129,7 +130,7 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
   const reducing = new Reducing(slices)
   const rules = { reducing, version, migrations, commandMigrations: tuned.commandMigrations }
   const headStart = newHeadStart()
-  const [madeHere, timing] = [new Map<string, Made>(), timed(reducing.reduce, scheduler, onTrouble)]
+  const [madeHere, timing] = [new Map<string, Made>(), timed(watchingBranches(rules, onTrouble), scheduler, onTrouble)]
   const machine = machineOf(
     { ...rules, heap, migrate: headStart.finish, reduce: timing.reduce, madeHere: (id) => madeHere.get(id) },
     scheduler,

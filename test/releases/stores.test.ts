@@ -2,7 +2,7 @@ import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { asyncScheduler, concatMap, firstValueFrom, Subscription, take, toArray } from 'rxjs'
+import { asyncScheduler, concatMap, firstValueFrom, ReplaySubject, Subscription, take, toArray } from 'rxjs'
 import { z } from 'zod'
 import { utf8 } from '../../streams/index.js'
 import { openStore, restoreReplica, tryMigration } from '../../streams/node.js'
@@ -154,6 +154,16 @@ describe('a store of d0dd6440', () => {
     expect(await reconnect()).toMatchObject([{ event: { answer: 112 } }, { event: { answer: 1_112 } }])
     expect([rowsOf(page.getState()), await store.read(rowsOf)]).toEqual([rowsWith(1_112), rowsWith(1_112)])
     await page[Symbol.asyncDispose]()
+  }, 60_000)
+
+  it('says when it needs its reducers and its migration no more, and then opens without them', async () => {
+    const log = new ReplaySubject<string>()
+    const store = await open({ ...at('n1'), ...alone, ...app, log: ({ message }) => log.next(message) })
+    await until(log, (message) => message.startsWith('No member needs the reducers'))
+    expect(store.health().formerCode).toMatchObject({ members: [], migrations: [2], reducers: true })
+    await store[Symbol.asyncDispose]()
+    const bare = await open({ ...at('n1'), ...alone, slices: { accounts: slice({ name: 'accounts', initial, reducers: {} }) }, version: 2 })
+    expect(await bare.read(rowsOf)).toEqual(rowsWith(112))
   }, 60_000)
 
   it('opens from its backup, which is migrated as its trial says', async () => {

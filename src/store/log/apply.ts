@@ -4,6 +4,7 @@ import { defaultClientLimits } from '../../service/limits.js'
 import { expire, forkClients, register, sealClients } from '../../service/sessions.js'
 import { atOnce, type TimeSliced } from '../../service/timeSlices.js'
 import { type ChangesEntry, entryIn, type StoreEntry, type Versioned } from './entry.js'
+import { applySaved, ofFormerFormat, versionsAfter, withMigrations } from './formerCode.js'
 import { applyJob } from './jobs.js'
 import { applyRollout, isPaused, noRollout, type RolloutCommand } from './rollout.js'
 import { checkFormat, checkVersion, unknownEntry } from './cannotApply.js'
@@ -99,6 +100,9 @@ function* applying(rules: Rules, draft: ReplicaDraft, msg: Committed, entry: Sto
       draft.state = yield* withCounted(entry.indexes, draft.state)
       draft.stateBytes = (yield* measuring(draft.state)).bytes
       return done
+    case 'Saved':
+      draft.codeInLogs = applySaved(draft.codeInLogs, entry)
+      return done
     case 'PagesKey':
       draft.pagesKey ??= entry.key
       return done
@@ -150,6 +154,8 @@ function* raising(rules: Rules, draft: ReplicaDraft, msg: Committed, entry: Vers
   checkVersion(rules, entry.version)
   checkFormat(msg.index, entry.logFormat)
   draft.codeIndex = msg.index
+  if (supports(draft, 'changes'))
+    draft.codeInLogs = withMigrations(draft.codeInLogs, msg.index, versionsAfter(draft.version, entry.version))
   yield* entering(rules, draft, msg, entry, yield* (rules.migrate ?? migrating)(rules, draft, entry))
 }
 
@@ -197,6 +203,7 @@ function* reformatting(
   checkFormat(index, logFormat)
   if (!supports(draft, 'exactValues')) draft.state = valueOf(withoutBareMarks((yield* partsOf(draft.state, 4)).join(''))) as State
   rename(draft, index)
+  if (!supports(draft, 'changes') && supports({ logFormat }, 'changes')) draft.codeInLogs = ofFormerFormat(index, draft.version)
   draft.logFormat = logFormat
   draft.paths = new Set(paths)
   draft.conversions = conversions

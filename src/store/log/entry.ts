@@ -1,5 +1,6 @@
 import * as t from 'io-ts'
 import type { HashCommand } from '../../service/hashCheck/hashCheck.js'
+import { Saved } from './formerCode.js'
 import { JobEntry } from './jobs.js'
 import { RolloutCommand } from './rollout.js'
 import { crc32 } from '../../crc32.js'
@@ -158,6 +159,7 @@ export const StoreEntry = t.union([
   t.type({ _tag: t.literal('Indexes'), indexes: LoggedIndexes }),
   /** The key with which servers sign the sessions of pages. The first one counts. */
   t.type({ _tag: t.literal('PagesKey'), key: t.string }),
+  Saved,
   JobEntry,
 ])
 export type StoreEntry = t.TypeOf<typeof StoreEntry>

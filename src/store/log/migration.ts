@@ -1,5 +1,6 @@
 import type { TimeSliced } from '../../service/timeSlices.js'
 import type { Versioned } from './entry.js'
+import { versionsAfter } from './formerCode.js'
 import { digestOf, hashOfDigest } from './digest.js'
 import { indexing, keepingIndexes, withIndexes } from '../rows/contents.js'
 import { CannotApply } from './cannotApply.js'
@@ -66,7 +67,7 @@ export function* migrating(code: Code, before: Before, raised: Raised): TimeSlic
 }
 
 const unreached = ({ migrations }: Code, before: Before, { version }: Raised): CannotApply => {
-  const steps = Array.from({ length: version - before.version }, (_, i) => before.version + 1 + i)
+  const steps = versionsAfter(before.version, version)
   const names = (all: ReadonlyArray<number>): string => all.map((to) => `migrations[${to}]`).join(', ')
   const lacking = steps.filter((to) => migrations[to] === undefined)
   const what = lacking.length > 0 ? `Its code lacks ${names(lacking)}` : `Its ${names(steps)} gives another one`

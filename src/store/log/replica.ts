@@ -7,6 +7,7 @@ import { type JobResult, type Jobs, noJobs } from './jobs.js'
 import { noRollout, type Rollout } from './rollout.js'
 import { type Code, migrating } from './migration.js'
 import type { Reducing, State, Terms } from '../reduce/reducing.js'
+import type { CodeInLogs } from './formerCode.js'
 import type { Heap } from './heap.js'
 import { firstLogFormat } from './formats.js'
 import type { Note } from './notes.js'
@@ -89,7 +90,9 @@ export interface ReplicaState extends Omit<Terms, 'paths'> {
   readonly isChecked: boolean
   /** The last entry since this server's snapshot that has run code of the application; 0 if none has. */
   readonly codeIndex: number
-  /** The first change since then that did not fit the state of this server. */
+  /** The code that the logs of members need, and who has got past it. Null if none has needed any since format 4. */
+  readonly codeInLogs: CodeInLogs | null
+  /** The first change since that snapshot that did not fit the state of this server. */
   readonly misfit: { readonly index: number; readonly type: string } | null
   /** The changes since the previous replica. */
   readonly changes: ReadonlyArray<ReplicaChange>
@@ -121,6 +124,7 @@ export const emptyReplica = ({ initial: state }: Pick<Reducing, 'initial'>): Rep
   checkedState: null,
   isChecked: false,
   codeIndex: 0,
+  codeInLogs: null,
   misfit: null,
   changes: [],
 })

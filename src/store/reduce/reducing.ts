@@ -154,7 +154,15 @@ export class Reducing {
     return isAsChecked ? checked : { ...checked, sent: checkedCopy(given.type, given.payload, maxBytes) }
   }
 
-  readonly reduce = (state: State, { type, payload, user }: LoggedCommand, version: number, terms = newestTerms, now?: number): Reduced => {
+  /** `onVersion` is called when the reducer reads the version. */
+  readonly reduce = (
+    state: State,
+    { type, payload, user }: LoggedCommand,
+    version: number,
+    terms = newestTerms,
+    now?: number,
+    onVersion?: () => void,
+  ): Reduced => {
     const { codec, recipe } = this.reducerOf(type)!
     const name = sliceOf(type)
     const failed = (problem: string): Reduced => ({ state, problem: problem.slice(0, maxProblem) })
@@ -163,7 +171,9 @@ export class Reducing {
       const decoded = codec.decode(payload)
       if (decoded._tag === 'Left') return failed(explain(decoded.left))
       const reduced = (draft: unknown): unknown => {
-        const run = (): unknown => unawaited(recipe(draft, decoded.right, contextOf(terms, { version, user, now })))
+        const context = contextOf(terms, { version, user, now })
+        if (onVersion !== undefined) Object.defineProperty(context, 'version', { get: () => (onVersion(), version) })
+        const run = (): unknown => unawaited(recipe(draft, decoded.right, context))
         const returned = withProblem(() => withoutPollution(() => readingAsIn(terms, run), supports(terms, 'strictReducers')))
         if (!isReply(returned)) return returned
         replied = { reply: replyOf(returned) }

@@ -86,21 +86,25 @@ export const elsewhere = (reason: string, message: string, leader: Address | nul
 })
 
 /** The result of `Status`. It has all of `health()` too. */
-export const Status = t.type({
-  id: NodeId,
-  role: orNull(t.string),
-  leader: orNull(t.string),
-  reason: orNull(t.string),
-  learners: t.readonlyArray(t.string),
-  term: t.number,
-  commitIndex: t.number,
-  lastApplied: t.number,
-  addresses: t.readonlyArray(t.type({ id: NodeId, address: Address })),
-  version: orNull(t.number),
-  activation: orNull(t.type({ message: t.string })),
-  /** Null for a replica of `openRaft`. */
-  store: orNull(t.type({ bytes: t.number, maxBytes: orNull(t.number), hashAlarm: orNull(t.string) })),
-})
+export const Status = t.intersection([
+  t.type({
+    id: NodeId,
+    role: orNull(t.string),
+    leader: orNull(t.string),
+    reason: orNull(t.string),
+    learners: t.readonlyArray(t.string),
+    term: t.number,
+    commitIndex: t.number,
+    lastApplied: t.number,
+    addresses: t.readonlyArray(t.type({ id: NodeId, address: Address })),
+    version: orNull(t.number),
+    activation: orNull(t.type({ message: t.string })),
+    /** Null for a replica of `openRaft`. */
+    store: orNull(t.type({ bytes: t.number, maxBytes: orNull(t.number), hashAlarm: orNull(t.string) })),
+  }),
+  // Older releases have none.
+  t.partial({ formerCode: orNull(t.type({ message: t.string })) }),
+])
 export type Status = t.TypeOf<typeof Status>
 
 /** The result of `State`. `page` is null unless the path ends at a table. `count` does not depend on the limit. */

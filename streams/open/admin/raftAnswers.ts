@@ -25,8 +25,8 @@ export interface Administered {
 export const raftAnswers = (replica: Administered, store: () => Status['store'] = () => null): Answers => ({
   Status: () => {
     const { currentTerm: term, commitIndex, lastApplied } = serverOf(replica)
-    const { version = null, activation = null, ...health } = replica.health()
-    const progress = { term, commitIndex, lastApplied, version, activation }
+    const { version = null, activation = null, formerCode = null, ...health } = replica.health()
+    const progress = { term, commitIndex, lastApplied, version, activation, formerCode }
     return done({ id: replica.raft.id, ...health, ...progress, addresses: addressesOf(replica), store: store() } satisfies Status)
   },
   Members: async () =>

@@ -23,6 +23,7 @@ import { linesOfState, readingState } from '../../../src/store/log/stateLines.js
 import { indexesOf } from '../../../src/store/table/counted.js'
 import { joined, piecesOf, valueOf, withoutBareMarks } from '../../../src/store/values/text.js'
 import { firstLogFormat, supports } from '../../../src/store/log/formats.js'
+import { CodeInLogs } from '../../../src/store/log/formerCode.js'
 import { Note } from '../../../src/store/log/notes.js'
 import { base64Of, bytesOfBase64 } from '../../../src/base64.js'
 import { lineFeed } from '../../../src/store/log/byteLines.js'
@@ -61,6 +62,7 @@ const Header = t.type({
   /** These came with format 4 of the log. The `count` bodies of the parts follow the header, each as a line of base64. */
   stateId: t.union([t.string, t.undefined]),
   parts: t.union([t.type({ id: t.string, term: t.number, count: t.number }), t.undefined]),
+  codeInLogs: t.union([CodeInLogs, t.undefined]),
   notes: t.union([t.readonlyArray(Note), t.undefined]),
   paths: t.union([t.readonlyArray(t.string), t.undefined]),
   state: t.union([t.UnknownRecord, t.undefined]),
@@ -120,7 +122,7 @@ const inPieces = (replica: ReplicaState): StateInPieces => ({
 
 const headerOf = (replica: ReplicaState): Partial<Header> => {
   const { appliedIndex, version, logFormat, maxStateBytes, clients, pagesKey, jobs, rollout, conversions, hashCheck, isChecked } = replica
-  const { stateId, parts, notes, paths } = replica
+  const { stateId, parts, notes, paths, codeInLogs } = replica
   const sessions = [...clients.sessions.inOrderOfUse().entries].map(
     ([id, { usedAt, value: firstUnanswered }]): t.TypeOf<typeof Session> => {
       const answers: t.TypeOf<typeof Answer>[] = []
@@ -144,6 +146,7 @@ const headerOf = (replica: ReplicaState): Partial<Header> => {
     ...(conversions.length > 0 && { conversions }),
     ...(hashCheck && { hashCheck, isChecked }),
     ...(supports(replica, 'changes') && { stateId, notes, paths: [...paths] }),
+    ...(codeInLogs && { codeInLogs }),
     ...(parts && { parts: { id: parts.id, term: parts.term, count: parts.bodies.length } }),
   }
 }
@@ -186,6 +189,7 @@ export function* restoring(snapshot: Snapshot, rules: Rules): TimeSliced<Replica
     stateId: header.stateId ?? '',
     parts: header.parts === undefined ? null : { id: header.parts.id, term: header.parts.term, bodies },
     notes: header.notes ?? [],
+    codeInLogs: header.codeInLogs ?? null,
     paths: new Set(header.paths),
     clients: clientsOf(header),
     pagesKey,

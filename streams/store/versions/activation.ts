@@ -20,6 +20,7 @@ import { optional, whole } from '../../../src/options/checks.js'
 import { present } from '../../base/rx/present.js'
 import { type Stopped, stopped } from '../../raft/sinks/stopped.js'
 import type { ReplicaState } from '../../../src/store/log/replica.js'
+import { type FormerCode, formerCodeOf } from './formerCode.js'
 import { noticedWithinMs } from './leading.js'
 import type { VersionParts } from './parts.js'
 import { supports } from '../../../src/store/log/formats.js'
@@ -36,6 +37,11 @@ export interface Activating {
    * that. Resolves with the active version, once that is this one or a later one. Rejects with an `ActivationError`.
    */
   activate(version?: number, options?: WaitOptions): Promise<number>
+  /**
+   * The migrations, and the reducers of a former format, that members need to start. Once it names no `members`, that
+   * code can go. Null if there is none to speak of.
+   */
+  formerCode(): FormerCode | null
 }
 
 /**
@@ -63,6 +69,7 @@ export const activationOf = ({ rollout: { stage }, version }: ReplicaState): Act
 
 export const activatingOf = (parts: VersionParts): Activating => ({
   activation: () => activationOf(parts.store$.value),
+  formerCode: () => formerCodeOf(parts),
   activate: async (version, options) => {
     optional(whole())('version', version)
     const goesOn = 'An activation that has begun goes on.'

@@ -3,6 +3,7 @@ import type { ReplicaEvent } from '../../../src/raft/autopilot/events.js'
 import { sentenceOf, type Stage } from '../../../src/store/log/rollout.js'
 import { afterReplay } from '../log/warnings.js'
 import { conversionsOf } from '../../../src/store/reduce/conversions.js'
+import { noLongerNeeded } from './formerCode.js'
 import type { VersionParts } from './parts.js'
 import { supports } from '../../../src/store/log/formats.js'
 
@@ -60,6 +61,7 @@ export const reports = (parts: VersionParts): Observable<ReplicaEvent> => {
     lateConversions(parts).pipe(
       map((to) => event('warn', `commandMigrations[${to}] came after the activation, and has no effect: raise \`version\`.`)),
     ),
+    noLongerNeeded(parts).pipe(map((message) => event('info', message))),
     afterReplay(raft, raised$).pipe(map(({ version }) => event('info', `The store has activated version ${version}.`))),
   )
 }
@@ -74,10 +76,11 @@ const unmigrated = ({ store$, caughtUp$, version, migrations }: VersionParts): O
     ? EMPTY
     : caughtUp$.pipe(mergeMap(() => (store$.value.version > 0 && store$.value.version < version ? [version] : [])))
 
-/** Emits the keys of `commandMigrations` that the activation of this code's version has not brought into force. */
+/** Emits the keys of `commandMigrations` that no activation has brought into force. Only format 3 needs that. */
 const lateConversions = (parts: VersionParts): Observable<number> =>
   parts.store$.pipe(
     filter((replica) => replica.version === parts.version && supports(replica, 'commandVersions')),
     take(1),
+    filter((replica) => !supports(replica, 'changes')),
     mergeMap(({ conversions }) => conversionsOf(parts).conversions?.filter((to) => !conversions.includes(to)) ?? []),
   )

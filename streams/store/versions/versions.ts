@@ -19,6 +19,7 @@ import { defaultTuning } from '../../raft/server/options.js'
 import { fresh } from '../read/linearizableReads.js'
 import type { ReadIndex } from '../log/machine.js'
 import { type Activating, activatingOf } from './activation.js'
+import { tellingSaved } from './formerCode.js'
 import type { HeadStart } from './headStart.js'
 import { leading, noticedWithinMs } from './leading.js'
 import type { VersionParts } from './parts.js'
@@ -59,6 +60,7 @@ export const versionsOf = (options: Options): Versions => {
   const work$ = merge(
     leading(parts),
     trying(parts, headStart),
+    tellingSaved(parts),
     reports(parts).pipe(tap(onEvent)),
     mayWait ? settling(parts).pipe(tap(settle)) : EMPTY,
   )

@@ -62,19 +62,13 @@ describe('a migration of commands', () => {
     expect(store('n3').getState()).toEqual({ counter: 800 })
   })
 
-  it('that comes after its activation waits for the next one, and says so', () => {
+  it('that comes after its activation counts as soon as the leader has it', () => {
     const { deploy, store, run, counters, said } = running()
-    const pay = () => {
-      const { values } = record(store('n1').dispatch(counter.added(5), { version: 1 }))
-      run(500)
-      return [values, counters()]
-    }
     deploy(mended)
-    deploy(converting, ['n1'])
-    expect(pay()).toMatchObject([[{ isOutdated: true }], [300, 300, 300]])
-    expect(said.filter((line) => line.includes('commandMigrations[2]'))).toHaveLength(1)
-    deploy({ ...mended, version: 3, commandMigrations: { 2: inCents, 3: (command) => command } })
-    expect(pay()).toMatchObject([[{ _tag: 'Reduced' }], [800, 800, 800]])
+    deploy(converting)
+    store('n1').dispatch(counter.added(5), { version: 1 })
+    run(500)
+    expect([counters(), said.filter((line) => line.includes('commandMigrations[2]'))]).toEqual([[800, 800, 800], []])
   })
 
   it('stays in force at a server that starts from a snapshot', () => {

@@ -17,7 +17,11 @@ export const onlyForThree = withMigration((state) => (state['counter'] === 3 ? t
 /** Three servers of version 1 that report their versions, with a counter of 3. */
 export const running = (options: Code = {}, seed = 1) => {
   const said: string[] = []
-  const cluster = storeCluster(slices, { onEvent: ({ message }) => said.push(message), ...options }, seed)
+  const cluster = storeCluster(
+    slices,
+    { onEvent: ({ message }) => said.push(message), onTrouble: (warning) => said.push(warning), ...options },
+    seed,
+  )
   const disks = new Map(ids.map((id) => [id, memoryStorage(ids, { incarnation: id[1]!.repeat(32) })]))
   const start = (id: string, code: Code = {}) => cluster.start(id, { storage: disks.get(id)!, ...code })
   const deploy = (code: Code, to = ids): void => {

@@ -1,0 +1,54 @@
+import * as t from 'io-ts'
+
+/*
+ * An entry that ran code of the application needs that code at each replay, until a snapshot has replaced it. Such are
+ * a migration, and a batch of a former format. Each member tells the log when it has that snapshot, so that every
+ * server can say when the code may go.
+ */
+
+const Members = t.readonlyArray(t.string)
+
+/** The code that the entries up to `since` need. */
+export const CodeInLogs = t.type({
+  since: t.number,
+  /** The versions whose migrations they need. */
+  versions: t.readonlyArray(t.number),
+  reducers: t.boolean,
+  /** The members that have their snapshot. Null once all had it: a later member begins with a snapshot. */
+  saved: t.union([Members, t.null]),
+})
+export type CodeInLogs = t.TypeOf<typeof CodeInLogs>
+
+/** `member` has its snapshot, and knows these `members`. It counts only for the code of `since`. */
+export const Saved = t.type({ _tag: t.literal('Saved'), since: t.number, member: t.string, members: Members })
+export type Saved = t.TypeOf<typeof Saved>
+
+/** The versions after `from`, up to `to`. */
+export const versionsAfter = (from: number, to: number): ReadonlyArray<number> => Array.from({ length: to - from }, (_, i) => from + 1 + i)
+
+/** After the last entry of a former format. Its log may have any migration. */
+export const ofFormerFormat = (since: number, version: number): CodeInLogs => ({
+  since,
+  versions: versionsAfter(1, version),
+  reducers: true,
+  saved: [],
+})
+
+/** After a `Raise`. What some member still needs stays. */
+export const withMigrations = (former: CodeInLogs | null, since: number, versions: ReadonlyArray<number>): CodeInLogs => {
+  const needed = former?.saved === null ? null : former
+  return { since, versions: [...(needed?.versions ?? []), ...versions], reducers: needed?.reducers ?? false, saved: [] }
+}
+
+export const applySaved = (code: CodeInLogs | null, { since, member, members }: Saved): CodeInLogs | null => {
+  if (code?.since !== since || code.saved === null) return code
+  const saved = [...new Set([...code.saved, member])]
+  return { ...code, saved: members.every((one) => saved.includes(one)) ? null : saved }
+}
+
+/** What a member with its snapshot has to tell the log. It tells it again if the last one without has been removed. */
+export const reportOf = (code: CodeInLogs | null, member: string, members: ReadonlyArray<string>): Saved | null => {
+  if (code?.saved == null) return null
+  const { since, saved } = code
+  return saved.includes(member) && members.some((one) => !saved.includes(one)) ? null : { _tag: 'Saved', since, member, members }
+}

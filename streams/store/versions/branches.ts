@@ -1,0 +1,35 @@
+import { supports } from '../../../src/store/log/formats.js'
+import { isMigrated, partsBetween } from '../../../src/store/log/migratedParts.js'
+import type { Code } from '../../../src/store/log/migration.js'
+import type { Reducing, State } from '../../../src/store/reduce/reducing.js'
+
+/**
+ * `reducing.reduce`, with one warning for each reducer that may have forgotten the former version. Until the
+ * activation, a leader with the new code reduces the former state, and the migration converts all that it has written.
+ */
+export const watchingBranches = (code: Code, onTrouble: (warning: string) => void): Reducing['reduce'] => {
+  const { reduce, initial } = code.reducing
+  const warned = new Set<string>()
+  /** By the version and the part. A migration may leave a 0 as it is, so it runs after the part was written. */
+  const answers = new Map<string, boolean>()
+  const isChanged = (part: string, version: number, state: State): boolean => {
+    const key = `${version} ${part}`
+    if (!answers.has(key)) answers.set(key, isMigrated(code, part, version, state))
+    return answers.get(key)!
+  }
+  return (state, command, version, terms, now) => {
+    if (version >= code.version || !supports(terms ?? {}, 'changes') || warned.has(command.type))
+      return reduce(state, command, version, terms, now)
+    const read = { hasVersion: false }
+    const reduced = reduce(state, command, version, terms, now, () => (read.hasVersion = true))
+    if (read.hasVersion || reduced.state === state) return reduced
+    const part = partsBetween(initial, state, reduced.state).find((one) => isChanged(one, version, reduced.state))
+    if (part === undefined) return reduced
+    warned.add(command.type)
+    onTrouble(
+      `The reducer ${command.type} has written ${part} under version ${version}, and has not read \`version\`. The migration to version ` +
+        `${code.version} will convert what it wrote: check that this is what version ${version} would write (docs/versions.md).`,
+    )
+    return reduced
+  }
+}

@@ -1,0 +1,83 @@
+import {
+  combineLatest,
+  distinctUntilChanged,
+  EMPTY,
+  filter,
+  ignoreElements,
+  map,
+  mergeMap,
+  type Observable,
+  pairwise,
+  switchMap,
+} from 'rxjs'
+import { type Member, membersOf } from '../../../src/raft/state/configuration.js'
+import { supports } from '../../../src/store/log/formats.js'
+import { ofFormerFormat, reportOf } from '../../../src/store/log/formerCode.js'
+import { present } from '../../base/rx/present.js'
+import { afterReplay } from '../log/warnings.js'
+import type { VersionParts } from './parts.js'
+
+/** Code of the application that has written entries of the log, and who still needs it to start. */
+export interface FormerCode {
+  /** The members that need it. Once there are none, it can go. */
+  readonly members: ReadonlyArray<string>
+  /** The keys of `migrations` that it is about. */
+  readonly migrations: ReadonlyArray<number>
+  /** True if it is also about the reducers that wrote the log under rxraft 0.3.0 or older. */
+  readonly reducers: boolean
+  /** The same for people. */
+  readonly message: string
+}
+
+/** A member with an empty disk is another one: it may have got the entries again. */
+const nameOf = ({ id, incarnation }: Pick<Member, 'id' | 'incarnation'>): string => `${id} ${incarnation ?? ''}`
+
+export const formerCodeOf = ({ raft, store$, migrations: own }: VersionParts): FormerCode | null => {
+  const [replica, server] = [store$.value, present(raft.state$)]
+  if (server === null || replica.version === 0) return null
+  const isFormer = !supports(replica, 'changes')
+  const code = isFormer ? ofFormerFormat(0, replica.version) : replica.codeInLogs
+  if (code === null) return null
+  const { versions, reducers, saved } = code
+  const migrations = versions.filter((to) => to in own)
+  const members = membersOf(server.log.configuration).flatMap((member) => (saved?.includes(nameOf(member)) === false ? member.id : []))
+  const what = [
+    ...(reducers ? ['the reducers that wrote the log of the former format'] : []),
+    ...migrations.map((to) => `migrations[${to}]`),
+  ]
+  return what.length === 0 ? null : { members, migrations, reducers, message: sentenceOf(what.join(', and '), members, isFormer) }
+}
+
+const sentenceOf = (what: string, members: ReadonlyArray<string>, isFormer: boolean): string => {
+  if (members.length === 0) return `No member needs ${what} any more. An older backup may.`
+  const until = isFormer ? 'until rxraft is upgraded on every member, and each has taken a snapshot' : 'until there is a snapshot'
+  return `Keep ${what}: a start of ${members.join(', ')} needs that ${until}.`
+}
+
+/** Tells the log when this server's snapshot has replaced the entries that need code. Emits nothing. */
+export const tellingSaved = ({ raft, store$, caughtUp$, execute }: VersionParts): Observable<never> => {
+  const log$ = raft.state$.pipe(
+    map(({ log }) => log),
+    distinctUntilChanged((a, b) => a.base.index === b.base.index && a.configuration === b.configuration),
+  )
+  return combineLatest([log$, store$.pipe(distinctUntilChanged((a, b) => a.codeInLogs === b.codeInLogs))]).pipe(
+    map(([{ base, configuration }, { codeIndex, codeInLogs }]) => {
+      const members = membersOf(configuration)
+      const own = members.find(({ id }) => id === raft.id)
+      return own === undefined || codeIndex > base.index ? null : reportOf(codeInLogs, nameOf(own), members.map(nameOf))
+    }),
+    distinctUntilChanged((a, b) => JSON.stringify(a) === JSON.stringify(b)),
+    switchMap((saved) => (saved === null ? EMPTY : caughtUp$.pipe(mergeMap(() => execute(saved))))),
+    ignoreElements(),
+  )
+}
+
+/** Emits the sentence when the last member has told that. */
+export const noLongerNeeded = (parts: VersionParts): Observable<string> =>
+  afterReplay(parts.raft, parts.store$).pipe(
+    map(({ codeInLogs }) => codeInLogs?.saved === null),
+    distinctUntilChanged(),
+    pairwise(),
+    filter(([, isOver]) => isOver),
+    mergeMap(() => [formerCodeOf(parts)?.message ?? []].flat()),
+  )
