@@ -14,6 +14,8 @@ describe('without a mistake', () => {
     'application with two versions': 1,
     'application with pages': 1,
     'application with clocks': 1,
+    'application with jobs': 1,
+    'application with leaders': 1,
     'application with an operator': 1,
     shardMoves: 1,
     service: 2,

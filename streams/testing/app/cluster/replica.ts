@@ -1,6 +1,5 @@
 import { NEVER, type SchedulerLike } from 'rxjs'
 import type { NodeId } from '../../../../src/raft/ids.js'
-import type { WaitOptions } from '../../../base/abort.js'
 import { openStoreOn } from '../../../open/open.js'
 import type { ReplicaOptions } from '../../../open/options.js'
 import type { Replica } from '../../../open/replica.js'
@@ -53,8 +52,9 @@ export const openSimulated = (parts: Parts): Promise<SimulatedReplica> => {
   const { id, release, process, scheduler, port, fileSystem, random, watch, beforeProposal } = parts
   const makeRaft: typeof createRaft<Uint8Array, StoreResult> = (options) => {
     const raft = createRaft({ ...options, scheduler })
-    const propose = raft.propose.bind(raft)
-    raft.propose = (command: Uint8Array, how?: WaitOptions) => (beforeProposal(command), propose(command, how))
+    raft.propose = new Proxy(raft.propose.bind(raft), {
+      apply: (propose, _, args: [Uint8Array]) => (beforeProposal(args[0]), propose(...args)),
+    })
     return raft
   }
   const createStore = (options: StoreOptions<AnySlices>): Store<State> => {

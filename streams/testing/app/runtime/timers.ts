@@ -85,7 +85,7 @@ const clear =
   ({ caller }: Call, handle: unknown): void => {
     const timer = Timer.of(caller, handle)
     if (timer !== undefined) timer.close()
-    else if (typeof handle === 'object') nodeTimers[name](handle as never) // One that `adopt.ts` has taken over.
+    else if (typeof handle === 'object') (nodeTimers[name] as Callback)(handle) // One that `adopt.ts` has taken over.
   }
 
 /** The global timers run on the clock of the simulated process that calls them. */
