@@ -26,7 +26,9 @@ interface Rows {
   readonly fails?: string
 }
 
-/** An entry has one byte. That of `L` has two parts. A digit is a batch of another server, and `H` is half of a queue. */
+/**
+ * An entry has one byte. That of `L` has two parts. A digit is a batch of another server, and `H` is half of a queue.
+ */
 const play = (rows: Rows, windowBytes = 100): void =>
   new TestScheduler((actual, expected) => expect(actual).toEqual(expected)).run(({ hot, expectObservable }) => {
     const [reduce$, on$, propose$] = [new Subject<string>(), new Subject<string>(), new Subject<string>()]

@@ -63,7 +63,7 @@ describe('an entry of a kind that this build does not know', () => {
         invariant: 'every committed entry is known',
         index: 2,
         message:
-          'every committed entry is known\nEntry 2 has kind 7, which this build does not know: run a version of rxraft that knows cluster version 4' +
+          'every committed entry is known\nEntry 2 has kind 7, which this build does not know: run a version of rxraft that knows cluster version 5' +
           ' or newer. Nothing is lost: this server goes on from here.',
       }),
     )

@@ -9,7 +9,9 @@ import { conversionsOf, type Converting } from '../reduce/conversions.js'
 import { areCounted, indexesOf } from '../table/counted.js'
 import { tablesIn } from '../table/inside.js'
 
-/* What a leader owes the state beside the batches: its beginning, its format, its limit, and what is new in the code. */
+/*
+ * What a leader owes the state beside the batches: its beginning, its format, its limit, and what is new in the code.
+ */
 
 /** The code and the options of the leader. */
 export interface Owing extends Converting {
@@ -92,7 +94,9 @@ export const awaitsExtension = (owing: Owing, replica: ReplicaState): boolean =>
   return extension !== null && bytesOfEntry(extension).length <= owing.maxCommandBytes
 }
 
-/** The parts of a replica that can bring a duty. Commands bring none, so duties are looked for only when one changes. */
+/**
+ * The parts of a replica that can bring a duty. Commands bring none, so duties are looked for only when one changes.
+ */
 export const causesOf = ({ version, logFormat, paths, maxStateBytes, hashCheck, rollout }: ReplicaState): ReadonlyArray<unknown> => [
   version,
   logFormat,

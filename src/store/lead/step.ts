@@ -11,7 +11,7 @@ import type { Link, Request, Tip } from './chain.js'
  * It does not wait for a commit. Its entries in flight are a chain, in which each was made on the state after the one
  * before. The state after the last one is the tip. Guarantees:
  *
- *  1. nobody sees the tip. Each batch gets an entry, also one that changes nothing, and only the log answers;
+ *  1. no reader sees the tip. Each batch gets an entry, also one that changes nothing, and only the log answers;
  *  2. an entry that fails its guard takes those after it along, and their batches are reduced again, first;
  *  3. what comes of those entries changes nothing here, so one failure cannot cause the next;
  *  4. batches are reduced in the order in which they came, and what waits is bounded for each server.
@@ -32,7 +32,9 @@ export interface LeadState {
 type Phase =
   | { readonly _tag: 'Idle' }
   | { readonly _tag: 'Reducing'; readonly requests: ReadonlyArray<Request> }
-  /** An entry has failed, perhaps because one before it was refused. Nothing is built on those until they have ended. */
+  /**
+   * An entry has failed, perhaps because one before it was refused. Nothing is built on those until they have ended.
+   */
   | { readonly _tag: 'Draining' }
 
 export type LeadEvent =

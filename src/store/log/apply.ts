@@ -117,7 +117,10 @@ function* applying(rules: Rules, draft: ReplicaDraft, msg: Committed, entry: Sto
   }
 }
 
-/** For an entry that changes what the end of a reducer depends on. The entries that were made before it fail their guard. */
+/**
+ * For an entry that changes what the end of a reducer depends on. The entries that were made before it fail their
+ * guard.
+ */
 const rename = (draft: ReplicaDraft, index: number): void => {
   draft.stateId = `@${index}`
   draft.parts = null

@@ -12,8 +12,9 @@ import type { BatchResult, Committed, Ending, ReplicaDraft, Rules, StoreResult }
 /*
  * The entries that hold what the leader's reducers did. Applying one runs no code of the application.
  *
- * The guard: an entry names the state that it was made on, and does nothing on any other. That one rule covers a deposed
- * leader, an entry that was lost in the middle of a chain, a batch that was reduced twice, and a migration in between.
+ * The guard: an entry names the state that it was made on, and does nothing on any other. That one rule covers a
+ * deposed leader, an entry that was lost in the middle of a chain, a batch that was reduced twice, and a migration in
+ * between.
  */
 
 const stale: StoreResult = { _tag: 'Stale' }

@@ -1,9 +1,10 @@
 import * as t from 'io-ts'
 
 /*
- * A reducer blocks its leader, and may block it for longer than an election timeout, or end its process. So a batch that
- * has outlived a leader is noted in the log before it is reduced again, and the others wait longer for that leader. If
- * that does not help twice, each command gets a note of its own. One that outlives two of those is not run again.
+ * A reducer blocks its leader, and may block it for longer than an election timeout, or end its process. So a batch
+ * that has outlived a leader is noted in the log before it is reduced again, and the others wait longer for that
+ * leader. If that does not help twice, each command gets a note of its own. One that outlives two of those is not run
+ * again.
  */
 
 /** Counts only in its term. `at` names the command that is reduced next. Without it, these batches are. */

@@ -71,7 +71,7 @@ export interface ReplicaState extends Omit<Terms, 'paths'> {
   readonly state: State
   /** Names the last entry that changed anything on which the end of a reducer depends. No name is used twice. */
   readonly stateId: string
-  /** The parts of a large change that have come so far. Nobody sees them. */
+  /** The parts of a large change that have come so far. No reader sees them. */
   readonly parts: { readonly id: string; readonly term: number; readonly bodies: ReadonlyArray<Uint8Array> } | null
   readonly notes: ReadonlyArray<Note>
   readonly paths: Paths

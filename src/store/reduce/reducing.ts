@@ -194,7 +194,10 @@ export class Reducing {
 
 type SliceRecipe = (draft: unknown) => unknown
 
-/** Other code has brought these fields. They stay if this code returns another slice, so that a deployment can be undone. */
+/**
+ * Other code has brought these fields. They stay if this code returns another slice, so that a deployment can be
+ * undone.
+ */
 const keeping = (fields: ReadonlyArray<string> | undefined, recipe: SliceRecipe): SliceRecipe =>
   fields === undefined
     ? recipe

@@ -12,7 +12,9 @@ export interface Delta {
   readonly splices?: ReadonlyArray<Splice>
 }
 
-/** A long text or long bytes, of which only a stretch changes: `value` takes the place of `removed` units from `at` on. */
+/**
+ * A long text or long bytes, of which only a stretch changes: `value` takes the place of `removed` units from `at` on.
+ */
 interface Splice {
   readonly path: Patch['path']
   readonly at: number

@@ -11,7 +11,8 @@ import { type Stopped, stoppedSentence } from '../../raft/sinks/stopped.js'
  *  - `Reduced`: it is committed, and the state of this server has it. `index` is its index in the log;
  *  - `Declined`: it is committed, and its reducer returned `decline(reason)`. The state is as it was;
  *  - `Threw`: it is committed, and its reducer threw. The state is as it was;
- *  - `Overloaded`, `NotInForce`, `Refused`, `Stopped`, `Aborted`: it has changed nothing, and no reducer's verdict counts;
+ *  - `Overloaded`, `NotInForce`, `Refused`, `Stopped`, `Aborted`: it has changed nothing, and no reducer's verdict
+ *    counts;
  *  - `Indeterminate`: its session was lost, this server or page stopped, or its signal was aborted, before the end was
  *    known. It may be reduced.
  */
@@ -41,8 +42,8 @@ export type DispatchFailure<E = unknown> =
   | { readonly _tag: 'Threw'; readonly index: number; readonly message: string }
   | { readonly _tag: 'Overloaded'; readonly limit: 'maxPending' | 'maxCommandBytes' | 'maxStateBytes'; readonly message?: string }
   /**
-   * The reducer came with version `since`, and that is not active yet: see `activation()`. With a `message`: the code of
-   * the leader lacks it, as it may during a deployment.
+   * The reducer came with version `since`, and that is not active yet: see `activation()`. With a `message`: the code
+   * of the leader lacks it, as it may during a deployment.
    */
   | { readonly _tag: 'NotInForce'; readonly since: number; readonly message?: string }
   /**

@@ -9,9 +9,9 @@ import type { Beside } from '../../raft/loop/sources.js'
 import { isMember } from '../../raft/server/asks.js'
 
 /**
- * Carries batches to the leader, which must reduce them before Raft gets anything. They travel as a `Propose` whose first
- * command is empty, because every network carries that message. Nothing answers: the dispatcher reads the log. So a
- * message may be lost, or come twice.
+ * Carries batches to the leader, which must reduce them before Raft gets anything. They travel as a `Propose` whose
+ * first command is empty, because every network carries that message. Nothing answers: the dispatcher reads the log. So
+ * a message may be lost, or come twice.
  */
 export interface Channel extends Beside {
   /** The batches that reach this server while it leads, also its own. */

@@ -3,8 +3,8 @@ import type { Server } from '../../../src/raft/state/server.js'
 import { type Note, patienceMsOf } from '../../../src/store/log/notes.js'
 
 /**
- * Makes the function that says if this server waits longer for its leader: from a note of the present term on, until its
- * batch has an entry, or its time is over. It never waits for a leader whose process has ended.
+ * Makes the function that says if this server waits longer for its leader: from a note of the present term on, until
+ * its batch has an entry, or its time is over. It never waits for a leader whose process has ended.
  */
 export const patienceOf = (
   store$: Observable<{ readonly notes: ReadonlyArray<Note> }>,

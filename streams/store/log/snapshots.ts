@@ -59,7 +59,9 @@ const Header = t.type({
   hashCheck: t.union([HashCheck, t.null, t.undefined]),
   /** True if the state has not changed since that check. */
   isChecked: t.union([t.boolean, t.undefined]),
-  /** These came with format 4 of the log. The `count` bodies of the parts follow the header, each as a line of base64. */
+  /**
+   * These came with format 4 of the log. The `count` bodies of the parts follow the header, each as a line of base64.
+   */
   stateId: t.union([t.string, t.undefined]),
   parts: t.union([t.type({ id: t.string, term: t.number, count: t.number }), t.undefined]),
   codeInLogs: t.union([CodeInLogs, t.undefined]),

@@ -32,7 +32,9 @@ export const afterReplay = (raft: Pick<Raft, 'state$'>, replica$: Observable<Rep
 const nearlyFull = 0.8
 const repeatMs = 600_000
 
-/** Emits a warning before the state reaches its limit or fills the heap, and when commands are refused or do not fit. */
+/**
+ * Emits a warning before the state reaches its limit or fills the heap, and when commands are refused or do not fit.
+ */
 export const sizeWarnings = (
   raft: Pick<Raft, 'state$'>,
   store$: Observable<ReplicaState>,

@@ -55,7 +55,7 @@ describe('what was acknowledged stays', () => {
     expect(values.map(({ state }) => state)).toEqual([0, 1, 2, 3].map((sum) => ({ shop: { sum } })))
   })
 
-  it('if a reducer throws dice', () => {
+  it('if a reducer uses random numbers', () => {
     let dice = 0
     const { endOf, deploy, states } = running(paying(() => ++dice * 10))
     endOf('paid')

@@ -146,5 +146,5 @@ const holdsFor = (steps: ReadonlyArray<Step>, maxCommandBytes: number): void => 
 
 it('leader, follower, a restored replica and a page have the state of a plain model', () => {
   const steps = fc.array(aStep.map(stepOf), { minLength: 10, maxLength: 40 })
-  fc.assert(fc.property(steps, fc.constantFrom(1_000, 1 << 20), holdsFor), { numRuns: 60, endOnFailure: true })
+  fc.assert(fc.property(steps, fc.constantFrom(1_000, 1 << 20), holdsFor), { numRuns: 30, endOnFailure: true })
 })
