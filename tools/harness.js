@@ -11,7 +11,7 @@ const harnesses = {
   bundles: { file: 'tools/bundleParts.js', needsBuild, does: 'lists the contents of the bundles for web pages' },
   charts: { file: 'bench/charts/main.ts', does: 'draws the charts of the manual from the output of bench' },
   cluster: { file: 'test/cluster/main.ts', needsBuild, does: 'runs real processes under load and faults' },
-  deploy: { file: 'test/web/deploy/main.ts', needsBuild, does: 'takes examples/tickets to version 2 under load, with pages in Chromium' },
+  deploy: { file: 'test/web/deploy/main.ts', needsBuild, does: 'deploys releases of examples/tickets under load, with pages or `--kills`' },
   'disk-faults': { file: 'test/raft/storage/main.ts', needsBuild, does: 'crashes and damages disks' },
   'etcd-compare': { file: 'test/etcd/differential/main.ts', does: 'compares the etcd API with a real etcd' },
   figure16: { file: 'bench/figure16.ts', does: 'measures elections as Figure 16 of the paper does' },

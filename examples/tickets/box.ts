@@ -27,6 +27,8 @@ export interface Booking {
   seat: number
   /** Each booking has it from version 2 on. */
   place?: Place
+  /** The price at the time of the booking. */
+  cents: number
   owner: string
   status: 'held' | 'paid'
   /** When a hold ends. */
@@ -70,7 +72,10 @@ export const placeOf = (number: number): Place => {
   return { row: String.fromCharCode(65 + (row % 26)).repeat(1 + Math.floor(row / 26)), seat: number - row * seatsPerRow }
 }
 
-/** Until version 2 is active, its code must reduce as that of version 1 does. */
+/** The first row costs more. */
+const priceOf = (seat: number): number => (seat <= seatsPerRow ? 4_500 : 3_000)
+
+/** Until version 2 is active, its code must write the rows of version 1. */
 const seatIn = (version: number, seat: number): Pick<Booking, 'seat' | 'place'> => (version < 2 ? { seat } : { seat, place: placeOf(seat) })
 
 /** The box office. Its tables change together, so they are one slice. */
@@ -98,6 +103,7 @@ export const box = slice({
         show,
         title: sale.title,
         ...seatIn(version, seat),
+        cents: priceOf(seat),
         owner: user,
         status: 'held',
         expiresAt: now + 1_000 * sale.holdSeconds,
@@ -161,7 +167,7 @@ export const box = slice({
       if (shows.has(id)) return decline('id-in-use')
       shows.set(id, { title, isOnSale: false, holdSeconds: 0 })
       for (const [i, owner] of owners.entries())
-        bookings.set(seatKey(id, i + 1), { show: id, title, ...seatIn(version, i + 1), owner, status: 'paid' })
+        bookings.set(seatKey(id, i + 1), { show: id, title, ...seatIn(version, i + 1), cents: priceOf(i + 1), owner, status: 'paid' })
       return answer({ id })
     }),
   }),

@@ -1,13 +1,16 @@
 // A replica of a store, for stores.ts. `BUILD` is the folder of any build of rxraft.
+import { Buffer } from 'node:buffer'
 import { createServer } from 'node:http'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import process from 'node:process'
+import { setTimeout } from 'node:timers'
 
 const { BUILD, ID, PEERS, PORT, VERSION, ELECTION_TIMEOUT_MS } = process.env
 const load = createRequire(join(BUILD, 'package.json'))
 const { openStore } = load('rxraft/node')
 const { answer, slice, table, tableFrom } = load('rxraft/store')
+const { serveStore } = load('rxraft/ws')
 const { z } = load('zod')
 
 // A count for each key. Version 1 has them in a record, and version 2 in a table.
@@ -44,11 +47,27 @@ store.hashAlarm$.subscribe((alarm) => {
 })
 store.stopped$.subscribe(({ _tag }) => process.exit(_tag === 'Closed' ? 0 : 1))
 
+/** Kills this process so long after it has put a change of the format into its log. */
+const dieAtFormat = (ms) => {
+  const isFormat = ({ command }) => Buffer.from(command).includes('"_tag":"Format"')
+  let seen = Infinity
+  store.raft.state$.subscribe(({ log }) => {
+    const fresh = Array.from({ length: Math.max(0, log.lastIndex - seen) }, (_, i) => log.at(seen + 1 + i))
+    seen = log.lastIndex
+    if (fresh.some((entry) => entry !== undefined && isFormat(entry))) setTimeout(() => process.kill(process.pid, 'SIGKILL'), ms)
+  })
+}
+
 const routes = {
+  doom: (ms) => dieAtFormat(Number(ms)),
   raise: async (key) => (await store.dispatch(counts.raised(key), { user: ID }).outcome()).answer,
   read: (key) => store.read((state) => countIn(state.counts, key)),
   transfer: (id) => store.raft.transferLeadership(id).result(),
-  status: () => ({ ...store.health(), hasLimit: (store.size?.().maxBytes ?? null) !== null, hasTable: isTable(store.getState().counts) }),
+  status: () => ({
+    ...store.health(),
+    logFormat: store[Symbol.for('rxraft.store')].replica$.value.logFormat,
+    hasTable: isTable(store.getState().counts),
+  }),
 }
 
 const server = createServer(async ({ url }, res) => {
@@ -60,7 +79,10 @@ const server = createServer(async ({ url }, res) => {
   res.writeHead(status).end(JSON.stringify(value))
 }).listen(Number(PORT), '127.0.0.1')
 
+const pages = serveStore(store, { server }).subscribe()
+
 process.once('SIGTERM', () => {
+  pages.unsubscribe()
   server.close()
   store.close()
 })

@@ -1,8 +1,13 @@
 import { mkdtemp, rm } from 'node:fs/promises'
+import { createRequire } from 'node:module'
 import { tmpdir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
+import { WebSocket } from 'ws'
+import { z } from 'zod'
+import { newestLogFormat } from '../../src/store/log/formats.js'
 import type { ReplicaHealth } from '../../streams/node.js'
+import type * as Pages from '../../streams/store.js'
 import { seeded } from '../../streams/testing.js'
 import { oneOf } from '../../streams/testing/simulate/random.js'
 import { freePortBase, killAll, type Running, start } from '../e2e/processes.js'
@@ -10,6 +15,8 @@ import type { UpgradeOptions } from './run.js'
 
 export interface StoreUpgradeReport {
   operations: number
+  /** The commands of pages. */
+  atPages: number
   /** Commands without an answer, because their replica was being replaced. */
   unknown: number
   /** A sentence for each thing that is wrong. */
@@ -17,22 +24,25 @@ export interface StoreUpgradeReport {
 }
 
 interface Status extends ReplicaHealth {
-  /** The limit of size comes with format 3 of the log. */
-  readonly hasLimit: boolean
+  readonly logFormat: number
   readonly hasTable: boolean
 }
 
 const ids = ['n1', 'n2', 'n3']
 const backMs = 60_000
 
+/** The folder of the build that has this command. */
+const rootOf = (command: string): string => dirname(dirname(command))
+
 /**
- * Replaces real replicas of a store by another build, while clients write and read. In between, each build leads, and
- * sends its snapshot to a wiped replica of the other. A second round migrates a record to a table.
+ * Replaces real replicas of a store by another build, while clients write and read, and so do pages of the old build.
+ * In between, each build leads, and sends its snapshot to a wiped replica of the other. The leader is killed as the
+ * format of the log changes. A second round migrates a record to a table.
  */
 export const runStoreUpgrade = async (options: UpgradeOptions): Promise<StoreUpgradeReport> => {
   const { from, to, betweenMs, tell } = options
   const directory = await mkdtemp(join(tmpdir(), 'rxraft-stores-'))
-  const report: StoreUpgradeReport = { operations: 0, unknown: 0, violations: [] }
+  const report: StoreUpgradeReport = { operations: 0, atPages: 0, unknown: 0, violations: [] }
   const replicas = new Replicas(directory, options.portBase ?? (await freePortBase()), options.electionTimeoutMs, report)
   const over = new AbortController()
   const step = async (what: string, work: Promise<unknown>): Promise<void> => {
@@ -44,10 +54,11 @@ export const runStoreUpgrade = async (options: UpgradeOptions): Promise<StoreUpg
   }
   try {
     await Promise.all(ids.map((id) => replicas.replace(id, from)))
-    const hasLimit = async (): Promise<boolean> => (await replicas.until()).some((status) => status.hasLimit)
-    const hadLimit = await hasLimit()
+    const formatNow = async (): Promise<number> => Math.max(...(await replicas.until()).map(({ logFormat }) => logFormat))
+    const oldFormat = await formatNow()
     const random = seeded(options.seed)
     const clients = Array.from({ length: options.clients }, (_, i) => count(`key${i}`, replicas, random, report, over.signal))
+    clients.push(...['page1', 'page2'].map((key) => countAtPage(key, rootOf(from), replicas.urls, report, over.signal)))
     await step('n3 leads with the old build', replicas.lead('n3'))
     await step('n1 runs the new build', replicas.replace('n1', to))
     await step('n1 was wiped', replicas.replace('n1', to, { isWiped: true }))
@@ -56,9 +67,14 @@ export const runStoreUpgrade = async (options: UpgradeOptions): Promise<StoreUpg
     await step('n2 runs the new build', replicas.replace('n2', to))
     await step('n2 is back at the old build', replicas.replace('n2', from))
     await step('n2 runs the new build again', replicas.replace('n2', to))
-    if (!hadLimit && (await hasLimit())) report.violations.push('the format rose before the last old replica was replaced')
-    await step('n3 runs the new build', replicas.replace('n3', to))
-    await replicas.until((status) => status.hasLimit)
+    if ((await formatNow()) > oldFormat) report.violations.push('the format rose before the last old replica was replaced')
+    if (oldFormat < newestLogFormat && (await replicas.until())[0]!.formerCode?.members.length !== ids.length)
+      report.violations.push('n1 does not say that all members still need their reducers')
+    await replicas.lead('n1')
+    // Within these milliseconds, the entry is stored, sent and committed.
+    const revived = oldFormat < newestLogFormat && replicas.killAtFormat('n1', to, Math.floor(20 * random() ** 2))
+    await step('n3 runs the new build', Promise.all([replicas.replace('n3', to), revived]))
+    await replicas.until(({ logFormat, formerCode }) => logFormat === newestLogFormat && (formerCode?.members.length ?? 0) === 0)
     for (const id of ids) await step(`${id} knows version 2`, replicas.replace(id, to, { version: 2 }))
     await step(
       'the record is a table',
@@ -88,7 +104,7 @@ const count = async (
     const added = route === 'raise' ? 1 : 0
     most += added
     const answer = await replicas.ask<number>(id, `${route}/${key}`)
-    if (answer === null && replicas.serving.has(id)) report.violations.push(`${id} did not answer a ${route}`)
+    if (answer === null && replicas.serving.has(id) && !replicas.doomed.has(id)) report.violations.push(`${id} did not answer a ${route}`)
     if (answer === null) report.unknown += added
     else {
       if (!(answer >= least + added && answer <= most))
@@ -100,9 +116,34 @@ const count = async (
   }
 }
 
+/** The same at a page of a build. It outlives its servers, so each command has an answer, and counts exactly once. */
+const countAtPage = async (key: string, root: string, url: string[], report: StoreUpgradeReport, signal: AbortSignal): Promise<void> => {
+  const { answer, connectStore, slice } = createRequire(join(root, 'package.json'))('rxraft/store') as typeof Pages
+  const counts = slice({
+    name: 'counts',
+    initial: {} as Record<string, { count: number }>,
+    reducers: (reducer) => ({ raised: reducer(z.string(), (draft, id) => answer(++(draft[id] ??= { count: 0 }).count)) }),
+  })
+  const page = connectStore({ url, slices: { counts }, webSocket: WebSocket, reconnectMs: { min: 50, max: 500 } })
+  for (let expected = 1; !signal.aborted && report.violations.length === 0; expected++) {
+    const outcome = await page
+      .dispatch(counts.raised(key), { signal: AbortSignal.timeout(backMs) })
+      .outcome()
+      .catch(String)
+    const seen = [typeof outcome === 'string' ? outcome : 'answer' in outcome && outcome.answer, page.getState().counts[key]?.count]
+    if (seen.some((count) => count !== expected))
+      report.violations.push(`${key} has the answer and the count ${seen.join(', ')}, not ${expected}`)
+    report.atPages++
+    await pause(20)
+  }
+  page.close()
+}
+
 /** Three processes of storeReplica.mjs. */
 class Replicas {
   readonly serving = new Set<string>()
+  /** Those that are about to kill themselves. */
+  readonly doomed = new Set<string>()
   private readonly processes = new Map<string, Running>()
 
   constructor(
@@ -112,6 +153,10 @@ class Replicas {
     private readonly report: StoreUpgradeReport,
   ) {}
 
+  get urls(): string[] {
+    return ids.map((id) => `ws://127.0.0.1:${this.portOf(id)}`)
+  }
+
   /** Starts a replica with the build of this command, and waits until it votes. */
   async replace(id: string, command: string, { version = 1, isWiped = false } = {}): Promise<void> {
     const { cwd } = this
@@ -119,7 +164,7 @@ class Replicas {
     await this.processes.get(id)?.kill('SIGTERM')
     if (isWiped) await rm(join(cwd, id), { recursive: true })
     const env = {
-      BUILD: dirname(dirname(command)),
+      BUILD: rootOf(command),
       ID: id,
       PEERS: ids.map((peer) => `${peer}=127.0.0.1:${this.portOf(peer) + 100}`).join(),
       PORT: `${this.portOf(id)}`,
@@ -133,6 +178,16 @@ class Replicas {
     })
     await this.until()
     this.serving.add(id)
+  }
+
+  /** Lets a replica die so long after the next format has reached its log, and starts it again. */
+  async killAtFormat(id: string, command: string, ms: number): Promise<void> {
+    this.doomed.add(id)
+    await this.ask(id, `doom/${ms}`)
+    const hasDied = await Promise.race([this.processes.get(id)!.exited, pause(backMs, null, { ref: false })])
+    if (hasDied === null) this.report.violations.push('the format did not rise after the last old replica was replaced')
+    await this.replace(id, command)
+    this.doomed.delete(id)
   }
 
   async lead(id: string): Promise<void> {
