@@ -32,7 +32,8 @@ describe('the first limits of a store in memory', () => {
   it('follow the heap without its part for new objects', () => {
     const flags = ['--max-old-space-size=500', '--max_old_space_size=96']
     expect([oldSpaceOf(288 * MiB, flags), oldSpaceOf(4_288 * MiB, [''])]).toEqual([96 * MiB, 4_096 * MiB])
-    expect([oldSpaceOf(224 * MiB, [''], 32), oldSpaceOf(288 * MiB, flags, 32)]).toEqual([32 * MiB, 96 * MiB]) // in a worker
+    // A worker thread has a limit of its own.
+    expect([oldSpaceOf(224 * MiB, [''], 32), oldSpaceOf(288 * MiB, flags, 32)]).toEqual([32 * MiB, 96 * MiB])
   })
 })
 
