@@ -17,6 +17,7 @@ import { emptied, grown, type SizeRow } from './size.js'
 import { appendNs, stepNs } from './step.js'
 import { killsUnderLoad, steadyLoad } from './steady.js'
 import { dueSpeed } from './store/due.js'
+import { type ReleaseBenchOptions, releaseSpeed } from './store/release.js'
 import { type StoreBenchOptions, storeSpeed } from './store/store.js'
 import { type Servers, type StoreName, titleOf, withServers } from './stores.js'
 import { tls } from './tls.js'
@@ -24,7 +25,7 @@ import { tls } from './tls.js'
 /** A benchmark: it prints its figures beside another measurement of the same run, and returns them. */
 type Part = (options: PartOptions) => unknown
 
-export interface PartOptions extends EtcdOptions, StoreBenchOptions {
+export interface PartOptions extends EtcdOptions, StoreBenchOptions, ReleaseBenchOptions {
   readonly kills: number
   readonly rounds: number
   readonly largestOnly?: true
@@ -34,6 +35,7 @@ export interface PartOptions extends EtcdOptions, StoreBenchOptions {
 const inEnglish = (value: number | undefined): string => (value ?? Number.NaN).toLocaleString('en')
 
 export const parts = {
+  release: releaseSpeed,
   store: async (options: PartOptions) => ({ ...(await storeSpeed(options)), ...(await dueSpeed(options)) }),
   due: dueSpeed,
   step: () => {

@@ -11,19 +11,24 @@ import type { Usage } from './replica.js'
 export interface Replicas {
   /** Those of HTTP. */
   readonly ports: ReadonlyArray<number>
-  usages(): Promise<ReadonlyArray<Usage>>
+  readonly usages: () => Promise<ReadonlyArray<Usage>>
   /** Kills a replica, and starts it again. Resolves with the seconds until it has answered a read. */
   restart(n: number): Promise<number>
   /** The same with an empty directory. Resolves with the seconds until it is ready, and votes. */
   wipe(n: number): Promise<number>
 }
 
-export const withReplicas = <A>(rows: number, use: (replicas: Replicas) => Promise<A>): Promise<A> =>
+/** `program` is that of a replica. */
+export const withReplicas = <A>(
+  rows: number,
+  use: (replicas: Replicas) => Promise<A>,
+  program: string | URL = new URL('replica.js', import.meta.url),
+): Promise<A> =>
   inDirectory(async (folder) => {
     const all = await freePorts(6)
     const [ports, peers] = [all.slice(3), all.slice(0, 3).map((port, n) => `n${n}=127.0.0.1:${port}`)]
     const dataOf = (n: number): string => join(folder, `n${n}`)
-    const start = (n: number) => fork(new URL('replica.js', import.meta.url), [`n${n}`, peers.join(), dataOf(n), String(ports[n])])
+    const start = (n: number) => fork(program, [`n${n}`, peers.join(), dataOf(n), String(ports[n])])
     const children = [0, 1, 2].map(start)
     const votes = async (port: number): Promise<boolean> => (await ask<Usage>(port, 'usage')).isVoter
     const hasAll = async (port: number): Promise<boolean> => (await ask(port, 'size')) === rows
