@@ -35,6 +35,10 @@ const cameWith = {
   runNotes: 4,
   /** A table refuses a search that would miss its rows, and shows them under a key. */
   strictSearches: 4,
+  /** A draft changes no object of its reducer, shows each change to a search, and is refused as a record. */
+  plainDrafts: 4,
+  /** A field that is `undefined` is absent, and -0 is 0. */
+  jsonValues: 4,
 } as const
 
 /** A rule or a kind of entry that came with a format. */

@@ -65,7 +65,7 @@ export const inVersion = (
     for (const to of steps) command &&= unawaited(commandMigrations[to]!(command)) ?? null
     if (command === null || (reducing.reducerOf(command.type)?.since ?? Infinity) > active) return null
     const { type, payload } = command
-    if (payload !== undefined && flawOf(payload, 'payload') !== null) return null
+    if (payload !== undefined && flawOf(payload, 'payload', supports(inForce, 'jsonValues')) !== null) return null
     return frozen({ type, ...(payload !== undefined && { payload }), ...(user !== undefined && { user }), version: active })
   } catch {
     return null // It throws the same at every server.

@@ -176,7 +176,7 @@ export class Reducing {
         const run = (): unknown => unawaited(recipe(draft, decoded.right, context))
         const returned = withProblem(() => withoutPollution(() => readingAsIn(terms, run), supports(terms, 'strictReducers')))
         if (!isReply(returned)) return returned
-        replied = { reply: replyOf(returned) }
+        replied = { reply: replyOf(returned, terms) }
         if (isDecline(returned)) throw new Error(declined) // Immer then discards the draft.
         return returned.state
       }
@@ -221,7 +221,7 @@ const changed = (state: State, name: string, given: SliceRecipe, terms: Terms): 
   // Immer makes no draft of bytes. So a reducer gets them as they are, and returns others or nothing.
   const next =
     table !== undefined
-      ? table[inside].produce(before, { immer, name, recipe, maxGrowth: limit, usedRows })
+      ? table[inside].produce(before, { immer, name, recipe, maxGrowth: limit, room: limit - stateBytes, logFormat, usedRows })
       : isBytes(before)
         ? freeze(recipe(before) ?? before, true)
         : immer.produce(before, recipe)
@@ -295,8 +295,8 @@ const encoded = (codec: AnyReducer['codec'], payload: unknown): either.Either<st
 }
 
 /** Why a value cannot be replicated; null if it can. It may be `undefined` as a whole, and is then left out. */
-const flawIn = (value: unknown, path: string): string | null => {
-  const flaw = value === undefined ? null : flawOf(value, path)
+const flawIn = (value: unknown, path: string, asJson = true): string | null => {
+  const flaw = value === undefined ? null : flawOf(value, path, asJson)
   return flaw === null ? null : sentenceOf(flaw)
 }
 
@@ -307,13 +307,14 @@ const checkedCopy = (type: string, payload: unknown, maxBytes: number): StoreCom
 }
 
 /** A copy, because the value may have parts of the draft, which end with the recipe. Throws if it cannot be kept. */
-const replyOf = (returned: Answer<unknown, unknown> | Decline<unknown>): Reply => {
+const replyOf = (returned: Answer<unknown, unknown> | Decline<unknown>, terms: Terms): Reply => {
   const { value } = returned
   const isDeclined = isDecline(returned)
-  const flaw = flawIn(value, isDeclined ? 'the reason' : 'the answer')
+  const flaw = flawIn(value, isDeclined ? 'the reason' : 'the answer', supports(terms, 'jsonValues'))
   if (flaw !== null) throw new Error(flaw)
-  const text = textOf({ isDeclined, value })
-  if (text.length > maxReply) throw new Error(`A reply has at most ${maxReply} characters as JSON: keep a larger value in the state.`)
+  const text = leastLengthOf(value, maxReply) > maxReply ? null : textOf({ isDeclined, value })
+  if (text === null || text.length > maxReply)
+    throw new Error(`A reply has at most ${maxReply} characters as JSON: keep a larger value in the state.`)
   return freeze(valueOf(text) as Reply, true)
 }
 

@@ -67,6 +67,13 @@ export const withRow = (contents: Contents, head: string, json: string | undefin
   }
 }
 
+/** By how much `withRow` would make the contents larger. It touches no index. */
+export const growthBy = ({ rows, counted }: Contents, head: string, json: string): number => {
+  const bytesOf = (line: string | undefined): number =>
+    line === undefined ? 0 : bytesOfLine(line) + bytesInIndexes(counted.indexes, line, parsed(line))
+  return bytesOf(`${head}${json}\n`) - bytesOf(lineAt(rows, head))
+}
+
 /** The contents with these sorted rows, and without indexes. Null stands for work that gave no row. */
 export function* filling(sorted: Iterable<string | null>): TimeSliced<Contents> {
   let [rowBytes, hash] = [0, 0]

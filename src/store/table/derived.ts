@@ -7,7 +7,9 @@ import { sorting } from '../rows/sorting.js'
 import { fn } from '../../options/checks.js'
 import { InvalidOption } from '../../options/invalidOption.js'
 import { unawaited } from '../reduce/unawaited.js'
+import { hasFormerReads } from './formerReads.js'
 import { inside, isRecord, isTable } from './inside.js'
+import { copyMark } from './reads.js'
 import { frozenRowOfLine, headOf, jsonOfRow } from './rowText.js'
 import { tableOf } from './table.js'
 import type { Table } from './types.js'
@@ -28,6 +30,8 @@ import type { Table } from './types.js'
 export const tableFrom = <Row>(rows: Readonly<Record<string, Row>> | Iterable<readonly [key: string, row: Row]>): Table<Row> => {
   const isIterable = typeof rows === 'object' && (rows as unknown) !== null && Symbol.iterator in rows
   if (!isIterable && !isRecord(rows)) throw new InvalidOption('rows', 'must be a record, or pairs of a key and a row')
+  if (!isIterable && Object.hasOwn(rows, copyMark) && !hasFormerReads())
+    throw new InvalidOption('rows', 'has a spread of a table, which copies no rows: write `[...table, [key, row]]`')
   const pairs = (): Iterable<unknown> => (isIterable ? rows : pairsOf(rows as Readonly<Record<string, Row>>))
   return tableOf((maxBytes) => fillingFrom(pairs(), maxBytes)) as unknown as Table<Row>
 }

@@ -48,6 +48,9 @@ export interface TableRun {
   readonly recipe: (draft: unknown) => unknown
   /** The reducer is stopped when a table has grown by more. */
   readonly maxGrowth: number
+  /** By how much the slice may have grown at the end. */
+  readonly room: number
+  readonly logFormat: number
   /** The run fills it. */
   readonly usedRows: UsedRows
 }

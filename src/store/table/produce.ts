@@ -1,8 +1,11 @@
 import { atOnce } from '../../service/timeSlices.js'
 import { stateIsFull } from '../values/size.js'
 import { bytesOfContents, type Contents, counting, indexing, withIndexes } from '../rows/contents.js'
+import { supports } from '../log/formats.js'
+import { measureOf } from '../values/measure.js'
 import { DraftedTable } from './draft.js'
 import { type AnyTable, inside, isTable, partAt, type TableRun, tablesOfSlice, withPartAt } from './inside.js'
+import { asNoRecord } from './noRecord.js'
 import { checkingRows } from './oversized.js'
 
 type State = Readonly<Record<string, unknown>>
@@ -13,28 +16,29 @@ type State = Readonly<Record<string, unknown>>
  */
 export const produceWithTables = (slice: unknown, run: TableRun): unknown => {
   const { immer, name, recipe } = run
-  const tables = tablesOfSlice(name, slice).map(({ path, table }) => ({
-    path,
-    table,
-    draft: new DraftedTable(table[inside].contents, path.join('.'), run),
-  }))
+  const tables = tablesOfSlice(name, slice).map(({ path, table }) => {
+    // The reducer may delete all the rest of its slice.
+    const room = (): number => Math.max(0, run.room) + measureOf(slice).bytes - table[inside].bytes
+    const drafted = new DraftedTable(table[inside].contents, path.join('.'), run, room)
+    return { path, table, drafted, draft: supports(run, 'plainDrafts') ? asNoRecord(drafted, path.join('.')) : drafted }
+  })
   const base = tables.reduce((state: State, { path, draft }) => withPartAt(state, path, draft), { [name]: slice })[name]
   const finished = new Map<unknown, Contents>()
   const reduce = (draft: unknown): unknown => {
     const returned = recipe(draft)
     // A row may have parts of the slice's draft, which ends with this function.
-    for (const one of tables) finished.set(one.draft, DraftedTable.finish(one.draft))
+    for (const one of tables) finished.set(one.draft, DraftedTable.finish(one.drafted))
     return returned
   }
   const produced = isTable(slice) ? orElse(reduce(base), base) : immer.produce(base, reduce)
   if (produced === base && tables.every(({ table, draft }) => finished.get(draft)!.rows === table[inside].contents.rows)) return slice
   return tables.reduce(
-    (state: State, { path, table, draft }) => {
+    (state: State, { path, table, draft, drafted }) => {
       const part = partAt(state, path)
       const contents = isTable(part) ? part[inside].contents : finished.get(part)
       if (contents === undefined) throw new Error(`${path.join('.')} must stay a table. Does the reducer return a value by mistake?`)
       if (isTable(part)) atOnce(checkingRows(table[inside].contents, contents.rows))
-      const heads = part === draft ? DraftedTable.usedHeads(draft) : null
+      const heads = part === draft ? DraftedTable.usedHeads(drafted) : null
       if (heads !== null) run.usedRows.set(path[1], heads)
       return withPartAt(state, path, sameOr(table, contents, run))
     },

@@ -21,7 +21,7 @@ export type RowReader = (line: string, position: number) => unknown
 const spanKey: unique symbol = Symbol.for('rxraft.span')
 
 /** A copy by a spread gets this key, so no state takes it. */
-const mark = Symbol.for('rxraft.rows')
+export const copyMark = Symbol.for('rxraft.rows')
 const markProperty: PropertyDescriptor = { enumerable: true, value: true }
 
 /** `shallowEqual`, `deepEqual` and `structuredClone` see only own properties. Without it all tables look the same. */
@@ -37,7 +37,7 @@ const maxShown = 100
 
 abstract class AnyRows {
   constructor() {
-    Object.defineProperty(this, mark, markProperty)
+    Object.defineProperty(this, copyMark, markProperty)
     if (!hasFormerReads()) Object.defineProperty(this, 'rows', rowsProperty)
   }
 

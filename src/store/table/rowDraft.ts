@@ -1,4 +1,6 @@
-import { current, type Immer } from 'immer'
+import type { Immer } from 'immer'
+import { currentOf } from '../values/current.js'
+import { isBytes } from '../values/plain.js'
 
 /** The draft of one row. */
 export interface RowDraft {
@@ -6,6 +8,12 @@ export interface RowDraft {
   readonly row: object
   /** The row as it is now; undefined if the reducer has only read it. */
   readonly changed: () => unknown
+  /** Reads a field without a note. */
+  readonly peek: (key: string) => unknown
+  /** False once the reducer may hold a part of the row, and change it without a note. */
+  readonly isFlat: () => boolean
+  /** The objects that the reducer has assigned to fields. */
+  readonly given: ReadonlyArray<unknown>
 }
 
 type Fields = Record<PropertyKey, unknown>
@@ -18,33 +26,42 @@ const isScalar = (value: unknown): boolean => Object(value) !== value
  * Immer's `current` takes an eighth of a command. Most reducers only read and assign fields with texts and numbers. As
  * long as a reducer does no more, these assignments say all that has changed.
  */
-export const draftRow = (immer: Immer, base: object, note: () => void): RowDraft => {
+export const draftRow = (immer: Immer, base: object, note: (key: PropertyKey) => void): RowDraft => {
   const draft = immer.createDraft(base) as Fields
   let isFlat = Object.getPrototypeOf(base) === Object.prototype
   let assigned: Fields | undefined
+  const given: unknown[] = []
   const row = new Proxy(draft, {
     get: (_, key): unknown => {
-      note()
+      note(key)
       const value = draft[key]
       isFlat &&= isScalar(value)
       return value
     },
     set: (_, key, value: unknown) => {
-      note()
+      note(key)
+      if (!isScalar(value)) given.push(value)
       draft[key] = value
       isFlat &&= isScalar(value) && Object.hasOwn(base, key)
       if (isFlat) (assigned ??= { ...base })[key] = value
       return true
     },
     deleteProperty: (_, key) => {
-      note()
+      note(key)
       isFlat = false
       return Reflect.deleteProperty(draft, key)
     },
   })
   const changed = (): unknown => {
-    const now = isFlat ? assigned : current(draft)
+    const now = isFlat ? assigned : currentOf(draft)
     return now === base ? undefined : now
   }
-  return { row, changed }
+  return { row, changed, given, peek: (key) => draft[key], isFlat: () => isFlat }
+}
+
+/** The same for a row that is bytes, or has some. No draft notices a write into them, so it always counts as changed. */
+export const draftWithBytes = (immer: Immer, base: object, note: (key: PropertyKey) => void): RowDraft => {
+  if (isBytes(base)) return { row: base, changed: () => base, given: [], peek: () => undefined, isFlat: () => true }
+  const draft = draftRow(immer, base, note)
+  return { ...draft, changed: () => draft.changed() ?? base }
 }

@@ -4,6 +4,7 @@ import { jsonOfLine } from '../rows/contents.js'
 import { headOfKey } from '../rows/order.js'
 import { kindOf } from '../../options/kind.js'
 import { stateTextOf, valueOf } from '../values/text.js'
+import { hasFormerReads } from './formerReads.js'
 
 /** Throws unless a program's key is a text. */
 export const headOf = (key: unknown): string => {
@@ -12,8 +13,8 @@ export const headOf = (key: unknown): string => {
 }
 
 /** The JSON of a program's row. Throws if it cannot be replicated. `table` names the table in the error. */
-export const jsonOfRow = (table: string, key: string, row: unknown): string => {
-  const flaw = flawOf(row, '')
+export const jsonOfRow = (table: string, key: string, row: unknown, asJson = !hasFormerReads()): string => {
+  const flaw = flawOf(row, '', asJson)
   if (flaw !== null) throw new TypeError(sentenceOf({ ...flaw, path: `${table}[${JSON.stringify(key)}]${flaw.path}` }))
   return stateTextOf(row)
 }

@@ -14,22 +14,24 @@ export const sentenceOf = ({ path, what }: Flaw): string => `${path} is ${what}:
 
 /**
  * The first part of `value` that is neither JSON nor a `Uint8Array`; null if there is none. A copy of such a part would
- * be another value, so a restored server would differ from the others.
+ * be another value, so a restored server would differ from the others. With `asJson`, a field that is `undefined` and
+ * -0 are none: the caller takes the value's JSON, in which they are absent and 0.
  */
-export const flawOf = (value: unknown, path: string, depth = 0): Flaw | null => {
-  const flaw = flawBelow(value, depth)
+export const flawOf = (value: unknown, path: string, asJson = false): Flaw | null => {
+  const flaw = flawBelow(value, 0, asJson)
   return flaw && { ...flaw, path: path + flaw.path }
 }
 
 /** The path is made on the way back, since most values have no flaw. */
-const flawBelow = (value: unknown, depth: number): Flaw | null => {
-  const what = whatIsUnfit(value, depth)
+const flawBelow = (value: unknown, depth: number, asJson: boolean): Flaw | null => {
+  const what = asJson && value === 0 ? null : whatIsUnfit(value, depth)
   if (what !== null) return { path: '', what }
   if (typeof value !== 'object' || value === null || isBytes(value)) return null
   for (const key of Array.isArray(value) ? value.keys() : Reflect.ownKeys(value)) {
     const unfit = whatIsUnfitKey(key)
     if (unfit !== null) return { path: '', what: unfit }
-    const flaw = flawBelow(Reflect.get(value, key), depth + 1)
+    const part: unknown = Reflect.get(value, key)
+    const flaw = asJson && part === undefined && typeof key === 'string' ? null : flawBelow(part, depth + 1, asJson)
     if (flaw !== null) return { ...flaw, path: stepOf(key as string | number) + flaw.path }
   }
   return Array.isArray(value) && hasNames(value) ? { path: '', what: arrayWithNames } : null
@@ -64,14 +66,17 @@ export const stepOf = (key: string | number): string => (typeof key === 'number'
 export const isBytes = (value: unknown): value is Uint8Array =>
   ArrayBuffer.isView(value) && Object.prototype.toString.call(value) === '[object Uint8Array]'
 
-/** The fewest characters that the JSON of a value without a flaw has. It stops counting beyond `enough`. */
-export const leastLengthOf = (value: unknown, enough: number): number => {
+/** The fewest characters that the JSON of a value has. It stops counting beyond `enough`. NaN: it is too deep. */
+export const leastLengthOf = (value: unknown, enough: number, depth = 0): number => {
   if (typeof value === 'string' || isBytes(value)) return value.length
   if (typeof value !== 'object' || value === null) return 1
+  if (depth >= maxDepth) return NaN
   let length = 0
   for (const key of Array.isArray(value) ? value.keys() : Object.keys(value)) {
-    length += 1 + (typeof key === 'string' ? key.length : 0) + leastLengthOf(Reflect.get(value, key), enough - length)
-    if (length > enough) break
+    const part: unknown = Reflect.get(value, key)
+    if (part !== undefined) length += 1 + (typeof key === 'string' ? key.length : 0) + leastLengthOf(part, enough - length, depth + 1)
+    else if (typeof key === 'number') break // A list with holes is refused, however long it is.
+    if (length > enough || Number.isNaN(length)) break
   }
   return length
 }

@@ -1,4 +1,4 @@
-import { current, isDraft } from 'immer'
+import { isDraft } from 'immer'
 import {
   arrayWithNames,
   type Flaw,
@@ -11,6 +11,7 @@ import {
   whatIsUnfit,
   whatIsUnfitKey,
 } from './plain.js'
+import { currentOf } from './current.js'
 import { containerBytes } from './size.js'
 import { addKnown, bytesOfKey, isKnown, measureOf, trust } from './measure.js'
 import { isRecord, isTable } from '../table/inside.js'
@@ -79,7 +80,8 @@ class Walk {
     const { path, options } = this
     if (typeof given === 'object' && given !== null && (isKnown(given) || isTable(given))) return this.moved(before, given)
     // The draft of a row belongs to no slice, so immer leaves it in.
-    const next: unknown = isDraft(given) ? current(given) : given
+    const next: unknown = isDraft(given) ? currentOf(given as object) : given
+    if (next === 0 && supports(options, 'jsonValues')) return this.replaced(before, 0)
     refuse(whatIsUnfit(next, path.length))
     if (typeof next !== 'object' || next === null) return this.replaced(before, next)
     if (isBytes(next)) return this.replaced(before, supports(options, 'exactValues') ? copyOfBytes(next) : next)
@@ -122,7 +124,7 @@ class Walk {
       const item = next[i]
       if (i < former.length && Object.is(item, former[i])) continue
       const value = this.part(i, former[i], item)
-      if (value !== item) (copy ??= [...next])[i] = value
+      if (!Object.is(value, item)) (copy ??= [...next])[i] = value
     }
     for (let i = next.length; i < former.length; i++) this.growth -= measureOf(former[i]).bytes
     if (hasNames(next)) refuse(arrayWithNames)
@@ -140,6 +142,10 @@ class Walk {
       refuse(whatIsUnfitKey(key))
       const isInPlace = formerKeys[keys.length] === key
       const [was, part] = [isInPlace || Object.hasOwn(former, key) ? former[key] : undefined, next[key]]
+      if (part === undefined && supports(this.options, 'jsonValues')) {
+        isOrdinary = false
+        continue
+      }
       const isSame = was !== undefined && Object.is(was, part)
       const own = isSame && allKeys.length > maxCheckedKeys ? null : Object.getOwnPropertyDescriptor(next, key)!
       if (own !== null) isOrdinary &&= own.enumerable === true && 'value' in own
@@ -153,7 +159,7 @@ class Walk {
       if (isSame) continue
       if (was === undefined) this.growth += bytesOfKey(key)
       const value = this.part(key, was, part)
-      if (value !== part) changed.set(key, value)
+      if (!Object.is(value, part)) changed.set(key, value)
     }
     const value = isOrdinary && changed.size === 0 ? next : copied(next, keys, changed, prototype)
     if (inPlace === formerKeys.length) return value

@@ -110,7 +110,7 @@ export function slice(options: SliceOptions<unknown, unknown>): AnySlice {
     (state, { path }) => withPartAt(state, path, null),
     { [name]: initial },
   )
-  const flaw = flawOf(withoutTables[name], 'initial')
+  const flaw = flawOf(withoutTables[name], 'initial', true)
   if (flaw !== null) throw new InvalidOption('initial', `${flaw.path} is ${flaw.what}: a state has JSON values and Uint8Arrays`)
   const commands = reducers.map(([key, { prepare }]) => [key, commandsOf(`${name}/${key}`, prepare)] as const)
   return { ...Object.fromEntries(commands), [definition]: { name, initial, reducers: Object.fromEntries(reducers) } }

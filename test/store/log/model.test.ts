@@ -113,8 +113,6 @@ const aStep = fc.record<Step>({
   declines: fc.nat(5).map((n) => n === 0),
 })
 
-const stepOf = (step: Step): Step => (step.row === null ? step : { ...step, edits: step.edits.filter(({ op }) => op !== 'write') })
-
 const holdsFor = (steps: ReadonlyArray<Step>, maxCommandBytes: number): void => {
   const cluster = storeCluster({ box }, { maxCommandBytes, snapshots: { everyEntries: 25 } })
   cluster.startAll()
@@ -145,6 +143,6 @@ const holdsFor = (steps: ReadonlyArray<Step>, maxCommandBytes: number): void => 
 }
 
 it('leader, follower, a restored replica and a page have the state of a plain model', () => {
-  const steps = fc.array(aStep.map(stepOf), { minLength: 10, maxLength: 40 })
+  const steps = fc.array(aStep, { minLength: 10, maxLength: 40 })
   fc.assert(fc.property(steps, fc.constantFrom(1_000, 1 << 20), holdsFor), { numRuns: 30, endOnFailure: true })
 })

@@ -16,7 +16,7 @@ const anything = slice({
       draft.kept = kept
     }),
     spoilt: reducer(t.string, (draft: { kept: unknown }, how) => {
-      draft.kept = how === 'date' ? new Date(0) : undefined
+      draft.kept = how === 'date' ? new Date(0) : [undefined]
     }),
   },
 })
@@ -34,8 +34,6 @@ describe('a payload', () => {
   it.each([
     [new Date(0), 'payload is an object of the class Date'],
     [{ a: [1, NaN] }, 'payload.a[1] is NaN'],
-    [-0, 'payload is -0'],
-    [{ a: undefined }, 'payload.a is undefined'],
     [new Map(), 'payload is an object of the class Map'],
     [() => 1, 'payload is a function'],
     [1n, 'payload is a bigint'],
@@ -64,7 +62,7 @@ describe('a payload', () => {
       null,
     ])
     expect(problemOf(judging, { type: 'later/gone' }, 2)).toBe('later/gone: no slice of this store has such a reducer')
-    expect(problemOf(judging, { type: 'later/added', payload: -0 }, 2)).toContain('later/added: payload is -0')
+    expect(problemOf(judging, { type: 'later/added', payload: Infinity }, 2)).toContain('later/added: payload is Infinity')
     expect(problemOf(judging, { type: 'later/added', payload: 'x' }, 2)).toContain('not number')
     expect(problemOf(judging, { type: 'later/added' }, 2)).toContain('not number')
   })
@@ -96,7 +94,7 @@ describe('a reducer', () => {
 
   it.each([
     [anything.spoilt('date'), 'any.kept is an object of the class Date: only JSON values and Uint8Arrays can be replicated'],
-    [anything.spoilt('undefined'), 'any.kept is undefined: only JSON values and Uint8Arrays can be replicated'],
+    [anything.spoilt('undefined'), 'any.kept[0] is undefined: only JSON values and Uint8Arrays can be replicated'],
     [{ type: 'counter/added', payload: 'x' }, 'number is a string of 1 characters, not number'],
   ])('that fails, or gives what cannot be replicated, leaves the state as it was: %#', (command, problem) => {
     expect(withPatches(reducing, initial, command)).toEqual({ state: initial, patches: [], problem })

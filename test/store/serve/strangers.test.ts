@@ -240,7 +240,6 @@ describe('what a page sends', () => {
     for (const [command, message] of [
       ['{"type":"counter/gone"}', 'no slice of this store has such a reducer'],
       [`${added}"a"}`, 'number is a string'],
-      [`${added}-0}`, 'payload is -0'],
       [`${added}1e999}`, 'payload is Infinity'],
       [`${added}{"__proto__":1}}`, 'an object with the key __proto__'],
     ] as const) {

@@ -1,0 +1,25 @@
+import { current, isDraft } from 'immer'
+import { isBytes } from './plain.js'
+
+/** Immer's `current`, which would take minutes after `list[1e9] = item`. Throws for such a list. */
+export const currentOf = (draft: object): unknown => {
+  const [open, seen] = [[draft], new Set<unknown>()]
+  for (let value = open.pop(); value !== undefined; value = open.pop()) {
+    let holes = 0
+    const isProxy = isDraft(value)
+    for (const key of Array.isArray(value) ? value.keys() : Object.keys(value)) {
+      // A read would make a draft of the part.
+      const part: unknown = isProxy ? Reflect.getOwnPropertyDescriptor(value, key)?.value : Reflect.get(value, key)
+      if (part === undefined && typeof key === 'number' && ++holes > maxHoles)
+        throw new TypeError('A list has holes, which cannot be replicated: is an index far beyond its end?')
+      if (typeof part !== 'object' || part === null || isBytes(part) || (!isDraft(part) && Object.isFrozen(part)) || seen.has(part))
+        continue
+      seen.add(part)
+      open.push(part)
+    }
+  }
+  return current(draft)
+}
+
+/** Fewer holes cost no time, and are refused later with their path. */
+const maxHoles = 100_000

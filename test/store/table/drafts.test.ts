@@ -1,0 +1,263 @@
+import { afterEach, describe, expect, it, jest } from '@jest/globals'
+import { z } from 'zod'
+import { newestTerms, Reducing, type Terms } from '../../../src/store/reduce/reducing.js'
+import { measureOf } from '../../../src/store/values/measure.js'
+import { stateIsFull } from '../../../src/store/values/size.js'
+import { textOf } from '../../../src/store/values/text.js'
+import { indexesOf, withCounted } from '../../../src/store/table/counted.js'
+import { atOnce } from '../../../src/service/timeSlices.js'
+import { answer, slice, type SliceDraft, tableFrom } from '../../../streams/store.js'
+
+afterEach(() => void jest.restoreAllMocks())
+
+interface Row {
+  n: number
+  tags: string[]
+  note?: string | undefined
+}
+
+const initial = {
+  rows: tableFrom<Row>({ old: { n: 1, tags: [] } })
+    .index('n')
+    .index('tags'),
+  cart: { tags: ['tea'], note: 'hot' } as Partial<Row>,
+  recent: [] as unknown[],
+}
+type Shop = SliceDraft<typeof initial>
+const row = (n = 0): Row => ({ n, tags: [] })
+
+/** The end of one command with this reducer, and the slice after it as plain values. */
+const after = (recipe: (draft: Shop) => unknown, terms: Partial<Terms> = {}) => {
+  const shop = slice({ name: 'shop', initial, reducers: (reducer) => ({ run: reducer((draft) => recipe(draft) as undefined) }) })
+  const reducing = new Reducing({ shop })
+  const before = atOnce(withCounted(indexesOf(reducing.tables), reducing.initial))
+  const { state, problem, reply, growth = 0 } = reducing.reduce(before, shop.run(), 1, { ...newestTerms, ...terms })
+  expect(growth).toBe(measureOf(state).bytes - measureOf(before).bytes)
+  const plain = JSON.parse(textOf(state['shop'])) as { rows: Record<string, Row>; cart: unknown; recent: unknown }
+  return { ...plain, problem, answer: reply?.value, shop: state['shop'] as typeof initial }
+}
+const former = { logFormat: 3 }
+
+describe('an object that is given to `set`', () => {
+  const paying = (empty: Row) => (draft: Shop) => {
+    for (const id of ['ann', 'ben']) {
+      draft.rows.set(id, empty)
+      draft.rows.get(id)!.n += 1
+      draft.rows.get(id)!.tags.push(id)
+    }
+  }
+
+  it('is not changed through `get`, so it leaks into no other row', () => {
+    const empty = row()
+    const { rows } = after(paying(empty))
+    expect([rows['ann'], rows['ben'], empty]).toEqual([{ n: 1, tags: ['ann'] }, { n: 1, tags: ['ben'] }, row()])
+    expect(after(paying(row()), former).rows['ann']).toEqual({ n: 2, tags: ['ann', 'ben'] })
+  })
+
+  it('can still be changed by the reducer, before and after a `get`', () => {
+    const { rows } = after(({ rows }) => {
+      const own = row()
+      rows.set('a', own)
+      own.n = 1
+      const drafted = rows.get('a')!
+      own.n += 1
+      drafted.n *= 10
+      own.tags.push('x')
+      own.note = 'late'
+    })
+    expect(rows['a']).toEqual({ n: 20, tags: ['x'], note: 'late' })
+  })
+
+  it('loses no change in silence', () => {
+    const { problem } = after(({ rows }) => {
+      const own = row()
+      rows.set('a', own)
+      rows.get('a')!.n += 5
+      own.n += 5
+    })
+    expect(problem).toContain('both through `get`')
+  })
+
+  it('is frozen at the end, and so is one that is assigned to a field', () => {
+    const [given, tags] = [row(), ['x']]
+    after(({ rows }) => void (rows.set('a', given), (rows.get('old')!.tags = tags)))
+    expect([given.tags, tags].map(Object.isFrozen)).toEqual([true, true])
+  })
+})
+
+describe('a row may also be in the slice', () => {
+  it('as a new object with a part of the slice', () => {
+    const ordering = (draft: Shop): void => {
+      const order = { n: 2, tags: draft.cart.tags! }
+      draft.rows.set('a', order)
+      draft.recent.push(order)
+      draft.cart.tags = []
+    }
+    expect(after(ordering)).toMatchObject({
+      problem: null,
+      rows: { a: { tags: ['tea'] } },
+      recent: [{ tags: ['tea'] }],
+      cart: { tags: [] },
+    })
+    expect(after(ordering, former).problem).not.toBeNull()
+  })
+
+  it('as a draft with a part of the slice', () => {
+    const end = after((draft) => {
+      draft.rows.get('old')!.tags = draft.cart.tags!
+      draft.recent.push(draft.rows.get('old'))
+    })
+    expect(end).toMatchObject({ problem: null, rows: { old: { tags: ['tea'] } }, recent: [{ tags: ['tea'] }] })
+  })
+})
+
+describe('bytes in a row', () => {
+  const zero = new Uint8Array(2)
+  const writing = ({ rows }: Shop) => {
+    const loose = rows as unknown as { set(key: string, row: unknown): void; get(key: string): Uint8Array & { bits: Uint8Array } }
+    loose.set('inside', Object.freeze({ bits: zero }))
+    loose.set('whole', zero)
+    loose.get('inside').bits[1] = 7
+    loose.get('whole')[0] = 9
+  }
+
+  it('take a write, which does not reach the bytes that were given', () => {
+    const { rows } = after(writing).shop
+    expect([rows.get('inside'), rows.get('whole'), [...zero]]).toEqual([{ bits: Uint8Array.of(0, 7) }, Uint8Array.of(9, 0), [0, 0]])
+  })
+})
+
+it.each([false, true])('a far index of a list in a row is refused at once (the row is only in the slice: %s)', (isMoved) => {
+  const { problem } = after(({ rows, recent }) => {
+    rows.get('old')!.tags[2e7] = 'x'
+    if (isMoved) (recent.push(rows.get('old')), rows.delete('old'))
+  })
+  expect(problem).toContain('far beyond its end')
+})
+
+describe('a search', () => {
+  it.each<[string, (rows: Shop['rows']) => () => unknown]>([
+    [
+      'an array that was taken out',
+      (rows) =>
+        (
+          (tags) => () =>
+            tags.push('x')
+        )(rows.get('old')!.tags),
+    ],
+    ['the object given to `set`', (rows, own = row()) => (rows.set('a', own), () => (own.tags = ['x']))],
+    ['that object after a `get`', (rows, own = row()) => (rows.set('a', own), rows.get('a'), () => own.tags.push('x'))],
+    ['an array that was assigned', (rows, tags: string[] = []) => ((rows.get('old')!.tags = tags), () => tags.push('x'))],
+  ])('sees a change through %s', (_, prepare) => {
+    const searching = ({ rows }: Shop) => {
+      const change = prepare(rows)
+      const before = rows.by('tags', 'x').size
+      change()
+      return answer([before, rows.by('tags', 'x').size])
+    }
+    expect([after(searching).answer, after(searching, former).answer]).toEqual([
+      [0, 1],
+      [0, 0],
+    ])
+  })
+
+  it('among thousands of given rows sees the newest, and is refused if it may have missed an older one', () => {
+    const changing = (at: number) => (draft: Shop) => {
+      const own = Array.from({ length: 1_100 }, (_, i) => row(i))
+      own.forEach((one, i) => draft.rows.set(`r${i}`, one))
+      draft.rows.by('n', -1)
+      own.at(at)!.n = -1
+      return answer(draft.rows.by('n', -1).size)
+    }
+    expect([after(changing(-1)).answer, after(changing(0)).problem]).toEqual([1, expect.stringContaining('may have missed')])
+  })
+})
+
+describe('`undefined` and -0', () => {
+  const odd = (draft: Shop) => {
+    draft.cart.note = undefined
+    draft.cart.n = Math.round(-0.1)
+    draft.recent.push(-0, { note: undefined })
+    draft.rows.set('a', { n: -0, tags: [], note: undefined })
+    return answer({ n: -0, note: undefined })
+  }
+
+  it('are absent and 0 in a slice, a row and an answer', () => {
+    const { shop, answer } = after(odd)
+    expect([Object.entries(shop.cart), shop.recent[0], Object.keys(shop.recent[1]!)]).toEqual([
+      [
+        ['tags', ['tea']],
+        ['n', 0],
+      ],
+      0,
+      [],
+    ])
+    expect([Object.entries(shop.rows.get('a')!), Object.entries(answer!)]).toEqual([Object.entries(row()), [['n', 0]]])
+  })
+
+  it.each<(draft: Shop) => unknown>([
+    ({ cart }) => void (cart.note = undefined),
+    ({ cart }) => void (cart.n = -0),
+    ({ rows }) => rows.set('a', row(-0)),
+    () => answer({ note: undefined }),
+  ])('are refused in a former format (%#)', (recipe) => expect(after(recipe, former).problem).toContain('only JSON values'))
+
+  it('are so in a payload, but a list has no `undefined`', () => {
+    const Payload = z.object({ n: z.number(), note: z.string().optional(), list: z.array(z.unknown()).optional() })
+    const one = slice({ name: 'one', initial: 0, reducers: (reducer) => ({ taken: reducer(Payload, () => undefined) }) })
+    const reducing = new Reducing({ one })
+    expect(Object.entries(reducing.checkedAtPage(one.taken({ n: -0, note: undefined })).sent!.payload!)).toEqual([['n', 0]])
+    expect(() => reducing.checked(one.taken({ n: 0, list: [undefined] }))).toThrow('payload.list[0] is undefined')
+  })
+})
+
+describe('a table that is treated as a record', () => {
+  it.each<[string, (rows: Record<string, unknown>) => unknown]>([
+    ['`set(key, row)`', (rows) => (rows['a'] = row())],
+    ['`delete(key)`', (rows) => delete rows['old']],
+    ['`get(key)`', (rows) => rows['old']],
+    ['`has(key)`', (rows) => 'old' in rows],
+    ['`keys()`', (rows) => Object.keys(rows).length],
+  ])('throws, and names %s', (advice, use) => {
+    const recipe = ({ rows }: Shop): void => void use(rows as never)
+    expect([after(recipe).problem, after(recipe, former).problem]).toEqual([expect.stringContaining(`no record: use ${advice}`), null])
+  })
+
+  it('is refused as a spread in `tableFrom`', () =>
+    expect(() => tableFrom({ ...(initial.rows as object), a: row() })).toThrow('copies no rows'))
+})
+
+describe('a command that is too large', () => {
+  const longestText = () => {
+    const { results } = jest.spyOn(JSON, 'stringify').mock
+    return () => Math.max(0, ...results.map(({ value }) => String(value).length))
+  }
+  const huge = (): Row => ({ n: 0, tags: Array<string>(200).fill('x'.repeat(10_000)) })
+
+  it.each<[string, (draft: Shop) => unknown, string]>([
+    ['a row', ({ rows }) => rows.set('a', huge()), stateIsFull],
+    ['a field of a row', ({ rows }) => void (rows.get('old')!.tags = huge().tags), stateIsFull],
+    ['an answer', () => answer(huge()), 'A reply has at most'],
+  ])('is refused before the JSON of %s is made', (_, recipe, problem) => {
+    const longest = longestText()
+    expect([after(recipe, { maxStateBytes: 100_000 }).problem, longest() < 1_000]).toEqual([expect.stringContaining(problem), true])
+  })
+
+  const tagging = ({ rows }: Shop): void => {
+    for (let i = 0; i < 20; i++) rows.set(`r${i}`, { n: i, tags: Array.from({ length: 500 }, (_, tag) => `t${tag}`) })
+  }
+
+  it.each([
+    ['the limit', { maxStateBytes: 100_000 }],
+    ['the room that is left', { maxStateBytes: 1e9, stateBytes: 1e9 - 100_000 }],
+  ])('makes no entry of an index if its rows exceed %s', (_, terms) => {
+    const searching = (draft: Shop) => (draft.rows.by('tags', 'x'), tagging(draft))
+    const stopped = jest.spyOn(String.prototype, 'slice').mock.contexts
+    const { problem } = after(searching, terms)
+    const entries = stopped.filter((text) => /^tt\d+\tr\d+\t\n$/.test(text as string)).length
+    expect([problem, entries]).toEqual([stateIsFull, 0])
+  })
+
+  it('is found by a search if it fits', () =>
+    expect(after((draft) => (tagging(draft), answer(draft.rows.by('tags', 't7').size))).answer).toBe(20))
+})
