@@ -59,7 +59,7 @@ export const draftRow = (immer: Immer, base: object, note: (key: PropertyKey) =>
   return { row, changed, given, peek: (key) => draft[key], isFlat: () => isFlat }
 }
 
-/** The same for a row that is bytes, or has some. No draft notices a write into them, so it always counts as changed. */
+/** The same for a row that is bytes, or has some. No draft notices a write into them, so it is always written. */
 export const draftWithBytes = (immer: Immer, base: object, note: (key: PropertyKey) => void): RowDraft => {
   if (isBytes(base)) return { row: base, changed: () => base, given: [], peek: () => undefined, isFlat: () => true }
   const draft = draftRow(immer, base, note)
