@@ -157,7 +157,7 @@ describe('a store of d0dd6440', () => {
   }, 60_000)
 
   it('says when it needs its reducers and its migration no more, and then opens without them', async () => {
-    const log = new ReplaySubject<string>()
+    const log = new ReplaySubject<string>(100)
     const store = await open({ ...at('n1'), ...alone, ...app, log: ({ message }) => log.next(message) })
     await until(log, (message) => message.startsWith('No member needs the reducers'))
     expect(store.health().formerCode).toMatchObject({ members: [], migrations: [2], reducers: true })

@@ -48,7 +48,7 @@ export const applySaved = (code: CodeInLogs | null, { since, member, members }: 
 
 /** What a member with its snapshot has to tell the log. It tells it again if the last one without has been removed. */
 export const reportOf = (code: CodeInLogs | null, member: string, members: ReadonlyArray<string>): Saved | null => {
-  if (code?.saved == null) return null
-  const { since, saved } = code
+  const { since = 0, saved = null } = code ?? {}
+  if (saved === null) return null
   return saved.includes(member) && members.some((one) => !saved.includes(one)) ? null : { _tag: 'Saved', since, member, members }
 }

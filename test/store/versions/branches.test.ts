@@ -7,7 +7,7 @@ const till = slice({
   initial: { sum: 0, visits: 0, bills: table<number>() },
   reducers: (reducer) => ({
     forgetful: reducer((draft) => void (draft.sum += 100)),
-    billed: reducer((draft) => void draft.bills.set('a', 100)),
+    billed: reducer((draft) => draft.bills.set('a', 100)),
     careful: reducer((draft, _payload, { version }) => void (draft.sum += version < 2 ? 1 : 100)),
     visited: reducer((draft) => void draft.visits++),
   }),

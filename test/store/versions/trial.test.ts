@@ -8,7 +8,7 @@ import { mended, running, withMigration } from './deployment.js'
 type Accounts = Table<{ euros: number }>
 type AsRecord = Record<string, { euros: number } | undefined>
 
-const plain = <Name extends string>(name: Name, initial: unknown) => slice({ name, initial, reducers: {} })
+const plain = (name: string, initial: unknown) => slice({ name, initial, reducers: {} })
 const slices = { bank: plain('bank', { accounts: table() }), till: plain('till', 0) }
 const former = { bank: { accounts: tableFrom({ ann: { euros: 5 }, ben: { euros: 0 } }) }, till: 5 }
 
