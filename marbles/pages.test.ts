@@ -116,6 +116,7 @@ describe("a page's end of a connection", () => {
           page$: new BehaviorSubject(loading(reducing.initial)),
           reducing,
           scheduler,
+          inherits: false,
           onOtherUser: () => undefined,
           store: () => timer(0),
         },

@@ -83,7 +83,8 @@ export const stepAsking = <Page extends PageSeen>(
       return settled({ ...state, wanted: new Map(event._tag === 'Left' ? others : [...others, [event.key, event._tag]]) })
     }
     case 'Restored':
-      return settled({ ...state, results: new Map([...event.results, ...results]) })
+      // They count as the newest, and replace none.
+      return settled({ ...state, results: new Map([...results, ...event.results, ...results]) })
     case 'Welcomed': {
       const { limits } = event
       const held = Object.fromEntries([...results].filter(([, result]) => isSelected(result)))

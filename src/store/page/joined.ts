@@ -15,48 +15,50 @@ import { type PackedRows, type Selected, slicesIn, type Source } from './results
 
 type RowMap = ReadonlyMap<string, unknown>
 
-/** Makes the function that gives the slices of a page's state, with the rows of these results in their tables. */
-export const joining = ({
-  tables,
-  initial,
-}: Pick<Reducing, 'tables' | 'initial'>): ((parts: State, results: ReadonlyArray<Selected>) => State) => {
-  const joined = tables.map(({ path, table }) => ({ path, rows: new Map() as RowMap, table: table[inside].withRows([]) }))
-  let last = { slices: {} as State, results: [] as ReadonlyArray<Selected>, state: Object.freeze({}) as State, isDrawn: false }
-  return (parts, results) => {
-    const slices = slicesIn(parts)
-    const before = joined.map(({ table }) => table)
-    if (!isSameList(results, last.results))
-      for (const one of joined) {
-        const rows = new Map(results.flatMap((result) => rowsOf(result, one.path)))
-        one.table = withChanges(one.table, one.rows, rows)
-        one.rows = rows
-      }
-    const isSame =
-      last.isDrawn &&
-      isSameList(Object.entries(slices).flat(), Object.entries(last.slices).flat()) &&
-      isSameList(
-        before,
-        joined.map(({ table }) => table),
-      )
-    const join = (state: State, { path, table }: PlacedTable): State => {
-      const [name] = path
-      if (partAt(slices, path) !== undefined) return state
-      const whole = Object.hasOwn(state, name) ? state : withField(state, name, initial[name])
-      return path.length === 1 || isRecord(whole[name]) ? withPartAt(whole, path, table) : state
-    }
-    last = { slices, results, state: isSame ? last.state : joined.reduce(join, Object.freeze(slices)), isDrawn: true }
-    return last.state
+/** The slices of a page's state, with the rows of some results in their tables. */
+export interface Joined {
+  readonly state: State
+  /** The slices as the server has sent them. Null at first. */
+  readonly slices: State | null
+  readonly results: ReadonlyArray<Selected>
+  readonly tables: ReadonlyArray<JoinedTable>
+}
+
+/** A table of the page's slices, with only the rows of the results. */
+interface JoinedTable extends PlacedTable {
+  readonly rows: RowMap
+}
+
+export const unjoined = ({ tables, initial }: Pick<Reducing, 'tables' | 'initial'>): Joined => ({
+  state: initial,
+  slices: null,
+  results: [],
+  tables: tables.map(({ path, table }) => ({ path, table: table[inside].withRows([]), rows: new Map() })),
+})
+
+/** The state stays the same object unless a slice or a row has changed. */
+export const joined = (before: Joined, parts: State, results: ReadonlyArray<Selected>, initial: State): Joined => {
+  const slices = Object.freeze(slicesIn(parts))
+  const tables = isSameList(results, before.results) ? before.tables : before.tables.map((table) => withRowsOf(results, table))
+  const hasSameSlices = before.slices !== null && isSameList(Object.entries(slices).flat(), Object.entries(before.slices).flat())
+  const hasSameTables = tables.every(({ table }, i) => table === before.tables[i]!.table)
+  const join = (state: State, { path, table }: PlacedTable): State => {
+    const [name] = path
+    if (partAt(slices, path) !== undefined) return state
+    const whole = Object.hasOwn(state, name) ? state : withField(state, name, initial[name])
+    return path.length === 1 || isRecord(whole[name]) ? withPartAt(whole, path, table) : state
   }
+  return { state: hasSameSlices && hasSameTables ? before.state : tables.reduce(join, slices), slices, results, tables }
 }
 
 export const isSameList = (a: ReadonlyArray<unknown>, b: ReadonlyArray<unknown>): boolean =>
   a.length === b.length && a.every((item, i) => item === b[i])
 
-const withChanges = (table: AnyTable, before: RowMap, after: RowMap): AnyTable =>
-  [...new Set([...before.keys(), ...after.keys()])].reduce(
-    (next, key) => (before.get(key) === after.get(key) ? next : next[inside].withRow(key, after.get(key))),
-    table,
-  )
+const withRowsOf = (results: ReadonlyArray<Selected>, { path, table, rows: before }: JoinedTable): JoinedTable => {
+  const rows = new Map(results.flatMap((result) => rowsOf(result, path)))
+  const changed = [...new Set([...before.keys(), ...rows.keys()])].filter((key) => before.get(key) !== rows.get(key))
+  return { path, rows, table: changed.reduce((next, key) => next[inside].withRow(key, rows.get(key)), table) }
+}
 
 const rowsOf = (result: Selected, path: PlacedTable['path']): ReadonlyArray<readonly [string, unknown]> =>
   result.sources.flatMap((source) => {

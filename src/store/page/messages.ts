@@ -49,7 +49,10 @@ export const PageMessage = t.union([
       logFormat: t.number,
       version: t.optional(t.number),
       holds: t.optional(Holds),
+      /** True if `Ask` and `Ready` follow the welcome. */
       asks: t.optional(t.boolean),
+      /** False if the page takes no batches of closed pages. Then a view names only those of its own session. */
+      inherits: t.boolean,
     }),
   ]),
   /**

@@ -65,6 +65,8 @@ export interface TableInside {
    * than `maxBytes`.
    */
   making(maxBytes?: number): TimeSliced<Contents>
+  /** False while its rows are only described. */
+  readonly isMade: boolean
   /** The size that counts for the limit of a store. */
   readonly bytes: number
   /** The contents, in which the index with this name is built. */

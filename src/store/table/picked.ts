@@ -27,8 +27,8 @@ export interface Picked {
  */
 export const picked = (table: AnyTable, { fields, values }: Lookup, earlier?: Picked): AnyTable => {
   const wanted = values.filter(isIndexValue)
-  const changes = earlier && sharedChangesBetween(earlier.from[inside].contents, table[inside].contents)
-  if (earlier === undefined || changes === null || changes === undefined) {
+  const changes = earlier?.rows[inside].isMade === true ? sharedChangesBetween(earlier.from[inside].contents, table[inside].contents) : null
+  if (earlier === undefined || changes === null) {
     const spans = fields.flatMap((field) => wanted.map((value) => spanWith(table, field, value)))
     return tableOf(function* () {
       return withIndexes(yield* fillingFrom(spans), table[inside].contents.indexes)
@@ -37,7 +37,6 @@ export const picked = (table: AnyTable, { fields, values }: Lookup, earlier?: Pi
   const matches = (row: unknown): boolean => fields.some((field) => valuesAt(row, field).some((one) => wanted.includes(one as IndexValue)))
   return tableOf(function* () {
     let { rows } = earlier
-    yield* rows[inside].making()
     for (const [i, { key, before, after }] of changes.rows.entries()) {
       if (matches(after)) rows = rows[inside].withRow(key, after)
       else if (matches(before)) rows = rows[inside].withRow(key, undefined)

@@ -111,6 +111,10 @@ class Inside implements TableInside {
     return this.source
   }
 
+  get isMade(): boolean {
+    return typeof this.source !== 'function'
+  }
+
   get bytes(): number {
     return bytesOfContents(this.contents)
   }

@@ -62,7 +62,15 @@ export const queryFor = <S, User = { readonly id: string }>(): QueryFor<S, User>
 const noArgs: AnyQuery['parse'] = (input) => (input === undefined ? either.right(undefined) : either.left('it takes no arguments'))
 
 const parserOf = (schema: unknown): AnyQuery['parse'] => {
-  if (isCodec(schema)) return (input) => either.mapLeft(explain)((schema as t.Type<unknown>).decode(input))
+  if (isCodec(schema)) return (input) => decoded(schema as t.Type<unknown>, input)
   if (isStandardSchema(schema)) return (input) => validated(schema, input, 'args')
   throw new InvalidOption('schema', 'must be a Standard Schema (zod, valibot, arktype) or an io-ts codec: write query(schema, { select })')
+}
+
+const decoded = (codec: t.Type<unknown>, input: unknown): either.Either<string, unknown> => {
+  try {
+    return either.mapLeft(explain)(codec.decode(input))
+  } catch (error) {
+    return either.left(`its codec threw: ${error instanceof Error ? error.message : String(error)}`)
+  }
 }

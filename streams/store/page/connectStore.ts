@@ -5,7 +5,8 @@ import { record } from '../../../src/options/checks.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import type { IterableObservable } from '../../base/rx/iterable.js'
 import type { Dispatched, DispatchOptions } from '../dispatch/dispatch.js'
-import { Outbox } from '../dispatch/outbox.js'
+import type { Batch } from '../../../src/store/dispatch/outbox.js'
+import { Outbox, type Pending } from '../dispatch/outbox.js'
 import { type ExternalStore, externalStore, untilStopped, type Reading, readingOf } from '../read/reading.js'
 import { Reducing } from '../../../src/store/reduce/reducing.js'
 import type { Command, CommandTypeOf, StateOf } from '../define/slice.js'
@@ -72,7 +73,8 @@ export const connectStore = <Slices extends Readonly<Record<string, AnySlice>>, 
   const page$ = new BehaviorSubject<PageState>(loading(reducing.initial, offline?.user))
   const stopped$ = new AsyncSubject<void>()
   const page = { page$, reducing, scheduler, builtFor }
-  const queries = remote?.attach({ ...page, stopped$, isStoring: offline !== undefined })
+  const isStoring = offline !== undefined
+  const queries = remote?.attach({ ...page, stopped$, isStoring })
   const onOtherUser = (user: string | null): void => {
     if (offline === undefined) return outbox.event$.next({ _tag: 'UserChanged' })
     throw new Cut(`The token is that of the user ${JSON.stringify(user)}, and \`offline\` names ${JSON.stringify(offline.user)}.`, true)
@@ -84,7 +86,8 @@ export const connectStore = <Slices extends Readonly<Record<string, AnySlice>>, 
     outbox.stop('The page was closed.')
     await closing
   }
-  const connection = new PageConnection({ ...tuned, ...page, queries, onOtherUser, store: (batch) => journal?.store(batch) ?? of(null) })
+  const store = (batch: Batch<Pending>): Observable<unknown> => journal?.store(batch) ?? of(null)
+  const connection = new PageConnection({ ...tuned, ...page, queries, inherits: isStoring, onOtherUser, store })
   const { connection$, execute } = connection
   const journal: PageJournal | undefined = offline?.visit({ ...page, maxPending, results: queries, outbox: () => outbox, close })
   const maxCommandBytes = (): number => connection.maxCommandBytes
@@ -110,7 +113,7 @@ export const connectStore = <Slices extends Readonly<Record<string, AnySlice>>, 
     .subscribe()
   return {
     ...(reading as Reading<StateOf<Slices>>),
-    ...((queries?.querying(reading) ?? withoutQueries) as QueryingIf<Q> & object),
+    ...((queries?.querying(reading) ?? withoutQueries) as unknown as QueryingIf<Q> & object),
     connection$: untilStopped(connection$, stopped$),
     connection: externalStore(connection$, () => connection$.value, initialConnection),
     status$: untilStopped(status.status$, stopped$),

@@ -61,6 +61,8 @@ export interface PageConnectionOptions extends Omit<ConnectTuning, 'maxPending'>
   readonly urls: ReadonlyArray<string>
   readonly page$: BehaviorSubject<PageState>
   readonly reducing: Reducing
+  /** True if the page takes the commands of closed pages. */
+  readonly inherits: boolean
   readonly queries?: AskingConnection | undefined
 }
 
@@ -198,7 +200,7 @@ export class PageConnection {
 
   /** No entry has term 0. So with that term the server catches up with the page, and then sends a snapshot. */
   private hello({ token, session, proof }: Greet): Hello {
-    const { page$, reducing, builtFor: version, queries } = this.options
+    const { page$, reducing, builtFor: version, queries, inherits } = this.options
     const { history, place, appliedIndex } = page$.value
     const has = history === null ? null : { history, place: place ?? { index: appliedIndex, term: 0 } }
     return {
@@ -213,6 +215,7 @@ export class PageConnection {
       version,
       holds: holdsOf(page$.value),
       asks: queries && true,
+      inherits,
     }
   }
 

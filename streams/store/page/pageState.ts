@@ -27,7 +27,7 @@ export interface PageState {
   readonly place: LogPosition | null
   /** The last batch of the page's session that the state has. Serial -1: it has none. */
   readonly reduced: BatchName | null
-  /** All batches of the page's user that the state has after an index. The page may inherit one from another tab. */
+  /** All batches of the page's user that the state has after an index. Only a page that inherits needs them. */
   readonly recent: { readonly after: number; readonly batches: ReadonlyArray<BatchName & { readonly index: number }> }
 }
 

@@ -18,6 +18,8 @@ export interface Feeds {
 /** A page, as its feed sees it. */
 export interface Follower {
   readonly hello: Hello
+  /** The session that the page has proved to be its own. */
+  readonly session: number | null
   /** There may be something new to send. */
   pump(): void
   close(why: Closing): void

@@ -1,5 +1,6 @@
 import { map, type Observable } from 'rxjs'
 import { isAlarmed } from '../../../src/service/hashCheck/hashCheck.js'
+import { completed } from '../../../src/store/log/paths.js'
 import type { ReplicaState } from '../../../src/store/log/replica.js'
 import type { BatchName, LogPosition } from '../../../src/store/page/messages.js'
 import type { CaughtUp } from '../../../src/store/page/server.js'
@@ -41,14 +42,17 @@ export class WholeState implements Feeds {
   private state: State
 
   constructor(
-    private readonly store: Pick<StoreParts, 'replica$'>,
+    private readonly store: Pick<StoreParts, 'replica$' | 'reducing' | 'version'>,
     { maxRingBytes, scheduler }: TunedServeStore,
   ) {
     const { changes, state } = store.replica$.value
     const last = changes.at(-1)
     this.state = state
     this.ring = new Ring(maxRingBytes, last === undefined || last.command === null ? null : { index: last.index, term: last.term! })
-    this.texts = new StateTexts({ replica: () => ({ ...store.replica$.value, state: this.state }), ring: this.ring, scheduler })
+    // Only snapshots get what is new in this code. The changes stay those of every server, and add it again.
+    const complete = completed(store.reducing.initial, store.version)
+    const replica = (): ReplicaState => ({ ...store.replica$.value, state: complete({ ...store.replica$.value, state: this.state }) })
+    this.texts = new StateTexts({ replica, ring: this.ring, scheduler })
   }
 
   join(page: Follower, _: unknown, log: CaughtUp['log']): Feed {

@@ -222,7 +222,7 @@ describe('a refusal', () => {
 
   it.each<[string, unknown, string, string, ...string[]]>([
     ['board', { team: 7 }, 'Invalid', 'args.team'],
-    ['board', { ...acme, after: 'x' }, 'Invalid', 'the `next` of the page before'],
+    ['board', { ...acme, after: 'x' }, 'Invalid', 'board: after: '],
     ['teams', 1, 'Invalid', 'takes no arguments'],
     ['issue', 'x'.repeat(5_000), 'Invalid', '4096 characters'],
     ['constructor', undefined, 'Unknown', 'no such query'],
@@ -299,6 +299,17 @@ it('a change runs only the queries that show it, once for all users', async () =
   expect(await runsAt(work.edited(['e', { title: 'beyond the window' }]))).toBe('')
   expect(await runsAt(work.filed({ x: issue(1, { status: 'done' }) }))).toBe('')
   expect(await runsAt(work.edited(['e', { team: 'beta' }]))).toBe('beta')
+})
+
+it('a write that no query shows reaches only the page that has dispatched it, also among pages of one user', async () => {
+  const { open, run } = await site()
+  const [writer, other] = [open('ann'), open('ann')]
+  other.query$('board', acme).subscribe()
+  await run()
+  other.wire.heard = ''
+  const ends = recorded(writer.dispatch(work.edited(['e', { title: 'not shown' }])))
+  await run()
+  expect([ends.now()._tag, other.wire.heard]).toEqual(['Reduced', ''])
 })
 
 it('`onPage` hears who comes and goes', async () => {

@@ -134,7 +134,7 @@ describe('1,000 pages of different users, with 20,000 items in all', () => {
           cost.bytes += text.message.length
         })
       }
-      const feed = feeds.join({ hello: { slices: Object.keys(initial) } as never, pump, close: () => undefined }, { id })
+      const feed = feeds.join({ hello: { slices: Object.keys(initial) } as never, session: null, pump, close: () => undefined }, { id })
       pump()
     }
     scheduler.runUntil(1)

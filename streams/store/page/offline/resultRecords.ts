@@ -24,7 +24,6 @@ export class ResultRecords {
   /** Gives the page the results that it does not know, if they fit its state. */
   async restore(records: Records, page: () => PageState): Promise<void> {
     const keys = (await firstValueFrom(records.within(queries))).flatMap((record) => valueIn(t.string, record) ?? [])
-    for (const key of this.stored.keys()) if (!keys.includes(key)) this.stored.delete(key)
     const unknown = keys.filter((key) => !this.stored.has(key))
     if (unknown.length === 0) return
     const found = await firstValueFrom(records.get(unknown.map(resultKey)))

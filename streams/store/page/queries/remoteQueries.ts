@@ -16,7 +16,7 @@ import {
   takeUntil,
 } from 'rxjs'
 import { type AskingEvent, type AskingState, liveResult, notAsking, shownResults, stepAsking } from '../../../../src/store/page/asking.js'
-import { isSameList, joining, type Stages } from '../../../../src/store/page/joined.js'
+import { isSameList, joined, type Joined, type Stages, unjoined } from '../../../../src/store/page/joined.js'
 import { maxStoredResults, type PageMessage, type QueryLimits } from '../../../../src/store/page/messages.js'
 import { isSelected, loadingResult, type QueryResult, type Selected } from '../../../../src/store/page/results.js'
 import type { Queries } from '../../../../src/store/query/query.js'
@@ -68,25 +68,17 @@ class AskingPage implements PageQueries {
   /** Each is subscribed to while its query is shown. */
   private readonly interests = new Map<string, Observable<never>>()
   private state: AskingState<PageState>
+  private joined: Joined
 
   constructor(private readonly page: QueryingPage) {
     const { page$, reducing, builtFor, isStoring, scheduler, stopped$ } = page
-    const join = joining(reducing)
+    this.joined = unjoined(reducing)
     this.page$ = new BehaviorSubject(page$.value)
     this.state = notAsking(isStoring ? maxStoredResults : 0, builtFor)
     const received$ = page$.pipe(map((now): AskingEvent<PageState> => ({ _tag: 'Received', page: now })))
     merge(received$, leftAfterGrace(this.event$, scheduler), this.event$)
       .pipe(transitions(stepAsking<PageState>, this.state), takeUntil(stopped$))
-      .subscribe(([state, messages]) => {
-        const seen = state.page!
-        const isNews = seen !== this.state.page
-        const joined = seen.state === reducing.initial ? seen.state : join(seen.state, shownResults(state))
-        this.state = state
-        for (const message of messages) this.message$.next(message)
-        if (isNews || joined !== this.page$.value.state) this.page$.next({ ...seen, state: joined })
-        if (isStoring) this.keep()
-        this.changed$.next()
-      })
+      .subscribe(([state, messages]) => this.perform(state, messages))
   }
 
   welcomed(limits: QueryLimits | undefined): void {
@@ -131,6 +123,19 @@ class AskingPage implements PageQueries {
       },
       query: async (name: string, args?: unknown, options?: WaitOptions) => liveValue(follow(name, args).result$, options),
     } as Querying<Queries>
+  }
+
+  /** All of the new state can be read before any stream emits, so a subscriber never sees two places in the log. */
+  private perform(state: AskingState<PageState>, messages: ReadonlyArray<PageMessage>): void {
+    const { reducing, isStoring } = this.page
+    const [before, page] = [this.state.page, state.page!]
+    const isLoading = page.state === reducing.initial
+    this.state = state
+    this.joined = isLoading ? unjoined(reducing) : joined(this.joined, page.state, shownResults(state), reducing.initial)
+    for (const message of messages) this.message$.next(message)
+    if (page !== before || this.joined.state !== this.page$.value.state) this.page$.next({ ...page, state: this.joined.state })
+    if (isStoring) this.keep()
+    this.changed$.next()
   }
 
   /** Emits nothing. Its query is shown while it has a subscriber. */

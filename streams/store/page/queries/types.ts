@@ -32,6 +32,8 @@ export interface RemoteQueries<Q extends Queries = Queries> {
  * const titleOf = (page: Page, id$: Observable<string>) => id$.pipe(switchMap((id) => page.query$('title', id)))
  */
 export interface Querying<Q extends Queries> {
+  /** Only for the compiler. */
+  readonly '~queries'?: Q
   /**
    * Follows a query while it is subscribed to, and for a second after that. Emits its present result at once, and then
    * each other one, with the effects of the page's pending commands. It never fails, and completes with the page.

@@ -86,6 +86,12 @@ export class ViewFeed implements Feed {
     this.page.pump()
   }
 
+  /** Takes a new batch of the page's user. */
+  hear(batch: BatchName, index: number): void {
+    const { hello, session } = this.page
+    if (hello.inherits !== false || batch.session === session) this.confirm(batch, index)
+  }
+
   confirm(batch: BatchName, index: number): void {
     if (this.source.replica.appliedIndex < index || this.confirmedIndex >= index) return
     this.confirmedIndex = index

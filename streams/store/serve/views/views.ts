@@ -24,7 +24,7 @@ const [maxKeyLength, askBytes] = [4_096, 128]
  *
  *  1. a feed has only results of the view and of the queries that its user is allowed, and names only the batches of
  *     that user;
- *  2. a change wakes only the feeds that have read a part which it changed, and those of the user who dispatched it.
+ *  2. a change wakes only the feeds that have read a part which it changed, and those that wait for its batch.
  */
 export class Views implements Feeds, FeedSource {
   readonly limits: QueryLimits | undefined
@@ -67,7 +67,7 @@ export class Views implements Feeds, FeedSource {
     changes.forEach(({ index, command, session, serial }, i) => {
       if (command === null || changes[i - 1]?.index === index) return
       for (const feeds of this.viewers.get(command.user ?? null)?.values() ?? [])
-        for (const feed of feeds) feed.confirm({ session: session!, serial: serial! }, index)
+        for (const feed of feeds) feed.hear({ session: session!, serial: serial! }, index)
     })
   }
 

@@ -1,0 +1,115 @@
+import { expect, it } from '@jest/globals'
+import * as fc from 'fast-check'
+import { atOnce } from '../../../src/service/timeSlices.js'
+import { hashing } from '../../../src/store/page/hash.js'
+import { drawn, editsOf, joined, unjoined } from '../../../src/store/page/joined.js'
+import type { Selected } from '../../../src/store/page/results.js'
+import { Computations } from '../../../src/store/query/computations.js'
+import { Run } from '../../../src/store/query/reads.js'
+import { selectForPage } from '../../../src/store/query/sources.js'
+import { type AnyTable, inside, tablesIn } from '../../../src/store/table/inside.js'
+import { stateTextOf, valueOf } from '../../../src/store/values/text.js'
+import { type PageOptions, query, type Selection, table } from '../../../streams/store.js'
+
+interface Row {
+  room: string
+  at: number
+  tags: string[]
+  edits: number
+}
+
+const empty = table<Row>().index('time', ['room', 'at']).index('at').index('tags')
+type Rows = typeof empty
+
+const key = fc.constantFrom('a', 'b', 'bb', 'c', 'd', 'e', 'f', 'g')
+const room = fc.constantFrom('x', 'xx', 'y')
+const row = fc.record({ room, at: fc.nat(4), tags: fc.array(room, { maxLength: 1 }), edits: fc.nat(1) }).map((made) => ({ ...made }))
+const edits = fc.array(fc.tuple(key, fc.option(row, { nil: undefined })), { minLength: 1, maxLength: 2 })
+const maybe = <T>(value: fc.Arbitrary<T>) => fc.option(value, { nil: undefined, freq: 3 })
+
+type Search = (rows: Rows, options: PageOptions) => Selection<Row>
+
+const search = fc.oneof<fc.Arbitrary<Search>[]>(
+  room.map((one) => (rows, options) => rows.by('time', [one], options)),
+  room.map((one) => (rows, options) => rows.by('tags', one, options)),
+  fc.tuple(maybe(fc.constantFrom('a', 'b', 'bb')), maybe(fc.constantFrom('bb', 'e', 'g'))).map(
+    ([from, to]) =>
+      (rows, options) =>
+        rows.range({ ...options, from, to }),
+  ),
+  fc.tuple(maybe(fc.nat(2)), maybe(fc.integer({ min: 2, max: 4 }))).map(
+    ([from, to]) =>
+      (rows, options) =>
+        rows.range('at', { ...options, from, to }),
+  ),
+  fc.tuple(fc.constantFrom('x', 'xx'), fc.nat(4), fc.constantFrom('y', 'z')).map(
+    ([one, at, to]) =>
+      (rows, options) =>
+        rows.range('time', { ...options, from: [one, at], to: [to] }),
+  ),
+)
+
+const edited = (rows: Rows, changes: ReadonlyArray<readonly [string, Row | undefined]>): Rows =>
+  changes.reduce((next, [id, one]) => next[inside].withRow(id, one), rows as unknown as AnyTable) as unknown as Rows
+
+/** A table, and a search in it that may begin after a cursor. */
+const asked = fc
+  .record({
+    first: fc.array(fc.tuple(key, row), { minLength: 8 }),
+    search,
+    limit: maybe(fc.integer({ min: 1, max: 3 })),
+    reverse: fc.boolean(),
+    skips: fc.boolean(),
+  })
+  .map(({ first, search, limit, reverse, skips }) => {
+    const rows = edited(empty, first)
+    const after = skips ? search(rows, { limit: 1, reverse }).next : null
+    return { rows, select: (from: Rows) => search(from, { limit, reverse, after }) }
+  })
+
+const contentsOf = (selection: Selection<unknown>) => ({ rows: [...selection], next: selection.next })
+
+it('a selection runs again whenever it changes, and for few of the other changes', () => {
+  const counts = { same: 0, inVain: 0 }
+  fc.assert(
+    fc.property(asked, fc.array(edits, { minLength: 10 }), ({ rows: first, select }, steps) => {
+      let rows = first
+      const computations = new Computations<string>({ rows })
+      const present = () =>
+        computations.follow('page', (compute) => compute('key', (run) => contentsOf(select(run.tracked()['rows'] as Rows))))
+      for (const step of steps) {
+        const before = present()
+        rows = edited(rows, step)
+        computations.update({ rows }, false)
+        expect(present()).toEqual(contentsOf(select(rows)))
+        if (JSON.stringify(before) === JSON.stringify(present())) counts[before === present() ? 'same' : 'inVain']++
+      }
+    }),
+    { numRuns: 300 },
+  )
+  expect(counts.inVain).toBeLessThan(counts.same / 5)
+})
+
+it('a page draws the beginning of what its server will send, and all of it unless it lacks rows', () => {
+  const initial = { rows: empty }
+  const cursors = { seal: () => '', open: () => null }
+  fc.assert(
+    fc.property(asked, edits, ({ rows, select }, pending) => {
+      const one = query({ select: (state: typeof initial) => select(state.rows) })
+      const selecting = { name: 'one', query: one, args: undefined, cursors, maxSize: { rows: 9, bytes: 9_000 } }
+      const { result: made } = atOnce(selectForPage(new Run({ rows }), { user: null, version: 1 }, selecting))!
+      const result = valueOf(stateTextOf(made)) as Selected
+      expect(atOnce(hashing(result))).toBe(atOnce(hashing(made)))
+      const { state: committed } = joined(unjoined({ initial, tables: tablesIn(initial) }), {}, [result], initial)
+      const stages = { parts: {}, committed, optimistic: { rows: edited(committed['rows'] as Rows, pending) } }
+      const source = result.sources[0]!
+      const shown = contentsOf(drawn(result, source, editsOf(source, stages)) as Selection<unknown>)
+      const coming = contentsOf(select(edited(rows, pending)))
+      const isWhole = select(rows).next === null
+      expect(shown.rows).toEqual(coming.rows.slice(0, isWhole ? Infinity : shown.rows.length))
+      expect(shown.rows.length).toBeGreaterThanOrEqual(select(rows).size - pending.length)
+      expect(isWhole ? shown.next : coming.next).toBe(coming.next)
+    }),
+    { numRuns: 500 },
+  )
+})

@@ -1,0 +1,113 @@
+import { beforeEach, describe, expect, it } from '@jest/globals'
+import { firstValueFrom, switchMap } from 'rxjs'
+import { maxStoredResults } from '../../../src/store/page/messages.js'
+import { offlineStorage, type OfflineOptions } from '../../../streams/store.js'
+import { database } from '../../../streams/store/page/offline/database.js'
+import { lockAsBrowsersDo } from '../../browser/locks.js'
+import { emptyDatabases } from '../serve/databases.js'
+import { recorded, site } from './site.js'
+import { work } from './work.js'
+
+lockAsBrowsersDo()
+beforeEach(emptyDatabases)
+
+/** Ann's browser. */
+const browser = async () => {
+  const served = await site()
+  const { run, open, cluster } = served
+  const troubles: string[] = []
+  const tab = async (isOnline: boolean, own: Partial<OfflineOptions> = {}) => {
+    const page = open('ann', { offline: offlineStorage({ name: 'work', user: 'ann', onTrouble: (one) => troubles.push(one), ...own }) })
+    page.wire.isDown = !isOnline
+    await run(300)
+    const leave = async (): Promise<void> => {
+      page.close()
+      await run(300)
+    }
+    const title = (id: string): string => {
+      const { _tag, value } = page.queryStore('issue', id).getState()
+      return `${_tag} ${value?.title ?? ''}`.trim()
+    }
+    return Object.assign(page, { leave, title })
+  }
+  /** All that the database has, as text. */
+  const stored = async (): Promise<string> => {
+    const all$ = database('rxraft page ["work","ann"]', cluster.scheduler).pipe(
+      switchMap((records) => records.within({ from: '', to: '~' })),
+    )
+    return (await firstValueFrom(all$)).map((record) => Buffer.from(record as Uint8Array).toString()).join()
+  }
+  /** A tab that has looked at these issues, and is closed. */
+  const visit = async (...ids: ReadonlyArray<string>): Promise<void> => {
+    const page = await tab(true)
+    for (const id of ids) page.query$('issue', id).subscribe()
+    await run()
+    await page.leave()
+  }
+  return { ...served, tab, stored, visit, troubles }
+}
+
+describe('a stored result', () => {
+  it('shows offline with the pending commands, and becomes live without being sent again', async () => {
+    const { tab, visit, run, troubles } = await browser()
+    await visit('a', 'b')
+    const second = await tab(false)
+    second.query$('issue', 'a').subscribe()
+    second.dispatch(work.edited(['a', { title: 'mine' }]))
+    await second.leave()
+    const third = await tab(false)
+    for (const id of ['a', 'b']) third.query$('issue', id).subscribe()
+    expect(['a', 'b', 'c'].map(third.title)).toEqual(['Stored mine', 'Stored t20', 'Loading'])
+    await third.goOnline()
+    await run(300)
+    expect([['a', 'b'].map(third.title), third.wire.heard.includes('t20'), troubles]).toEqual([['Live mine', 'Live t20'], false, []])
+  })
+
+  it.each(['while the page is closed', 'while the page shows it', 'while the page shows another one'])(
+    'is deleted when its right ends %s',
+    async (when) => {
+      const { tab, visit, stored, dispatch, run } = await browser()
+      await visit('a')
+      expect(await stored()).toContain('t10')
+      if (when.endsWith('closed')) await dispatch(work.left(['acme', 'ann']))
+      const page = await tab(true)
+      if (when.endsWith('shows it')) page.query$('issue', 'a').subscribe()
+      await dispatch(work.left(['acme', 'ann']))
+      await run(200)
+      expect([await stored(), page.title('a')]).toEqual([expect.not.stringContaining('t10'), expect.not.stringContaining('t10')])
+    },
+  )
+
+  it('of a closed tab is kept beside those of an open one, whose server checks it', async () => {
+    const { tab, visit, stored, dispatch, run } = await browser()
+    const open = await tab(true)
+    await visit('a')
+    open.query$('issue', 'b').subscribe()
+    await run(1_300)
+    expect(await stored()).toMatch(/t10.*t20/)
+    await dispatch(work.left(['acme', 'ann']))
+    await run(200)
+    expect(await stored()).not.toMatch(/t10|t20/)
+  })
+
+  it('of another shape is not shown, and is deleted', async () => {
+    const { tab, visit, stored } = await browser()
+    await visit('a')
+    const page = await tab(false, { version: 2 })
+    expect(page.title('a')).toBe('Loading')
+    await page.leave()
+    expect(await stored()).not.toContain('t10')
+  })
+
+  it('makes room for newer ones', async () => {
+    const { tab, run, stored } = await browser()
+    const page = await tab(true)
+    const shown = Array.from({ length: maxStoredResults + 2 }, (_, i) => recorded(page.query$('count', `team ${i}.`)))
+    await run()
+    for (const { end } of shown) end()
+    await run(1_100)
+    await page.leave()
+    const text = await stored()
+    expect([0, 1, 2, maxStoredResults + 1].map((i) => text.includes(`team ${i}.`))).toEqual([false, false, true, true])
+  })
+})
