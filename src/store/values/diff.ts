@@ -78,4 +78,4 @@ const ofObject = (before: Parts, after: Parts, path: Patch['path']): ReadonlyArr
 }
 
 /** An object sorts such keys by itself. */
-const isInteger = (key: string): boolean => /^(0|[1-9]\d{0,8})$/.test(key)
+const isInteger = (key: string): boolean => /^(0|[1-9]\d{0,9})$/.test(key) && Number(key) < 2 ** 32 - 1

@@ -37,7 +37,8 @@ type Pair = readonly [from: number, to: number]
 
 /** In the order of `next`. Only items that are not in both lists themselves are compared by their contents. */
 const equalPairs = (former: ReadonlyArray<unknown>, next: ReadonlyArray<unknown>): ReadonlyArray<Pair> => {
-  if (former.length === 0 || next.length === 0) return []
+  // One item in the place of another is a gap whatever it holds, and it may be large.
+  if (former.length * next.length <= 1) return []
   const [inFormer, inNext] = [new Set(former), new Set(next)]
   const keyOf = (item: unknown): unknown => (typeof item === 'object' && inFormer.has(item) && inNext.has(item) ? item : stateTextOf(item))
   const positions = new Map<unknown, number[]>()

@@ -12,7 +12,11 @@ const { value } = fc.letrec<{ value: unknown }>((tie) => ({
     { maxDepth: 3 },
     fc.constantFrom(0, 1, '1', '{}', null, Uint8Array.of(1), Uint8Array.of(2)),
     fc.array(tie('value'), { maxLength: 6 }),
-    fc.array(fc.tuple(fc.constantFrom('a', 'b', 'c', '1', '2', '4000000000', 'constructor', '$a'), tie('value'))).map(Object.fromEntries),
+    fc
+      .array(
+        fc.tuple(fc.constantFrom('a', 'b', 'c', '1', '2', '4000000000', '4294967294', '4294967295', 'constructor', '$a'), tie('value')),
+      )
+      .map(Object.fromEntries),
   ),
 }))
 const sameItems = fc
@@ -33,6 +37,7 @@ it('patches give exactly the next value, with the order of its keys, here and wi
 
 const list = Array.from({ length: 2_000 }, (_, id) => ({ id, done: false }))
 const map = Object.fromEntries(list.map((item) => [`k${item.id}`, item]))
+const bySecond = Object.fromEntries(list.map((item) => [1_700_000_000 + 2 * item.id, item]))
 const { k5, ...others } = map
 
 it.each([
@@ -42,9 +47,15 @@ it.each([
   ['an item is inserted', list, list.toSpliced(3, 0, { id: -1, done: true }), 1],
   ['the last item moves to the front', list, [list.at(-1), ...list.slice(0, -1)], 2],
   ['a key moves to the end', map, { ...others, k5 }, 2],
+  ['a key of ten digits comes between others', bySecond, { ...bySecond, 1_700_003_001: k5 }, 1],
   ['the list is reversed', list, list.toReversed(), 1],
 ])('the patches are few if %s', (_, before, after, count) => {
   const patches = diff(before, after, ['slice'])
   expect(patches).toHaveLength(count)
   expect(JSON.stringify(applyPatches({ slice: before }, patches))).toBe(JSON.stringify({ slice: after }))
+})
+
+it('reads nothing of what has stayed in the one item that has changed', () => {
+  const large = Object.defineProperty({}, 'part', { enumerable: true, get: () => expect('read').toBe('not read') })
+  expect(diff([1, { name: 'a', large }], [1, { name: 'b', large }], [])).toEqual([{ op: 'replace', path: [1, 'name'], value: 'b' }])
 })
