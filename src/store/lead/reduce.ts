@@ -4,10 +4,11 @@ import { isDecided } from '../log/batches.js'
 import { type End, linesOfEnd } from '../log/body.js'
 import { editOf, noPatches } from '../log/edits.js'
 import { bytesOfEntry, entriesOfChanges, type LoggedCommand, requestIn } from '../log/entry.js'
-import { endsItsLeader, isGuilty, needsEachNoted, type NoteEntry, noteOf } from '../log/notes.js'
+import { endsItsLeader, isGuilty, needsEachNoted, type NoteEntry, noteOf, notesOf } from '../log/notes.js'
 import type { Ending, ReplicaState } from '../log/replica.js'
 import { type Converting, inVersion } from '../reduce/conversions.js'
 import { type Reducing, sliceOf, type State } from '../reduce/reducing.js'
+import { trusting } from '../values/measure.js'
 import { joined } from '../values/text.js'
 import type { Link, Request, Tip } from './chain.js'
 
@@ -35,14 +36,17 @@ export type Noting<T> = Generator<NoteEntry | undefined, T>
 export function* reducingRun(leader: Leader, requests: ReadonlyArray<Request>, tip: Tip): Noting<ReadonlyArray<Link>> {
   const { term, replica } = leader
   const batches = requests.filter((request) => needsNote(leader, request)).map(({ batch: { session, serial } }) => ({ session, serial }))
-  if (batches.length > 0) yield { _tag: 'Note', term, batches }
+  yield* notesOf(term, batches, leader.maxCommandBytes)
   const links: Link[] = []
   let bytes = 0
   for (const request of requests) {
     const base = links.at(-1)?.tip ?? tip
+    const isSuspect = needsEachNoted(noteOf(replica().notes, request.batch), term)
     const link = isDecided(replica(), request.batch) ? retryOf(leader, request, base) : yield* reducingBatch(leader, request, base)
     links.push(link)
-    if (link.entries.length > 1 || (bytes += link.entries[0]!.length) >= leader.windowBytes) break
+    bytes += link.entries[0]!.length
+    // The entry of a suspect goes before the next note. Else it would be blamed for what the next batch does.
+    if (isSuspect || link.entries.length > 1 || bytes >= leader.windowBytes) break
   }
   return links
 }
@@ -72,10 +76,14 @@ function* reducingBatch(leader: Leader, request: Request, base: Tip): Noting<Lin
   let [tip, room] = [base, Math.max(leastMaxChanges, 2 * (base.maxStateBytes ?? 0))]
   for (const [at, given] of requestIn(text)!.commands.entries()) {
     if (isEachNoted) yield { _tag: 'Note', term, batches: [{ session, serial }], at }
+    yield* trusting(tip.state[sliceOf(given.type)])
     const ran = isEachNoted && isGuilty(noteOf(replica().notes, batch), at) ? failed(endsItsLeader) : ranOn(leader, tip, given, now, room)
     const { converted = batch.commands[at]!, problem, reply, growth, edit } = ran.end
     endings.push({ command: converted, problem, reply, growth, isEdit: edit !== null, patches: ran.patches })
-    for (const line of ran.lines) room -= lines[lines.push(line) - 1]!.length
+    for (const line of ran.lines) {
+      lines.push(line)
+      room -= line.length
+    }
     if (ran.state !== null) tip = { ...tip, stateId: id, state: ran.state, stateBytes: tip.stateBytes + growth }
     yield
   }

@@ -9,6 +9,7 @@ import { headOfLine, keyOfHead } from '../rows/order.js'
 import { type AnyTable, inside, isTable, partAt, type PlacedTable, tablesOfSlice, withField, withPartAt } from '../table/inside.js'
 import { applyDelta, type Delta, deltaOf, isEmpty } from '../values/delta.js'
 import { diff } from '../values/diff.js'
+import { trusting } from '../values/measure.js'
 import { stateTextOf, valueOf } from '../values/text.js'
 
 /*
@@ -58,6 +59,8 @@ export function* applyingEdit(before: State, { delta, tables }: Edit, name: stri
   const places = delta === null ? [] : tablesOfSlice(name, before[name])
   let [state, patches]: readonly [State, ReadonlyArray<Patch>] = [before, []]
   if (delta !== null) {
+    // Else this server would measure them all at once when it leads, and its first command would wait for that.
+    for (const { value } of delta.patches) yield* trusting(value)
     const applied = applyDelta(withoutTables(before, places)[name], delta)
     state = places.reduce((next, { path, table }) => withPartAt(next, path, table), withField(before, name, applied[0]))
     patches = applied[1]

@@ -41,6 +41,16 @@ const firstPatienceMs = 10_000
 export const noteOf = (notes: ReadonlyArray<Note>, batch: BatchName): Note | undefined =>
   notes.find(({ session, serial }) => session === batch.session && serial === batch.serial)
 
+/** The most bytes that a note takes for one batch, and those that it takes beside its batches. */
+const bytesPerBatch = 64
+
+/** The notes for these batches, each of at most `maxBytes`. */
+export const notesOf = (term: number, batches: NoteEntry['batches'], maxBytes: number): ReadonlyArray<NoteEntry> => {
+  const most = Math.max(1, Math.floor(maxBytes / bytesPerBatch) - 1)
+  const length = Math.ceil(batches.length / most)
+  return Array.from({ length }, (_, i) => ({ _tag: 'Note', term, batches: batches.slice(i * most, (i + 1) * most) }))
+}
+
 export const applyNote = (notes: ReadonlyArray<Note>, { term, batches, at }: NoteEntry): ReadonlyArray<Note> => [
   ...notes.filter((note) => !batches.some(({ session }) => session === note.session)),
   ...batches.map(({ session, serial }): Note => {

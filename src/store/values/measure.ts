@@ -27,8 +27,15 @@ export const addKnown = (value: object): void => known.set(value, null)
 
 /** Makes a part of a state known. */
 export const trust = (value: unknown): void => {
-  if (typeof value === 'object' && value !== null && !isKnown(value)) measureOf(value)
+  if (isUnknown(value)) measureOf(value)
 }
+
+/** The same in time slices. */
+export function* trusting(value: unknown): Generator<undefined, void> {
+  if (isUnknown(value)) yield* measuring(value) as Generator<undefined, Measure>
+}
+
+const isUnknown = (value: unknown): boolean => typeof value === 'object' && value !== null && !isKnown(value)
 
 export const measureOf = (value: unknown): Measure => readyMeasureOf(value) ?? atOnce(measuring(value))
 

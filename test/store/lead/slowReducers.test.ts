@@ -1,13 +1,15 @@
 import { describe, expect, it } from '@jest/globals'
 import * as t from 'io-ts'
+import { reduceEntry, type StoreCommand } from '../../../src/store/log/entry.js'
 import { applyNote, endsItsLeader, patienceMsOf } from '../../../src/store/log/notes.js'
 import { slice } from '../../../streams/store.js'
+import { partsOfStore } from '../../../streams/store/parts.js'
 import { last, record } from '../../kvService/cluster.js'
 import { ids, storeCluster } from '../cluster.js'
 import type { SchedulerAction, SchedulerLike } from 'rxjs'
 
 /** `strike` is called with the server at which the reducer `bad` runs. */
-const running = (strike: (id: string) => void) => {
+const running = (strike: (id: string) => void, options: { readonly maxCommandBytes?: number } = {}) => {
   const counterAt = (id: string) =>
     slice({
       name: 'counter',
@@ -15,7 +17,7 @@ const running = (strike: (id: string) => void) => {
       reducers: (reducer) => ({ added: reducer(t.number, (sum, n) => sum + n), bad: reducer((sum) => (strike(id), sum + 100)) }),
     })
   const counter = counterAt('')
-  const cluster = storeCluster({ counter })
+  const cluster = storeCluster({ counter }, options)
   const frozenUntil = new Map<string, number>()
   /** The timers of a frozen server fire late. */
   const schedulerAt = (id: string): SchedulerLike => ({
@@ -43,17 +45,41 @@ const running = (strike: (id: string) => void) => {
   ids.forEach(start)
   cluster.store('n3').dispatch(counter.added(0))
   cluster.run(3_000)
-  return { ...cluster, start, freeze, counter, term: () => last(cluster.store('n3').raft.state$)!.currentTerm }
+  /** Sends each command as a page does that has lost its server: in a session of its own, and as a retry. */
+  const retried = (commands: ReadonlyArray<StoreCommand>) => {
+    const { execute } = partsOfStore(cluster.store('n3'))
+    const registered = commands.map(() => record(execute({ _tag: 'Register' })).values)
+    cluster.run(1_000)
+    return commands.map(({ type, payload }, i) => {
+      const { session } = registered[i]![0]!.result as { readonly session: number }
+      return record(execute({ ...reduceEntry({ session, serial: 0, commands: [{ type, payload }] }), isRetry: true })).values
+    })
+  }
+  return { ...cluster, start, retried, freeze, counter, term: () => last(cluster.store('n3').raft.state$)!.currentTerm }
 }
 
 describe('a reducer that ends its process', () => {
-  it('ends as `Threw` after five leaders, and the other commands of its batch count', () => {
-    const struck: string[] = []
+  const deadly = (struck: string[] = []) => {
     const cluster = running((id) => {
       struck.push(id)
       cluster.crash(id)
       cluster.scheduler.schedule(() => void cluster.start(id), 50)
     })
+    return cluster
+  }
+
+  it('gets no other batch blamed that was reduced just before it', () => {
+    const { counter, retried, store, run } = deadly()
+    const innocent = Array.from({ length: 20 }, () => counter.added(1))
+    const ends = retried([...innocent, counter.bad()])
+    run(400_000)
+    expect(ends.flat()).toMatchObject([...innocent.map(() => null), endsItsLeader].map((problem) => ({ result: { problems: [problem] } })))
+    expect(store('n3').getState().counter).toBe(20)
+  })
+
+  it('ends as `Threw` after five leaders, and the other commands of its batch count', () => {
+    const struck: string[] = []
+    const cluster = deadly(struck)
     const { counter, store, run } = cluster
     const ends = [counter.added(1), counter.bad(), counter.added(2)].map((command) => record(store('n3').dispatch(command)).values)
     run(400_000)
@@ -83,6 +109,13 @@ describe('a reducer that blocks for five seconds', () => {
     run(1_500)
     expect(term()).toBeGreaterThan(before)
   })
+})
+
+it('more retries than one note can name are all reduced', () => {
+  const { counter, retried, store, run } = running(() => undefined, { maxCommandBytes: 1_000 })
+  retried(Array.from({ length: 60 }, () => counter.added(1)))
+  run(1_000)
+  expect(store('n3').getState().counter).toBe(60)
 })
 
 it('the patience doubles with each term of a note, up to 80 seconds, and is only for the leader of that term', () => {
