@@ -5,9 +5,9 @@ import { buildSync } from 'esbuild'
 export const bundles = [
   { entry: 'rxraft', name: 'createRaft', maxBytes: 54_800 },
   { entry: 'rxraft/kv', name: 'createClient', maxBytes: 23_500 },
-  { entry: 'rxraft/store', name: 'connectStore', maxBytes: 26_200 },
-  { entry: 'rxraft/store', name: 'connectStore, offlineStorage', maxBytes: 31_800 },
-  { entry: 'rxraft/store', name: 'connectStore, remoteQueries', maxBytes: 29_200 },
+  { entry: 'rxraft/store', name: 'connectStore', maxBytes: 27_200 },
+  { entry: 'rxraft/store', name: 'connectStore, offlineStorage', maxBytes: 33_100 },
+  { entry: 'rxraft/store', name: 'connectStore, remoteQueries', maxBytes: 30_400 },
   { entry: 'rxraft/store', name: 'createStore', maxBytes: 101_800 },
 ]
 

@@ -1,6 +1,6 @@
 import { type Parts, shapeOf } from '../values/diff.js'
 import { gapsBetween } from '../values/gaps.js'
-import type { Fields } from '../rows/entries.js'
+import type { IndexDefinition } from '../rows/contents.js'
 import { headOfLine } from '../rows/order.js'
 import { sharedChangesBetween, type TableChanges } from '../table/changes.js'
 import { type AnyTable, inside, isTable } from '../table/inside.js'
@@ -55,8 +55,7 @@ export class Readers<Reader> {
   /** The readers of the ranges in which a changed row had or has a line. */
   private reaching(changes: TableChanges, found: Set<Reader>): void {
     for (const [index, groups] of this.below) {
-      const fields = JSON.parse(index as string) as Fields | null
-      for (const line of changes.linesIn(fields && { name: '', fields }))
+      for (const line of changes.linesIn(JSON.parse(index as string) as IndexDefinition | null))
         for (const group of ['', headOfLine(line)]) groups.below.get(group)?.around(line, found)
     }
   }

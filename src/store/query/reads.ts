@@ -13,7 +13,7 @@ import { type Lookup, picked } from '../table/picked.js'
  *  - `kind`: only whether the value is an object or an array;
  *  - `keys`: only the keys of the object;
  *  - `lookup`, a field and a value: only the items of the collection that have this value in this field;
- *  - `range`, the fields of an index, a group and two bounds: only the rows that have a line between them.
+ *  - `range`, an index as JSON, a group and two bounds: only the rows that have a line between them.
  *
  * Behind a table, a key is that of a row.
  */
@@ -172,7 +172,8 @@ const proxyOfTable = (table: AnyTable & Parts, path: PlacedTable['path'], { run,
 const rangeOf = ({ [reach]: { index, low, high } }: AnySelection): Read => {
   const first = headOfLine(low ?? '')
   const isGrouped = first !== '' && high !== null && high <= above(first)
-  return [marks.range, JSON.stringify(index?.fields ?? null), isGrouped ? first : '', low, high]
+  const definition = index && { name: index.name, fields: index.fields, withNull: index.withNull }
+  return [marks.range, JSON.stringify(definition), isGrouped ? first : '', low, high]
 }
 
 const isFrozen = (): never => {

@@ -18,7 +18,7 @@ interface Row {
   edits: number
 }
 
-const empty = table<Row>().index('time', ['room', 'at']).index('at').index('tags')
+const empty = table<Row>().index('time', ['room', 'at']).index('at').index('tags').index('tagged', ['room', 'tags'], { withNull: true })
 type Rows = typeof empty
 
 const key = fc.constantFrom('a', 'b', 'bb', 'c', 'd', 'e', 'f', 'g')
@@ -31,6 +31,7 @@ type Search = (rows: Rows, options: PageOptions) => Selection<Row>
 
 const search = fc.oneof<fc.Arbitrary<Search>[]>(
   room.map((one) => (rows, options) => rows.by('time', [one], options)),
+  room.map((one) => (rows, options) => rows.by('tagged', [one], options)),
   room.map((one) => (rows, options) => rows.by('tags', one, options)),
   fc.tuple(maybe(fc.constantFrom('a', 'b', 'bb')), maybe(fc.constantFrom('bb', 'e', 'g'))).map(
     ([from, to]) =>
