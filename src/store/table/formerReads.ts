@@ -3,7 +3,7 @@ import { supports } from '../log/formats.js'
 
 /*
  * Before format 4 a table refused fewer searches, had other cursors, and showed no key. The entries of that time must
- * end as they did. Their reducers and migrations may read any table, also one that they make, so no argument can tell it.
+ * end as they did. Their reducers and migrations may read any table, also one that they make, so this is no argument.
  */
 
 let isFormer = false

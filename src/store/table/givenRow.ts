@@ -32,7 +32,10 @@ export const draftGiven = (immer: Immer, given: object, check: (row: unknown) =>
     if (now === undefined) Reflect.deleteProperty(draft.row, key)
     else Reflect.set(draft.row, key, valueOf(now))
   }
-  const draft = draftWithBytes(immer, base, (key) => (note(), follow(key)))
+  const draft = draftWithBytes(immer, base, (key) => {
+    note()
+    follow(key)
+  })
   return {
     ...draft,
     peek: (key) => (follow(key), draft.peek(key)),

@@ -10,13 +10,14 @@ const held = new Map<string | number, { readonly line: string; readonly row: Wea
 
 /** V8 hashes a longer text by its length alone, so rows of one size would make the map a list. */
 const maxHashedLength = 16_383
+const startLength = 1_000
 
 /** Goes round, and forgets the rows that the garbage collector has taken. */
 let sweeping = held.entries()
 
 /** The row of a line. Unless `isKept`, a row that no program holds yet may be another object the next time. */
 export const sharedRowOfLine = (line: string, isKept: boolean): unknown => {
-  const key = line.length > maxHashedLength ? hashOfLine(line) : line
+  const key = keyOf(line)
   const found = held.get(key)
   const known = found?.line === line ? found.row.deref() : undefined
   if (known !== undefined) return known
@@ -26,6 +27,16 @@ export const sharedRowOfLine = (line: string, isKept: boolean): unknown => {
   sweep()
   sweep()
   return row
+}
+
+/** A long line goes by its beginning, which has the key of its row. Further versions of that row go by their hashes. */
+const keyOf = (line: string): string | number => {
+  if (line.length <= maxHashedLength) return line
+  const start = line.slice(0, startLength)
+  const first = held.get(start)
+  if (first?.line === line) return start
+  const hash = hashOfLine(line)
+  return first === undefined && !held.has(hash) ? start : hash
 }
 
 const sweep = (): void => {

@@ -116,9 +116,10 @@ export class Singletons {
         .subscribe()
       return combineLatest([this.term$, turn$.pipe(distinctUntilChanged())]).pipe(
         switchMap(([term, turn]) => (term === null || turn === null ? EMPTY : this.hold(name, term, work))),
-        takeUntil(this.raft.stopped$),
         // The name is free before the end is passed on: after `share()`, a `retry()` subscribes again within that call.
-        tap({ error: free, complete: free, unsubscribe: free }),
+        tap({ error: free }),
+        takeUntil(this.raft.stopped$),
+        finalize(free),
         finalize(() => warning.unsubscribe()),
       )
     })

@@ -33,7 +33,7 @@ export const poisoned = (isFatal: (run: DueRun<unknown>) => boolean, { seed = 1,
     lines,
     kill,
     set: (times: Record<string, number>) => cluster.leader().dispatch(alarms.set(times)),
-    remake: (id: string, at: number) => [alarms.deleted(id), alarms.set({ [id]: [at] })].map(cluster.leader().dispatch),
+    remake: (id: string, at: number) => [alarms.deleted(id), alarms.set({ [id]: [at] })].map((one) => cluster.leader().dispatch(one)),
     ended: (tag: DueEvent['_tag']) => events.filter(({ _tag }) => _tag === tag).map(({ id }) => id),
     notes,
   }

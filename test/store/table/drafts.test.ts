@@ -130,7 +130,9 @@ describe('bytes in a row', () => {
 it.each([false, true])('a far index of a list in a row is refused at once (the row is only in the slice: %s)', (isMoved) => {
   const { problem } = after(({ rows, recent }) => {
     rows.get('old')!.tags[2e7] = 'x'
-    if (isMoved) (recent.push(rows.get('old')), rows.delete('old'))
+    if (!isMoved) return
+    recent.push(rows.get('old'))
+    rows.delete('old')
   })
   expect(problem).toContain('far beyond its end')
 })
@@ -251,7 +253,10 @@ describe('a command that is too large', () => {
     ['the limit', { maxStateBytes: 100_000 }],
     ['the room that is left', { maxStateBytes: 1e9, stateBytes: 1e9 - 100_000 }],
   ])('makes no entry of an index if its rows exceed %s', (_, terms) => {
-    const searching = (draft: Shop) => (draft.rows.by('tags', 'x'), tagging(draft))
+    const searching = (draft: Shop): void => {
+      draft.rows.by('tags', 'x')
+      tagging(draft)
+    }
     const stopped = jest.spyOn(String.prototype, 'slice').mock.contexts
     const { problem } = after(searching, terms)
     const entries = stopped.filter((text) => /^tt\d+\tr\d+\t\n$/.test(text as string)).length
