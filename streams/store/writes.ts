@@ -29,6 +29,7 @@ import { channelOf } from './lead/channel.js'
 import { reducingAsLeader } from './lead/lead.js'
 import { patienceOf } from './lead/patience.js'
 import { causes, upkeep } from './lead/upkeep.js'
+import { bothBeside } from '../raft/loop/sources.js'
 
 export interface WriteOptions extends Owing, Partial<Pick<Tuning, 'electionTimeoutMs' | 'maxUncommittedBytes'>> {
   /** The Raft server is made later, with the hooks. */
@@ -54,8 +55,7 @@ export const writesOf = (options: WriteOptions): Writes => {
   const { maxUncommittedBytes = defaultTuning.maxUncommittedBytes } = options
   const { store$, result$, isRestoring } = machine
   const server = (): Server | null => present(raft().state$)
-  const isPatient = patienceOf(store$, server, scheduler)
-  const channel = channelOf(server, isPatient)
+  const [channel, patience] = [channelOf(server), patienceOf(store$, server, scheduler)]
   const route$ = new ReplaySubject<Route | null>(1)
   route$.next(null)
   const restored$ = store$.pipe(
@@ -86,7 +86,7 @@ export const writesOf = (options: WriteOptions): Writes => {
     )
   }
   return {
-    hooks: { beside: channel, isPatient },
+    hooks: { beside: bothBeside(channel, patience)!, isPatient: patience.isPatient },
     execute: executor({ propose: (entry) => raft().propose(entry), submit, store$, scheduler }),
     run,
   }

@@ -110,7 +110,9 @@ const goOn = (state: LeadState, effects: ReadonlyArray<LeadEffect>): Next => {
   for (; taken < all.length && commands < commandsPerRun; taken++) {
     const request = all[taken]!
     // The entry that is on its way answers a second try too.
-    if (!isInFlight(request)) commands += Math.max(1, request.batch.commands.length * Math.sign(requests.push(request)))
+    if (isInFlight(request)) continue
+    requests.push(request)
+    commands += Math.max(1, request.batch.commands.length)
   }
   const rest: LeadState = { ...state, waiting: queueOf(all.slice(taken)), weights: weighed(state.weights, all.slice(0, taken), -1) }
   if (requests.length === 0) return [rest, effects]

@@ -2,7 +2,7 @@ import { freeze, type Patch } from 'immer'
 import { lazy } from '../../lazy.js'
 import type { TimeSliced } from '../../service/timeSlices.js'
 import type { Reduced, State } from '../reduce/reducing.js'
-import { type Contents, emptied, jsonOfLine, withRow } from '../rows/contents.js'
+import { type Contents, emptied, jsonOfLine, replacingLine } from '../rows/contents.js'
 import { difference } from '../rows/difference.js'
 import { lineAt, linesIn, pacer } from '../rows/lines.js'
 import { headOfLine, keyOfHead } from '../rows/order.js'
@@ -123,10 +123,11 @@ function* applyingRows({ path, table }: PlacedTable, { isCleared, rows }: TableE
   let contents = isCleared ? emptied(table[inside].contents) : table[inside].contents
   const [shown, isPauseDue] = [[] as ShownRow[], pacer()]
   for (const [head, next] of rows) {
-    const former = jsonAt(contents, head)
+    const line = lineAt(contents.rows, head)
+    const former = line && jsonOfLine(line)
     const [row, patches] = next === null || typeof next === 'string' ? [] : applyDelta(valueOf(former!), next)
     const json = patches === undefined ? ((next as string | null) ?? undefined) : stateTextOf(row)
-    contents = withRow(contents, head, json)
+    contents = replacingLine(contents, head, line, json)
     if (!isCleared) shown.push(patches === undefined ? shownRow(head, former, json) : { head, patches })
     if (isPauseDue(json?.length ?? 0)) yield
   }

@@ -12,6 +12,9 @@ type OneOrSome<T> = T | ReadonlyArray<T>
 /** The names of the fields that items of this type may have. */
 type FieldOf<Item> = Item extends unknown ? keyof Item & string : never
 
+/** The compiler shows this sentence for any other field. */
+type NeedsIndex = '`where` needs an index of this one field: add `.index(field)`. For an index of several fields, use `by` in a query.'
+
 /**
  * The items of a list whose field has this value, or is an array that contains it. With several fields or values, one
  * match is enough. In a `view` or a query it uses an index: that runs again only when such an item changes. With
@@ -22,18 +25,18 @@ type FieldOf<Item> = Item extends unknown ? keyof Item & string : never
  * console.log(where(todos, ['owner', 'sharedWith'], 'ben').map(({ text }) => text)) // ['write']
  */
 export function where<Item>(list: ReadonlyArray<Item>, field: OneOrSome<FieldOf<Item>>, value: OneOrSome<LookupValue>): Item[]
-/** The same for a table, which needs an index of each field. It gives a table, and null finds no row. */
-export function where<Row, Indexes>(
-  table: Table<Row, Indexes>,
-  field: OneOrSome<FieldOf<Row> & keyof Indexes>,
-  value: OneOrSome<LookupValue>,
-): Table<Row, Indexes>
 /** The same for an object that has its items by their ids. */
 export function where<Item>(
   map: Readonly<Record<string, Item>>,
   field: OneOrSome<FieldOf<Item>>,
   value: OneOrSome<LookupValue>,
 ): Record<string, Item>
+/** The same for a table, which needs an index of each field. It gives a table, and null finds no row. */
+export function where<Row, Indexes>(
+  table: Table<Row, Indexes>,
+  field: OneOrSome<FieldOf<Row> & keyof Indexes> | NeedsIndex,
+  value: OneOrSome<LookupValue>,
+): Table<Row, Indexes>
 export function where(collection: object, field: OneOrSome<string>, value: OneOrSome<LookupValue>): object {
   const tracked = trackedBy(collection)
   const items = tracked?.value ?? (collection as Parts)

@@ -1,7 +1,8 @@
-import { isDraft } from 'immer'
+import { isDraft, original } from 'immer'
 import { isKnown } from '../values/measure.js'
 import { isBytes } from '../values/plain.js'
 import { copyOfBytes } from '../values/text.js'
+import { isRecord } from '../table/inside.js'
 
 /*
  * Immer makes no draft of bytes, and they cannot be frozen. A reducer that wrote to those of a state would change it
@@ -16,9 +17,12 @@ export const withOwnBytes = (draft: unknown, recipe: (draft: unknown) => unknown
   const [shown, hidden] = [new Map<unknown, unknown>(), new Map<unknown, unknown>()]
   /** The places at which the reducer has read or written bytes of the state. */
   const places: Array<readonly [parent: Fields, key: PropertyKey]> = []
+  let [isRunning, backups] = [true, null as Backups | null]
   const isOfState = (value: unknown): value is Uint8Array => isBytes(value) && isKnown(value)
   const handler: ProxyHandler<Fields> = {
     get: (parent, key) => {
+      // Immer's `current` and `original` come this way, and give the reducer the bytes of the state itself.
+      if (key === draftKey && isRunning) backups ??= backupsOf(original(draft))
       const value = parent[key]
       if (isOfState(value)) places.push([parent, key])
       return show(value)
@@ -43,7 +47,15 @@ export const withOwnBytes = (draft: unknown, recipe: (draft: unknown) => unknown
     return copy === undefined || isSame(copy, value as Uint8Array) ? value : copy
   }
 
-  const given = recipe(show(draft))
+  let given: unknown
+  let wasWritten: boolean
+  try {
+    given = recipe(show(draft))
+  } finally {
+    isRunning = false
+    wasWritten = restored(backups ?? new Map())
+  }
+  if (wasWritten) throw new Error('The reducer wrote into bytes of `current` or `original`: write into those of the draft.')
   const returned = hidden.get(given) ?? given
   if (isBytes(draft)) return latest(returned ?? draft)
   // A recipe that returns another slice has left its draft behind.
@@ -54,6 +66,28 @@ export const withOwnBytes = (draft: unknown, recipe: (draft: unknown) => unknown
     if (result !== parent[key] && !(isLeft && parent === draft)) parent[key] = result
   }
   return latest(returned)
+}
+
+const draftKey = Symbol.for('immer-state')
+
+/** The bytes of a slice, each with a copy. */
+type Backups = ReadonlyMap<Uint8Array, Uint8Array>
+
+const backupsOf = (slice: unknown): Backups => {
+  const backups = new Map<Uint8Array, Uint8Array>()
+  for (const open = [slice]; open.length > 0;) {
+    const value = open.pop()
+    if (isBytes(value)) backups.set(value, copyOfBytes(value))
+    else if (isRecord(value) || Array.isArray(value)) for (const part of Object.values(value)) open.push(part)
+  }
+  return backups
+}
+
+/** Puts the copies back. True if any bytes had changed. */
+const restored = (backups: Backups): boolean => {
+  const changed = [...backups].filter(([bytes, copy]) => !isSame(bytes, copy))
+  for (const [bytes, copy] of changed) bytes.set(copy)
+  return changed.length > 0
 }
 
 const isSame = (a: Uint8Array, b: Uint8Array): boolean => {

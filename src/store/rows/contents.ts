@@ -50,8 +50,11 @@ export const jsonOfLine = (line: string): string => line.slice(line.indexOf('\t'
 export const headOfEntry = (entry: string): string => entry.slice(entry.lastIndexOf('\t', entry.length - 3) + 1, -1)
 
 /** The contents with this JSON as the row of this head, or without that row. The same if nothing changes. */
-export const withRow = (contents: Contents, head: string, json: string | undefined): Contents => {
-  const before = lineAt(contents.rows, head)
+export const withRow = (contents: Contents, head: string, json: string | undefined): Contents =>
+  replacingLine(contents, head, lineAt(contents.rows, head), json)
+
+/** The same for a caller that has the former line. */
+export const replacingLine = (contents: Contents, head: string, before: string | undefined, json: string | undefined): Contents => {
   const after = json === undefined ? undefined : `${head}${json}\n`
   if (before === after) return contents
   const { indexes, bytes } = contents.counted

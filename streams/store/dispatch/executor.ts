@@ -3,7 +3,7 @@ import {
   concatMap,
   defer,
   EMPTY,
-  filter,
+  first,
   map,
   mergeMap,
   type Observable,
@@ -65,39 +65,26 @@ export interface ExecutorOptions {
   readonly scheduler: SchedulerLike
 }
 
-export const executor = (options: ExecutorOptions): Execute => {
-  const { propose, submit, store$, scheduler } = options
-  return (entry, track) => {
-    if (!isReduce(entry)) return untilAnswered(() => propose(bytesOfEntry(entry)), scheduler, track)
-    return supports(store$.value, 'changes') ? submit(entry, track) : inFormerFormat(options, entry, track, false)
-  }
-}
+export const executor = ({ propose, submit, store$, scheduler }: ExecutorOptions): Execute => {
+  const wallNow = wallNowOf(scheduler)
+  /** Up to format 3 the batch itself is the entry. Before that format, a retry with another time was another batch. */
+  const entryOf = (batch: SentBatch): Uint8Array =>
+    bytesOfEntry({ ...reduceEntry(batch), ...(supports(store$.value, 'now') && { now: Math.floor(wallNow()) }) })
+  const unpaused$ = store$.pipe(first((replica) => !isPaused(replica)))
 
-/**
- * Up to format 3 the batch itself is the entry. One that has met a migration or the next format is sent again. `before`
- * is true if an earlier one of these entries may have been applied.
- */
-const inFormerFormat = (options: ExecutorOptions, batch: SentBatch, track: Track | undefined, before: boolean): Observable<Executed> => {
-  const { propose, submit, store$, scheduler } = options
-  // An older release would take a retry with another time for another batch.
-  const stamped = (): StoreEntry => ({
-    ...reduceEntry(batch),
-    ...(supports(store$.value, 'now') && { now: Math.floor(wallNowOf(scheduler)()) }),
-  })
-  const trackAll: Track = (now) => track?.(before || now)
-  const tried$ = supports(store$.value, 'changes')
-    ? submit(batch, trackAll)
-    : untilAnswered(() => propose(bytesOfEntry(stamped())), scheduler, trackAll)
-  return tried$.pipe(
-    map(({ result, mayBeApplied }) => ({ result, mayBeApplied: before || mayBeApplied })),
-    concatMap((executed) => {
-      if (executed.result._tag !== 'Paused' && executed.result._tag !== 'Stale') return of(executed)
-      track?.(executed.mayBeApplied)
-      return store$.pipe(
-        filter((replica) => !isPaused(replica)),
-        take(1),
-        concatMap(() => inFormerFormat(options, batch, track, executed.mayBeApplied)),
-      )
-    }),
-  )
+  /** Such an entry may meet a migration, or the next format. Then its batch is sent again. */
+  const sending = (batch: SentBatch, track?: Track): Observable<Executed> =>
+    supports(store$.value, 'changes')
+      ? submit(batch, track)
+      : untilAnswered(() => propose(entryOf(batch)), scheduler, track).pipe(
+          concatMap((executed) => (['Paused', 'Stale'].includes(executed.result._tag) ? again(batch, executed, track) : of(executed))),
+        )
+  const again = (batch: SentBatch, { mayBeApplied: before }: Executed, track?: Track): Observable<Executed> => {
+    track?.(before)
+    return unpaused$.pipe(
+      concatMap(() => sending(batch, (now) => track?.(before || now))),
+      map(({ result, mayBeApplied }) => ({ result, mayBeApplied: before || mayBeApplied })),
+    )
+  }
+  return (entry, track) => (isReduce(entry) ? sending(entry, track) : untilAnswered(() => propose(bytesOfEntry(entry)), scheduler, track))
 }

@@ -22,8 +22,7 @@ export interface Channel extends Beside {
 
 const mark = new Uint8Array(0)
 
-/** While `isPatient`, it also keeps pre-votes from this server, so that no impatient one replaces the leader. */
-export const channelOf = (server: () => Server | null, isPatient: () => boolean): Channel => {
+export const channelOf = (server: () => Server | null): Channel => {
   const [message$, request$] = [new Subject<Message>(), new Subject<Request>()]
   const receive = (from: NodeId, text: string): void => {
     // The text becomes one line of an entry.
@@ -48,7 +47,6 @@ export const channelOf = (server: () => Server | null, isPatient: () => boolean)
         })
     },
     takes: (event) => {
-      if (event._tag === 'Received' && event.message._tag === 'PreVote') return isPatient()
       if (event._tag !== 'Received' || event.message._tag !== 'Propose' || event.message.commands[0]?.length !== 0) return false
       const [{ from, term, commands }, now] = [event.message, server()]
       const isWanted = now !== null && leads(now) && now.currentTerm === term && isMember(now, from, event.incarnation ?? null)

@@ -16,13 +16,18 @@ export type Authenticated = User | string | boolean | null | undefined
 /** The user that `view` and `mayDispatch` get for this result of `authenticate`. Null: the page has none. */
 export type UserOf<Result> = Result extends true ? null : Result extends string ? User : Result extends User ? Result : never
 
+/** A selection has a `next`, so the compiler shows this sentence for it. */
+interface NoSelection {
+  readonly next?: 'A view takes a table, and no selection of `by` or `range`: use `where`, or a query.'
+}
+
 /** A state in which any key may be left out. */
 export type PartOf<S> = unknown extends S
   ? any // eslint-disable-line @typescript-eslint/no-explicit-any -- options without a state type fit every store
   : S extends Uint8Array
     ? S
     : S extends TableOf<infer Row, unknown>
-      ? TableOf<PartOf<Row>, unknown>
+      ? NoSelection & TableOf<PartOf<Row>, unknown>
       : S extends ReadonlyArray<infer Item>
         ? ReadonlyArray<PartOf<Item>>
         : S extends object

@@ -4,6 +4,7 @@ import { decline, slice, type Table, table } from '../../../streams/store.js'
 import type { StoreOptions } from '../../../streams/store/options.js'
 import { last, record } from '../../kvService/cluster.js'
 import { ids, storeCluster } from '../cluster.js'
+import { current, original } from 'immer'
 
 type Code = Partial<StoreOptions<never>>
 type Fields = Record<string, unknown>
@@ -92,6 +93,13 @@ describe('the code of the leader counts', () => {
     const seen = ids.map((id) => record(store(id).patches$).values)
     endOf('used', { n: 1 })
     expect(seen.map((values) => values[0]!.command!.payload)).toEqual(thrice({ n: 1 }))
+  })
+
+  it.each([current, original])('a reducer that writes into bytes behind its draft ends as `Threw`, and they stay: %p', (behind) => {
+    const bad = (draft: { hall: { taken: Uint8Array } }) => void (behind(draft.hall)!.taken[0] = 1)
+    const { endOf, store } = running({ shop: shopOf({ hall: { taken: new Uint8Array(1) } }, { bad }) })
+    expect(endOf('bad')).toMatchObject({ _tag: 'Threw', message: expect.stringContaining('write into those of the draft') })
+    expect(store('n1').getState()).toEqual({ shop: { hall: { taken: Uint8Array.of(0) } } })
   })
 
   it('bytes that a reducer writes count only with its command', () => {

@@ -99,6 +99,19 @@ describe('a reducer that blocks for five seconds', () => {
     expect(ids.map((id) => store(id).getState().counter)).toEqual([100, 100, 100])
   })
 
+  it('ends the patience if its leader steps down, and asks for votes', () => {
+    let runs = 0
+    const cluster = running((id) => {
+      if (++runs === 1) cluster.freeze(id, 5_000)
+      if (runs !== 2) return
+      cluster.network.isolate(id)
+      cluster.scheduler.schedule(() => cluster.network.heal(), 1_000)
+    })
+    const { values } = record(cluster.store('n3').dispatch(cluster.counter.bad()))
+    cluster.run(9_000)
+    expect(values).toMatchObject([{ _tag: 'Reduced' }])
+  })
+
   it('leaves the followers as impatient as before', () => {
     const cluster = running((id) => cluster.freeze(id, 5_000))
     const { counter, store, run, term } = cluster
