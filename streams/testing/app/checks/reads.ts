@@ -6,7 +6,7 @@ import { differenceText } from './difference.js'
 import { isEqual, loggedPartOf } from './fingerprint.js'
 import type { History } from './history.js'
 
-/** Checks that a store shows only what it has applied, and that each `read` sees all that anyone had seen before (§8). */
+/** Checks that a store shows only what it has applied, and that a `read` sees all that was seen before (§8). */
 export const checkReads = (store: Store<State>, history: History, process: Process): void => {
   const { story } = process.run
   const { replica$ } = partsOfStore(store)

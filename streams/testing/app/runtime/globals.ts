@@ -20,7 +20,7 @@ const ofBrowsers = (): ReadonlyArray<Undo> =>
 /** The fakes of sinon, and so those of jest and vitest, have their clock as a field. */
 const isOfSinon = (fake: unknown): boolean => typeof fake === 'function' && 'clock' in fake
 
-/** Fakes of these two would wait for a clock that nobody moves. */
+/** Fakes of these two would wait for a clock that stands still. */
 const fakedTicks = (): ReadonlyArray<Undo> =>
   (
     [
