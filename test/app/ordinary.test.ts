@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, it, jest } from '@jest/globals'
 import { AsyncLocalStorage } from 'node:async_hooks'
-import nodeCrypto, { randomBytes } from 'node:crypto'
+import nodeCrypto from 'node:crypto'
 import fs from 'node:fs'
 import timers from 'node:timers'
 import { scheduler, setImmediate as immediate, setInterval as interval, setTimeout as sleep } from 'node:timers/promises'
@@ -110,8 +110,12 @@ describe('simulateStore runs ordinary code', () => {
 
   it('with ids that no seed repeats, and warns once', async () => {
     const warn = jest.spyOn(console, 'warn').mockImplementation(() => undefined)
-    const pool = randomBytes(100).toString('hex').match(/.{20}/g)!
-    for (let i = 0; i < 2; i++) await resultOf(() => pool.pop())
+    const pool: string[] = []
+    const pooledId = (): string | undefined => {
+      if (pool.length === 0) pool.push(...Buffer.from(crypto.getRandomValues(new Uint8Array(100))).toString('hex').match(/.{20}/g)!)
+      return pool.pop()
+    }
+    for (let i = 0; i < 2; i++) await resultOf(async () => [pooledId(), await sleep(1_000 * Math.random())])
     expect(warn.mock.calls).toEqual([[expect.stringContaining('nanoid')]])
   })
 

@@ -87,6 +87,8 @@ export class Process {
   /** The same clock, with the wall clock of its machine. */
   readonly scheduler: SchedulerLike & { readonly wallNow: () => number }
   readonly random: () => number
+  /** For `crypto`. A library may fill a pool from it in one run only, and that must not move the other numbers. */
+  readonly entropy: () => number
   readonly globals: Readonly<Record<string, unknown>>
 
   constructor(
@@ -102,6 +104,7 @@ export class Process {
       wallNow: () => run.startsAt + run.time.now + clockErrorMs(),
     }
     this.random = randomFor(run.seed, `${name} ${start}`)
+    this.entropy = randomFor(run.seed, `entropy of ${name} ${start}`)
     this.globals = globals(this)
   }
 

@@ -3,21 +3,21 @@ import type { Process } from './process.js'
 import { type Call, type Callback, replace, type Undo } from './replace.js'
 import { Timer } from './timers.js'
 
-const uuid = ({ caller: { random } }: Call): string =>
-  'xxxxxxxx-xxxx-4xxx-yxxx-xxxxxxxxxxxx'.replace(/[xy]/g, (x) => Math.floor(x === 'x' ? random() * 16 : 8 + random() * 4).toString(16))
+const uuid = ({ caller: { entropy } }: Call): string =>
+  'xxxxxxxx-xxxx-4xxx-yxxx-xxxxxxxxxxxx'.replace(/[xy]/g, (x) => Math.floor(x === 'x' ? entropy() * 16 : 8 + entropy() * 4).toString(16))
 
 /** `offset` and `size` count the elements of the target. */
-const fill = <T extends ArrayBufferView | ArrayBuffer>({ random }: Process, target: T, offset = 0, size?: number): T => {
+const fill = <T extends ArrayBufferView | ArrayBuffer>({ entropy }: Process, target: T, offset = 0, size?: number): T => {
   const all = ArrayBuffer.isView(target) ? new Uint8Array(target.buffer, target.byteOffset, target.byteLength) : new Uint8Array(target)
   const { BYTES_PER_ELEMENT: width = 1 } = target as { readonly BYTES_PER_ELEMENT?: number }
   const bytes = all.subarray(offset * width, size === undefined ? undefined : (offset + size) * width)
-  bytes.set(bytes.map(() => random() * 256))
+  bytes.set(bytes.map(() => entropy() * 256))
   return target
 }
 
-const drawInt = ({ random }: Process, first: number, second?: number): number => {
+const drawInt = ({ entropy }: Process, first: number, second?: number): number => {
   const [min, max] = second === undefined ? [0, first] : [first, second]
-  return min + Math.floor(random() * (max - min))
+  return min + Math.floor(entropy() * (max - min))
 }
 
 /**
