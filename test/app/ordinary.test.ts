@@ -112,7 +112,12 @@ describe('simulateStore runs ordinary code', () => {
     const warn = jest.spyOn(console, 'warn').mockImplementation(() => undefined)
     const pool: string[] = []
     const pooledId = (): string | undefined => {
-      if (pool.length === 0) pool.push(...Buffer.from(crypto.getRandomValues(new Uint8Array(100))).toString('hex').match(/.{20}/g)!)
+      if (pool.length === 0)
+        pool.push(
+          ...Buffer.from(crypto.getRandomValues(new Uint8Array(100)))
+            .toString('hex')
+            .match(/.{20}/g)!,
+        )
       return pool.pop()
     }
     for (let i = 0; i < 2; i++) await resultOf(async () => [pooledId(), await sleep(1_000 * Math.random())])
