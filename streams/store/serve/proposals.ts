@@ -66,6 +66,9 @@ export const isLogged = (batch: Batch, user: User | null, context: PagesContext)
   const bare = batch.commands.map(({ version: _, ...command }) => command)
   // The first try may have come before the format in which a hash covers the user.
   if ([batch.commands, bare].some((commands) => hash === hashOf(commands, user) || hash === hashOf(commands, null))) return true
+  // This server may lack a reducer of the one that took the first try.
+  const asGiven = bare.map(({ type, payload }) => loggedCommand({ type, payload, user: user?.id }))
+  if (hash === hashOfBatch(reduceEntry({ session: batch.session, serial: batch.serial, commands: asGiven }))) return true
   const proposal = proposalOf(batch, user, context)
   return proposal._tag === 'Entry' && hash === hashOfBatch(proposal.entry)
 }
