@@ -15,6 +15,7 @@ describe('without a mistake', () => {
     'application with pages': 1,
     'application with clocks': 1,
     'application with jobs': 1,
+    'application with queries': 1,
     'application with leaders': 1,
     'application with an operator': 1,
     shardMoves: 1,

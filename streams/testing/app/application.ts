@@ -1,3 +1,7 @@
+import type { Observable } from 'rxjs'
+import type { QueryResult } from '../../../src/store/page/results.js'
+import type { Asked, Queries, QueryValue } from '../../../src/store/query/query.js'
+import type { Querying } from '../../store/page/queries/types.js'
 import type { StoreCommand } from '../../../src/store/log/entry.js'
 import type { Authenticated, PartOf, UserOf } from '../../store/serve/user.js'
 import type { WaitOptions } from '../../base/abort.js'
@@ -17,7 +21,7 @@ type Holds = boolean | void
 
 /** A user of an application in `simulateStore`. Without `Type`, a visit fits any application, and takes any command. */
 // eslint-disable-next-line @typescript-eslint/no-explicit-any -- with `string`, no application could give it its user
-export interface SimulatedUser<S, Type extends string = any> {
+export interface SimulatedUser<S, Type extends string = any, Q extends Queries = Queries> {
   /** The key of this user in `users`. */
   readonly name: string
   /** Dispatches at the user's page. Without `serve`, a replica dispatches with the name as `user`. */
@@ -26,6 +30,13 @@ export interface SimulatedUser<S, Type extends string = any> {
   readonly read: <T = S>(select?: (state: S) => T, options?: WaitOptions) => Promise<T>
   /** The state that the user's page shows now. Without `serve`, that of a replica, which may be behind. */
   readonly getState: () => S
+  /** Follows one of `serve.queries` at the user's page, and at each page that replaces it. */
+  readonly query$: <Name extends keyof Q & string>(name: Name, ...args: Asked<Q[Name]>) => Observable<QueryResult<QueryValue<Q[Name]>>>
+  /** Its first value that is live. Rejects with a `QueryError`. */
+  readonly query: <Name extends keyof Q & string>(
+    name: Name,
+    ...args: Asked<Q[Name], [options: WaitOptions]>
+  ) => Promise<QueryValue<Q[Name]>>
   /** Runs code at a replica, as a route of your API does. Rejects as `Indeterminate` if the replica dies meanwhile. */
   readonly request: <T>(route: (store: Store<S, Type>) => T | Promise<T>) => Promise<T>
   /** Uniform in [0, 1), from the seed. */
@@ -39,7 +50,7 @@ export interface SimulatedUser<S, Type extends string = any> {
 }
 
 /** The options of `serveStore`, and those of the pages, in `simulateStore`. */
-export interface SimulatedServe<S, Type extends string = string, Result extends Authenticated = boolean> {
+export interface SimulatedServe<S, Type extends string = string, Result extends Authenticated = boolean, Q extends Queries = Queries> {
   /** Gives the user of a token, as at `serveStore`. */
   readonly authenticate?: (token: string | null) => Result | Promise<Result>
   /** The part of the state that a user may see. */
@@ -49,6 +60,11 @@ export interface SimulatedServe<S, Type extends string = string, Result extends 
     command: StoreCommand & { readonly type: Type; readonly version?: number },
     user: UserOf<Result>,
   ) => boolean | string
+  /** The queries that pages may follow. Each result is compared with its query on the state of its place. */
+  readonly queries?: Q & Queries<S, UserOf<Result>>
+  readonly maxQueries?: number
+  readonly maxQueryRows?: number
+  readonly maxQueryBytes?: number
   readonly heartbeatMs?: number
   readonly reauthenticateMs?: number
   readonly maxMessageBytes?: number
@@ -77,22 +93,31 @@ interface PreviousRelease extends Omit<SimulatedRelease<AnySlices>, 'replica' | 
   readonly setup?: (store: Store<any, any>) => unknown
   /** The types of the commands whose new reducers are meant to write something else into the former state. */
   readonly changedReducers?: ReadonlyArray<string>
-  readonly page?: (store: ConnectedStore<any, any>, user: string) => unknown
+  readonly page?: (store: ConnectedStore<any, any> & Querying<Queries>, user: string) => unknown
   readonly users?: Readonly<Record<string, (user: SimulatedUser<any>) => unknown>>
 }
 /* eslint-enable @typescript-eslint/no-explicit-any */
 
 /** An application for `simulateStore`: its code, its users and its rules. */
-export interface SimulatedApp<Slices extends AnySlices, Result extends Authenticated = boolean> extends SimulatedRelease<Slices> {
+export interface SimulatedApp<
+  Slices extends AnySlices,
+  Result extends Authenticated = boolean,
+  Q extends Queries = Queries,
+> extends SimulatedRelease<Slices> {
   /** With it, each user has a page, which goes offline and reloads. It needs the package `ws`. */
-  readonly serve?: SimulatedServe<StateOf<NoInfer<Slices>>, CommandTypeOf<NoInfer<Slices>>, Result>
+  readonly serve?: SimulatedServe<StateOf<NoInfer<Slices>>, CommandTypeOf<NoInfer<Slices>>, Result, Q>
   /** Runs at each load of each page. An Observable that it returns is subscribed to. */
-  readonly page?: (store: ConnectedStore<StateOf<NoInfer<Slices>>, CommandTypeOf<NoInfer<Slices>>>, user: string) => unknown
+  readonly page?: (
+    store: ConnectedStore<StateOf<NoInfer<Slices>>, CommandTypeOf<NoInfer<Slices>>> & Querying<NoInfer<Q>>,
+    user: string,
+  ) => unknown
   /**
    * One visit of each user. It is repeated, with pauses, until the faults are over. A `DispatchError` or a `ReadError`
-   * ends the visit, unless a reducer has thrown. Any other error fails the run.
+   * ends the visit, unless a reducer has thrown, and so does a query that is denied. Any other error fails the run.
    */
-  readonly users?: Readonly<Record<string, (user: SimulatedUser<StateOf<NoInfer<Slices>>, CommandTypeOf<NoInfer<Slices>>>) => unknown>>
+  readonly users?: Readonly<
+    Record<string, (user: SimulatedUser<StateOf<NoInfer<Slices>>, CommandTypeOf<NoInfer<Slices>>, NoInfer<Q>>) => unknown>
+  >
   /** Must hold after each command. */
   readonly always?: (state: StateOf<NoInfer<Slices>>) => Holds
   /** Must hold for each state that the page of a user gets. */

@@ -13,6 +13,7 @@ export type StoreRule =
   | 'fresh reads'
   | 'changes without a gap'
   | 'pages show their view'
+  | 'pages show their queries'
   | 'members'
   | 'Raft'
   | 'progress'

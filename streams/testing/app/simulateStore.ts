@@ -1,3 +1,4 @@
+import type { Queries } from '../../../src/store/query/query.js'
 import type { Authenticated } from '../../store/serve/user.js'
 import type { StateOf } from '../../store/define/slice.js'
 import type { AnyApp, AnySlices, SimulatedApp } from './application.js'
@@ -16,9 +17,9 @@ import type { SimulatedStore } from './result.js'
  *   always: (state) => state.counter % 2 === 0,
  * }))
  */
-export const simulateStore = async <Slices extends AnySlices, Result extends Authenticated = boolean>(
+export const simulateStore = async <Slices extends AnySlices, Result extends Authenticated = boolean, Q extends Queries = Queries>(
   seed: number,
-  app: () => SimulatedApp<Slices, Result>,
+  app: () => SimulatedApp<Slices, Result, Q>,
   options: SimulateStoreOptions = {},
 ): Promise<SimulatedStore<StateOf<Slices>>> => {
   const { judge } = await import('./judge.js') // Other tests need not load replicas, pages and sockets.

@@ -2,6 +2,7 @@ import { tap } from 'rxjs'
 import { isBugReport } from '../../base/http/bugs.js'
 import { warn } from '../../base/warn.js'
 import type { DispatchError } from '../../store/dispatch/dispatch.js'
+import type { QueryError } from '../../store/read/queryError.js'
 import type { AnyApp } from './application.js'
 import type { Cluster } from './cluster/cluster.js'
 import type { Running } from './cluster/machine.js'
@@ -10,9 +11,17 @@ import type { Running } from './cluster/machine.js'
 
 export const isNamed = (error: unknown, name: string): boolean => (error as Partial<Error> | null)?.name === name
 
-/** True for the ends of a command or a read that any caller must expect. A reducer that throws is not among them. */
+/**
+ * True for the ends of a command, a read or a query that any caller must expect. A reducer that throws is not among
+ * them, and neither are wrong arguments. The check of results names a query that throws.
+ */
 export const isExpected = (error: unknown): boolean =>
-  isNamed(error, 'ReadError') || (isNamed(error, 'DispatchError') && (error as DispatchError).reason._tag !== 'Threw')
+  isNamed(error, 'ReadError') ||
+  (isNamed(error, 'QueryError') && !isMistake(error as QueryError)) ||
+  (isNamed(error, 'DispatchError') && (error as DispatchError).reason._tag !== 'Threw')
+
+const isMistake = ({ reason }: QueryError): boolean =>
+  reason._tag === 'Refused' && !['Denied', 'OtherVersion', 'Failed'].includes(reason.reason)
 
 export const watchJobs = ({ store, process }: Running): void => {
   const schedule = store.schedule.bind(store)

@@ -7,6 +7,7 @@ import { journalOf } from '../../../streams/testing/app/journal/app.js'
 import type { StoreFaultName } from '../../../streams/testing/app/options.js'
 import { runOnce } from '../../../streams/testing/app/run.js'
 import { bankOf, options } from '../../app/bank.js'
+import { chatOf } from '../../app/chat.js'
 import { jobsOf } from '../../app/jobs.js'
 import { tillOf } from '../../app/till.js'
 import type { Scenario } from './scenario.js'
@@ -38,6 +39,7 @@ export const applications: ReadonlyArray<Scenario> = [
   applicationUnder('application with an operator', (fault) => fault in operatorActs),
   applicationUnder('application with two versions', (fault) => fault === 'deploy' || fault === 'reload', tillOf),
   applicationUnder('application with jobs', (fault) => jobFaults.includes(fault), jobsOf),
+  applicationUnder('application with queries', (fault) => fault in pageFaults || fault === 'crash', chatOf),
   applicationUnder('application'),
 ]
 

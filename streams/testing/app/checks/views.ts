@@ -23,15 +23,18 @@ export class Views {
     private readonly story: Story,
   ) {}
 
-  /** `written` has the index of the page's last acknowledged command in each history. */
-  check(state: State, written: ReadonlyMap<History, number>): void {
+  /**
+   * `state` is `view` with the rows of queries. `written` has the index of the page's last acknowledged command in each
+   * history.
+   */
+  check(view: State, state: State, written: ReadonlyMap<History, number>): void {
     const { name, checks, story } = this
-    const change = checks.histories.reduceRight((found: Change | null, one) => found ?? this.find(state, one, written.get(one) ?? 0), null)
+    const change = checks.histories.reduceRight((found: Change | null, one) => found ?? this.find(view, one, written.get(one) ?? 0), null)
     if (change === null) {
       const { last } = checks.history
-      const isOld = this.find(state, checks.history, 0) !== null
+      const isOld = this.find(view, checks.history, 0) !== null
       const what = isOld ? 'lacks its own acknowledged command' : 'shows a state that its view never had'
-      const difference = differenceText(this.viewOf(last.state, last.version), state)
+      const difference = differenceText(this.viewOf(last.state, last.version), view)
       return story.fail('pages show their view', `The page of ${name} ${what}. From its newest view to the page:\n${difference}`)
     }
     if (!checks.hasAppVersion(change)) return

@@ -1,4 +1,6 @@
+import { type Observable, of, startWith, Subject, switchMap } from 'rxjs'
 import { InvalidOption } from '../../../../src/options/invalidOption.js'
+import { type QueryResult, refused } from '../../../../src/store/page/results.js'
 import type { State } from '../../../../src/store/reduce/reducing.js'
 import type { Command } from '../../../store/define/slice.js'
 import type { DispatchEvent } from '../../../store/dispatch/dispatch.js'
@@ -24,6 +26,7 @@ export class Browser {
   /** The result of `authenticate`. Null if the application has no users. */
   private user: User | null = null
   private loads = 0
+  private readonly loaded$ = new Subject<void>()
 
   constructor(
     readonly name: string,
@@ -70,6 +73,15 @@ export class Browser {
     return Promise.resolve({ _tag: 'Stopped', message: 'A page of another version has replaced that of the visit.' })
   }
 
+  /** A query of a visit that has this code. Each new page follows it again. */
+  query$(code: UserCode, name: string, args: unknown): Observable<QueryResult<unknown>> {
+    const replaced = refused('OtherVersion', 'A page of another version has replaced that of the visit.')
+    return this.loaded$.pipe(
+      startWith(undefined),
+      switchMap(() => (code === this.code ? this.page!.query$(name, args) : of(replaced))),
+    )
+  }
+
   /** Notes the present state and the pending commands. The returned function names those that the page lacks. */
   catchingUp(): () => ReadonlyArray<string> {
     const { checks } = this.cluster
@@ -91,10 +103,10 @@ export class Browser {
 
   private hasCaughtUp(history: History, index: number): boolean {
     if (this.page === undefined) return false
-    const { status, views, store } = this.page
+    const { status, views, view, queries } = this.page
     // A page of another version gets no state. It only learns which version is active.
     if (status.fit !== 'Current' && status.version === history.last.version) return true
-    return status.phase === 'Received' && views.find(store.getState(), history, index) !== null
+    return status.phase === 'Received' && views.find(view, history, index) !== null && queries?.haveCaughtUp(history, index) !== false
   }
 
   private readonly token = (): string => this.cluster.app.serve!.tokenOf?.(this.name) ?? this.name
@@ -108,7 +120,9 @@ export class Browser {
     const code = cluster.userCodeOf(release.version)
     const webSocket = this.web.socketsOf(process, this.link)
     this.code = code
-    process.enter(() => this.pages.set(code, new Page({ name, user, token, code, process, webSocket, data }, cluster)))
+    const { pagesKeys } = this.web
+    process.enter(() => this.pages.set(code, new Page({ name, user, token, code, process, webSocket, data, pagesKeys }, cluster)))
+    this.loaded$.next()
   }
 }
 

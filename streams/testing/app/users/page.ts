@@ -1,33 +1,18 @@
-import { Subscription } from 'rxjs'
+import { Observable, Subscription } from 'rxjs'
+import type { QueryResult } from '../../../../src/store/page/results.js'
 import type { State } from '../../../../src/store/reduce/reducing.js'
 import type { Command } from '../../../store/define/slice.js'
 import type { DispatchEvent } from '../../../store/dispatch/dispatch.js'
-import { type ConnectedStore, connectStore } from '../../../store/page/connectStore.js'
+import { connectStore } from '../../../store/page/connectStore.js'
 import { offlineStorage } from '../../../store/page/offline/offlineStorage.js'
-import type { ConnectTuning } from '../../../store/page/options.js'
 import type { PageStatus } from '../../../store/page/status.js'
-import type { User } from '../../../store/serve/user.js'
 import { some } from '../../simulate/random.js'
 import type { History } from '../checks/history.js'
 import { Views } from '../checks/views.js'
 import type { Cluster } from '../cluster/cluster.js'
-import type { Process } from '../runtime/process.js'
 import { commandText } from '../story.js'
-import type { UserCode } from './code.js'
-import type { SiteData } from './siteData.js'
-
-/** The things that a page gets from its browser. */
-interface PageParts {
-  /** The name of the simulated user. */
-  readonly name: string
-  /** The same user, as `authenticate` has given it. */
-  readonly user: User | null
-  readonly token: () => string
-  readonly code: UserCode
-  readonly process: Process
-  readonly webSocket: ConnectTuning['webSocket']
-  readonly data: SiteData
-}
+import type { PageParts } from './pageParts.js'
+import { PageQueries, type QueryingStore } from './pageQueries.js'
 
 /** A simulated clock runs at most so many times too fast. */
 const fastestClock = 10
@@ -35,7 +20,9 @@ const defaultSessionTtlMs = 600_000
 
 /** One load of a page, with the checks of its states and its commands. Make it as code of its process. */
 export class Page {
-  readonly store: ConnectedStore<State>
+  readonly store: QueryingStore
+  /** Undefined without `serve.queries`. */
+  readonly queries: PageQueries | undefined
   readonly views: Views
   /** The commands that have not ended. */
   readonly pending = new Set<{ readonly command: Command }>()
@@ -54,9 +41,12 @@ export class Page {
     const offline = app.serve!.offline === true ? offlineStorage({ name: 'simulated', user: user?.id ?? null }) : undefined
     this.loadedAt = run.time.now
     this.views = new Views(name, user, code, app, checks, run.story)
-    this.store = connectStore({ url, slices: code.slices, version: code.version, token, webSocket, offline, scheduler, random })
+    this.queries = app.serve!.queries && new PageQueries(parts, cluster, app.serve!.queries)
+    const queries = this.queries?.option
+    const store = connectStore({ url, slices: code.slices, version: code.version, token, webSocket, offline, queries, scheduler, random })
+    this.store = this.queries?.watched(store) ?? store
     this.store.state$.subscribe((state) => {
-      if (this.status.phase !== 'Loading') this.views.check(state, this.written)
+      if (this.status.phase !== 'Loading') this.views.check(this.view, state, this.written)
     })
     process.follow(code.page?.(this.store, name))
   }
@@ -65,9 +55,22 @@ export class Page {
     return this.store.status.getState()
   }
 
+  /** The state without the rows of queries. */
+  get view(): State {
+    return this.queries?.view ?? this.store.getState()
+  }
+
   /** The page ends without a last message. */
   close(): void {
     this.parts.process.end()
+  }
+
+  /** Follows a query as code of the page, until that ends. */
+  query$(name: string, args: unknown): Observable<QueryResult<unknown>> {
+    const { process } = this.parts
+    return new Observable((subscriber) =>
+      process.enter(() => this.store.query$(name, args).pipe(process.whileAlive()).subscribe(subscriber)),
+    )
   }
 
   /** Resolves as `Indeterminate` if the page closes first. */
@@ -97,7 +100,7 @@ export class Page {
   private checkShown(history: History, index: number): void {
     if (this.status.fit !== 'Current') return
     this.written.set(history, Math.max(index, this.written.get(history) ?? 0))
-    this.views.check(this.store.getState(), this.written)
+    this.views.check(this.view, this.store.getState(), this.written)
   }
 
   /** A page knows the end of each command, unless it has lost its database or its session. */

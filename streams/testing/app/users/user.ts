@@ -1,9 +1,12 @@
-import { firstValueFrom } from 'rxjs'
+import { firstValueFrom, Observable, tap } from 'rxjs'
+import { InvalidOption } from '../../../../src/options/invalidOption.js'
+import type { QueryResult } from '../../../../src/store/page/results.js'
 import type { State } from '../../../../src/store/reduce/reducing.js'
 import type { WaitOptions } from '../../../base/abort.js'
 import { ReadError } from '../../../raft/sinks/reading.js'
 import type { Command } from '../../../store/define/slice.js'
 import { Dispatched, type DispatchError, type DispatchEvent } from '../../../store/dispatch/dispatch.js'
+import { checkedKey, liveValue } from '../../../store/read/queryError.js'
 import { oneOf, whole } from '../../simulate/random.js'
 import type { SimulatedUser } from '../application.js'
 import type { Cluster } from '../cluster/cluster.js'
@@ -98,6 +101,8 @@ export class User {
       dispatch: (command, options) => this.dispatch(command, options) as never,
       read: (select, options) => this.read(select, options),
       getState: () => this.getState(),
+      query$: (query: string, args?: unknown) => this.query$(query, args),
+      query: async (query: string, args?: unknown, options?: WaitOptions) => liveValue(this.query$(query, args), options),
       request: (route) => cluster.request(process, route),
       pick: (values) => oneOf(random, [...values]),
       sleep: (ms) => process.sleep(ms),
@@ -108,6 +113,17 @@ export class User {
     const { browser, cluster } = this
     if (browser !== null) return browser.getState(this.code)
     return cluster.anyReplica(this.random)?.store.getState() ?? cluster.checks.history.last.state
+  }
+
+  /** Throws `InvalidOption`, as a page does. */
+  private query$(name: string, args: unknown): Observable<QueryResult<unknown>> {
+    const { browser, process, cluster } = this
+    const { queries = {} } = cluster.app.serve ?? {}
+    if (browser === null || !Object.hasOwn(queries, name)) throw new InvalidOption('serve.queries', `must have the query ${name}`)
+    const what = checkedKey(name, args).slice(1)
+    const tell = (verb: string) => (): void => cluster.run.story.tell(this.name, `${verb} ${what}`)
+    const result$ = browser.query$(this.code, name, args).pipe(tap({ subscribe: tell('follows'), unsubscribe: tell('leaves') }))
+    return new Observable((subscriber) => result$.subscribe((result) => process.enter(() => subscriber.next(result))))
   }
 
   private async read<T>(select?: (state: State) => T, options?: WaitOptions): Promise<T> {

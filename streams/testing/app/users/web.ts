@@ -1,7 +1,10 @@
 import { createServer, type Server } from 'node:http'
 import type { Socket } from 'node:net'
+import { distinctUntilKeyChanged } from 'rxjs'
 import { WebSocket } from 'ws'
 import { serveStore } from '../../../store/serve/serveStore.js'
+import { historyOf } from '../../../store/serve/signing.js'
+import { partsOfStore } from '../../../store/parts.js'
 import type { ConnectTuning } from '../../../store/page/options.js'
 import type { Cluster } from '../cluster/cluster.js'
 import type { Running } from '../cluster/machine.js'
@@ -14,6 +17,8 @@ const siteName = 'simulated'
 
 /** Runs `serveStore` at each replica, with real HTTP and WebSockets over simulated connections. No port is opened. */
 export class Web {
+  /** The keys with which the servers seal cursors, by the name of their history. */
+  readonly pagesKeys = new Map<string | null, string>()
   private readonly servers = new Map<string, { readonly server: Server; readonly process: Process }>()
 
   constructor(cluster: Cluster) {
@@ -21,6 +26,9 @@ export class Web {
       const { host, store, process } = running
       const server = createServer()
       serveStore(store, { ...watchedServe(cluster), server, hostNames: [siteName], scheduler: process.scheduler }).subscribe()
+      partsOfStore(store)
+        .replica$.pipe(distinctUntilKeyChanged('pagesKey'))
+        .subscribe(({ pagesKey }) => pagesKey && this.pagesKeys.set(historyOf(pagesKey), pagesKey))
       this.servers.set(host, { server, process })
       process.lifetime.add(() => this.servers.delete(host))
     }

@@ -1,0 +1,63 @@
+import * as either from '../../../../src/either.js'
+import { atOnce } from '../../../../src/service/timeSlices.js'
+import { drawn, SelectedRows } from '../../../../src/store/page/joined.js'
+import type { AnyQuery, QueryContext } from '../../../../src/store/query/query.js'
+import { Run } from '../../../../src/store/query/reads.js'
+import { type Cursors, selectForPage } from '../../../../src/store/query/sources.js'
+import type { State } from '../../../../src/store/reduce/reducing.js'
+import { isRecord, isSelection } from '../../../../src/store/table/inside.js'
+import { applyPatches } from '../../../../src/store/values/patched.js'
+import { canonical, type Change } from './history.js'
+
+/** The right answer to a query in one state of the log. `text` is that of `comparable`. */
+export type Answer =
+  { readonly _tag: 'Value'; readonly text: string } | { readonly _tag: 'Denied' } | { readonly _tag: 'Threw'; readonly error: unknown }
+
+export interface Asking {
+  readonly name: string
+  readonly query: AnyQuery
+  readonly input: unknown
+  readonly user: unknown
+  /** Those of the page's servers. */
+  readonly cursors: Cursors
+}
+
+/** Calls the functions of a query anew, on the plain state: nothing is tracked, shared or patched. */
+export const answerAt = ({ state, version }: Change, asking: Asking): Answer => {
+  const { query, input, user } = asking
+  const context = { user, version }
+  try {
+    const args = query.parse(input)
+    if (either.isLeft(args)) throw new TypeError(args.left)
+    if ((query.allow?.(state, args.right, context) ?? query.allow === undefined) !== true) return { _tag: 'Denied' }
+    const { value } = withSealedCursors(state, args.right, context, asking) ?? { value: query.select(state, args.right, context) }
+    return { _tag: 'Value', text: canonical(comparable(value)) }
+  } catch (error) {
+    return { _tag: 'Threw', error }
+  }
+}
+
+/** The value with each selection as its rows in their order, and its cursor. */
+export const comparable = (value: unknown): unknown => {
+  if (value instanceof SelectedRows || isSelection(value)) return { rows: [...new Map(value)], next: value.next }
+  if (Array.isArray(value)) return value.map(comparable)
+  if (!isRecord(value)) return value
+  return Object.fromEntries(Object.entries(value).flatMap(([key, part]) => (part === undefined ? [] : [[key, comparable(part)]])))
+}
+
+/** Only the code of a server seals and opens cursors. Null if this run needs neither. */
+const withSealedCursors = (
+  state: State,
+  args: unknown,
+  context: QueryContext<unknown>,
+  { name, query, cursors }: Asking,
+): { readonly value: unknown } | null => {
+  const used: Array<string | null> = []
+  const noted = <T extends string | null>(cursor: T): T => (used.push(cursor), cursor)
+  const watched: Cursors = { seal: (...given) => noted(cursors.seal(...given)), open: (...given) => noted(cursors.open(...given)) }
+  const maxSize = { rows: Infinity, bytes: Infinity }
+  const { result } = atOnce(selectForPage(new Run(state), context, { name, query, args, cursors: watched, maxSize }))!
+  if (used.every((cursor) => cursor === null)) return null
+  const patches = result.sources.map((source) => ({ op: 'replace' as const, path: [...source.at], value: drawn(result, source, null) }))
+  return { value: applyPatches(result.value, patches) }
+}

@@ -1,0 +1,114 @@
+import { type BehaviorSubject, finalize, defer, type Observable, tap } from 'rxjs'
+import { type QueryResult, slicesIn } from '../../../../src/store/page/results.js'
+import type { Queries } from '../../../../src/store/query/query.js'
+import type { State } from '../../../../src/store/reduce/reducing.js'
+import type { WaitOptions } from '../../../base/abort.js'
+import { IterableObservable } from '../../../base/rx/iterable.js'
+import type { ConnectedStore } from '../../../store/page/connectStore.js'
+import type { PageState } from '../../../store/page/pageState.js'
+import { remoteQueries } from '../../../store/page/queries/remoteQueries.js'
+import type { Querying, RemoteQueries } from '../../../store/page/queries/types.js'
+import { checkedKey, liveValue } from '../../../store/read/queryError.js'
+import { externalStore } from '../../../store/read/reading.js'
+import { cursorsOf } from '../../../store/serve/signing.js'
+import type { History } from '../checks/history.js'
+import { Results, type Sight } from '../checks/results.js'
+import type { Cluster } from '../cluster/cluster.js'
+import type { PageParts } from './pageParts.js'
+
+export type QueryingStore = ConnectedStore<State> & Querying<Queries>
+
+interface Asked {
+  readonly name: string
+  readonly input: unknown
+  readonly present: () => QueryResult<unknown>
+  subscribers: number
+}
+
+/** Notes what the code of one page asks for, and has all results checked whenever the page has changed. */
+export class PageQueries {
+  /** For `connectStore`. */
+  readonly option: RemoteQueries = {
+    attach: (page) => {
+      this.page$ = page.page$
+      return remoteQueries().attach(page)
+    },
+  }
+  private readonly asked = new Map<string, Asked>()
+  private readonly results: Results
+  private page$!: BehaviorSubject<PageState>
+  private store!: QueryingStore
+  private isCheckDue = false
+
+  constructor(
+    private readonly parts: PageParts,
+    private readonly cluster: Cluster,
+    private readonly queries: Queries,
+  ) {
+    this.results = new Results(parts.name, parts.code, cluster.checks, cluster.run.story)
+  }
+
+  /** The state of the page without the rows of its results. */
+  get view(): State {
+    return { ...this.parts.code.reducing.initial, ...slicesIn(this.page$.value.state) }
+  }
+
+  /** The store for the code of the page. */
+  watched(store: QueryingStore): QueryingStore {
+    this.store = store
+    this.page$.subscribe(() => this.checkSoon())
+    store.status$.subscribe(() => this.checkSoon())
+    return {
+      ...store,
+      query$: (name: string, args?: unknown) => new IterableObservable(this.follow(name, args)),
+      query: async (name: string, args?: unknown, options?: WaitOptions) => liveValue(this.follow(name, args), options),
+      queryStore: (name: string, args?: unknown) => {
+        const { getState, getInitialState } = store.queryStore(name, args)
+        return externalStore(this.follow(name, args), getState, getInitialState())
+      },
+    }
+  }
+
+  /** True if each query that has a subscriber is answered, as of this index or a later one. */
+  haveCaughtUp({ changes }: History, index: number): boolean {
+    const sight = this.sight()
+    const waits = ({ subscribers, present }: Asked): boolean => subscribers > 0 && ['Loading', 'Stored'].includes(present()._tag)
+    if ([...this.asked.values()].some(waits)) return false
+    return changes.some((change) => change.index >= index && this.results.areCurrent(change, sight))
+  }
+
+  private follow(name: string, input: unknown): Observable<QueryResult<unknown>> {
+    const key = checkedKey(name, input)
+    return defer(() => {
+      const asked = this.asked.get(key) ?? { name, input, present: this.store.queryStore(name, input).getState, subscribers: 0 }
+      this.asked.set(key, asked)
+      asked.subscribers++
+      return this.store.query$(name, input).pipe(
+        tap(() => this.checkSoon()),
+        finalize(() => asked.subscribers--),
+      )
+    })
+  }
+
+  /** The streams of a page emit one after another. So the check waits until all have. */
+  private checkSoon(): void {
+    if (this.isCheckDue) return
+    this.isCheckDue = true
+    this.parts.process.after(0, () => {
+      this.isCheckDue = false
+      const { phase, fit } = this.store.status.getState()
+      if (phase !== 'Loading' && fit === 'Current') this.results.check(this.sight())
+    })
+  }
+
+  /** It has the queries that were left too, because the page may still have their results. */
+  private sight(): Sight {
+    const { store, queries, parts, asked } = this
+    const page = this.page$.value
+    const cursors = cursorsOf(parts.pagesKeys.get(page.history) ?? '')
+    const results = [...asked].flatMap(([key, { name, input, present }]) =>
+      Object.hasOwn(queries, name) ? [{ key, name, input, query: queries[name]!, user: parts.user, cursors, result: present() }] : [],
+    )
+    return { page, state: store.getState(), hasPending: store.status.getState().pending > 0, results }
+  }
+}
