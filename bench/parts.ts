@@ -18,6 +18,7 @@ import { appendNs, stepNs } from './step.js'
 import { killsUnderLoad, steadyLoad } from './steady.js'
 import { dueSpeed } from './store/due.js'
 import { type ReleaseBenchOptions, releaseSpeed } from './store/release.js'
+import { queriesSpeed } from './store/rooms.js'
 import { type StoreBenchOptions, storeSpeed } from './store/store.js'
 import { type Servers, type StoreName, titleOf, withServers } from './stores.js'
 import { tls } from './tls.js'
@@ -36,8 +37,13 @@ const inEnglish = (value: number | undefined): string => (value ?? Number.NaN).t
 
 export const parts = {
   release: releaseSpeed,
-  store: async (options: PartOptions) => ({ ...(await storeSpeed(options)), ...(await dueSpeed(options)) }),
+  store: async (options: PartOptions) => ({
+    ...(await storeSpeed(options)),
+    ...(await dueSpeed(options)),
+    ...(await queriesSpeed(options)),
+  }),
   due: dueSpeed,
+  queries: queriesSpeed,
   step: () => {
     const figures = stepNs()
     table('step: one event', figures, 'ns')

@@ -21,6 +21,7 @@ const unasked: ReadonlyArray<string> = [
   'size',
   'store',
   'due',
+  'queries',
   'release',
   'shards',
   'machines',
@@ -35,7 +36,12 @@ const program = tool('bench', 'Benchmarks.')
   .option('--valkey <PATH>', 'the program valkey-server, for the part store', 'valkey-server')
   .option('--seconds <N>', 'how long each measurement of the parts etcd and release lasts', amount, 3)
   .option('--rounds <N>', 'how often the parts shards and release repeat each measurement', count, 5)
-  .option('--keys <N>', 'the largest store of the parts size, store, due and release: 100000, 1000000 or 10000000', count, 1_000_000)
+  .option(
+    '--keys <N>',
+    'the largest store of the parts size, store, due, queries and release: 100000, 1000000 or 10000000',
+    count,
+    1_000_000,
+  )
   .option('--against <COMMIT>', 'the former commit of the part release', 'd0dd6440')
   .option('--largest-only', 'the part size leaves the smaller stores out')
   .addOption(
