@@ -29,7 +29,7 @@ interface Rows {
 /**
  * An entry has one byte. That of `L` has two parts. A digit is a batch of another server, and `H` is half of a queue.
  */
-const play = (rows: Rows, windowBytes = 100): void =>
+const expectRows = (rows: Rows, windowBytes = 100): void =>
   new TestScheduler((actual, expected) => expect(actual).toEqual(expected)).run(({ hot, expectObservable }) => {
     const [reduce$, on$, propose$] = [new Subject<string>(), new Subject<string>(), new Subject<string>()]
     const tipOf = (stateId: string) => ({ stateId }) as Tip
@@ -73,7 +73,7 @@ const play = (rows: Rows, windowBytes = 100): void =>
 
 describe('a leader', () => {
   it('reduces each batch on the one before, and waits for no commit', () =>
-    play({
+    expectRows({
       applied: ' -0------------',
       requests: '--a--b--c-----',
       reduces: ' --a--b--c-----',
@@ -82,14 +82,14 @@ describe('a leader', () => {
     }))
 
   it('begins only when its replica has the entries of all former terms', () =>
-    play({
+    expectRows({
       applied: ' -x-----0------',
       requests: '--a-b---------',
       reduces: ' -------a-b----',
     }))
 
   it('goes on from its replica when nothing is in flight', () =>
-    play({
+    expectRows({
       applied: ' -0----a-9-----',
       requests: '--a-------b---',
       reduces: ' --a-------b---',
@@ -98,7 +98,7 @@ describe('a leader', () => {
     }))
 
   it('lets the entry in flight answer a second try of its batch', () =>
-    play({
+    expectRows({
       applied: ' -0------------',
       requests: '--aa--a-b-----',
       reduces: ' --a-----b-----',
@@ -107,7 +107,7 @@ describe('a leader', () => {
 
 describe('an entry that fails its guard', () => {
   it('takes those after it along. They are reduced again, before any that has waited', () =>
-    play({
+    expectRows({
       applied: ' -0-------9----------',
       requests: '--a--b---c----------',
       reduces: ' --a--b---ca-b-c-----',
@@ -117,7 +117,7 @@ describe('an entry that fails its guard', () => {
     }))
 
   it('does that once: the failures of the others change nothing', () =>
-    play({
+    expectRows({
       applied: ' -0------9-----------',
       requests: '--a--b-----------c--',
       reduces: ' --a--b---a-b-----c--',
@@ -126,7 +126,7 @@ describe('an entry that fails its guard', () => {
     }))
 
   it('waits for one before it that Raft has refused so far', () =>
-    play({
+    expectRows({
       applied: ' -0------------a-----',
       requests: '--a--b--------------',
       reduces: ' --a--b---------b----',
@@ -138,7 +138,7 @@ describe('an entry that fails its guard', () => {
 
 describe('what a leader holds is bounded', () => {
   it('by a window of bytes in flight', () =>
-    play(
+    expectRows(
       {
         applied: ' -0--------------',
         requests: '--abc-----------',
@@ -149,7 +149,7 @@ describe('what a leader holds is bounded', () => {
     ))
 
   it('and nothing is proposed between the parts of a large change', () =>
-    play({
+    expectRows({
       applied: ' -0--------L-----',
       requests: '--L-a-----------',
       reduces: ' --L--------a----',
@@ -157,7 +157,7 @@ describe('what a leader holds is bounded', () => {
     }))
 
   it('and by the weight of what each server has sent. It drops the largest, and no other server feels that', () =>
-    play({
+    expectRows({
       applied: ' -x------0---------',
       requests: '--HIa1------------',
       reduces: ' --------H-a-1-----',

@@ -4,7 +4,6 @@ import { signalIn } from '../base/abort.js'
 import { disposing, type Disposing } from '../base/dispose.js'
 import { optional, whole } from '../../src/options/checks.js'
 import type { HashAlarm } from '../service/hashCheck/alarm.js'
-import { replicatedService } from '../service/replicatedService.js'
 import type { IterableObservable } from '../base/rx/iterable.js'
 import type { ChangesOptions } from '../raft/server/changes.js'
 import { createRaft } from '../raft/server/createRaft.js'
@@ -17,26 +16,20 @@ import { Dispatched, type DispatchOptions } from './dispatch/dispatch.js'
 import { jobsOf, type StoreJobs } from './jobs/jobs.js'
 import { type LinearizableReads, linearizableReads } from './read/linearizableReads.js'
 import { type StoreQueries, storeQueries } from './read/queries.js'
-import { machineOf } from './log/machine.js'
 import { type StoreOptions, tunedStore } from './options.js'
 import { Outbox } from './dispatch/outbox.js'
 import { withParts } from './parts.js'
-import { Reducing } from '../../src/store/reduce/reducing.js'
-import { isReduced, type Made, type StoreResult } from '../../src/store/log/replica.js'
+import { isReduced, type StoreResult } from '../../src/store/log/replica.js'
 import type { Command, CommandTypeOf, StateOf } from './define/slice.js'
-import { streamedSnapshotOf } from './log/snapshots.js'
-import { stateChecks } from './log/stateChecks.js'
 import { timeWarnings } from './lead/upkeep.js'
 import type { Activating } from './versions/activation.js'
 import { isOutdated } from '../../src/store/reduce/conversions.js'
-import { watchingBranches } from './versions/branches.js'
-import { newHeadStart } from './versions/headStart.js'
 import { versionsOf } from './versions/versions.js'
 import { type Views, viewsOf } from './read/views.js'
-import { firstLimitOf, sizeWarnings, timed } from './log/warnings.js'
+import { sizeWarnings } from './log/warnings.js'
 import type { AnySlice } from '../../src/store/reduce/definition.js'
 import { outdated } from '../../src/store/dispatch/problems.js'
-import { type Writes, writesOf } from './writes.js'
+import { replicated } from './replicated.js'
 
 /* eslint-disable @typescript-eslint/unified-signatures -- a callback has only the last signature */
 
@@ -125,28 +118,10 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
   options: StoreOptions<Slices>,
 ): Store<StateOf<Slices>> => {
   const tuned = tunedStore(options)
-  const { slices, version, migrations, scheduler, snapshots, onTrouble, heap } = tuned
+  const { version, scheduler, onTrouble, heap } = tuned
   const { maxCommandBytes = defaultTuning.maxCommandBytes, maxReads = defaultTuning.maxReads } = tuned
-  const reducing = new Reducing(slices)
-  const rules = { reducing, version, migrations, commandMigrations: tuned.commandMigrations }
-  const headStart = newHeadStart()
-  const [madeHere, timing] = [new Map<string, Made>(), timed(watchingBranches(rules, onTrouble), scheduler, onTrouble)]
-  const machine = machineOf(
-    { ...rules, heap, migrate: headStart.finish, reduce: timing.reduce, madeHere: (id) => madeHere.get(id) },
-    scheduler,
-  )
-  const { stateMachine, store$, take, check, isRestoring } = machine
-  const limits = { maxCommandBytes, firstLimit: firstLimitOf(heap) }
-  const writes: Writes = writesOf({ ...tuned, ...limits, raft: () => raft, reducing, machine, madeHere, timed: timing })
-  const { execute } = writes
-  const { raft, checks } = replicatedService(
-    { ...tuned, ...writes.hooks, stateMachineVersion: version, stateMachine, snapshots: { ...snapshots, take, check } },
-    {
-      makeRaft,
-      snapshot: () => streamedSnapshotOf(store$.value, scheduler),
-      checksOf: (service) => stateChecks({ ...tuned, ...service, store$, isRestoring }),
-    },
-  )
+  const { raft, rules, machine, writes, checks, headStart } = replicated(makeRaft, { ...tuned, maxCommandBytes })
+  const [{ reducing }, { store$ }, { execute }] = [rules, machine, writes]
   const { stopped$ } = raft
   const { served$, isStopped$ } = checks
   const readIndex = machine.readIndexOf(raft)

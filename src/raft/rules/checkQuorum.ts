@@ -49,8 +49,8 @@ export const hearFollower = (leader: LeaderDraft, from: NodeId, at: number): voi
 }
 
 /**
- * Not in the thesis: a leader that has blocked could hear no follower. If its followers were told to wait, it gives them
- * another election timeout to answer. No lease rests on that.
+ * Not in the thesis: a leader that has blocked could hear no follower. If its followers were told to wait, it gives
+ * them another election timeout to answer. No lease rests on that.
  */
 export const excuseFollowers = (leader: LeaderDraft, at: number): void => {
   leader.role = leader.role.withFollowers(leader.role.followers.map((progress) => heard(progress, at)))

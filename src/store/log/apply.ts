@@ -184,8 +184,8 @@ function* extending(
   if (added.length === 0) return
   const state = withInitialAt(draft.state, initialIn(entry), added)
   draft.paths = new Set([...draft.paths, ...added])
-  if (state === draft.state) return rename(draft, msg.index)
-  yield* replacing(rules, draft, msg, yield* withOwnIndexes(rules.reducing, yield* withCounted(entry.indexes ?? [], state)))
+  if (state === draft.state) rename(draft, msg.index)
+  else yield* replacing(rules, draft, msg, yield* withOwnIndexes(rules.reducing, yield* withCounted(entry.indexes ?? [], state)))
 }
 
 function* replacing({ heap, reducing }: Rules, draft: ReplicaDraft, { index, term }: Entry, state: State): TimeSliced<void> {

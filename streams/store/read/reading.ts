@@ -150,4 +150,4 @@ export const withoutRepeats =
 
 /** The stream, until the server or the page has stopped. */
 export const untilStopped = <T>(stream$: Observable<T>, stopped$: Observable<unknown>): IterableObservable<T> =>
-  new IterableObservable(stream$.pipe(takeUntil(stopped$), inOrder()))
+  new IterableObservable(stream$.pipe(takeUntil(stopped$)).pipe(inOrder()))

@@ -1,4 +1,18 @@
-import { distinctUntilChanged, EMPTY, filter, from, map, merge, mergeMap, type Observable, skip, switchMap, take, timer } from 'rxjs'
+import {
+  distinctUntilChanged,
+  EMPTY,
+  filter,
+  from,
+  map,
+  merge,
+  mergeMap,
+  type Observable,
+  pairwise,
+  skip,
+  switchMap,
+  take,
+  timer,
+} from 'rxjs'
 import type { ReplicaEvent } from '../../../src/raft/autopilot/events.js'
 import { sentenceOf, type Stage } from '../../../src/store/log/rollout.js'
 import { afterReplay } from '../log/warnings.js'
@@ -6,6 +20,7 @@ import { conversionsOf } from '../../../src/store/reduce/conversions.js'
 import { noLongerNeeded } from './formerCode.js'
 import type { VersionParts } from './parts.js'
 import { supports } from '../../../src/store/log/formats.js'
+import { isIn, newPathsOf, placeOf } from '../../../src/store/log/paths.js'
 
 /** A deployment takes a while. Only a longer wait is reported. */
 const patienceMs = 5_000
@@ -61,6 +76,9 @@ export const reports = (parts: VersionParts): Observable<ReplicaEvent> => {
     lateConversions(parts).pipe(
       map((to) => event('warn', `commandMigrations[${to}] came after the activation, and has no effect: raise \`version\`.`)),
     ),
+    leftOut(parts).pipe(
+      map((path) => event('warn', `The migration gave no ${path}, which is new in \`initial\`. It stays absent until a command sets it.`)),
+    ),
     noLongerNeeded(parts).pipe(map((message) => event('info', message))),
     afterReplay(raft, raised$).pipe(map(({ version }) => event('info', `The store has activated version ${version}.`))),
   )
@@ -75,6 +93,22 @@ const unmigrated = ({ store$, caughtUp$, version, migrations }: VersionParts): O
   version === 1 || version in migrations
     ? EMPTY
     : caughtUp$.pipe(mergeMap(() => (store$.value.version > 0 && store$.value.version < version ? [version] : [])))
+
+/** Emits the first fields that are new in this code's version, if its migration has not made them. */
+const leftOut = ({ store$, reducing, version }: VersionParts): Observable<string> =>
+  store$.pipe(
+    pairwise(),
+    filter(([before, after]) => supports(before, 'changes') && before.version < version && after.version === version),
+    take(1),
+    // A snapshot may hide that a command has deleted them.
+    filter(([, after]) => after.codeIndex > 0),
+    mergeMap(([before, { state }]) =>
+      newPathsOf(reducing.initial, before.paths)
+        .filter((path) => !isIn(state, path))
+        .slice(0, 5),
+    ),
+    map((path) => placeOf(path).join('.')),
+  )
 
 /** Emits the keys of `commandMigrations` that no activation has brought into force. Only format 3 needs that. */
 const lateConversions = (parts: VersionParts): Observable<number> =>

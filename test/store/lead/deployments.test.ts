@@ -153,6 +153,15 @@ describe('what is new in `initial`', () => {
     expect(states()).toEqual(thrice({ shop: { sum: 0, tax: 19, rows: { a: { by: 'ann' } } }, likes: 7 }))
   })
 
+  it('must come from the migration of a new version, and the replicas say so if it does not', () => {
+    const { crash, start, run, said } = running(first)
+    ids.forEach(crash)
+    const slices = { shop: shopOf({ sum: 1, seed: 1, tax: 19 }) } as never
+    for (const id of ids) start(id, { slices, version: 2, migrations: { 2: (state) => state } })
+    run(5_000)
+    expect(said).toEqual(Array(3).fill(expect.stringContaining('The migration gave no shop.tax')))
+  })
+
   it('needs a migration if it is a table in the place of another value, and the leader says so', () => {
     const { deploy, said } = running(first)
     deploy({ shop: shopOf({ sum: table() }) })

@@ -133,9 +133,9 @@ it('more retries than one note can name are all reduced', () => {
 
 it('the patience doubles with each term of a note, up to 80 seconds, and is only for the leader of that term', () => {
   const notes = [1, 2, 3, 4, 5].map((terms) =>
-    Array.from({ length: terms }, (_, i) => i + 1).reduce(
+    Array.from({ length: terms }, (_, i) => i + 1).reduce<ReturnType<typeof applyNote>>(
       (all, term) => applyNote(all, { _tag: 'Note', term, batches: [{ session: 1, serial: 0 }] }),
-      [] as ReturnType<typeof applyNote>,
+      [],
     ),
   )
   expect(notes.map((all, i) => patienceMsOf(all, i + 1))).toEqual([10_000, 20_000, 40_000, 80_000, 80_000])
