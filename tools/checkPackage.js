@@ -197,8 +197,9 @@ const using = {
     const printed = await run('bash', '-c', `set -m\n${script}`)
     if (prints.some((said) => !printed.includes(said))) throw new Error(`The README says: ${prints.join(', ')}. It is:\n${printed}`)
   },
-  'a copy of examples/tickets takes the feature of its README, passes `npm test`, and serves after `npm start`': (tarball) =>
-    checkStarter(tarball, freeBase, Running),
+  'its examples/tracker takes the feature of its README, passes `npm test`, and serves after `npm start`': (tarball) =>
+    checkStarter('tracker', tarball, freeBase, Running),
+  'so does a copy of examples/tickets': (tarball) => checkStarter('tickets', tarball, freeBase, Running),
   'its links lead to files in it': () => refuseAny(brokenLinks(packed)),
   'its source maps name files in it': () => refuseAny(lostSources(packed)),
   'its bundles for pages stay small': () => refuseAny(tooLarge(consumer)),

@@ -1,4 +1,4 @@
-/** Starts a project from a copy of examples/tickets, as its README says. */
+/** Starts projects from copies of examples/tracker and examples/tickets, as their READMEs say. */
 import assert from 'node:assert/strict'
 import { execFile, spawn } from 'node:child_process'
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -33,21 +33,21 @@ const textAt = async (port, path, body) => {
   }
 }
 
-const visit = async (project, port, Running) => {
+const run = (project, env, command, ...args) =>
+  promisify(execFile)(command, args, { cwd: project, env: { ...process.env, ...env }, timeout })
+
+/** Runs `npm start` during a visit, which gets the running process. */
+const whileStarted = async (project, port, Running, visit) => {
   // The example reads variables with common names, which a shell or a build may have set for itself.
-  const inherited = Object.entries(process.env).filter(([name]) => !/^(DATA|PAGE|HOST|SECRET|MAIL_URL|VERSION)$/.test(name))
+  const inherited = Object.entries(process.env).filter(([name]) => !/^(DATA|PAGE|HOST|SECRET|MAIL_URL|VERSION|MAY_FOUND)$/.test(name))
   const child = spawn('npm', ['start'], { cwd: project, env: { ...Object.fromEntries(inherited), PORT: String(port) }, detached: true })
   const cluster = new Running(child)
   // As Ctrl-C does, it signals the whole group of processes.
   const signal = (name) => child.stdout.readable && process.kill(-child.pid, name)
   const deadline = globalThis.setTimeout(() => signal('SIGKILL'), timeout)
   try {
-    await Promise.all([/^Open /, /^n1 listens/, /^n2 listens/, /^n3 listens/].map((line) => cluster.says(line)))
-    assert.match(await textAt(port, '/'), /main\.js/)
-    assert.match(await textAt(port, '/main.js'), /Your bookings/)
-    assert.match(await textAt(port + 1, '/shows'), /Hamlet/)
-    assert.match(await textAt(port + 2, '/reminders', '{ "text": "Book Hamlet", "inSeconds": 0 }'), /"at"/)
-    await cluster.says(/^Mail .*Book Hamlet/)
+    await Promise.all([/^n1 listens/, /^n2 listens/, /^n3 listens/].map((line) => cluster.says(line)))
+    await visit(cluster)
   } finally {
     signal('SIGINT')
     await cluster.exited
@@ -57,16 +57,44 @@ const visit = async (project, port, Running) => {
   assert.equal(stdout.match(/has ended with 0/g)?.length, 3, stdout + stderr)
 }
 
+/** `tests` is the number that pass, with one seed and the feature of the README. */
+const starters = {
+  tracker: {
+    copy: (project, tarball) => run(project, {}, 'tar', '-xzf', tarball, '--strip-components=3', 'package/examples/tracker'),
+    tests: 1,
+    visit: async (project, port) => {
+      const html = await textAt(port, '/')
+      assert.ok(html.includes(`http://127.0.0.1:${port + 2}`), html)
+      assert.match(await textAt(port + 1, /\/assets\/[^"]+\.js/.exec(html)[0]), /New title/)
+      assert.match((await run(project, { PORT: String(port + 2) }, 'npm', 'run', 'fill', '30')).stdout, /30 more issues/)
+    },
+  },
+  tickets: {
+    copy: (project) => cpSync(new URL('../examples/tickets', import.meta.url), project, { recursive: true }),
+    tests: 2,
+    visit: async (_, port, cluster) => {
+      await cluster.says(/^Open /)
+      assert.match(await textAt(port, '/'), /main\.js/)
+      assert.match(await textAt(port, '/main.js'), /Your bookings/)
+      assert.match(await textAt(port + 1, '/shows'), /Hamlet/)
+      assert.match(await textAt(port + 2, '/reminders', '{ "text": "Book Hamlet", "inSeconds": 0 }'), /"at"/)
+      await cluster.says(/^Mail .*Book Hamlet/)
+    },
+  },
+}
+
 /** No folder above the copy has packages, so it finds only those that it names. `Running` watches a process. */
-export const checkStarter = async (tarball, freeBase, Running) => {
-  const project = mkdtempSync(join(tmpdir(), 'rxraft-tickets-'))
-  const npm = (...args) => promisify(execFile)('npm', args, { cwd: project, env: { ...process.env, SEEDS: '1' }, timeout })
+export const checkStarter = async (name, tarball, freeBase, Running) => {
+  const { copy, tests, visit } = starters[name]
+  const project = mkdtempSync(join(tmpdir(), `rxraft-${name}-`))
+  const npm = (...args) => run(project, { SEEDS: '1' }, 'npm', ...args)
   try {
-    cpSync(new URL('../examples/tickets', import.meta.url), project, { recursive: true })
+    await copy(project, tarball)
     await npm('install', '--prefer-offline', '--no-audit', '--no-fund', tarball)
     addFeature(project)
-    assert.match((await npm('test')).stdout, / pass 2\b/)
-    await visit(project, (await freeBase()) + 1, Running)
+    assert.match((await npm('test')).stdout, new RegExp(` pass ${tests}\\b`))
+    const port = (await freeBase()) + 1
+    await whileStarted(project, port, Running, (cluster) => visit(project, port, cluster))
   } finally {
     rmSync(project, { recursive: true, force: true })
   }

@@ -1,0 +1,92 @@
+import { useEffect, useState } from 'react'
+import { useQuery, useSelect } from 'rxraft/react'
+import { Name, work } from '../app.js'
+import { Board } from './Board.js'
+import { Issue } from './Issue.js'
+import { Avatar, Entry } from './parts.js'
+import { linkTo, usePlace } from './place.js'
+import { logOut, page, problem$, send, user } from './session.js'
+
+export const App = () => {
+  const teams = useSelect(page.optimistic, (state) => [...state.work.members.values()].map(({ team }) => team))
+  const { phase } = useSelect(page.status)
+  const place = usePlace()
+  const { team = teams[0], issue } = place
+  return (
+    <>
+      <aside>
+        <h1>Tracker</h1>
+        <h2>Teams</h2>
+        {teams.map((one) => (
+          <a key={one} href={linkTo({ team: one })} aria-current={one === team}>
+            {one}
+          </a>
+        ))}
+        <Entry label="New team" action="Add" schema={Name} onEnter={(name) => send(work.founded(name))} />
+        {team !== undefined && <Members team={team} />}
+        <Footer />
+      </aside>
+      <main>
+        <Problem />
+        {team === undefined ? (
+          <p className="note">{phase === 'Loading' ? 'Waiting for a server…' : 'Add a team, or ask an owner to add you to one.'}</p>
+        ) : issue === undefined ? (
+          <Board place={{ ...place, team }} />
+        ) : (
+          <Issue place={{ ...place, team, issue }} />
+        )}
+      </main>
+    </>
+  )
+}
+
+const Members = ({ team }: { team: string }) => {
+  const members = [...(useQuery(page, 'members', { team }).value?.values() ?? [])]
+  const mayChange = members.some((member) => member.user === user && member.isOwner)
+  return (
+    <>
+      {members.length > 0 && <h2>Members</h2>}
+      {members.map(({ user, isOwner }) => (
+        <div key={user} className="person">
+          <Avatar name={user} /> {user}
+          {isOwner && <small>owner</small>}
+          {mayChange && !isOwner && (
+            <button className="plain" aria-label={`Remove ${user}`} onClick={() => void send(work.removed({ team, user }))}>
+              Remove
+            </button>
+          )}
+        </div>
+      ))}
+      {mayChange && <Entry label="New member" action="Add" schema={Name} onEnter={(user) => send(work.added({ team, user }))} />}
+    </>
+  )
+}
+
+const Footer = () => {
+  const isOnline = useSelect(page.connection, ({ _tag }) => _tag === 'Following')
+  const { pending, fit } = useSelect(page.status)
+  return (
+    <footer>
+      <p role="status" className={isOnline ? 'dot done' : 'dot doing'}>
+        {isOnline ? 'Live' : 'Offline'}
+        {pending > 0 && ` · ${pending} to send`}
+        {fit === 'Outdated' && ' · reload for the new version'}
+      </p>
+      <div className="person">
+        <Avatar name={user} /> {user}
+        <button className="plain" onClick={() => void logOut()}>
+          Log out
+        </button>
+      </div>
+    </footer>
+  )
+}
+
+const Problem = () => {
+  const [problem, setProblem] = useState<string | null>(null)
+  useEffect(() => {
+    const subscription = problem$.subscribe(setProblem)
+    return () => subscription.unsubscribe()
+  }, [])
+  return problem && <p role="alert">{problem}</p>
+}

@@ -1,0 +1,55 @@
+import { queryFor } from 'rxraft/store'
+import { where } from 'rxraft/ws'
+import { z } from 'zod'
+import { IssueRef, keyOf, Name, type State, Status } from '../app.js'
+
+/* What a page may see and send. Pages import only the type of `queries`, so this code stays at the server. */
+
+interface User {
+  id: string
+}
+
+const query = queryFor<State, User>()
+const pageSize = 25
+const after = z.string().nullable()
+
+const isMember = ({ work }: State, { team }: { team: string }, { user }: { user: User }): true | string =>
+  work.members.has(keyOf(team, user.id)) || `Only members of ${team} see this.`
+
+export const queries = {
+  board: query(z.object({ team: Name, status: Status, assignee: Name.nullable(), after }), {
+    allow: isMember,
+    select: ({ work: { issues } }, { team, status, assignee, after }) => {
+      const find = (status: Status, page = {}) =>
+        assignee === null ? issues.by('board', [team, status], page) : issues.by('assigned', [team, assignee, status], page)
+      return {
+        issues: find(status, { reverse: true, limit: pageSize, after }),
+        counts: { todo: find('todo').size, doing: find('doing').size, done: find('done').size },
+      }
+    },
+  }),
+
+  issue: query(IssueRef.extend({ after }), {
+    allow: isMember,
+    select: ({ work: { issues, comments } }, { team, id, after }) => ({
+      comments: comments.by('thread', [keyOf(team, id)], { reverse: true, limit: pageSize, after }),
+      issue: issues.get(keyOf(team, id)),
+    }),
+  }),
+
+  members: query(z.object({ team: Name }), {
+    allow: isMember,
+    select: ({ work }, { team }) => work.members.by('team', team),
+  }),
+}
+
+/** Options of `serveStore`. */
+export const access = {
+  /** A placeholder: the token is the user's name. Verify a session or a JWT here before you serve anyone. */
+  authenticate: (token: string | null): User | null => (token !== null && Name.safeParse(token).success ? { id: token } : null),
+  /** Each page has the memberships of its user, because its reducers check them. */
+  view: ({ work }: State, user: User) => ({ work: { members: where(work.members, 'user', user.id) } }),
+  /** Each reducer checks the rights of its user. */
+  mayDispatch: () => true,
+  queries,
+}

@@ -1,0 +1,36 @@
+import { once } from 'node:events'
+import { createServer } from 'node:http'
+import { openStore } from 'rxraft/node'
+import { serveStore } from 'rxraft/ws'
+import { app } from '../app.js'
+import { access } from './access.js'
+import { pageFiles } from './files.js'
+
+/* One replica: the store, and one port for the page, its WebSocket and the probes. */
+
+const { ID = 'dev', PEERS = 'local', SECRET, DATA = `data/${ID}`, MAY_FOUND, HOST = '127.0.0.1', PORT = '8081', ORIGINS } = process.env
+const origins = ORIGINS?.split(',') ?? []
+const files = await pageFiles('dist', origins)
+
+const store = await openStore({ ...app, id: ID, peers: PEERS, secret: SECRET, data: DATA, mayFound: MAY_FOUND !== 'false' })
+// A replica also stops by itself, for example when its disk fails. It logs why, and the platform starts it again.
+store.stopped$.subscribe(({ _tag }) => process.exit(_tag === 'Closed' ? 0 : 1))
+
+const server = createServer((request, response) => {
+  if (store.handle(request, response)) return // /livez, /readyz and /metrics
+  const file = files.get(request.url?.split('?')[0] ?? '')
+  if (file === undefined) response.writeHead(404).end('There is no such file. `npm run build` makes the page.\n')
+  else response.writeHead(200, { 'content-type': file.type }).end(file.body)
+})
+await once(server.listen(Number(PORT), HOST), 'listening')
+
+const hostNames = origins.map((origin) => new URL(origin).hostname)
+const pages = serveStore(store, { ...access, server, path: '/store', corsOrigins: origins, hostNames }).subscribe()
+
+// The pages go on at another replica, and a leader hands over.
+const stop = (): void => {
+  pages.unsubscribe()
+  store.close()
+}
+process.on('SIGTERM', stop).on('SIGINT', stop)
+console.log(`${ID} listens on http://${HOST}:${PORT}, in process ${process.pid}`)
