@@ -48,7 +48,9 @@ export const work = slice({
   name: 'work',
   initial: {
     members: table<Member>().index('user').index('team'),
-    issues: table<Issue>().index('board', ['team', 'status', 'filedAt']).index('assigned', ['team', 'assignee', 'status', 'filedAt']),
+    issues: table<Issue>()
+      .index('board', ['team', 'status', 'filedAt'])
+      .index('assigned', ['team', 'assignee', 'status', 'filedAt'], { withNull: false }),
     comments: table<Comment>().index('thread', ['issue', 'at']),
   },
   reducers: (reducer) => ({
