@@ -9,18 +9,23 @@ export const atOnce = <T>(work: Generator<unknown, T>): T => {
   }
 }
 
-/** Work that several callers may wait for. Each of them goes on with it, and all get its one result or its error. */
-export const shared = <T>(work: TimeSliced<T>): (() => TimeSliced<T>) => {
+/**
+ * Work that several callers may wait for. Each of them goes on with it, and all get its one result or its error. Then
+ * the work is let go, because a generator that has ended still holds all that it had.
+ */
+export const shared = <T>(given: TimeSliced<T>): (() => TimeSliced<T>) => {
+  let work: TimeSliced<T> | null = given
   let outcome: (() => T) | undefined
   const step = (): void => {
     try {
-      const { done, value } = work.next()
+      const { done, value } = work!.next()
       if (done === true) outcome = () => value
     } catch (error) {
       outcome = () => {
         throw error
       }
     }
+    if (outcome !== undefined) work = null
   }
   return function* () {
     for (;;) {
