@@ -3,6 +3,7 @@ import type { TimeSliced } from '../../service/timeSlices.js'
 import type { PackedRows, Selected, Source } from '../page/results.js'
 import { pacer } from '../rows/lines.js'
 import { type AnySelection, isRecord, isSelection, isTable } from '../table/inside.js'
+import { type SearchWatcher, watchingSearches } from '../table/watchedSearches.js'
 import { flawOf } from '../values/plain.js'
 import { textOf, valueOf } from '../values/text.js'
 import { valueIn } from './answer.js'
@@ -44,8 +45,16 @@ export const selectForPage = (
 ): TimeSliced<{ readonly result: Selected; readonly size: Size } | null> => {
   const { query, args, maxSize } = selecting
   const searches = new Searches(run, selecting)
-  const value = valueIn(run, query.select(run.tracked(searches.searching), args, searches.watched(context)))
+  const select = (): unknown => query.select(run.tracked(searches.searching), args, searches.watched(context))
+  const value = valueIn(run, watchingSearches(searches.watcher, select))
   return packing(value, searches, maxSize)
+}
+
+interface Sealed {
+  readonly found: unknown
+  readonly given: unknown
+  /** True if the search came after a sealed cursor. */
+  readonly isOpened: boolean
 }
 
 /** The searches of one run. */
@@ -68,21 +77,19 @@ class Searches {
     this.known = new Set(leavesOf(options.args))
   }
 
-  readonly searching: Searching = (search, perform) => {
-    const { table, method, args } = search
+  /** For the tables of the state. */
+  readonly searching: Searching = ({ table, method, args }, perform) => {
     const mayBeSecret = this.hasReadState()
-    const scope = JSON.stringify([this.options.name, table, typeof args[0] === 'string' ? args[0] : null])
-    const options = args.at(-1)
-    const after = isRecord(options) && typeof options['after'] === 'string' ? options['after'] : null
-    const opened = after === null ? null : this.options.cursors.open(scope, after)
-    const found = perform(opened === null ? args : [...args.slice(0, -1), { ...(options as object), after: opened }])
-    const given = isSelection(found) ? this.sealing(found, scope, opened === null && this.known.has(after)) : found
+    const { found, given, isOpened } = this.withSeals(table, args, perform)
     const bounds = method === 'get' ? args : boundsOf(args)
     const isKnown = !mayBeSecret || this.areKnown(bounds, isSelection(found) ? found.values().next().value : found)
-    if (typeof given === 'object' && given !== null && opened === null && isKnown && flawOf(leavesOf(bounds), '') === null)
+    if (typeof given === 'object' && given !== null && !isOpened && isKnown && flawOf(leavesOf(bounds), '') === null)
       this.named.set(given, { table, method, args: (valueOf(textOf(args)) as Search['args']).filter((arg) => arg !== null) })
     return given
   }
+
+  /** For the tables that the query has made. The page lacks them, so it cannot repeat such a search. */
+  readonly watcher: SearchWatcher = (args, perform) => this.withSeals(null, args, perform).given
 
   watched(context: QueryContext<unknown>): QueryContext<unknown> {
     const readUser = (): unknown => {
@@ -92,6 +99,19 @@ class Searches {
       return user
     }
     return Object.defineProperty({ version: context.version }, 'user', { get: readUser, enumerable: true }) as QueryContext<unknown>
+  }
+
+  /** Does a search with its `after` opened. The query is `given` a selection that seals its `next`. */
+  private withSeals(table: Search['table'] | null, args: Search['args'], perform: (args: Search['args']) => unknown): Sealed {
+    const scope = JSON.stringify([this.options.name, table, typeof args[0] === 'string' ? args[0] : null])
+    const options = args.at(-1)
+    const after = isRecord(options) && typeof options['after'] === 'string' ? options['after'] : null
+    const opened = after === null ? null : this.options.cursors.open(scope, after)
+    const found = watchingSearches(null, () =>
+      perform(opened === null ? args : [...args.slice(0, -1), { ...(options as object), after: opened }]),
+    )
+    const given = isSelection(found) ? this.sealing(found, scope, opened === null && this.known.has(after)) : found
+    return { found, given, isOpened: opened !== null }
   }
 
   /** The way to a table shows the query nothing, and neither does a selection that it has not opened. */

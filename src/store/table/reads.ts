@@ -12,6 +12,7 @@ import { hasSameRows, reach, type Reach } from './inside.js'
 import { frozenRowOfLine, headOf } from './rowText.js'
 import { headsIn, isSameSpan, nextOf, type Query, reachOf, rowLinesIn, type Span, spanOf, wholeSpan } from './span.js'
 import type { PageOptions, RangeOptions } from './types.js'
+import { watchedSearch } from './watchedSearches.js'
 
 /* The reads that tables, their drafts and selections share. */
 
@@ -134,7 +135,15 @@ export abstract class Searchable extends AnyRows {
     return wholeSpan(this.contentsWith())
   }
 
-  by(name: string, value: unknown, options: PageOptions = {}): Selected {
+  by(...args: [name: string, value: unknown, options?: PageOptions]): Selected {
+    return watchedSearch(args, (given) => this.#by(...given))
+  }
+
+  range(...args: [first?: string | RangeOptions<unknown>, second?: RangeOptions<unknown>]): Selected {
+    return watchedSearch(args, (given) => this.#range(...given))
+  }
+
+  #by(name: string, value: unknown, options: PageOptions = {}): Selected {
     const [contents, index] = this.#indexed(name)
     const low = headOfValues(index, value)
     const page = pageIn(options)
@@ -142,7 +151,7 @@ export abstract class Searchable extends AnyRows {
     return this.#select(contents, index, { ...page, after: placeIn(page.after, index, low), low, high: above(low) })
   }
 
-  range(first: string | RangeOptions<unknown> = {}, second: RangeOptions<unknown> = {}): Selected {
+  #range(first: string | RangeOptions<unknown> = {}, second: RangeOptions<unknown> = {}): Selected {
     const [contents, index] = typeof first === 'string' ? this.#indexed(first) : [this.contentsWith(), null]
     const options = typeof first === 'string' ? second : first
     const page = pageIn(options, 'from', 'to')

@@ -1,9 +1,9 @@
 import { describe, expect, it } from '@jest/globals'
 import { z } from 'zod'
-import { type Command, connectStore, QueryError, type QueryResult, type Selection } from '../../../streams/store.js'
+import { type Command, connectStore, filterRows, QueryError, type QueryResult, type Selection, type Table } from '../../../streams/store.js'
 import { serveStore, where } from '../../../streams/ws.js'
 import { recorded, site } from './site.js'
-import { issue, queries, query, slices, work } from './work.js'
+import { type Issue, issue, queries, query, slices, type State, work } from './work.js'
 
 type Board = QueryResult<{ readonly open: Selection<unknown>; readonly done: Selection<unknown> }>
 
@@ -190,11 +190,15 @@ describe('rights', () => {
     expect([result.now().value?.[1], page.wire.heard.includes('secret')]).toEqual([issue(1), false])
   })
 
-  it('seal the cursor of mapped rows, and take no other', async () => {
+  it.each<[string, (issues: State['work']['issues']) => Table<Issue, { title: string }>]>([
+    ['a table', (issues) => issues],
+    ['`where`', (issues) => where(issues, 'title', ['t10', 't20', 't30', 't40'])],
+    ['`filterRows`', (issues) => filterRows(issues, ({ rank }) => rank < 50).index('title')],
+  ])('seal the cursor of mapped rows of %s, and take no other', async (_, tableIn) => {
     const ranks = query(z.string().nullable(), {
       allow: () => true,
       select: ({ work }, after) => {
-        const found = work.issues.range('title', { limit: 2, after })
+        const found = tableIn(work.issues).range('title', { limit: 2, after })
         return { ranks: [...found.values()].map(({ rank }) => rank), next: found.next }
       },
     })
