@@ -90,7 +90,7 @@ export const stepAsking = <Page extends PageSeen>(
       const held = Object.fromEntries([...results].filter(([, result]) => isSelected(result)))
       const [next, asks] = settled({ ...state, link: { _tag: 'Asking', held, limits, asked: new Map() } })
       const withHash = (ask: Ask): Ask =>
-        ask.wants === 'Result' && ask.query in held ? { ...ask, hash: atOnce(hashing(held[ask.query])) } : ask
+        ask.wants !== 'Right' && ask.query in held ? { ...ask, hash: atOnce(hashing(held[ask.query])) } : ask
       return [next, limits === undefined ? [] : [...asks.map(withHash), { _tag: 'Ready' }]]
     }
     case 'Received': {
@@ -136,7 +136,7 @@ const settled = <Page extends PageSeen>(state: AskingState<Page>): Transition<As
   if (link._tag === 'Offline' || link.limits === undefined) return [{ ...state, results }, []]
   const asked = new Map<string, Ask['wants']>([
     ...stored.map(([key]) => [key, 'Right'] as const),
-    ...[...followed].map((key) => [key, 'Result'] as const),
+    ...[...followed].map((key) => [key, wanted.get(key) === 'Shown' ? 'Result' : 'Spare'] as const),
   ])
   // The server counts after each message. So the page first gives up, and then asks for more.
   const asks = [...[...link.asked.keys()].filter((key) => !asked.has(key)), ...asked.keys()]

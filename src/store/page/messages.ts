@@ -56,11 +56,11 @@ export const PageMessage = t.union([
     }),
   ]),
   /**
-   * What the page wants of a query from now on. `Right`: only its refusal, if the user may not have it. `hash` is that
-   * of the result which the page has.
+   * What the page wants of a query from now on. `Spare`: its result, if the others leave room for it. `Right`: only its
+   * refusal, if the user may not have it. `hash` is that of the result which the page has.
    */
   t.intersection([
-    t.type({ _tag: t.literal('Ask'), query: t.string, wants: t.literal('Result', 'Right', 'Nothing') }),
+    t.type({ _tag: t.literal('Ask'), query: t.string, wants: t.literal('Result', 'Spare', 'Right', 'Nothing') }),
     t.partial({ hash: t.string }),
   ]),
   /** The page has asked for all that it shows. If its `Hello` has `asks`, the snapshot waits for this. */

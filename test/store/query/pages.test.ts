@@ -285,6 +285,23 @@ describe('a refusal', () => {
   })
 })
 
+it('a query that the page has just left makes room for the rows of the next one', async () => {
+  const { open, run } = await site({ maxQueryRows: 6 })
+  const page = open('ann')
+  const seen: string[][] = []
+  for (const limit of [3, 4, 3]) {
+    const board = recorded(page.query$('board', { ...acme, limit }))
+    await run()
+    board.end()
+    seen.push(board.all.map(shown))
+  }
+  expect(seen).toEqual([
+    ['Loading', 'Live abc… |'],
+    ['Loading', 'Live abcd… |'],
+    ['Stored abc… |', 'Live abc… |'],
+  ])
+})
+
 it('a change runs only the queries that show it, once for all users', async () => {
   const runs: string[] = []
   const board = query(z.string(), {

@@ -26,6 +26,8 @@ export interface Want {
   readonly question: either.Either<QueryRefused, Question>
   /** False: only its refusal. */
   readonly wantsResult: boolean
+  /** True if the page no longer shows the result. It is left out if it does not fit the limits. */
+  readonly isSpare: boolean
 }
 
 export interface Seeing {
@@ -80,10 +82,11 @@ export class Parts {
     return made.right
   }
 
-  /** The limits hold for all results together, in the order in which the page has asked for them. */
+  /** The limits hold for all results together, in the order of the asks. Spare ones come last. */
   results(wants: ReadonlyMap<string, Want>, seeing: Seeing): TimeSliced<Record<string, Result>> {
     const { maxQueryRows, maxQueryBytes } = this.options
-    const makings = [...wants].map(([key, want]) => [key, this.result(want, seeing)] as const)
+    const inOrder = [...wants].sort(([, a], [, b]) => Number(a.isSpare) - Number(b.isSpare))
+    const makings = inOrder.map(([key, want]) => [key, this.result(want, seeing), want.isSpare] as const)
     const tooLarge = refused(
       'TooLarge',
       `The queries of a page may have ${maxQueryRows} rows and ${maxQueryBytes} bytes in all: give each selection a \`limit\`.`,
@@ -91,16 +94,15 @@ export class Parts {
     return (function* () {
       const results: Record<string, Result> = {}
       let [rows, bytes] = [maxQueryRows, maxQueryBytes]
-      for (const [key, making] of makings) {
+      for (const [key, making, isSpare] of makings) {
         if (making === null) continue
         const made = typeof making === 'function' ? yield* making() : either.left(making)
         if (either.isLeft(made)) results[key] = made.left
-        else if (made.right === null || made.right.size.rows > rows || made.right.size.bytes > bytes) results[key] = tooLarge
-        else {
+        else if (made.right !== null && made.right.size.rows <= rows && made.right.size.bytes <= bytes) {
           results[key] = made.right.result
           rows -= made.right.size.rows
           bytes -= made.right.size.bytes
-        }
+        } else if (!isSpare) results[key] = tooLarge
       }
       return results
     })()

@@ -127,11 +127,11 @@ export class ViewFeed implements Feed {
     if (wants === 'Nothing') return true
     if (limits === undefined || key.length > limits.maxKeyLength) return false
     const question = parts.questionIn(key)
-    const wantsResult = wants === 'Result'
+    const wantsResult = wants !== 'Right'
     const followed = [...this.wants.values()].filter((want) => want.wantsResult).length
     if (question === null || this.wants.size >= limits.maxQueries + maxStoredResults || (wantsResult && followed >= limits.maxQueries))
       return false
-    this.wants.set(key, { question, wantsResult })
+    this.wants.set(key, { question, wantsResult, isSpare: wants === 'Spare' })
     if (hash !== undefined && this.phase === 'Asking') this.hashes.set(key, hash)
     return true
   }
