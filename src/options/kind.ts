@@ -4,9 +4,9 @@ export const classOf = (value: unknown): string => Object.prototype.toString.cal
 /** True for a `Uint8Array`, and so for a `Buffer`. */
 export const isBytes = (value: unknown): value is Uint8Array => value instanceof Uint8Array || classOf(value) === 'Uint8Array'
 
-/** Says what kind of value this is, without its contents: `a string`, `a Promise`, `undefined`. */
+/** Says what kind of value this is, without its contents: `a string`, `a Promise`, `undefined`, `NaN`. */
 export const kindOf = (value: unknown): string => {
-  if (value === undefined || value === null) return String(value)
+  if (value === undefined || value === null || Number.isNaN(value)) return String(value)
   const name = typeof value === 'object' ? classOf(value) : typeof value
   return `${/^[AEIO]/i.test(name) ? 'an' : 'a'} ${name}`
 }

@@ -16,6 +16,7 @@ it('a wrong name or value of an index does not compile', () => {
   expect(() => where(bookings, 'seat', 1)).toThrow("add `.index('seat')`")
   // @ts-expect-error -- no index has null
   expect(() => bookings.by('owner', null)).toThrow('only texts, numbers and booleans')
+  expect(() => bookings.by('place', ['a', NaN])).toThrow('and booleans, not NaN.')
   // @ts-expect-error -- one value too many
   expect(() => bookings.by('place', ['a', 1, 2])).toThrow('got 3 values')
   // @ts-expect-error -- no such option
