@@ -1,6 +1,6 @@
 import type { TimeSliced } from '../../service/timeSlices.js'
 import type { State, Terms } from '../reduce/reducing.js'
-import { type AnyTable, inside, isTable, partAt, type PlacedTable, tablesIn, withPartAt } from '../table/inside.js'
+import { type AnyTable, inside, isRecord, isTable, partAt, type PlacedTable, tablesIn, withPartAt } from '../table/inside.js'
 import { checkingRows } from '../table/oversized.js'
 import { measuring } from '../values/measure.js'
 import { resultIsTooLarge } from '../values/size.js'
@@ -40,6 +40,7 @@ export function* trialRun({ code, before, raised, maxBytes }: Trial): TimeSliced
   const { state } = migrated
   checkNoneForgotten(before.state, migrated, raised)
   checkTables(state, raised)
+  checkFields(before.state, state, raised)
   if (supports(before, 'tables') && (yield* measuring(state)).bytes > maxBytes) throw new CannotApply(resultIsTooLarge)
   for (const { path, table } of tablesIn(state)) if (table !== partAt(before.state, path)) yield* checkingRows(table[inside].contents)
   return { state, hash: yield* hashOfResult(migrated) }
@@ -85,6 +86,17 @@ const checkTables = (state: State, { tables = [] }: Versioned): void => {
       `\`initial\` has the table ${missing.join('.')}, and the migrated state has none there: ` +
         'let the migration return one, such as `table()` or `tableFrom(record)`.',
     )
+}
+
+/** A field that a migration leaves out does not come back, although the reducers count on it. */
+const checkFields = (former: State, state: State, { initial }: Versioned): void => {
+  for (const [name, own] of Object.entries(initial)) {
+    const [had, has] = [former[name], state[name]]
+    if (!isRecord(own) || !isRecord(had) || !isRecord(has)) continue
+    const forgotten = Object.keys(own).find((field) => Object.hasOwn(had, field) && !Object.hasOwn(has, field))
+    if (forgotten !== undefined)
+      throw new CannotApply(`It leaves out ${name}.${forgotten}, whose value would be lost: return it too, or remove it from \`initial\`.`)
+  }
 }
 
 /**

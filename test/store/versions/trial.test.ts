@@ -54,6 +54,16 @@ describe('the trial of a migration', () => {
     expect([...(migrated(migration)['bank'] as { accounts: Accounts }).accounts.keys()]).toEqual(keys)
   })
 
+  it('fails for a field that is forgotten, and passes once `initial` lacks it too', () => {
+    const migrations = { 2: () => ({ till: { cents: 500 } }) }
+    const problemWith = (initial: object): string | null =>
+      problemOf(() =>
+        pureStore({ slices: { till: plain('till', initial) }, version: 2, migrations }).migrate({ till: { euros: 5, sales: 9 } }, 1),
+      )
+    expect(problemWith({ cents: 0, sales: 0 })).toContain('It leaves out till.sales')
+    expect(problemWith({ cents: 0 })).toBeNull()
+  })
+
   it('fails for a migration that reads the clock, and leaves the former version in force', () => {
     const { deploy, store, scheduler, counters } = running()
     deploy(withMigration(() => ({ counter: scheduler.now() })))
