@@ -110,6 +110,28 @@ describe('a store of 8c9c6284', () => {
     await page[Symbol.asyncDispose]()
   }, 60_000)
 
+  it('stops for a reducer that needs a new table, and has all its commands with the former code', async () => {
+    const audited = slice({
+      name: 'accounts',
+      initial: { audit: table<number>() },
+      reducers: (reducer) => ({ paid: reducer(z.tuple([z.string(), z.number()]), ({ audit }, [id, cents]) => audit.set(id, cents)) }),
+    })
+    const hasty = await open({ ...at('n1'), ...alone, slices: { accounts: audited } })
+    expect(await firstValueFrom(hasty.stopped$)).toMatchObject({ message: expect.stringContaining('lacks the table accounts.audit') })
+    await hasty[Symbol.asyncDispose]()
+    const store = await open({ ...at('n1'), ...alone, slices: { accounts } })
+    expect(await store.read()).toEqual(stateWith(111))
+  }, 20_000)
+
+  it('opens from its backup without a reducer, and does not say that a backup needs one', async () => {
+    const log = new ReplaySubject<string>(100)
+    await restoreReplica(join(root, 'store.backup'), at('first'))
+    const slices = { accounts: slice({ name: 'accounts', initial: {}, reducers: {} }) }
+    const store = await open({ ...at('first'), ...alone, slices, log: ({ message }) => log.next(message) })
+    await until(log, (message) => message.startsWith('No member needs the reducers'))
+    expect([await store.read(), store.formerCode()?.message]).toEqual([stateWith(1), expect.stringMatching(/any more\.$/)])
+  }, 60_000)
+
   it('opens from its backup, its record becomes a table, and the next backup has the table and the limit', async () => {
     const slices = { accounts: slice({ name: 'accounts', initial: table<Account>().index('owner'), reducers: {} }) }
     const toTable: Migration = (state) => ({ accounts: tableFrom(state['accounts'] as Record<string, Account>) })

@@ -45,11 +45,14 @@ export const formerCodeOf = ({ raft, store$, migrations: own }: VersionParts): F
     ...(reducers ? ['the reducers that wrote the log of the former format'] : []),
     ...migrations.map((to) => `migrations[${to}]`),
   ]
-  return what.length === 0 ? null : { members, migrations, reducers, message: sentenceOf(what.join(', and '), members, isFormer) }
+  if (what.length === 0) return null
+  // A backup is a snapshot, so it needs no reducer.
+  const ofBackups = members.length === 0 && migrations.length > 0 ? ' An older backup may.' : ''
+  return { members, migrations, reducers, message: sentenceOf(what.join(', and '), members, isFormer) + ofBackups }
 }
 
 const sentenceOf = (what: string, members: ReadonlyArray<string>, isFormer: boolean): string => {
-  if (members.length === 0) return `No member needs ${what} any more. An older backup may.`
+  if (members.length === 0) return `No member needs ${what} any more.`
   const until = isFormer ? 'until rxraft is upgraded on every member, and each has taken a snapshot' : 'until there is a snapshot'
   return `Keep ${what}: a start of ${members.join(', ')} needs that ${until}.`
 }
