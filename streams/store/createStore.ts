@@ -26,7 +26,7 @@ import type { Activating } from './versions/activation.js'
 import { isOutdated } from '../../src/store/reduce/conversions.js'
 import { versionsOf } from './versions/versions.js'
 import { type Views, viewsOf } from './read/views.js'
-import { sizeWarnings } from './log/warnings.js'
+import { anachronismWarnings, sizeWarnings } from './log/warnings.js'
 import type { AnySlice } from '../../src/store/reduce/definition.js'
 import { outdated } from '../../src/store/dispatch/problems.js'
 import { replicated } from './replicated.js'
@@ -147,7 +147,12 @@ export const storeOver = <Slices extends Readonly<Record<string, AnySlice>>>(
       warning?.unsubscribe()
       raft.start()
       const work$ = merge(writes.run(), outbox.run$, versions.run$, checks.run$, machine.boundReplay(raft))
-      keeping ??= merge(work$, timeWarnings(raft, store$), sizeWarnings(raft, store$, heap, scheduler))
+      keeping ??= merge(
+        work$,
+        timeWarnings(raft, store$),
+        anachronismWarnings(store$, scheduler),
+        sizeWarnings(raft, store$, heap, scheduler),
+      )
         .pipe(takeUntil(stopped$))
         .subscribe(onTrouble)
     },

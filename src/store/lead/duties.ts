@@ -66,7 +66,7 @@ export const dutyOf = (owing: Owing, replica: ReplicaState, known: Known): Duty 
   if (version === replica.version && !areCounted(indexes, replica.state)) return propose({ _tag: 'Indexes', indexes })
   if (maxStateBytes !== undefined && replica.maxStateBytes !== null && replica.maxStateBytes !== maxStateBytes)
     return propose({ _tag: 'Limit', maxStateBytes })
-  if (!supports(known, 'changes') || supports(replica, 'changes')) return { _tag: 'None' }
+  if (!supports(known, 'changes') || supports(replica, 'changes') || replica.anachronism !== null) return { _tag: 'None' }
   return agreement(replica, known) ?? propose({ ...format(known.logFormat), paths: pathsThatBegan(reducing.initial, replica.state) })
 }
 

@@ -8,6 +8,7 @@ import { noRollout, type Rollout } from './rollout.js'
 import type { migrating } from './migration.js'
 import { type Code } from './migration.js'
 import type { Reducing, State, Terms } from '../reduce/reducing.js'
+import type { Anachronism } from './former/anachronism.js'
 import type { CodeInLogs } from './formerCode.js'
 import type { Heap } from './heap.js'
 import { firstLogFormat } from './formats.js'
@@ -95,6 +96,8 @@ export interface ReplicaState extends Omit<Terms, 'paths'> {
   readonly codeInLogs: CodeInLogs | null
   /** The first change since that snapshot that did not fit the state of this server. */
   readonly misfit: { readonly index: number; readonly type: string } | null
+  /** Set if the code of this server seems to be newer than a command of a former format that it has reduced. */
+  readonly anachronism: Anachronism | null
   /** The changes since the previous replica. */
   readonly changes: ReadonlyArray<ReplicaChange>
 }
@@ -127,6 +130,7 @@ export const emptyReplica = ({ initial: state }: Pick<Reducing, 'initial'>): Rep
   codeIndex: 0,
   codeInLogs: null,
   misfit: null,
+  anachronism: null,
   changes: [],
 })
 

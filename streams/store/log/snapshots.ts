@@ -203,6 +203,7 @@ export function* restoring(snapshot: Snapshot, rules: Rules): TimeSliced<Replica
     isChecked,
     codeIndex: 0,
     misfit: null,
+    anachronism: null,
     changes: [replaced(appliedIndex, null, state)],
   }
 }

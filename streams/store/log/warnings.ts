@@ -1,5 +1,6 @@
 import {
   distinctUntilChanged,
+  EMPTY,
   filter,
   map,
   merge,
@@ -9,15 +10,18 @@ import {
   switchMap,
   take,
   throttleTime,
+  timer,
 } from 'rxjs'
 import { inMiB, stateIsFull } from '../../../src/store/values/size.js'
 import { wallNowOf } from '../../base/time/clock.js'
 import type { Raft } from '../../raft/server/raftServer.js'
 import type { Reducing } from '../../../src/store/reduce/reducing.js'
 import type { ReplicaState } from '../../../src/store/log/replica.js'
+import { anachronismWarning } from '../../../src/store/log/former/anachronism.js'
+import { supports } from '../../../src/store/log/formats.js'
 import type { Heap } from '../../../src/store/log/heap.js'
 
-/* The warnings of a store about its own size and speed. */
+/* The warnings of a store about its own state, size and speed. */
 
 /** The limit of a store whose program names none. */
 export const firstLimitOf = (heap: Heap | undefined): number => Math.min(512 << 20, heap?.maxStateBytes ?? Infinity)
@@ -27,6 +31,14 @@ export const afterReplay = (raft: Pick<Raft, 'state$'>, replica$: Observable<Rep
   raft.state$.pipe(
     take(1),
     switchMap(({ log }) => replica$.pipe(skipWhile(({ appliedIndex }) => appliedIndex <= log.lastIndex))),
+  )
+
+/** Emits a warning, and again each minute, if this replica keeps the log in a former format. */
+export const anachronismWarnings = (store$: Observable<ReplicaState>, scheduler: SchedulerLike): Observable<string> =>
+  store$.pipe(
+    map((replica) => (supports(replica, 'changes') ? null : replica.anachronism)),
+    distinctUntilChanged(),
+    switchMap((found) => (found === null ? EMPTY : timer(0, 60_000, scheduler).pipe(map(() => anachronismWarning(found))))),
   )
 
 const nearlyFull = 0.8

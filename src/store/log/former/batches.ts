@@ -11,6 +11,7 @@ import { hashOfBatch, type LoggedReduce } from '../entry.js'
 import { supports } from '../formats.js'
 import type { Committed, Ending, ReplicaDraft, Rules, StoreResult } from '../replica.js'
 import { isPaused } from '../rollout.js'
+import { anachronismOf } from './anachronism.js'
 
 /** Up to format 3 the log held only commands, and every replica reduced them with the code that it had. */
 export function* reducingBatch(rules: Rules, draft: ReplicaDraft, msg: Committed, entry: LoggedReduce): TimeSliced<StoreResult> {
@@ -42,6 +43,7 @@ export function* reducingBatch(rules: Rules, draft: ReplicaDraft, msg: Committed
       isEdit: state !== draft.state,
       patches: patchesOf(draft, reduced, sliceOf(command.type)),
     }
+    if (draft.version === rules.version) draft.anachronism ??= anachronismOf(rules.reducing.initial, state, index, command.type, problem)
     draft.state = state
     recordCommand(rules, draft, { index, term: msg.term, checksum }, batch, at, ending)
     endings.push(ending)

@@ -1,0 +1,59 @@
+import { describe, expect, it } from '@jest/globals'
+import { BehaviorSubject } from 'rxjs'
+import { z } from 'zod'
+import { dutyOf } from '../../../src/store/lead/duties.js'
+import { applyEntries } from '../../../src/store/log/apply.js'
+import { bytesOfEntry, type StoreEntry } from '../../../src/store/log/entry.js'
+import { emptyReplica } from '../../../src/store/log/replica.js'
+import { Reducing } from '../../../src/store/reduce/reducing.js'
+import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
+import { slice, table } from '../../../streams/store.js'
+import { anachronismWarnings } from '../../../streams/store/log/warnings.js'
+import { record } from '../../kvService/cluster.js'
+
+interface Bank {
+  total: number
+  audit: { count: number } & Pick<Map<string, number>, 'set'>
+}
+
+const logOfFormat3: ReadonlyArray<StoreEntry> = [
+  { _tag: 'Begin', version: 1, initial: { bank: { total: 0 } }, logFormat: 3, maxStateBytes: 1e6 },
+  { _tag: 'Register' },
+  { _tag: 'Reduce', session: 2, serial: 1, commands: [{ type: 'bank/paid' }], now: 0 },
+]
+
+/** What a leader with this slice does about format 4, and what it says in two minutes, after it has replayed that log. */
+const upgradedWith = (initial: object, paid: (draft: Bank) => void) => {
+  const reducing = new Reducing({
+    bank: slice({ name: 'bank', initial: initial as Bank, reducers: (reducer) => ({ paid: reducer(z.undefined(), paid) }) }),
+  })
+  const rules = { reducing, version: 1, migrations: {}, commandMigrations: {} }
+  const msgs = logOfFormat3.map((entry, i) => ({ index: i + 1, term: 1, command: bytesOfEntry(entry) }))
+  const { store } = applyEntries(rules, emptyReplica(reducing), msgs)
+  const check = { _tag: 'CheckHashes', voters: [], members: [] } as const
+  const agreed = { ...store, hashCheck: { index: 9, voters: [], replicas: [] } }
+  const known = { version: 1, logFormat: 4, check, since: 3, isCompacted: false }
+  const duty = dutyOf({ ...rules, firstLimit: 1e6, maxCommandBytes: 1e6 }, agreed, known)
+  const scheduler = new VirtualScheduler()
+  const { values: said } = record(anachronismWarnings(new BehaviorSubject(store), scheduler))
+  scheduler.runUntil(119_000)
+  return { next: duty._tag === 'Propose' ? duty.entry._tag : null, said }
+}
+
+describe('an upgrade from 0.3.0 with new code', () => {
+  it.each([
+    ['table', table(), (draft: Bank): void => void draft.audit.set('a', 1)],
+    ['field', { count: 0 }, (draft: Bank): void => void draft.audit.count++],
+  ])('keeps the former log, and warns, if its commands throw over a new %s', (_, audit, paid) => {
+    const warning = expect.stringContaining('bank/paid (entry 3) has thrown, and the state lacks bank/audit')
+    expect(upgradedWith({ total: 0, audit }, paid)).toEqual({ next: null, said: [warning, warning] })
+  })
+
+  it.each([
+    ['no command uses the new table', { total: 0, audit: table() }, (draft: Bank): void => void draft.total++],
+    ['a command throws for another reason', { total: 0, audit: table() }, (): void => void BigInt('no funds')],
+    ['nothing is new in `initial`', { total: 0 }, (draft: Bank): void => void draft.audit.count++],
+  ])('goes on if %s', (_, initial, paid) => {
+    expect(upgradedWith(initial, paid)).toEqual({ next: 'Format', said: [] })
+  })
+})
