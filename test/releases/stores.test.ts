@@ -2,7 +2,7 @@ import { afterEach, beforeEach, describe, expect, it } from '@jest/globals'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { asyncScheduler, concatMap, firstValueFrom, ReplaySubject, Subscription, take, toArray } from 'rxjs'
+import { asyncScheduler, concatMap, firstValueFrom, ReplaySubject, Subscription, take, toArray, timer } from 'rxjs'
 import { z } from 'zod'
 import { utf8 } from '../../streams/index.js'
 import { openStore, restoreReplica, tryMigration } from '../../streams/node.js'
@@ -110,14 +110,16 @@ describe('a store of 8c9c6284', () => {
     await page[Symbol.asyncDispose]()
   }, 60_000)
 
-  it('stops for a reducer that needs a new table, and has all its commands with the former code', async () => {
+  it('warns of a reducer that needs a new table, and has all its commands with the former code', async () => {
     const audited = slice({
       name: 'accounts',
       initial: { audit: table<number>() },
       reducers: (reducer) => ({ paid: reducer(z.tuple([z.string(), z.number()]), ({ audit }, [id, cents]) => audit.set(id, cents)) }),
     })
-    const hasty = await open({ ...at('n1'), ...alone, slices: { accounts: audited } })
-    expect(await firstValueFrom(hasty.stopped$)).toMatchObject({ message: expect.stringContaining('lacks the table accounts.audit') })
+    const log = new ReplaySubject<string>(100)
+    const hasty = await open({ ...at('n1'), ...alone, slices: { accounts: audited }, log: ({ message }) => log.next(message) })
+    await until(log, (message) => message.includes('the state lacks accounts/audit'))
+    await firstValueFrom(timer(2_000)) // Enough for the hash check, the new format and its snapshot.
     await hasty[Symbol.asyncDispose]()
     const store = await open({ ...at('n1'), ...alone, slices: { accounts } })
     expect(await store.read()).toEqual(stateWith(111))

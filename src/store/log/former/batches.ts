@@ -1,9 +1,8 @@
 import { crc32 } from '../../../crc32.js'
 import type { TimeSliced } from '../../../service/timeSlices.js'
-import { isOfStore, outdated } from '../../dispatch/problems.js'
+import { outdated } from '../../dispatch/problems.js'
 import { inVersion } from '../../reduce/conversions.js'
 import { type Reduced, sliceOf } from '../../reduce/reducing.js'
-import { partAt } from '../../table/inside.js'
 import { admitBatch, recordCommand, rememberBatch } from '../batches.js'
 import { CannotApply } from '../cannotApply.js'
 import { editOf, type Patches } from '../edits.js'
@@ -34,7 +33,6 @@ export function* reducingBatch(rules: Rules, draft: ReplicaDraft, msg: Committed
         ? { state: draft.state, problem: outdated }
         : (rules.reduce ?? rules.reducing.reduce)(draft.state, command, draft.version, draft, now)
     const { state, problem, reply, growth = 0 } = reduced
-    if (problem !== null && !isOfStore(problem) && reply?.isDeclined !== true) checkNoNewTable(rules, draft, command.type, index)
     const ending = {
       command,
       problem,
@@ -57,18 +55,6 @@ const lacksReducer = (type: string, index: number): CannotApply =>
     `The code of this server has no reducer for ${type} (entry ${index}), which a former release of rxraft wrote into the log. ` +
       'Put that reducer back until `status` says that no member needs it. Nothing is lost.',
   )
-
-/** A reducer that throws beside a table which the state lacks is not the one that has answered this command. */
-const checkNoNewTable = ({ reducing, version }: Rules, draft: ReplicaDraft, type: string, index: number): void => {
-  const name = sliceOf(type)
-  if (version !== draft.version || !Object.hasOwn(draft.state, name)) return
-  const added = reducing.tables.find(({ path }) => path[0] === name && partAt(draft.state, path) === undefined)
-  if (added !== undefined)
-    throw new CannotApply(
-      `The reducer ${type} throws for entry ${index}, which is in the format of a former release of rxraft, and the state lacks the ` +
-        `table ${added.path.join('.')}. Deploy the former reducers and \`initial\` until \`status\` says that no member needs them. Nothing is lost.`,
-    )
-}
 
 /** A slice of an old release may be deeper than the stack. */
 const patchesOf = ({ state }: ReplicaDraft, reduced: Reduced, name: string): Patches => {
