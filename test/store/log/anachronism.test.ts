@@ -22,7 +22,9 @@ const logOfFormat3: ReadonlyArray<StoreEntry> = [
   { _tag: 'Reduce', session: 2, serial: 1, commands: [{ type: 'bank/paid' }], now: 0 },
 ]
 
-/** What a leader with this slice does about format 4, and what it says in two minutes, after it has replayed that log. */
+/**
+ * What a leader with this slice does about format 4, and what it says in two minutes, after it has replayed that log.
+ */
 const upgradedWith = (initial: object, paid: (draft: Bank) => void) => {
   const reducing = new Reducing({
     bank: slice({ name: 'bank', initial: initial as Bank, reducers: (reducer) => ({ paid: reducer(z.undefined(), paid) }) }),

@@ -266,6 +266,14 @@ describe('a refusal', () => {
     expect(second.all.map(shown).filter((one) => one !== 'Loading')).toEqual([reason, 'Live ab… |'])
   })
 
+  it('at the limit of rows comes for later queries too, whose results are not made', async () => {
+    const { open, run } = await site({ maxQueryRows: 4, queries })
+    const page = open('ann')
+    const results = [acme, { ...acme, limit: 2 }, { ...acme, limit: 1 }].map((args) => recorded(page.query$('board', args)))
+    await run()
+    expect(results.map(({ now }) => now()._tag)).toEqual(['Live', 'Refused', 'Refused'])
+  })
+
   it('comes from a server without queries, and for a page of another version', async () => {
     const plain = await site({ queries: undefined as unknown as typeof queries })
     const versioned = await site()

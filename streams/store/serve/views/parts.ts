@@ -82,7 +82,10 @@ export class Parts {
     return made.right
   }
 
-  /** The limits hold for all results together, in the order of the asks. Spare ones come last. */
+  /**
+   * The limits hold for all results together, in the order of the asks. Spare ones come last. A result stays in memory
+   * once it is made, so none is made after the first that has found no room.
+   */
   results(wants: ReadonlyMap<string, Want>, seeing: Seeing): TimeSliced<Record<string, Result>> {
     const { maxQueryRows, maxQueryBytes } = this.options
     const inOrder = [...wants].sort(([, a], [, b]) => Number(a.isSpare) - Number(b.isSpare))
@@ -94,15 +97,16 @@ export class Parts {
     return (function* () {
       const results: Record<string, Result> = {}
       let [rows, bytes] = [maxQueryRows, maxQueryBytes]
+      const hasRoom = (): boolean => rows >= 0 && bytes >= 0
       for (const [key, making, isSpare] of makings) {
         if (making === null) continue
-        const made = typeof making === 'function' ? yield* making() : either.left(making)
+        const made: Sized = typeof making !== 'function' ? either.left(making) : hasRoom() ? yield* making() : either.right(null)
+        const sized = either.isLeft(made) ? null : made.right
+        rows -= sized?.size.rows ?? 0
+        bytes -= sized?.size.bytes ?? 0
         if (either.isLeft(made)) results[key] = made.left
-        else if (made.right !== null && made.right.size.rows <= rows && made.right.size.bytes <= bytes) {
-          results[key] = made.right.result
-          rows -= made.right.size.rows
-          bytes -= made.right.size.bytes
-        } else if (!isSpare) results[key] = tooLarge
+        else if (sized !== null && hasRoom()) results[key] = sized.result
+        else if (!isSpare) results[key] = tooLarge
       }
       return results
     })()
