@@ -4,7 +4,6 @@ import { historyId } from '../../../src/kv/ids.js'
 import { encodeRequest } from '../../../src/kv/requestCodec.js'
 import { bytesOfEntry, recoveryEntry } from '../../../src/store/log/entry.js'
 import type { Identity } from '../../raft/storage/disk/identity.js'
-import { utf8 } from '../../raft/wire/codec.js'
 import type { LogKind } from './logKind.js'
 
 /** It is random, because the names of a recovered cluster and its directory are. */

@@ -16,7 +16,7 @@ export const poisonRows: Scenario = {
     remake('r', 0)
     run(1_000)
     rule(runs.length === 2, `a row that was made anew has ${runs.length} runs in all`)
-    set(Object.fromEntries([...'abcdefx'].map((id) => [id, Math.floor(1_000 * random())])))
+    set(Object.fromEntries(Array.from('abcdefx').map((id) => [id, Math.floor(1_000 * random())])))
     run(9_000)
     const deaths = runs.filter((one) => one.startsWith('x')).length
     rule(deaths <= 4, `one row has ended ${deaths} holders`)
