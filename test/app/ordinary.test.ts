@@ -120,7 +120,7 @@ describe('simulateStore runs ordinary code', () => {
         )
       return pool.pop()
     }
-    for (let i = 0; i < 2; i++) await resultOf(() => Promise.all([pooledId(), sleep(1_000 * Math.random())]))
+    for (let i = 0; i < 2; i++) await resultOf(() => Promise.all([Promise.resolve(pooledId()), sleep(1_000 * Math.random())]))
     expect(warn.mock.calls).toEqual([[expect.stringContaining('nanoid')]])
   })
 

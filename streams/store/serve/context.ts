@@ -15,6 +15,8 @@ export interface PagesContext {
   readonly reportBug: ReportBug
   /** Emits once, when the store has the key that it keeps. */
   readonly key$: Observable<string>
+  /** Pages are let in a few at a time, so a thousand that come at once cause no election. */
+  readonly turn$: Observable<void>
   /** Emits when all pages that follow this server must leave it. */
   readonly failed$: Observable<Failed>
 }

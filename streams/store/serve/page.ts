@@ -3,6 +3,7 @@ import {
   catchError,
   concatMap,
   defer,
+  delayWhen,
   EMPTY,
   filter,
   finalize,
@@ -37,14 +38,14 @@ type Event = ServerEvent<User | null>
  * `wire` is the stream under the socket: its bytes show that the page lives, also within a long message.
  */
 export const servePage = (socket: WebSocket, wire: EventEmitter, context: PagesContext): Observable<never> => {
-  const { store, options, access, key$, failed$, reportBug } = context
+  const { store, options, access, key$, turn$, failed$, reportBug } = context
   const outcome$ = new Subject<Event>()
   let sender: Sender | undefined
 
   const perform = (effect: ServerEffect<User | null>): Observable<Event> => {
     switch (effect._tag) {
       case 'Authenticate':
-        return access.verdicts(effect.token)
+        return access.verdicts(effect.token).pipe(delayWhen(() => turn$))
       case 'CatchUp':
         return key$.pipe(concatMap((key) => catchUp(effect.has, historyOf(key), store, options.scheduler)))
       case 'Admit':

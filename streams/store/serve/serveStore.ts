@@ -6,6 +6,7 @@ import { bugReporter } from '../../base/http/bugs.js'
 import { type HandshakeRejection, rejectionOf } from '../../base/http/hosts.js'
 import { listenError } from '../../base/http/listenError.js'
 import { isLoopback } from '../../base/net/interfaces.js'
+import { inTurn } from '../../base/rx/inTurn.js'
 import type { Store } from '../createStore.js'
 import { closeCodes, outvoted, outvotedText } from '../../../src/store/page/messages.js'
 import { failed, type Failed } from '../../../src/store/page/server.js'
@@ -63,7 +64,8 @@ const listen = (
   const feeds = options.view === undefined ? new WholeState(store, options) : new Views(store, options, report)
   const bug$ = new Subject<Failed>()
   const failed$ = merge(bug$, cutOff(store))
-  const context = { store, options, feeds, key$, failed$, access: new Access(options, report), reportBug: bugReporter(options.onTrouble) }
+  const [turn$, access] = [inTurn(options.scheduler, enterAtOnce), new Access(options, report)]
+  const context = { store, options, feeds, key$, turn$, failed$, access, reportBug: bugReporter(options.onTrouble) }
   let pages = 0
   lifetime.add(store.replica$.pipe(skip(1)).subscribe((replica) => update(context, replica, bug$)))
   const own = options.server === undefined ? createServer((_, res) => res.writeHead(426).end('This port speaks WebSocket only.\n')) : null
@@ -72,7 +74,7 @@ const listen = (
     server,
     ...(path === undefined ? {} : { path }),
     maxPayload: maxMessageBytes,
-    verifyClient: () => sockets.clients.size < maxConnections + maxRefused,
+    verifyClient: (_, answer) => void turn$.subscribe(() => answer(sockets.clients.size < maxConnections + maxRefused)),
   })
   sockets.on('connection', (socket, req) => {
     const rejection = rejectionOf(req, options, { urls: () => [] })
@@ -126,6 +128,9 @@ const sendAway = (socket: WebSocket): void => {
   socket.send(outvotedText, () => undefined)
   refuse(socket, closeCodes.outvoted, outvoted)
 }
+
+/** Handshakes and admissions. Each takes about a millisecond. */
+const enterAtOnce = 16
 
 /** Pages that were refused and have not left. Beyond that, a page gets no reason. */
 const maxRefused = 16
