@@ -20,7 +20,7 @@ export interface SliceFlaw {
  * Finds reducers that are not pure. The servers agree even with those, since one run at the leader counts. But a page
  * runs them too, and its optimistic state would show another result. It reduces the commands twice: one after another,
  * and later each on a copy of the state before it. A reducer that reads a clock, random numbers, a variable or the
- * identity of an object gives two states. So does one that writes into a `Uint8Array`.
+ * identity of an object gives two states.
  *
  * Throws `InvalidCommand` for a command that cannot be dispatched, and `InvalidOption` if there is none.
  * A reducer whose commands all throw, are declined or do nothing was not checked, and that is a flaw too. A command may
@@ -47,11 +47,9 @@ export const checkSlices = (
   const found: SliceFlaw[] = []
   const steps: { readonly before: State; readonly after: string; readonly idle: string | null }[] = []
   let state = reducing.initial
-  checked.forEach((command, at) => {
+  checked.forEach((_, at) => {
     const before = withTables(freeze(valueOf(stateTextOf(state)) as State, true), reducing.tables)
     const reduced = reduce(state, at)
-    if (stateTextOf(state) !== stateTextOf(before))
-      found.push({ at, command, message: 'changes the state before it: copy a Uint8Array, and change the copy' })
     steps.push({ before, after: endOf(reduced), idle: whyIdle(state, reduced) })
     state = reduced.state
   })

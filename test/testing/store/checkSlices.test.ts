@@ -17,7 +17,7 @@ const notes = slice({
   name: 'notes',
   initial: { list: [{ text: 'a' }], chosen: null, bytes: Uint8Array.of(0) } as Notes,
   reducers: {
-    chosen: reducer(t.number, (draft: Notes, i) => void (draft.chosen = draft.list[i]!)),
+    chosen: reducer(t.number, (draft: Notes, i) => void (draft.chosen = draft.list[i] ?? null)),
     drawn: reducer(t.void, (draft: Notes) => void draft.list.push({ text: String(Math.random()) })),
     dated: reducer(t.void, (draft: Notes) => void draft.list.push({ text: new Date().toISOString() })),
     counted: reducer(t.void, (draft: Notes) => void draft.list.push({ text: String(++outside) })),
@@ -31,7 +31,6 @@ it.each([
   [[notes.drawn()], [[0, twice]]],
   [[notes.chosen(0), notes.dated()], [[1, twice]]],
   [[notes.counted()], [[0, twice]]],
-  [[notes.written()], [[0, 'changes the state before it: copy a Uint8Array, and change the copy']]],
 ])('a reducer that cheats is found: %#', (commands, flaws) => {
   expect(checkSlices({ notes }, commands).map(({ at, message }) => [at, message])).toEqual(flaws)
 })
@@ -39,6 +38,10 @@ it.each([
 it('reducers that use their draft and payload only are found sound, also if they throw', () => {
   const added = todos.added({ id: 'a', text: 'b' })
   expect(checkSlices({ todos, counter }, [added, added, todos.toggled('a'), counter.added(1), todos.cleared()])).toEqual([])
+})
+
+it('a reducer may write into the bytes of its draft', () => {
+  expect(checkSlices({ notes }, [notes.written(), notes.written()])).toEqual([])
 })
 
 it('a command that cannot be dispatched is refused', () => {
