@@ -29,7 +29,8 @@ const missing = ({ path, text }: Stop, source: string): ReadonlyArray<string> =>
   [...text.matchAll(/`(\w+)\(\)`/g)]
     .map(([, name]) => name!)
     .filter(
-      (name) => !new RegExp(`(const|function|class|get) ${name}\\b|^ *(private )?(readonly )?${name}(\\(.*\\{$| = \\()`, 'm').test(source),
+      (name) =>
+        !new RegExp(`(const|function\\*?|class|get) ${name}\\b|^ *(private )?(readonly )?${name}(\\(.*\\{$| = \\()`, 'm').test(source),
     )
     .map((name) => `${path} ${name}`)
 
