@@ -64,6 +64,7 @@ const scriptedServer = (letter$: Observable<string>, asks$: Subject<string>): ne
       if (!text.includes('"Ask"')) return
       const { query: key, wants, hash } = JSON.parse(text) as Ask
       const asked = askedIn(key)!.args as string
+      if (wants === 'Spare') return // The page still follows it, if there is room.
       if (wants === 'Result') id = asked
       asks$.next(wants !== 'Result' ? asked.toUpperCase() : hash === undefined ? asked : 'h')
     }
@@ -108,7 +109,7 @@ describe('query$', () => {
     const ids = '   a----b----a--'
     const during = '^------------!'
     const server = '-w-1---2-----'
-    const asks = '  -a---b---- 1s B--A'
+    const asks = '  -a---b----a 999ms B--A'
     const result = 'l--1-l-2--1--'
     diagram({ server, asks }, (_, { expectObservable, hot, shown }) =>
       expectObservable(hot(ids).pipe(switchMap(shown)), during).toBe(result),
