@@ -1,6 +1,6 @@
 import { expect, it } from '@jest/globals'
 import * as t from 'io-ts'
-import { catchError, firstValueFrom, lastValueFrom, NEVER, of, startWith, Subscription } from 'rxjs'
+import { catchError, lastValueFrom, NEVER, of, startWith, Subscription } from 'rxjs'
 import { WebSocket } from 'ws'
 import { idOf } from '../../streams/api/etcd/context.js'
 import { alarmRequest, alarmResponse } from '../../streams/api/etcd/messages/maintenance.js'
@@ -42,9 +42,12 @@ it('clients of etcd see the alarm CORRUPT, and an outvoted server sends them to 
 it('a page leaves a server of the store that stops', async () => {
   const subscription = new Subscription()
   const network = memoryNetwork()
-  const slicesOf = (id: string) => ({ name: slice({ name: 'name', initial: '', reducers: { set: reducer(t.void, () => id) } }) })
+  const slicesOf = () => ({
+    name: slice({ name: 'name', initial: '', reducers: { set: reducer(t.void, () => 'right') } }),
+    memory: slice({ name: 'memory', initial: { bytes: Uint8Array.of(0) }, reducers: {} }),
+  })
   const stores = ids.map((id) => {
-    const slices = slicesOf(id === 'n1' ? 'wrong' : 'right')
+    const slices = slicesOf()
     const store = createStore({
       id,
       network: network.join(id),
@@ -62,17 +65,18 @@ it('a page leaves a server of the store that stops', async () => {
     (store) => new Promise<StoreListening>((resolve) => subscription.add(serveStore(store, { port: 0 }).subscribe(resolve))),
   )
   const [first, second] = (await Promise.all(listening)).map(({ port }) => `ws://127.0.0.1:${port}`)
-  const slices = slicesOf('')
+  const slices = slicesOf()
   // Whichever server a page begins with, it ends at the right one.
   const pages = [
     [first!, second!],
     [second!, first!],
   ].map((url) => connectStore({ url, slices, webSocket: WebSocket, reconnectMs: { min: 10, max: 20 } }))
   await Promise.all(pages.map(({ connection$ }) => until(connection$, ({ _tag }) => _tag === 'Following')))
+  stores[0]!.getState().memory.bytes[0] = 1
   await stores[1]!.dispatch(slices.name.set()).result()
   await until(stores[0]!.hashAlarm$, (alarm) => alarm?.outvoted[0] === 'n1')
-  await Promise.all(pages.map(({ state$ }) => until(state$, ({ name }) => name === 'right')))
-  for (const page of pages) expect(await firstValueFrom(page.connection$)).toMatchObject({ _tag: 'Following', url: second })
+  await Promise.all(pages.map(({ connection$ }) => until(connection$, (now) => now._tag === 'Following' && now.url === second)))
+  for (const { state$ } of pages) expect((await until(state$, ({ name }) => name === 'right')).memory.bytes[0]).toBe(0)
   for (const page of pages) page.close()
   subscription.unsubscribe()
 })
