@@ -10,7 +10,7 @@ import { areCounted, indexesOf } from '../table/counted.js'
 import { tablesIn } from '../table/inside.js'
 
 /*
- * What a leader owes the state beside the batches: its beginning, its format, its limit, and what is new in the code.
+ * Beside the batches, a leader proposes the state's beginning, its format, its limit, and what is new in the code.
  */
 
 /** The code and the options of the leader. */

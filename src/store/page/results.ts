@@ -10,7 +10,7 @@ import { textOf, valueOf } from '../values/text.js'
  */
 
 /**
- * What `query$` emits. Only `Live` and `Stored` have a `value`, so "not loaded" is never "empty".
+ * `query$` emits these. Only `Live` and `Stored` have a `value`, so "not loaded" is never "empty".
  *
  * @example
  * const textOf = (count: QueryResult<number>) => (count._tag === 'Refused' ? count.message : (count.value ?? 'Loading…'))
