@@ -1,8 +1,8 @@
 import cron from 'node-cron'
 import { openStore } from 'rxraft/node'
 
-const { ID, PEERS, SECRET } = process.env
-const store = await openStore({ id: ID, peers: PEERS, secret: SECRET, data: `./data/cron/${ID}`, slices: {} })
+const { ID: id, PEERS: peers, SECRET: secret } = process.env
+const store = await openStore({ id, peers, secret, data: `./data/cron/${id}`, slices: {} })
 process.once('SIGTERM', () => store.close()) // a leader hands over first
 store.stopped$.subscribe(({ _tag }) => process.exit(_tag === 'Closed' ? 0 : 1))
 
@@ -13,4 +13,7 @@ cron.setRunCoordinator({
     return store.claimTick(name, new Date(time), { signal: AbortSignal.timeout(ttlMs) })
   },
 })
-cron.schedule('* * * * * *', ({ date }) => console.log(`${ID} runs ${date.toISOString()}`), { name: 'report', distributed: true })
+cron.schedule('* * * * * *', ({ date }) => console.log(`${id} runs ${date.toISOString()}`), {
+  name: 'report',
+  distributed: true,
+})

@@ -17,7 +17,8 @@ const todos = slice({
       (draft, { id, text }) => {
         draft.push({ id, text, done: false })
       },
-      { prepare: (text: string) => ({ id: crypto.randomUUID(), text }) }, // random numbers belong here: it runs once
+      // Random numbers belong in `prepare`, which runs once.
+      { prepare: (text: string) => ({ id: crypto.randomUUID(), text }) },
     ),
     toggled: reducer(z.string(), (draft, id) => {
       for (const todo of draft) if (todo.id === id) todo.done = !todo.done

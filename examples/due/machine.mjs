@@ -23,27 +23,43 @@ const rowOf = ([{ value, context }, actions], before, now) => {
   }
   return { value, context, delays, times: Object.values(delays).map(({ at }) => at) }
 }
-const next = ({ value, context, delays }, event, now) => rowOf(transition(door, door.resolveState({ value, context }), event), delays, now)
+const next = ({ value, context, delays }, event, now) =>
+  rowOf(transition(door, door.resolveState({ value, context }), event), delays, now)
 
 const doors = slice({
   name: 'doors',
   initial: table().index('times'),
   reducers: (reducer) => ({
-    sent: reducer(z.object({ id: z.string(), type: z.enum(['push']) }), (draft, { id, type }, { now }) => {
-      draft.set(id, next(draft.get(id) ?? rowOf(initialTransition(door), {}, now), { type }, now))
-    }),
+    sent: reducer(
+      z.object({ id: z.string(), type: z.enum(['push']) }),
+      (draft, { id, type }, { now }) => {
+        draft.set(id, next(draft.get(id) ?? rowOf(initialTransition(door), {}, now), { type }, now))
+      },
+    ),
     elapsed: reducer(z.object({ id: z.string(), at: z.number() }), (draft, { id, at }, { now }) => {
       for (const name of Object.keys(draft.get(id).delays)) {
         const { [name]: delay, ...delays } = draft.get(id).delays
-        if (delay?.at === at) draft.set(id, next({ ...draft.get(id), delays }, delay.event, Math.max(now, at + 1)))
+        if (delay?.at === at)
+          draft.set(id, next({ ...draft.get(id), delays }, delay.event, Math.max(now, at + 1)))
       }
     }),
   }),
 })
 
-const store = createStore({ id: 'n1', network: memoryNetwork().join('n1'), storage: memoryStorage(['n1']), slices: { doors } })
+const store = createStore({
+  id: 'n1',
+  network: memoryNetwork().join('n1'),
+  storage: memoryStorage(['n1']),
+  slices: { doors },
+})
 store.start()
-store.due('delays', { rows: (state) => state.doors, at: 'times', work: ({ id, at }) => doors.elapsed({ id, at }) }).subscribe()
+store
+  .due('delays', {
+    rows: (state) => state.doors,
+    at: 'times',
+    work: ({ id, at }) => doors.elapsed({ id, at }),
+  })
+  .subscribe()
 
 const front$ = store.select((state) => state.doors.get('front')?.value).pipe(filter(Boolean))
 front$.subscribe((value) => console.log(value))

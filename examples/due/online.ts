@@ -19,21 +19,35 @@ const online = slice({
   }),
 })
 
-const store = createStore({ id: 'n1', network: memoryNetwork().join('n1'), storage: memoryStorage(['n1']), slices: { online } })
+const store = createStore({
+  id: 'n1',
+  network: memoryNetwork().join('n1'),
+  storage: memoryStorage(['n1']),
+  slices: { online },
+})
 store.start()
-const left$ = store.due('leave', { rows: (state) => state.online, at: 'until', work: ({ id }) => online.left(id) })
+const left$ = store.due('leave', {
+  rows: (state) => state.online,
+  at: 'until',
+  work: ({ id }) => online.left(id),
+})
 
-store.select((state) => [...state.online.keys()]).subscribe((users) => console.log(`Online: ${users.join() || 'nobody'}`))
+store
+  .select((state) => [...state.online.keys()])
+  .subscribe((users) => console.log(`Online: ${users.join() || 'nobody'}`))
 
 serveStore(store, {
   port: 0,
   authenticate: (token) => token, // Check it!
   view: (state) => state,
   mayDispatch: () => false,
-  onPage: (user) => timer(0, awayAfterMs / 3).subscribe(() => store.dispatch(online.seen(), { user: user.id })),
+  onPage: (user) =>
+    timer(0, awayAfterMs / 3).subscribe(() => store.dispatch(online.seen(), { user: user.id })),
 }).subscribe(({ port }) => {
   const page = connectStore({ url: `ws://127.0.0.1:${port}`, slices: { online }, token: 'ann' })
-  void firstValueFrom(page.state$.pipe(filter((state) => state.online.has('ann')))).then(() => page.close())
+  void firstValueFrom(page.state$.pipe(filter((state) => state.online.has('ann')))).then(() =>
+    page.close(),
+  )
 })
 
 await firstValueFrom(left$)

@@ -5,7 +5,10 @@ import { z } from 'zod'
 
 const club = slice({
   name: 'club',
-  initial: { members: table<{ since: number }>(), outbox: table<{ text: string; at: number }>().index('at') },
+  initial: {
+    members: table<{ since: number }>(),
+    outbox: table<{ text: string; at: number }>().index('at'),
+  },
   reducers: (reducer) => ({
     joined: reducer(z.string(), ({ members, outbox }, name, { now }) => {
       if (members.has(name)) return
@@ -25,7 +28,12 @@ const send = (text: string, key: string): Promise<void> => {
   return Promise.reject(new Error('The connection was reset.'))
 }
 
-const store = createStore({ id: 'n1', network: memoryNetwork().join('n1'), storage: memoryStorage(['n1']), slices: { club } })
+const store = createStore({
+  id: 'n1',
+  network: memoryNetwork().join('n1'),
+  storage: memoryStorage(['n1']),
+  slices: { club },
+})
 store.start()
 const mailed$ = store.due('mail', {
   rows: (state) => state.club.outbox,

@@ -18,12 +18,16 @@ const orders = slice({
     placed: reducer(z.string(), (draft, id, { now }) => {
       if (!draft.has(id)) draft.set(id, { status: 'charge', at: now })
     }),
-    answered: reducer(z.object({ id: z.string(), at: z.number(), answer: z.enum(['yes', 'no']) }), (draft, { id, at, answer }, { now }) => {
-      const order = draft.get(id)
-      if (order?.at !== at || !isStep(order.status)) return
-      order.status = flow[order.status][answer]
-      order.at = isStep(order.status) ? Math.max(now, at + 1) : null // Each step needs its own time.
-    }),
+    answered: reducer(
+      z.object({ id: z.string(), at: z.number(), answer: z.enum(['yes', 'no']) }),
+      (draft, { id, at, answer }, { now }) => {
+        const order = draft.get(id)
+        if (order?.at !== at || !isStep(order.status)) return
+        order.status = flow[order.status][answer]
+        // Each step needs its own time.
+        order.at = isStep(order.status) ? Math.max(now, at + 1) : null
+      },
+    ),
   }),
 })
 
@@ -33,16 +37,24 @@ const call = (step: string, key: string): Promise<'yes' | 'no'> => {
   return Promise.resolve(step === 'ship' ? 'no' : 'yes')
 }
 
-const store = createStore({ id: 'n1', network: memoryNetwork().join('n1'), storage: memoryStorage(['n1']), slices: { orders } })
+const store = createStore({
+  id: 'n1',
+  network: memoryNetwork().join('n1'),
+  storage: memoryStorage(['n1']),
+  slices: { orders },
+})
 store.start()
 store
   .due('order', {
     rows: (state) => state.orders,
     at: 'at',
-    work: async ({ id, at, row, key }) => orders.answered({ id, at, answer: await call(row.status, key) }),
+    work: async ({ id, at, row, key }) =>
+      orders.answered({ id, at, answer: await call(row.status, key) }),
   })
   .subscribe()
 
 store.dispatch(orders.placed('o1'))
-await firstValueFrom(store.state$.pipe(filter((state) => state.orders.get('o1')?.status === 'cancelled')))
+await firstValueFrom(
+  store.state$.pipe(filter((state) => state.orders.get('o1')?.status === 'cancelled')),
+)
 store.close()

@@ -36,8 +36,8 @@ export interface StoreOptions<Slices extends Readonly<Record<string, AnySlice>>>
   /** The parts of the state, each under its own name. */
   readonly slices: Slices
   /**
-   * The version of your reducers and your state. Raise it when either changes. It comes in force once the code of every
-   * member has it. Default 1.
+   * The version of your state. Raise it, with a migration, when the shape or the meaning of stored data changes. Other
+   * reducers need none. It is activated once the code of every member has it. Default 1.
    */
   readonly version?: number
   /**
@@ -80,8 +80,8 @@ export interface StoreOptions<Slices extends Readonly<Record<string, AnySlice>>>
    */
   readonly maxStateBytes?: number
   /**
-   * With five or more commands pending, the next batch waits so long for the callers of the last one to come back. At
-   * most 1,000. Default 0, and 2 in `openStore`.
+   * With five or more commands pending, the store waits up to this long to collect a larger batch. A single command
+   * after a burst may wait all of it, so keep it at a few milliseconds. At most 1,000. Default 0, and 2 in `openStore`.
    */
   readonly lingerMs?: number
   /** Gets warnings, such as that of a slow reducer or of a state that is nearly full. Default: the console. */

@@ -1,6 +1,6 @@
 import type { networkFaults } from '../simulate/faults/network.js'
 
-/** The faults of `simulateStore`, and the acts of its operator (docs/simulate-store.md). */
+/** The faults of `simulateStore`, and the acts of its operator (docs/store-reference.md). */
 export type StoreFaultName =
   | keyof typeof networkFaults
   | ('crash' | 'crashInStep' | 'crashMajority' | 'blackout' | 'restart' | 'pause' | 'suspend' | 'stall' | 'longIsolation')
