@@ -33,6 +33,8 @@ export interface EtcdOptions {
   readonly etcd: string
   /** How long each measurement lasts. */
   readonly seconds: number
+  /** The requests in flight. */
+  readonly clients?: ReadonlyArray<number>
 }
 
 const rounds = 3
@@ -72,7 +74,7 @@ export const measureAt = async (
  */
 export const etcdSpeed = (options: EtcdOptions): Promise<EtcdSpeed> => withEtcd(options.etcd, ({ ports }) => beside(ports, options))
 
-const beside = (theirs: ReadonlyArray<number>, { etcd, seconds }: EtcdOptions): Promise<EtcdSpeed> =>
+const beside = (theirs: ReadonlyArray<number>, { etcd, seconds, clients: inFlight = [1, 16, 64, 256] }: EtcdOptions): Promise<EtcdSpeed> =>
   inDirectory(async (directory) => {
     const version = (await run(etcd, ['--version'])).stdout.split('\n')[0]!
     const client = await builtClient(directory)
@@ -90,11 +92,13 @@ const beside = (theirs: ReadonlyArray<number>, { etcd, seconds }: EtcdOptions): 
             place === 'own' ? askOwn(own, task) : measureAt(client, ports[place], task)
           for (const place of places) {
             await answers(() => ask(place, { operation: 'put', clients: 1, seconds: 0.1 }))
-            for (const task of warmUp) await ask(place, task)
+            // A program in Go is compiled already.
+            const share = place === 'etcd' || place === 'answering' ? 0.1 : 1
+            for (const task of warmUp) await ask(place, { ...task, seconds: share * task.seconds })
           }
           const rows: Compared[] = []
           for (const operation of ['put', 'get'] as const)
-            for (const clients of [1, 16, 64, 256])
+            for (const clients of inFlight)
               rows.push({ operation, clients, ...(await inTurns((place) => ask(place, { operation, clients, seconds }))) })
           return { version, rows }
         },
