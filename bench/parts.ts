@@ -17,6 +17,7 @@ import { emptied, grown, type SizeRow } from './size.js'
 import { appendNs, stepNs } from './step.js'
 import { killsUnderLoad, steadyLoad } from './steady.js'
 import { dueSpeed } from './store/due.js'
+import { largeState } from './store/large.js'
 import { type ReleaseBenchOptions, releaseSpeed } from './store/release.js'
 import { queriesSpeed } from './store/rooms.js'
 import { type StoreBenchOptions, storeSpeed } from './store/store.js'
@@ -28,7 +29,7 @@ type Part = (options: PartOptions) => unknown
 
 export interface PartOptions extends EtcdOptions, StoreBenchOptions, ReleaseBenchOptions {
   readonly kills: number
-  readonly rounds: number
+  readonly keys: number
   readonly largestOnly?: true
   readonly stores: ReadonlyArray<StoreName>
 }
@@ -37,11 +38,8 @@ const inEnglish = (value: number | undefined): string => (value ?? Number.NaN).t
 
 export const parts = {
   release: releaseSpeed,
-  store: async (options: PartOptions) => ({
-    ...(await storeSpeed(options)),
-    ...(await dueSpeed(options)),
-    ...(await queriesSpeed(options)),
-  }),
+  store: storeSpeed,
+  large: largeState,
   due: dueSpeed,
   queries: queriesSpeed,
   step: () => {

@@ -1,7 +1,9 @@
 import { Argument, Option } from 'commander'
 import { type PartOptions, parts } from './parts.js'
+import { systemNames } from './store/store.js'
+import { workloadNames } from './store/workloads.js'
 import { storeNames } from './stores.js'
-import { amount, count, tool } from './tool.js'
+import { amount, count, counts, tool } from './tool.js'
 
 /*
  * `npm run bench`. Each part prints its figures beside another measurement from the same run, because a figure by
@@ -20,6 +22,7 @@ const unasked: ReadonlyArray<string> = [
   'jobs',
   'size',
   'store',
+  'large',
   'due',
   'queries',
   'release',
@@ -30,18 +33,22 @@ const unasked: ReadonlyArray<string> = [
 const program = tool('bench', 'Benchmarks.')
   .addArgument(new Argument('[part...]', `default: all but ${unasked.join(', ')}`).choices(names))
   .option('--kills <N>', 'how often failover, silence, kills and jobs kill a leader', count, 50)
-  .option('--minutes <N>', 'how long the steady load of the parts steady and store lasts', amount, 10)
+  .option('--minutes <N>', 'how long the steady load of the parts steady, large and release lasts', amount, 10)
   .option('--etcd <PATH>', 'the program etcd, for the parts that compare with it; etcd, steady and peers also need Go', 'etcd')
   .option('--postgres <FOLDER>', 'the folder of the programs of PostgreSQL, for the part store; default: the path', '')
   .option('--valkey <PATH>', 'the program valkey-server, for the part store', 'valkey-server')
-  .option('--seconds <N>', 'how long each measurement of the parts etcd and release lasts', amount, 3)
-  .option('--rounds <N>', 'how often the parts shards and release repeat each measurement', count, 5)
-  .option(
-    '--keys <N>',
-    'the largest store of the parts size, store, due, queries and release: 100000, 1000000 or 10000000',
-    count,
-    1_000_000,
+  .option('--seconds <N>', 'how long each measurement of the parts etcd, store and release lasts', amount, 3)
+  .option('--rounds <N>', 'how often the parts shards, store and release repeat each measurement', count, 5)
+  .option('--keys <N>', 'the largest store of the part size: 100000, 1000000 or 10000000', count, 1_000_000)
+  .option('--rows <N>', 'the rows of the parts store, large, due, queries and release', count, 1_000_000)
+  .addOption(new Option('--systems <NAME...>', 'what the part store compares').choices(systemNames).default(systemNames))
+  .addOption(
+    new Option('--workloads <NAME...>', 'of the parts store and release; default: all, and for release row, skewed and reads').choices(
+      workloadNames,
+    ),
   )
+  .option('--clients <N...>', 'of the parts etcd, store and release; default: 1 to 256, or 64 for workloads other than row', counts)
+  .option('--large', 'the part release also compares the figures of the part large')
   .option('--against <COMMIT>', 'the former commit of the part release', 'd0dd6440')
   .option('--largest-only', 'the part size leaves the smaller stores out')
   .addOption(

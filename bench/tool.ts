@@ -11,6 +11,9 @@ export const count = (text: string): number => {
   throw new InvalidArgumentError('It is a whole number from 1 on.')
 }
 
+/** Reads the next of several such numbers. */
+export const counts = (text: string, before: ReadonlyArray<number> = []): ReadonlyArray<number> => [...before, count(text)]
+
 /** Reads a number above 0. */
 export const amount = (text: string): number => {
   const number = Number(text)

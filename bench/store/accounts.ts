@@ -1,15 +1,23 @@
 import * as t from 'io-ts'
-import { answer, slice, type Store, table } from '../../streams/store.js'
-import { accountOf, owners } from './front.js'
+import { answer, decline, slice, type Store, table } from '../../streams/store.js'
+import { type Account, accountOf, owners } from './account.js'
 
 export const accounts = slice({
   name: 'accounts',
-  initial: table<ReturnType<typeof accountOf>>().index('owner').index('balance'),
+  initial: table<Account>().index('owner').index('points'),
   reducers: (reducer) => ({
     filled: reducer(t.type({ from: t.number, to: t.number, owners: t.number }), (draft, { from, to, owners }) => {
       for (let id = from; id < to; id++) draft.set(String(id), accountOf(id, owners))
     }),
-    added: reducer(t.string, (draft, id) => answer(++draft.get(id)!.balance)),
+    added: reducer(t.string, (draft, id) => answer(++draft.get(id)!.changes)),
+    scored: reducer(t.string, (draft, id) => answer(++draft.get(id)!.points)),
+    transferred: reducer(t.tuple([t.string, t.string]), (draft, [from, to]) => {
+      const [giver, taker] = [draft.get(from)!, draft.get(to)!]
+      if (giver.balance < 1) return decline('no funds')
+      giver.changes++
+      giver.balance--
+      return answer(++taker.balance)
+    }),
   }),
 })
 

@@ -9,14 +9,14 @@ import type { Condition } from './dueReplica.js'
 import { ask } from './front.js'
 import { type Load, load } from './load.js'
 
-/* `due` on three processes, while `keys` rows wait for next year. */
+/* `due` on three processes, while so many rows wait for next year. */
 
 type Figures = Record<string, number>
 type Ports = ReadonlyArray<number>
 
 const [timesSet, kills] = [100, 3]
 
-export const dueSpeed = ({ keys: waiting }: { readonly keys: number }): Promise<Record<string, Figures>> =>
+export const dueSpeed = ({ rows: waiting }: { readonly rows: number }): Promise<Record<string, Figures>> =>
   inDirectory(async (folder) => {
     const free = await freePorts(6)
     const [ports, peers] = [free.slice(3), free.slice(0, 3).map((port, n) => `n${n}=127.0.0.1:${port}`)]
@@ -66,7 +66,7 @@ const burst = async (ports: Ports, rows: number): Promise<Figures> => {
   for (const port of ports) await ask(port, 'work')
   const [loads, seen] = [[] as Load[], [] as Condition[]]
   const seconds = await until('no row is due', async () => {
-    loads.push(await load({ ports, rows: 1, clients: 3, seconds: 1 }))
+    loads.push(await load({ ports, request: () => '/add', clients: 3, seconds: 1 }))
     seen.push(...(await conditions(ports)))
     return seen.at(-1)!.due === 0
   })

@@ -1,22 +1,14 @@
 import { createServer } from 'node:http'
 
-/** An account of about 100 bytes as JSON. Its owner and its balance have an index. */
-export const accountOf = (id: number, owners: number): { owner: string; balance: number; note: string } => ({
-  owner: `owner-${id % owners}`,
-  balance: 0,
-  note: 'a note that makes the row a hundred bytes long'.padEnd(56, '.'),
-})
-
-export const owners = 50_000
-
-/** The operations of a service. Each gets the number at the end of its path. */
-export type Operations = Readonly<Record<string, (argument: number) => Promise<unknown>>>
+/** The operations of a service. Each gets the numbers at the end of its path. */
+export type Operations = Readonly<Record<string, (first: number, second: number) => Promise<unknown>>>
 
 /** The same HTTP server in front of each system: `POST /add/7` runs `add(7)`, and answers with its JSON. */
 export const serve = (port: number, operations: Operations): void => {
+  const all: Operations = { ping: () => Promise.resolve(), ...operations }
   const server = createServer(({ url = '' }, response) => {
-    const [, name = '', argument] = url.split('/')
-    operations[name]!(Number(argument)).then(
+    const [, name = '', first, second] = url.split('/')
+    all[name]!(Number(first), Number(second)).then(
       (result) => response.end(JSON.stringify(result ?? null)),
       (error: unknown) => {
         console.error(String(error))

@@ -1,4 +1,5 @@
 import { connect } from 'node:net'
+import type { Request } from './workloads.js'
 
 export interface Load {
   readonly answered: number
@@ -9,42 +10,64 @@ export interface Load {
 
 export interface LoadOptions {
   readonly ports: ReadonlyArray<number>
-  readonly rows: number
+  readonly request: Request
   readonly clients: number
   readonly seconds: number
 }
 
-/**
- * Each client has one connection, and adds 1 to a random account as soon as its last request is answered. It speaks
- * HTTP by hand, because `fetch` would take more of the two cores than the servers.
- */
-export const load = async ({ ports, rows, clients, seconds }: LoadOptions): Promise<Load> => {
+/** Each client sends a request as soon as its last one is answered. Those in flight at the end are awaited, and count. */
+export const load = async ({ ports, request, clients, seconds }: LoadOptions): Promise<Load> => {
+  // Only one replica leads. So a client that is alone asks each in turn.
+  const portsOf = (client: number): ReadonlyArray<number> => (clients === 1 ? ports : [ports[client % ports.length]!])
+  const all = Array.from({ length: clients }, (_, client) => portsOf(client).map(connection))
+  // A busy Node accepts connections slowly. So the clock starts when each has had an answer.
+  await Promise.all(all.flat().map(({ post }) => post('/ping')))
   const begunAt = performance.now()
-  /** The answers, by their milliseconds. */
-  const counts = new Uint32Array(60_000)
-  let [answered, failed] = [0, 0]
-  const client = (port: number): Promise<void> =>
-    new Promise((resolve, reject) => {
-      const socket = connect({ port, host: '127.0.0.1', noDelay: true }).setEncoding('latin1').on('error', reject)
-      let [received, sentAt] = ['', 0]
-      const send = (): void => {
-        sentAt = performance.now()
-        if (sentAt - begunAt < 1_000 * seconds) socket.write(`POST /add/${Math.floor(Math.random() * rows)} HTTP/1.1\r\nHost: a\r\n\r\n`)
-        else socket.end(resolve)
-      }
-      socket.on('connect', send).on('data', (text: string) => {
-        received += text
-        const body = received.indexOf('\r\n\r\n') + 4
-        if (body < 4 || received.length - body < Number(/content-length: (\d+)/i.exec(received)![1])) return
-        if (received.startsWith('HTTP/1.1 200')) answered++
-        else failed++
-        counts[Math.min(counts.length - 1, Math.ceil(performance.now() - sentAt))]!++
-        received = ''
-        send()
-      })
+  const times: number[] = []
+  let failed = 0
+  const client = async (own: ReadonlyArray<Connection>): Promise<void> => {
+    for (let turn = 0, sentAt = performance.now(); sentAt - begunAt < 1_000 * seconds; turn++) {
+      if (!(await own[turn % own.length]!.post(request()))) failed++
+      const answeredAt = performance.now()
+      times.push(answeredAt - sentAt)
+      sentAt = answeredAt
+    }
+  }
+  await Promise.all(all.map(client))
+  const answered = times.length - failed
+  const perSecond = Math.round((1_000 * answered) / (performance.now() - begunAt))
+  for (const { end } of all.flat()) end()
+  const p99Ms = Float64Array.from(times).sort()[Math.floor(0.99 * times.length)] ?? 0
+  return { answered, failed, perSecond, p99Ms: Math.round(10 * p99Ms) / 10 }
+}
+
+interface Connection {
+  /** Resolves with true if the status of the answer is 200. */
+  readonly post: (path: string) => Promise<boolean>
+  readonly end: () => void
+}
+
+/** It speaks HTTP by hand, because `fetch` would take more processor time than the servers. */
+const connection = (port: number): Connection => {
+  let received = ''
+  let waiting: { readonly resolve: (isOk: boolean) => void; readonly reject: (error: Error) => void }
+  const socket = connect({ port, host: '127.0.0.1', noDelay: true })
+    .setEncoding('latin1')
+    .on('error', (error) => waiting.reject(error))
+    .on('end', () => waiting.reject(new Error(`the service at port ${port} has ended`)))
+    .on('data', (text: string) => {
+      received += text
+      const body = received.indexOf('\r\n\r\n') + 4
+      if (body < 4 || received.length - body < Number(/content-length: (\d+)/i.exec(received)![1])) return
+      waiting.resolve(received.startsWith('HTTP/1.1 200'))
+      received = ''
     })
-  await Promise.all(Array.from({ length: clients }, (_, i) => client(ports[i % ports.length]!)))
-  let below = 0
-  const p99Ms = counts.findIndex((count) => (below += count) >= 0.99 * (answered + failed))
-  return { answered, failed, perSecond: Math.round((1_000 * answered) / (performance.now() - begunAt)), p99Ms }
+  return {
+    post: (path) =>
+      new Promise((resolve, reject) => {
+        waiting = { resolve, reject }
+        socket.write(`POST ${path} HTTP/1.1\r\nHost: a\r\n\r\n`)
+      }),
+    end: () => void socket.destroy(),
+  }
 }

@@ -2,64 +2,77 @@ import { execFileSync } from 'node:child_process'
 import { cpSync, mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { build } from 'esbuild'
-import { median } from '../measure.js'
-import { say, tell } from '../report.js'
 import { inDirectory } from '../processes.js'
-import { load } from './load.js'
-import { type Replicas, withReplicas } from './replicas.js'
+import { say } from '../report.js'
+import { costsOf, type Figures, type LargeOptions } from './large.js'
+import { startReplicas } from './replicas.js'
+import {
+  type Contest,
+  contestsOf,
+  type Figure,
+  printSpread,
+  ratio,
+  ratiosOf,
+  type RoundsOptions,
+  sayColumns,
+  saySummary,
+  type Spread,
+  type Summary,
+  summaryOf,
+  titleOf,
+} from './rounds.js'
+import { withServices } from './service.js'
 
-/*
- * The store of a former commit beside the present one. The same service runs on both, and they take turns, so that the
- * moods of the machine meet both.
- */
+/* The store of a former commit beside the present one. The same service runs on both. */
 
-export interface ReleaseBenchOptions {
+export interface ReleaseBenchOptions extends RoundsOptions, LargeOptions {
   /** The former commit. It must have tables. */
   readonly against: string
-  readonly keys: number
-  readonly rounds: number
-  /** The length of each measurement. */
-  readonly seconds: number
+  /** Also compares the costs of a large state. */
+  readonly large?: true
 }
 
-/** The medians of the rounds, and the lowest and the highest ratio of one round. */
-interface Compared {
-  readonly former: number
-  readonly present: number
-  readonly ratio: number
-  readonly spread: readonly [number, number]
+export interface ReleaseSpeed extends Pick<ReleaseBenchOptions, 'against' | 'rows' | 'rounds' | 'seconds' | 'minutes'> {
+  readonly figures: Summary
+  /** Of the present source to the former, by the title of the contest. */
+  readonly ratios: Readonly<Record<string, Readonly<Record<Figure, Spread>>>>
+  readonly large: Readonly<Record<'former' | 'present', Figures>> | null
 }
 
-type Figures = Record<string, number>
-
-export const releaseSpeed = (options: ReleaseBenchOptions): Promise<Record<string, Compared>> =>
+export const releaseSpeed = (options: ReleaseBenchOptions): Promise<ReleaseSpeed> =>
   inDirectory(async (folder) => {
-    const { against, keys: rows, rounds } = options
-    const program = await replicaAt(against, folder)
-    tell(`filling ${rows.toLocaleString('en')} rows, twice`)
-    const measured = await withReplicas(
-      rows,
-      (former) =>
-        withReplicas(rows, async (present) => {
-          const all: [Figures[], Figures[]] = [[], []]
-          // The first round only warms the code up.
-          for (let round = 0; round <= rounds; round++)
-            for (const side of round % 2 === 0 ? [0, 1] : [1, 0]) {
-              const figures = await speedOf([former, present][side]!, options)
-              if (round > 0) all[side]!.push(figures)
-            }
-          return all
-        }),
-      program,
-    )
-    const compared = Object.fromEntries(Object.keys(measured[0][0]!).map((name) => [name, comparedIn(measured, name)]))
-    say(`\nrelease: ${against}, the present source, and their ratio with its range in ${rounds} rounds`)
-    for (const [name, { former, present, ratio, spread }] of Object.entries(compared))
-      say(
-        `  ${name.padEnd(22)}${[former, present].map((n) => n.toLocaleString('en').padStart(10)).join('')}   ${ratio} (${spread.join(' to ')})`,
-      )
-    return compared
+    const { against, rows, rounds, seconds, minutes, workloads = ['row', 'skewed', 'reads'] } = options
+    const starts = { former: startReplicas(await replicaAt(against, folder)), present: startReplicas() }
+    const { contests, large } = await withServices(starts, rows, async (both) => ({
+      contests: await contestsOf(both, workloads, options),
+      large: options.large ? { former: await costsOf(both[0]!, options), present: await costsOf(both[1]!, options) } : null,
+    }))
+    const ratios = Object.fromEntries(contests.map((contest) => [titleOf(contest), ratiosIn(contest)]))
+    const speed = { against, rows, rounds, seconds, minutes, figures: summaryOf(contests), ratios, large }
+    report(speed)
+    return speed
   }, scratch())
+
+const ratiosIn = ({ turns: { former = [], present = [] } }: Contest): Record<Figure, Spread> => ({
+  perSecond: ratiosOf('perSecond', present, former),
+  p99Ms: ratiosOf('p99Ms', present, former),
+  cpuUs: ratiosOf('cpuUs', present, former),
+})
+
+const report = ({ against, rows, rounds, seconds, minutes, figures, ratios, large }: ReleaseSpeed): void => {
+  say(`\nrelease: ${against} and the present source, ${rows.toLocaleString('en')} rows; ${rounds} rounds of ${seconds} s`)
+  saySummary(figures)
+  say('\nrelease: the ratios of the present to the former within each round')
+  sayColumns('', 'requests a second', 'p99', 'CPU of a request')
+  for (const [title, all] of Object.entries(ratios)) sayColumns(`  ${title}`, ...Object.values(all).map(printSpread))
+  if (large === null) return
+  say(`\nrelease: 64 clients change an index for ${minutes} minutes`)
+  sayColumns('', 'former', 'present', 'ratio')
+  for (const [name, former] of Object.entries(large.former)) {
+    const present = large.present[name]!
+    sayColumns(`  ${name}`, ...[former, present, ...(former > 0 ? [ratio(present, former)] : [])].map((n) => n.toLocaleString('en')))
+  }
+}
 
 /** Inside of the project, so that the former source finds the packages. */
 const scratch = (): string => {
@@ -85,27 +98,4 @@ const replicaAt = async (commit: string, folder: string): Promise<string> => {
     packages: 'external',
   })
   return outfile
-}
-
-const speedOf = async ({ ports, usages }: Replicas, { keys: rows, seconds }: ReleaseBenchOptions): Promise<Figures> => {
-  const cpuUs = async (): Promise<number> => (await usages()).reduce((sum, usage) => sum + usage.cpuUs, 0)
-  const figures: Figures = { '1 client, /s': 0 }
-  // One client alone asks each replica in turn, since only one of them leads.
-  for (const port of ports)
-    figures['1 client, /s']! += (await load({ ports: [port], rows, clients: 1, seconds: seconds / 3 })).perSecond / 3
-  for (const clients of [64, 256]) {
-    const before = await cpuUs()
-    const { perSecond, p99Ms, answered, failed } = await load({ ports, rows, clients, seconds })
-    if (failed > 0) throw new Error(`${failed} requests have failed`)
-    figures[`${clients} clients, /s`] = perSecond
-    if (clients === 64) Object.assign(figures, { '64 clients, p99 ms': p99Ms, '64 clients, CPU µs': ((await cpuUs()) - before) / answered })
-  }
-  return figures
-}
-
-const comparedIn = (measured: readonly [ReadonlyArray<Figures>, ReadonlyArray<Figures>], name: string): Compared => {
-  const [former, present] = measured.map((rounds) => rounds.map((figures) => figures[name]!)) as [number[], number[]]
-  const ratios = present.map((figure, round) => Number((figure / former[round]!).toFixed(2)))
-  const spread = [Math.min(...ratios), Math.max(...ratios)] as const
-  return { former: Math.round(median(former)), present: Math.round(median(present)), ratio: median(ratios), spread }
 }

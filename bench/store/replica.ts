@@ -2,6 +2,7 @@ import { monitorEventLoopDelay } from 'node:perf_hooks'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { firstValueFrom } from 'rxjs'
 import { openStore } from '../../streams/node.js'
+import type { Sums } from './account.js'
 import { accounts, fill } from './accounts.js'
 import { serve } from './front.js'
 
@@ -9,7 +10,6 @@ import { serve } from './front.js'
 
 /** What a replica has done so far. */
 export interface Usage {
-  readonly cpuUs: number
   readonly maxRssBytes: number
   readonly term: number
   readonly snapshotIndex: number
@@ -20,34 +20,55 @@ export interface Usage {
 }
 
 const [id, peers, data, port] = process.argv.slice(2)
-const store = await openStore({ id, peers, data, secret: 'a secret that has 32 characters.', log: null, slices: { accounts } })
+const store = await openStore({ id, peers, data, log: null, slices: { accounts } })
 const delay = monitorEventLoopDelay()
 delay.enable()
 
 const usage = async (): Promise<Usage> => {
   const { currentTerm: term, log } = await firstValueFrom(store.raft.state$)
-  const { userCPUTime, systemCPUTime, maxRSS } = process.resourceUsage()
+  const { maxRSS } = process.resourceUsage()
   const { isReady, voters } = store.health()
   const longestTurnMs = Math.round(delay.max / 1e6)
   delay.reset()
   const isVoter = isReady && voters.includes(store.raft.id)
-  return { cpuUs: userCPUTime + systemCPUTime, maxRssBytes: 1_024 * maxRSS, term, snapshotIndex: log.base.index, longestTurnMs, isVoter }
+  return { maxRssBytes: 1_024 * maxRSS, term, snapshotIndex: log.base.index, longestTurnMs, isVoter }
 }
 
-const sum = async (): Promise<number> => {
-  const rows = await store.read((state) => state.accounts.range('balance', { from: 1 }))
-  let [total, count] = [0, 0]
-  for (const { balance } of rows.values()) {
-    total += balance
+const sums = async (): Promise<Sums> => {
+  const rows = await store.read((state) => state.accounts)
+  let [money, writes, count] = [0, 0, 0]
+  for (const { balance, changes, points } of rows.values()) {
+    money += balance
+    writes += changes + points
     if (++count % 1_000 === 0) await nextTurn()
   }
-  return total
+  return { money, writes }
+}
+
+const answerOf = (outcome: { readonly _tag: string; readonly answer?: number }): number | undefined => {
+  if (outcome._tag !== 'Reduced') throw new Error(JSON.stringify(outcome))
+  return outcome.answer
 }
 
 serve(Number(port), {
-  add: async (account) => (await store.dispatch(accounts.added(String(account))).outcome()).answer,
+  add: (id) =>
+    store
+      .dispatch(accounts.added(String(id)))
+      .outcome()
+      .then(answerOf),
+  score: (id) =>
+    store
+      .dispatch(accounts.scored(String(id)))
+      .outcome()
+      .then(answerOf),
+  transfer: (from, to) =>
+    store
+      .dispatch(accounts.transferred([String(from), String(to)]))
+      .outcome()
+      .then(answerOf),
+  get: (id) => store.read((state) => state.accounts.get(String(id))!.balance),
   fill: (rows) => fill(store, rows),
   size: () => store.read((state) => state.accounts.size),
-  sum,
+  sums,
   usage,
 })

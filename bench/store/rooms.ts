@@ -24,7 +24,7 @@ const [fewRows, rowsPerRequest] = [1_000, 100_000]
 const writes = 300
 const withinMs = 120_000
 
-export const queriesSpeed = async ({ keys: rows }: { readonly keys: number }): Promise<Record<string, Figures>> => {
+export const queriesSpeed = async ({ rows }: { readonly rows: number }): Promise<Record<string, Figures>> => {
   const all: Record<string, Figures> = {}
   const report = (title: string, figures: Figures): void => table(`store: ${title}`, (all[title] = figures), '')
   await withRooms(fewRows, async (pages, [, follower]) => report('a message, 1,000 rows', await message(pages, follower!, fewRows)))

@@ -1,95 +1,91 @@
-import { setTimeout as pause } from 'node:timers/promises'
-import { table, tell } from '../report.js'
-import { ask } from './front.js'
-import { type Load, load } from './load.js'
-import { usPerChange } from './pages.js'
-import { withPostgres } from './postgres.js'
-import type { Usage } from './replica.js'
-import { type Replicas, withReplicas } from './replicas.js'
-import { withValkey } from './valkey.js'
+import { say } from '../report.js'
+import { startFloor } from './floor.js'
+import { startPostgres } from './postgres.js'
+import { startReplicas } from './replicas.js'
+import {
+  type Contest,
+  contestsOf,
+  type Figure,
+  printSpread,
+  ratiosOf,
+  type RoundsOptions,
+  saySummary,
+  type Spread,
+  type Summary,
+  summaryOf,
+  titleOf,
+} from './rounds.js'
+import { type Start, withServices } from './service.js'
+import { startValkey } from './valkey.js'
+import { type Workload, workloadNames } from './workloads.js'
 
 /*
- * A service with accounts, on `openStore` and on two databases. Each request changes an indexed field of a random row.
+ * A service with accounts, on `openStore` and on other systems. Each has three replicas without TLS, and answers a write
+ * when two disks have it.
  */
 
-export interface StoreBenchOptions {
-  /** The rows of the large store. */
-  readonly keys: number
-  /** The length of the steady load. */
-  readonly minutes: number
+export interface StoreBenchOptions extends RoundsOptions {
+  readonly systems: ReadonlyArray<SystemName>
   /** The folder of PostgreSQL's programs; empty if they are on the path. */
   readonly postgres: string
   /** The program of Valkey's server. */
   readonly valkey: string
 }
 
-type Figures = Record<string, number>
-
-const fewRows = 1_000
-const [warmSeconds, seconds] = [10, 20]
-
-export const storeSpeed = async ({ keys: rows, minutes, postgres, valkey }: StoreBenchOptions): Promise<Record<string, Figures>> => {
-  const all: Record<string, Figures> = {}
-  const report = (title: string, figures: Figures): void => table(`store: ${title}`, (all[title] = figures), '')
-  const many = rows.toLocaleString('en')
-  report(`PostgreSQL, ${many} rows`, await withPostgres(postgres, rows, (port) => speedOf([port], rows)))
-  report(`Valkey, ${many} rows without indexes`, await withValkey(valkey, rows, (port) => speedOf([port], rows)))
-  report('openStore, 1,000 rows', await withReplicas(fewRows, (replicas) => speedOf(replicas.ports, fewRows, replicas)))
-  tell(`filling ${many} rows`)
-  await withReplicas(rows, async (replicas) => {
-    report(`openStore, ${many} rows`, await speedOf(replicas.ports, rows, replicas))
-    report(`${minutes} minutes with 64 clients`, await steady(replicas, rows, 60 * minutes))
-    report('a replica comes back, in seconds', { restarted: await replicas.restart(0), wiped: await replicas.wipe(1) })
-  })
-  report('a change with 1,000 pages, in µs', { '1,000 rows': await usPerChange(fewRows), [`${many} rows`]: await usPerChange(rows) })
-  return all
+interface System {
+  readonly start: (options: StoreBenchOptions) => Start
+  readonly workloads: ReadonlyArray<Workload>
 }
 
-/** Requests a second. With `replicas`, also the processor time that one takes in all three. */
-const speedOf = async (ports: ReadonlyArray<number>, rows: number, replicas?: Replicas): Promise<Figures> => {
-  const figures: Figures = {}
-  const loads = [await load({ ports, rows, clients: 64, seconds: warmSeconds })]
-  for (const clients of [1, 64, 256]) {
-    const before = await replicas?.usages()
-    // One client alone asks each replica in turn, since only one of them leads.
-    const turns = clients === 1 ? ports.map((port) => [port]) : [ports]
-    const own: Load[] = []
-    for (const asked of turns) own.push(await load({ ports: asked, rows, clients, seconds: seconds / turns.length }))
-    loads.push(...own)
-    figures[`${clients} clients, /s`] = Math.round(sumOf(own, 'perSecond') / own.length)
-    if (clients !== 64) continue
-    figures['64 clients, p99 ms'] = own[0]!.p99Ms
-    const after = await replicas?.usages()
-    if (before && after) figures['64 clients, CPU µs'] = Math.round((sumOf(after, 'cpuUs') - sumOf(before, 'cpuUs')) / own[0]!.answered)
-  }
-  const [stored, answered] = [await ask<number>(ports[0]!, 'sum'), sumOf(loads, 'answered')]
-  if (stored !== answered) throw new Error(`${answered} requests were answered, and the balances add up to ${stored}`)
-  return { ...figures, failed: sumOf(loads, 'failed') }
+export const systemNames = ['rxraft', 'floor', 'postgres', 'transaction', 'valkey'] as const
+type SystemName = (typeof systemNames)[number]
+
+const systems: Readonly<Record<SystemName, System>> = {
+  rxraft: { start: () => startReplicas(), workloads: workloadNames },
+  floor: { start: () => startFloor, workloads: ['row'] },
+  postgres: { start: ({ postgres }) => startPostgres(postgres, 'procedure'), workloads: workloadNames },
+  transaction: { start: ({ postgres }) => startPostgres(postgres, 'transaction'), workloads: ['transfers', 'skewed'] },
+  valkey: { start: ({ valkey }) => startValkey(valkey), workloads: ['row', 'transfers', 'skewed', 'reads'] },
 }
 
-const steady = async (replicas: Replicas, rows: number, seconds: number): Promise<Figures> => {
-  const before = await replicas.usages()
-  const loading = load({ ports: replicas.ports, rows, clients: 64, seconds })
-  const usages: Usage[] = []
-  const snapshots = new Set<number>()
-  for (let done: Load | undefined; done === undefined;) {
-    done = await Promise.race([loading, pause(2_000, undefined)])
-    const now = await replicas.usages()
-    usages.push(...now)
-    if (now[0]!.snapshotIndex !== before[0]!.snapshotIndex) snapshots.add(now[0]!.snapshotIndex)
-  }
-  const { perSecond, p99Ms, failed } = await loading
-  const most = (field: 'term' | 'longestTurnMs' | 'maxRssBytes'): number => Math.max(...usages.map((usage) => usage[field]))
-  return {
-    '/s': perSecond,
-    'p99 ms': p99Ms,
-    failed,
-    elections: most('term') - before[0]!.term,
-    'snapshots of one': snapshots.size,
-    'longest turn ms': most('longestTurnMs'),
-    'most memory MiB': Math.round(most('maxRssBytes') / 2 ** 20),
-  }
+/** A ratio of the store to another system that we aim at. */
+interface Goal extends Pick<Contest, 'workload' | 'clients'> {
+  readonly figure: Figure
+  readonly beside: SystemName
+  readonly goal: string
 }
 
-const sumOf = <Field extends string>(all: ReadonlyArray<Readonly<Record<Field, number>>>, field: Field): number =>
-  all.reduce((sum, one) => sum + one[field], 0)
+const goals: ReadonlyArray<Goal> = [
+  { workload: 'skewed', clients: 64, figure: 'perSecond', beside: 'postgres', goal: 'at least 5' },
+  { workload: 'row', clients: 64, figure: 'perSecond', beside: 'floor', goal: 'at least 0.4' },
+  { workload: 'row', clients: 256, figure: 'perSecond', beside: 'floor', goal: 'at least 0.55' },
+  { workload: 'row', clients: 64, figure: 'p99Ms', beside: 'postgres', goal: 'at most 1' },
+  { workload: 'index', clients: 64, figure: 'p99Ms', beside: 'postgres', goal: 'at most 1' },
+  { workload: 'reads', clients: 64, figure: 'perSecond', beside: 'postgres', goal: 'at least 1.5' },
+]
+
+export interface StoreSpeed extends Pick<RoundsOptions, 'rows' | 'rounds' | 'seconds'> {
+  readonly figures: Summary
+  readonly ratios: Readonly<Record<string, Spread>>
+}
+
+export const storeSpeed = async (options: StoreBenchOptions): Promise<StoreSpeed> => {
+  const { rows, rounds, seconds, workloads = workloadNames } = options
+  const takes = (name: string, workload: Workload): boolean => systems[name as SystemName].workloads.includes(workload)
+  const names = options.systems.filter((name) => workloads.some((workload) => takes(name, workload)))
+  if (names.length === 0) throw new Error('None of these systems runs one of these workloads. Add rxraft to --systems.')
+  const starts = Object.fromEntries(names.map((name) => [name, systems[name].start(options)]))
+  const contests = await withServices(starts, rows, (services) => contestsOf(services, workloads, options, takes))
+  const figures = summaryOf(contests)
+  say(`\nstore: ${rows.toLocaleString('en')} rows; the median and the range of ${rounds} rounds of ${seconds} s`)
+  saySummary(figures)
+  say('\nstore: the ratios of rxraft to others within each round')
+  const ratios: Record<string, Spread> = {}
+  for (const { figure, beside, goal, ...contest } of goals) {
+    const { rxraft, [beside]: other } = contests.find((one) => titleOf(one) === titleOf(contest))?.turns ?? {}
+    if (rxraft === undefined || other === undefined) continue
+    const title = `${titleOf(contest)}, ${figure === 'p99Ms' ? 'p99' : 'rate'} beside ${beside}`
+    say(`  ${title.padEnd(44)}${printSpread((ratios[title] = ratiosOf(figure, rxraft, other))).padEnd(24)}goal: ${goal}`)
+  }
+  return { rows, rounds, seconds, figures, ratios }
+}

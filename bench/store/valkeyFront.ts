@@ -1,12 +1,16 @@
+import { createHash } from 'node:crypto'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { Redis } from 'ioredis'
-import { accountOf, owners, serve } from './front.js'
+import { accountOf, owners, type Sums } from './account.js'
+import { serve } from './front.js'
 
 /* The same service on Valkey. An account is a hash, and has no index. */
 
 const [database, port] = process.argv.slice(2).map(Number)
 // It connects again until the server listens. A command that fails is rejected.
 const valkey = new Redis({ host: '127.0.0.1', port: database! }).on('error', () => undefined)
+// A wait blocks its connection, so reads have their own. They may see a write that only one disk has.
+const reader = valkey.duplicate({ enableAutoPipelining: true }).on('error', () => undefined)
 
 type Command = readonly [name: string, ...args: Array<string | number>]
 
@@ -22,7 +26,7 @@ const run = async (commands: ReadonlyArray<Command>): Promise<ReadonlyArray<unkn
 const runDurably = async (commands: ReadonlyArray<Command>): Promise<ReadonlyArray<unknown>> => {
   const replies = await run([...commands, ['WAIT', 1, 30_000], ['WAITAOF', 1, 1, 30_000]])
   if ((replies.at(-1) as ReadonlyArray<number>).includes(0)) throw new Error('Fewer than two disks have the writes.')
-  return replies
+  return replies.slice(0, -2)
 }
 
 const gathered: Command[] = []
@@ -35,25 +39,47 @@ const write = async (command: Command): Promise<unknown> => {
   return (await lastBatch)[position]
 }
 
-let size = 0
+const transfer = `
+  if tonumber(redis.call('HGET', KEYS[1], 'balance')) < 1 then return redis.error_reply('no funds') end
+  redis.call('HINCRBY', KEYS[1], 'changes', 1)
+  redis.call('HINCRBY', KEYS[1], 'balance', -1)
+  return redis.call('HINCRBY', KEYS[2], 'balance', 1)`
+const transferHash = createHash('sha1').update(transfer).digest('hex')
 
-/** Runs a command for each account, and adds up the replies. */
-const sumOverAll = async (commandOf: (id: number) => Command): Promise<number> => {
-  let sum = 0
-  for (let first = 0; first < size; first += 5_000) {
-    const commands = Array.from({ length: Math.min(5_000, size - first) }, (_, i) => commandOf(first + i))
-    for (const reply of await run(commands)) sum += Number(reply)
-  }
-  return sum
+const { balance, note } = accountOf(0)
+const fill = `
+  for id = tonumber(ARGV[1]), ARGV[2] - 1 do
+    redis.call('HSET', id, 'owner', 'owner-' .. id % ${owners}, 'balance', ${balance}, 'changes', 0, 'points', 0, 'note', '${note}')
+  end`
+
+const sums = `
+  local money, writes = 0, 0
+  for id = tonumber(ARGV[1]), ARGV[2] - 1 do
+    local row = redis.call('HMGET', id, 'balance', 'changes')
+    money, writes = money + row[1], writes + row[2]
+  end
+  return { money, writes }`
+
+const rowsPerScript = 10_000
+
+/** Runs a script for each range of the accounts. */
+const overAll = (script: string, rows: number): Promise<ReadonlyArray<unknown>> => {
+  const starts = Array.from({ length: Math.ceil(rows / rowsPerScript) }, (_, i) => i * rowsPerScript)
+  return runDurably(starts.map((from) => ['EVAL', script, 0, from, Math.min(rows, from + rowsPerScript)]))
 }
 
 serve(port!, {
-  add: (id) => write(['HINCRBY', id, 'balance', 1]),
+  add: (id) => write(['HINCRBY', id, 'changes', 1]),
+  transfer: (from, to) => write(['EVALSHA', transferHash, 2, from, to]),
+  get: async (id) => Number(await reader.hget(String(id), 'balance')),
   fill: async (rows) => {
-    size = rows
-    await sumOverAll((id) => ['HSET', id, ...Object.entries(accountOf(id, owners)).flat()])
-    await runDurably([])
+    await valkey.script('LOAD', transfer)
+    await overAll(fill, rows)
   },
   replicas: async () => (await valkey.info('replication')).split('state=online').length - 1,
-  sum: () => sumOverAll((id) => ['HGET', id, 'balance']),
+  size: () => valkey.dbsize(),
+  sums: async (): Promise<Sums> => {
+    const parts = (await overAll(sums, await valkey.dbsize())) as ReadonlyArray<readonly [number, number]>
+    return { money: parts.reduce((sum, [money]) => sum + money, 0), writes: parts.reduce((sum, [, writes]) => sum + writes, 0) }
+  },
 })

@@ -1,0 +1,111 @@
+import { median } from '../measure.js'
+import { say, tell } from '../report.js'
+import type { Service, Turn } from './service.js'
+import { type Workload, workloads } from './workloads.js'
+
+/* Services take short turns, so that a change in the speed of the machine meets all of them. */
+
+export interface RoundsOptions {
+  readonly rows: number
+  readonly workloads?: ReadonlyArray<Workload>
+  readonly clients?: ReadonlyArray<number>
+  readonly rounds: number
+  /** The length of each turn. */
+  readonly seconds: number
+}
+
+/** One workload with so many clients. Each service has a turn for each round. */
+export interface Contest {
+  readonly workload: Workload
+  readonly clients: number
+  readonly turns: Readonly<Record<string, ReadonlyArray<Turn>>>
+}
+
+/** Node compiles what runs often. So each service first runs its workloads for at least so many turns in all. */
+const warmUpTurns = 3
+
+/** `chosen` are the workloads, and `takes` says which of them a service runs. */
+export const contestsOf = async (
+  services: ReadonlyArray<Service>,
+  chosen: ReadonlyArray<Workload>,
+  { rows, clients, rounds, seconds }: RoundsOptions,
+  takes: (name: string, workload: Workload) => boolean = () => true,
+): Promise<ReadonlyArray<Contest>> => {
+  const requests = new Map(chosen.map((workload) => [workload, workloads[workload](rows)]))
+  tell('warming up')
+  for (const { name, turn } of services) {
+    const own = chosen.filter((workload) => takes(name, workload))
+    for (const workload of own) await turn(requests.get(workload)!, 64, seconds * Math.max(0.5, warmUpTurns / own.length))
+  }
+  const contests = chosen.flatMap((workload) =>
+    (clients ?? (workload === 'row' ? [1, 64, 256] : [64])).map((clients) => ({ workload, clients, turns: {} as Record<string, Turn[]> })),
+  )
+  for (let round = 0; round < rounds; round++) {
+    tell(`round ${round + 1} of ${rounds}`)
+    for (const { workload, clients, turns } of contests)
+      for (const { name, turn } of round % 2 === 0 ? services : services.toReversed())
+        if (takes(name, workload)) (turns[name] ??= []).push(await turn(requests.get(workload)!, clients, seconds))
+  }
+  return contests
+}
+
+/** A figure of several rounds. */
+export interface Spread {
+  readonly median: number
+  readonly least: number
+  readonly most: number
+}
+
+const spreadOf = (values: ReadonlyArray<number>): Spread => ({
+  median: median(values),
+  least: Math.min(...values),
+  most: Math.max(...values),
+})
+
+export const printSpread = ({ median, least, most }: Spread): string =>
+  `${median.toLocaleString('en')} (${least.toLocaleString('en')} to ${most.toLocaleString('en')})`
+
+export type Figure = 'perSecond' | 'p99Ms' | 'cpuUs'
+
+export const ratio = (one: number, other: number): number => Number((one / other).toFixed(2))
+
+/** The ratios within each round. */
+export const ratiosOf = (figure: Figure, ones: ReadonlyArray<Turn>, others: ReadonlyArray<Turn>): Spread =>
+  spreadOf(ones.map((turn, round) => ratio(turn[figure], others[round]![figure])))
+
+/** The figures of each service, by the title of the contest. */
+export type Summary = Readonly<Record<string, Readonly<Record<string, Readonly<Record<Figure, Spread> & { failed: number }>>>>>
+
+export const titleOf = ({ workload, clients }: Pick<Contest, 'workload' | 'clients'>): string =>
+  `${workload}, ${clients} ${clients === 1 ? 'client' : 'clients'}`
+
+const figuresOf = (turns: ReadonlyArray<Turn>): Summary[string][string] => {
+  const spread = (figure: Figure): Spread => spreadOf(turns.map((turn) => turn[figure]))
+  const failed = turns.reduce((sum, turn) => sum + turn.failed, 0)
+  return { perSecond: spread('perSecond'), p99Ms: spread('p99Ms'), cpuUs: spread('cpuUs'), failed }
+}
+
+export const summaryOf = (contests: ReadonlyArray<Contest>): Summary =>
+  Object.fromEntries(
+    contests.map((contest) => [
+      titleOf(contest),
+      Object.fromEntries(Object.entries(contest.turns).map(([name, turns]) => [name, figuresOf(turns)])),
+    ]),
+  )
+
+/** Prints a title and its figures in columns. */
+export const sayColumns = (title: string, ...cells: ReadonlyArray<string>): void =>
+  say(
+    [title, ...cells]
+      .map((cell) => `${cell} `.padEnd(28))
+      .join('')
+      .trimEnd(),
+  )
+
+export const saySummary = (summary: Summary): void => {
+  for (const [title, services] of Object.entries(summary)) {
+    sayColumns(title, 'requests a second', 'p99 ms', 'CPU µs of a request')
+    for (const [name, { perSecond, p99Ms, cpuUs, failed }] of Object.entries(services))
+      sayColumns(`  ${name}`, ...[perSecond, p99Ms, cpuUs].map(printSpread), failed > 0 ? `${failed} failed` : '')
+  }
+}
