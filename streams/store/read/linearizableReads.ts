@@ -1,18 +1,4 @@
-import {
-  defer,
-  EMPTY,
-  filter,
-  finalize,
-  firstValueFrom,
-  map,
-  merge,
-  mergeMap,
-  type Observable,
-  of,
-  type SchedulerLike,
-  take,
-  throwError,
-} from 'rxjs'
+import { defer, filter, firstValueFrom, merge, mergeMap, Observable, type SchedulerLike, take, throwError } from 'rxjs'
 import { aborted, signalIn, type WaitOptions, whenAborted } from '../../base/abort.js'
 import { fn } from '../../../src/options/checks.js'
 import { repeatAfter } from '../../base/rx/repeating.js'
@@ -41,28 +27,38 @@ interface Parts<S> {
 
 export const linearizableReads = <S>({ raft, state, scheduler, maxReads }: Parts<S>): LinearizableReads<S> => {
   let waiting = 0
-  const state$ = defer(() => raft.readIndex()).pipe(
-    mergeMap((event) => {
-      if (event._tag === 'NotLeader') return EMPTY
-      if (event._tag !== 'Read') throw new ReadError(event)
-      const now = state()
-      if (now === null) throw new ReadError(stopped)
-      return of(now)
-    }),
-    repeatAfter(retryMs, scheduler),
-    take(1),
-  )
+  /** One subscriber does it all: a pipe of operators for each read would cost more than the read itself. */
   const read$ = <T>(select: (state: S) => T = (all) => all as unknown as T): Observable<T> => {
     fn('select', select)
-    return defer(() => (++waiting > maxReads ? failing({ _tag: 'Overloaded', limit: 'maxReads' }) : state$)).pipe(
-      finalize(() => waiting--),
-      map((now) => select(now)),
-    )
+    return new Observable<T>((subscriber) => {
+      subscriber.add(() => waiting--)
+      if (++waiting > maxReads) throw new ReadError({ _tag: 'Overloaded', limit: 'maxReads' })
+      const answer = (event: ReadEvent<unknown>): void => {
+        if (event._tag === 'NotLeader') return
+        try {
+          const now = event._tag === 'Read' ? state() : null
+          if (now === null) throw new ReadError(event._tag === 'Read' ? stopped : event)
+          subscriber.next(select(now))
+          subscriber.complete()
+        } catch (error) {
+          subscriber.error(error)
+        }
+      }
+      const askLater = (): void => (subscriber.closed ? undefined : subscriber.add(scheduler.schedule(ask, retryMs)))
+      const ask = (): void =>
+        subscriber.add(raft.readIndex().subscribe({ next: answer, error: (error: unknown) => subscriber.error(error), complete: askLater }))
+      ask()
+    })
   }
   return {
     read$,
-    read: async (select, options) =>
-      firstValueFrom(merge(whenAborted(signalIn(options)).pipe(mergeMap((cause) => failing(aborted, { cause }))), read$(select))),
+    read: async (select, options) => {
+      const signal = signalIn(options)
+      if (signal === undefined) return firstValueFrom(read$(select))
+      return firstValueFrom(
+        merge(whenAborted(signal).pipe(mergeMap((cause) => throwError(() => new ReadError(aborted, { cause })))), read$(select)),
+      )
+    },
   }
 }
 
@@ -73,5 +69,3 @@ export const fresh = ({ readIndex, scheduler }: Parts<unknown>['raft'] & { reado
     repeatAfter(retryMs, scheduler),
     take(1),
   )
-
-const failing = (...args: ConstructorParameters<typeof ReadError>): Observable<never> => throwError(() => new ReadError(...args))

@@ -67,7 +67,7 @@ export const versionsOf = (options: Options): Versions => {
   return {
     activating: activatingOf(parts),
     settled$,
-    readIndex: () => settled$.pipe(switchMap(readIndex)),
+    readIndex: () => (mayWait ? settled$.pipe(switchMap(readIndex)) : readIndex()),
     run$: holdsVersion ? work$.pipe(ignoreElements()) : EMPTY,
   }
 }
