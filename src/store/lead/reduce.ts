@@ -2,7 +2,7 @@ import { encodeUtf8 } from '../../platform.js'
 import { changesTooLarge, lacksReducer, outdated } from '../dispatch/problems.js'
 import { isDecided } from '../log/batches.js'
 import { type End, linesOfEnd } from '../log/body.js'
-import { editOf, noPatches } from '../log/edits.js'
+import { editOf } from '../log/edits.js'
 import { bytesOfEntry, entriesOfChanges, type LoggedCommand, requestIn } from '../log/entry.js'
 import { endsItsLeader, isGuilty, needsEachNoted, type NoteEntry, noteOf, notesOf } from '../log/notes.js'
 import type { Ending, ReplicaState } from '../log/replica.js'
@@ -11,6 +11,7 @@ import { type Reducing, sliceOf, type State } from '../reduce/reducing.js'
 import { trusting } from '../values/measure.js'
 import { joined } from '../values/text.js'
 import type { Link, Request, Tip } from './chain.js'
+import { noPatches } from '../log/patches.js'
 
 /** What a leader needs to make entries of batches. */
 export interface Leader extends Converting {

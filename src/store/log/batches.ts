@@ -24,7 +24,7 @@ export const isDecided = ({ clients, appliedIndex }: ReplicaState, batch: BatchK
   return batch.serial < session.value || clients.answers.get(caller) !== undefined
 }
 
-/** Notes the command at a position of its batch for readers. The caller has set the state. */
+/** Notes the command at a position of its batch for readers. */
 export const recordCommand = (
   { heap, reducing }: Rules,
   draft: ReplicaDraft,

@@ -5,9 +5,10 @@ import { admitBatch, recordCommand, rememberBatch } from './batches.js'
 import { type End, readingEnd } from './body.js'
 import { linesOfBytes } from './byteLines.js'
 import { unknownEntry } from './cannotApply.js'
-import { applyingEdit, noPatches } from './edits.js'
 import { type BatchKey, type ChangesEntry, type LoggedCommand, requestIn } from './entry.js'
 import type { BatchResult, Committed, Ending, ReplicaDraft, Rules, StoreResult } from './replica.js'
+import { noPatches } from './patches.js'
+import { Editing } from './editing.js'
 
 /*
  * The entries that hold what the leader's reducers did. Applying one runs no code of the application.
@@ -37,11 +38,14 @@ export function* applyingChanges(rules: Rules, draft: ReplicaDraft, msg: Committ
   if (known !== null) return answered(draft, batch, known)
 
   const place = { index: msg.index, term: msg.term, checksum: crc32(msg.command) }
-  const endings: Ending[] = []
+  const [endings, editing] = [[] as Ending[], new Editing(draft.state)]
   for (const [at, command] of batch.commands.entries()) {
-    const ending = made?.endings[at] ?? (yield* applyingEnd(draft, command, yield* readingEnd(nextLine), msg.index))
-    recordCommand(rules, draft, place, batch, at, ending)
+    const ending = made?.endings[at] ?? (yield* applyingEnd(draft, editing, command, yield* readingEnd(nextLine), msg.index))
     if (ending.isEdit) draft.stateId = entry.id
+    const isLast = at === batch.commands.length - 1
+    if (made === undefined && (isLast || editing.isFull))
+      draft.state = yield* fitting(draft, editing.writing(), msg.index, command, draft.state)
+    recordCommand(rules, draft, place, batch, at, ending)
     endings.push(ending)
     yield
   }
@@ -58,18 +62,20 @@ const lineReader = (bodies: ReadonlyArray<Uint8Array>, index: number): (() => st
   }
 }
 
-/** One wrong leader must not stop all its followers. So an edit that does not fit is reported, and left out. */
-function* applyingEnd(draft: ReplicaDraft, given: LoggedCommand, end: End, index: number): TimeSliced<Ending> {
+function* applyingEnd(draft: ReplicaDraft, editing: Editing, given: LoggedCommand, end: End, index: number): TimeSliced<Ending> {
   const { converted: command = given, problem, reply, growth, edit } = end
-  const ending = { command, problem, reply, growth, isEdit: edit !== null, patches: noPatches }
-  if (edit === null) return ending
+  const patches =
+    edit === null ? noPatches : yield* fitting(draft, editing.applying(edit, sliceOf(command.type)), index, command, noPatches)
+  return { command, problem, reply, growth, isEdit: edit !== null, patches }
+}
+
+/** One wrong leader must not stop all its followers. So an edit that does not fit is reported, and left out. */
+function* fitting<T>(draft: ReplicaDraft, work: TimeSliced<T>, index: number, { type }: LoggedCommand, otherwise: T): TimeSliced<T> {
   try {
-    const [state, patches] = yield* applyingEdit(draft.state, edit, sliceOf(command.type))
-    draft.state = state
-    return { ...ending, patches }
+    return yield* work
   } catch {
-    draft.misfit ??= { index, type: command.type }
-    return ending
+    draft.misfit ??= { index, type }
+    return otherwise
   }
 }
 

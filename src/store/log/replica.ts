@@ -14,7 +14,7 @@ import type { Heap } from './heap.js'
 import { firstLogFormat } from './formats.js'
 import type { Note } from './notes.js'
 import { noPaths, type Paths } from './paths.js'
-import type { Patches } from './edits.js'
+import type { Patches } from './patches.js'
 
 /** A committed entry. */
 export interface Committed {

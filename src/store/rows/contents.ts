@@ -1,9 +1,10 @@
 import type { TimeSliced } from '../../service/timeSlices.js'
 import { bytesOfText } from '../values/size.js'
 import { bytesOfEntries, entriesOf, type Fields, type Indexed, isDotted, isLeftOut, valueAt } from './entries.js'
-import { building, lineAt, type Lines, linesIn, noLines, pacer, withLine } from './lines.js'
+import { building, type Lines, linesIn, noLines, pacer } from './lines.js'
 import { headOfLine } from './order.js'
 import { sorting } from './sorting.js'
+import { lineAt, withLine } from './deferred.js'
 
 /*
  * A table as lines of text. With `→` for a tab:

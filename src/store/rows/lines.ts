@@ -46,7 +46,7 @@ export const pacer = (): ((length: number) => boolean) => {
 export const above = (head: string): string => `${head.slice(0, -1)}\n`
 
 /** The line with this head. */
-export const lineAt = (tree: Lines, head: string): string | undefined => {
+export const searchLine = (tree: Lines, head: string): string | undefined => {
   const bound = above(head)
   let node = tree
   while (node.children !== null) node = node.children[childBelow(node.children, node.prefixes, bound)]!
@@ -54,10 +54,14 @@ export const lineAt = (tree: Lines, head: string): string | undefined => {
   return node.text.startsWith(head, start) ? node.text.slice(start, endOf(node.text, start)) : undefined
 }
 
-/** The tree with this line in the place of the one with this head. Without a line, that one is removed. */
-export const withLine = (tree: Lines, head: string, line = ''): Lines => {
-  const nodes = replaced(tree, head, above(head), line)
-  return nodes.length > 1 ? branchOf(nodes) : (nodes[0] ?? noLines)
+/** A line for the place of the one with this head. An empty line removes that one. */
+export type Write = readonly [head: string, line: string]
+
+/** The tree after these writes, which are sorted and have different heads. Each node is copied at most once. */
+export const withLines = (tree: Lines, writes: ReadonlyArray<Write>): Lines => {
+  let nodes = replaced(tree, writes)
+  while (nodes.length > 1) nodes = branchesOf(nodes)
+  return nodes[0] ?? noLines
 }
 
 /** The number of lines below a text. */
@@ -174,18 +178,25 @@ const leafAt = (tree: Lines, rank: number): readonly [leaf: Lines, first: number
   return [node, first]
 }
 
-/** The nodes that take the place of one: two if it has grown too large, and none if it is empty. */
-const replaced = (node: Lines, head: string, bound: string, line: string): ReadonlyArray<Lines> => {
-  if (node.children === null) return replacedInLeaf(node, head, line)
-  const at = childBelow(node.children, node.prefixes, bound)
-  const nodes = replaced(node.children[at]!, head, bound, line)
+/** The nodes that take the place of one: several if it has grown too large, and none if it is empty. */
+const replaced = (node: Lines, writes: ReadonlyArray<Write>): ReadonlyArray<Lines> => {
+  if (node.children === null) return replacedInLeaf(node, writes)
   const children = node.children.slice()
-  if (nodes.length === 1) children[at] = nodes[0]!
-  else children.splice(at, 1, ...nodes)
-  if (children.length > maxChildren) return halves(children).map(branchOf)
-  if (children.length === 0) return []
-  const size = node.size - node.children[at]!.size + sizeOf(nodes)
-  return [{ text: at === 0 ? children[0]!.text : node.text, size, children, prefixes: withPrefixes(node.prefixes, at, nodes) }]
+  let { size, prefixes } = node
+  const places = writes.map(([head]) => childBelow(children, prefixes, above(head)))
+  // From the last child to the first, so that the places stay right.
+  for (let end = writes.length; end > 0;) {
+    const at = places[end - 1]!
+    const start = places.indexOf(at)
+    const nodes = replaced(children[at]!, writes.slice(start, end))
+    size += sizeOf(nodes) - children[at]!.size
+    prefixes = withPrefixes(prefixes, at, nodes)
+    if (nodes.length === 1) children[at] = nodes[0]!
+    else children.splice(at, 1, ...nodes)
+    end = start
+  }
+  if (children.length === 0 || children.length > maxChildren) return branchesOf(children)
+  return [{ text: places[0] === 0 ? children[0]!.text : node.text, size, children, prefixes }]
 }
 
 /** The prefixes of a branch in which these nodes take the place of one child. */
@@ -195,14 +206,26 @@ const withPrefixes = (prefixes: string, at: number, nodes: ReadonlyArray<Lines>)
   return flat([prefixes.slice(0, start), ...nodes.map(prefixOf), prefixes.slice(start + prefixLength)])
 }
 
-const replacedInLeaf = (leaf: Lines, head: string, line: string): ReadonlyArray<Lines> => {
-  const start = offsetOf(leaf.text, head)
-  const end = leaf.text.startsWith(head, start) ? endOf(leaf.text, start) : start
-  const text = flat([leaf.text.slice(0, start), line, leaf.text.slice(end)])
-  const size = leaf.size + Number(line !== '') - Number(end > start)
-  if (size > 1 && text.length > maxLeafLength) return halves(linesOf(text)).map(leafOf)
+const replacedInLeaf = (leaf: Lines, writes: ReadonlyArray<Write>): ReadonlyArray<Lines> => {
+  const parts: string[] = []
+  let [end, size] = [0, leaf.size]
+  for (const [head, line] of writes) {
+    const start = offsetOf(leaf.text, head)
+    parts.push(leaf.text.slice(end, start), line)
+    end = leaf.text.startsWith(head, start) ? endOf(leaf.text, start) : start
+    size += Number(line !== '') - Number(end > start)
+  }
+  parts.push(leaf.text.slice(end))
+  return leavesOf(flat(parts), size)
+}
+
+const leavesOf = (text: string, size: number): ReadonlyArray<Lines> => {
+  if (size > 1 && text.length > maxLeafLength) return halves(linesOf(text)).flatMap((half) => leavesOf(flat(half), half.length))
   return size === 0 ? [] : [{ text, size, children: null, prefixes: '' }]
 }
+
+const branchesOf = (nodes: ReadonlyArray<Lines>): ReadonlyArray<Lines> =>
+  nodes.length > maxChildren ? halves(nodes).flatMap(branchesOf) : nodes.length === 0 ? [] : [branchOf(nodes)]
 
 /**
  * One string with memory of its own. A slice of a string keeps all of that one alive, and so does a sum of slices.

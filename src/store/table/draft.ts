@@ -4,7 +4,6 @@ import { supports } from '../log/formats.js'
 import { isBytes, leastLengthOf } from '../values/plain.js'
 import { stateIsFull } from '../values/size.js'
 import { bytesOfContents, type Contents, emptied, growthBy, indexing, withRow } from '../rows/contents.js'
-import { lineAt } from '../rows/lines.js'
 import { headOfLine, keyOfHead } from '../rows/order.js'
 import { draftGiven, freezeGiven } from './givenRow.js'
 import type { TableRun } from './inside.js'
@@ -13,6 +12,7 @@ import { checkRow } from './oversized.js'
 import { Searchable } from './reads.js'
 import { draftRow, draftWithBytes, type RowDraft } from './rowDraft.js'
 import { headOf, jsonOfRow, rowOfLine } from './rowText.js'
+import { lineAt } from '../rows/deferred.js'
 
 /** The most rows of a table that one command may read or write. It is part of the log's format. */
 export const maxRowsPerCommand = 100_000
@@ -214,7 +214,7 @@ const peekOf = (open: OpenRow | undefined): Peek | null => {
 /** Ends the reducer's hold on a row. The slice may have its draft, which must outlive the drafts of the slice in it. */
 const release = (open: OpenRow): void => {
   if (open._tag === 'Given') freezeGiven(open.row)
-  if (open._tag !== 'Drafted') return
+  if (open._tag !== 'Drafted' || (open.source === undefined && open.given.length === 0)) return
   const given = [open.source, ...open.given]
   if (!freezeGiven(given)) Object.assign(open.row, open.changed())
 }

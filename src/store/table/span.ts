@@ -1,9 +1,10 @@
 import { type Contents, headOfEntry, type Index, isSameIndex } from '../rows/contents.js'
-import { above, lineAt, type Lines, linesIn, rankOf } from '../rows/lines.js'
+import { above, type Lines, linesIn, rankOf } from '../rows/lines.js'
 import { headOfKey, headOfLine, keyOfHead } from '../rows/order.js'
 import { sharedChangesBetween } from './changes.js'
 import type { Reach } from './inside.js'
 import { checkIndex } from './oversized.js'
+import { lineAt } from '../rows/deferred.js'
 
 /** Lines that follow each other in a table, or in one of its indexes: from the rank `start` on, and before `end`. */
 export interface Span {

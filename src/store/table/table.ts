@@ -10,7 +10,7 @@ import {
   withIndexes,
   withRow,
 } from '../rows/contents.js'
-import { lineAt, linesIn } from '../rows/lines.js'
+import { linesIn } from '../rows/lines.js'
 import { headOfKey, headOfLine, keyOfHead } from '../rows/order.js'
 import { flag, list, optional, record, text } from '../../options/checks.js'
 import { InvalidOption } from '../../options/invalidOption.js'
@@ -22,6 +22,7 @@ import { produceWithTables } from './produce.js'
 import { Searchable } from './reads.js'
 import { frozenRowOfLine, headOf } from './rowText.js'
 import type { IndexOptions, Table } from './types.js'
+import { lineAt } from '../rows/deferred.js'
 
 /**
  * Makes an empty table, for the `initial` of a slice: as the slice itself, or as one of its fields. A command costs the

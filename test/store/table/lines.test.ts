@@ -2,10 +2,11 @@ import { describe, expect, it } from '@jest/globals'
 import fc from 'fast-check'
 import { atOnce } from '../../../src/service/timeSlices.js'
 import { difference } from '../../../src/store/rows/difference.js'
-import { building, lineAt, type Lines, linesIn, noLines, rankOf, withLine } from '../../../src/store/rows/lines.js'
+import { building, type Lines, linesIn, noLines, rankOf } from '../../../src/store/rows/lines.js'
 import { headOfKey, headOfValue, keyOfHead } from '../../../src/store/rows/order.js'
 import { sorting } from '../../../src/store/rows/sorting.js'
 import { seeded } from '../../../streams/testing/random.js'
+import { lineAt, withLine } from '../../../src/store/rows/deferred.js'
 
 /** Every code unit, and often those that a head must escape. */
 const unit = fc.oneof(fc.constantFrom(0, 9, 10, 0x1f, 0x20, 0x61, 0xd7fe, 0xd7ff, 0xd800, 0xdfff, 0xe000, 0xffff), fc.nat(0xffff))
@@ -63,6 +64,29 @@ describe('a tree of lines', () => {
       const [removed, added] = [[...earlierLines].filter((one) => !now.has(one)), lines.filter((one) => !earlierLines.has(one))]
       expect(difference(earlier, tree, Infinity)).toEqual({ removed, added })
       ;[earlier, earlierLines] = [tree, now]
+    }
+  })
+
+  it('keeps each version, in whatever order versions are written and read', () => {
+    const random = seeded(4)
+    const pick = (count: number): number => Math.floor(random() * count)
+    const versions = [{ tree: noLines, model: new Map<string, string>() }]
+    for (let step = 0; step < 600; step++) {
+      const base = versions.at(-1 - pick(Math.min(3, versions.length)))!
+      const [model, near] = [new Map(base.model), pick(100)]
+      let { tree } = base
+      for (let count = pick(40); count > 0; count--) {
+        const head = headOfKey(`${near}.${pick(30)}`)
+        const line = random() < 0.3 ? undefined : `${head}${step}${'x'.repeat(pick(3) * 700)}\n`
+        tree = withLine(tree, head, line)
+        if (line === undefined) model.delete(head)
+        else model.set(head, line)
+      }
+      versions.push({ tree, model })
+      const read = versions.at(-1 - pick(Math.min(5, versions.length)))!
+      const heads = Array.from({ length: 30 }, (_, i) => headOfKey(`${near}.${i}`))
+      expect(heads.map((head) => lineAt(read.tree, head))).toEqual(heads.map((head) => read.model.get(head)))
+      if (random() < 0.2) expect([...linesIn(read.tree)].join('') === [...read.model.values()].sort().join('')).toBe(true)
     }
   })
 

@@ -5,12 +5,13 @@ import { inVersion } from '../../reduce/conversions.js'
 import { type Reduced, sliceOf } from '../../reduce/reducing.js'
 import { admitBatch, recordCommand, rememberBatch } from '../batches.js'
 import { CannotApply } from '../cannotApply.js'
-import { editOf, type Patches } from '../edits.js'
+import { editOf } from '../edits.js'
 import { hashOfBatch, type LoggedReduce } from '../entry.js'
 import { supports } from '../formats.js'
 import type { Committed, Ending, ReplicaDraft, Rules, StoreResult } from '../replica.js'
 import { isPaused } from '../rollout.js'
 import { anachronismOf } from './anachronism.js'
+import type { Patches } from '../patches.js'
 
 /** Up to format 3 the log held only commands, and every replica reduced them with the code that it had. */
 export function* reducingBatch(rules: Rules, draft: ReplicaDraft, msg: Committed, entry: LoggedReduce): TimeSliced<StoreResult> {
