@@ -11,7 +11,7 @@ import { noPatches } from './patches.js'
 import { Editing } from './editing.js'
 
 /*
- * The entries that hold what the leader's reducers did. Applying one runs no code of the application.
+ * These entries hold the results of the leader's reducers. Applying one runs no code of the application.
  *
  * The guard: an entry names the state that it was made on, and does nothing on any other. That one rule covers a
  * deposed leader, an entry that was lost in the middle of a chain, a batch that was reduced twice, and a migration in

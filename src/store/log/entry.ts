@@ -117,7 +117,7 @@ const BatchRequest = t.intersection([LoggedReduce, BatchKey, t.partial({ isRetry
 export type BatchRequest = t.TypeOf<typeof BatchRequest>
 
 /**
- * What the leader's reducers did with a batch. This is the first line of the entry, and its body follows (body.ts). It
+ * The changes that the leader has made of a batch. This is the entry's first line, and its body follows (body.ts). It
  * was made on the state `base`, and names the next one `id`. A body that is too large for one entry begins in `Part`s.
  * `part` counts those that came before.
  */

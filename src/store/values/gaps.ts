@@ -37,7 +37,7 @@ type Pair = readonly [from: number, to: number]
 
 /** In the order of `next`. Only items that are not in both lists themselves are compared by their contents. */
 const equalPairs = (former: ReadonlyArray<unknown>, next: ReadonlyArray<unknown>): ReadonlyArray<Pair> => {
-  // One item in the place of another is a gap whatever it holds, and it may be large.
+  // A single replaced item is a gap. It is not compared, because it may be large.
   if (former.length * next.length <= 1) return []
   const [inFormer, inNext] = [new Set(former), new Set(next)]
   const keyOf = (item: unknown): unknown => (typeof item === 'object' && inFormer.has(item) && inNext.has(item) ? item : stateTextOf(item))
