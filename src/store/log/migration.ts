@@ -13,6 +13,7 @@ import { inside, isRecord, isTable, partAt, type PlacedTable, tablesIn, withPart
 import { hasFormerReads, slicedAsIn } from '../table/formerReads.js'
 import { tableOf } from '../table/table.js'
 import { stateTextOf } from '../values/text.js'
+import { withCloneAdvice } from '../values/uncloned.js'
 import { unawaited } from '../reduce/unawaited.js'
 import type { Converting } from '../reduce/conversions.js'
 import { formatOf, supports } from './formats.js'
@@ -110,7 +111,8 @@ function* step(migration: Migration | undefined, state: State, to: number, maxBy
     let room = maxBytes
     for (const { table } of tablesIn(next)) room -= (yield* table[inside].making(room)).rowBytes
     return next
-  } catch (cause) {
+  } catch (thrown) {
+    const cause = withCloneAdvice(thrown)
     throw new CannotApply(`The migration to version ${to} failed: mend it, and start this server again. Nothing is lost.`, { cause })
   }
 }

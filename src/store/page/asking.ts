@@ -110,6 +110,10 @@ export const stepAsking = <Page extends PageSeen>(
 export const liveResult = (state: AskingState, key: string): Result | undefined =>
   state.link._tag === 'Following' && !isOtherVersion(state) ? (state.page!.state[key] as Result | undefined) : undefined
 
+/** The live result, or a refusal that holds now. One of a former connection may be over. */
+export const presentResult = (state: AskingState, key: string): Result | undefined =>
+  refusalOf(state, key, followedBy(state)) ?? liveResult(state, key)
+
 /** Such a page ignores what its server sends. */
 const isOtherVersion = ({ page, builtFor }: AskingState): boolean => builtFor !== undefined && ![0, builtFor].includes(page?.version ?? 0)
 

@@ -2,6 +2,7 @@ import * as either from '../../either.js'
 import { InvalidOption } from '../../options/invalidOption.js'
 import { type QueryRefused, refused } from '../page/results.js'
 import { unawaited } from '../reduce/unawaited.js'
+import { withCloneAdvice } from '../values/uncloned.js'
 import type { Compute } from './computations.js'
 import type { AnyQuery, QueryContext } from './query.js'
 import type { Run } from './reads.js'
@@ -93,7 +94,7 @@ export const failureOf =
   (error: unknown): QueryRefused =>
     error instanceof InvalidOption && error.option === 'after'
       ? refused('Invalid', `${name}: ${error.message}`)
-      : refused('Failed', onError(name, error))
+      : refused('Failed', onError(name, withCloneAdvice(error)))
 
 /** The value of a query. It may be `undefined` as a whole. */
 export const valueIn = (run: Run, returned: unknown): unknown =>

@@ -1,7 +1,6 @@
 import { type Parts, shapeOf } from '../values/diff.js'
 import { gapsBetween } from '../values/gaps.js'
 import type { IndexDefinition } from '../rows/contents.js'
-import { headOfLine } from '../rows/order.js'
 import { sharedChangesBetween, type TableChanges } from '../table/changes.js'
 import { type AnyTable, inside, isTable } from '../table/inside.js'
 import { valuesAt } from '../table/picked.js'
@@ -54,9 +53,9 @@ export class Readers<Reader> {
 
   /** The readers of the ranges in which a changed row had or has a line. */
   private reaching(changes: TableChanges, found: Set<Reader>): void {
-    for (const [index, groups] of this.below) {
+    for (const [index, { below: lengths }] of this.below) {
       for (const line of changes.linesIn(JSON.parse(index as string) as IndexDefinition | null))
-        for (const group of ['', headOfLine(line)]) groups.below.get(group)?.around(line, found)
+        for (const [length, { below }] of lengths) below.get(line.slice(0, length as number))?.around(line, found)
     }
   }
 

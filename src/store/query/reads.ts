@@ -2,8 +2,6 @@ import { flawOf } from '../values/plain.js'
 import { type Parts, shapeOf } from '../values/diff.js'
 import type { State } from '../reduce/reducing.js'
 import { type AnySelection, type AnyTable, isSelection, isTable, partAt, type PlacedTable, reach } from '../table/inside.js'
-import { above } from '../rows/lines.js'
-import { headOfLine } from '../rows/order.js'
 import { type Lookup, picked } from '../table/picked.js'
 
 /**
@@ -13,7 +11,8 @@ import { type Lookup, picked } from '../table/picked.js'
  *  - `kind`: only whether the value is an object or an array;
  *  - `keys`: only the keys of the object;
  *  - `lookup`, a field and a value: only the items of the collection that have this value in this field;
- *  - `range`, an index as JSON, a group and two bounds: only the rows that have a line between them.
+ *  - `range`, an index as JSON, the length of a prefix, that prefix and two bounds that begin with it: only the rows
+ *    that have a line between them.
  *
  * Behind a table, a key is that of a row.
  */
@@ -168,12 +167,18 @@ const proxyOfTable = (table: AnyTable & Parts, path: PlacedTable['path'], { run,
   return proxy
 }
 
-/** Ranges whose lines all begin with the same value are a group. So a change is compared with few of them. */
+/** Each line of a range begins as both of its bounds do. So a changed line is compared with few ranges. */
 const rangeOf = ({ [reach]: { index, low, high } }: AnySelection): Read => {
-  const first = headOfLine(low ?? '')
-  const isGrouped = first !== '' && high !== null && high <= above(first)
+  const prefix = (low ?? '').slice(0, commonLength(low ?? '', high ?? ''))
   const definition = index && { name: index.name, fields: index.fields, withNull: index.withNull }
-  return [marks.range, JSON.stringify(definition), isGrouped ? first : '', low, high]
+  return [marks.range, JSON.stringify(definition), prefix.length, prefix, low, high]
+}
+
+/** The length of the beginning that two strings or lists share. */
+export const commonLength = (a: ArrayLike<unknown>, b: ArrayLike<unknown>): number => {
+  let length = 0
+  while (length < a.length && length < b.length && a[length] === b[length]) length++
+  return length
 }
 
 const isFrozen = (): never => {

@@ -1,4 +1,5 @@
 import { InvalidOption } from '../../options/invalidOption.js'
+import { encodeUtf8 } from '../../platform.js'
 import type { TimeSliced } from '../../service/timeSlices.js'
 import type { PackedRows, Selected, Source } from '../page/results.js'
 import { pacer } from '../rows/lines.js'
@@ -8,13 +9,14 @@ import { flawOf } from '../values/plain.js'
 import { textOf, valueOf } from '../values/text.js'
 import { valueIn } from './answer.js'
 import type { AnyQuery, QueryContext } from './query.js'
-import { marks, type Run, type Search, type Searching } from './reads.js'
+import { commonLength, marks, type Read, type Run, type Search, type Searching } from './reads.js'
 
 /*
  * A query's result for a page. It says which searches have found its selections and rows, so that the page can repeat
  * them on its optimistic state. Guarantees:
  *
- *  1. a search is named only if its arguments cannot come from a part of the state that the page does not get;
+ *  1. once the query has read the state or the user, a search is named only if the page knows its bounds: from its
+ *     arguments, the id of its user, or the rows that were found. Its `limit` is named only if it has cut the rows;
  *  2. a cursor that the query reads itself is sealed, because it shows values of a row whose fields the query may hide.
  */
 
@@ -81,10 +83,11 @@ class Searches {
   readonly searching: Searching = ({ table, method, args }, perform) => {
     const mayBeSecret = this.hasReadState()
     const { found, given, isOpened } = this.withSeals(table, args, perform)
-    const bounds = method === 'get' ? args : boundsOf(args)
-    const isKnown = !mayBeSecret || this.areKnown(bounds, isSelection(found) ? found.values().next().value : found)
-    if (typeof given === 'object' && given !== null && !isOpened && isKnown && flawOf(leavesOf(bounds), '') === null)
-      this.named.set(given, { table, method, args: (valueOf(textOf(args)) as Search['args']).filter((arg) => arg !== null) })
+    if (typeof given !== 'object' || given === null || isOpened) return given
+    const bounds = method === 'get' ? { fixed: args, others: [] } : boundsOf(args)
+    if (flawOf(leavesOf(bounds), '') !== null || (mayBeSecret && !this.areKnown(bounds, found))) return given
+    const shown = mayBeSecret && isSelection(found) && found.next === null ? args.map(withoutLimit) : args
+    this.named.set(given, { table, method, args: (valueOf(textOf(shown)) as Search['args']).filter((arg) => arg !== null) })
     return given
   }
 
@@ -118,13 +121,14 @@ class Searches {
   private hasReadState(): boolean {
     const reads = this.run.reads.slice(this.checked)
     this.checked += reads.length
-    return (this.hasRead ||= reads.some((read) => !read.includes(marks.kind) && !read.includes(marks.range)))
+    return (this.hasRead ||= reads.some((read) => !isOnTheWay(read) && !read.includes(marks.range)))
   }
 
-  private areKnown(bounds: unknown, row: unknown): boolean {
-    const unknown = leavesOf(bounds).filter((value) => !this.known.has(value))
-    const shown = unknown.length === 0 ? [] : leavesOf(row)
-    return unknown.every((value) => shown.includes(value))
+  private areKnown({ fixed, others }: Bounds, found: unknown): boolean {
+    const isKnown = (value: unknown): boolean => this.known.has(value)
+    const unknown = leavesOf(fixed).filter((value) => !isKnown(value))
+    const shown = unknown.length === 0 ? [] : leavesOf(isSelection(found) ? found.values().next().value : found)
+    return leavesOf(others).every(isKnown) && unknown.every((value) => shown.includes(value))
   }
 
   private sealing(selection: AnySelection, scope: string, isAfterPlainCursor: boolean): AnySelection {
@@ -132,7 +136,7 @@ class Searches {
       get: (_, key) => {
         if (key === unsealed) return selection
         const part: unknown = Reflect.get(selection, key)
-        if (key !== 'size') this.hasRead = true
+        this.hasRead = true
         if (key === 'next' && isAfterPlainCursor) this.probed.add(proxy)
         if (key === 'next' && typeof part === 'string') return this.options.cursors.seal(scope, part)
         return typeof part === 'function' && key !== 'constructor' ? (part.bind(selection) as unknown) : part
@@ -145,9 +149,28 @@ class Searches {
 /** The key of the selection behind one that seals its cursor. */
 const unsealed = Symbol('unsealed')
 
-/** The arguments of `by` or `range` that say where the rows are. */
-const boundsOf = (args: Search['args']): ReadonlyArray<unknown> =>
-  args.flatMap((arg, i) => (isRecord(arg) ? [arg['from'], arg['to'], arg['after']] : i === 0 ? [] : [arg]))
+/** A table lies in a slice, or is one. Whether a deeper part is an object may be a secret. */
+const isOnTheWay = (read: Read): boolean => read.at(-1) === marks.kind && read.length <= 3
+
+/** The arguments of a search that say where its rows are. */
+interface Bounds {
+  /** The values that each of its rows must have. */
+  readonly fixed: ReadonlyArray<unknown>
+  /** A row that has one of these by chance does not show that it is a bound. */
+  readonly others: ReadonlyArray<unknown>
+}
+
+const boundsOf = (args: Search['args']): Bounds => {
+  const options = args.findLast(isRecord) ?? {}
+  const [from, to] = [[options['from']].flat(), [options['to']].flat()]
+  const common = commonLength(from, to)
+  return {
+    fixed: [args.slice(1).filter((arg) => arg !== options), from.slice(0, common)],
+    others: [from.slice(common), to.slice(common), options['after']],
+  }
+}
+
+const withoutLimit = (arg: unknown): unknown => (isRecord(arg) ? { ...arg, limit: undefined } : arg)
 
 const leavesOf = (value: unknown): ReadonlyArray<unknown> => {
   if (value === undefined || value === null) return []
@@ -161,7 +184,7 @@ function* packing(value: unknown, { named, probed }: Searches, max: Size): Retur
   const isTooLarge = (): boolean => size.rows > max.rows || size.bytes > max.bytes
 
   function* count(part: unknown): TimeSliced<void> {
-    const { length } = textOf(part)
+    const { length } = encodeUtf8(textOf(part))
     size.bytes += length
     if (isPauseDue(length)) yield
   }
@@ -190,15 +213,14 @@ function* packing(value: unknown, { named, probed }: Searches, max: Size): Retur
       return part
     }
     const entries: Array<readonly [string, unknown]> = []
-    let isSame = true
     for (const [key, inner] of Object.entries(part)) {
       if (isTooLarge()) break
       const packed = yield* pack(inner, [...at, Array.isArray(part) ? Number(key) : key])
-      size.bytes += Array.isArray(part) ? 1 : key.length + 4
-      isSame &&= packed === inner
+      size.bytes += Array.isArray(part) ? 1 : encodeUtf8(key).length + 4
       entries.push([key, packed])
     }
-    return isSame ? part : Array.isArray(part) ? entries.map(([, packed]) => packed) : Object.fromEntries(entries)
+    if (entries.every(([key, packed]) => packed === Reflect.get(part, key))) return part
+    return Array.isArray(part) ? entries.map(([, packed]) => packed) : Object.fromEntries(entries)
   }
 
   const result = value === undefined ? { sources } : { value: yield* pack(value, []), sources }

@@ -12,6 +12,7 @@ import { hasSameRows, reach, type Reach } from './inside.js'
 import { frozenRowOfLine, headOf } from './rowText.js'
 import { headsIn, isSameSpan, nextOf, type Query, reachOf, rowLinesIn, type Span, spanOf, wholeSpan } from './span.js'
 import type { PageOptions, RangeOptions } from './types.js'
+import { warnOnce } from './warnings.js'
 import { watchedSearch } from './watchedSearches.js'
 
 /* The reads that tables, their drafts and selections share. */
@@ -157,8 +158,7 @@ export abstract class Searchable extends AnyRows {
     const page = pageIn(options, 'from', 'to')
     const boundOf = (value: unknown): string | null => (value === undefined ? null : index ? headOfValues(index, value) : headOf(value))
     const [low, high] = [boundOf(options.from), boundOf(options.to)]
-    if (page.isReversed && low !== null && high !== null && low > high && !hasFormerReads())
-      throw new InvalidOption('from', 'is above `to`. It is the lower bound also with `reverse`: swap the two')
+    if (low !== null && high !== null && low > high) reportSwapped(index, page)
     if (index !== null) checkLeftOut(index, Math.max([options.from].flat().length, [options.to].flat().length))
     return this.#select(contents, index, { ...page, after: placeIn(page.after, index), low, high })
   }
@@ -176,6 +176,16 @@ export abstract class Searchable extends AnyRows {
       throw new InvalidOption('after', 'must be the `next` of the page before')
     return new Selected(spanOf(contents, index, query), query, (line, position) => this.rowAt(line, position))
   }
+}
+
+/**
+ * With `reverse`, swapped bounds are a misreading of that option. Without it, programs may count on no rows when a
+ * computed bound passes the other one, so these get a warning.
+ */
+const reportSwapped = (index: Index | null, { isReversed }: Pick<Query, 'isReversed'>): void => {
+  if (hasFormerReads()) return
+  if (isReversed) throw new InvalidOption('from', 'is above `to`. It is the lower bound also with `reverse`: swap the two')
+  warnOnce(`A range of ${index === null ? 'keys' : `the index ${index.name}`} finds no row, because \`from\` is above \`to\`: swap the two.`)
 }
 
 const headOfValues = ({ name, fields, withNull }: Index, given: unknown): string => {

@@ -1,10 +1,11 @@
-import { expect, it } from '@jest/globals'
+import { expect, it, jest } from '@jest/globals'
 import * as fc from 'fast-check'
 import { atOnce } from '../../../src/service/timeSlices.js'
 import { hashing } from '../../../src/store/page/hash.js'
 import { drawn, editsOf, joined, unjoined } from '../../../src/store/page/joined.js'
 import type { Selected } from '../../../src/store/page/results.js'
 import { Computations } from '../../../src/store/query/computations.js'
+import { Readers } from '../../../src/store/query/readers.js'
 import { Run } from '../../../src/store/query/reads.js'
 import { selectForPage } from '../../../src/store/query/sources.js'
 import { type AnyTable, inside, tablesIn } from '../../../src/store/table/inside.js'
@@ -89,6 +90,19 @@ it('a selection runs again whenever it changes, and for few of the other changes
     { numRuns: 300 },
   )
   expect(counts.inVain).toBeLessThan(counts.same / 5)
+})
+
+it('a write is compared with few of a thousand ranges', () => {
+  const rows = edited(empty, [['a', { room: 'x', at: 0, tags: [], edits: 0 }]])
+  const computations = new Computations<number>({ rows })
+  const windowIn = (run: Run, at: number) => (run.tracked()['rows'] as Rows).range('at', { from: at, to: at + 1 })
+  for (let at = 0; at < 1_000; at++) computations.follow(at, (compute) => compute(String(at), (run) => windowIn(run, at)))
+  type Node = { readonly below: ReadonlyMap<unknown, unknown> }
+  const compared = jest.spyOn(Readers.prototype as unknown as { around(): void }, 'around')
+  const next = edited(rows, [['b', { room: 'x', at: 500, tags: [], edits: 0 }]])
+  expect([...computations.update({ rows: next }, false)]).toEqual([500])
+  expect((compared.mock.contexts as Node[]).reduce((sum, { below }) => sum + below.size, 0)).toBeLessThan(50)
+  compared.mockRestore()
 })
 
 it('a page draws the beginning of what its server will send, and all of it unless it lacks rows', () => {

@@ -77,6 +77,18 @@ describe('a page', () => {
     ])
   })
 
+  it('waits with a promise while it is offline, also if the query was refused before', async () => {
+    const { open, run, dispatch } = await site()
+    const [eve, mallory] = [open('eve'), open('mallory')]
+    for (const page of [eve, mallory]) page.query$('issue', 'a').subscribe()
+    await run()
+    for (const page of [eve, mallory]) await page.goOffline()
+    await dispatch(work.joined(['acme', 'eve']))
+    const answers = Promise.allSettled([eve, mallory].map((page) => page.query('issue', 'a')))
+    for (const page of [eve, mallory]) await page.goOnline()
+    expect(await answers).toMatchObject([{ value: issue(10) }, { reason: { reason: { reason: 'Denied' } } }])
+  })
+
   it('shows its last results as stored while it is offline, and gets only what differs at the next server', async () => {
     const { open, run, dispatch } = await site({ view: ({ work }) => ({ work: { secrets: work.secrets } }) })
     await dispatch(work.hidden({ long: 'x'.repeat(2_000) }))
@@ -264,6 +276,17 @@ describe('a refusal', () => {
     first.end()
     await run(1_100)
     expect(second.all.map(shown).filter((one) => one !== 'Loading')).toEqual([reason, 'Live ab… |'])
+  })
+
+  it.each<[string, (text: string) => unknown]>([
+    ['a value', (text) => text],
+    ['a key', (text) => ({ [text]: 1 })],
+  ])('at the limit of bytes counts %s in UTF-8', async (_, shaped) => {
+    const echo = query(z.string(), { allow: () => true, select: (_, letter) => shaped(letter.repeat(200)) })
+    const { open, run } = await site({ maxQueryBytes: 300, queries: { echo } })
+    const results = ['a', '李'].map((letter) => recorded(open('ann').query$('echo', letter)))
+    await run()
+    expect(results.map(({ now }) => now()._tag)).toEqual(['Live', 'Refused'])
   })
 
   it('at the limit of rows comes for later queries too, whose results are not made', async () => {

@@ -23,6 +23,14 @@ const mistakes: ReadonlyArray<[string, () => { readonly size: number }, string]>
   ['swapped keys', () => goods.range({ from: 'z', to: 'a', reverse: true }), 'swap the two'],
 ]
 
+it('a range with swapped bounds and without `reverse` finds nothing, and is warned of once', () => {
+  const warn = jest.spyOn(console, 'warn').mockImplementation(() => undefined)
+  const sizes = [5, 9, 9].map((from) => goods.range('price', { from, to: 5 }).size)
+  expect([...sizes, goods.range({ from: 'z', to: 'a' }).size]).toEqual([0, 0, 0, 0])
+  expect(warn.mock.calls).toEqual([[expect.stringContaining('index price finds no row')], [expect.stringContaining('keys finds no row')]])
+  warn.mockRestore()
+})
+
 describe.each(mistakes)('a search with %s', (_, search, sentence) => {
   it('is refused', () => expect(search).toThrow(sentence))
 

@@ -37,6 +37,8 @@ describe('the trial of a migration', () => {
     ['`Object.keys` of a table', ofAccounts((rows) => tableFrom(Object.keys(rows).map((key) => [key, rows[key]] as const))), asRecord],
     ['a spread of a table', ofAccounts((rows) => tableFrom({ ...(rows as AsRecord), cleo: { euros: 0 } })), asRecord],
     ['a row as a property', ofAccounts((rows) => mapRows(rows, (_, key) => ({ cents: rows[key]?.euros ?? 0 }))), asRecord],
+    ['`structuredClone` of a table', (state) => structuredClone(state), '`mapRows`'],
+    ['`structuredClone` of a draft', (state) => produce(state, (draft) => void structuredClone(draft)), 'with a spread'],
     ['a count of the keys of a table', ofAccounts((rows) => tableFrom({ all: Object.keys(rows).length })), 'another state each time'],
     ['a value that differs between runs', (state) => ({ ...state, till: runs++ }), 'another state each time'],
     ['rows that differ between runs', ofAccounts((rows) => mapRows(rows, () => ({ id: runs++ }))), 'another state each time'],

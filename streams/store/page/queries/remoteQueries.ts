@@ -15,10 +15,10 @@ import {
   Subject,
   takeUntil,
 } from 'rxjs'
-import { type AskingEvent, type AskingState, liveResult, notAsking, shownResults, stepAsking } from '../../../../src/store/page/asking.js'
+import { type AskingEvent, type AskingState, liveResult, notAsking, presentResult, shownResults, stepAsking } from '../../../../src/store/page/asking.js'
 import { isSameList, joined, type Joined, type Stages, unjoined } from '../../../../src/store/page/joined.js'
 import { maxStoredResults, type PageMessage, type QueryLimits } from '../../../../src/store/page/messages.js'
-import { isSelected, loadingResult, type QueryResult, type Selected } from '../../../../src/store/page/results.js'
+import { isSelected, loadingResult, type QueryResult, type Result, type Selected } from '../../../../src/store/page/results.js'
 import type { Queries } from '../../../../src/store/query/query.js'
 import type { State } from '../../../../src/store/reduce/reducing.js'
 import type { WaitOptions } from '../../../base/abort.js'
@@ -57,6 +57,8 @@ const leftAfterGrace = (event$: Observable<AskingEvent>, scheduler: SchedulerLik
       return of({ _tag: 'Left', key: event.key } as const).pipe(delay(graceMs, scheduler), takeUntil(shown$))
     }),
   )
+
+const lastResult = ({ results }: AskingState, key: string): Result | undefined => results.get(key)
 
 /** Runs `stepAsking` for one page. */
 class AskingPage implements PageQueries {
@@ -105,11 +107,11 @@ class AskingPage implements PageQueries {
       committed: reading.getState(),
       optimistic: reading.optimistic.getState(),
     })
-    const follow = (name: string, args: unknown) => {
+    const follow = (name: string, args: unknown, resultIn = lastResult) => {
       const key = checkedKey(name, args)
       const show = showing()
       const present = (): QueryResult<unknown> => {
-        const result = this.state.results.get(key)
+        const result = resultIn(this.state, key)
         return show(result, result === liveResult(this.state, key), stages)
       }
       const result$ = merge(this.interestIn(key), this.changed$, reading.optimistic$).pipe(map(present), distinctUntilChanged())
@@ -121,7 +123,7 @@ class AskingPage implements PageQueries {
         const { present, result$ } = follow(name, args)
         return externalStore(result$, present, loadingResult)
       },
-      query: async (name: string, args?: unknown, options?: WaitOptions) => liveValue(follow(name, args).result$, options),
+      query: async (name: string, args?: unknown, options?: WaitOptions) => liveValue(follow(name, args, presentResult).result$, options),
     } as Querying<Queries>
   }
 

@@ -1,0 +1,8 @@
+/**
+ * What a function of the application has thrown, with advice if `structuredClone` has met a proxy. The engine says only
+ * "#<Object> could not be cloned".
+ */
+export const withCloneAdvice = (thrown: unknown): unknown =>
+  (Object(thrown) as Partial<Error>).name === 'DataCloneError' ? new TypeError(advice, { cause: thrown }) : thrown
+
+const advice = '`structuredClone` copies no draft, table or function: copy what you change with a spread, and the rows of a table with `mapRows`.'
