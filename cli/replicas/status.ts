@@ -7,6 +7,7 @@ import { print } from '../print.js'
 import { columns } from '../view/columns.js'
 import { count, size } from '../view/format.js'
 import { printable } from '../../streams/base/text/printable.js'
+import { adviceOn, whyNoLeader } from './advice.js'
 import { askOne, reasonOf } from './ask.js'
 import { type Cluster, withCluster } from './cluster.js'
 
@@ -16,17 +17,20 @@ type Asked = ReplicaAddress & ({ readonly status: Status } | { readonly status: 
 export const status: Command = (call) =>
   withCluster(call, async (cluster) => {
     const asked = await askMembers(cluster)
+    const answers = newestFirst(asked)
     // Replicas that were cut off may name an old leader.
-    const leader = newestFirst(asked).find((one) => one.leader !== null)?.leader ?? null
-    const details = { leader, servers: asked.map(detailsOf) }
+    const leader = answers.find((one) => one.leader !== null)?.leader ?? null
+    const advice = adviceOn(answers)
+    const details = { leader, servers: asked.map(detailsOf), advice }
     const text =
-      columns([titles, ...asked.map(cellsOf)]) + [...new Set(asked.flatMap(notesOf))].map((note) => `${printable(note)}\n`).join('')
+      columns([titles, ...asked.map(cellsOf)]) +
+      [...new Set(asked.flatMap(notesOf)), ...advice].map((note) => `${printable(note)}\n`).join('')
     if (leader !== null) return done(details, text)
     const failures = asked.filter((one) => one.status === null)
     if (failures.length === asked.length)
       return refused(reasonOf(failures), ['No replica gives its status.', ...asked.flatMap(notesOf)].join('\n'), details)
     if (!call.json) await print(call.io.stdout, text)
-    return refused('NoLeader', 'No leader is known: check that a majority of the replicas runs, and that they reach each other.', details)
+    return refused('NoLeader', printable(whyNoLeader(answers)), details)
   })
 
 /** The cluster with its ready followers first. Heavy work at the leader could delay its heartbeats. */

@@ -21,7 +21,7 @@ import type { Administered } from './admin/raftAnswers.js'
 import { servingLocally } from './admin/localPort.js'
 import { serveAdmin } from './admin/serve.js'
 import { rejectionText, rewordRejections } from './advice.js'
-import { type ReplicaOptions, tunedReplica } from './options.js'
+import { type ReplicaOptions, type TunedReplica, tunedReplica } from './options.js'
 import { backupStream, type Contents } from './backup/format.js'
 import { healthOf, type ReplicaHealth } from './health.js'
 import { type Probes, probesOf } from './probes.js'
@@ -114,7 +114,7 @@ export const openReplica = async <S extends { start(): void }>(
   const admitAdmin: AdmitAdmin = serveAdmin({
     welcome: { id, cluster: tuned.cluster },
     access: () => accessOf(tuned, health()),
-    answers: answers({ raft, readIndex, health, backup, scheduler }),
+    answers: answers({ raft, readIndex, health, backup, options: shownOptions(tuned), scheduler }),
     events,
     scheduler,
   })
@@ -139,6 +139,9 @@ export const openReplica = async <S extends { start(): void }>(
     await untilServing(servingLocally({ ...tuned, scheduler, admitAdmin }).pipe(takeUntil(raft.stopped$)), events)
   return Object.assign(server, { event$: new IterableObservable(events.event$), health, backup, ...probesOf(health, raft, families) })
 }
+
+const shownOptions = ({ listen, peers, mayFound, heals }: TunedReplica): Administered['options'] =>
+  listen === null ? null : { peers: [...peers.keys()], mayFound, heals: heals !== false }
 
 /** Keeps the port open, and resolves when it serves. The replica goes on without one that cannot be opened. */
 const untilServing = (serving$: Observable<void>, events: Events): Promise<void> =>

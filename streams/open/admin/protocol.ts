@@ -102,8 +102,13 @@ export const Status = t.intersection([
     /** Null for a replica of `openRaft`. */
     store: orNull(t.type({ bytes: t.number, maxBytes: orNull(t.number), hashAlarm: orNull(t.string) })),
   }),
-  // Older releases have none.
-  t.partial({ formerCode: orNull(t.type({ message: t.string })) }),
+  // Older releases may lack these.
+  t.partial({
+    formerCode: orNull(t.type({ message: t.string })),
+    voters: t.readonlyArray(NodeId),
+    /** Those that decide who bootstraps, and who is demoted. Null with `peers: 'local'`. */
+    options: orNull(t.type({ peers: t.readonlyArray(NodeId), mayFound: t.boolean, heals: t.boolean })),
+  }),
 ])
 export type Status = t.TypeOf<typeof Status>
 

@@ -18,6 +18,7 @@ export interface Administered {
   readonly readIndex: () => Observable<{ readonly _tag: string }>
   readonly health: () => ReplicaHealth
   readonly backup: (options: WaitOptions) => AsyncIterable<Uint8Array>
+  readonly options: Exclude<Status['options'], undefined>
   readonly scheduler: SchedulerLike
 }
 
@@ -26,7 +27,7 @@ export const raftAnswers = (replica: Administered, store: () => Status['store'] 
   Status: () => {
     const { currentTerm: term, commitIndex, lastApplied } = serverOf(replica)
     const { version = null, activation = null, formerCode = null, ...health } = replica.health()
-    const progress = { term, commitIndex, lastApplied, version, activation, formerCode }
+    const progress = { term, commitIndex, lastApplied, version, activation, formerCode, options: replica.options }
     return done({ id: replica.raft.id, ...health, ...progress, addresses: addressesOf(replica), store: store() } satisfies Status)
   },
   Members: async () =>

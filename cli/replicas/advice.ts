@@ -1,0 +1,41 @@
+import { anchorsAmong } from '../../src/raft/autopilot/healing.js'
+import { namesText } from '../../src/raft/autopilot/status.js'
+import type { Status } from '../../streams/open/admin/protocol.js'
+
+/* What the options of the replicas mean for their operator. Each function takes the answers, with the newest first. */
+
+type Answers = ReadonlyArray<Pick<Status, 'id' | 'term' | 'leader' | 'voters' | 'options'>>
+
+export const adviceOn = (answers: Answers): ReadonlyArray<string> => [...mayFoundAgain(answers), ...silentAnchors(answers)]
+
+const foundersAmong = (answers: Answers): Answers => answers.filter(({ id, options }) => options?.peers.includes(id))
+
+const mayFoundAgain = (answers: Answers): ReadonlyArray<string> => {
+  const ids = foundersAmong(answers).flatMap(({ id, options }) => (options?.mayFound === true ? [id] : []))
+  if (ids.length === 0 || answers.every(({ leader }) => leader === null)) return []
+  return [`Set \`mayFound: false\` at ${namesText(ids)}. Else the founders bootstrap an EMPTY cluster if they all lose their volumes.`]
+}
+
+/** Healing demotes other silent voters by itself, so the operator may wait in vain for these. */
+const silentAnchors = (answers: Answers): ReadonlyArray<string> => {
+  const { voters = [], options } = answers.find(({ leader, id }) => leader === id) ?? answers[0] ?? {}
+  if (voters.length <= 3 || options?.heals !== true) return []
+  const anchors = anchorsAmong(options.peers)
+  const silent = anchors.filter((name) => voters.includes(name) && !answers.some(({ id }) => id === name))
+  if (silent.length === 0) return []
+  return [
+    `No answer comes from ${namesText(silent)}. The first three names of \`peers\` in alphabetical order (${namesText(anchors)}) ` +
+      'are never demoted: to shrink the cluster, keep these running, and stop others one at a time.',
+  ]
+}
+
+/** The sentence for a cluster without a leader. A replica that has never had data has the term 0. */
+export const whyNoLeader = (answers: Answers): string => {
+  const founders = foundersAmong(answers)
+  const forbidding = founders.flatMap(({ id, options }) => (options?.mayFound === false ? [id] : []))
+  const areAllEmpty = founders.length === founders[0]?.options?.peers.length && answers.every(({ term }) => term === 0)
+  return areAllEmpty && forbidding.length > 0
+    ? `All founders are empty, and \`mayFound: false\` at ${namesText(forbidding)} forbids a new cluster. Mount their volumes, or ` +
+        'restore a backup. For a first deployment, leave that option out.'
+    : 'No leader is known: check that a majority of the replicas runs, and that they reach each other.'
+}

@@ -1,0 +1,46 @@
+import { afterAll, describe, expect, it } from '@jest/globals'
+import { adviceOn } from '../../../cli/replicas/advice.js'
+import { nodeId } from '../../../src/raft/ids.js'
+import { freePorts } from '../../e2e/processes.js'
+import { peersAt, Site, start, until } from './site.js'
+
+const site = new Site()
+afterAll(() => site.close())
+const ports = await freePorts(4)
+const statusOf = (peers: string) => start({ RXRAFT_REPLICAS: peers }, 'status').ended
+
+describe('rxraft status', () => {
+  it('names the founders that may bootstrap a second cluster', async () => {
+    const peers = peersAt(ports.slice(0, 1))
+    const store = await site.open('n1', { peers })
+    await until(() => store.health().isReady)
+    const advice = expect.stringContaining('Set `mayFound: false` at n1.')
+    expect(await statusOf(peers)).toMatchObject({ code: 0, out: advice, advice: [advice] })
+  }, 30_000)
+
+  it('blames no network if all founders are empty, and may not bootstrap', async () => {
+    const peers = peersAt(ports.slice(1))
+    for (const id of ['n1', 'n2']) await site.open(id, { peers, mayFound: false })
+    expect(await statusOf(peers)).toMatchObject({ reason: 'NoLeader', message: expect.stringContaining('a majority') })
+    await site.open('n3', { peers })
+    const message = expect.stringMatching(/at n1 and n2 forbids.*restore a backup/)
+    expect(await statusOf(peers)).toMatchObject({ reason: 'NoLeader', message, advice: [] })
+  }, 30_000)
+})
+
+describe('the advice for a cluster that shrinks', () => {
+  const peers = ['n8', 'n9', 'n10', 'n11', 'n12'].map(nodeId)
+  const adviceWith = (running: string, leader: string | null, { voters = peers, heals = true } = {}) =>
+    adviceOn(running.split(' ').map((id) => ({ id: nodeId(id), term: 2, leader, voters, options: { peers, mayFound: false, heals } })))
+
+  it('names the silent ones of the three that always vote, also without a leader', () => {
+    expect(adviceWith('n8 n9 n10', 'n8')).toEqual([expect.stringMatching(/from n11 and n12\..*\(n10, n11 and n12\)/)])
+    expect(adviceWith('n8 n9', null)).toEqual([expect.stringContaining('from n10, n11 and n12.')])
+  })
+
+  it('is empty if others are silent, if three vote, or if the cluster does not heal', () => {
+    expect(adviceWith('n10 n11 n12', 'n10')).toEqual([])
+    expect(adviceWith('n10 n11', 'n10', { voters: peers.slice(2) })).toEqual([])
+    expect(adviceWith('n8 n9 n10', 'n8', { heals: false })).toEqual([])
+  })
+})
