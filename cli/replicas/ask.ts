@@ -79,16 +79,14 @@ export const askOne = async <A>(cluster: Cluster, replica: ReplicaAddress, quest
   const timeoutMs = cluster.timeoutMs ?? question.timeoutMs
   const deadline = timeoutMs === null ? undefined : setTimeout(() => socket.destroy(new Timeout(`it took over ${timeoutMs} ms`)), timeoutMs)
   if (question.signal !== undefined) addAbortSignal(question.signal, socket)
-  let isKept = false
   try {
     socket.write(adminFrame(question.request))
     const answer = await answerOn(connection.right, question)
-    isKept = question.kept !== undefined && answer._tag !== 'Elsewhere'
-    if (isKept) question.kept?.keep(replica, connection.right)
+    if (answer._tag !== 'Elsewhere') question.kept?.keep(replica, connection.right)
     return answer
   } finally {
     clearTimeout(deadline)
-    if (!isKept) socket.destroy()
+    if (question.kept?.has(connection.right) !== true) socket.destroy()
   }
 }
 

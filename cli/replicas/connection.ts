@@ -47,6 +47,10 @@ export class KeptConnection {
     if (!connection.takesMore) this.close()
   }
 
+  has(connection: Connection): boolean {
+    return this.idle?.connection === connection
+  }
+
   close(): void {
     this.idle?.connection.socket.destroy()
     this.idle = null

@@ -14,11 +14,11 @@ export interface RunOptions {
   readonly faults?: ReadonlyArray<FaultName>
 }
 
-/** The report of a run. */
-export interface RunReport {
-  readonly seed: number
-  readonly hash: string
+/** What is counted in a run, and summed over many. */
+export interface Counts {
   readonly simulatedMs: number
+  /** The processor time of the runs alone. */
+  readonly cpuMs: number
   readonly steps: number
   readonly elections: number
   readonly commits: number
@@ -26,9 +26,13 @@ export interface RunReport {
   readonly linearizable: SimulatedLinearizability
   readonly recoveries: number
   readonly faults: Readonly<Record<string, FaultCount>>
+}
+
+/** The report of a run. */
+export interface RunReport extends Counts {
+  readonly seed: number
+  readonly hash: string
   readonly violation: SimulatedViolation | null
-  /** Processor time of this run alone. */
-  readonly cpuMs: number
 }
 
 export type RunFacts = Omit<RunReport, 'cpuMs'>

@@ -1,21 +1,12 @@
-import type { FaultCount, SimulatedLinearizability } from '../../streams/testing/simulate/options.js'
+import type { SimulatedLinearizability } from '../../streams/testing/simulate/options.js'
 import { count } from '../view/format.js'
-import type { RunReport } from './report.js'
+import type { Counts, RunReport } from './report.js'
 
 const msPerHour = 3_600_000
 
 /** The sums over many runs. */
-export interface Tally {
+export interface Tally extends Counts {
   readonly seeds: number
-  readonly simulatedMs: number
-  readonly cpuMs: number
-  readonly steps: number
-  readonly elections: number
-  readonly commits: number
-  readonly operations: number
-  readonly linearizable: SimulatedLinearizability
-  readonly recoveries: number
-  readonly faults: Readonly<Record<string, FaultCount>>
   readonly violations: ReadonlyArray<RunReport>
 }
 

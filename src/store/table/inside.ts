@@ -28,7 +28,7 @@ export type AnySelection = Selection<unknown> & { readonly [reach]: Reach }
 
 export const isSelection = (value: unknown): value is AnySelection => typeof value === 'object' && value !== null && reach in value
 
-export interface AnyTable {
+export interface AnyTable extends Iterable<readonly [key: string, row: unknown]> {
   readonly [inside]: TableInside
   readonly size: number
 }

@@ -185,7 +185,9 @@ export abstract class Searchable extends AnyRows {
 const reportSwapped = (index: Index | null, { isReversed }: Pick<Query, 'isReversed'>): void => {
   if (hasFormerReads()) return
   if (isReversed) throw new InvalidOption('from', 'is above `to`. It is the lower bound also with `reverse`: swap the two')
-  warnOnce(`A range of ${index === null ? 'keys' : `the index ${index.name}`} finds no row, because \`from\` is above \`to\`: swap the two.`)
+  warnOnce(
+    `A range of ${index === null ? 'keys' : `the index ${index.name}`} finds no row, because \`from\` is above \`to\`: swap the two.`,
+  )
 }
 
 const headOfValues = ({ name, fields, withNull }: Index, given: unknown): string => {

@@ -5,4 +5,5 @@
 export const withCloneAdvice = (thrown: unknown): unknown =>
   (Object(thrown) as Partial<Error>).name === 'DataCloneError' ? new TypeError(advice, { cause: thrown }) : thrown
 
-const advice = '`structuredClone` copies no draft, table or function: copy what you change with a spread, and the rows of a table with `mapRows`.'
+const advice =
+  '`structuredClone` copies no draft, table or function: copy what you change with a spread, and the rows of a table with `mapRows`.'

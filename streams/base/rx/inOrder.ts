@@ -8,17 +8,14 @@ export const inOrder =
   <T>(): MonoTypeOperatorFunction<T> =>
   (value$) =>
     new Observable((subscriber) => {
-      let isBusy = false
-      const waiting: Array<() => void> = []
-      const inTurn = (task: () => void): unknown => (isBusy ? waiting.push(task) : task())
+      // The first one is running.
+      const tasks: Array<() => void> = []
+      const inTurn = (task: () => void): void => {
+        if (tasks.push(task) > 1) return
+        for (; tasks.length > 0; tasks.shift()) tasks[0]!()
+      }
       return value$.subscribe({
-        next: (value) => {
-          if (isBusy) return void waiting.push(() => subscriber.next(value))
-          isBusy = true
-          subscriber.next(value)
-          while (waiting.length > 0) waiting.shift()!()
-          isBusy = false
-        },
+        next: (value) => inTurn(() => subscriber.next(value)),
         error: (error: unknown) => inTurn(() => subscriber.error(error)),
         complete: () => inTurn(() => subscriber.complete()),
       })

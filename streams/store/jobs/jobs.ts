@@ -20,6 +20,7 @@ import { fn, whole } from '../../../src/options/checks.js'
 import { withDefaults } from '../../../src/options/given.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { kindOf } from '../../../src/options/kind.js'
+import { once } from '../../base/once.js'
 import { present } from '../../base/rx/present.js'
 import { wallNowOf } from '../../base/time/clock.js'
 import { warn } from '../../base/warn.js'
@@ -99,7 +100,7 @@ export const jobsOf = (parts: Parts): Jobs => {
   const singletons = new Singletons(raft, propose, wallNowOf(scheduler), () => store$.value.version, warnings, isStopped$)
   const runs = new Runs(parts.drainMs, scheduler)
   const dueReports = new Set<DueReport>()
-  const explain = failureWarnings()
+  const explain = once(warnOfFailure)
   /** A singleton that can still emit while it is stopped. A new version cuts no run off. */
   const reporting = <T>(
     name: string,
@@ -115,7 +116,11 @@ export const jobsOf = (parts: Parts): Jobs => {
       checkJobName(name)
       fn('work', work)
       const turn$ = combineLatest([versionsFor(options, parts), runs.isDraining$], (active, isDraining) => (isDraining ? null : active))
-      return singletons.run(name, ({ holder }) => defer(() => work(holder()) ?? EMPTY).pipe(tap({ error: explain(name) })), turn$)
+      return singletons.run(
+        name,
+        ({ holder }) => defer(() => work(holder()) ?? EMPTY).pipe(tap({ error: (error) => explain(name, error) })),
+        turn$,
+      )
     },
     schedule: (name, options, work) => {
       checkJobName(name)
@@ -153,17 +158,11 @@ export const jobsOf = (parts: Parts): Jobs => {
   return { jobs, dueReports, raft: draining(raft, runs, () => singletons.resign()) }
 }
 
-/** Says once for a store what the error of a singleton leads to. The process may end before a log is written. */
-const failureWarnings = (): ((name: string) => (error: unknown) => void) => {
-  let hasWarned = false
-  return (name) => (error) => {
-    if (hasWarned) return
-    hasWarned = true
-    warn(
-      `The singleton ${JSON.stringify(name)} failed: ${failureText(error)}. Its stream ends with that error, and an error that no subscriber handles ends the process. To go on, add \`.pipe(retry({ delay: 1_000 }))\`.`,
-    )
-  }
-}
+/** Says what the error of a singleton leads to. The process may end before a log is written. */
+const warnOfFailure = (name: string, error: unknown): void =>
+  warn(
+    `The singleton ${JSON.stringify(name)} failed: ${failureText(error)}. Its stream ends with that error, and an error that no subscriber handles ends the process. To go on, add \`.pipe(retry({ delay: 1_000 }))\`.`,
+  )
 
 /** Emits each active version under which a job may run. Throws `InvalidOption`. */
 const versionsFor = (options: JobOptions, { settled$, store$, version: own }: Parts): Observable<number> => {

@@ -20,6 +20,7 @@ import {
 import type { Server } from '../../../src/raft/state/server.js'
 import type { Claimed } from '../../../src/store/log/jobs.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
+import { once } from '../../base/once.js'
 import type { Raft } from '../../raft/server/raftServer.js'
 import type { ProposeJob } from './log.js'
 
@@ -102,11 +103,7 @@ export class Singletons {
       if (this.running.has(name))
         throw new InvalidOption('name', `${JSON.stringify(name)} runs at this store already: subscribe once, or share()`)
       this.running.add(name)
-      let isFree = false
-      const free = (): void => {
-        if (!isFree) this.running.delete(name)
-        isFree = true
-      }
+      const free = once(() => this.running.delete(name))
       const warning = turn$
         .pipe(
           filter((turn) => turn !== null),

@@ -1,4 +1,4 @@
-import { type Observable, Subscription } from 'rxjs'
+import { defaultIfEmpty, type Observable, Subscription } from 'rxjs'
 import type { WebSocket } from 'ws'
 import { sessionId } from '../../../src/service/ids.js'
 import type { BatchName, Hello, ServerMessage, Snapshot } from '../../../src/store/page/messages.js'
@@ -136,21 +136,15 @@ export class Sender implements Follower {
   }
 
   private beginTransfer(text$: Observable<FeedText>): void {
-    let hasText = false
-    const next = (text: FeedText): void => {
-      hasText = true
-      if (text._tag === 'Snapshot' && !this.mayGet(text.replica)) return this.close('otherVersion')
-      this.parts.push(this.partsOf(text))
-      this.pump()
-    }
-    const complete = (): void => {
-      if (hasText) return
-      this.transfer = null
+    const next = (text: FeedText | null): void => {
+      if (text?._tag === 'Snapshot' && !this.mayGet(text.replica)) return this.close('otherVersion')
+      if (text === null) this.transfer = null
+      else this.parts.push(this.partsOf(text))
       this.pump()
     }
     // A text that another page holds comes at once.
     const transfer = (this.transfer = new Subscription())
-    transfer.add(text$.subscribe({ next, complete, error: this.fail }))
+    transfer.add(text$.pipe(defaultIfEmpty(null)).subscribe({ next, error: this.fail }))
   }
 
   private mayGet({ version }: ReplicaState): boolean {

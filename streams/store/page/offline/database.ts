@@ -54,7 +54,7 @@ export const StoredResult = t.type({
   shape: t.number,
   history: t.string,
   version: t.number,
-  result: t.type({ sources: t.array(t.record) }),
+  result: t.type({ sources: t.readonlyArray(t.type({ at: t.readonlyArray(t.unknown), search: t.unknown })) }),
 })
 
 export const StoredCommand = t.type({

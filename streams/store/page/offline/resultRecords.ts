@@ -32,7 +32,7 @@ export class ResultRecords {
     unknown.forEach((key, i) => {
       const stored = valueIn(StoredResult, found[i])
       const isFitting = stored?.shape === this.shape && stored.history === history && stored.version === version
-      if (isFitting) restored.set(key, freeze(stored.result as unknown as Selected, true))
+      if (isFitting) restored.set(key, freeze(stored.result as Selected, true))
       this.stored.set(key, restored.get(key) ?? null)
     })
     this.results.restore(restored)

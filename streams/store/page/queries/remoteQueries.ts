@@ -15,7 +15,15 @@ import {
   Subject,
   takeUntil,
 } from 'rxjs'
-import { type AskingEvent, type AskingState, liveResult, notAsking, presentResult, shownResults, stepAsking } from '../../../../src/store/page/asking.js'
+import {
+  type AskingEvent,
+  type AskingState,
+  liveResult,
+  notAsking,
+  presentResult,
+  shownResults,
+  stepAsking,
+} from '../../../../src/store/page/asking.js'
 import { isSameList, joined, type Joined, type Stages, unjoined } from '../../../../src/store/page/joined.js'
 import { maxStoredResults, type PageMessage, type QueryLimits } from '../../../../src/store/page/messages.js'
 import { isSelected, loadingResult, type QueryResult, type Result, type Selected } from '../../../../src/store/page/results.js'

@@ -9,6 +9,7 @@ import { selectForPage, type Size } from '../../../../src/store/query/sources.js
 import { runView } from '../../../../src/store/query/view.js'
 import type { State } from '../../../../src/store/reduce/reducing.js'
 import { type AnyTable, inside } from '../../../../src/store/table/inside.js'
+import { once } from '../../../base/once.js'
 import { wallNowOf } from '../../../base/time/clock.js'
 import type { ReportError } from '../access.js'
 import type { TunedServeStore, User } from '../options.js'
@@ -50,7 +51,7 @@ const slowMs = 50
  */
 export class Parts {
   private readonly slowRuns = new Map<string, number>()
-  private hasWarnedOfSlice = false
+  private readonly reportOnce: ReportError = once((what, error) => this.report(what, error))
 
   constructor(
     private readonly options: TunedServeStore,
@@ -138,9 +139,8 @@ export class Parts {
   /** A page ignores a slice that it does not know. So a misspelt one would only leave it empty. */
   private checkSlices(seen: State, state: State): void {
     const unknown = Object.keys(seen).find((name) => !Object.hasOwn(state, name))
-    if (unknown === undefined || this.hasWarnedOfSlice) return
-    this.hasWarnedOfSlice = true
-    this.report(`\`view\` returns ${unknown}, and the store has no such slice. It has`, Object.keys(state).join(', '))
+    if (unknown !== undefined)
+      this.reportOnce(`\`view\` returns ${unknown}, and the store has no such slice. It has`, Object.keys(state).join(', '))
   }
 
   /** The error may quote any part of the state, so the page does not get it. */

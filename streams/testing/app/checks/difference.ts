@@ -17,7 +17,7 @@ const maxTriedRows = 10_000
 
 /** The rows of a table, the items of a list, or the fields of an object. Null for any other value. */
 const partsOf = (value: unknown): Parts | null => {
-  if (isTable(value)) return new Map(value as unknown as Iterable<[string, unknown]>)
+  if (isTable(value)) return new Map(value)
   if (Array.isArray(value)) return new Map(value.entries())
   return isRecord(value) ? new Map(Object.entries(value)) : null
 }

@@ -91,7 +91,7 @@ export class Results {
     for (const { path } of this.code.reducing.tables) {
       const table = partAt(state, path)
       if (!isTable(table) || partAt(slicesIn(page.state), path) !== undefined) continue
-      for (const [key, row] of table as unknown as Iterable<[string, unknown]>)
+      for (const [key, row] of table)
         if (!shown.includes(canonical(row))) return `keeps the row ${JSON.stringify(key)} of ${path.join('.')}, which no query shows it.`
     }
     return null
