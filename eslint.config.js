@@ -6,7 +6,7 @@ import tseslint from 'typescript-eslint'
 import { houseRules } from './tools/houseRules.js'
 
 export default defineConfig(
-  globalIgnores(['dist/**', 'dist-*/**', 'docs-api/**', 'site/**', 'coverage/**', 'data/**', 'test/package/**', 'examples/nest/**']),
+  globalIgnores(['dist/**', 'dist-*/**', '**/.temp/**', 'site/**', 'coverage/**', 'data/**', 'test/package/**', 'examples/nest/**']),
   js.configs.recommended,
   {
     files: ['**/*.{ts,tsx}'],

@@ -30,7 +30,7 @@ const harnesses = {
   replicas: { file: 'test/raft/autopilot/main.ts', does: 'simulates replicas that bootstrap and heal their cluster' },
   search: { file: 'bench/search.ts', does: 'searches the states of a small cluster' },
   'shards-compare': { file: 'test/shards/compare/main.ts', does: 'compares a store with shards and one without' },
-  site: { file: 'tools/site.js', does: 'builds the manual, the API reference and the playground into site/' },
+  site: { file: 'tools/site.js', does: 'builds the manual, the API reference and the playground into site/html' },
   soak: { file: 'test/soak/main.ts', needsBuild, does: 'checks that the memory and disks of real processes stop growing' },
   'test-lists': { file: 'tools/measureTests.js', does: 'measures all tests, and writes test/quick.txt and test/computing.txt anew' },
   upgrade: { file: 'test/upgrade/main.ts', needsBuild, does: 'upgrades real processes one by one' },

@@ -8,7 +8,7 @@ const filesIn = (folder, ending) =>
     .map((name) => join(folder, name))
 
 /** `[text](target)` outside of code blocks and of quoted code. */
-const linksIn = (page) => [...page.replace(/```[\s\S]*?```|`[^`\n]*`/g, '').matchAll(/\]\(([^)\s]+)\)/g)].map(([, target]) => target)
+export const linksIn = (page) => [...page.replace(/```[\s\S]*?```|`[^`\n]*`/g, '').matchAll(/\]\(([^)\s]+)\)/g)].map(([, target]) => target)
 /** The anchor that GitHub makes from a heading. */
 export const anchorOf = (heading) =>
   heading

@@ -1,35 +1,36 @@
 /**
- * `npm run harness -- site` builds site/: every page of the documentation, the API reference in site/api, and the playground, if
- * there is one in dist/web. Then it checks each link between them. `--pages FOLDER` builds only the pages, there.
+ * Builds the site into site/html with VitePress: the README and all pages that it leads to, the API reference, and the
+ * playground. A broken link fails the build. `--serve` then serves the site, and `--check` tries it in Chromium.
  */
-import { execFileSync } from 'node:child_process'
-import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
+import { parseArgs } from 'node:util'
+import { context } from 'esbuild'
+import { build } from 'vitepress'
+import { writeApi } from './site/api.js'
+import { built, root, site, source } from './site/folders.js'
+import { checkInBrowser } from './site/inBrowser.js'
 import { brokenLinks } from './site/links.js'
-import { writePages } from './site/pages.js'
+import { copyPages, writePlayground } from './site/pages.js'
 
-const root = fileURLToPath(new URL('..', import.meta.url))
-const playground = join(root, 'dist/web/playground')
-const [flag, folder] = process.argv.slice(2)
-const isWhole = flag !== '--pages'
-const to = isWhole ? join(root, 'site') : folder
+const { values } = parseArgs({ options: { serve: { type: 'boolean' }, check: { type: 'boolean' } } })
 
-/** It links to the documentation only where this link says that its pages are built. */
-const copyPlayground = () => {
-  cpSync(playground, join(to, 'playground'), { recursive: true })
-  const index = join(to, 'playground/index.html')
-  writeFileSync(index, readFileSync(index, 'utf8').replace('</head>', '<link rel="help" href="../docs/playground.html" /></head>'))
-}
+rmSync(site, { recursive: true, force: true })
+copyPages(root, ['README.md', 'CONTRIBUTING.md', 'SECURITY.md'], source)
+await writePlayground(join(source, 'public/playground'))
+await writeApi(root, join(source, 'api'))
+await build(join(root, 'tools/site'))
 
-rmSync(to, { recursive: true, force: true })
-const parts = isWhole ? { api: 'API', ...(existsSync(playground) && { playground: 'Playground' }) } : {}
-const pages = writePages(root, to, parts)
-if (isWhole) {
-  execFileSync('node_modules/.bin/typedoc', ['--logLevel', 'Warn', '--out', join(to, 'api')], { cwd: root, stdio: 'inherit' })
-  if ('playground' in parts) copyPlayground()
-}
-const broken = brokenLinks(to)
+const broken = brokenLinks(built)
 for (const link of broken) console.error(link)
-console.log(`${pages} pages in ${to}, ${broken.length} broken links`)
-process.exitCode = broken.length === 0 ? 0 : 1
+console.log(`The site is in ${built}, with ${broken.length} broken links.`)
+if (broken.length > 0) process.exit(1)
+
+if (values.serve || values.check) {
+  const server = await context({ logLevel: 'warning' })
+  const { port } = await server.serve({ servedir: built, host: '127.0.0.1' })
+  const origin = `http://127.0.0.1:${port}`
+  if (values.check) await checkInBrowser(origin)
+  if (values.serve) console.log(`Open ${origin} in a browser. Ctrl+C stops the server.`)
+  else await server.dispose()
+}

@@ -8,7 +8,7 @@ import { writeLicences } from './licences.js'
 
 const pages = () => readdirSync('web').filter((name) => existsSync(`web/${name}/main.tsx`))
 
-const bundlePage = async (name, to) => {
+export const bundlePage = async (name, to) => {
   const { metafile } = await build({
     entryPoints: [`web/${name}/main.tsx`, `web/${name}/main.css`],
     outdir: to,

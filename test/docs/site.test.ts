@@ -1,45 +1,70 @@
 import { afterAll, describe, expect, it } from '@jest/globals'
-import { execFileSync } from 'node:child_process'
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
+// The gate builds the whole site, and tries it in a browser. These are the parts that need no generator.
 const root = fileURLToPath(new URL('../..', import.meta.url))
-const folder = mkdtempSync(join(tmpdir(), 'rxraft-site-'))
-afterAll(() => rmSync(folder, { recursive: true, force: true }))
+const scratch = mkdtempSync(join(tmpdir(), 'rxraft-site-'))
+afterAll(() => rmSync(scratch, { recursive: true, force: true }))
 
-describe('npm run harness -- site', () => {
-  it('makes pages whose links lead somewhere', () => {
-    const told = execFileSync(process.execPath, ['tools/site.js', '--pages', folder], { cwd: root, encoding: 'utf8' })
-    expect(told).toMatch(/^\d+ pages in .*, 0 broken links\n$/)
-    const page = readFileSync(join(folder, 'docs/cli.html'), 'utf8')
-    expect(page).toContain('<title>The command line · rxraft</title>')
-    expect(page).toContain('<a href="simulation.html#on-the-command-line">')
+const folderWith = (files: Readonly<Record<string, string>>): string => {
+  const folder = mkdtempSync(join(scratch, 'files-'))
+  for (const [path, text] of Object.entries(files)) {
+    mkdirSync(dirname(join(folder, path)), { recursive: true })
+    writeFileSync(join(folder, path), text)
+  }
+  return folder
+}
+
+interface Group {
+  readonly text: string
+  readonly items: ReadonlyArray<{ readonly text: string; readonly link: string }>
+}
+
+const { brokenLinks } = (await import(join(root, 'tools/site/links.js'))) as { brokenLinks: (folder: string) => string[] }
+const { sidebarOf } = (await import(join(root, 'tools/site/sidebar.js'))) as { sidebarOf: (contents: string, folder: string) => Group[] }
+const { copyPages } = (await import(join(root, 'tools/site/pages.js'))) as {
+  copyPages: (from: string, first: string[], to: string) => void
+}
+
+describe('the site', () => {
+  it('has a group in its sidebar for each heading with a table of pages', () => {
+    const contents = '# Manual\n[x](x.md)\n## Start\n| page | contents |\n|---|---|\n| [`a`](a.md), [B](../b.md) | also [c](c.md) |'
+    const items = [
+      { text: 'a', link: '/docs/a.md' },
+      { text: 'B', link: '/b.md' },
+    ]
+    expect(sidebarOf(contents, 'docs')).toEqual([{ text: 'Start', items }])
   })
 
-  it('has a search that finds the section with the answer', async () => {
-    interface Section {
-      readonly to: string
-    }
-    const { find } = (await import(join(root, 'tools/site/search.js'))) as {
-      find: (sections: ReadonlyArray<Section>, query: string) => Section[]
-    }
-    const sections = JSON.parse(readFileSync(join(folder, 'search.json'), 'utf8')) as ReadonlyArray<Section>
-    const first = (query: string): string | undefined => find(sections, query)[0]?.to
-    expect(first('lost major')).toBe('docs/operations.html#a-majority-is-lost')
-    expect(first('practise restore')).toBe('docs/operations.html#practise-a-restore')
-    expect(first('Kubernetes')).toBe('docs/service.html#kubernetes')
-    expect(find(sections, 'xylophone')).toEqual([])
+  it('has every page of the manual in its sidebar', () => {
+    const groups = sidebarOf(readFileSync(join(root, 'docs/README.md'), 'utf8'), 'docs')
+    const links = groups.flatMap(({ items }) => items.map(({ link }) => link))
+    const pages = readdirSync(join(root, 'docs')).filter((name) => name.endsWith('.md') && name !== 'README.md')
+    expect(pages.filter((name) => !links.includes(`/docs/${name}`))).toEqual([])
   })
 
-  it('notices a link to a missing page, and one to a missing heading', async () => {
-    const { brokenLinks } = (await import(join(root, 'tools/site/links.js'))) as { brokenLinks: (folder: string) => ReadonlyArray<string> }
+  it('has what links reach, and a README as the index of its folder', () => {
+    const from = folderWith({
+      'README.md': '[a](docs/README.md#a) `[code](README.md)` [away](https://none.example/README.md)',
+      'docs/README.md': '![picture](a.svg) [back](../README.md)',
+      'docs/a.svg': '<svg/>',
+      'docs/unlinked.md': '',
+    })
+    const to = folderWith({})
+    copyPages(from, ['README.md'], to)
+    const files = readdirSync(to, { recursive: true, encoding: 'utf8' }).filter((name) => name.includes('.'))
+    expect(files.sort()).toEqual(['docs/index.md', 'index.md', 'public/docs/a.svg'])
+    expect(readFileSync(join(to, 'index.md'), 'utf8')).toBe(
+      '[a](docs/index.md#a) `[code](README.md)` [away](https://none.example/README.md)',
+    )
+  })
+
+  it('notices a link to a missing page, and one to a missing heading', () => {
     const targets = ['index.html#first', 'index.html#none', 'none.html', 'https://none.example']
-    writeFileSync(join(folder, 'index.html'), ['<h1 id="first">', ...targets.map((target) => `<a href="${target}">`)].join('\n'))
-    expect(brokenLinks(folder).filter((link) => link.startsWith('index.html'))).toEqual([
-      'index.html → index.html#none',
-      'index.html → none.html',
-    ])
+    const folder = folderWith({ 'index.html': ['<h1 id="first">', ...targets.map((target) => `<a href="${target}">`)].join('\n') })
+    expect(brokenLinks(folder)).toEqual(['index.html → index.html#none', 'index.html → none.html'])
   })
 })

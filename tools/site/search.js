@@ -1,84 +1,33 @@
-/* global document, fetch, HTMLInputElement */
-/**
- * The search of the site. `find` is the search itself. In a browser this file adds a search field to the menu, and loads
- * the sections of all pages when the field is first used. The keys: `/` goes to the field, Enter to the first result,
- * Escape closes the results.
- */
+/** The options of VitePress's search. It sends the text of `tokenize` and `boostDocument` to the browser. */
 
-const wordsIn = (text) => text.toLowerCase().match(/[\p{L}\p{N}_]+/gu) ?? []
+/** `apply$` is another word than `apply`. */
+const tokenize = (text) => text.match(/[\p{L}\p{N}_]+\$?/gu) ?? []
 
-/** What a word of a query is worth in a section: most in its heading, then in the title of its page. 0: it is not there. */
-const worth = (word, { title, heading, text }) => {
-  const weights = [
-    [heading, 12],
-    [title, 6],
-    [text, 1],
-  ]
-  return weights.reduce((sum, [part, weight]) => {
-    const words = wordsIn(part)
-    if (words.includes(word)) return sum + 2 * weight
-    return words.some((other) => other.startsWith(word)) ? sum + weight : sum
-  }, 0)
+/** The entry of a name comes first, then the guides, and last what only mentions the name. */
+const boostDocument = (address, word, { title, titles }) => {
+  const isName = title.replace('()', '') === word || title.toLowerCase() === `${word}()`
+  if (address.startsWith('/api/')) {
+    if (!isName) return 0.12
+    if (titles.length <= 2) return 2
+    // Many interfaces have a member of the same name. Those of a server and of a store matter most.
+    return /^(Raft|Store)$/.test(titles[2]) ? 1 : 0.2
+  }
+  if (/CHANGELOG|CONTRIBUTING|inside\/|marbles|upgrade/.test(address)) return 0.3
+  // The beginning of a page names its subject.
+  return titles.length === 0 ? 1.5 : 1
 }
 
-/** Pages that tell reasons, history or single scenarios come after those that say how something works. */
-const share = ({ to }) => (/decisions|CHANGELOG|marbles/.test(to) ? 0.3 : 1)
-
-/** The sections `{ title, heading, text, to }` that have every word of the query, or words that begin so. The best first. */
-export const find = (sections, query, limit = 12) => {
-  const words = wordsIn(query)
-  if (words.length === 0) return []
-  return sections
-    .map((section) => ({ section, worths: words.map((word) => worth(word, section)) }))
-    .filter(({ worths }) => !worths.includes(0))
-    .map(({ section, worths }) => ({ section, sum: share(section) * worths.reduce((a, b) => a + b) }))
-    .sort((a, b) => b.sum - a.sum || a.section.text.length - b.section.text.length)
-    .slice(0, limit)
-    .map(({ section }) => section)
+/** The search needs no colours, which take most of the time. */
+const withoutHighlighting = (text, env, md) => {
+  const tokens = md.parse(text, env)
+  for (const token of tokens) if (token.type === 'fence') token.type = 'code_block'
+  return md.renderer.render(tokens, md.options, env)
 }
 
-/** The root of the site, from the address of this file. */
-const addSearch = (document, root) => {
-  const make = (name, properties, ...children) => {
-    const element = Object.assign(document.createElement(name), properties)
-    element.append(...children)
-    return element
-  }
-  const field = make('input', { type: 'search', placeholder: 'Search', ariaLabel: 'Search the documentation', autocomplete: 'off' })
-  const results = make('ul', { hidden: true })
-  const status = make('p', { role: 'status', hidden: true })
-  let loading
-
-  const show = async () => {
-    loading ??= fetch(new URL('search.json', root)).then((response) => response.json())
-    const found = find(await loading, field.value)
-    const isEmpty = field.value.trim() === ''
-    results.replaceChildren(
-      ...found.map(({ title, heading, to }) =>
-        make('li', {}, make('a', { href: new URL(to, root).href }, heading, make('small', {}, heading === title ? '' : title))),
-      ),
-    )
-    results.hidden = found.length === 0
-    status.textContent = `No page has “${field.value}”.`
-    status.hidden = isEmpty || found.length > 0
-  }
-  const close = () => {
-    results.hidden = true
-    status.hidden = true
-  }
-
-  field.addEventListener('input', () => void show())
-  field.addEventListener('keydown', ({ key }) => {
-    if (key === 'Enter') void show().then(() => results.querySelector('a')?.click())
-  })
-  results.addEventListener('click', close)
-  document.addEventListener('keydown', (event) => {
-    if (event.key === 'Escape') close()
-    if (event.key !== '/' || event.target instanceof HTMLInputElement) return
-    event.preventDefault()
-    field.focus()
-  })
-  document.querySelector('nav').append(make('search', {}, field, results, status))
+export const search = {
+  provider: 'local',
+  options: {
+    _render: withoutHighlighting,
+    miniSearch: { options: { tokenize }, searchOptions: { combineWith: 'AND', fuzzy: 0.1, boostDocument } },
+  },
 }
-
-if (typeof document !== 'undefined') addSearch(document, new URL('.', import.meta.url))

@@ -18,7 +18,7 @@ export const Help = () => (
     <p class="row">
       <Page name="playground">The manual</Page>
       <Page name="raft-in-marbles">Raft in pictures</Page>
-      <Page name="figure-2">Raft&apos;s rules</Page>
+      <Page name="inside/figure-2">Raft&apos;s rules</Page>
     </p>
   </Menu>
 )
