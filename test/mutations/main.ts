@@ -28,7 +28,7 @@ const chosen = [...mutationsIn(join(root, 'test/mutations'))].filter(
 if (list === true) {
   for (const [file, { name, source, scenarios }] of chosen) console.log(`${file}: ${name} (${source}). Shows in: ${scenarios.join(', ')}`)
 } else {
-  const limits = { root, seconds, seeds, quick, timeoutMs: 150_000 }
+  const limits = { root, seconds, seeds, quick, timeoutMs: Math.max(150_000, 4_000 * seconds) }
   const report = await runAll(new Map(chosen), limits, (line) => console.error(line))
   if (json === true) console.log(JSON.stringify(report))
   process.exitCode = isGood(report) ? 0 : 1
