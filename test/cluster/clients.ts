@@ -1,5 +1,5 @@
 import { setTimeout as pause } from 'node:timers/promises'
-import type { KeyValueInput, KeyValueOutput, Operation } from '../../streams/testing.js'
+import { checkLinearizability, type KeyValueInput, keyValueModel, type KeyValueOutput, type Operation } from '../../streams/testing.js'
 import { overHttp, type Protocol } from './http.js'
 
 export type KvOperation = Operation<KeyValueInput, KeyValueOutput>
@@ -67,6 +67,13 @@ export class Clients {
       for (let i = client; i < keys.length; i += clients) while (!(await this.read(client, keys[i]!))) await pause(20)
     }
     await Promise.all(Array.from({ length: clients }, (_, client) => readAll(client)))
+  }
+
+  /** A sentence if the history is not linearizable, or if the checker gives up. */
+  violations(): ReadonlyArray<string> {
+    const verdict = checkLinearizability(this.history, keyValueModel)
+    if (verdict._tag === 'Unknown') return [`${verdict.partition} could not be checked within ${verdict.limit}`]
+    return verdict._tag === 'Illegal' ? [verdict.text] : []
   }
 
   private async run(client: number): Promise<void> {

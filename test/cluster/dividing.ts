@@ -10,7 +10,7 @@ import type { Put } from '../../src/kv/command.js'
 import { key } from '../../src/service/key.js'
 import { type Client, createClient, type HeldLease } from '../../streams/kv.js'
 import { httpTransport } from '../../streams/node.js'
-import { checkLinearizability, keyValueModel, seeded } from '../../streams/testing.js'
+import { seeded } from '../../streams/testing.js'
 import { freePortBase, killAll } from '../e2e/processes.js'
 import { Clients } from './clients.js'
 import { flagsOf, type RunOptions } from './run.js'
@@ -160,14 +160,12 @@ const underLoad = async <R>(
     await Promise.all([clients.end(), ...Object.values(probes).map((probe) => probe.end())])
 
     const after = await digests()
-    const verdict = checkLinearizability(clients.history, keyValueModel)
     const violations = [
       ...servers.failures,
       ...lost,
       ...Object.values(probes).flatMap((probe) => probe.violations),
       ...(after.join() === before.join() ? [] : [`before there were ${before.join(' and ')}, and now ${after.join(' and ')}`]),
-      ...(verdict._tag === 'Illegal' ? [verdict.text] : []),
-      ...(verdict._tag === 'Unknown' ? [`${verdict.partition} could not be checked within ${verdict.limit}`] : []),
+      ...clients.violations(),
     ]
     const { unknown, repeated } = clients.counts
     const operations = clients.history.filter((operation) => operation.return !== null).length

@@ -5,10 +5,11 @@ import { killAll } from '../e2e/processes.js'
 import { runDividing, runGrowing } from './dividing.js'
 import { runCluster } from './run.js'
 import { runSharded } from './sharded.js'
+import { runStores } from './stores.js'
 
 /*
- * `npm run harness -- cluster`: see run.ts, sharded.ts for `--shards`, and dividing.ts for `--grow` and `--divide`.
- * Progress goes to stderr, and the report to stdout.
+ * `npm run harness -- cluster`: see run.ts, stores.ts for `--store`, sharded.ts for `--shards`, and dividing.ts for
+ * `--grow` and `--divide`. Progress goes to stderr, and the report to stdout.
  */
 
 interface Asked {
@@ -19,6 +20,7 @@ interface Asked {
   readonly electionTimeoutMs: string
   readonly state: 'memory' | 'disk'
   readonly protocol: 'http' | 'etcd'
+  readonly store?: true
   readonly shards: number
   readonly minutes: number
   readonly rate?: number
@@ -36,9 +38,14 @@ const asked = tool('cluster', 'Real processes under load, which are killed and r
   .option('--election-timeout-ms <MIN-MAX>', 'as of `rxraft serve`', '300-600')
   .addOption(new Option('--state <PLACE>', 'where the servers keep their keys').choices(['memory', 'disk']).default('memory'))
   .addOption(new Option('--protocol <NAME>', 'what the clients speak').choices(['http', 'etcd']).default('http'))
+  .addOption(new Option('--store', 'three replicas of `openStore`').conflicts(['state', 'protocol', 'shards', 'grow', 'divide']))
   .option('--shards <N>', 'so many shards on five machines, which are drained and replaced', count, 1)
   .option('--minutes <N>', 'with --shards: end after so long', count, 10)
-  .option('--rate <N>', 'with shards: at most so many operations a second; with --shards no pause may be longer than an election', count)
+  .option(
+    '--rate <N>',
+    'with --store or shards: at most so many operations a second; with --shards no pause may be longer than an election',
+    count,
+  )
   .option('--snapshot-entries <N>', 'with --shards: as of `rxraft serve`', count, 1_000)
   .option('--keep', 'with --shards: keep the data directories, for `rxraft incident`')
   .addOption(new Option('--grow', 'one group on three machines grows to three shards on five, under kills').conflicts(['shards', 'divide']))
@@ -49,7 +56,7 @@ const asked = tool('cluster', 'Real processes under load, which are killed and r
 
 process.once('SIGINT', () => void killAll().then(() => process.exit(130)))
 
-const run = asked.grow ? runGrowing : asked.divide ? runDividing : asked.shards > 1 ? runSharded : runCluster
+const run = asked.store ? runStores : asked.grow ? runGrowing : asked.divide ? runDividing : asked.shards > 1 ? runSharded : runCluster
 const report = await run({ ...asked, replaced: 5, tell })
 console.log(JSON.stringify(report, null, 2))
 process.exit(report.violations.length === 0 ? 0 : 1)

@@ -2,7 +2,7 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
-import { checkLinearizability, keyValueModel, seeded } from '../../streams/testing.js'
+import { seeded } from '../../streams/testing.js'
 import { freePortBase, killAll } from '../e2e/processes.js'
 import { Clients, type Places } from './clients.js'
 import { EtcdPorts, etcdDistance } from './etcd/ports.js'
@@ -86,10 +86,7 @@ export const runCluster = async (options: RunOptions): Promise<Report> => {
     const { violations: seen = [], ...witnessed } = (await witnesses?.end()) ?? {}
     ports.close()
     const { history, counts } = clients
-    const verdict = checkLinearizability(history, keyValueModel)
-    const violations = [...servers.failures, ...seen]
-    if (verdict._tag === 'Illegal') violations.push(verdict.text)
-    if (verdict._tag === 'Unknown') violations.push(`${verdict.partition} could not be checked within ${verdict.limit}`)
+    const violations = [...servers.failures, ...seen, ...clients.violations()]
     const operations = history.filter((operation) => operation.return !== null).length
     return { ...counts, ...witnessed, operations, rounds, kills, seconds: Math.round((performance.now() - begunAt) / 1_000), violations }
   } finally {

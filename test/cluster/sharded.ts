@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { createClient } from '../../streams/kv.js'
 import { httpTransport } from '../../streams/node.js'
-import { checkLinearizability, keyValueModel, seeded } from '../../streams/testing.js'
+import { seeded } from '../../streams/testing.js'
 import { freePortBase, killAll } from '../e2e/processes.js'
 import { Clients, type KvOperation } from './clients.js'
 import { flagsOf, type Report, type RunOptions } from './run.js'
@@ -84,7 +84,6 @@ export const runSharded = async (options: ShardedRunOptions): Promise<ShardedRep
     const { history, counts } = clients
     const whileAsked = history.filter((operation) => (operation.return ?? Infinity) < stoppedAt)
     const longestWithoutWriteMs = Object.fromEntries(await Promise.all(probing))
-    const verdict = checkLinearizability(history, keyValueModel)
     return {
       operations: history.filter((operation) => operation.return !== null).length,
       unknown: counts.unknown,
@@ -95,12 +94,7 @@ export const runSharded = async (options: ShardedRunOptions): Promise<ShardedRep
       busyPercent: Math.round(100 - (100 * (idleMs() - idleBeforeMs)) / elapsedMs()),
       longestWithoutWriteMs,
       longestPauseMs: Object.fromEntries(['', ...boundaries].map((prefix) => [prefix, longestPauseOf(whileAsked, prefix, boundaries)])),
-      violations: [
-        ...servers.failures,
-        ...(verdict._tag === 'Illegal' ? [verdict.text] : []),
-        ...(verdict._tag === 'Unknown' ? [`${verdict.partition} could not be checked within ${verdict.limit}`] : []),
-        ...longPauses(longestWithoutWriteMs, options),
-      ],
+      violations: [...servers.failures, ...clients.violations(), ...longPauses(longestWithoutWriteMs, options)],
     }
   } finally {
     await killAll()

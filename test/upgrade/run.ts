@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { commandVersion } from '../../src/kv/versions.js'
 import { newestVersion } from '../../src/raft/state/version.js'
-import { checkLinearizability, keyValueModel, seeded } from '../../streams/testing.js'
+import { seeded } from '../../streams/testing.js'
 import { Clients } from '../cluster/clients.js'
 import { watchPlaces } from '../cluster/run.js'
 import { Servers } from '../cluster/servers.js'
@@ -83,10 +83,7 @@ export const runUpgrade = async (options: UpgradeOptions): Promise<UpgradeReport
     if (shards) await operate(servers, 'shards', 'divide', '1')
     await pause(betweenMs)
     await clients.end()
-    const verdict = checkLinearizability(clients.history, keyValueModel)
-    const violations = [...servers.failures]
-    if (verdict._tag === 'Illegal') violations.push(verdict.text)
-    if (verdict._tag === 'Unknown') violations.push(`${verdict.partition} could not be checked within ${verdict.limit}`)
+    const violations = [...servers.failures, ...clients.violations()]
     // Where the old build knows the same versions, there is nothing to raise.
     // With shards, each group rises when its own machines are replaced.
     const isEarly = shards !== true && versions[0] !== newest && versions.slice(1, -1).includes(newest)

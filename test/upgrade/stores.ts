@@ -1,16 +1,16 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { createRequire } from 'node:module'
 import { tmpdir } from 'node:os'
-import { dirname, join, resolve } from 'node:path'
+import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { WebSocket } from 'ws'
 import { z } from 'zod'
 import { newestLogFormat } from '../../src/store/log/formats.js'
-import type { ReplicaHealth } from '../../streams/node.js'
 import type * as Pages from '../../streams/store.js'
 import { seeded } from '../../streams/testing.js'
 import { oneOf } from '../../streams/testing/simulate/random.js'
-import { freePortBase, killAll, type Running, start } from '../e2e/processes.js'
+import { backMs, ids, Replicas, rootOf } from '../cluster/replicas.js'
+import { freePortBase, killAll } from '../e2e/processes.js'
 import type { UpgradeOptions } from './run.js'
 
 export interface StoreUpgradeReport {
@@ -23,17 +23,6 @@ export interface StoreUpgradeReport {
   readonly violations: string[]
 }
 
-interface Status extends ReplicaHealth {
-  readonly logFormat: number
-  readonly hasTable: boolean
-}
-
-const ids = ['n1', 'n2', 'n3']
-const backMs = 60_000
-
-/** The folder of the build that has this command. */
-const rootOf = (command: string): string => dirname(dirname(command))
-
 /**
  * Replaces real replicas of a store by another build, while clients write and read, and so do pages of the old build.
  * In between, each build leads, and sends its snapshot to a wiped replica of the other. The leader is killed as the
@@ -43,7 +32,7 @@ export const runStoreUpgrade = async (options: UpgradeOptions): Promise<StoreUpg
   const { from, to, betweenMs, tell } = options
   const directory = await mkdtemp(join(tmpdir(), 'rxraft-stores-'))
   const report: StoreUpgradeReport = { operations: 0, atPages: 0, unknown: 0, violations: [] }
-  const replicas = new Replicas(directory, options.portBase ?? (await freePortBase()), options.electionTimeoutMs, report)
+  const replicas = new Replicas(directory, options.portBase ?? (await freePortBase()), options.electionTimeoutMs, report.violations)
   const over = new AbortController()
   const step = async (what: string, work: Promise<unknown>): Promise<void> => {
     await work
@@ -137,85 +126,4 @@ const countAtPage = async (key: string, root: string, url: string[], report: Sto
     await pause(20)
   }
   page.close()
-}
-
-/** Three processes of storeReplica.mjs. */
-class Replicas {
-  readonly serving = new Set<string>()
-  /** Those that are about to kill themselves. */
-  readonly doomed = new Set<string>()
-  private readonly processes = new Map<string, Running>()
-
-  constructor(
-    private readonly cwd: string,
-    private readonly portBase: number,
-    private readonly electionTimeoutMs: string,
-    private readonly report: StoreUpgradeReport,
-  ) {}
-
-  get urls(): string[] {
-    return ids.map((id) => `ws://127.0.0.1:${this.portOf(id)}`)
-  }
-
-  /** Starts a replica with the build of this command, and waits until it votes. */
-  async replace(id: string, command: string, { version = 1, isWiped = false } = {}): Promise<void> {
-    const { cwd } = this
-    this.serving.delete(id)
-    await this.processes.get(id)?.kill('SIGTERM')
-    if (isWiped) await rm(join(cwd, id), { recursive: true })
-    const env = {
-      BUILD: rootOf(command),
-      ID: id,
-      PEERS: ids.map((peer) => `${peer}=127.0.0.1:${this.portOf(peer) + 100}`).join(),
-      PORT: `${this.portOf(id)}`,
-      VERSION: `${version}`,
-      ELECTION_TIMEOUT_MS: this.electionTimeoutMs,
-    }
-    const running = start([], { cwd, env, program: resolve('test/upgrade/storeReplica.mjs') })
-    this.processes.set(id, running)
-    void running.exited.then(({ code, stderr }) => {
-      if (code !== 0 && code !== null) this.report.violations.push(`${id} has ended: ${stderr}`)
-    })
-    await this.until()
-    this.serving.add(id)
-  }
-
-  /** Lets a replica die so long after the next format has reached its log, and starts it again. */
-  async killAtFormat(id: string, command: string, ms: number): Promise<void> {
-    this.doomed.add(id)
-    await this.ask(id, `doom/${ms}`)
-    const hasDied = await Promise.race([this.processes.get(id)!.exited, pause(backMs, null, { ref: false })])
-    if (hasDied === null) this.report.violations.push('the format did not rise after the last old replica was replaced')
-    await this.replace(id, command)
-    this.doomed.delete(id)
-  }
-
-  async lead(id: string): Promise<void> {
-    await this.ask((await this.until())[0]!.leader!, `transfer/${id}`)
-    await this.until(({ leader }) => leader === id)
-  }
-
-  /** Waits until all replicas are ready, vote, and are as wanted. */
-  async until(isWanted = (_: Status): boolean => true): Promise<ReadonlyArray<Status>> {
-    const fits = (status: Status | null): status is Status =>
-      status?.isReady === true && status.voters.length === ids.length && isWanted(status)
-    const giveUpAt = performance.now() + backMs
-    for (;;) {
-      const all = await Promise.all(ids.map((id) => this.ask<Status>(id, 'status')))
-      if (all.every(fits)) return all
-      if (performance.now() > giveUpAt) throw new Error(`the replicas are not ready: ${JSON.stringify([all, this.report.violations])}`)
-      await pause(100)
-    }
-  }
-
-  /** Null if the request has failed. */
-  ask<T>(id: string, path: string): Promise<T | null> {
-    return fetch(`http://127.0.0.1:${this.portOf(id)}/${path}`, { signal: AbortSignal.timeout(backMs) })
-      .then((response) => (response.ok ? (response.json() as Promise<T>) : null))
-      .catch(() => null)
-  }
-
-  private portOf(id: string): number {
-    return this.portBase + 1 + ids.indexOf(id)
-  }
 }

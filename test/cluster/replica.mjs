@@ -1,4 +1,4 @@
-// A replica of a store, for stores.ts. `BUILD` is the folder of any build of rxraft.
+// A replica of a store, for replicas.ts. `BUILD` is the folder of any build of rxraft.
 import { Buffer } from 'node:buffer'
 import { createServer } from 'node:http'
 import { createRequire } from 'node:module'
@@ -27,6 +27,21 @@ const counts = slice({
   }),
 })
 
+// A key/value store. `times` counts how often each write has taken effect.
+const Write = z.object({ id: z.string(), mayRepeat: z.boolean(), key: z.string(), _tag: z.string(), value: z.string().optional() })
+const kv = slice({
+  name: 'kv',
+  initial: { values: table(), times: table() },
+  reducers: (reducer) => ({
+    written: reducer(Write, ({ values, times }, { id, mayRepeat, key, _tag, value }) => {
+      if (mayRepeat && times.has(id)) return
+      times.set(id, (times.get(id) ?? 0) + 1)
+      if (_tag === 'Delete') values.delete(key)
+      else values.set(key, _tag === 'Append' ? (values.get(key) ?? '') + value : value)
+    }),
+  }),
+})
+
 const isTable = (rows) => typeof rows.get === 'function'
 const countIn = (rows, key) => (isTable(rows) ? rows.get(key) : rows[key])?.count ?? 0
 
@@ -35,8 +50,8 @@ const store = await openStore({
   id: ID,
   peers: PEERS,
   data: ID,
-  slices: { counts },
-  ...(VERSION === '2' && { version: 2, migrations: { 2: (state) => ({ counts: tableFrom(state.counts) }) } }),
+  slices: { counts, kv },
+  ...(VERSION === '2' && { version: 2, migrations: { 2: (state) => ({ ...state, counts: tableFrom(state.counts) }) } }),
   electionTimeoutMs: { min, max },
   snapshots: { everyEntries: 100 },
   hashCheckMs: 1_000,
@@ -62,6 +77,9 @@ const routes = {
   doom: (ms) => dieAtFormat(Number(ms)),
   raise: async (key) => (await store.dispatch(counts.raised(key), { user: ID }).outcome()).answer,
   read: (key) => store.read((state) => countIn(state.counts, key)),
+  write: async (json) => void (await store.dispatch(kv.written(JSON.parse(json))).result()),
+  get: (key) => store.read((state) => state.kv.values.get(key)),
+  times: () => store.read((state) => state.kv.times),
   transfer: (id) => store.raft.transferLeadership(id).result(),
   status: () => ({
     ...store.health(),
@@ -71,10 +89,10 @@ const routes = {
 }
 
 const server = createServer(async ({ url }, res) => {
-  const [, route, argument] = url.split('/')
+  const [, route, argument] = url.split('/').map(decodeURIComponent)
   const [status, value] = await Promise.resolve(routes[route](argument)).then(
     (result) => [200, result ?? null],
-    (error) => [503, error.message],
+    (error) => [504, error.message], // a command may yet take effect,
   )
   res.writeHead(status).end(JSON.stringify(value))
 }).listen(Number(PORT), '127.0.0.1')
