@@ -65,7 +65,8 @@ const starters = {
     visit: async (project, port) => {
       const html = await textAt(port, '/')
       assert.ok(html.includes(`http://127.0.0.1:${port + 2}`), html)
-      assert.match(await textAt(port + 1, /\/assets\/[^"]+\.js/.exec(html)[0]), /New title/)
+      const script = await textAt(port + 1, /\/assets\/[^"]+\.js/.exec(html)[0])
+      for (const feature of ['New title', 'You last filed']) assert.ok(script.includes(feature), `The page lacks "${feature}".`)
       assert.match((await run(project, { PORT: String(port + 2) }, 'npm', 'run', 'fill', '30')).stdout, /30 more issues/)
     },
   },
