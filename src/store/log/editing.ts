@@ -35,8 +35,8 @@ interface EditedRows {
 const maxCharacters = 1 << 16
 
 /**
- * A state while the edits of one entry are applied to it. No reader sees the states in between. So each table is written
- * once, and so is a row that many commands change.
+ * A state while the edits of one entry are applied to it. No reader sees the states in between. So each table is
+ * written once, and so is a row that many commands change.
  */
 export class Editing {
   /** By their paths. */
