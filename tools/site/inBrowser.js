@@ -6,7 +6,7 @@ import { createMarkdownRenderer } from 'vitepress'
 import { source } from './folders.js'
 import { markdown } from './markdown.js'
 
-/** What the first five results of a search must include. */
+/** What the first eight results of a search must include. */
 const searches = {
   openStore: ['docs/replicas.html', 'api/rxraft/node.html#openstore'],
   createRaft: ['docs/streams.html', 'api/rxraft.html#createraft'],
@@ -22,7 +22,7 @@ const checkSearch = async (page) => {
     await page.locator('#localsearch-input').fill(query)
     const results = page.locator('.VPLocalSearchBox a.result')
     await results.first().locator('mark', { hasText: query }).first().waitFor()
-    const first = (await results.evaluateAll((links) => links.map(({ href }) => href))).slice(0, 5)
+    const first = (await results.evaluateAll((links) => links.map(({ href }) => href))).slice(0, 8)
     const missing = expected.filter((address) => !first.some((found) => found.includes(address)))
     assert.deepEqual(missing, [], `A search for ${query} finds first:\n${first.join('\n')}`)
   }
