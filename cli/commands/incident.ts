@@ -10,6 +10,7 @@ import { type Collected, fromServers, inDirectories, type Part } from '../incide
 import { type Election, electionsIn, type Run, sentencesOf, slownessIn } from '../incident/timeline.js'
 import { summarize, type IncidentSummary } from '../incident/summary.js'
 import { linesOf, stepsWithin, type Window, type WindowStep } from '../incident/window.js'
+import { isForReplicas } from '../replicas/choice.js'
 import { listed } from '../view/directory.js'
 import { done, type Outcome, refused, usage } from '../outcome.js'
 
@@ -18,9 +19,13 @@ const aroundMs = 1_000
 /** A page can still show so many. */
 const maxSteps = 50_000
 
+const nameDirectories =
+  'Replicas do not send their steps. Name their data directories, or copies of them, also while they run: rxraft incident /data'
+
 /** `rxraft incident`: what happened in a cluster, from the last steps of its servers. */
 export const incident: Command = async (call) => {
   const { args, settings, options } = call
+  if (args.length === 0 && isForReplicas(call) === true) return usage('Usage', nameDirectories)
   const collected = args.length > 0 ? inDirectories(args) : await fromServers(settings, endpointsOf(settings))
   const parts = collected.parts
     .filter(({ group }) => settings.group === undefined || group === settings.group)

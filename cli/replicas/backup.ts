@@ -3,9 +3,10 @@ import { contentsIn, maxBackupBytes, summaryOf, tooLarge } from '../../streams/o
 import { inMemory, inPieces } from '../../streams/raft/storage/disk/largeBytes.js'
 import { backupCommand, backupMs } from '../client/savingBackup.js'
 import { refusedBy } from '../commandError.js'
+import { done, type Outcome } from '../outcome.js'
 import { described, refusing } from '../server/replicaBackup.js'
-import { ask } from './ask.js'
-import { withCluster } from './cluster.js'
+import { ask, type Question } from './ask.js'
+import { type Cluster, withCluster } from './cluster.js'
 import { followersFirst } from './status.js'
 
 /** `rxraft backup FILE --replicas`. The backup passes through the memory, as it does at the replica. */
@@ -16,11 +17,18 @@ export const backup = backupCommand((call, name, use) => {
     pieces.push(piece)
     return (bytes += piece.length) > maxBackupBytes ? Promise.reject(tooLarge()) : Promise.resolve(null)
   }
-  const onResult = (): ReturnType<typeof use> => {
-    const file = inMemory(Buffer.concat(pieces.splice(0)))
-    const summary = summaryOf(contentsIn(file))
-    return use({ pieces: inPieces(file), details: { ...summary, bytes }, text: described(name, summary) })
+  const take = (cluster: Cluster): Promise<Outcome> => {
+    const onResult = async (): Promise<Outcome> => {
+      const file = inMemory(Buffer.concat(pieces.splice(0)))
+      const summary = summaryOf(contentsIn(file))
+      const outcome = await use({ pieces: inPieces(file), details: { ...summary, bytes }, text: described(name, summary) })
+      // The backup is good without this report. A replica of an older release does not know it.
+      if (outcome._tag === 'Done') await ask(cluster, saved)
+      return outcome
+    }
+    return ask(cluster, { request: { _tag: 'Backup' }, timeoutMs: backupMs, onOutput, result: t.unknown, onResult })
   }
-  const question = { request: { _tag: 'Backup' }, timeoutMs: backupMs, onOutput, result: t.unknown, onResult } as const
-  return refusing(name, () => withCluster(call, async (cluster) => ask(await followersFirst(cluster), question))).catch(refusedBy)
+  return refusing(name, () => withCluster(call, (cluster) => followersFirst(cluster).then(take))).catch(refusedBy)
 })
+
+const saved: Question<unknown> = { request: { _tag: 'BackupSaved' }, timeoutMs: 10_000, result: t.unknown, onResult: () => done() }

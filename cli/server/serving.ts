@@ -33,7 +33,7 @@ import { Events } from '../../streams/raft/autopilot/events.js'
 import { defaultClock, defaultTuning } from '../../streams/raft/server/options.js'
 import { readIdentity } from '../../streams/raft/storage/disk/identity.js'
 import { clusterFile } from '../../streams/raft/storage/disk/layout.js'
-import type { Notify } from '../../streams/raft/storage/disk/notice.js'
+import { isWaiting, type Notify } from '../../streams/raft/storage/disk/notice.js'
 import { eachServer } from '../../streams/shards/health.js'
 import { refuse } from '../commandError.js'
 import type { Settings } from '../config/settings.js'
@@ -94,7 +94,7 @@ export const serving = (setup: Setup): Observable<Serving> => {
     const full$ = new Subject<void>()
     const notify: Notify = (notice) => {
       notifying(events)(notice)
-      if (notice._tag === 'Full' || notice._tag === 'NoFileLeft') full$.next()
+      if (isWaiting(notice)) full$.next()
     }
     keepHeapSmall()
     return assemble(setup, events, notify).pipe(

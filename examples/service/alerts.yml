@@ -1,4 +1,4 @@
-# Alerts for Prometheus, one group for each cluster's `job`. docs/monitoring.md says what to do about each.
+# Alerts for Prometheus, one group for each cluster's `job`. docs/monitoring.md and docs/production.md say what to do.
 groups:
   - name: rxraft
     rules:
@@ -35,6 +35,16 @@ groups:
         for: 5m
         annotations:
           summary: '{{ $labels.instance }} serves no read promptly, or waits for its vote. Its /readyz says which.'
+      - alert: StateNearlyFull
+        expr: max by (job) (rxraft_state_bytes / rxraft_state_max_bytes) >= 0.8
+        for: 5m
+        annotations:
+          summary: The state of {{ $labels.job }} has {{ $value | humanizePercentage }} of maxStateBytes. At the limit it cannot grow.
+      # For a daily backup. A job that is younger than this period is left out.
+      - alert: BackupMissing
+        expr: sum by (job) (increase(rxraft_backups_total[26h])) == 0 and on (job) last_over_time(rxraft_backups_total[7d] offset 26h)
+        annotations:
+          summary: No backup of {{ $labels.job }} was saved for 26 hours.
       - alert: ServerUnreachable
         expr: rxraft_follower_silent_seconds > 30
         for: 1m
@@ -55,7 +65,7 @@ groups:
       - alert: ReplicasDiffer
         expr: max by (job) (rxraft_hash_alarms) > 0
         annotations:
-          summary: Servers of {{ $labels.job }} have different keys. `rxraft status` names them, and says what to do.
+          summary: Servers of {{ $labels.job }} have different states. `rxraft status` names them, and says what to do.
       - alert: ReplicaOutvoted
         expr: rxraft_kv_outvoted > 0
         annotations:

@@ -1,5 +1,7 @@
 import { withDefaults } from '../../src/options/given.js'
+import { present } from '../base/rx/present.js'
 import { createRaft, type Raft } from '../raft/server/createRaft.js'
+import { hashAlarmFamily } from '../raft/server/metricFamilies.js'
 import type { RaftOptions } from '../raft/server/options.js'
 import { createStore, type Store } from '../store/createStore.js'
 import { dueFamilies } from '../store/jobs/due/metrics.js'
@@ -51,7 +53,11 @@ export const openStoreOn = <Slices extends Readonly<Record<string, AnySlice>>>(
       contents: (how) => storeContents(server, how),
       answers: (replica) => storeAnswers(replica, server),
       condition: () => ({ version: server.getVersion(), activation: server.activation(), formerCode: server.formerCode() }),
-      families: () => [...sizeFamilies(server.size()), ...dueFamilies(partsOfStore(server))],
+      families: () => [
+        ...sizeFamilies(server.size()),
+        hashAlarmFamily(Number(present(server.hashAlarm$) !== null)),
+        ...dueFamilies(partsOfStore(server)),
+      ],
     }
   })
 

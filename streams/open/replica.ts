@@ -12,6 +12,7 @@ import type { Network } from '../raft/network/network.js'
 import type { Raft, StopReason } from '../raft/server/createRaft.js'
 import type { MetricFamily } from '../raft/server/metricFamilies.js'
 import { defaultClock } from '../raft/server/options.js'
+import { isWaiting, type Notify } from '../raft/storage/disk/notice.js'
 import type { Storage } from '../raft/storage/storage.js'
 import { stall$ as realStall$ } from '../recorder/eventLoop.js'
 import type { AdmitAdmin } from '../raft/network/tcp/options.js'
@@ -22,11 +23,12 @@ import { servingLocally } from './admin/localPort.js'
 import { serveAdmin } from './admin/serve.js'
 import { rejectionText, rewordRejections } from './advice.js'
 import { type ReplicaOptions, type TunedReplica, tunedReplica } from './options.js'
+import { countedBackups } from './backup/counted.js'
 import { backupStream, type Contents } from './backup/format.js'
 import { healthOf, type ReplicaHealth } from './health.js'
 import { type Probes, probesOf } from './probes.js'
 import { recorded, recordingIn } from './recording.js'
-import { pilotedRuntime, type Platform, starting } from './runtime.js'
+import { notifying, pilotedRuntime, type Platform, starting } from './runtime.js'
 
 /** The members that `openStore` and `openRaft` add to their server. */
 export interface Replica extends Probes {
@@ -93,7 +95,12 @@ export const openReplica = async <S extends { start(): void }>(
   const signal = signalIn({ signal: tuned.signal })
   const { id, data, log, recorderBytes, scheduler = defaultClock } = tuned
   const events = new Events(scheduler)
-  const runtime = pilotedRuntime(tuned, events, { ...platform, admitAdmin: (socket, mayBe) => admitAdmin(socket, mayBe) })
+  const notify: Notify = (notice) => {
+    notifying(events)(notice)
+    if (isWaiting(notice)) raft.transferLeadership() // Only a leader does this, and the others may be better off.
+  }
+  const disk = { notify, ...platform.disk }
+  const runtime = pilotedRuntime(tuned, events, { ...platform, disk, admitAdmin: (socket, mayBe) => admitAdmin(socket, mayBe) })
   const { network, storage, autopilot } = runtime
   const {
     server,
@@ -110,11 +117,19 @@ export const openReplica = async <S extends { start(): void }>(
   raft.rejected$.subscribe((rejected) => events.holds({ _tag: 'Rejected', level: 'warn', message: rejectionText(rejected) }, 0))
   recorded(raft, recordingIn(data, recorderBytes)).subscribe(events.notice)
   const health = (): ReplicaHealth => ({ ...healthOf(autopilot, raft), ...condition?.() })
-  const backup = (how?: WaitOptions): Readable => backupStream(tuned.cluster, contents, signalIn(how))
+  const backups = countedBackups((how) => backupStream(tuned.cluster, contents, signalIn(how)))
   const admitAdmin: AdmitAdmin = serveAdmin({
     welcome: { id, cluster: tuned.cluster },
     access: () => accessOf(tuned, health()),
-    answers: answers({ raft, readIndex, health, backup, options: shownOptions(tuned), scheduler }),
+    answers: answers({
+      raft,
+      readIndex,
+      health,
+      backup: backups.uncounted,
+      countBackup: backups.count,
+      options: shownOptions(tuned),
+      scheduler,
+    }),
     events,
     scheduler,
   })
@@ -137,7 +152,8 @@ export const openReplica = async <S extends { start(): void }>(
   stall$.pipe(takeUntil(raft.stopped$)).subscribe()
   if (tuned.listen === null && platform.port === undefined)
     await untilServing(servingLocally({ ...tuned, scheduler, admitAdmin }).pipe(takeUntil(raft.stopped$)), events)
-  return Object.assign(server, { event$: new IterableObservable(events.event$), health, backup, ...probesOf(health, raft, families) })
+  const probes = probesOf(health, raft, () => [backups.family(), ...(families?.() ?? [])])
+  return Object.assign(server, { event$: new IterableObservable(events.event$), health, backup: backups.counted, ...probes })
 }
 
 const shownOptions = ({ listen, peers, mayFound, heals }: TunedReplica): Administered['options'] =>

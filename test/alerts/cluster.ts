@@ -53,6 +53,10 @@ export class Cluster {
     return run([...args, '--peers', this.peers()], { cwd: this.cwd })
   }
 
+  atReplicas(...args: ReadonlyArray<string>): Promise<unknown> {
+    return run([...args, '--replicas', this.peers()], { cwd: this.cwd })
+  }
+
   async put(id: string, key: string, body: string): Promise<boolean> {
     const answer = await fetch(`http://127.0.0.1:${this.port(id, 'http')}/v1/kv/${key}`, { method: 'PUT', body })
     await answer.text()

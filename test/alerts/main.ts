@@ -6,6 +6,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { format, resolveConfig } from 'prettier'
 import { concatMap, from, lastValueFrom, mergeMap, take, timer, toArray } from 'rxjs'
+import { z } from 'zod'
 import { inDirectory } from '../../bench/processes.js'
 import { openStore } from '../../streams/node.js'
 import { slice } from '../../streams/store.js'
@@ -47,7 +48,9 @@ const record = async (name: string, lane: number): Promise<void> => {
 const names = process.argv.slice(2)
 if (names[0] === 'replica') {
   const [, id, peers, data = '', port] = names
-  const store = await openStore({ id, peers, data, slices: { counter: slice({ name: 'counter', initial: 0, reducers: {} }) } })
+  const note = slice({ name: 'note', initial: '', reducers: (reducer) => ({ written: reducer(z.string(), (_, text) => text) }) })
+  const electionTimeoutMs = { min: 2_000, max: 4_000 } // a busy machine must cause no election
+  const store = await openStore({ id, peers, data, maxStateBytes: 10_000, electionTimeoutMs, slices: { note } })
   createServer((request, response) => void store.handle(request, response)).listen(Number(port), '127.0.0.1')
 } else {
   const failed = (name: string) => (error: unknown) => {

@@ -60,7 +60,14 @@ const crowd = (of: 'http' | 'etcd'): Outage => ({
 /** At a signal, the only thread for files waits for a pipe without a writer. So no write of the server ends. */
 const hangingDisk = `import { open } from 'node:fs'; process.on('SIGUSR2', () => open('pipe', 'r', () => undefined))`
 
-const apps = { size: 3, isApp: true, settle: (cluster: Cluster) => cluster.until(3, 'rxraft_failure_tolerance', 1) } as const
+const apps = {
+  size: 3,
+  isApp: true,
+  settle: async (cluster: Cluster) => {
+    await cluster.until(3, 'rxraft_failure_tolerance', 1)
+    await cluster.until(3, 'rxraft_ready', 1)
+  },
+} as const
 
 export const outages: Readonly<Record<string, Outage>> = {
   'all-down': { size: 3, cause: (cluster) => cluster.kill(), fires: ['ClusterDown'] },
@@ -159,6 +166,17 @@ export const outages: Readonly<Record<string, Outage>> = {
     ...apps,
     cause: (cluster) => cluster.kill(['n1', 'n2']),
     fires: ['NoFailureTolerance', 'NoLeader', 'ReplicaNotReady', 'ServerDown'],
+  },
+  'app-state-nearly-full': {
+    ...apps,
+    cause: (cluster) => cluster.atReplicas('dispatch', 'note/written', JSON.stringify('x'.repeat(9_000))),
+    fires: ['StateNearlyFull'],
+  },
+  'app-backups-end': {
+    ...apps,
+    cause: (cluster) => cluster.atReplicas('backup', 'last.backup'),
+    afterSeconds: 27 * 3_600,
+    fires: ['BackupMissing'],
   },
   'app-all-down': { ...apps, cause: (cluster) => cluster.kill(), fires: ['ClusterDown'] },
 }

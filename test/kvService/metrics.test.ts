@@ -1,6 +1,8 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals'
 import { readdirSync, readFileSync } from 'node:fs'
+import { Readable } from 'node:stream'
 import { asyncScheduler } from 'rxjs'
+import { countedBackups } from '../../streams/open/backup/counted.js'
 import { probesOf, sizeFamilies } from '../../streams/open/probes.js'
 import { noLines } from '../../src/store/rows/lines.js'
 import { dueFamilies } from '../../streams/store/jobs/due/metrics.js'
@@ -14,7 +16,8 @@ beforeAll(async () => {
   const { text } = await cluster.ask(await cluster.leader(), { path: '/metrics' })
   const health = () => ({ isReady: true, voters: [], failureTolerance: 0, version: 1, activation: { _tag: 'Ready', version: 2 } }) as never
   const dueReports = new Set([{ name: 'mail', index: () => noLines, ends: { Done: 0 } }])
-  const families = [...sizeFamilies({ bytes: 0, maxBytes: 1 }), ...dueFamilies({ dueReports, scheduler: asyncScheduler } as never)]
+  const backups = countedBackups(() => Readable.from([])).family()
+  const families = [backups, ...sizeFamilies({ bytes: 0, maxBytes: 1 }), ...dueFamilies({ dueReports, scheduler: asyncScheduler } as never)]
   const ofReplica = await probesOf(health, cluster.servers.get('n1')!.raft, () => families).metrics()
   reported = new Map([...(text + ofReplica).matchAll(/^# HELP (\S+) (.+)$/gm)].map(([, name, help]) => [name!, help!]))
 })
@@ -33,8 +36,8 @@ describe('the metrics of /metrics', () => {
     expect(Object.fromEntries(rows)).toEqual(Object.fromEntries(reported))
   })
 
-  it('have a row on the page on monitoring for every alert', () => {
-    const page = readFileSync('docs/monitoring.md', 'utf8')
+  it('have a row in the manual for every alert', () => {
+    const page = readFileSync('docs/monitoring.md', 'utf8') + readFileSync('docs/production.md', 'utf8')
     const alerts = [...readFileSync('examples/service/alerts.yml', 'utf8').matchAll(/- alert: (\w+)/g)].map(([, name]) => name!)
     expect(alerts.length).toBeGreaterThan(5)
     expect(alerts.filter((name) => !page.includes(`\n| ${name} | `))).toEqual([])

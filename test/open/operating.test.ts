@@ -6,9 +6,12 @@ import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
-import { filter, firstValueFrom, interval, lastValueFrom, map, of } from 'rxjs'
+import { BehaviorSubject, filter, firstValueFrom, interval, lastValueFrom, map, of } from 'rxjs'
 import { json, type Snapshot, type StateMachine } from '../../streams/index.js'
 import { openRaft, openStore, restoreReplica } from '../../streams/node.js'
+import { openStoreOn } from '../../streams/open/open.js'
+import { type FileSystem, nodeFileSystem } from '../../streams/raft/storage/disk/fileSystem.js'
+import { createStore } from '../../streams/store/createStore.js'
 import { partsOfStore } from '../../streams/store/parts.js'
 import { freePorts } from '../e2e/processes.js'
 import { counter, ids } from '../store/cluster.js'
@@ -120,4 +123,52 @@ it('a replica answers probes and metrics on the server of its application, also 
   await lastValueFrom(store.close())
   expect(await statuses()).toEqual([503, 503, 200])
   expect(await store.metrics()).toContain('rxraft_ready 0')
+}, 30_000)
+
+it('a backup counts in the metrics when a program has read it to its end', async () => {
+  const store = await open('n1', 'n1')
+  const abandoned = store.backup()
+  await once(abandoned, 'readable')
+  await once(abandoned.destroy(), 'close')
+  expect(await store.metrics()).toMatch(/^rxraft_backups_total 0$/m)
+  await buffer(store.backup())
+  expect(await store.metrics()).toMatch(/^rxraft_backups_total 1$/m)
+}, 30_000)
+
+it('a leader whose disk is full hands over, and goes on when there is room', async () => {
+  const full = new Set<string>()
+  const noSpace = Object.assign(new Error('no space'), { code: 'ENOSPC' })
+  const peers = (await freePorts(3)).map((port, i) => `${ids[i]!}=127.0.0.1:${port}`).join()
+  // Only a hand-over moves the leader.
+  const options = { peers, log: null, diskStallMs: 600_000, electionTimeoutMs: { min: 1_000, max: 1_500 }, slices: { counter } }
+  const stores = await Promise.all(
+    ids.map((id) => {
+      const write: FileSystem['write'] = (...args) => (full.has(id) ? args[5](noSpace) : nodeFileSystem.write(...args))
+      return openStoreOn({ createStore, disk: { fileSystem: { ...nodeFileSystem, write } } }, { ...options, id, data: join(root, id) })
+    }),
+  )
+  opened.push(...stores)
+  await until(() => stores.every((store) => store.health().isReady))
+  const leader = stores.find((store) => store.health().role === 'Leader')!
+  const other = stores.find((store) => store !== leader)!
+
+  full.add(leader.id)
+  await other.dispatch(counter.added(1)).result()
+  await until(() => ![null, leader.id].includes(other.health().leader))
+  await other.dispatch(counter.added(1)).result()
+  full.clear()
+  expect(await leader.read()).toEqual({ counter: 2 })
+}, 30_000)
+
+it('the metrics of a store show a hash alarm', async () => {
+  const hashAlarm$ = new BehaviorSubject<object | null>(null)
+  const alarmed: typeof createStore<{ counter: typeof counter }> = (options) => Object.assign(createStore(options), { hashAlarm$ })
+  const store = await openStoreOn(
+    { createStore: alarmed },
+    { id: 'n1', peers: 'local', data: join(root, 'n1'), log: null, slices: { counter } },
+  )
+  opened.push(store)
+  expect(await store.metrics()).toMatch(/^rxraft_hash_alarms 0$/m)
+  hashAlarm$.next({ message: 'n3 differs' })
+  expect(await store.metrics()).toMatch(/^rxraft_hash_alarms 1$/m)
 }, 30_000)

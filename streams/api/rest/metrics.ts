@@ -3,6 +3,7 @@ import {
   byLabel,
   counter,
   gauge,
+  hashAlarmFamily,
   histogram,
   type MetricFamily,
   ofGroup,
@@ -25,7 +26,8 @@ export const metricsText = (all: ReadonlyArray<Metrics>, stores: ReadonlyArray<K
       ofGroup(one.group, [...storeFamilies(one.store()), ...checkFamilies(one), ...spaceFamilies(one), ...portMetricsOf(one).families()]),
     ),
   ]
-  return prometheusText([...families, alarmFamily(context), ...toleranceFamilies(context), ...httpFamilies(context)]) + processText()
+  const alarms = hashAlarmFamily(hashAlarmsOf(context).length)
+  return prometheusText([...families, alarms, ...toleranceFamilies(context), ...httpFamilies(context)]) + processText()
 }
 
 const storeFamilies = ({ revision, compactRevision, keys, liveBytes, history, clients, alarms }: KvStore): ReadonlyArray<MetricFamily> => {
@@ -59,9 +61,6 @@ const checkFamilies = (server: KvServer): ReadonlyArray<MetricFamily> => {
     gauge('kv_outvoted', '1 while this replica does not serve, because a majority has other keys.', Number(server.isOutvoted())),
   ]
 }
-
-const alarmFamily = (context: HttpContext): MetricFamily =>
-  gauge('hash_alarms', 'Groups on this server whose replicas have different states.', hashAlarmsOf(context).length)
 
 const toleranceFamilies = ({ options }: HttpContext): ReadonlyArray<MetricFamily> => {
   const voters = options.failureTolerance()

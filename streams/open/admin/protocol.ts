@@ -49,6 +49,8 @@ export const Request = t.union(
     t.type({ _tag: t.literal('ChangeMembers'), change: t.UnknownRecord }),
     t.type({ _tag: t.literal('Transfer'), to: orNull(t.string) }),
     t.type({ _tag: t.literal('Backup') }),
+    /** The command has checked a backup and written it. Only then the backup counts in the metrics. */
+    t.type({ _tag: t.literal('BackupSaved') }),
     t.type({ _tag: t.literal('Activate'), version: t.number }),
     t.type({ _tag: t.literal('State'), path: t.readonlyArray(t.string), range: Range, isStale: t.boolean }),
     t.type({ _tag: t.literal('Follow'), prefix: t.string, withPatches: t.boolean }),

@@ -18,6 +18,7 @@ export interface Administered {
   readonly readIndex: () => Observable<{ readonly _tag: string }>
   readonly health: () => ReplicaHealth
   readonly backup: (options: WaitOptions) => AsyncIterable<Uint8Array>
+  readonly countBackup: () => void
   readonly options: Exclude<Status['options'], undefined>
   readonly scheduler: SchedulerLike
 }
@@ -35,6 +36,10 @@ export const raftAnswers = (replica: Administered, store: () => Status['store'] 
   ChangeMembers: changingMembers(replica),
   Transfer: transferring(replica),
   Backup: backingUp(replica),
+  BackupSaved: () => {
+    replica.countBackup()
+    return done()
+  },
 })
 
 const readMs = 2_000

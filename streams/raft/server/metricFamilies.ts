@@ -138,3 +138,6 @@ const familiesOf = (metrics: Metrics): ReadonlyArray<MetricFamily> => {
     counter('reads_total', 'Completed reads, by outcome.', byLabel('outcome', { answered: reads.answered, refused: reads.refused })),
   ]
 }
+
+export const hashAlarmFamily = (groups: number): MetricFamily =>
+  gauge('hash_alarms', 'Groups on this server whose replicas have different states.', groups)

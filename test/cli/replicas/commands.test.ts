@@ -236,6 +236,10 @@ describe('the commands that servers have too', () => {
     })
   }, 30_000)
 
+  it('incident asks for the directories of replicas', async () => {
+    expect(await rxraft('incident')).toMatchObject({ code: 2, message: saying('Name their data directories') })
+  })
+
   it('never guess between replicas and servers, and point to --replicas', async () => {
     const address = `127.0.0.1:${ports[0]}`
     expect(await start({ ...env, RXRAFT_ENDPOINTS: address }, 'transfer').ended).toMatchObject({ code: 2, message: saying('Both') })

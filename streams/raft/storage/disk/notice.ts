@@ -16,3 +16,6 @@ export interface DiskNotice {
 }
 
 export type Notify = (notice: DiskNotice) => void
+
+/** True if the disk now waits for room or for files. A leader should hand over then. */
+export const isWaiting = ({ _tag }: DiskNotice): boolean => _tag === 'Full' || _tag === 'NoFileLeft'
