@@ -14,4 +14,5 @@ COPY examples/app/app.mjs .
 USER node
 VOLUME /data
 EXPOSE 3000 7501
-CMD ["node", "app.mjs"]
+# The heap is six times the maxStateBytes of app.mjs.
+CMD ["node", "--max-old-space-size=384", "app.mjs"]

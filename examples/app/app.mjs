@@ -11,13 +11,22 @@ import { z } from 'zod'
 const counter = slice({ name: 'counter', initial: 0, reducers: (reducer) => ({ added: reducer(z.number(), (sum, n) => sum + n) }) })
 
 const { ID, PEERS, SECRET, DATA, MAY_FOUND } = process.env
-const store = await openStore({ id: ID, peers: PEERS, secret: SECRET, data: DATA, mayFound: MAY_FOUND !== 'false', slices: { counter } })
+const store = await openStore({
+  id: ID,
+  peers: PEERS,
+  secret: SECRET,
+  data: DATA,
+  mayFound: MAY_FOUND !== 'false',
+  maxStateBytes: 64 * 2 ** 20,
+  slices: { counter },
+})
 
 store.singleton('report', () => interval(1_000)).subscribe(() => console.log(`${ID} reports: ${store.getState().counter}`))
 
 const answer = async ({ method }) => {
-  if (method === 'POST') await store.dispatch(counter.added(1)).result()
-  return store.read((state) => state.counter)
+  const signal = AbortSignal.timeout(5_000) // without a majority, a request would wait for ever
+  if (method === 'POST') await store.dispatch(counter.added(1), { signal }).result()
+  return store.read((state) => state.counter, { signal })
 }
 
 const server = createServer(async (req, res) => {
@@ -29,10 +38,10 @@ const server = createServer(async (req, res) => {
   res.writeHead(status, server.listening ? {} : { connection: 'close' }).end(`${text}\n`)
 }).listen(3000)
 
-// The requests in flight get three seconds for their answers. Then a leader hands over.
+// The requests in flight get six seconds for their answers. Then a leader hands over.
 process.once('SIGTERM', () => {
   server.close(() => store.close())
-  setTimeout(() => server.closeAllConnections(), 3_000)
+  setTimeout(() => server.closeAllConnections(), 6_000)
 })
 
 // A replica also stops by itself, for example when its disk fails. It logs why, and the platform starts it again.

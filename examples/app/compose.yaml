@@ -1,4 +1,4 @@
-# Three replicas of app.mjs on one machine (docs/service.md):
+# Three replicas of app.mjs on one machine (docs/production.md):
 #   echo SECRET=$(openssl rand -hex 32) > .env && docker compose up
 name: app
 

@@ -1,4 +1,4 @@
-# Three replicas of app.mjs (docs/service.md). First:
+# Three replicas of app.mjs (docs/production.md). First:
 #   kubectl create secret generic app --from-literal secret=$(openssl rand -hex 32)
 apiVersion: v1
 kind: Service
@@ -87,8 +87,8 @@ spec:
             periodSeconds: 2
             timeoutSeconds: 2
           resources:
-            requests: { cpu: 100m, memory: 512Mi }
-            limits: { memory: 512Mi }
+            requests: { cpu: 100m, memory: 1Gi } # for the maxStateBytes of app.mjs
+            limits: { memory: 1Gi }
           volumeMounts:
             - { name: data, mountPath: /data }
           securityContext:

@@ -9,7 +9,7 @@ import { entriesOf, unfitName, writtenAddress, writtenPeer } from './notation.js
 export type Peers = string | ReadonlyArray<string> | Readonly<Record<string, string | Address>>
 
 export const defaultPort = 7501
-const maxFounders = 7
+export const maxFounders = 7
 
 const form = 'write n1=10.0.0.1:7501,n2=10.0.0.2:7501,n3=10.0.0.3:7501'
 

@@ -1,6 +1,7 @@
 const sizes: Readonly<Record<string, number>> = { KiB: 2 ** 10, MiB: 2 ** 20, GiB: 2 ** 30 }
 
-const valueOf = (text: string): number | boolean | null => {
+/** The value in a cell: 1,000, 4 MiB or true. Null for any other text. */
+export const valueOf = (text: string): number | boolean | null => {
   if (text === 'true' || text === 'false') return text === 'true'
   const [, digits, unit] = /^([\d,.]+)(?: ([KMG]iB))?$/.exec(text) ?? []
   return digits === undefined ? null : Number(digits.replaceAll(',', '')) * (unit === undefined ? 1 : sizes[unit]!)

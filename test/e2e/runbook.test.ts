@@ -1,7 +1,7 @@
 import { afterAll, expect, it, jest } from '@jest/globals'
 import { copyFileSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { block, unusedBlocks } from './runbook/blocks.js'
+import { runbookOf } from './runbook/blocks.js'
 import { Machine } from './runbook/machine.js'
 import { createSite } from './runbook/site.js'
 
@@ -13,8 +13,9 @@ import { createSite } from './runbook/site.js'
 
 jest.setTimeout(120_000)
 
+const { block, unusedBlocks } = runbookOf('service', 'membership', 'operations')
 const site = await createSite()
-const machine = (id: string): Machine => new Machine(site, id)
+const machine = (id: string): Machine => new Machine(site, id, 'rxraft')
 const [desk, n1, n2, n3, n4] = [machine('desk'), machine('n1'), machine('n2'), machine('n3'), machine('n4')]
 const founders = [n1, n2, n3]
 const onEach = <A>(work: (one: Machine) => Promise<A>): Promise<ReadonlyArray<A>> => Promise.all(founders.map(work))
@@ -58,8 +59,8 @@ it('sets up three servers, and restarts one', async () => {
 it('takes backups, and practises a restore', async () => {
   await n1.run('rxraft put users/ada Ada')
   expect(await n1.run(block('Backup and restore', 1))).toContain('2 keys')
-  const [, user, nightly] = /\* +(\w+) +(.*)/.exec(block('Backup and restore', 2))!
-  await n2.run(`unset RXRAFT_CONFIG; runuser --user ${user} -- ${nightly}`)
+  const [, config, user, nightly] = /(RXRAFT_CONFIG=.*)\n.*\* +(\w+) +(.*)/.exec(block('Backup and restore', 2))!
+  await n2.run(`${config} runuser --user ${user} -- ${nightly}`)
   expect(readdirSync(n2.path('/var/backups/rxraft'))).toEqual([expect.stringMatching(/^[1-7]\.rxraft$/)])
   await n1.run(block('Backup and restore', 3))
   expect(readFileSync(n1.path('/root/users.jsonl'), 'utf8')).toContain('"Ada"')
@@ -121,6 +122,6 @@ it('sets up a cluster without init', async () => {
   expect(await n1.run(setUp(6))).toMatch(/leader/i)
 })
 
-it('has run every block but that for Kubernetes', () => {
-  expect(unusedBlocks()).toEqual(['Kubernetes'])
+it('has run every block but a fragment of TypeScript, which test/docs.test.ts compiles', () => {
+  expect(unusedBlocks()).toEqual(['In a program'])
 })

@@ -24,8 +24,7 @@ const applyManifests = async ({ url, certificate, token }: ApiServer): Promise<v
   // The server warns of a pod that breaks the strictest standard of security, and a warning is an error.
   await kubectl('create', 'namespace', 'examples')
   await kubectl('label', 'namespace', 'examples', 'pod-security.kubernetes.io/warn=restricted')
-  for (const example of examples) {
-    const file = `${example}/kubernetes.yaml`
+  for (const file of [...examples.map((example) => `${example}/kubernetes.yaml`), 'examples/app/backup.yaml']) {
     const made = await kubectl('apply', '--namespace=examples', '--validate=strict', '--warnings-as-errors', `--filename=${file}`)
     console.log(`${file}: ${made.trim().split('\n').join(', ')}`)
   }

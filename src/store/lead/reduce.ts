@@ -66,7 +66,7 @@ const retryOf = (leader: Leader, request: Request, tip: Tip): Link => {
 }
 
 /** The changes of a batch may be so large, or twice the limit of the state. */
-const leastMaxChanges = 256 << 20
+export const leastMaxChanges = 256 << 20
 
 function* reducingBatch(leader: Leader, request: Request, base: Tip): Noting<Link> {
   const { batch, text } = request

@@ -2,7 +2,7 @@ import { InvalidOption } from '../../options/invalidOption.js'
 import { supports } from './formats.js'
 
 /** The longest id of a user. */
-const maxUserLength = 256
+export const maxUserLength = 256
 
 /** Throws `InvalidOption` unless the value can be the id of a user. */
 export const checkUser = (name: string, user: unknown): void => {

@@ -99,7 +99,7 @@ const [checkedFirst, frozenFirst] = [new Immer({ autoFreeze: false }), new Immer
 const maxProblem = 1_000
 
 /** The longest answer or reason, as JSON. Every server keeps it for a retry, so this is part of the log's format. */
-const maxReply = 1 << 16
+export const maxReply = 1 << 16
 
 /** The name of the slice that a command belongs to. */
 export const sliceOf = (type: string): string => type.slice(0, type.indexOf('/'))

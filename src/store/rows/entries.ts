@@ -20,7 +20,7 @@ type Values = ReadonlyArray<ReadonlyArray<IndexValue | null>>
  * The entries of a row are made in one turn, and each repeats its key. So their number has a limit, and so has their
  * size as a multiple of the row's. Both are part of the log's format.
  */
-const [maxEntries, maxFactor] = [10_000, 64]
+export const [maxEntries, maxFactor] = [10_000, 64]
 
 /**
  * A command cannot write a row beyond these limits, but a new index may find one. It then has one entry with this

@@ -48,7 +48,7 @@ export const runLog = (name: string, term: number, propose: ProposeJob, replica$
   write: (note) => propose({ _tag: 'NoteRun', term, name, note }).pipe(map(({ verdict }) => verdict === 'Granted')),
 })
 
-const maxNameLength = 128
+export const maxNameLength = 128
 
 /** Throws `InvalidOption`. */
 export const checkJobName = (name: unknown): void => {

@@ -1,29 +1,38 @@
 import { readFileSync } from 'node:fs'
 
-/** Commands or settings on a page. */
+/** Commands, settings or a program on a page. */
 interface Block {
   readonly heading: string
   readonly text: string
 }
 
+/** A block of `text` is output. One of `typescript` is a file of a program, and one of `ts` compiles alone. */
 const blocksOf = (page: string): ReadonlyArray<Block> =>
   readFileSync(`docs/${page}.md`, 'utf8')
     .split(/^(?=##+ )/m)
     .flatMap((section) => {
       const heading = /^#+ (.*)/.exec(section)![1]!
-      return [...section.matchAll(/```(?:sh|json|crontab)\n(.*?) *```/gs)].map(([, text]) => ({ heading, text: text! }))
+      const all = [...section.matchAll(/```(\w*)\n(.*?) *```/gs)]
+      return all.filter(([, language]) => language !== 'text').map(([, , text]) => ({ heading, text: text! }))
     })
 
-const blocks = ['service', 'membership', 'operations'].flatMap(blocksOf)
-const unused = new Set(blocks)
-
-/** The text of a block below a heading of the runbook. The first one has the number 1. */
-export const block = (heading: string, number = 1): string => {
-  const found = blocks.filter((one) => one.heading === heading)[number - 1]
-  if (found === undefined) throw new Error(`The runbook has no block ${number} below "${heading}".`)
-  unused.delete(found)
-  return found.text
+export interface Runbook {
+  /** The text of a block below a heading. The first one has the number 1. */
+  readonly block: (heading: string, number?: number) => string
+  /** The heading of each block that no test has asked for. */
+  readonly unusedBlocks: () => ReadonlyArray<string>
 }
 
-/** The heading of each block that no test has asked for. */
-export const unusedBlocks = (): ReadonlyArray<string> => [...unused].map(({ heading }) => heading)
+export const runbookOf = (...pages: ReadonlyArray<string>): Runbook => {
+  const blocks = pages.flatMap(blocksOf)
+  const unused = new Set(blocks)
+  return {
+    block: (heading, number = 1) => {
+      const found = blocks.filter((one) => one.heading === heading)[number - 1]
+      if (found === undefined) throw new Error(`The runbook has no block ${number} below "${heading}".`)
+      unused.delete(found)
+      return found.text
+    },
+    unusedBlocks: () => [...unused].map(({ heading }) => heading),
+  }
+}

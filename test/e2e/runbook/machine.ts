@@ -5,7 +5,7 @@ import { Running } from '../processes.js'
 import type { Site } from './site.js'
 
 const system = resolve('test/e2e/runbook/system.sh')
-const absolutePath = /(?<=^|[\s"'=>])\/(?=\w)/g
+const absolutePath = /(?<=^|[\s"'=>])\/(?=\w)(?!dev\/)/g
 
 /** A machine of the runbook: a folder that stands for its `/`, and shells in the home of its root. */
 export class Machine {
@@ -15,6 +15,8 @@ export class Machine {
   constructor(
     private readonly site: Site,
     readonly id: string,
+    /** The name of its service in systemd. */
+    private readonly unit: string,
   ) {
     for (const folder of ['/bin', '/etc/profile.d', '/etc/systemd/system', '/var/lib', '/var/backups', '/root', '/tmp'])
       mkdirSync(this.path(folder), { recursive: true })
@@ -27,6 +29,19 @@ export class Machine {
     return join(this.site.prefix, this.id, absolute)
   }
 
+  /** The port that the pages call 3000. */
+  get appPort(): number {
+    return this.site.portBase + 200 + Number(this.id.slice(1))
+  }
+
+  /** Writes a file that every user can read. */
+  write(absolute: string, text: string): void {
+    const file = this.path(absolute)
+    const made = mkdirSync(dirname(file), { recursive: true })
+    writeFileSync(file, text)
+    execFileSync('chmod', ['-R', 'a+rX', made ?? file])
+  }
+
   /** Starts commands in a new shell, which ends at the first one that fails. */
   start(commands: string): Running {
     const { prefix, serviceUid, portBase } = this.site
@@ -36,10 +51,13 @@ export class Machine {
       TMPDIR: this.path('/tmp'),
       ROOT: this.path(''),
       PREFIX: prefix,
+      UNIT: this.unit,
       SERVICE_UID: String(serviceUid),
+      NODE_OPTIONS: `--require ${join(prefix, 'user.cjs')}`,
       RXRAFT_TIMEOUT_MS: '60000', // for a busy machine
-      // A command that misses its settings must not reach a cluster on the default ports.
-      RXRAFT_PORT_BASE: String(portBase),
+      // A command that misses its settings must not reach a cluster on the default ports. A command for
+      // replicas refuses that variable, so it gets a file, which its own file replaces.
+      ...(this.unit === 'rxraft' ? { RXRAFT_PORT_BASE: String(portBase) } : { RXRAFT_CONFIG: join(prefix, 'ports.json') }),
     }
     const args = ['-c', `source "$0"\n${this.local(commands)}`, system]
     const shell = new Running(spawn('bash', args, { cwd: env.HOME, env, detached: true, stdio: ['ignore', 'pipe', 'pipe'] }))
@@ -58,22 +76,21 @@ export class Machine {
 
   /** Adds settings to the file of the service. */
   configure(json: string): void {
-    const file = this.path('/etc/rxraft/rxraft.config.json')
     this.settings = { ...this.settings, ...(JSON.parse(this.local(json)) as object) }
-    writeFileSync(file, JSON.stringify(this.settings))
-    chmodSync(file, 0o644)
+    this.write('/etc/rxraft/rxraft.config.json', JSON.stringify(this.settings))
   }
 
   /** Kills the service, and each shell with its processes. */
   async crash(): Promise<void> {
-    await this.run('systemctl kill --signal KILL rxraft')
+    await this.run(`systemctl kill --signal KILL ${this.unit}`)
     for (const { child } of this.shells) process.kill(-child.pid!, 'SIGKILL')
   }
 
   /** Moves the paths of a page into this machine, its addresses to loopback, and its ports to free ones. */
-  private local(text: string): string {
+  local(text: string): string {
     const { portBase } = this.site
     return text
+      .replace(/10\.0\.0\.(\d):3000/g, (_, n) => `127.0.0.1:${portBase + 200 + Number(n)}`)
       .replaceAll('10.0.0.', '127.0.0.')
       .replace(/\b8[45]0\d\b/g, (port) => String(portBase + Number(port) - 8400))
       .replace(/\b7[45]01\b/g, (port) => String(portBase + 4 + Number(port) - 7401))

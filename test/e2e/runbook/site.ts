@@ -12,14 +12,16 @@ export interface Site {
   readonly portBase: number
 }
 
-/** The command changes its user after the start of Node, which may be installed where only root can read it. */
-const command = `#!/usr/bin/env node
-const uid = Number(process.env.RUN_AS ?? process.getuid())
+/** A process changes its user after the start of Node, which may be installed where only root can read it. */
+const user = `const uid = Number(process.env.RUN_AS ?? process.getuid())
 if (uid !== process.getuid()) {
   process.setgroups([])
   process.setgid(uid)
   process.setuid(uid)
 }
+`
+
+const command = `#!/usr/bin/env node
 await import('./node_modules/rxraft/bin/rxraft.js')
 `
 
@@ -30,6 +32,7 @@ const install = (prefix: string): void => {
   for (const path of ['package.json', 'bin', 'dist', 'examples/service']) cpSync(path, join(prefix, 'node_modules/rxraft', path), options)
   for (const name of [...Object.keys(dependencies), 'rxjs', 'tslib'])
     cpSync(join('node_modules', name), join(prefix, 'node_modules', name), options)
+  writeFileSync(join(prefix, 'user.cjs'), user)
   writeFileSync(join(prefix, 'rxraft.mjs'), command)
   chmodSync(join(prefix, 'rxraft.mjs'), 0o755)
   execFileSync('chmod', ['-R', 'a+rX', prefix])
@@ -43,6 +46,8 @@ const serviceUidIn = (prefix: string): number => {
 
 export const createSite = async (): Promise<Site> => {
   const prefix = mkdtempSync(join(tmpdir(), 'rxraft-runbook-'))
+  const portBase = await freePortBase(4)
+  writeFileSync(join(prefix, 'ports.json'), JSON.stringify({ portBase }))
   install(prefix)
-  return { prefix, serviceUid: serviceUidIn(prefix), portBase: await freePortBase(4) }
+  return { prefix, serviceUid: serviceUidIn(prefix), portBase }
 }

@@ -4,7 +4,7 @@ set -o errexit -o nounset -o pipefail
 umask 022
 
 unknown() { echo "The test of the runbook cannot imitate: $*" >&2; exit 1; }
-unit() { sed --quiet "s|/etc/|$ROOT&|; s|^$1=||p" "$ROOT/etc/systemd/system/rxraft.service"; }
+unit() { sed --quiet "s| /etc/| $ROOT/etc/|; s|^$1=||p" "$ROOT/etc/systemd/system/$UNIT.service"; }
 uid_of() { cat "$ROOT/etc/user-$1"; }
 
 npm() {
@@ -40,31 +40,33 @@ install() {
 
 start_unit() {
   [ ! -e "$ROOT/pid" ] || return 0
-  grep --quiet "\"$ROOT/var/lib/$(unit StateDirectory)/" "$ROOT/etc/rxraft/rxraft.config.json" || unknown 'data outside the StateDirectory'
-  local uid
+  [ -z "$(unit StateDirectory)" ] || grep --quiet "\"$ROOT/var/lib/$(unit StateDirectory)/" "$ROOT/etc/rxraft/rxraft.config.json" ||
+    unknown 'data outside the StateDirectory'
+  local uid variables=()
   uid=$(uid_of "$(unit User)")
+  [ -z "$(unit EnvironmentFile)" ] || readarray -t variables < "$(unit EnvironmentFile)"
   # `read` returns when the id of the process is in its file.
   read -r < <(
     exec 2>> "$ROOT/journal"
-    env --chdir "$ROOT" --unset RXRAFT_CONFIG RUN_AS="$uid" $(unit ExecStart) >&2 &
+    env --chdir "$ROOT" --unset RXRAFT_CONFIG RUN_AS="$uid" "${variables[@]}" $(unit ExecStart) >&2 &
     echo $! > "$ROOT/pid" && echo
-    wait
+    wait $! && echo 0 > "$ROOT/status" || echo $? > "$ROOT/status"
     rm "$ROOT/pid"
   )
 }
 
 stop_unit() {
   [ -e "$ROOT/pid" ] || return 0
-  kill -s "$1" "$(cat "$ROOT/pid")" || true
+  kill -s "${1:-TERM}" "$(cat "$ROOT/pid")" || true
   while [ -e "$ROOT/pid" ]; do sleep 0.05; done
 }
 
 systemctl() {
   case "$*" in
-    'start rxraft' | 'enable --now rxraft') start_unit ;;
-    'stop rxraft') stop_unit "$(unit KillSignal)" ;;
-    'restart rxraft') stop_unit "$(unit KillSignal)"; start_unit ;;
-    'kill --signal KILL rxraft') stop_unit KILL ;;
+    "start $UNIT" | "enable --now $UNIT") start_unit ;;
+    "stop $UNIT") stop_unit "$(unit KillSignal)" ;;
+    "restart $UNIT") stop_unit "$(unit KillSignal)"; start_unit ;;
+    "kill --signal KILL $UNIT") stop_unit KILL ;;
     *) unknown systemctl "$@" ;;
   esac
 }

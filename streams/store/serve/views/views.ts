@@ -17,7 +17,7 @@ import { type FeedSource, ViewFeed } from './viewFeed.js'
 const manyViews = 100
 
 /** The longest key of a query. A character of it takes at most three bytes of a message. */
-const [maxKeyLength, askBytes] = [4_096, 128]
+export const [maxKeyLength, askBytes] = [4_096, 128]
 
 /**
  * The feeds of a server with a `view`. Guarantees:

@@ -1,0 +1,63 @@
+import { readFileSync } from 'node:fs'
+import { expect, it } from '@jest/globals'
+import { maxMembers } from '../../src/raft/autopilot/status.js'
+import { leastMaxChanges } from '../../src/store/lead/reduce.js'
+import { heapOf } from '../../src/store/log/heap.js'
+import { maxSchedules } from '../../src/store/log/jobs.js'
+import { maxUserLength } from '../../src/store/log/users.js'
+import { maxReply } from '../../src/store/reduce/reducing.js'
+import { maxEntries, maxFactor } from '../../src/store/rows/entries.js'
+import { maxRowsPerCommand } from '../../src/store/table/draft.js'
+import { maxDepth } from '../../src/store/values/plain.js'
+import { maxBackupBytes } from '../../streams/open/backup/format.js'
+import { maxFounders } from '../../streams/open/peers.js'
+import { defaultTuning } from '../../streams/raft/server/options.js'
+import { maxNameLength } from '../../streams/store/jobs/log.js'
+import { firstLimitOf } from '../../streams/store/log/warnings.js'
+import { tunedStore } from '../../streams/store/options.js'
+import { tunedServeStore } from '../../streams/store/serve/options.js'
+import { maxKeyLength } from '../../streams/store/serve/views/views.js'
+import { defaultsIn, numbersIn, valueOf } from './defaults.js'
+
+const page = readFileSync(new URL('../../docs/production.md', import.meta.url), 'utf8')
+
+const limitsIn = (options: object): object =>
+  Object.fromEntries(Object.entries(numbersIn(options)).filter(([name]) => name.startsWith('max')))
+
+it('the table of limits has every limit of a store and of its pages, with its default', () => {
+  const store = tunedStore({ slices: {} } as never)
+  const { sessionTtlMs, drainMs } = store
+  const { maxCommandBytes, maxReads, maxLogBytes } = defaultTuning
+  expect(defaultsIn(page)).toEqual({
+    ...limitsIn(store),
+    ...limitsIn(tunedServeStore({ port: 0 })),
+    ...{ maxStateBytes: firstLimitOf(undefined), maxCommandBytes, maxReads, maxLogBytes, sessionTtlMs, drainMs },
+  })
+})
+
+it('its fixed limits are those of the code', () => {
+  const rows = [...page.matchAll(/^\| – \| ([^|]+) \| ([^|,]+?)(?:,| \|)/gm)]
+  expect(Object.fromEntries(rows.map(([, value, what]) => [what, valueOf(value!)]))).toEqual({
+    'the changes of a batch': leastMaxChanges,
+    'levels of nesting': maxDepth,
+    'characters of an answer': maxReply,
+    'rows of a table that a command drafts or writes': maxRowsPerCommand,
+    'entries of a row in an index': maxEntries,
+    'the size of these entries': maxFactor,
+    "characters of a user's id": maxUserLength,
+    "characters of a job's name": maxNameLength,
+    schedules: maxSchedules,
+    'names in `peers`': maxFounders,
+    replicas: maxMembers,
+    'a backup': maxBackupBytes + 1,
+    "characters of a query's arguments": maxKeyLength,
+  })
+})
+
+it('the guide and examples/app give Node the heap that their maxStateBytes needs', () => {
+  const example = ['app.mjs', 'Dockerfile'].map((file) => readFileSync(new URL(`../../examples/app/${file}`, import.meta.url), 'utf8'))
+  for (const text of [page, example.join()]) {
+    const [limit, heap] = [/maxStateBytes: (\d+) \* 2 \*\* 20/, /--max-old-space-size=(\d+)/].map((size) => Number(size.exec(text)![1]))
+    expect(heapOf(heap!).maxStateBytes).toBe(limit)
+  }
+})

@@ -1,0 +1,138 @@
+import { afterAll, expect, it, jest } from '@jest/globals'
+import { randomBytes } from 'node:crypto'
+import { once } from 'node:events'
+import { copyFileSync, cpSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { connect } from 'node:net'
+import { parseAllDocuments } from 'yaml'
+import { runbookOf } from './runbook/blocks.js'
+import { Machine } from './runbook/machine.js'
+import { bundled, compilerOutput } from './runbook/service.js'
+import { createSite } from './runbook/site.js'
+
+/*
+ * The life of one store, by the blocks of docs/production.md. Each of its replicas runs another HTTP framework.
+ * Each test continues the one before, so read the first failure.
+ */
+
+jest.setTimeout(120_000)
+
+const { block, unusedBlocks } = runbookOf('production')
+const site = await createSite()
+const machine = (id: string): Machine => new Machine(site, id, 'app')
+const [desk, n1, n2, n3] = [machine('desk'), machine('n1'), machine('n2'), machine('n3')]
+const replicas = [n1, n2, n3]
+const frameworks = ['Express', 'Fastify', 'Hono']
+const onEach = <A>(work: (one: Machine, i: number) => Promise<A>): Promise<ReadonlyArray<A>> => Promise.all(replicas.map(work))
+
+afterAll(async () => {
+  await Promise.all([desk, ...replicas].map((one) => one.crash()))
+  rmSync(site.prefix, { recursive: true })
+})
+
+const setUp = (number: number): string => block('On machines', number)
+const scheduled = (number: number): string => block('Back up on a schedule', number)
+const secret = randomBytes(32).toString('hex')
+const store = { 'store.ts': block('Serve HTTP') }
+
+const urlOf = (one: Machine, path: string): string => `http://127.0.0.1:${one.appPort}${path}`
+const deposit = async (one: Machine, key: string, cents: number | string): Promise<unknown> => {
+  const response = await fetch(urlOf(one, `/deposits/${cents}`), { method: 'POST', headers: { 'idempotency-key': key } })
+  return { status: response.status, ...((await response.json()) as object) }
+}
+const untilReady = (one: Machine): Promise<string> =>
+  one.run(
+    setUp(4)
+      .split('\n')[1]!
+      .replace('10.0.0.1', `10.0.0.${one.id.slice(1)}`),
+  )
+
+/** The backups that the replicas have counted. */
+const backups = async (): Promise<number> => {
+  const pages = await onEach(async (one) => (await fetch(urlOf(one, '/metrics'))).text())
+  return pages.reduce((sum, page) => sum + Number(/^rxraft_backups_total (\d+)$/m.exec(page)![1]), 0)
+}
+
+it('compiles the programs', async () => {
+  expect(await compilerOutput({ ...store, ...Object.fromEntries(frameworks.map((name) => [`${name}.ts`, block(name)])) })).toBe('')
+})
+
+it('sets up three replicas', async () => {
+  const answers = await onEach(async (one, i) => {
+    const server = block(frameworks[i]!).replace('3000', String(one.appPort))
+    one.write('/srv/app/server.js', await bundled({ ...store, 'server.ts': server }))
+    one.write('/srv/app/package.json', '{ "type": "module" }')
+    await one.run(setUp(1))
+    one.write(
+      '/etc/app.env',
+      one.local(
+        setUp(2)
+          .replace('ID=n1', `ID=${one.id}`)
+          .replace(/(?<=SECRET=).*/, secret),
+      ),
+    )
+    one.write('/etc/systemd/system/app.service', one.local(setUp(3)))
+    return one.run(setUp(4))
+  })
+  for (const answer of answers) expect(answer).toContain('{"balance":500}')
+  await onEach((one) => one.run('echo MAY_FOUND=false >> /etc/app.env'))
+  await onEach(untilReady)
+})
+
+it('applies a repeated request once, and refuses a wrong one', async () => {
+  expect(await onEach((one) => deposit(one, 'second', 20))).toEqual(replicas.map(() => ({ status: 200, balance: 520 })))
+  for (const one of replicas) {
+    expect(await deposit(one, 'first', 500)).toEqual({ status: 200, balance: 500 })
+    expect(await deposit(one, 'first', 7)).toEqual({ status: 409, error: 'key in use' })
+    expect([await deposit(one, '', 7), await deposit(one, 'third', 'many')]).toMatchObject([{ status: 400 }, { status: 400 }])
+    expect((await fetch(urlOf(one, '/livez'))).status).toBe(200)
+  }
+})
+
+it('takes backups on a schedule, and counts only those that are saved', async () => {
+  await desk.run(setUp(1).split('\n')[0]!)
+  desk.write('/etc/rxraft/app.json', desk.local(scheduled(1)))
+  desk.write('/etc/rxraft/secret', `${secret}\n`)
+  const [, config = '', ...entries] = scheduled(2).trim().split('\n')
+  for (const entry of entries) await desk.run(`${config} ${entry.split(' root ')[1]}`)
+  expect(readdirSync(desk.path('/var/backups')).join()).toMatch(/^day-[1-7]\.backup,hour-\d\d\.backup$/)
+  await expect(desk.run(`${config} rxraft backup /dev/full`)).rejects.toThrow('ENOSPC')
+  expect(await backups()).toBe(2)
+  expect(await desk.run(scheduled(3))).toMatch(/^520$/m)
+})
+
+it('takes one with the command of the CronJob', async () => {
+  const path = ['spec', 'jobTemplate', 'spec', 'template', 'spec', 'containers', 0, 'command', 2]
+  const command = parseAllDocuments(readFileSync('examples/app/backup.yaml', 'utf8'))[1]!.getIn(path) as string
+  await desk.run(`mkdir /backups; RXRAFT_CONFIG=/etc/rxraft/app.json ${command.replace('node_modules/.bin/', '')}`)
+  expect(readdirSync(desk.path('/backups')).join()).toMatch(/^day-[1-7]\.backup$/)
+})
+
+it('explains the first election while the replicas run', async () => {
+  for (const one of [n2, n3]) cpSync(one.path('/var/lib/app/data/steps'), n1.path(`/root/${one.id}-steps`), { recursive: true })
+  expect(await n1.run(block('Alerts'))).toMatch(/leads in term/)
+})
+
+it('answers 503 without a majority, also while it shuts down beside a connection that stays open', async () => {
+  expect(await deposit(n1, 'lost', 1)).toMatchObject({ balance: 521 })
+  await Promise.all([n2, n3].map((one) => one.run(block('Restore', 1))))
+  const stalled = connect(n1.appPort, '127.0.0.1').on('error', () => undefined)
+  await once(stalled, 'connect')
+  stalled.write('GET / HTTP/1.1\r\n')
+  const waiting = deposit(n1, 'late', 1)
+  await fetch(urlOf(n1, '/livez'))
+  await n1.run(block('Restore', 1))
+  expect(await waiting).toMatchObject({ status: 503 })
+  expect(replicas.map((one) => readFileSync(one.path('/status'), 'utf8'))).toEqual(['0\n', '0\n', '0\n'])
+})
+
+it('restores the backup, with the keys of its requests', async () => {
+  copyFileSync(desk.path('/root/latest.backup'), n1.path('/root/latest.backup'))
+  await n1.run(block('Restore', 2))
+  await onEach((one) => one.run('systemctl start app'))
+  await onEach(untilReady)
+  expect([await deposit(n2, 'second', 20), await deposit(n3, 'new', 3)]).toMatchObject([{ balance: 520 }, { balance: 523 }])
+})
+
+it('has run every block', () => {
+  expect(unusedBlocks()).toEqual([])
+})
