@@ -1,6 +1,6 @@
 /**
- * The commands of etcdctl that have another name here, or none, with what to say instead. docs/etcd.md has the
- * same table. A flag is in a row if it is the difference.
+ * The commands of etcdctl that have another name here, or none, with what to say instead.
+ * A flag is in a row if it is the difference.
  */
 export const namesHere: Readonly<Record<string, string>> = {
   'watch --prefix': '`rxraft watch PREFIX`',

@@ -1,4 +1,4 @@
-import { filter, firstValueFrom } from 'rxjs'
+import { filter, firstValueFrom, mergeMap } from 'rxjs'
 import type { Client } from 'rxraft/kv'
 
 /** Puts a job at the end of a queue. */
@@ -13,7 +13,7 @@ export const dequeue = async (client: Client, queue: string): Promise<string> =>
   for (;;) {
     const { items, revision } = await client.range(jobs, { limit: 1 })
     const [first] = items
-    if (first === undefined) await firstValueFrom(client.watch(jobs, { fromRevision: revision + 1 }))
+    if (!first) await firstValueFrom(client.watch(jobs, { fromRevision: revision + 1 }))
     else if ((await client.deleteIf(first.key, { revision: first.modRevision }))._tag === 'Deleted')
       return new TextDecoder().decode(first.value)
   }
@@ -23,8 +23,9 @@ export const dequeue = async (client: Client, queue: string): Promise<string> =>
 export const pass = async (client: Client, barrier: string): Promise<void> => {
   const { items, revision } = await client.range(barrier, { limit: 1 })
   if (items[0]?.key !== barrier) return
-  const deleted = client
-    .watch(barrier, { fromRevision: revision + 1 })
-    .pipe(filter(({ events }) => events.some((event) => event._tag === 'Delete' && event.key === barrier)))
+  const deleted = client.watch(barrier, { fromRevision: revision + 1 }).pipe(
+    mergeMap(({ events }) => events),
+    filter((event) => event._tag === 'Delete' && event.key === barrier),
+  )
   await firstValueFrom(deleted)
 }

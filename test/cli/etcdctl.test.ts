@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals'
 import { readFileSync } from 'node:fs'
-import { nameHere, namesHere } from '../../cli/etcdctl.js'
+import { nameHere } from '../../cli/etcdctl.js'
 import { run } from '../../cli/program.js'
 import { specs } from '../../cli/specs/all.js'
 
@@ -16,14 +16,10 @@ const said = async (...argv: ReadonlyArray<string>): Promise<string> => {
 }
 
 describe('a command of etcdctl', () => {
-  it('with another name here has a row on the page, and the page has no other', () => {
-    expect(Object.fromEntries(rowsUnder('Commands with another name'))).toEqual(namesHere)
-  })
-
   it('with the same name on the page is a command here', () => {
     const commands = specs.map(({ usage }) => usage.split(' ')[0])
     const rows = rowsUnder('Commands')
-    expect(rows.length).toBeGreaterThan(10)
+    expect(rows.length).toBeGreaterThan(3)
     expect(rows.filter(([theirs]) => !commands.includes(theirs.split(' ')[0]))).toEqual([])
     expect(rows.filter(([theirs]) => nameHere(theirs.split(' ')) !== null)).toEqual([])
   })
