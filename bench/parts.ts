@@ -225,12 +225,12 @@ const failoverAfter = (fault: Fault, options: PartOptions): Promise<Partial<Reco
 const ratio = (one: number, other: number): string => (one / other).toFixed(2)
 
 const durableIn = async (folder: string | undefined, files: string): Promise<Readonly<Record<string, number>>> => {
-  const operations = { 1: 2_000, 64: 60_000 }
+  const operations = { 1: 1_000, 64: 30_000 }
   const { rates, rawFsync } = await durable(operations, folder, 'createRaft')
   table(`durable: three processes, ${files} and TCP, 256 bytes, commits per second`, rates, '/s')
   const ofThat = ((rates['c1'] ?? 0) / rawFsync).toFixed(2)
   say(`  one append + fdatasync after another, no cluster: ${inEnglish(rawFsync)}/s; c1 is ${ofThat} of that`)
   const opened = await durable(operations, folder, 'openRaft')
   table('  the same with openRaft, which adds autopilot and flight recorder', opened.rates, '/s')
-  return { ...rates, ...Object.fromEntries(Object.entries(opened.rates).map(([name, rate]) => [`openRaft ${name}`, rate])) }
+  return { disk: rawFsync, ...rates, ...Object.fromEntries(Object.entries(opened.rates).map(([name, rate]) => [`openRaft ${name}`, rate])) }
 }

@@ -48,7 +48,7 @@ const program = tool('bench', 'Benchmarks.')
     ),
   )
   .option('--clients <N...>', 'of the parts etcd, store and release; default: 1 to 256, or 64 for workloads other than row', counts)
-  .option('--large', 'the part release also compares the figures of the part large')
+  .option('--large', 'the part release also compares a steady load, the peak memory and a restart')
   .option('--against <COMMIT>', 'the former commit of the part release', 'd0dd6440')
   .option('--largest-only', 'the part size leaves the smaller stores out')
   .addOption(

@@ -18,7 +18,10 @@ export type Figures = Readonly<Record<string, number>>
 
 export const largeState = async (options: LargeOptions): Promise<Record<'costs' | 'pages', Figures>> => {
   const { rows, minutes } = options
-  const costs = await withServices({ rxraft: startReplicas() }, rows, ([replicas]) => costsOf(replicas!, options))
+  const costs = await withServices({ rxraft: startReplicas() }, rows, async ([replicas]) => ({
+    ...(await costsOf(replicas!, options)),
+    'empty disk s': await replicas!.wipe(1),
+  }))
   const many = `${rows.toLocaleString('en')} rows`
   table(`large: ${many}, and 64 clients that change an index for ${minutes} minutes`, costs, '')
   const pages = { '1,000 rows': await usPerChange(1_000), [many]: await usPerChange(rows) }
@@ -26,9 +29,9 @@ export const largeState = async (options: LargeOptions): Promise<Record<'costs' 
   return { costs, pages }
 }
 
-/** 64 clients change an indexed field. Then one replica is killed, and another loses its disk. */
+/** 64 clients change an indexed field. Then one replica is killed, and starts again. */
 export const costsOf = async (replicas: Service<Replicas>, { rows, minutes }: LargeOptions): Promise<Figures> => {
-  tell(`${replicas.name} gets a steady load, a restart and an empty disk`)
+  tell(`${replicas.name} gets a steady load and a restart`)
   const before = await replicas.usages()
   const loading = replicas.turn(workloads.index(rows), 64, 60 * minutes)
   const usages: Usage[] = []
@@ -51,6 +54,5 @@ export const costsOf = async (replicas: Service<Replicas>, { rows, minutes }: La
     'longest turn ms': most('longestTurnMs'),
     'peak memory MiB': Math.round(most('maxRssBytes') / 2 ** 20),
     'restart s': await replicas.restart(0),
-    'empty disk s': await replicas.wipe(1),
   }
 }
