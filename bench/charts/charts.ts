@@ -4,28 +4,34 @@ import { type BarChart, bars } from './bars.js'
 /** The output of `npm run bench -- --json` from which the charts in docs/ are drawn. */
 export const resultsFile = 'bench/charts/results.json'
 
-const Rate = z.number().positive()
-const Speed = z.object({ '1 clients, /s': Rate, '64 clients, /s': Rate, '256 clients, /s': Rate })
+const Speed = z.object({ perSecond: z.object({ median: z.number().positive() }) })
+const Contest = z.object({ rxraft: Speed, postgres: Speed, valkey: Speed })
 
-const systems = {
-  rxraft: 'openStore, 1,000,000 rows',
-  PostgreSQL: 'PostgreSQL, 1,000,000 rows',
-  Valkey: 'Valkey, 1,000,000 rows without indexes',
+const names = { rxraft: 'rxraft', postgres: 'PostgreSQL', valkey: 'Valkey' } as const
+
+/** The title of a panel, by its contest. */
+const titles = {
+  'row, 64 clients': 'one row',
+  'skewed, 64 clients': 'skewed transfers',
+  'reads, 64 clients': '95 % reads',
+  'row, 1 client': 'one row, 1 client',
 } as const
+
+const keysOf = <Key extends string>(record: Readonly<Record<Key, unknown>>): Key[] => Object.keys(record) as Key[]
 
 /** What the charts need of the results. */
 export const Results = z.object({
-  store: z.object({ [systems.rxraft]: Speed, [systems.PostgreSQL]: Speed, [systems.Valkey]: Speed }),
+  store: z.object({ rows: z.number(), figures: z.object(Object.fromEntries(keysOf(titles).map((contest) => [contest, Contest]))) }),
 })
 export type Results = z.infer<typeof Results>
 
-const storeChart = ({ store }: Results): BarChart => ({
-  title: 'Durable writes a second over HTTP, with a million rows (more is better)',
-  note: 'Three replicas and their clients share one machine. Valkey keeps no indexes. Each panel has its own scale.',
-  names: Object.keys(systems),
-  panels: ([1, 64, 256] as const).map((clients) => ({
-    title: clients === 1 ? '1 client' : `${clients} clients`,
-    values: Object.values(systems).map((system) => store[system][`${clients} clients, /s`]),
+const storeChart = ({ store: { rows, figures } }: Results): BarChart => ({
+  title: `Requests a second over HTTP, with 64 clients and ${rows.toLocaleString('en')} rows (more is better)`,
+  note: 'Two of three disks have each write. Replicas and clients share one machine. Each panel has its own scale.',
+  names: Object.values(names),
+  panels: keysOf(titles).map((contest) => ({
+    title: titles[contest],
+    values: keysOf(names).map((system) => figures[contest]![system].perSecond.median),
   })),
 })
 

@@ -21,7 +21,9 @@ const partsIn = (file: string): object => {
 
 const parts: unknown = Object.assign(JSON.parse(readFileSync(resultsFile, 'utf8')) as object, ...program.args.map(partsIn))
 const { data, error } = Results.safeParse(parts)
-const results = data ?? program.error(`A chart lacks figures. Measure with the default of --keys.\n${z.prettifyError(error)}`)
+const results =
+  data ??
+  program.error(`A chart lacks figures. Measure with the defaults of --systems, --workloads and --clients.\n${z.prettifyError(error)}`)
 
 for (const [file, text] of Object.entries({ [resultsFile]: `${JSON.stringify(parts, null, 2)}\n`, ...chartsOf(results) })) {
   writeFileSync(file, text)
