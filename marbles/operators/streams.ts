@@ -9,6 +9,7 @@ import { eachEntry } from '../../streams/base/rx/eachEntry.js'
 import { IterableObservable } from '../../streams/base/rx/iterable.js'
 import type { Raft } from '../../streams/raft/server/createRaft.js'
 import { leaderAmong } from '../../streams/raft/server/leaderAmong.js'
+import { whileLeading } from '../../streams/raft/server/whileLeading.js'
 import { outbound } from '../../streams/raft/network/outbound.js'
 import { transfers } from '../../streams/raft/sinks/transfer.js'
 import type { Operators } from '../../streams/testing/scenario/check.js'
@@ -54,6 +55,10 @@ export const streams: Operators = {
       const names = ['n1', 'n2'].filter((name) => text(name) !== undefined)
       return { leader: leaderAmong(names.map((name) => server(name, hot<Role['_tag']>(name)))).pipe(map(({ id }) => id.slice(1))) }
     },
+  },
+  whileLeading: {
+    values: { f: 'Follower', c: 'Candidate', L: 'Leader' },
+    run: ({ hot, cold }) => ({ result: whileLeading(hot<Role['_tag']>('role$'), cold('work$')) }),
   },
   transfers: {
     values: {

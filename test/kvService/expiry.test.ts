@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals'
-import { of, take } from 'rxjs'
+import { BehaviorSubject, take } from 'rxjs'
 import { TestScheduler } from 'rxjs/testing'
 import { applyAll } from '../../src/kv/apply.js'
 import { anonymous } from '../../src/kv/command.js'
@@ -14,7 +14,7 @@ it('a leader ends a session when a whole time to live has passed since it first 
   scheduler.run(({ expectObservable }) => {
     const commands = { e: { _tag: 'Expire', unusedSince: 2, limit: 1_024 } as const }
     // The first look is after 1 ms, so 8 ms have passed at the ninth.
-    expectObservable(expiry({ role$: of('Leader' as const), store: () => store, scheduler, ttlMs: 8 }).pipe(take(1))).toBe(
+    expectObservable(expiry({ role$: new BehaviorSubject('Leader' as const), store: () => store, scheduler, ttlMs: 8 }).pipe(take(1))).toBe(
       '---------(e|)',
       commands,
     )

@@ -1,7 +1,6 @@
 import {
   concat,
   connect,
-  distinctUntilChanged,
   EMPTY,
   exhaustMap,
   ignoreElements,
@@ -9,13 +8,13 @@ import {
   merge,
   type Observable,
   type SchedulerLike,
-  switchMap,
   timer,
   withLatestFrom,
 } from 'rxjs'
 import { type Configuration, members, voterSets } from '../../../src/raft/state/configuration.js'
 import type { Membership } from '../server/membershipRequest.js'
 import type { Raft } from '../server/raftServer.js'
+import { whileLeading } from '../server/whileLeading.js'
 import type { Tabs } from './presence.js'
 
 /** The part of a `Raft` that a cluster of tabs uses. It is the same for all commands. */
@@ -75,10 +74,5 @@ export const leading = (raft: TabRaft, tabs$: Observable<Tabs>, scheduler: Sched
       ),
     ),
   )
-  return role$.pipe(
-    map((role) => role === 'Leader'),
-    distinctUntilChanged(),
-    switchMap((leads) => (leads ? atWork$ : EMPTY)),
-    ignoreElements(),
-  )
+  return whileLeading(role$, atWork$).pipe(ignoreElements())
 }
