@@ -13,4 +13,4 @@ const servers = [0, 1, 2].map((me) => {
 scheduler.runUntil(5_000) // "elect a leader within five seconds"
 const leader = servers.find((rf) => rf.getState().isLeader)
 console.log(leader?.start('hello')) // { index: 1, term: …, isLeader: true }, at once
-scheduler.runUntil(5_100) // three times { commandValid: true, …, command: 'hello', commandIndex: 1 }
+scheduler.runUntil(5_100) // three times { …, command: 'hello', commandIndex: 1 }

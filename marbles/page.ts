@@ -1,4 +1,6 @@
+import { diagramOf } from './diagram.js'
 import type { PlayedFile } from './files.js'
+import type { Row } from '../streams/testing/scenario/file.js'
 import { pictureOf } from '../streams/testing/picture/played.js'
 
 /** The name of the picture of a scenario: `elections-1.svg`. */
@@ -21,7 +23,8 @@ const chapters: Readonly<Record<string, string>> = {
 const head = `# Raft in marbles
 
 This page explains Raft in pictures, from the first election to Figure 8 of the paper. Each picture shows real servers
-in virtual time, and is drawn from a test. The text below a picture is the test itself.
+in virtual time, and is drawn from a test. The first of each chapter shows that test as text, and \`marbles/\` in the
+repository has all.
 
 - **Time** goes from left to right.
 - **Each server** has a lane with its role and its term.
@@ -29,34 +32,15 @@ in virtual time, and is drawn from a test. The text below a picture is the test 
 - **A letter from above** is a command of a client, and \`?\` is a read. A letter in a circle is a command that the state
   machine applies.
 
-The [vocabulary](../marbles/vocabulary.md) explains the rows of the text. \`npm run harness -- marbles draw\` creates this page.
+The [vocabulary](../marbles/vocabulary.md) explains the rows of the text, and [Testing](testing.md) how to write your
+own. \`npm run harness -- marbles draw\` creates this page.
 `
 
-const tail = `## In your own tests
-
-\`marbles\` of \`rxraft/testing\` runs such diagrams in any test runner. If a row differs, it throws an error that shows
-both rows. With one argument, the rows describe a cluster. With two, they describe your own streams:
-
-\`\`\`ts
-import { map } from 'rxjs'
-import { type GivenRows, marbles } from 'rxraft/testing'
-
-marbles(\`
-  cluster     3
-  n1 timeout  5ms
-  n1 client   ---------x
-  time        0....5....10..
-  n1 role     f----c-L------
-  n1 answer   -----------x--
-\`)
-
-const double = { values: { a: 1, b: 2, c: 4 }, run: ({ hot }: GivenRows) => ({ doubled: hot<number>('numbers').pipe(map((n) => n * 2)) }) }
-marbles(\`
-  numbers  --a--b--|
-  doubled  --b--c--|
-\`, double)
-\`\`\`
-`
+const detailsOf = (rows: ReadonlyArray<Row>): string => {
+          const width = Math.max(...rows.map((row) => row.name.length)) + 2
+          const lines = rows.flatMap((row) => [...(row.name === 'time' ? [''] : []), `${row.name.padEnd(width)}${row.text}`.trimEnd()])
+  return `<details><summary>The test</summary>\n\n\`\`\`text\n${lines.join('\n')}\n\`\`\`\n\n</details>\n`
+}
 
 /** The page, from the played files. */
 const pageOf = (files: ReadonlyArray<PlayedFile>): string =>
@@ -66,30 +50,28 @@ const pageOf = (files: ReadonlyArray<PlayedFile>): string =>
       const { played } = files.find((file) => file.name === name)!
       return [
         `## ${title}\n`,
-        ...played.map(({ scenario: { title, section, description, rows } }, position) => {
-          const width = Math.max(...rows.map((row) => row.name.length)) + 2
-          const lines = rows.flatMap((row) => [...(row.name === 'time' ? [''] : []), `${row.name.padEnd(width)}${row.text}`.trimEnd()])
-          return [
+        ...played.map(({ scenario: { title, section, description, rows } }, position) =>
+          [
             `### ${title}\n`,
-            `${description}\n`,
+            `${description}\n(${section})\n`,
             `![${title}](marbles/${pictureName(name, position)})\n`,
-            `<details><summary>${section}, as text</summary>\n`,
-            `\`\`\`text\n${lines.join('\n')}\n\`\`\`\n`,
-            '</details>\n',
-          ].join('\n')
-        }),
+            ...(position === 0 ? [detailsOf(rows)] : []),
+          ].join('\n'),
+        ),
       ]
     }),
-    tail,
   ].join('\n')
 
-/** The page and its pictures, by their paths in docs/. */
+/** The page, its pictures and those of docs/composing.md, by their paths in docs/. */
 export const documents = (files: ReadonlyArray<PlayedFile>): ReadonlyMap<string, string> =>
   new Map([
     ['raft-in-marbles.md', pageOf(files)],
     ...files
-      .filter(({ name }) => name in chapters)
+      .filter(({ name }) => name in chapters || name === 'composing')
       .flatMap(({ name, played }) =>
-        played.map((one, position): [string, string] => [`marbles/${pictureName(name, position)}`, pictureOf(one)]),
+        played.map((one, position): [string, string] => [
+          `marbles/${pictureName(name, position)}`,
+          name in chapters ? pictureOf(one) : diagramOf(one.scenario),
+        ]),
       ),
   ])

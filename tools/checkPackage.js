@@ -13,7 +13,7 @@ import { buildSync } from 'esbuild'
 import { frameworks } from './frameworks.js'
 import { chromium, inChromium } from './inChromium.js'
 import { brokenLinks, lostSources } from './packedFiles.js'
-import { deskAt, likes, programs, seats, seatsAt, tests } from './readmePrograms.js'
+import { cluster, deskAt, likes, programs, seats, tests } from './readmePrograms.js'
 import { tooLarge } from './sizes.js'
 import { checkStarter } from './starter.js'
 import { typeMatrix } from './typeMatrix.js'
@@ -158,7 +158,8 @@ const inOneLine = (printed) =>
 const using = {
   'ES modules import it': async () => expectNames(await run('node', 'consumer.mjs')),
   'CommonJS requires it': async () => expectNames(await run('node', 'consumer.cjs')),
-  'the programs of the README and the tutorial print what they say': async () => {
+  'the programs of the README, the tutorial and the guide on composing print what they say': async () => {
+    write('cluster.mjs', cluster)
     for (const { program, prints } of programs) {
       write('readme.mjs', program)
       for (const runtime of runtimes) {
@@ -168,11 +169,10 @@ const using = {
       }
     }
   },
-  'the README’s replicas keep a seat through a kill, answer without a majority, and end in good order': async () => {
-    write('seats.mts', seats)
-    const { script, prints } = seatsAt(await freeBase())
-    const printed = await run('bash', '-c', `set -m\ntrap 'kill -9 $(jobs -p)' EXIT\n${script}`)
-    if (printed !== prints) throw new Error(`The README says:\n${prints}It is:\n${printed}`)
+  'the README’s store keeps a seat from one process to the next': async () => {
+    write('seats.mts', seats.program)
+    const printed = await run('bash', '-ec', seats.script)
+    if (printed !== seats.prints) throw new Error(`The README says:\n${seats.prints}It is:\n${printed}`)
   },
   'three processes of the tutorial count on through a kill, a wiped disk and a stop of all': async () => {
     write('likes.mjs', likes)
@@ -184,7 +184,7 @@ const using = {
       if (printed !== 'on disk\n') throw new Error(`With ${node} it has: ${printed}`)
     }
   },
-  'the tests on docs/testing.md pass': async () => {
+  'the tests on docs/composing.md and docs/testing.md pass': async () => {
     const files = tests.map((program, i) => {
       write(`testing${i}.test.mjs`, program)
       return `testing${i}.test.mjs`
@@ -194,7 +194,8 @@ const using = {
   },
   'its cluster at a desk serves on when a server dies': async () => {
     const { script, prints } = deskAt(await freeBase())
-    const printed = await run('bash', '-c', `set -m\n${script}`)
+    // Without job control, as in a script. A server that outlives its `kill` keeps the output open, and the check fails.
+    const printed = await run('bash', '-c', script)
     if (prints.some((said) => !printed.includes(said))) throw new Error(`The README says: ${prints.join(', ')}. It is:\n${printed}`)
   },
   'its examples/tracker takes the feature of its README, passes `npm test`, and serves after `npm start`': (tarball) =>

@@ -1,7 +1,8 @@
 import type { Operators } from '../../streams/testing/scenario/check.js'
+import { composing } from './composing.js'
 import { disks } from './disks.js'
 import { streams } from './streams.js'
 import { timers } from './timers.js'
 
 /** The operators of `.marbles` files, and the values of their letters. marbles/vocabulary.md explains both. */
-export const operators: Operators = { ...timers, ...disks, ...streams }
+export const operators: Operators = { ...timers, ...disks, ...streams, ...composing }

@@ -11,7 +11,8 @@ export const firstDayAndSecond = async (directory: string): Promise<ReadonlyArra
   // At every start:
   const start = () => {
     const storage = diskStorage(directory, { id: 'n1', clusterId: 'demo' })
-    const server = createRaft({ id: 'n1', network: memoryNetwork().join('n1'), storage, codec: utf8 })
+    const network = memoryNetwork().join('n1')
+    const server = createRaft({ id: 'n1', network, storage, codec: utf8 })
     server.start()
     return server
   }
