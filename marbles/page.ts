@@ -37,8 +37,8 @@ own. \`npm run harness -- marbles draw\` creates this page.
 `
 
 const detailsOf = (rows: ReadonlyArray<Row>): string => {
-          const width = Math.max(...rows.map((row) => row.name.length)) + 2
-          const lines = rows.flatMap((row) => [...(row.name === 'time' ? [''] : []), `${row.name.padEnd(width)}${row.text}`.trimEnd()])
+  const width = Math.max(...rows.map((row) => row.name.length)) + 2
+  const lines = rows.flatMap((row) => [...(row.name === 'time' ? [''] : []), `${row.name.padEnd(width)}${row.text}`.trimEnd()])
   return `<details><summary>The test</summary>\n\n\`\`\`text\n${lines.join('\n')}\n\`\`\`\n\n</details>\n`
 }
 

@@ -1,6 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import { defer, EMPTY, interval, NEVER, type Observable, repeat, switchMap } from 'rxjs'
-import { createRaft, memoryNetwork, memoryStorage, utf8, VirtualScheduler, whileLeading } from '../../../streams/index.js'
+import { createRaft, memoryNetwork, memoryStorage, utf8, VirtualScheduler } from '../../../streams/index.js'
+import { whileLeading } from '../../../streams/sinks.js'
 
 /* What docs/composing.md says beside its programs. marbles/composing.marbles has its pictures. */
 
