@@ -57,7 +57,7 @@ export class Run {
   readonly picks = new Map<string, AnyTable>()
 
   constructor(
-    private readonly state: State,
+    readonly state: State,
     readonly earlier: EarlierRun | null = null,
   ) {}
 

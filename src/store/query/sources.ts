@@ -3,7 +3,7 @@ import { encodeUtf8 } from '../../platform.js'
 import type { TimeSliced } from '../../service/timeSlices.js'
 import type { PackedRows, Selected, Source } from '../page/results.js'
 import { pacer } from '../rows/lines.js'
-import { type AnySelection, isRecord, isSelection, isTable } from '../table/inside.js'
+import { type AnySelection, isRecord, isSelection, isTable, partAt } from '../table/inside.js'
 import { type SearchWatcher, watchingSearches } from '../table/watchedSearches.js'
 import { flawOf } from '../values/plain.js'
 import { textOf, valueOf } from '../values/text.js'
@@ -121,7 +121,7 @@ class Searches {
   private hasReadState(): boolean {
     const reads = this.run.reads.slice(this.checked)
     this.checked += reads.length
-    return (this.hasRead ||= reads.some((read) => !isOnTheWay(read) && !read.includes(marks.range)))
+    return (this.hasRead ||= reads.some((read) => !isOnTheWay(read, this.run) && !read.includes(marks.range)))
   }
 
   private areKnown({ fixed, others }: Bounds, found: unknown): boolean {
@@ -149,8 +149,11 @@ class Searches {
 /** The key of the selection behind one that seals its cursor. */
 const unsealed = Symbol('unsealed')
 
-/** A table lies in a slice, or is one. Whether a deeper part is an object may be a secret. */
-const isOnTheWay = (read: Read): boolean => read.at(-1) === marks.kind && read.length <= 3
+/** A table lies in a slice, or is one. Whether any other part of a slice is an object may be a secret. */
+const isOnTheWay = (read: Read, { state }: Run): boolean => {
+  const path = read.slice(0, -1)
+  return read.at(-1) === marks.kind && (path.length < 2 || isTable(partAt(state, path as unknown as Search['table'])))
+}
 
 /** The arguments of a search that say where its rows are. */
 interface Bounds {

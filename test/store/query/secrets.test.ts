@@ -16,6 +16,7 @@ const stateWith = (secret: number) => ({
     room: 'x',
     votes: tableFrom(Array.from({ length: secret }, (_, i) => [`v${i}`, {}] as const)),
     bans: { ann: secret === 10 ? {} : null },
+    sale: secret === 10 ? {} : null,
   },
 })
 
@@ -36,12 +37,14 @@ describe('a page gets the same for two states that differ only in a secret', () 
     ['lower bound of a later field', ({ rows, hidden }) => rows.range('time', { from: ['x', hidden.secret + 10] })],
     ['count of rows', ({ rows, hidden }) => rows.range('at', { from: hidden.votes.range().size - 1 })],
     ['record that is there or not', ({ rows, hidden }) => rows.range('at', { from: hidden.bans.ann ? 1 : 2 })],
+    ['field of a slice that is there or not', ({ rows, hidden }) => rows.range({ limit: hidden.sale ? 5 : 50 })],
   ])('%s', (_, select) => expect(sent(select, 9)).toEqual(sent(select, 10)))
 })
 
 describe('a page can repeat a search', () => {
   it.each<[string, Select, ReadonlyArray<unknown>]>([
     ['before any read, with its limit', ({ rows }) => rows.by('time', ['y'], { limit: 5 }), ['time', ['y'], { limit: 5 }]],
+    ['in a table that is a field of a slice', ({ hidden }) => hidden.votes.range({ from: 'w' }), [{ from: 'w' }]],
     ['with a limit that its size shows', ({ rows, hidden }) => rows.range({ limit: hidden.secret - 8 }), [{ limit: 1 }]],
     ['without another limit', ({ rows, hidden }) => rows.range({ limit: hidden.secret, reverse: true }), [{ reverse: true }]],
     ['for a value that its rows show', ({ rows, hidden }) => rows.by('time', [hidden.room]), ['time', ['x']]],
