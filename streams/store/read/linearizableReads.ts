@@ -1,4 +1,4 @@
-import { defer, filter, firstValueFrom, merge, mergeMap, Observable, type SchedulerLike, take, throwError } from 'rxjs'
+import { defer, filter, firstValueFrom, merge, mergeMap, Observable, type SchedulerLike, take, throwError, timer } from 'rxjs'
 import { aborted, signalIn, type WaitOptions, whenAborted } from '../../base/abort.js'
 import { fn } from '../../../src/options/checks.js'
 import { repeatAfter } from '../../base/rx/repeating.js'
@@ -44,7 +44,7 @@ export const linearizableReads = <S>({ raft, state, scheduler, maxReads }: Parts
           subscriber.error(error)
         }
       }
-      const askLater = (): void => (subscriber.closed ? undefined : subscriber.add(scheduler.schedule(ask, retryMs)))
+      const askLater = (): void => (subscriber.closed ? undefined : subscriber.add(timer(retryMs, scheduler).subscribe(ask)))
       const ask = (): void =>
         subscriber.add(raft.readIndex().subscribe({ next: answer, error: (error: unknown) => subscriber.error(error), complete: askLater }))
       ask()
