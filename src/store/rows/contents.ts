@@ -3,7 +3,7 @@ import { bytesOfText } from '../values/size.js'
 import { bytesOfEntries, entriesOf, type Fields, type Indexed, isDotted, isLeftOut, valueAt } from './entries.js'
 import { building, type Lines, linesIn, noLines, pacer } from './lines.js'
 import { headOfLine } from './order.js'
-import { sorting } from './sorting.js'
+import { Unsorted } from './sorting.js'
 import { lineAt, withLine } from './deferred.js'
 
 /*
@@ -130,25 +130,22 @@ export const isSameIndex = (a: IndexDefinition, b: IndexDefinition): boolean =>
   a.fields.length === b.fields.length &&
   a.fields.every((field, i) => field === b.fields[i])
 
-/** The contents with this index built, by default with all. */
+/** The contents with this index built, by default with all. Each row is parsed once for all of them. */
 export function* indexing(contents: Contents, name?: string): TimeSliced<Contents> {
-  const indexes: Index[] = []
-  for (const index of contents.indexes) {
-    if (index.entries !== null || (name ?? index.name) !== index.name) indexes.push(index)
-    else indexes.push(yield* built(index, contents.rows))
-  }
-  return indexes.every((index, i) => index === contents.indexes[i]) ? contents : { ...contents, indexes }
-}
-
-function* built(index: Index, rows: Lines): TimeSliced<Index> {
-  let leftOut = 0
-  const entries = yield* sorting(linesIn(rows), (line) => {
+  const missing = contents.indexes.filter((index) => index.entries === null && (name ?? index.name) === index.name)
+  if (missing.length === 0) return contents
+  const [works, isPauseDue] = [missing.map((index) => ({ index, unsorted: new Unsorted(), leftOut: 0 })), pacer()]
+  for (const line of linesIn(contents.rows)) {
     const row = parsed(line)
-    const found = entriesOf(index, line, row)
-    if (found.length === 0 && isLeftOut(index, row)) leftOut++
-    return found
-  })
-  return { ...index, entries, leftOut }
+    for (const work of works) {
+      const found = entriesOf(work.index, line, row)
+      if (found.length === 0 && isLeftOut(work.index, row)) work.leftOut++
+      if (isPauseDue(line.length + work.unsorted.add(found))) yield
+    }
+  }
+  const built = new Map<Index, Index>()
+  for (const { index, unsorted, leftOut } of works) built.set(index, { ...index, entries: yield* unsorted.sorting(), leftOut })
+  return { ...contents, indexes: contents.indexes.map((index) => built.get(index) ?? index) }
 }
 
 /**

@@ -35,7 +35,9 @@ export const oversizedAdvice =
 export const isOversized = (fields: Fields, line: string, row: unknown): boolean => exceedsLimits(valuesOf(fields, row), line)
 
 export const entriesOf = ({ fields, withNull }: Indexed, line: string, row: unknown): ReadonlyArray<string> => {
-  const [all, head] = [valuesOf(fields, row, withNull), headOfLine(line)]
+  const [only, head] = [fields.length === 1 ? valueAt(row, fields[0]!) : undefined, headOfLine(line)]
+  if (isIndexValue(only)) return [`${headOfValue(only)}${head}\n`] // The usual case needs no lists.
+  const all = valuesOf(fields, row, withNull)
   if (exceedsLimits(all, line)) return [`${oversizedHead}${head}\n`]
   if (all.some(isEmpty)) return []
   let starts = ['']

@@ -231,7 +231,7 @@ const branchesOf = (nodes: ReadonlyArray<Lines>): ReadonlyArray<Lines> =>
  * One string with memory of its own. A slice of a string keeps all of that one alive, and so does a sum of slices.
  * `join` copies, unless only one part has characters.
  */
-const flat = (parts: ReadonlyArray<string>): string => {
+export const flat = (parts: ReadonlyArray<string>): string => {
   const text = parts.join('')
   return parts.some(({ length }) => length === text.length) ? [text.slice(0, 1), text.slice(1)].join('') : text
 }

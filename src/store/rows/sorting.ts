@@ -1,62 +1,134 @@
 import type { TimeSliced } from '../../service/timeSlices.js'
-import { building, type Lines, linesIn, pacer } from './lines.js'
+import { building, flat, type Lines, pacer } from './lines.js'
 
-/** The lines that are sorted at once, in a few milliseconds. */
-const linesPerRun = 4_096
-
-/**
- * The tree of lines that come in any order, some for each item. This is a merge sort whose runs are trees, so the lines
- * are never all strings of their own.
- */
+/** The tree of lines that come in any order, some for each item. */
 export function* sorting<Item>(items: Iterable<Item>, linesFor: (item: Item) => ReadonlyArray<string>): TimeSliced<Lines> {
-  const runs: Lines[] = []
-  const isPauseDue = pacer()
-  let run: string[] = []
-  for (const item of items) {
-    let length = typeof item === 'string' ? item.length : 0
-    for (const line of linesFor(item)) {
-      run.push(line)
+  const [unsorted, isPauseDue] = [new Unsorted(), pacer()]
+  for (const item of items) if (isPauseDue(unsorted.add(linesFor(item)) + (typeof item === 'string' ? item.length : 0))) yield
+  return yield* unsorted.sorting()
+}
+
+/** The number of a line's block times `blockLength`, and its offset there. */
+type Place = number
+
+/** A line begins within so many characters of its block. */
+const blockLength = 1_024
+
+/** Lines in any order. They are joined to blocks as they come, so they are never all strings of their own. */
+export class Unsorted {
+  private readonly blocks: string[] = []
+  private readonly places: Place[] = []
+  private open: string[] = []
+  private openLength = 0
+
+  /** Returns the length of these lines. */
+  add(lines: ReadonlyArray<string>): number {
+    let length = 0
+    for (const line of lines) {
+      if (this.openLength >= blockLength) this.endBlock()
+      this.places.push(this.blocks.length * blockLength + this.openLength)
+      this.open.push(line)
+      this.openLength += line.length
       length += line.length
     }
-    if (isPauseDue(length)) yield
-    if (run.length < linesPerRun) continue
-    runs.push(yield* building(run.sort()))
-    run = []
+    return length
   }
-  runs.push(yield* building(run.sort()))
-  return runs.length === 1 ? runs[0]! : yield* building(merged(runs))
-}
 
-/** The next line of a run, and the lines after it. */
-interface Reading {
-  line: string
-  readonly rest: Iterator<string, void>
-}
+  /** The tree of these lines. It takes them out, so their memory is free when it ends. */
+  sorting(): TimeSliced<Lines> {
+    this.endBlock()
+    return building(inOrder(this.blocks.splice(0), this.places.splice(0)))
+  }
 
-/** A binary heap has the run with the lowest line on top. */
-function* merged(runs: ReadonlyArray<Lines>): Generator<string, void> {
-  const heap = runs
-    .filter(({ size }) => size > 0)
-    .map((run) => linesIn(run))
-    .map((rest): Reading => ({ line: rest.next().value!, rest }))
-    .sort((a, b) => (a.line < b.line ? -1 : 1))
-  for (let top = heap[0]; top !== undefined; top = heap[0]) {
-    yield top.line
-    const next = top.rest.next()
-    if (next.done === true) top = heap.pop()!
-    else top.line = next.value
-    if (heap.length > 0) sink(heap, top)
+  private endBlock(): void {
+    this.blocks.push(flat(this.open))
+    this.open = []
+    this.openLength = 0
   }
 }
 
-/** Puts a run on top of the heap, and lets it sink to its place. */
-const sink = (heap: Reading[], reading: Reading): void => {
-  let at = 0
-  for (let child = 1; child < heap.length; child = 2 * at + 1) {
-    if (child + 1 < heap.length && heap[child + 1]!.line < heap[child]!.line) child++
-    if (reading.line < heap[child]!.line) break
-    heap[at] = heap[child]!
-    at = child
+type Blocks = ReadonlyArray<string>
+
+/** Lines that agree in their first `depth` characters. */
+interface Bucket {
+  readonly places: ReadonlyArray<Place>
+  readonly depth: number
+}
+
+/** The engine sorts so few lines. */
+const fewLines = 32
+
+/** Between two pauses so many lines are read, and of each at most `maxShared` characters. */
+const [linesPerStep, maxShared] = [4_096, 64]
+
+/**
+ * A radix sort: it deals the lines of a bucket by the first character in which they differ. Null stands for work that
+ * gave no line. The loops over lines are functions of their own, since an engine optimizes those of a generator badly.
+ */
+function* inOrder(blocks: Blocks, all: ReadonlyArray<Place>): Generator<string | null, void> {
+  const open: Bucket[] = [{ places: all, depth: 0 }]
+  let read = 0
+  function* inSteps(places: ReadonlyArray<Place>, step: (some: ReadonlyArray<Place>) => void): Generator<null, void> {
+    for (let from = 0; from < places.length; from += linesPerStep) {
+      const some = places.slice(from, from + linesPerStep)
+      step(some)
+      read += some.length
+      if (read < linesPerStep) continue
+      read = 0
+      yield null
+    }
   }
-  heap[at] = reading
+  for (let bucket = open.pop(); bucket !== undefined; bucket = open.pop()) {
+    const { places, depth } = bucket
+    if (places.length <= fewLines) {
+      yield* places.map((place) => lineIn(blocks, place)).sort()
+      continue
+    }
+    const first = places[0]!
+    if (depth > 0 && codeAt(blocks, first, depth - 1) === lineFeed) {
+      for (const place of places) yield lineIn(blocks, place) // They are all the same.
+      continue
+    }
+    let end = depth + maxShared
+    yield* inSteps(places, (some) => (end = endOfShared(blocks, first, some, depth, end)))
+    const parts = new Map<number, Place[]>()
+    yield* inSteps(places, (some) => deal(blocks, some, end, parts))
+    for (const code of [...parts.keys()].sort((a, b) => b - a)) open.push({ places: parts.get(code)!, depth: end + 1 })
+  }
+}
+
+const lineFeed = 0x0a
+
+const blockOf = (blocks: Blocks, place: Place): string => blocks[Math.floor(place / blockLength)]!
+
+const codeAt = (blocks: Blocks, place: Place, at: number): number => blockOf(blocks, place).charCodeAt((place % blockLength) + at)
+
+const lineIn = (blocks: Blocks, place: Place): string => {
+  const block = blockOf(blocks, place)
+  return block.slice(place % blockLength, block.indexOf('\n', place % blockLength) + 1)
+}
+
+/** The first position from `start` on at which a line differs from `first`, or ends. At most `most`. */
+const endOfShared = (blocks: Blocks, first: Place, places: ReadonlyArray<Place>, start: number, most: number): number => {
+  const [model, offset] = [blockOf(blocks, first), first % blockLength]
+  let end = most
+  for (let i = 0; i < places.length && end > start; i++) {
+    const block = blockOf(blocks, places[i]!)
+    const own = places[i]! % blockLength
+    for (let at = start; at < end; at++) {
+      const code = block.charCodeAt(own + at)
+      if (code === lineFeed || code !== model.charCodeAt(offset + at)) end = at
+    }
+  }
+  return end
+}
+
+/** Adds each line to the part for its character at this position. */
+const deal = (blocks: Blocks, places: ReadonlyArray<Place>, at: number, parts: Map<number, Place[]>): void => {
+  for (const place of places) {
+    const code = codeAt(blocks, place, at)
+    const part = parts.get(code)
+    if (part === undefined) parts.set(code, [place])
+    else part.push(place)
+  }
 }

@@ -100,9 +100,22 @@ describe('a tree of lines', () => {
     expect(difference(before, large(), 8)).toBeNull()
   })
 
-  it('is sorted from several runs, with many pauses', () => {
+  it('is sorted with many pauses', () => {
     const work = sorting(lines, (line) => [line])
     expect([...linesIn(atOnce(sorting(lines, (line) => [line])))].join('')).toBe([...lines].sort().join(''))
     expect([...work].length).toBeGreaterThan(100)
+  })
+
+  it('is sorted as the engine sorts, with equal lines, long common beginnings and any code units', () => {
+    const start = fc.constantFrom('', 'a', 'a'.repeat(63), 'a'.repeat(64), 'a'.repeat(130), 'b'.repeat(1_100))
+    const rest = fc.array(unit, { maxLength: 3 }).map((codes) => String.fromCharCode(...codes))
+    const repeated = fc.tuple(start, rest, fc.constantFrom(1, 1, 1, 40))
+    fc.assert(
+      fc.property(fc.array(repeated, { maxLength: 120, size: 'max' }), (all) => {
+        const given = all.flatMap(([first, last, count]) => Array<string>(count).fill(`${headOfKey(first + last)}\n`))
+        return [...linesIn(atOnce(sorting(given, (line) => [line])))].join('') === [...given].sort().join('')
+      }),
+      { numRuns: 40 },
+    )
   })
 })
