@@ -35,7 +35,8 @@ export const replicated = (
   const machine = machineOf({ ...rules, ...shortcuts, heap, reduce: timing.reduce }, scheduler)
   const { stateMachine, store$, take, check, isRestoring } = machine
   const firstLimit = firstLimitOf(heap)
-  const writes: Writes = writesOf({ ...options, ...rules, firstLimit, raft: () => raft, machine, madeHere, timed: timing })
+  const leading = { ...timing, reduce: machine.countedAsReplay(timing.reduce) }
+  const writes: Writes = writesOf({ ...options, ...rules, firstLimit, raft: () => raft, machine, madeHere, timed: leading })
   const { raft, checks } = replicatedService(
     { ...options, ...writes.hooks, stateMachineVersion: version, stateMachine, snapshots: { ...snapshots, take, check } },
     {

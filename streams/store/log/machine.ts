@@ -1,5 +1,8 @@
 import { concatMap, exhaustMap, filter, from, ignoreElements, type Observable, type SchedulerLike, Subject, tap, timer } from 'rxjs'
 import type { LogIndex } from '../../../src/raft/ids.js'
+import { isSilent } from '../../../src/raft/rules/checkQuorum.js'
+import type { Server } from '../../../src/raft/state/server.js'
+import type { Reducing } from '../../../src/store/reduce/reducing.js'
 import { members } from '../../../src/raft/state/configuration.js'
 import { present } from '../../base/rx/present.js'
 import { wallNowOf } from '../../base/time/clock.js'
@@ -24,15 +27,17 @@ export interface StoreMachine extends TimeSlicedMachine<ReplicaState, StoreResul
   readonly readIndexOf: (raft: Pick<Raft, 'readIndex'>) => ReadIndex
   /** The result of each entry, after `store$` has emitted the replica that has it. */
   readonly result$: Observable<StoreResult>
+  /** A leader applies its own entries without work. So the time of its reducers counts as that of a replay. */
+  readonly countedAsReplay: (reduce: Reducing['reduce']) => Reducing['reduce']
   /** Takes a snapshot whenever a restart would replay the log for too long, or need code for it. Emits nothing. */
   readonly boundReplay: (raft: Pick<Raft, 'id' | 'state$' | 'snapshot'>) => Observable<never>
 }
 
 /** The replay that a restart may take. */
-const replayMs = 6_000
+const replayMs = 5_000
 
 /** A larger state waits longer, so that its snapshots cost a fixed part of the work. */
-const bytesPerReplayMs = 18_000
+const bytesPerReplayMs = 36_000
 
 /** Between two tries of a snapshot that must be taken. */
 const againMs = 1_000
@@ -42,14 +47,15 @@ export const machineOf = (rules: Rules, scheduler: SchedulerLike): StoreMachine 
   const now = wallNowOf(scheduler)
   /** The time that the entries since the last snapshot took. */
   let appliedMs = 0
-  const timing = <T>(work: Iterator<unknown, T>): Iterator<unknown, T> => ({
-    next: () => {
+  const countedAsReplay =
+    <Args extends unknown[], T>(work: (...args: Args) => T) =>
+    (...args: Args): T => {
       const begunAt = now()
-      const step = work.next()
+      const result = work(...args)
       appliedMs += now() - begunAt
-      return step
-    },
-  })
+      return result
+    }
+  const timing = <T>(work: Iterator<unknown, T>): Iterator<unknown, T> => ({ next: countedAsReplay(() => work.next()) })
   const machine = timeSlicedMachine({
     initial: emptyReplica(rules.reducing),
     applying: (replica, msgs) => timing(byTime(scheduler, applyingEntries(rules, replica, msgs))),
@@ -77,7 +83,7 @@ export const machineOf = (rules: Rules, scheduler: SchedulerLike): StoreMachine 
       replica.codeIndex > (base = present(raft.state$)?.log.base.index ?? Infinity)
     const shrunk$ = timer(0, scheduler).pipe(concatMap(() => shrinking(raft, machine.take)))
     return machine.store$.pipe(
-      filter((replica) => isLong(replica) || needsCode(replica)),
+      filter((replica) => (isLong(replica) && !sendsSnapshot(present(raft.state$)!)) || needsCode(replica)),
       exhaustMap(() => shrunk$.pipe(repeatWhile(() => needsCode(machine.store$.value), againMs, scheduler))),
       ignoreElements(),
     )
@@ -87,5 +93,10 @@ export const machineOf = (rules: Rules, scheduler: SchedulerLike): StoreMachine 
   const result$ = new Subject<StoreResult>()
   const stateMachine: StoreMachine['stateMachine'] = (apply$, snapshot) =>
     from(machine.stateMachine(apply$, snapshot)).pipe(tap(({ result }) => result$.next(result)))
-  return { ...machine, stateMachine, result$, readIndexOf, check: (snapshot) => checkSnapshot(snapshot, scheduler), boundReplay }
+  const check: StoreMachine['check'] = (snapshot) => checkSnapshot(snapshot, scheduler)
+  return { ...machine, stateMachine, result$, readIndexOf, check, countedAsReplay, boundReplay }
 }
+
+/** A newer snapshot would drop the entries that the follower needs next, and so it might never catch up. */
+const sendsSnapshot = ({ role }: Server): boolean =>
+  role._tag === 'Leader' && role.followers.some((follower) => role.sending(follower.id) !== undefined && !isSilent(follower))

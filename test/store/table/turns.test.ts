@@ -126,7 +126,7 @@ describe('with a large table', () => {
   })
 })
 
-it('a restart replays at most six seconds of entries, and snapshots are no more frequent than that needs', () => {
+it('a restart replays at most five seconds of entries, and snapshots are no more frequent than that needs', () => {
   let wallMs = 0
   const { scheduler, restart, endOf, store } = running({ counter })
   // Each command that is applied asks the heap for room.
@@ -134,9 +134,9 @@ it('a restart replays at most six seconds of entries, and snapshots are no more 
   Object.assign(scheduler, { wallNow: () => wallMs })
   restart('n1', { heap })
   const { values } = record(store('n1').raft.state$)
-  for (let i = 1; i < 40; i++) endOf(counter.added(1))
+  for (let i = 1; i < 34; i++) endOf(counter.added(1))
   expect(new Set(values.map(({ log }) => log.base.index).filter((index) => index > 0)).size).toBe(3)
   wallMs = 0
   restart('n1', { heap })
-  expect([wallMs, store('n1').getState().counter]).toEqual([500 * (40 % 12), 39])
+  expect([wallMs, store('n1').getState().counter]).toEqual([500 * (34 % 10), 33])
 })

@@ -1,0 +1,72 @@
+import { describe, expect, it } from '@jest/globals'
+import * as t from 'io-ts'
+import { slice } from '../../../streams/store.js'
+import { last } from '../../kvService/cluster.js'
+import { running } from '../table/cluster.js'
+
+/** Three servers whose wall clock moves only in a reducer, and so only at the leader. */
+const working = () => {
+  let wallMs = 0
+  const work = slice({
+    name: 'work',
+    initial: 'x'.repeat(20_000),
+    reducers: (reducer) => ({
+      done: reducer(t.number, (text, ms) => {
+        wallMs += ms
+        return `${text}x`
+      }),
+    }),
+  })
+  const cluster = running({ work }, { maxSnapshotChunkBytes: 1_024 })
+  Object.assign(cluster.scheduler, { wallNow: () => wallMs })
+  for (const id of ['n1', 'n2', 'n3']) cluster.restart(id)
+  const server = () => last(cluster.leader().raft.state$)!
+  const reduce = (ms: number): void => {
+    cluster.leader().dispatch(work.done(ms))
+    cluster.run(500)
+  }
+  const isSending = (): boolean => {
+    const { role } = server()
+    return role._tag === 'Leader' && role.sendings.length > 0
+  }
+  /** Starts a follower that needs a snapshot, and returns it when that is on its way. */
+  const beginSending = (): string => {
+    const { id } = cluster.followers()[0]!
+    cluster.crash(id)
+    reduce(5_000)
+    cluster.start(id)
+    for (let ms = 0; ms < 2_000 && !isSending(); ms++) cluster.run(1)
+    expect(isSending()).toBe(true)
+    return id
+  }
+  return { ...cluster, reduce, beginSending, base: () => server().log.base.index }
+}
+
+describe('a leader, which does not apply its own changes', () => {
+  it('takes a snapshot by the time of its reducers', () => {
+    const { reduce, base } = working()
+    reduce(3_000)
+    expect(base()).toBe(0)
+    reduce(2_000)
+    expect(base()).toBeGreaterThan(0)
+  })
+
+  it('keeps its log while a follower gets a snapshot', () => {
+    const { reduce, base, beginSending } = working()
+    beginSending()
+    const sent = base()
+    reduce(5_000)
+    expect(base()).toBe(sent)
+    reduce(0)
+    expect(base()).toBeGreaterThan(sent)
+  })
+
+  it('does not wait for a follower that has gone', () => {
+    const { reduce, base, beginSending, crash, run } = working()
+    crash(beginSending())
+    const sent = base()
+    run(500)
+    reduce(5_000)
+    expect(base()).toBeGreaterThan(sent)
+  })
+})
