@@ -101,9 +101,12 @@ const directoryOf = (
 ): Pick<AutopilotOptions, 'storage' | 'record'> => {
   const file = clusterRecordOnDisk(data, fileSystem)
   let record = noCluster
-  const isOfFounder = ({ recovered: { log, incarnation } }: OpenStorage): boolean =>
-    members(log.configuration).length > 0 || (record.founding !== null && isFounder({ id, incarnation: incarnation! }, record.founding))
-  const opened$ = defer(() => files.open()).pipe(map((opened) => ({ ...opened, isFounder: () => isOfFounder(opened) })))
+  // The test must not hold the log that the server began with.
+  const founderTest = ({ log, incarnation }: OpenStorage['recovered']): (() => boolean) => {
+    const hasMembers = members(log.configuration).length > 0
+    return () => hasMembers || (record.founding !== null && isFounder({ id, incarnation: incarnation! }, record.founding))
+  }
+  const opened$ = defer(() => files.open()).pipe(map((opened) => ({ ...opened, isFounder: founderTest(opened.recovered) })))
   return {
     storage: { open: () => concat(ensureDirectory(data, { id, clusterId }, fileSystem), opened$) },
     record: {

@@ -81,13 +81,18 @@ export interface Lacking {
  */
 export const completed = (initial: State, ownVersion?: number): ((replica: Lacking) => State) => {
   const slices = Object.keys(initial)
-  let fields: { readonly known: Paths | undefined; readonly lacking: ReadonlyArray<string> } = { known: undefined, lacking: [] }
-  let last = { state: initial, whole: initial }
+  /** The states are weak keys: the last one that a program has read may be long gone, with all its rows. */
+  const completing = (known?: Paths) => ({
+    known,
+    paths: known === undefined ? slices : [...slices, ...newPathsOf(initial, known)],
+    wholes: new WeakMap<State, State>(),
+  })
+  let last = completing()
   return (replica) => {
     const known = replica.version === ownVersion && supports(replica, 'changes') ? replica.paths : undefined
-    if (known !== fields.known) fields = { known, lacking: known === undefined ? [] : newPathsOf(initial, known) }
-    else if (replica.state === last.state) return last.whole
-    last = { state: replica.state, whole: withInitialAt(replica.state, initial, [...slices, ...fields.lacking]) }
-    return last.whole
+    if (known !== last.known) last = completing(known)
+    const whole = last.wholes.get(replica.state) ?? withInitialAt(replica.state, initial, last.paths)
+    if (whole !== replica.state) last.wholes.set(replica.state, whole)
+    return whole
   }
 }

@@ -5,16 +5,17 @@ import type { Transition } from '../../../src/transition.js'
  * A `scan` for a pure step with effects. It emits each transition, and runs to completion: an event that a subscriber
  * causes while it performs the effects waits until all of them are performed. So does the end of the events.
  * `onIdle` is called when no event waits any more. An event that it causes is taken at once.
+ * The stream keeps `initial` for as long as it runs, so give a function if the first state holds much memory.
  */
 export const transitions =
   <State, Event, Effect>(
     step: (state: State, event: Event) => Transition<State, Effect>,
-    initial: State,
+    initial: State | (() => State),
     onIdle?: () => void,
   ): OperatorFunction<Event, Transition<State, Effect>> =>
   (event$) =>
     new Observable((subscriber) => {
-      let state = initial
+      let state = initial instanceof Function ? initial() : initial
       const queue: Array<() => void> = []
       const inTurn = (task: () => void): void => {
         if (queue.push(task) > 1) return

@@ -93,7 +93,7 @@ export const autopilotLoop = (
   )
   const step$ = event$.pipe(
     map((event) => [event, sample()] as const),
-    transitions(step, state$.value),
+    transitions(step, () => state$.value),
     tap(([state, effects]) => {
       state$.next(state)
       for (const effect of effects) effect$.next(effect)

@@ -229,11 +229,10 @@ class Applying<C, R> {
   }
 
   private begin(snapshot: Snapshot | null): void {
-    const { stateMachine } = this.options
     this.machine?.unsubscribe()
     if (snapshot !== null) this.reportRestored(snapshot)
     this.apply$ = new Hot<ApplyMsg<C>>()
-    this.machine = defer(() => (stateMachine === null ? NEVER : stateMachine(this.apply$, snapshot))).subscribe({
+    this.machine = this.answersAfter(snapshot).subscribe({
       next: (answer: Applied<R> | undefined) => {
         if (typeof answer?.index === 'number') this.answer(answer.index, answer.result)
         else this.fail(`The state machine emitted ${kindOf(answer)} without an index: emit { index, result } for each command.`)
@@ -244,6 +243,12 @@ class Applying<C, R> {
       },
       complete: () => this.fail('The state machine completed while its server runs: it must answer as long as it is subscribed to.'),
     })
+  }
+
+  /** No closure in `begin` may name the snapshot: they share their variables, so the observer would keep its bytes. */
+  private answersAfter(snapshot: Snapshot | null): Observable<Applied<R>> {
+    const { stateMachine } = this.options
+    return defer(() => (stateMachine === null ? NEVER : stateMachine(this.apply$, snapshot)))
   }
 
   private reportRestored(snapshot: Snapshot): void {

@@ -1,4 +1,4 @@
-import { BehaviorSubject, EMPTY, Observable, type SchedulerLike, type Subscription, tap } from 'rxjs'
+import { BehaviorSubject, EMPTY, Observable, type SchedulerLike, type Subscriber, type Subscription, tap } from 'rxjs'
 import { type Applied, type ApplyMsg, hadBefore, type Snapshot, type StateMachine } from './stateMachine.js'
 import { TimeSlices } from './timeSlices.js'
 
@@ -53,57 +53,60 @@ export const timeSlicedMachine = <S extends { readonly appliedIndex: number }, R
   /** True while a snapshot is being read: commands wait for its store. */
   let restoring = false
 
-  const stateMachine: StateMachine<Uint8Array, R> = (apply$: Observable<ApplyMsg>, snapshot: Snapshot | null) =>
-    new Observable<Applied<R>>((subscriber) => {
-      /** The core bounds it: it never gives more than `maxApplying` commands. */
-      const waiting: ApplyMsg[] = []
-      /** The commands that are being applied. */
-      let given: ReadonlyArray<ApplyMsg> = []
-      let work: ReturnType<typeof applying> | null = null
-      let turn: Subscription | undefined
+  const stateMachine: StateMachine<Uint8Array, R> = (apply$, snapshot) =>
+    new Observable<Applied<R>>((subscriber) => run(apply$, snapshot, subscriber))
 
-      const runTimeSlice = (): void => {
-        turn = undefined
-        let did: IteratorResult<unknown, AppliedAll<S, R>>
-        try {
-          if (work === null) {
-            for (const { index } of removeUpTo(waiting, covered)) subscriber.next({ index, result: hadBefore as R })
-            work = applying(store$.value, (given = timeSlices.begin(waiting)))
-          }
-          did = work.next()
-        } catch (error) {
-          return subscriber.error(error)
-        }
-        if (did.done === true) {
-          const { store, results } = did.value
-          work = null
-          store$.next(store)
-          given.forEach(({ index }, i) => subscriber.next({ index, result: results[i]! }))
-          timeSlices.end()
-        }
-        schedule()
-      }
-      const schedule = (): void => {
-        if (!restoring && (work !== null || waiting.length > 0)) turn ??= scheduler.schedule(runTimeSlice)
-      }
+  /** No closure in it may name `snapshot`, or its bytes would stay in memory for as long as the server runs. */
+  const run = (apply$: Observable<ApplyMsg>, snapshot: Snapshot | null, subscriber: Subscriber<Applied<R>>): Subscription => {
+    /** The core bounds it: it never gives more than `maxApplying` commands. */
+    const waiting: ApplyMsg[] = []
+    /** The commands that are being applied. */
+    let given: ReadonlyArray<ApplyMsg> = []
+    let work: ReturnType<typeof applying> | null = null
+    let turn: Subscription | undefined
 
-      const begin = (store: S): void => {
-        restoring = false
-        covered = store.appliedIndex
+    const runTimeSlice = (): void => {
+      turn = undefined
+      let did: IteratorResult<unknown, AppliedAll<S, R>>
+      try {
+        if (work === null) {
+          for (const { index } of removeUpTo(waiting, covered)) subscriber.next({ index, result: hadBefore as R })
+          work = applying(store$.value, (given = timeSlices.begin(waiting)))
+        }
+        did = work.next()
+      } catch (error) {
+        return subscriber.error(error)
+      }
+      if (did.done === true) {
+        const { store, results } = did.value
+        work = null
         store$.next(store)
-        schedule()
+        given.forEach(({ index }, i) => subscriber.next({ index, result: results[i]! }))
+        timeSlices.end()
       }
+      schedule()
+    }
+    const schedule = (): void => {
+      if (!restoring && (work !== null || waiting.length > 0)) turn ??= scheduler.schedule(runTimeSlice)
+    }
 
-      subscriber.add(() => turn?.unsubscribe())
-      if (snapshot !== null) {
-        restoring = true
-        subscriber.add(read(snapshot).subscribe({ next: begin, error: (error: unknown) => subscriber.error(error) }))
-      }
-      return apply$.subscribe((msg) => {
-        waiting.push(msg)
-        schedule()
-      })
+    const begin = (store: S): void => {
+      restoring = false
+      covered = store.appliedIndex
+      store$.next(store)
+      schedule()
+    }
+
+    subscriber.add(() => turn?.unsubscribe())
+    if (snapshot !== null) {
+      restoring = true
+      subscriber.add(read(snapshot).subscribe({ next: begin, error: (error: unknown) => subscriber.error(error) }))
+    }
+    return apply$.subscribe((msg) => {
+      waiting.push(msg)
+      schedule()
     })
+  }
 
   const take = (): Observable<Snapshot> => {
     const store = store$.value

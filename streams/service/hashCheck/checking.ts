@@ -117,6 +117,7 @@ export const checking = <S extends HashChecked>(options: CheckingOptions<S>): Ob
   // A state machine begins to read its snapshot in the turn of `restore$`.
   const renewed$ = merge(raft.state$.pipe(take(1)), raft.restore$.pipe(switchMap(() => timer(0, scheduler))))
   const report$ = renewed$.pipe(
+    map(() => null), // `switchMap` keeps its value, and a state would keep its log.
     switchMap(() =>
       store$.pipe(
         filter(() => !isRestoring()),

@@ -30,7 +30,8 @@ export const firstLimitOf = (heap: Heap | undefined): number => Math.min(512 << 
 export const afterReplay = (raft: Pick<Raft, 'state$'>, replica$: Observable<ReplicaState>): Observable<ReplicaState> =>
   raft.state$.pipe(
     take(1),
-    switchMap(({ log }) => replica$.pipe(skipWhile(({ appliedIndex }) => appliedIndex <= log.lastIndex))),
+    map(({ log }) => log.lastIndex), // `switchMap` keeps its value, and a state would keep its log.
+    switchMap((lastIndex) => replica$.pipe(skipWhile(({ appliedIndex }) => appliedIndex <= lastIndex))),
   )
 
 /** Emits a warning, and again each minute, if this replica keeps the log in a former format. */

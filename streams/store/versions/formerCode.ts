@@ -63,7 +63,11 @@ export const tellingSaved = ({ raft, store$, caughtUp$, execute }: VersionParts)
     map(({ log }) => log),
     distinctUntilChanged((a, b) => a.base.index === b.base.index && a.configuration === b.configuration),
   )
-  return combineLatest([log$, store$.pipe(distinctUntilChanged((a, b) => a.codeInLogs === b.codeInLogs))]).pipe(
+  const code$ = store$.pipe(
+    map(({ codeIndex, codeInLogs }) => ({ codeIndex, codeInLogs })), // A replica would keep its state in memory.
+    distinctUntilChanged((a, b) => a.codeInLogs === b.codeInLogs),
+  )
+  return combineLatest([log$, code$]).pipe(
     map(([{ base, configuration }, { codeIndex, codeInLogs }]) => {
       const members = membersOf(configuration)
       const own = members.find(({ id }) => id === raft.id)

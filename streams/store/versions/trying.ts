@@ -35,7 +35,7 @@ export const trying = (parts: VersionParts, headStart: HeadStart): Observable<ne
   const member = raft.id
   /** True once a failure in the log can be that of this process. */
   let mayHaveFailed = false
-  const commandFor = (replica: ReplicaState): Observable<RolloutCommand> => {
+  const commandFor = (replica: Pick<ReplicaState, 'rollout' | 'logFormat'>): Observable<RolloutCommand> => {
     const { stage, since } = replica.rollout
     // An earlier process has failed, and this one may have mended code.
     if (stage?._tag === 'Failed' && [stage.member, stage.other].includes(member) && !mayHaveFailed)
@@ -55,6 +55,7 @@ export const trying = (parts: VersionParts, headStart: HeadStart): Observable<ne
     )
   }
   return store$.pipe(
+    map(({ rollout, logFormat }) => ({ rollout, logFormat })), // A replica would keep its state in memory.
     distinctUntilChanged((a, b) => a.rollout.since === b.rollout.since && (isTurnOf(member, a) || !isTurnOf(member, b))),
     switchMap((replica) => {
       headStart.forget()

@@ -5,6 +5,7 @@ import {
   defer,
   EMPTY,
   forkJoin,
+  map,
   mergeMap,
   Observable,
   of,
@@ -132,10 +133,10 @@ const openWith = (
             isShared ? lock.take(handles) : EMPTY,
             forkJoin([recover(handles, directory, identity, options.notify ?? ignore), readLastRuns(handles, directory, identity)]).pipe(
               mergeMap(([found, lastRuns]) =>
-                heal(handles, directory, identity, options.notify ?? ignore).pipe(
-                  mergeMap((format) => run(handles, directory, identity, { ...found, lastRuns, format }, options)),
-                ),
+                heal(handles, directory, identity, options.notify ?? ignore).pipe(map((format) => ({ ...found, lastRuns, format }))),
               ),
+              // Within the step before, the open disk would keep `found`, and with it the log that it began with.
+              mergeMap((found) => run(handles, directory, identity, found, options)),
             ),
           ),
         ),

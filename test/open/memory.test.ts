@@ -1,0 +1,61 @@
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { setImmediate as nextTask } from 'node:timers/promises'
+import { setFlagsFromString } from 'node:v8'
+import { runInNewContext } from 'node:vm'
+import { expect, it } from '@jest/globals'
+import { filter, firstValueFrom, interval } from 'rxjs'
+import { openStore } from '../../streams/node.js'
+import { partsOfStore } from '../../streams/store/parts.js'
+import { counter, ids } from '../store/cluster.js'
+import { running } from '../store/table/cluster.js'
+
+setFlagsFromString('--expose-gc')
+const collect = runInNewContext('gc') as () => void
+
+it('a replica frees the log that it began with', async () => {
+  const data = mkdtempSync(join(tmpdir(), 'rxraft-memory-'))
+  const store = await openStore({ id: 'n1', peers: 'local', data, log: null, slices: { counter }, snapshots: { everyEntries: 20 } })
+  try {
+    await store.dispatch(counter.added(1)).result()
+    const entry = await firstValueFrom(store.raft.state$).then(({ log }) => new WeakRef(log.at(log.lastIndex)!))
+    for (let i = 0; i < 30; i++) await store.dispatch(counter.added(1)).result()
+    // The autopilot has the state of its last step.
+    await firstValueFrom(interval(200).pipe(filter(() => (collect(), entry.deref() === undefined))))
+    expect(store.getState().counter).toBe(31)
+  } finally {
+    await firstValueFrom(store.close())
+    rmSync(data, { recursive: true, force: true })
+  }
+})
+
+it('a replica frees the bytes of the snapshot that it began with', async () => {
+  const { endOf, crash, make, run } = running({ counter }, { snapshots: { everyEntries: 5 } })
+  for (let i = 0; i < 6; i++) endOf(counter.added(1))
+  crash('n1')
+  const [store, read] = [make('n1'), [] as WeakRef<Uint8Array>[]]
+  store.raft.restore$.subscribe(({ data }) => read.push(new WeakRef(data)))
+  store.start()
+  run(2_000)
+  await nextTask()
+  collect()
+  expect([read.map((data) => data.deref()?.length), store.getState().counter]).toEqual([[undefined], 6])
+})
+
+it('a replica frees the states from the time of a migration, and the last one that was read', async () => {
+  const { endOf, restart, store, run } = running({ counter }, { maxHistory: 1 })
+  const states: WeakRef<object>[] = []
+  endOf(counter.added(1))
+  for (const id of ids) {
+    restart(id, { version: 2, migrations: { 2: () => ({ counter: 10 }) } })
+    partsOfStore(store(id)).replica$.subscribe(({ state }) => states.push(new WeakRef(state)))
+  }
+  run(5_000)
+  expect(store('n1').getState().counter).toBe(10)
+  for (let i = 0; i < 3; i++) endOf(counter.added(1))
+  await nextTask()
+  collect()
+  const kept = states.flatMap((state) => state.deref() ?? [])
+  expect([kept, store('n1').getState()]).toEqual([kept.map(() => ({ counter: 13 })), { counter: 13 }])
+})
