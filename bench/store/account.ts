@@ -1,4 +1,4 @@
-/** The row of every system. It has about 100 bytes as JSON. `owner` and `points` have an index, where a system has any. */
+/** A row of about 100 bytes as JSON. `owner` and `points` have an index, where a system has any. */
 export interface Account {
   owner: string
   balance: number

@@ -15,7 +15,7 @@ export interface LoadOptions {
   readonly seconds: number
 }
 
-/** Each client sends a request as soon as its last one is answered. Those in flight at the end are awaited, and count. */
+/** Each client sends a request as soon as its last one is answered. Those in flight at the end count too. */
 export const load = async ({ ports, request, clients, seconds }: LoadOptions): Promise<Load> => {
   // Only one replica leads. So a client that is alone asks each in turn.
   const portsOf = (client: number): ReadonlyArray<number> => (clients === 1 ? ports : [ports[client % ports.length]!])

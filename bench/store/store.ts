@@ -20,8 +20,8 @@ import { startValkey } from './valkey.js'
 import { type Workload, workloadNames } from './workloads.js'
 
 /*
- * A service with accounts, on `openStore` and on other systems. Each has three replicas without TLS, and answers a write
- * when two disks have it.
+ * A service with accounts, on `openStore` and on other systems. Each has three replicas without TLS, and answers a
+ * write when two disks have it.
  */
 
 export interface StoreBenchOptions extends RoundsOptions {
