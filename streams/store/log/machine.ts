@@ -83,7 +83,7 @@ export const machineOf = (rules: Rules, scheduler: SchedulerLike): StoreMachine 
       replica.codeIndex > (base = present(raft.state$)?.log.base.index ?? Infinity)
     const shrunk$ = timer(0, scheduler).pipe(concatMap(() => shrinking(raft, machine.take)))
     return machine.store$.pipe(
-      filter((replica) => (isLong(replica) && !sendsSnapshot(present(raft.state$)!)) || needsCode(replica)),
+      filter((replica) => (isLong(replica) && !feedsLateFollower(present(raft.state$)!)) || needsCode(replica)),
       exhaustMap(() => shrunk$.pipe(repeatWhile(() => needsCode(machine.store$.value), againMs, scheduler))),
       ignoreElements(),
     )
@@ -97,6 +97,9 @@ export const machineOf = (rules: Rules, scheduler: SchedulerLike): StoreMachine 
   return { ...machine, stateMachine, result$, readIndexOf, check, countedAsReplay, boundReplay }
 }
 
-/** A newer snapshot would drop the entries that the follower needs next, and so it might never catch up. */
-const sendsSnapshot = ({ role }: Server): boolean =>
-  role._tag === 'Leader' && role.followers.some((follower) => role.sending(follower.id) !== undefined && !isSilent(follower))
+/**
+ * True while a follower gets a snapshot, or entries that were applied here. A newer snapshot would drop the entries
+ * that it needs next, and so it might never catch up.
+ */
+const feedsLateFollower = ({ role, lastApplied }: Server): boolean =>
+  role._tag === 'Leader' && role.followers.some((one) => one.flow !== 'Probe' && one.nextIndex <= lastApplied && !isSilent(one))

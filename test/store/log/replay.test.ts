@@ -1,11 +1,11 @@
 import { describe, expect, it } from '@jest/globals'
 import * as t from 'io-ts'
 import { slice } from '../../../streams/store.js'
-import { last } from '../../kvService/cluster.js'
+import { last, record } from '../../kvService/cluster.js'
 import { running } from '../table/cluster.js'
 
 /** Three servers whose wall clock moves only in a reducer, and so only at the leader. */
-const working = () => {
+const working = (options = {}) => {
   let wallMs = 0
   const work = slice({
     name: 'work',
@@ -17,7 +17,7 @@ const working = () => {
       }),
     }),
   })
-  const cluster = running({ work }, { maxSnapshotChunkBytes: 1_024 })
+  const cluster = running({ work }, { maxSnapshotChunkBytes: 1_024, ...options })
   Object.assign(cluster.scheduler, { wallNow: () => wallMs })
   for (const id of ['n1', 'n2', 'n3']) cluster.restart(id)
   const server = () => last(cluster.leader().raft.state$)!
@@ -39,7 +39,7 @@ const working = () => {
     expect(isSending()).toBe(true)
     return id
   }
-  return { ...cluster, reduce, beginSending, base: () => server().log.base.index }
+  return { ...cluster, work, reduce, beginSending, base: () => server().log.base.index }
 }
 
 describe('a leader, which does not apply its own changes', () => {
@@ -59,6 +59,17 @@ describe('a leader, which does not apply its own changes', () => {
     expect(base()).toBe(sent)
     reduce(0)
     expect(base()).toBeGreaterThan(sent)
+  })
+
+  it('keeps its log until that follower was sent the entries after the snapshot too', () => {
+    const { work, leader, store, run, beginSending } = working({ maxEntriesPerMessage: 1, maxInflightMessages: 2 })
+    const restored = record(store(beginSending()).raft.restore$)
+    for (let i = 0; i < 100; i++) {
+      leader().dispatch(work.done(1_000))
+      run(10)
+    }
+    run(500)
+    expect(restored.values).toHaveLength(1)
   })
 
   it('does not wait for a follower that has gone', () => {
