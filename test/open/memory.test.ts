@@ -16,7 +16,11 @@ const collect = runInNewContext('gc') as () => void
 
 it('a replica frees the log that it began with', async () => {
   const data = mkdtempSync(join(tmpdir(), 'rxraft-memory-'))
-  const store = await openStore({ id: 'n1', peers: 'local', data, log: null, slices: { counter }, snapshots: { everyEntries: 20 } })
+  const open = () => openStore({ id: 'n1', peers: 'local', data, log: null, slices: { counter }, snapshots: { everyEntries: 20 } })
+  const founder = await open()
+  await founder.dispatch(counter.added(0)).result()
+  await firstValueFrom(founder.close())
+  const store = await open()
   try {
     await store.dispatch(counter.added(1)).result()
     const entry = await firstValueFrom(store.raft.state$).then(({ log }) => new WeakRef(log.at(log.lastIndex)!))
