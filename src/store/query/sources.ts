@@ -3,7 +3,7 @@ import { encodeUtf8 } from '../../platform.js'
 import type { TimeSliced } from '../../service/timeSlices.js'
 import type { PackedRows, Selected, Source } from '../page/results.js'
 import { pacer } from '../rows/lines.js'
-import { type AnySelection, isRecord, isSelection, isTable, partAt } from '../table/inside.js'
+import { type AnySelection, isRecord, isSelection, isTable, partAt, tablesOfSlice } from '../table/inside.js'
 import { type SearchWatcher, watchingSearches } from '../table/watchedSearches.js'
 import { flawOf } from '../values/plain.js'
 import { textOf, valueOf } from '../values/text.js'
@@ -149,10 +149,11 @@ class Searches {
 /** The key of the selection behind one that seals its cursor. */
 const unsealed = Symbol('unsealed')
 
-/** A table lies in a slice, or is one. Whether any other part of a slice is an object may be a secret. */
+/** True if a read only passes a table or its slice. Whether any other part is an object may be a secret. */
 const isOnTheWay = (read: Read, { state }: Run): boolean => {
-  const path = read.slice(0, -1)
-  return read.at(-1) === marks.kind && (path.length < 2 || isTable(partAt(state, path as unknown as Search['table'])))
+  if (read.at(-1) !== marks.kind || read.length > 3) return false
+  const part = read.slice(0, -1).reduce<unknown>((parent, key) => partAt(parent, [String(key)]), state)
+  return part === state || tablesOfSlice('', part).length > 0
 }
 
 /** The arguments of a search that say where its rows are. */

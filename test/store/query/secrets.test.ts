@@ -18,6 +18,7 @@ const stateWith = (secret: number) => ({
     bans: { ann: secret === 10 ? {} : null },
     sale: secret === 10 ? {} : null,
   },
+  incident: secret === 10 ? {} : null,
 })
 
 type Select = (state: ReturnType<typeof stateWith>) => Selection<unknown>
@@ -37,6 +38,7 @@ describe('a page gets the same for two states that differ only in a secret', () 
     ['lower bound of a later field', ({ rows, hidden }) => rows.range('time', { from: ['x', hidden.secret + 10] })],
     ['count of rows', ({ rows, hidden }) => rows.range('at', { from: hidden.votes.range().size - 1 })],
     ['record that is there or not', ({ rows, hidden }) => rows.range('at', { from: hidden.bans.ann ? 1 : 2 })],
+    ['slice that is there or not', ({ rows, incident }) => rows.range({ limit: incident ? 5 : 50 })],
     ['field of a slice that is there or not', ({ rows, hidden }) => rows.range({ limit: hidden.sale ? 5 : 50 })],
   ])('%s', (_, select) => expect(sent(select, 9)).toEqual(sent(select, 10)))
 })
