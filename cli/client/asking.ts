@@ -71,8 +71,11 @@ const notUnderstood = refused(
   'The answer is not understood: check that --endpoints names HTTP ports, not those for etcd or peers, and that the versions of rxraft fit.',
 )
 
-const unavailable = (endpoints: ReadonlyArray<string>, why: string): Outcome =>
-  refused('Unavailable', `No server answers. Asked: ${endpoints.join(', ')}. --endpoints says where servers are. The last try: ${why}`)
+const unavailable = (endpoints: ReadonlyArray<string>, why: string): Outcome => {
+  const asked = `Asked: ${endpoints.join(', ')}. --endpoints says where servers are.`
+  const lastTry = `The last try: ${why.replace(/\.?$/, '.')}`
+  return refused('Unavailable', `No server answers. ${asked} ${lastTry}`)
+}
 
 const late = (shownBy: Question['shownBy'], timeoutMs: number): Outcome =>
   shownBy === null
