@@ -177,7 +177,8 @@ serve(port, {
     }),
   fill: (count) => {
     for (const follower of followers.values()) send(follower, { _tag: 'Fill', rows: count })
-    return Promise.resolve(fill(count))
+    fill(count)
+    return Promise.resolve()
   },
   size: () => Promise.resolve(rows.size),
   sums: () => Promise.resolve(sums()),

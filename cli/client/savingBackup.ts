@@ -65,7 +65,7 @@ const save = async (withBackup: WithBackup, call: CommandCall, name: string): Pr
   } catch (error) {
     return refused(
       'NotWritten',
-      `There is no new backup (${messageOf(error)}). An older ${name} has not changed. Check that its directory exists, and has room.`,
+      `There is no new backup (${messageOf(error)}). Any older ${name} is as it was. Check that its directory exists, and has room.`,
     )
   }
 }

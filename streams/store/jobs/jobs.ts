@@ -118,7 +118,7 @@ export const jobsOf = (parts: Parts): Jobs => {
       const turn$ = combineLatest([versionsFor(options, parts), runs.isDraining$], (active, isDraining) => (isDraining ? null : active))
       return singletons.run(
         name,
-        ({ holder }) => defer(() => work(holder()) ?? EMPTY).pipe(tap({ error: (error) => explain(name, error) })),
+        ({ holder }) => defer(() => work(holder()) ?? EMPTY).pipe(tap({ error: (error: unknown) => explain(name, error) })),
         turn$,
       )
     },

@@ -86,7 +86,8 @@ describe('a tree of lines', () => {
       const read = versions.at(-1 - pick(Math.min(5, versions.length)))!
       const heads = Array.from({ length: 30 }, (_, i) => headOfKey(`${near}.${i}`))
       expect(heads.map((head) => lineAt(read.tree, head))).toEqual(heads.map((head) => read.model.get(head)))
-      if (random() < 0.2) expect([...linesIn(read.tree)].join('') === [...read.model.values()].sort().join('')).toBe(true)
+      if (random() >= 0.2) continue
+      expect([...linesIn(read.tree)].join('') === [...read.model.values()].sort().join('')).toBe(true)
     }
   })
 
