@@ -1,7 +1,7 @@
 import { encodeMessage, inbound, type Network } from 'rxraft'
 import { filter, fromEvent, map, Observable } from 'rxjs'
 
-/** Servers in the tabs of one site, or in the threads of a process. Each hears everything, and takes what is for it. */
+/** Servers in tabs or threads. Each hears everything, and takes what is for it. */
 export const tabsNetwork = (id: string, channelName: string): Network => {
   return (message$) =>
     new Observable((subscriber) => {

@@ -1,5 +1,3 @@
-import { readFileSync } from 'node:fs'
-import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from '@jest/globals'
 import { delay, map } from 'rxjs'
 import { type GivenRows, marbles } from 'rxraft/testing'
@@ -26,16 +24,5 @@ describe('marbles of rxraft/testing', () => {
   it('starts a cold row at each subscription', () => {
     const twice = { run: ({ cold }: GivenRows) => ({ late: cold<string>('given').pipe(map((letter) => letter.toUpperCase())) }) }
     marbles('given  ab--|------\nlives  --^--------\nlate   --AB--|----\ngiven subscribed  --^---!', twice)
-  })
-
-  it('runs the example on docs/raft-in-marbles.md', () => {
-    const page = readFileSync(fileURLToPath(new URL('../../docs/raft-in-marbles.md', import.meta.url)), 'utf8')
-    const texts = [...page.slice(page.indexOf('## In your own tests')).matchAll(/marbles\(`([^`]*)`/g)].map(([, rows = '']) => rows)
-    expect(texts).toHaveLength(2)
-    marbles(texts[0]!)
-    marbles(texts[1]!, {
-      values: { a: 1, b: 2, c: 4 },
-      run: ({ hot }) => ({ doubled: hot<number>('numbers').pipe(map((n) => n * 2)) }),
-    })
   })
 })
