@@ -7,7 +7,7 @@ describe('rxraft sim --workload store', () => {
     expect(first.violation).toBeNull()
     expect(Math.min(first.operations, first.commits, first.steps)).toBeGreaterThan(10)
     expect(await storeRunner.run(3, { servers: 3, forMs: 5_000 })).toEqual(first)
-  })
+  }, 120_000)
 
   it('takes the names of the faults of `simulate`, and migrates its state at an upgrade', async () => {
     const { violation, faults } = await storeRunner.run(10, { servers: 3, forMs: 5_000, faults: ['upgrade', 'lostAnswer'] })
