@@ -101,7 +101,7 @@ const directoryOf = (
 ): Pick<AutopilotOptions, 'storage' | 'record'> => {
   const file = clusterRecordOnDisk(data, fileSystem)
   let record = noCluster
-  // The test must not hold the log that the server began with.
+  // The returned function must not keep the server's first log in memory.
   const founderTest = ({ log, incarnation }: OpenStorage['recovered']): (() => boolean) => {
     const hasMembers = members(log.configuration).length > 0
     return () => hasMembers || (record.founding !== null && isFounder({ id, incarnation: incarnation! }, record.founding))

@@ -1,5 +1,5 @@
 /**
- * What a function of the application has thrown, with advice if `structuredClone` has met a proxy. The engine says only
+ * Adds advice to an error of `structuredClone`, and returns any other error as it is. For a proxy, the engine says only
  * "#<Object> could not be cloned".
  */
 export const withCloneAdvice = (thrown: unknown): unknown =>
