@@ -8,7 +8,7 @@ export const bundles = [
   { entry: 'rxraft/store', name: 'connectStore', maxBytes: 27_400 },
   { entry: 'rxraft/store', name: 'connectStore, offlineStorage', maxBytes: 33_300 },
   { entry: 'rxraft/store', name: 'connectStore, remoteQueries', maxBytes: 30_700 },
-  { entry: 'rxraft/store', name: 'createStore', maxBytes: 123_800 },
+  { entry: 'rxraft/store', name: 'createStore', maxBytes: 122_200 },
 ]
 
 /** The bytes of a bundle, and how many of them each file has before gzip. `folder` has the package installed. */

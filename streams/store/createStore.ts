@@ -6,7 +6,7 @@ import { optional, whole } from '../../src/options/checks.js'
 import type { HashAlarm } from '../service/hashCheck/alarm.js'
 import type { IterableObservable } from '../base/rx/iterable.js'
 import type { ChangesOptions } from '../raft/server/changes.js'
-import { createRaft } from '../raft/server/createRaft.js'
+import { type createRaft, createStoreRaft } from '../raft/server/createRaft.js'
 import { defaultTuning } from '../raft/server/options.js'
 import type { Raft, StopReason } from '../raft/server/createRaft.js'
 import { warn } from '../base/warn.js'
@@ -91,7 +91,7 @@ export interface Store<S, Type extends string = string>
  */
 export const createStore = <Slices extends Readonly<Record<string, AnySlice>>>(
   options: StoreOptions<Slices>,
-): Store<StateOf<Slices>, CommandTypeOf<Slices>> => storeOver(createRaft, options)
+): Store<StateOf<Slices>, CommandTypeOf<Slices>> => storeOver(createStoreRaft, options)
 
 /** A command that has waited so long for `start()` causes a warning, and waits on. */
 const startWaitMs = 10_000

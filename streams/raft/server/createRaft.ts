@@ -1,4 +1,4 @@
-import type { Observable } from 'rxjs'
+import { identity, type Observable } from 'rxjs'
 import { frozen } from '../../../src/raft/immerStep.js'
 import { checkedStep } from '../../../src/raft/invariants.js'
 import { maxFirstMessage } from '../../../src/raft/ids.js'
@@ -7,7 +7,7 @@ import { type Recovered, restart, type Server } from '../../../src/raft/state/se
 import { raft } from '../loop/raft.js'
 import type { Inspection } from '../loop/run.js'
 import { type Beside, bothBeside } from '../loop/sources.js'
-import { throughImmer } from '../loop/throughImmer.js'
+import { type States, throughImmer } from '../loop/throughImmer.js'
 import { applied, type AppliedSink } from '../sinks/applied.js'
 import { electionTimer } from '../sinks/electionTimer.js'
 import { flush } from '../sinks/flush.js'
@@ -31,7 +31,7 @@ import { leasing } from './leasing.js'
 import { checkedId, checkNames, checkParts, type RaftOptions, tuned, type Tuning } from './options.js'
 import type { Raft } from './raftServer.js'
 import { Removal } from './removal.js'
-import { stateLocation } from './stateLocation.js'
+import { inMemory, inMemoryOrOnDisk, type Locate } from './stateLocation.js'
 import { views } from './views.js'
 
 export type { Raft } from './raftServer.js'
@@ -72,6 +72,17 @@ export function createRaft<C = Uint8Array, R = undefined>(
 /** Makes a Raft server (§5) of options whose type does not say if they have a codec. `propose` checks each command. */
 export function createRaft<C = Uint8Array, R = undefined>(options: RaftOptions<C, R>): Raft<C, R>
 export function createRaft<C, R>(options: RaftOptions<C, R> & StoreHooks): Raft<C, R> | NeedsCodec {
+  return serverOf(options, inMemoryOrOnDisk, (states) => (options.step === undefined ? throughImmer(states) : states))
+}
+
+/**
+ * @internal `createRaft` for a store, which has its state in memory and gives a `step`. So the bundle of a page with a
+ * store has no code for durable state machines.
+ */
+export const createStoreRaft = <R>(options: RaftOptions<Uint8Array, R>): Raft<Uint8Array, R> => serverOf(options, inMemory, identity)
+
+/** `shown` makes the states that users get. */
+const serverOf = <C, R>(options: RaftOptions<C, R> & StoreHooks, locate: Locate, shown: (states: States) => States): Raft<C, R> => {
   checkNames(options)
   const { network, snapshots, step = checkedStep, random = Math.random, isPatient } = options
   const scheduler = clockOf(options.scheduler ?? defaultClock)
@@ -82,7 +93,7 @@ export function createRaft<C, R>(options: RaftOptions<C, R> & StoreHooks): Raft<
   const { maxProposals, maxReads, maxCommandBytes, maxAppliesPerTurn, maxWaitingSends, maxEffectsPerTurn } = tuning
 
   const observed = new Observed(scheduler, options.group)
-  const location = stateLocation(options, observed.state$, scheduler, () => lifecycle.storage!.snapshots)
+  const location = locate(options, { state$: observed.state$, scheduler, opened: () => lifecycle.storage!.snapshots })
   const machine: AppliedSink<C, R> = applied({ ...location, decode: (command) => codec.decode(command), scheduler, maxAppliesPerTurn })
   const clients = proposals<R>({ scheduler, maxProposals, maxCommandBytes, result$: machine.result$, forwards: forwardsOf(tuning) })
   const leases = leasing(tuning, scheduler)
@@ -122,7 +133,7 @@ export function createRaft<C, R>(options: RaftOptions<C, R> & StoreHooks): Raft<
   const encode = (command: C): Uint8Array => commandBytes(codec, command)
   const calls = asking({ encode, hasStopped: () => lifecycle.isEnding, clients, readers, members, operators })
   const close = closing({ lifecycle, operators, state$: observed.state$, scheduler, handOverWithinMs: tuning.electionTimeoutMs.max })
-  const states = options.step === undefined ? throughImmer(observed) : observed
+  const states = shown(observed)
   const sources = { observed, states, machine, clients, readers, lifecycle, readState: location.readState, readIndex: calls.readIndex }
 
   return {

@@ -18,24 +18,30 @@ export interface StateLocation<C, R> {
   readonly readState: (server: Server) => Observable<Snapshot>
 }
 
-export const stateLocation = <C, R>(
-  { storage, stateMachine, snapshots }: Pick<RaftOptions<C, R>, 'storage' | 'stateMachine' | 'snapshots'>,
-  server$: Observable<Server>,
-  scheduler: SchedulerLike,
-  opened: () => SnapshotStorage,
-): StateLocation<C, R> => {
-  if (isDurable<C, R>(stateMachine)) {
-    const { take, readState, ...parts } = durableParts(storage, stateMachine, server$, scheduler)
-    return { ...parts, readState: ({ log }) => readState(log.base.index), policy: { ...snapshots, take, isTrailing: true } }
-  }
+/** Makes those parts. `opened` gives the snapshots of the storage, once that is open. */
+export type Locate = <C, R>(
+  options: Pick<RaftOptions<C, R>, 'storage' | 'stateMachine' | 'snapshots'>,
+  server: { readonly state$: Observable<Server>; readonly scheduler: SchedulerLike; readonly opened: () => SnapshotStorage },
+) => StateLocation<C, R>
+
+/** For a state machine that is a function, or for none. The snapshots in the storage hold the state. */
+export const inMemory: Locate = ({ storage, stateMachine, snapshots }, { opened }) => {
   const readSnapshot = (ref: SnapshotRef, size: number): ObservableInput<Uint8Array> => opened().read(ref, 0, size)
   const readState = ({ log, snapshots: { current } }: Server): Observable<Snapshot> =>
     defer(() => readSnapshot(current!.ref, current!.size)).pipe(map((data) => ({ index: log.base.index, data })))
   return {
     storage,
     readState,
-    stateMachine: stateMachine ?? null,
+    stateMachine: typeof stateMachine === 'function' ? stateMachine : null,
     policy: { ...snapshots },
     ...(snapshots !== undefined && { readSnapshot }),
   }
+}
+
+/** For any state machine. A durable one keeps the state on its own disk. */
+export const inMemoryOrOnDisk: Locate = (options, server) => {
+  const { storage, stateMachine, snapshots } = options
+  if (!isDurable(stateMachine)) return inMemory(options, server)
+  const { take, readState, ...parts } = durableParts(storage, stateMachine, server.state$, server.scheduler)
+  return { ...parts, readState: ({ log }) => readState(log.base.index), policy: { ...snapshots, take, isTrailing: true } }
 }
