@@ -181,7 +181,10 @@ describe('the backup of a replica', () => {
     expect((await say(['restore', file, '--data', data])).text).toContain('Say --id NAME')
     const restore = () => say(['restore', file, '--id', 'n1', '--data', data])
     expect(await restore()).toEqual({ tag: 'Done', text: expect.stringContaining('Restore no other replica') })
-    expect(await restore()).toEqual({ tag: 'Refused', text: expect.stringContaining('is not empty') })
+    expect(await restore()).toEqual({
+      tag: 'Refused',
+      text: expect.stringMatching(/is not empty.*move this one aside, or name an empty one/),
+    })
     const server = await open(data)
     expect(await firstValueFrom(server.changes())).toMatchObject({ command: 'kept' })
     await lastValueFrom(server.close())

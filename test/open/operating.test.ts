@@ -100,7 +100,9 @@ describe('a backup', () => {
     await expect(restoreReplica(`${file}x`, { id: 'n1', data })).rejects.toThrow('cannot be read')
     await expect(restoreReplica(createReadStream(file, 'utf8'), { id: 'n1', data })).rejects.toThrow('without an encoding')
     expect(existsSync(data)).toBe(false)
-    await expect(restoreReplica(file, { id: 'n1', data: join(root, 'old') })).rejects.toThrow('is not empty')
+    await expect(restoreReplica(file, { id: 'n1', data: join(root, 'old') })).rejects.toThrow(
+      /is not empty.*move this one aside, or name an empty one/,
+    )
 
     await expect(buffer(store.backup({ signal: AbortSignal.abort() }))).rejects.toThrow('Aborted')
     await lastValueFrom(store.close())

@@ -37,8 +37,8 @@ export const makeEmpty = (handles: Handles, directory: string): Observable<never
           : refuse(
               storageError(
                 'WrongIdentity',
-                `${directory} is not empty (${names.slice(0, 3).join(', ')}${names.length > 3 ? ', …' : ''}). A server needs a new directory. ` +
-                  'If this one holds a server already, start that; if it was left by an attempt to make one, remove it.',
+                `${directory} is not empty (${names.slice(0, 3).join(', ')}${names.length > 3 ? ', …' : ''}). A server needs a new directory: ` +
+                  'move this one aside, or name an empty one. If it holds the server that you want, start that instead.',
               ),
             ),
       ),
