@@ -33,7 +33,7 @@ import {
 import { aborted, type Signal } from '../../base/abort.js'
 import { transitions } from '../../base/rx/transitions.js'
 import { stopped } from '../../raft/sinks/stopped.js'
-import { utf8 } from '../../raft/wire/codec.js'
+import { encodeUtf8 } from '../../../src/platform.js'
 import { whyNoUsers } from '../../../src/store/log/users.js'
 import { Dispatched } from './dispatch.js'
 import type { Checked, Reducing } from '../../../src/store/reduce/reducing.js'
@@ -123,7 +123,7 @@ export class Outbox<R extends { readonly version: number; readonly appliedIndex?
       version,
       sent,
       text,
-      bytes: given === null ? Infinity : utf8.encode(text).length,
+      bytes: given === null ? Infinity : encodeUtf8(text).length,
       since: Math.max(this.options.reducing.reducerOf(command.type)!.since, version ?? 1),
       dispatched: new Dispatched(() => this.event$.next({ _tag: 'Withdrawn', commands: [pending], ending: aborted })),
     }

@@ -47,6 +47,8 @@ const browser = async () => {
   return { ...served, tab, stored, visit, troubles }
 }
 
+type Tab = Awaited<ReturnType<Awaited<ReturnType<typeof browser>>['tab']>>
+
 describe('a stored result', () => {
   it('shows offline with the pending commands, and becomes live without being sent again', async () => {
     const { tab, visit, run, troubles } = await browser()
@@ -109,5 +111,36 @@ describe('a stored result', () => {
     await page.leave()
     const text = await stored()
     expect([0, 1, 2, maxStoredResults + 1].map((i) => text.includes(`team ${i}.`))).toEqual([false, false, true, true])
+  })
+
+  /** A tab looks at as many results as a page keeps beside those that it follows. */
+  const browse = async (page: Tab, run: (ms?: number) => Promise<void>, name: string): Promise<void> => {
+    const shown = Array.from({ length: maxStoredResults }, (_, i) => recorded(page.query$('count', `${name} ${i}.`)))
+    await run()
+    for (const { end } of shown) end()
+    await run(2_200)
+  }
+
+  it('that one tab follows stays, however many others a second tab looks at', async () => {
+    const { tab, run, troubles } = await browser()
+    const first = await tab(true)
+    first.query$('issue', 'a').subscribe()
+    await run(1_300)
+    await browse(await tab(true), run, 'team')
+    await run(1_100)
+    const offline = await tab(false)
+    expect([offline.title('a'), troubles]).toEqual(['Stored t10', []])
+  })
+
+  it('that a closed tab has followed to its end is not the one that the next tab drops', async () => {
+    const { tab, run } = await browser()
+    const first = await tab(true)
+    first.query$('count', 'acme').subscribe()
+    await run(1_300)
+    await browse(first, run, 'team')
+    await first.leave()
+    const offline = await tab(false)
+    const tags = ['acme', 'team 0.', 'team 1.'].map((team) => offline.queryStore('count', team).getState()._tag)
+    expect(tags).toEqual(['Stored', 'Loading', 'Stored'])
   })
 })

@@ -11,7 +11,7 @@ import {
 import * as t from '../../../../src/store/page/shape.js'
 import { connected, Unanswered } from '../../../raft/storage/indexedDb/browser.js'
 import { type RecordWrite, type Range, type Records, remove } from '../../../raft/storage/records/records.js'
-import { utf8 } from '../../../raft/wire/codec.js'
+import { decodeUtf8, encodeUtf8 } from '../../../../src/platform.js'
 import { isBytes } from '../../../../src/store/values/plain.js'
 import { stateTextOf } from '../../../../src/store/values/text.js'
 import { messageIn } from '../framing.js'
@@ -24,6 +24,7 @@ import { messageIn } from '../framing.js'
  *   position              where that state stands in the log, and the tab that has stored it
  *   query KEY             the key of a query whose result is stored
  *   result KEY            that result
+ *   order                 the keys of those queries. The one that was used last is the last
  *   tab ID                a tab that has stored commands
  *   command ID NUMBER     a pending command of that tab
  */
@@ -79,11 +80,11 @@ export const tabKey = (tab: string): string => `tab ${tab}`
 export const commandsOf = (tab: string): Range => beginningWith(`command ${tab} `)
 export const commandKey = (tab: string, number: number): string => `command ${tab} ${String(number).padStart(16, '0')}`
 
-export const put = (key: string, value: unknown): RecordWrite => ({ _tag: 'Put', key, record: utf8.encode(stateTextOf(value)) })
+export const put = (key: string, value: unknown): RecordWrite => ({ _tag: 'Put', key, record: encodeUtf8(stateTextOf(value)) })
 export const removeKey = (key: string): RecordWrite => remove({ from: key, to: `${key} ` })
 
 /** Null if there is no record, or one of another form. */
-export const valueIn = <T>(shape: t.Shape<T>, record: unknown): T | null => (isBytes(record) ? messageIn(shape, utf8.decode(record)) : null)
+export const valueIn = <T>(shape: t.Shape<T>, record: unknown): T | null => (isBytes(record) ? messageIn(shape, decodeUtf8(record)) : null)
 
 export const write = (records: Records, changes: ReadonlyArray<RecordWrite>): Promise<unknown> =>
   lastValueFrom(records.change(changes), { defaultValue: null })

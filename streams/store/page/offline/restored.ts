@@ -1,7 +1,7 @@
 import * as t from '../../../../src/store/page/shape.js'
 import { loggedCommand, type StoreCommand } from '../../../../src/store/log/entry.js'
 import type { Batch, BatchId, Restored } from '../../../../src/store/dispatch/outbox.js'
-import { utf8 } from '../../../raft/wire/codec.js'
+import { encodeUtf8 } from '../../../../src/platform.js'
 import { Dispatched } from '../../dispatch/dispatch.js'
 import type { Pending } from '../../dispatch/outbox.js'
 import { admitted, type Reducing } from '../../../../src/store/reduce/reducing.js'
@@ -39,7 +39,7 @@ export const commandsIn = (records: ReadonlyArray<unknown>, reducing: Reducing, 
     const logged = admitted(reducing, given, Infinity)
     const command = logged._tag === 'Left' ? null : logged.right
     const since = reducing.reducerOf(given.type)?.since ?? 1
-    const pending = { command, version, sent, text, bytes: utf8.encode(text).length, since, dispatched: new Dispatched() }
+    const pending = { command, version, sent, text, bytes: encodeUtf8(text).length, since, dispatched: new Dispatched() }
     if (batch !== null) {
       const key = JSON.stringify(batch)
       if (!batches.has(key)) batches.set(key, { id: { ...batch, after: batch.after ?? batch.session }, commands: [], isRestored: true })

@@ -9,11 +9,14 @@ import { put, queries, queryKey, removeKey, resultKey, StoredResult, valueIn, wr
 
 /**
  * The results of queries in the database, which all tabs of a user share. A tab takes the results of the others as its
- * own. So its server checks each of them, and it deletes what is refused or beyond its bounds.
+ * own. So its server checks each of them, and it deletes what is refused or beyond its bounds. It does not know
+ * what the others follow, so each tab stores its live results again if they are deleted.
  */
 export class ResultRecords {
   /** The results that this tab has read or written. Null: one of another history or version, which it deletes. */
   private readonly stored = new Map<string, Selected | null>()
+  /** The results at the last `store`. Their order changes with their use. */
+  private kept: ReadonlyMap<string, Selected> | null = null
 
   constructor(
     private readonly results: KeptResults,
@@ -23,8 +26,7 @@ export class ResultRecords {
 
   /** Gives the page the results that it does not know, if they fit its state. */
   async restore(records: Records, page: () => PageState): Promise<void> {
-    const keys = (await firstValueFrom(records.within(queries))).flatMap((record) => valueIn(t.string, record) ?? [])
-    const unknown = keys.filter((key) => !this.stored.has(key))
+    const unknown = (await keysIn(records)).filter((key) => !this.stored.has(key))
     if (unknown.length === 0) return
     const found = await firstValueFrom(records.get(unknown.map(resultKey)))
     const { history, version } = page()
@@ -49,14 +51,33 @@ export class ResultRecords {
     for (const key of gone) this.stored.delete(key)
   }
 
+  /** True if another tab has deleted a live result of this one. The next `store` writes it again. */
+  async lacksLive(records: Records): Promise<boolean> {
+    const keys = await keysIn(records)
+    const lost = this.results.live().filter((key) => this.stored.has(key) && !keys.includes(key))
+    for (const key of lost) this.stored.delete(key)
+    return lost.length > 0
+  }
+
   /** The results must not be newer than the stored state, or a later page would show a command twice. */
   async store(records: Records, kept: ReadonlyMap<string, Selected>, { history, version }: PageState): Promise<void> {
     const changed = [...kept].filter(([key, result]) => this.stored.get(key) !== result)
+    if (changed.length === 0 && kept === this.kept) return
     const puts = changed.flatMap(([key, result]) => [
       put(queryKey(key), key),
       put(resultKey(key), { shape: this.shape, history, version, result }),
     ])
-    if (puts.length > 0) await write(records, puts)
+    const used = [...changed.map(([key]) => key), ...this.results.live()]
+    await write(records, [...puts, put('order', [...(await keysIn(records)), ...used])])
     for (const [key, result] of changed) this.stored.set(key, result)
+    this.kept = kept
   }
+}
+
+/** The keys of the stored results. The one that was used last is the last, so a new tab drops the oldest ones first. */
+const keysIn = async (records: Records): Promise<ReadonlyArray<string>> => {
+  const order = valueIn(t.readonlyArray(t.string), (await firstValueFrom(records.get(['order'])))[0]) ?? []
+  return (await firstValueFrom(records.within(queries)))
+    .flatMap((record) => valueIn(t.string, record) ?? [])
+    .sort((a, b) => order.lastIndexOf(a) - order.lastIndexOf(b))
 }

@@ -154,7 +154,7 @@ export class TabJournal implements PageJournal {
       if (task === 'Open') await this.open().finally(() => this.ready$.next())
       else if (task === 'Reopen') await this.reopen()
       else if (task === 'Save') await this.save(this.connection!.value)
-      else await this.adopt(this.connection!.value, false)
+      else await this.lookAtOtherTabs(this.connection!.value)
     } catch (error) {
       // `close` ends the connection after its save, and a task behind that save may still run.
       if (this.closing !== undefined && this.tasks.state._tag === 'Closed') return
@@ -238,6 +238,15 @@ export class TabJournal implements PageJournal {
     for (const command of commands) this.setAside.add(command)
     this.page.outbox().event$.next({ _tag: 'Withdrawn', commands, ending: indeterminate })
     this.report('Commands are not sent, because the database cannot note that. They wait', 'Later commands overtake them.')
+  }
+
+  /** Another tab may have closed, or deleted a result that this one follows. */
+  private async lookAtOtherTabs(records: Records): Promise<void> {
+    await this.adopt(records, false)
+    await this.results
+      ?.lacksLive(records)
+      .then((lacks) => (lacks ? this.storeState(records) : undefined))
+      .catch(this.survive('The state is not stored'))
   }
 
   /** Takes the commands of closed tabs, while there is room for more. */

@@ -104,6 +104,10 @@ class AskingPage implements PageQueries {
     this.event$.next({ _tag: 'Lost' })
   }
 
+  live(): ReadonlyArray<string> {
+    return [...this.state.wanted.keys()].filter((key) => liveResult(this.state, key))
+  }
+
   restore(results: ReadonlyMap<string, Selected>): void {
     this.event$.next({ _tag: 'Restored', results })
   }

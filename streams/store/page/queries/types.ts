@@ -74,5 +74,7 @@ export interface AskingConnection {
 export interface KeptResults {
   /** The results to store, by their keys. */
   readonly kept$: BehaviorSubject<ReadonlyMap<string, Selected>>
+  /** The keys of the results that a server keeps up to date now. */
+  live(): ReadonlyArray<string>
   restore(results: ReadonlyMap<string, Selected>): void
 }
