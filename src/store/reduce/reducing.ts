@@ -2,6 +2,7 @@ import { enablePatches, freeze, Immer } from 'immer'
 import * as either from '../../either.js'
 import type { LoggedCommand, Reply, StoreCommand } from '../log/entry.js'
 import { flawOf, isBytes, leastLengthOf, sentenceOf } from '../values/plain.js'
+import { withCloneAdvice } from '../values/uncloned.js'
 import { stateIsFull } from '../values/size.js'
 import { measureOf, trust } from '../values/measure.js'
 import { withoutPollution } from './pollution.js'
@@ -174,7 +175,7 @@ export class Reducing {
         const context = contextOf(terms, { version, user, now })
         if (onVersion !== undefined) Object.defineProperty(context, 'version', { get: () => (onVersion(), version) })
         const run = (): unknown => unawaited(recipe(draft, decoded.right, context))
-        const returned = withProblem(() => withoutPollution(() => readingAsIn(terms, run), supports(terms, 'strictReducers')))
+        const returned = withProblem(() => withoutPollution(() => readingAsIn(terms, run), supports(terms, 'strictReducers')), terms)
         if (!isReply(returned)) return returned
         replied = { reply: replyOf(returned, terms) }
         if (isDecline(returned)) throw new Error(declined) // Immer then discards the draft.
@@ -268,11 +269,12 @@ export const admitted = (reducing: Reducing, { type, payload }: StoreCommand, ve
 }
 
 /** Reads what a recipe throws while its draft is still there: the message may be a getter over that. */
-const withProblem = <T>(run: () => T): T => {
+const withProblem = <T>(run: () => T, terms: Terms): T => {
   try {
     return run()
   } catch (thrown) {
-    throw new Error(problemOf(thrown), { cause: thrown })
+    // Before the log held changes, each replica made the problem itself, and all must make the same.
+    throw new Error(problemOf(supports(terms, 'changes') ? withCloneAdvice(thrown) : thrown), { cause: thrown })
   }
 }
 

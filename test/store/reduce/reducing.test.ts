@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import * as t from 'io-ts'
 import { partsOf, piecesOf, textOf, valueOf } from '../../../src/store/values/text.js'
-import { admitted, InvalidCommand, Reducing } from '../../../src/store/reduce/reducing.js'
+import { admitted, InvalidCommand, newestTerms, Reducing } from '../../../src/store/reduce/reducing.js'
 import { applyPatches } from '../../../src/store/values/patched.js'
 import { reducer } from '../../../src/store/reduce/reducer.js'
 import { slice } from '../../../streams/store/define/slice.js'
@@ -15,6 +15,7 @@ const anything = slice({
     kept: reducer(t.unknown, (draft: { kept: unknown }, kept) => {
       draft.kept = kept
     }),
+    cloned: reducer(t.null, (draft: { kept: unknown }) => structuredClone(draft)),
     spoilt: reducer(t.string, (draft: { kept: unknown }, how) => {
       draft.kept = how === 'date' ? new Date(0) : [undefined]
     }),
@@ -98,6 +99,11 @@ describe('a reducer', () => {
     [{ type: 'counter/added', payload: 'x' }, 'number is a string of 1 characters, not number'],
   ])('that fails, or gives what cannot be replicated, leaves the state as it was: %#', (command, problem) => {
     expect(withPatches(reducing, initial, command)).toEqual({ state: initial, patches: [], problem })
+  })
+
+  it('that clones its draft gets advice, and in a former format the problem that its release gave', () => {
+    const problemIn = (logFormat: number) => reducing.reduce(initial, anything.cloned(null), 1, { ...newestTerms, logFormat }).problem
+    expect([4, 3].map(problemIn)).toEqual([expect.stringContaining('with a spread'), expect.stringContaining('could not be cloned')])
   })
 
   it('has its clocks and randomness in `prepare`, which runs once, where the command is made', () => {

@@ -70,6 +70,12 @@ describe('`onTrouble` hears of', () => {
     expect(warnings[0]).toContain('A view must return an object with slices')
   })
 
+  it('a view that clones the state', async () => {
+    const { open, warnings } = await app({ view: (state) => structuredClone(state) })
+    await open('ann').is('Waiting')
+    expect(warnings[0]).toContain('copy what you change with a spread')
+  })
+
   it('a view whose promise rejects, which ends no process', async () => {
     const { promise, then } = watchedRejection()
     const { open, warnings } = await app({ view: () => promise as never })

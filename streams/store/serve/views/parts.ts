@@ -9,6 +9,7 @@ import { selectForPage, type Size } from '../../../../src/store/query/sources.js
 import { runView } from '../../../../src/store/query/view.js'
 import type { State } from '../../../../src/store/reduce/reducing.js'
 import { type AnyTable, inside } from '../../../../src/store/table/inside.js'
+import { withCloneAdvice } from '../../../../src/store/values/uncloned.js'
 import { once } from '../../../base/once.js'
 import { wallNowOf } from '../../../base/time/clock.js'
 import type { ReportError } from '../access.js'
@@ -79,7 +80,7 @@ export class Parts {
         ),
       viewer.revision,
     )
-    if (either.isLeft(made)) throw made.left
+    if (either.isLeft(made)) throw withCloneAdvice(made.left)
     return made.right
   }
 
