@@ -3,7 +3,7 @@ import { frozen } from '../../../src/raft/immerStep.js'
 import { checkedStep } from '../../../src/raft/invariants.js'
 import { maxFirstMessage } from '../../../src/raft/ids.js'
 import { type Settings, settingsOf } from '../../../src/raft/settings.js'
-import { type Recovered, restart, type Server } from '../../../src/raft/state/server.js'
+import { type Recovered, restart } from '../../../src/raft/state/server.js'
 import { raft } from '../loop/raft.js'
 import type { Inspection } from '../loop/run.js'
 import { type Beside, bothBeside } from '../loop/sources.js'
@@ -26,6 +26,7 @@ import { Lifecycle, type LoopStorage } from './lifecycle.js'
 import { Observed } from './observed.js'
 import { byteArray } from '../../../src/options/checks.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
+import { givenAway } from '../../base/givenAway.js'
 import { clockOf, defaultClock } from '../../base/time/defaultClock.js'
 import { leasing } from './leasing.js'
 import { checkedId, checkNames, checkParts, type RaftOptions, tuned, type Tuning } from './options.js'
@@ -170,16 +171,3 @@ const drawnFrom = (random: () => number): number => Math.floor(random() * maxFir
 /** The bounds of a batch that a follower forwards, if it may. */
 const forwardsOf = (tuning: Tuning): ProposalsOptions['forwards'] =>
   tuning.forwardProposals ? { maxCommands: tuning.maxEntriesPerMessage, maxBytes: tuning.maxBytesPerMessage } : undefined
-
-/**
- * The first state, given out only once. Keeping it would keep its log in memory, and with it entries that were
- * compacted since.
- */
-const givenAway = (server: Server): (() => Server) => {
-  let kept: Server | null = server
-  return () => {
-    const given = kept!
-    kept = null
-    return given
-  }
-}

@@ -2,6 +2,7 @@ import { concat, defer, EMPTY, from, type Observable, ReplaySubject, Subject, Su
 import type { Recovered } from '../../../src/raft/state/server.js'
 import type { Inspection } from '../loop/run.js'
 import { endedBy, SharedEnd } from '../../base/rx/hotInternals.js'
+import { type RunningStorage, withoutRecovered } from '../storage/runningStorage.js'
 import type { OpenStorage, Storage } from '../storage/storage.js'
 import { reasonOf, type StopReason } from './stopReason.js'
 
@@ -22,7 +23,7 @@ export class Lifecycle {
   /** Emits why the server stopped, and completes; replays. */
   readonly stopped$ = new ReplaySubject<StopReason>(1)
   /** The open storage while the server runs; null before it is open. */
-  storage: Omit<OpenStorage, 'recovered'> | null = null
+  storage: RunningStorage | null = null
   private phase: 'built' | 'running' | 'closing' | 'stopped' = 'built'
   // Subjects, not subscriptions: a listener of the first state may stop the server before there is a subscription.
   /** Emits when the server begins to stop. Its storage is still open then. */
@@ -108,13 +109,4 @@ export class Lifecycle {
     this.stopped$.next(reason)
     this.stopped$.complete()
   }
-}
-
-/**
- * Drops the log that the server began with, because the server goes on with a newer one. Class instances stay whole.
- */
-const withoutRecovered = (storage: OpenStorage): Omit<OpenStorage, 'recovered'> => {
-  if (Object.getPrototypeOf(storage) !== Object.prototype) return storage
-  const { recovered: _, ...kept } = storage
-  return kept
 }

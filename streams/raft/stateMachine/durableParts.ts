@@ -16,9 +16,11 @@ import { type LogIndex, logIndex, type SnapshotRef } from '../../../src/raft/ids
 import type { Server } from '../../../src/raft/state/server.js'
 import { isWhole } from '../../../src/options/checks.js'
 import { kindOf } from '../../../src/options/kind.js'
+import { givenAway } from '../../base/givenAway.js'
+import { type RunningStorage, withoutRecovered } from '../storage/runningStorage.js'
 import type { OpenStorage, Storage } from '../storage/storage.js'
 import type { AppliedCommand, DurableStateMachine, OpenStateMachine } from './durableStateMachine.js'
-import { checkFounder, checkingHistory } from './foreignState.js'
+import { checkingHistory, founderCheck } from './foreignState.js'
 import { keptElsewhere, KeptSnapshots } from './keptSnapshots.js'
 import { type OneAtATime, oneAtATime } from './oneAtATime.js'
 import { type Applied, type ApplyMsg, hadBefore, type Snapshot, type StateMachine, stateMachineFailed } from './stateMachine.js'
@@ -51,21 +53,22 @@ export const durableParts = <C, R>(
   const exclusive = oneAtATime()
   const appliedIndex = (): LogIndex => state.applied()?.index ?? logIndex(0)
 
-  const open = (): Observable<OpenStorage> =>
-    from(storage.open()).pipe(
-      mergeMap((opened) =>
-        from(machine.open(opened.path)).pipe(
-          map((itsState) => {
-            const found = itsState.applied() ?? null
-            checkApplied(found)
-            checkFounder(found, opened)
-            state = itsState
-            snapshots = new KeptSnapshots(opened.snapshots, opened.recovered, () => state.read())
-            return withState(opened, snapshots, found, () => itsState.sizeBytes?.() ?? 0)
-          }),
-        ),
-      ),
-    )
+  /** The stream stays subscribed to, so no closure in it may name `opened`, which has the first log. */
+  const openState = (opened: OpenStorage): Observable<OpenStorage> => {
+    const takeOpened = givenAway(opened)
+    return from(machine.open(opened.path)).pipe(map((itsState) => join(takeOpened(), itsState)))
+  }
+
+  const join = (opened: OpenStorage, itsState: OpenStateMachine<C, R>): OpenStorage => {
+    const found = itsState.applied() ?? null
+    checkApplied(found)
+    const checkFounder = founderCheck(found, opened)
+    checkFounder()
+    state = itsState
+    snapshots = new KeptSnapshots(opened.snapshots, opened.recovered, () => state.read())
+    const stateBytes = (): number => itsState.sizeBytes?.() ?? 0
+    return { recovered: opened.recovered, ...withState(withoutRecovered(opened), snapshots, checkFounder, stateBytes) }
+  }
 
   const readSnapshot = (ref: SnapshotRef, size: number, index: LogIndex): Observable<Uint8Array> => {
     if (appliedIndex() >= index) return of(noBytes)
@@ -78,7 +81,7 @@ export const durableParts = <C, R>(
   }
 
   return {
-    storage: { open },
+    storage: { open: () => from(storage.open()).pipe(mergeMap(openState)) },
     stateMachine: (apply$) => {
       const last = state.applied() ?? null
       const applied$ = applying(apply$, () => state, exclusive, scheduler)
@@ -102,12 +105,16 @@ export const takeOf = (state: OpenStateMachine<never>, lastApplied: LogIndex): O
     return concat(from(state.sync()).pipe(ignoreElements()), of({ index, data: keptElsewhere }))
   })
 
-const withState = (opened: OpenStorage, snapshots: KeptSnapshots, found: AppliedCommand | null, stateBytes: () => number): OpenStorage => ({
-  recovered: opened.recovered,
+const withState = (
+  opened: RunningStorage,
+  snapshots: KeptSnapshots,
+  checkFounder: () => void,
+  stateBytes: () => number,
+): RunningStorage => ({
   ...(opened.directory !== undefined && { directory: opened.directory }),
   write: (batch) =>
     defer(() => {
-      checkFounder(found, opened)
+      checkFounder()
       return opened.write(batch)
     }),
   snapshots,

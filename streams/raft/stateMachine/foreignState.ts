@@ -1,4 +1,4 @@
-import { filter, mergeMap, type Observable, takeWhile, throwError } from 'rxjs'
+import { filter, mergeMap, noop, type Observable, takeWhile, throwError } from 'rxjs'
 import { minIndex } from '../../../src/raft/ids.js'
 import { leads, type Server } from '../../../src/raft/state/server.js'
 import { recoveredTerm } from '../storage/recoveredTerm.js'
@@ -12,13 +12,15 @@ import { stateMachineFailed } from './stateMachine.js'
  */
 
 /**
- * Throws if a founder has a state before it has an entry. Each new cluster begins in term 1, so nothing could show that
- * later. Call it before each write.
+ * Makes a check that throws if a founder has a state before it has an entry. Each new cluster begins in term 1, so
+ * nothing could show that later. Call it before each write. It keeps no log that has entries.
  */
-export const checkFounder = (last: AppliedCommand | null, storage: OpenStorage): void => {
+export const founderCheck = (last: AppliedCommand | null, storage: OpenStorage): (() => void) => {
   const { log } = storage.recovered
-  if (last === null || last.index === 0 || log.lastIndex > 0) return
-  if (storage.isFounder?.() ?? members(log.configuration).length > 0) throw beginsAnew(last)
+  if (last === null || last.index === 0 || log.lastIndex > 0) return noop
+  return () => {
+    if (storage.isFounder?.() ?? members(log.configuration).length > 0) throw beginsAnew(last)
+  }
 }
 
 /** Fails as soon as the log shows that it does not lead to the last command of a state. Completes when it does. */

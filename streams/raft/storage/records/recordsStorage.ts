@@ -62,17 +62,19 @@ class OpenRecords {
   private written: number
   private failed: StorageError | null = null
   private readonly state: State
+  /** The number of the last write before this run. */
+  private readonly found: number
   private readonly nonce = drawnName()
   private readonly pieces: Pieces
 
   constructor(
     private readonly records: Records,
     private readonly database: RecordsDatabase,
-    private readonly found: Found,
+    found: Found,
     private readonly subscription: { readonly closed: boolean },
   ) {
     this.stored = found.recovered
-    this.written = found.write
+    this.written = this.found = found.write
     this.state = { ...found.state, run: found.state.run + 1 }
     this.pieces = new Pieces(records, (writing) => this.guarded(writing), damagedIn(database.name))
   }
@@ -86,9 +88,10 @@ class OpenRecords {
     )
   }
 
+  /** Call it before the first write. Only its result has the recovered log, so that a server can free it. */
   storage(close: OpenStorage['close']): OpenStorage {
     return {
-      recovered: this.found.recovered,
+      recovered: this.stored,
       write: (batch) => this.guarded(() => this.write(batch)),
       snapshots: this.pieces.storage,
       run: () => this.run,
@@ -99,7 +102,7 @@ class OpenRecords {
   }
 
   private get run(): Run {
-    return { number: this.state.run, nonce: this.nonce, found: this.found.write, written: this.written }
+    return { number: this.state.run, nonce: this.nonce, found: this.found, written: this.written }
   }
 
   /** After a write that failed, nothing more is written. */
