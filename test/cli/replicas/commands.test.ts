@@ -207,11 +207,13 @@ describe('the commands that servers have too', () => {
   })
 
   it('backup spares the leader, also if only that is named', async () => {
+    await until(() => stores.every((one) => one.health().isReady))
+    const roles: unknown[] = []
+    for (const one of stores) one.event$.subscribe(({ message }) => message.includes('takes a backup') && roles.push(one.health().role))
+    roles.length = 0 // `event$` has replayed the first backup, whose maker may lead by now.
     const leader = stores.findIndex((one) => one.health().role === 'Leader')
     expect(await rxraft(`backup ${join(site.root, 'spared')} --replicas 127.0.0.1:${ports[leader]}`)).toMatchObject({ code: 0 })
-    const makers: number[] = []
-    stores.forEach(({ event$ }, i) => event$.subscribe(({ message }) => message.includes('takes a backup') && makers.push(i)))
-    expect([makers.length > 0, makers.includes(leader)]).toEqual([true, false])
+    expect(roles).toEqual(['Follower'])
   })
 
   it('transfer and member find the leader from a follower', async () => {
