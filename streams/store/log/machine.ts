@@ -27,7 +27,7 @@ export interface StoreMachine extends TimeSlicedMachine<ReplicaState, StoreResul
   readonly readIndexOf: (raft: Pick<Raft, 'readIndex'>) => ReadIndex
   /** The result of each entry, after `store$` has emitted the replica that has it. */
   readonly result$: Observable<StoreResult>
-  /** A leader applies its own entries without work. So the time of its reducers counts as that of a replay. */
+  /** A leader applies its own entries without work. So it takes the time of a replay from that of its reducers. */
   readonly countedAsReplay: (reduce: Reducing['reduce']) => Reducing['reduce']
   /** Takes a snapshot whenever a restart would replay the log for too long, or need code for it. Emits nothing. */
   readonly boundReplay: (raft: Pick<Raft, 'id' | 'state$' | 'snapshot'>) => Observable<never>
@@ -39,6 +39,9 @@ const replayMs = 5_000
 /** A larger state waits longer, so that its snapshots cost a fixed part of the work. */
 const bytesPerReplayMs = 36_000
 
+/** A change is applied in less than half of the time that its reducer took. */
+const replayPerReducerMs = 0.5
+
 /** Between two tries of a snapshot that must be taken. */
 const againMs = 1_000
 
@@ -47,15 +50,15 @@ export const machineOf = (rules: Rules, scheduler: SchedulerLike): StoreMachine 
   const now = wallNowOf(scheduler)
   /** The time that the entries since the last snapshot took. */
   let appliedMs = 0
-  const countedAsReplay =
-    <Args extends unknown[], T>(work: (...args: Args) => T) =>
+  const counted =
+    <Args extends unknown[], T>(work: (...args: Args) => T, share = 1) =>
     (...args: Args): T => {
       const begunAt = now()
       const result = work(...args)
-      appliedMs += now() - begunAt
+      appliedMs += share * (now() - begunAt)
       return result
     }
-  const timing = <T>(work: Iterator<unknown, T>): Iterator<unknown, T> => ({ next: countedAsReplay(() => work.next()) })
+  const timing = <T>(work: Iterator<unknown, T>): Iterator<unknown, T> => ({ next: counted(() => work.next()) })
   const machine = timeSlicedMachine({
     initial: emptyReplica(rules.reducing),
     applying: (replica, msgs) => timing(byTime(scheduler, applyingEntries(rules, replica, msgs))),
@@ -90,6 +93,7 @@ export const machineOf = (rules: Rules, scheduler: SchedulerLike): StoreMachine 
   }
   const readIndexOf: StoreMachine['readIndexOf'] = (raft) => () =>
     raft.readIndex().pipe(filter(({ _tag }) => _tag !== 'Read' || !machine.isRestoring()))
+  const countedAsReplay: StoreMachine['countedAsReplay'] = (reduce) => counted(reduce, replayPerReducerMs)
   const result$ = new Subject<StoreResult>()
   const stateMachine: StoreMachine['stateMachine'] = (apply$, snapshot) =>
     from(machine.stateMachine(apply$, snapshot)).pipe(tap(({ result }) => result$.next(result)))
