@@ -1,4 +1,4 @@
-import { mergeMap, Observable, type SchedulerLike, Subject, type Subscriber, timer } from 'rxjs'
+import { mergeMap, Observable, observeOn, type SchedulerLike, Subject, type Subscriber, type Subscription, timer } from 'rxjs'
 
 /**
  * A waiting line: it emits once for each subscriber, in their order. So many pass at once, and the next when the
@@ -13,4 +13,15 @@ export const inTurn = (scheduler: SchedulerLike, atOnce: number): Observable<voi
   }
   waiting$.pipe(mergeMap(pass, atOnce)).subscribe()
   return new Observable((subscriber) => waiting$.next(subscriber))
+}
+
+/** Runs work soon, as a scheduler does. */
+export interface Turns {
+  readonly schedule: (work: () => void) => Subscription
+}
+
+/** The turns of a crowd. The scheduler has only so many of them at once, and the others wait in a line. */
+export const turnsOf = (scheduler: SchedulerLike, atOnce: number): Turns => {
+  const turn$ = inTurn(scheduler, atOnce).pipe(observeOn(scheduler))
+  return { schedule: (work) => turn$.subscribe(work) }
 }

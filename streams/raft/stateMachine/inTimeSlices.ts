@@ -1,4 +1,5 @@
-import { Observable, type SchedulerLike, type Subscription } from 'rxjs'
+import { Observable, type Subscription } from 'rxjs'
+import type { Turns } from '../../base/rx/inTurn.js'
 
 /**
  * Does long work in time slices, which end where `work` yields. Other work runs between two time slices. Emits the
@@ -7,7 +8,7 @@ import { Observable, type SchedulerLike, type Subscription } from 'rxjs'
  *   turns  --s--s--s--
  *   result --------(r|)
  */
-export const inTimeSlices = <T>(scheduler: SchedulerLike, work: () => Iterator<unknown, T>): Observable<T> =>
+export const inTimeSlices = <T>(scheduler: Turns, work: () => Iterator<unknown, T>): Observable<T> =>
   new Observable((subscriber) => {
     const steps = work()
     let turn: Subscription | undefined

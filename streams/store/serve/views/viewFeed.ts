@@ -12,16 +12,18 @@ import {
 } from '../../../../src/store/page/messages.js'
 import type { Computations } from '../../../../src/store/query/computations.js'
 import type { State } from '../../../../src/store/reduce/reducing.js'
+import type { Turns } from '../../../base/rx/inTurn.js'
 import { inTimeSlices } from '../../../raft/stateMachine/inTimeSlices.js'
 import type { ReportError } from '../access.js'
 import { changeText, type Feed, type FeedText, type Follower, messageOf, needsSnapshot } from '../feed.js'
-import type { TunedServeStore, User } from '../options.js'
+import type { User } from '../options.js'
 import type { Parts, Viewer, Want } from './parts.js'
 import type { Texts } from './texts.js'
 
 /** What the feeds of one server share. */
 export interface FeedSource {
-  readonly options: TunedServeStore
+  /** One change may wake all pages. Their rounds take turns, so that they cause no election. */
+  readonly turns: Turns
   readonly limits: QueryLimits | undefined
   readonly replica: ReplicaState
   readonly computations: Computations<ViewFeed>
@@ -74,8 +76,8 @@ export class ViewFeed implements Feed {
 
   next(): Observable<FeedText> | null {
     if (this.phase !== 'Due') return null
-    const { texts, options } = this.source
-    return texts.sharing(inTimeSlices(options.scheduler, () => this.guardedRound())).pipe(filter((text) => text !== null))
+    const { texts, turns } = this.source
+    return texts.sharing(inTimeSlices(turns, () => this.guardedRound())).pipe(filter((text) => text !== null))
   }
 
   /** `isReplaced`: no change leads to the present state. */

@@ -5,6 +5,7 @@ import type { QueryLimits } from '../../../../src/store/page/messages.js'
 import { Computations } from '../../../../src/store/query/computations.js'
 import { isOrdinary } from '../../../../src/store/query/reads.js'
 import type { State } from '../../../../src/store/reduce/reducing.js'
+import { type Turns, turnsOf } from '../../../base/rx/inTurn.js'
 import type { StoreParts } from '../../parts.js'
 import type { ReportError } from '../access.js'
 import type { Feed, Feeds, Follower } from '../feed.js'
@@ -15,6 +16,9 @@ import { type FeedSource, ViewFeed } from './viewFeed.js'
 
 /** A change that runs so many views in vain causes a warning. */
 const manyViews = 100
+
+/** A heartbeat waits for a time slice of so many rounds. Each takes about a millisecond. */
+const roundsAtOnce = 16
 
 /** The longest key of a query. A character of it takes at most three bytes of a message. */
 export const [maxKeyLength, askBytes] = [4_096, 128]
@@ -30,6 +34,7 @@ export class Views implements Feeds, FeedSource {
   readonly limits: QueryLimits | undefined
   readonly computations: Computations<ViewFeed>
   readonly parts: Parts
+  readonly turns: Turns
   readonly texts = new Texts()
   /** Its state is the one that `getState` gives: with the slices of a version that is not active yet. */
   replica: ReplicaState
@@ -42,7 +47,7 @@ export class Views implements Feeds, FeedSource {
 
   constructor(
     store: Pick<StoreParts, 'replica$' | 'reducing' | 'version'>,
-    readonly options: TunedServeStore,
+    private readonly options: TunedServeStore,
     readonly report: ReportError,
   ) {
     const { queries, maxQueries, maxMessageBytes } = options
@@ -51,6 +56,7 @@ export class Views implements Feeds, FeedSource {
     this.replica = this.withAllSlices(store.replica$.value)
     this.computations = new Computations(this.replica.state)
     this.parts = new Parts(options, report)
+    this.turns = turnsOf(options.scheduler, roundsAtOnce)
   }
 
   join(page: Follower, user: User | null): Feed {
