@@ -221,6 +221,25 @@ describe('a watch of a server from now on', () => {
     }
   })
 
+  it.each(['begins in the past', 'was paused'])('lets a heartbeat pass after a few others, if a crowd %s', (how) => {
+    const cluster = virtualCluster()
+    cluster.run(1_000)
+    const paused$ = new BehaviorSubject(how === 'was paused')
+    put(cluster, 'old')
+    cluster.run(200)
+    let [reads, readsBeforeHeartbeat] = [0, 0]
+    const onRead = (): void => void (reads++ === 0 && cluster.scheduler.schedule(() => void (readsBeforeHeartbeat = reads)))
+    for (let i = 0; i < 80; i++)
+      cluster
+        .leader()
+        .watch({ range: everything, fromRevision: revision(2), paused$ })
+        .subscribe(onRead)
+    cluster.run(100)
+    paused$.next(false)
+    cluster.run(100)
+    expect([reads, readsBeforeHeartbeat]).toEqual([80, 16])
+  })
+
   it('waits for a leader, and ends with its server', () => {
     const cluster = virtualCluster()
     const [watched, ended] = ['n1', 'n2'].map((id) => record(cluster.server(id).watch({ range: everything, progressMs: 1_000 })))

@@ -6,6 +6,7 @@ import { type KeyChange, sizeOfChange } from '../../../src/kv/keyValue.js'
 import type { KvStore } from '../../../src/kv/store.js'
 import { check, having, optional, record, whole } from '../../../src/options/checks.js'
 import { withDefaults } from '../../../src/options/given.js'
+import type { Turns } from '../../base/rx/inTurn.js'
 import { type WatchEnd, WatchError } from '../watchError.js'
 import { RevisionReader } from './revisionReader.js'
 
@@ -76,18 +77,22 @@ export const watchStore = (store$: Observable<KvStore>, scheduler: SchedulerLike
   return watchFrom(options.fromRevision === undefined ? next$ : of(options.fromRevision), store$, scheduler, options)
 }
 
-/** The same, from the first revision that `first$` emits. Until then the watch emits nothing. */
+/**
+ * The same, from the first revision that `first$` emits. Until then the watch emits nothing. While it may be far
+ * behind, it reads in the turns of `catchingUp`.
+ */
 export const watchFrom = (
   first$: Observable<Revision>,
   store$: Observable<KvStore>,
   scheduler: SchedulerLike,
   options: WatchOptions,
+  catchingUp: Turns = scheduler,
 ): Observable<Changes> => {
   const tuned = withDefaults({ paused$: EMPTY, asked$: EMPTY, maxBehind: 10_000, joinBytes: 0 }, options)
   check<WatchOptions>(tuned, checks)
   const { range, paused$, asked$, progressMs } = tuned
   return new Observable((subscriber) => {
-    const watch = new Watch(subscriber, new RevisionReader(range, store$), scheduler, tuned)
+    const watch = new Watch(subscriber, new RevisionReader(range, store$), scheduler, catchingUp, tuned)
     subscriber.add(store$.subscribe({ next: (store) => watch.see(store), complete: () => subscriber.complete() }))
     subscriber.add(paused$.subscribe((isPaused) => watch.pause(isPaused)))
     subscriber.add(
@@ -120,6 +125,7 @@ class Watch {
     private readonly subscriber: Subscriber<Changes>,
     private readonly reader: RevisionReader,
     private readonly scheduler: SchedulerLike,
+    private readonly catchingUp: Turns,
     private readonly bounds: Required<Pick<WatchOptions, 'maxBehind' | 'joinBytes'>> & Pick<WatchOptions, 'progressMs'>,
   ) {
     this.joined = new Joined(bounds.joinBytes, (changes) => this.deliver(changes))
@@ -131,18 +137,18 @@ class Watch {
 
   begin(first: Revision): void {
     this.next = first
-    this.schedule()
+    this.catchUp()
   }
 
   see(store: KvStore): void {
     this.store = store
-    this.schedule()
+    if (this.next !== undefined) this.schedule()
   }
 
   pause(isPaused: boolean): void {
     this.isPaused = isPaused
     if (isPaused) this.reader.reset()
-    this.schedule()
+    this.catchUp()
   }
 
   emitProgress(): void {
@@ -179,10 +185,16 @@ class Watch {
     }
     this.joined.emit()
     if (found === 'TooLarge') this.fail({ _tag: 'Compacted', compactRevision: nextRevision(this.next!) })
-    else if (this.next! <= last && !this.isPaused) this.schedule(found === 'Waiting' ? askAgainMs : 0)
+    else if (this.next! <= last && !this.isPaused) this.catchUp(found === 'Waiting')
     else if (shard.given.length > this.toldParts && this.bounds.progressMs !== undefined) this.emitProgress()
   }
 
+  private catchUp(isWaiting = false): void {
+    if (isWaiting) this.schedule(askAgainMs)
+    else if (!this.subscriber.closed) this.turn ??= this.catchingUp.schedule(this.read)
+  }
+
+  /** The watches that are up to date read a new revision in the same turn, and so share its text. */
   private schedule(delayMs = 0): void {
     if (!this.subscriber.closed) this.turn ??= this.scheduler.schedule(this.read, delayMs)
   }

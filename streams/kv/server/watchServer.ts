@@ -2,6 +2,7 @@ import { defer, filter, finalize, map, type Observable, type SchedulerLike, take
 import { watchedFrom } from '../../../src/kv/division/state.js'
 import { nextRevision, type Revision } from '../../../src/kv/ids.js'
 import type { KvStore } from '../../../src/kv/store.js'
+import { type Turns, turnsOf } from '../../base/rx/inTurn.js'
 import { present } from '../../base/rx/present.js'
 import { repeatAfter } from '../../base/rx/repeating.js'
 import type { ReadEvent } from '../../raft/sinks/reading.js'
@@ -24,28 +25,32 @@ export interface WatchedServer extends PresentOptions {
 /** Between two tries, while this server knows no leader. */
 const retryMs = 100
 
+/** A heartbeat waits for a turn of so many watches that catch up. Each takes about a millisecond. */
+const catchUpAtOnce = 16
+
 /**
  * Watches the store of a server. A server that starts knows only old changes at first. So a watch without
  * `fromRevision` takes a ReadIndex (thesis §6.4), and begins after everything that was acknowledged before.
  */
-export const watchServer = (server: WatchedServer, options: WatchOptions): Observable<Changes> => {
+const watchServer = (server: WatchedServer, options: WatchOptions, catchingUp: Turns): Observable<Changes> => {
   const { store$, scheduler, stopped$ } = server
   const { fromRevision } = options
   // Revisions belong to a history, and a server that starts does not know its history yet.
   const known$ = store$.pipe(filter(({ historyId }) => historyId !== null))
   const first$ = fromRevision === undefined ? nextAtPresent(server) : known$.pipe(map((store) => watchedFrom(store, fromRevision)))
-  return watchFrom(first$.pipe(takeUntil(stopped$)), store$, scheduler, options)
+  return watchFrom(first$.pipe(takeUntil(stopped$)), store$, scheduler, options, catchingUp)
 }
 
 /** The watches of a server, and how many of them are open. */
 export const watching = (server: WatchedServer) => {
+  const catchingUp = turnsOf(server.scheduler, catchUpAtOnce)
   let open = 0
   return {
     open: (): number => open,
     begin: (options: WatchOptions): Observable<Changes> =>
       defer(() => {
         open++
-        return watchServer(server, options).pipe(finalize(() => open--))
+        return watchServer(server, options, catchingUp).pipe(finalize(() => open--))
       }),
   }
 }
