@@ -33,7 +33,7 @@ export interface Feed {
   next(): string | Observable<FeedText> | null
   /** Makes sure that the feed says that it has this batch, which the replica has from `index` on. */
   confirm(batch: BatchName, index: number): void
-  /** Takes the user of a token that was checked again. Returns true if the rights may be others. */
+  /** Takes the user of a token that was checked again. Returns true if a text in the works may be for other rights. */
   renew(user: User | null): boolean
   ask(message: Ask | Ready): void
   leave(): void

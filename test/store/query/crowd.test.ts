@@ -1,3 +1,4 @@
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import { expect, it } from '@jest/globals'
 import { site } from './site.js'
 import { work } from './work.js'
@@ -18,4 +19,34 @@ it('a change that runs the views of many users lets a heartbeat pass after a few
   await dispatch(work.hidden({ motto: 'onward' }))
   expect(pages.map((page, n) => page.getState().work.secrets[users[n]!])).toEqual(users.map(() => 'onward'))
   expect([runs, runsBeforeHeartbeat]).toEqual([80, 16])
+})
+
+it('a page whose round waits in the line takes its new rights, and stays connected', async () => {
+  let [runs, visits] = [0, 0]
+  const demotions = new Map<string | null, () => void>()
+  const authenticate = (id: string | null): unknown => {
+    if (demotions.has(id)) return new Promise((resolve) => demotions.set(id, () => resolve({ id, isGuest: true })))
+    demotions.set(id, () => undefined)
+    return id
+  }
+  const { cluster, store, open, run } = await site({
+    authenticate: authenticate as () => string,
+    reauthenticateMs: 1_000,
+    onPage: ({ id }) => void (id === 'last' && visits++),
+    view: ({ work: { secrets } }, user) => {
+      runs++
+      return { work: { secrets: { motto: 'isGuest' in user ? 'none' : (secrets['motto'] ?? '') } } }
+    },
+  })
+  for (let n = 0; n < 40; n++) open(`user-${n}`)
+  await run()
+  const last = open('last')
+  await run(1_200)
+  runs = 0
+  store.dispatch(work.hidden({ motto: 'onward' }))
+  while (runs === 0) cluster.scheduler.step()
+  demotions.get('last')!()
+  await nextTurn()
+  await run()
+  expect([last.getState().work.secrets['motto'], last.wire.heard.includes('onward'), visits]).toEqual(['none', false, 1])
 })

@@ -54,6 +54,8 @@ export class ViewFeed implements Feed {
   private readonly hashes: Map<string, unknown>
   /** `Asking`: the page has not named all its queries yet. `Due`: its parts may have changed. */
   private phase: 'Asking' | 'Due' | 'Current'
+  /** True while a round waits for its first turn. It has read nothing yet. */
+  private isInLine = false
   /** What the page has. Null: it needs a snapshot. */
   private sent: Seen | null = null
   /** The number of times that no change led to the next state. */
@@ -77,6 +79,7 @@ export class ViewFeed implements Feed {
   next(): Observable<FeedText> | null {
     if (this.phase !== 'Due') return null
     const { texts, turns } = this.source
+    this.isInLine = true
     return texts.sharing(inTimeSlices(turns, () => this.guardedRound())).pipe(filter((text) => text !== null))
   }
 
@@ -107,7 +110,7 @@ export class ViewFeed implements Feed {
     this.viewer = this.source.enter(this, user)
     if (this.viewer !== former) this.source.exit(this, former)
     this.wake(false)
-    return this.viewer !== former
+    return this.viewer !== former && !this.isInLine
   }
 
   ask(message: Ask | Ready): void {
@@ -157,6 +160,7 @@ export class ViewFeed implements Feed {
     this.hashes.clear()
     this.batches = []
     this.phase = 'Current'
+    this.isInLine = false
     if (before === null) this.confirmedIndex = replica.appliedIndex
     const [making, results] = computations.follow(this, (compute) => {
       const seeing = { compute, replica, viewer }
