@@ -132,6 +132,49 @@ describe('a stored result', () => {
     expect([offline.title('a'), troubles]).toEqual(['Stored t10', []])
   })
 
+  it('that is refused leaves no key, although the page still asks for it', async () => {
+    const { tab, run, dispatch, stored } = await browser()
+    const page = await tab(true)
+    page.query$('issue', 'a').subscribe()
+    await run(1_300)
+    expect(await stored()).toContain('issue')
+    await dispatch(work.left(['acme', 'ann']))
+    await run(200)
+    expect(await stored()).not.toContain('issue')
+  })
+
+  it.each(['shows', 'only keeps'])('that is refused to a tab that %s it is not stored again by one that is behind', async (how) => {
+    const { tab, run, dispatch, stored } = await browser()
+    const behind = await tab(true)
+    behind.query$('issue', 'a').subscribe()
+    await run(1_300)
+    const current = await tab(true)
+    if (how === 'shows') current.query$('issue', 'a').subscribe()
+    await run(1_300)
+    behind.wire.isDeaf = true
+    await dispatch(work.left(['acme', 'ann']))
+    for (let i = 0; i < 22; i++) {
+      await run()
+      expect([behind.title('a'), await stored()]).toEqual(['Live t10', expect.not.stringContaining('t10')])
+    }
+  })
+
+  it('that a busy tab deletes at each save is stored again only after a pause', async () => {
+    const { tab, run, dispatch, stored } = await browser()
+    const first = await tab(true)
+    first.query$('issue', 'a').subscribe()
+    await run(1_300)
+    const busy = await tab(true, { version: 2 })
+    busy.query$('issue', 'b').subscribe()
+    for (const title of ['x', 'y', 'z']) {
+      await dispatch(work.edited(['b', { title }]))
+      await run(2_200)
+    }
+    expect(await stored()).not.toContain('t10')
+    await run(30_000)
+    expect(await stored()).toContain('t10')
+  })
+
   it('that a closed tab has followed to its end is not the one that the next tab drops', async () => {
     const { tab, run } = await browser()
     const first = await tab(true)

@@ -70,7 +70,7 @@ export const site = async <Q extends Queries<State, { id: string }> = typeof que
 
   /** After each cut the page goes to the next server. */
   const open = (token: string | (() => string), own: Partial<Omit<ConnectOptions<typeof slices>, 'queries'>> = {}) => {
-    const wire = { heard: '', said: '', isDown: false, holdsCommands: false, cut: (): void => undefined }
+    const wire = { heard: '', said: '', isDown: false, isDeaf: false, holdsCommands: false, cut: (): void => undefined }
     const connect = (url: string): Socket => {
       const [near, far] = pair()
       wire.cut = () => void near!.destroy()
@@ -82,6 +82,10 @@ export const site = async <Q extends Queries<State, { id: string }> = typeof que
         if (wire.isDown) throw new Error('offline')
         super(url, { createConnection: () => connect(url) })
         this.on('message', (data: Buffer) => (wire.heard += data.toString()))
+      }
+
+      override emit(event: string, ...args: unknown[]): boolean {
+        return (wire.isDeaf && event === 'message') || super.emit(event, ...args)
       }
 
       override send(text: string): void {

@@ -15,6 +15,7 @@ import { decodeUtf8, encodeUtf8 } from '../../../../src/platform.js'
 import { isBytes } from '../../../../src/store/values/plain.js'
 import { stateTextOf } from '../../../../src/store/values/text.js'
 import { messageIn } from '../framing.js'
+import type { PageState } from '../pageState.js'
 
 /*
  * The records of one user, as JSON:
@@ -25,6 +26,7 @@ import { messageIn } from '../framing.js'
  *   query KEY             the key of a query whose result is stored
  *   result KEY            that result
  *   order                 the keys of those queries. The one that was used last is the last
+ *   refusal               where the state stood when a tab last deleted a refused result
  *   tab ID                a tab that has stored commands
  *   command ID NUMBER     a pending command of that tab
  */
@@ -33,6 +35,11 @@ const position = { history: t.string, appliedIndex: t.number }
 
 /** Older releases name no tab. */
 export const StoredPosition = t.type({ ...position, tab: t.optional(t.string) })
+
+type Position = Pick<PageState, 'history' | 'appliedIndex'>
+
+export const isLater = (stored: Position | null, own: Position): boolean =>
+  stored?.history === own.history && stored.appliedIndex > own.appliedIndex
 
 export const StoredState = t.type({
   ...position,
@@ -85,6 +92,9 @@ export const removeKey = (key: string): RecordWrite => remove({ from: key, to: `
 
 /** Null if there is no record, or one of another form. */
 export const valueIn = <T>(shape: t.Shape<T>, record: unknown): T | null => (isBytes(record) ? messageIn(shape, decodeUtf8(record)) : null)
+
+export const read = async <T>(records: Records, key: string, shape: t.Shape<T>): Promise<T | null> =>
+  valueIn(shape, (await firstValueFrom(records.get([key])))[0])
 
 export const write = (records: Records, changes: ReadonlyArray<RecordWrite>): Promise<unknown> =>
   lastValueFrom(records.change(changes), { defaultValue: null })

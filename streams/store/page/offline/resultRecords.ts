@@ -5,7 +5,10 @@ import * as t from '../../../../src/store/page/shape.js'
 import type { Records } from '../../../raft/storage/records/records.js'
 import type { PageState } from '../pageState.js'
 import type { KeptResults } from '../queries/types.js'
-import { put, queries, queryKey, removeKey, resultKey, StoredResult, valueIn, write } from './database.js'
+import { isLater, put, queries, queryKey, read, removeKey, resultKey, StoredPosition, StoredResult, valueIn, write } from './database.js'
+
+/** A tab without room for a result deletes it at each save. So another one pauses after it has stored it again. */
+const pauseLooks = 30
 
 /**
  * The results of queries in the database, which all tabs of a user share. A tab takes the results of the others as its
@@ -17,6 +20,10 @@ export class ResultRecords {
   private readonly stored = new Map<string, Selected | null>()
   /** The results at the last `store`. Their order changes with their use. */
   private kept: ReadonlyMap<string, Selected> | null = null
+  /** The refusals that the database knows of. */
+  private refusals = 0
+  /** The calls of `lacksLive` that are still to be skipped. */
+  private pause = 0
 
   constructor(
     private readonly results: KeptResults,
@@ -41,7 +48,11 @@ export class ResultRecords {
   }
 
   /** Apart from `store`, because a full database still lets it happen. */
-  async deleteOthers(records: Records): Promise<void> {
+  async deleteOthers(records: Records, { history, appliedIndex }: PageState): Promise<void> {
+    if (this.refusals < this.results.refusals) {
+      this.refusals = this.results.refusals
+      await write(records, [put('refusal', { history, appliedIndex })]).catch(() => undefined)
+    }
     const gone = [...this.stored.keys()].filter((key) => !this.results.kept$.value.has(key))
     if (gone.length > 0)
       await write(
@@ -51,12 +62,18 @@ export class ResultRecords {
     for (const key of gone) this.stored.delete(key)
   }
 
-  /** True if another tab has deleted a live result of this one. The next `store` writes it again. */
-  async lacksLive(records: Records): Promise<boolean> {
+  /**
+   * True if another tab has deleted a live result of this one. The next `store` writes it again. A tab that is behind a
+   * refusal cannot know if its user may still see the result, and leaves it deleted.
+   */
+  async lacksLive(records: Records, page: PageState): Promise<boolean> {
+    if (this.pause-- > 0) return false
     const keys = await keysIn(records)
     const lost = this.results.live().filter((key) => this.stored.has(key) && !keys.includes(key))
+    if (lost.length === 0 || isLater(await read(records, 'refusal', StoredPosition), page)) return false
     for (const key of lost) this.stored.delete(key)
-    return lost.length > 0
+    this.pause = pauseLooks
+    return true
   }
 
   /** The results must not be newer than the stored state, or a later page would show a command twice. */
@@ -76,7 +93,7 @@ export class ResultRecords {
 
 /** The keys of the stored results. The one that was used last is the last, so a new tab drops the oldest ones first. */
 const keysIn = async (records: Records): Promise<ReadonlyArray<string>> => {
-  const order = valueIn(t.readonlyArray(t.string), (await firstValueFrom(records.get(['order'])))[0]) ?? []
+  const order = (await read(records, 'order', t.readonlyArray(t.string))) ?? []
   return (await firstValueFrom(records.within(queries)))
     .flatMap((record) => valueIn(t.string, record) ?? [])
     .sort((a, b) => order.lastIndexOf(a) - order.lastIndexOf(b))

@@ -6,7 +6,7 @@ import { slicesIn } from '../../../../src/store/page/results.js'
 import type { Reducing, State } from '../../../../src/store/reduce/reducing.js'
 import { inside, isTable, partAt, type PlacedTable, tablesIn, withPartAt, withTables } from '../../../../src/store/table/inside.js'
 import { fits, type PageState } from '../pageState.js'
-import { put, removeKey, rowKey, rowsOf, StoredPosition, StoredRow, StoredState, valueIn, write } from './database.js'
+import { isLater, put, read, removeKey, rowKey, rowsOf, StoredPosition, StoredRow, StoredState, valueIn, write } from './database.js'
 
 export interface StateRecordsOptions {
   /** The name of the database. */
@@ -60,13 +60,13 @@ export class StateRecords {
   async store(records: Records, { history, appliedIndex, version, reduced, recent, state }: PageState): Promise<void> {
     if (state === this.stored || !fits(version, this.options.builtFor)) return
     const { tab, shape } = this.options
+    const position = { history, appliedIndex }
     await this.alone(async () => {
-      const other = valueIn(StoredPosition, (await firstValueFrom(records.get(['position'])))[0])
-      if (other?.history === history && other.appliedIndex > appliedIndex) return
+      const other = await read(records, 'position', StoredPosition)
+      if (isLater(other, position)) return
       const before = other?.tab === tab ? this.stored : null
       const tables = tablesIn(state)
       const rest = tables.reduce((parts, { path }) => withPartAt(parts, path, {}), slicesIn(state))
-      const position = { history, appliedIndex }
       await write(records, [
         ...(before === null ? [remove(rowsOf())] : []),
         ...tables.flatMap((placed) => changedRows(placed, before)),

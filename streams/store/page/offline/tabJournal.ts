@@ -211,7 +211,7 @@ export class TabJournal implements PageJournal {
   /** The state goes first: it has the effects of the commands that are deleted. */
   private async save(records: Records): Promise<void> {
     await this.restoreResults(records)
-    await this.results?.deleteOthers(records).catch(this.survive('Results that the page has dropped stay stored'))
+    await this.results?.deleteOthers(records, this.page.page$.value).catch(this.survive('Results that the page has dropped stay stored'))
     await this.storeState(records).catch(this.survive('The state is not stored'))
     await this.commands.deleteEnded(records).catch(this.survive('Commands that have ended stay stored'))
     await this.commands.save(records).catch((error: unknown) => {
@@ -244,7 +244,7 @@ export class TabJournal implements PageJournal {
   private async lookAtOtherTabs(records: Records): Promise<void> {
     await this.adopt(records, false)
     await this.results
-      ?.lacksLive(records)
+      ?.lacksLive(records, this.page.page$.value)
       .then((lacks) => (lacks ? this.storeState(records) : undefined))
       .catch(this.survive('The state is not stored'))
   }

@@ -73,6 +73,7 @@ class AskingPage implements PageQueries {
   readonly page$: BehaviorSubject<PageState>
   readonly kept$ = new BehaviorSubject<ReadonlyMap<string, Selected>>(new Map())
   readonly message$ = new Subject<PageMessage>()
+  refusals = 0
   private readonly event$ = new Subject<AskingEvent<PageState>>()
   private readonly changed$ = new Subject<void>()
   /** Each is subscribed to while its query is shown. */
@@ -105,7 +106,7 @@ class AskingPage implements PageQueries {
   }
 
   live(): ReadonlyArray<string> {
-    return [...this.state.wanted.keys()].filter((key) => liveResult(this.state, key))
+    return [...this.kept$.value.keys()].filter((key) => liveResult(this.state, key))
   }
 
   restore(results: ReadonlyMap<string, Selected>): void {
@@ -167,6 +168,7 @@ class AskingPage implements PageQueries {
 
   private keep(): void {
     const kept = new Map([...this.state.results].flatMap(([key, result]) => (isSelected(result) ? [[key, result] as const] : [])))
+    for (const key of this.live()) if (!isSelected(liveResult(this.state, key)!)) this.refusals++
     if (!isSameList([...kept].flat(), [...this.kept$.value].flat())) this.kept$.next(kept)
   }
 }

@@ -74,6 +74,8 @@ export interface AskingConnection {
 export interface KeptResults {
   /** The results to store, by their keys. */
   readonly kept$: BehaviorSubject<ReadonlyMap<string, Selected>>
+  /** How many of them a server has refused so far. */
+  readonly refusals: number
   /** The keys of the results that a server keeps up to date now. */
   live(): ReadonlyArray<string>
   restore(results: ReadonlyMap<string, Selected>): void
