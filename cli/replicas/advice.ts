@@ -2,11 +2,25 @@ import { anchorsAmong } from '../../src/raft/autopilot/healing.js'
 import { namesText } from '../../src/raft/autopilot/status.js'
 import type { Status } from '../../streams/open/admin/protocol.js'
 
-/* What the options of the replicas mean for their operator. Each function takes the answers, with the newest first. */
+/* What the answers of the replicas mean for their operator. Each function takes the answers, with the newest first. */
 
 type Answers = ReadonlyArray<Pick<Status, 'id' | 'term' | 'leader' | 'voters' | 'options'>>
 
-export const adviceOn = (answers: Answers): ReadonlyArray<string> => [...mayFoundAgain(answers), ...silentAnchors(answers)]
+export const adviceOn = (answers: Answers): ReadonlyArray<string> => [
+  ...twoClusters(answers),
+  ...mayFoundAgain(answers),
+  ...silentAnchors(answers),
+]
+
+/** A former leader of the same cluster steps down within an election timeout. */
+const twoClusters = (answers: Answers): ReadonlyArray<string> => {
+  const leaders = [...new Set(answers.flatMap(({ id, leader }) => (leader === id ? [id] : [])))]
+  if (leaders.length < 2) return []
+  return [
+    `${namesText(leaders)} each lead. If that stays so, they are different clusters, and each takes writes of its own. ` +
+      'After a restore, stop all replicas but the restored one, and move their data aside.',
+  ]
+}
 
 const foundersAmong = (answers: Answers): Answers => answers.filter(({ id, options }) => options?.peers.includes(id))
 

@@ -183,7 +183,7 @@ describe('the backup of a replica', () => {
     expect(await restore()).toEqual({ tag: 'Done', text: expect.stringContaining('Restore no other replica') })
     expect(await restore()).toEqual({
       tag: 'Refused',
-      text: expect.stringMatching(/is not empty.*move this one aside, or name an empty one/),
+      text: expect.stringMatching(/is not empty.*name an empty one, or stop what runs on this one, and then move it aside/),
     })
     const server = await open(data)
     expect(await firstValueFrom(server.changes())).toMatchObject({ command: 'kept' })

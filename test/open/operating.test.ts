@@ -101,7 +101,7 @@ describe('a backup', () => {
     await expect(restoreReplica(createReadStream(file, 'utf8'), { id: 'n1', data })).rejects.toThrow('without an encoding')
     expect(existsSync(data)).toBe(false)
     await expect(restoreReplica(file, { id: 'n1', data: join(root, 'old') })).rejects.toThrow(
-      /is not empty.*move this one aside, or name an empty one/,
+      /is not empty.*name an empty one, or stop what runs on this one, and then move it aside/,
     )
 
     await expect(buffer(store.backup({ signal: AbortSignal.abort() }))).rejects.toThrow('Aborted')

@@ -28,6 +28,12 @@ describe('rxraft status', () => {
   }, 30_000)
 })
 
+it('the advice names two leaders, as there are after a restore beside a running cluster', () => {
+  const answers = (...leaders: string[]) => leaders.map((leader, i) => ({ id: nodeId(`n${i + 1}`), term: 2, leader }))
+  expect(adviceOn(answers('n1', 'n1', 'n3'))).toEqual([expect.stringContaining('n1 and n3 each lead')])
+  expect(adviceOn(answers('n1', 'n1', 'n2'))).toEqual([])
+})
+
 describe('the advice for a cluster that shrinks', () => {
   const peers = ['n8', 'n9', 'n10', 'n11', 'n12'].map(nodeId)
   const adviceWith = (running: string, leader: string | null, { voters = peers, heals = true } = {}) =>

@@ -38,7 +38,7 @@ export const makeEmpty = (handles: Handles, directory: string): Observable<never
               storageError(
                 'WrongIdentity',
                 `${directory} is not empty (${names.slice(0, 3).join(', ')}${names.length > 3 ? ', …' : ''}). A server needs a new directory: ` +
-                  'move this one aside, or name an empty one. If it holds the server that you want, start that instead.',
+                  'name an empty one, or stop what runs on this one, and then move it aside. If it holds the server that you want, start that instead.',
               ),
             ),
       ),
