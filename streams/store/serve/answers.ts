@@ -11,7 +11,7 @@ import { majorityMs } from './freshness.js'
 import type { User } from './options.js'
 import { isLogged, proposalOf } from './proposals.js'
 import { isProof, proofOf } from './signing.js'
-import { reduceEntry } from '../../../src/store/log/entry.js'
+import { reduceEntry, type StoreCommand } from '../../../src/store/log/entry.js'
 import { isOfStore } from '../../../src/store/dispatch/problems.js'
 
 /**
@@ -60,7 +60,7 @@ export const answerTo = (
       if (isRetry && isFence(first)) return answer({ _tag: 'Fenced' }, false)
       if (first !== result && !isLogged(entry, user, context)) return unknownSession(batch.session, true)
       const { index, replies } = first
-      const problems = options.view === undefined ? first.problems : withheld(first)
+      const problems = options.view === undefined ? first.problems : withheld(first, entry.commands, context)
       page.feed!.confirm(batch, index)
       return answer({ _tag: 'Reduced', index, problems, ...(replies && { replies }) }, mayBeApplied)
     },
@@ -76,10 +76,14 @@ const answer = (result: Answer['result'], mayBeApplied: boolean): Answer => ({ _
 
 const unknownSession = (session: number, mayBeApplied: boolean): Answer => answer({ _tag: 'UnknownSession', session }, mayBeApplied)
 
-/** The message of an error may quote any part of the state. */
-const withheld = ({ problems }: BatchAnswer): BatchAnswer['problems'] =>
-  problems.map((problem) =>
-    problem === null || isOfStore(problem)
-      ? problem
-      : 'The server keeps the message to itself. A reducer gives a page a reason with `decline`.',
-  )
+/** The message of an error may quote any part of the state. So only the server's log gets it. */
+const withheld = (
+  { problems, replies }: BatchAnswer,
+  commands: ReadonlyArray<StoreCommand>,
+  { report }: PagesContext,
+): BatchAnswer['problems'] =>
+  problems.map((problem, at) => {
+    if (problem === null || isOfStore(problem)) return problem
+    if (replies?.[at]?.isDeclined !== true) report(`The reducer ${commands[at]?.type} has thrown at the command of a page`, problem)
+    return 'The server keeps the message to itself, and logs it. A reducer gives a page a reason with `decline`.'
+  })

@@ -2,7 +2,7 @@ import type { Observable } from 'rxjs'
 import type { Failed } from '../../../src/store/page/server.js'
 import type { ReportBug } from '../../base/http/bugs.js'
 import type { StoreParts } from '../parts.js'
-import type { Access } from './access.js'
+import type { Access, ReportError } from './access.js'
 import type { Feeds } from './feed.js'
 import type { TunedServeStore } from './options.js'
 
@@ -12,6 +12,7 @@ export interface PagesContext {
   readonly options: TunedServeStore
   readonly feeds: Feeds
   readonly access: Access
+  readonly report: ReportError
   readonly reportBug: ReportBug
   /** Emits once, when the store has the key that it keeps. */
   readonly key$: Observable<string>

@@ -3,7 +3,7 @@ import type { Server as HttpsServer } from 'node:https'
 import type { SchedulerLike, TeardownLogic } from 'rxjs'
 import type { StoreCommand } from '../../../src/store/log/entry.js'
 import { check, fn, having, list, optional, scheduler, text, whole } from '../../../src/options/checks.js'
-import { withDefaults } from '../../../src/options/given.js'
+import { given, withDefaults } from '../../../src/options/given.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { checkSpelling } from '../../../src/options/misspelt.js'
 import { checkQueries, type Queries } from '../../../src/store/query/query.js'
@@ -177,11 +177,15 @@ export const tunedServeStore = (options: AnyServeStoreOptions) => {
     onTrouble: fn,
     scheduler,
   })
+  const [onTrouble, admitsAll] = [neverThrowing(tuned.onTrouble), options.authenticate === undefined]
+  // The name may belong to the caller, who spreads a larger object into the options. So it is not refused.
+  const meant = Object.keys(given(options)).find((name) => admitsAll && /^auth/i.test(name))
+  if (meant !== undefined) onTrouble(`\`serveStore\` has no option ${meant}, and lets every page in: did you mean authenticate?`)
   return {
     ...tuned,
-    onTrouble: neverThrowing(tuned.onTrouble),
+    onTrouble,
     checksAllAgain: options.reauthenticateMs !== undefined,
-    admitsAll: options.authenticate === undefined,
+    admitsAll,
   }
 }
 

@@ -65,7 +65,7 @@ const listen = (
   const bug$ = new Subject<Failed>()
   const failed$ = merge(bug$, cutOff(store))
   const [turn$, access] = [inTurn(options.scheduler, enterAtOnce), new Access(options, report)]
-  const context = { store, options, feeds, key$, turn$, failed$, access, reportBug: bugReporter(options.onTrouble) }
+  const context = { store, options, feeds, key$, turn$, failed$, access, report, reportBug: bugReporter(options.onTrouble) }
   let pages = 0
   lifetime.add(store.replica$.pipe(skip(1)).subscribe((replica) => update(context, replica, bug$)))
   const own = options.server === undefined ? createServer((_, res) => res.writeHead(426).end('This port speaks WebSocket only.\n')) : null

@@ -12,7 +12,7 @@ const isReduce = (text: string): boolean => text.includes('"Reduce"')
 
 describe('a view', () => {
   it('is all that a page gets: in its snapshot, its patches, an error and a new connection', async () => {
-    const { open, store } = await app()
+    const { open, store, warnings } = await app()
     const ann = open('ann')
     await ann.dispatch(notes.added('secret 1')).result()
     const ben = open('ben')
@@ -27,6 +27,7 @@ describe('a view', () => {
     expect(ben.getState().notes).toEqual([{ text: 'mine', owner: 'ben', readers: [] }])
     expect(ben.tap.heard).not.toMatch(/secret|ann|only-for-servers/)
     expect(store.getState().notes).toHaveLength(4)
+    expect(warnings).toEqual([expect.stringMatching(/^The reducer notes\/failed has thrown.*secret/)])
   })
 
   it('grows and shrinks on an open connection', async () => {
