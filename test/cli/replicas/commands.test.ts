@@ -25,15 +25,19 @@ const rows = Array.from({ length: 5_000 }, (_, i) => ({
   seat: i,
 }))
 let saved: object
+/** The roles that the makers of that backup had then. */
+const makers: unknown[] = []
 let stores: ReadonlyArray<Awaited<ReturnType<Site['open']>>>
-const atFollower = (): string => `--replicas 127.0.0.1:${ports[stores.findIndex((one) => one.health().role === 'Follower')]}`
+const at = (role: string): string => `--replicas 127.0.0.1:${ports[stores.findIndex((one) => one.health().role === role)]}`
 
 beforeAll(async () => {
   stores = await Promise.all(['n1', 'n2', 'n3'].map((id) => site.open(id, { peers, secret, heal: false })))
   await until(() => stores.every((one) => one.health().isReady && one.size().maxBytes !== null))
   await stores[0]!.dispatch(box.booked([...rows, { id: `z${odd}`, owner: odd, seat: -1 }])).result()
   await stores[0]!.dispatch(box.noted({ list: [1, Uint8Array.of(1, 2)], $ref: null })).result()
-  saved = await rxraft(`backup ${backup}`)
+  await until(() => stores.every((one) => one.health().isReady) && stores.some((one) => one.health().role === 'Leader'))
+  for (const one of stores) one.event$.subscribe(({ message }) => message.includes('takes a backup') && makers.push(one.health().role))
+  saved = await rxraft(`backup ${backup} ${at('Leader')}`)
 }, 60_000)
 afterAll(() => site.close())
 
@@ -199,30 +203,24 @@ describe('rxraft follow', () => {
 describe('the commands that servers have too', () => {
   it('status finds all members from one', async () => {
     const ready = { isReady: true, store: { bytes: expect.any(Number) } }
-    expect(await rxraft(`status ${atFollower()}`)).toMatchObject({
+    expect(await rxraft(`status ${at('Follower')}`)).toMatchObject({
       code: 0,
       leader: stores[0]!.health().leader,
       servers: [ready, ready, ready],
     })
   })
 
-  it('backup spares the leader, also if only that is named', async () => {
-    await until(() => stores.every((one) => one.health().isReady))
-    const roles: unknown[] = []
-    for (const one of stores) one.event$.subscribe(({ message }) => message.includes('takes a backup') && roles.push(one.health().role))
-    roles.length = 0 // `event$` has replayed the first backup, whose maker may lead by now.
-    const leader = stores.findIndex((one) => one.health().role === 'Leader')
-    expect(await rxraft(`backup ${join(site.root, 'spared')} --replicas 127.0.0.1:${ports[leader]}`)).toMatchObject({ code: 0 })
-    expect(roles).toEqual(['Follower'])
+  it('backup spares the leader, also if only that is named', () => {
+    expect([saved, makers]).toMatchObject([{ code: 0 }, ['Follower']])
   })
 
   it('transfer and member find the leader from a follower', async () => {
     const { id } = stores.find((one) => one.health().role === 'Follower')!
-    expect(await rxraft(`transfer --to ${id} ${atFollower()}`)).toMatchObject({ code: 0, leader: id })
+    expect(await rxraft(`transfer --to ${id} ${at('Follower')}`)).toMatchObject({ code: 0, leader: id })
     expect(await rxraft('transfer --to N9')).toMatchObject({ code: 1, reason: 'InvalidOption' })
     await site.open('n4', { peers, secret, heal: false, address: `127.0.0.1:${ports[3]}` })
     expect(await rxraft('member add n4')).toMatchObject({ code: 2 })
-    expect(await rxraft(`member add n4=127.0.0.1:${ports[3]} ${atFollower()}`)).toMatchObject({ code: 0, out: saying('caught up: n4') })
+    expect(await rxraft(`member add n4=127.0.0.1:${ports[3]} ${at('Follower')}`)).toMatchObject({ code: 0, out: saying('caught up: n4') })
     expect((await rxraft('member list')).out).toMatch(/^n4 +voter +127/m)
     expect(await rxraft('member remove n4')).toMatchObject({ code: 0, members: { length: 3 } })
     expect(await rxraft('member promote n9')).toMatchObject({ code: 1, reason: 'InvalidChange' })
