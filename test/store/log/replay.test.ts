@@ -33,7 +33,7 @@ const working = (options = {}) => {
   const beginSending = (): string => {
     const { id } = cluster.followers()[0]!
     cluster.crash(id)
-    reduce(5_000)
+    reduce(10_000)
     cluster.start(id)
     for (let ms = 0; ms < 2_000 && !isSending(); ms++) cluster.run(1)
     expect(isSending()).toBe(true)
@@ -43,11 +43,11 @@ const working = (options = {}) => {
 }
 
 describe('a leader, which does not apply its own changes', () => {
-  it('takes a snapshot by the time of its reducers', () => {
+  it('takes a snapshot by half the time of its reducers', () => {
     const { reduce, base } = working()
-    reduce(3_000)
+    reduce(6_000)
     expect(base()).toBe(0)
-    reduce(2_000)
+    reduce(4_000)
     expect(base()).toBeGreaterThan(0)
   })
 
@@ -55,7 +55,7 @@ describe('a leader, which does not apply its own changes', () => {
     const { reduce, base, beginSending } = working()
     beginSending()
     const sent = base()
-    reduce(5_000)
+    reduce(10_000)
     expect(base()).toBe(sent)
     reduce(0)
     expect(base()).toBeGreaterThan(sent)
@@ -65,7 +65,7 @@ describe('a leader, which does not apply its own changes', () => {
     const { work, leader, store, run, beginSending } = working({ maxEntriesPerMessage: 1, maxInflightMessages: 2 })
     const restored = record(store(beginSending()).raft.restore$)
     for (let i = 0; i < 100; i++) {
-      leader().dispatch(work.done(1_000))
+      leader().dispatch(work.done(2_000))
       run(10)
     }
     run(500)
@@ -77,7 +77,7 @@ describe('a leader, which does not apply its own changes', () => {
     crash(beginSending())
     const sent = base()
     run(500)
-    reduce(5_000)
+    reduce(10_000)
     expect(base()).toBeGreaterThan(sent)
   })
 })

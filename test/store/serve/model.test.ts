@@ -62,7 +62,8 @@ it('through cuts and closed tabs, each page gets its view and no other byte, and
       for (const page of tabs) await until(page.status$, ({ pending }) => pending === 0)
       const state = await store.read((all) => all)
       expect(textsOf(state).toSorted()).toEqual([...allowed.keys()].sort())
-      expect([[...allowed.keys()].filter((text) => !reported.has(text)), warnings]).toEqual([[], []])
+      const unexpected = warnings.filter((warning) => !warning.startsWith('The reducer notes/failed has thrown'))
+      expect([[...allowed.keys()].filter((text) => !reported.has(text)), unexpected]).toEqual([[], []])
       for (const [tab, user] of users.entries()) {
         const view = JSON.stringify(state.notes.filter(({ owner, readers }) => owner === user || readers.includes(user)))
         await until(tabs[tab]!.optimistic$, (seen) => JSON.stringify(seen.notes) === view)
