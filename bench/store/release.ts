@@ -5,11 +5,12 @@ import { build } from 'esbuild'
 import { inDirectory } from '../processes.js'
 import { say } from '../report.js'
 import { costsOf, type Figures, type LargeOptions } from './large.js'
-import { startReplicas } from './replicas.js'
+import { type Replicas, startReplicas } from './replicas.js'
 import {
   type Contest,
   contestsOf,
   type Figure,
+  orderIn,
   printSpread,
   ratio,
   ratiosOf,
@@ -17,11 +18,12 @@ import {
   sayColumns,
   saySummary,
   type Spread,
+  spreadOf,
   type Summary,
   summaryOf,
   titleOf,
 } from './rounds.js'
-import { withServices } from './service.js'
+import { type Service, withServices } from './service.js'
 
 /* The store of a former commit beside the present one. The same service runs on both. */
 
@@ -36,8 +38,11 @@ export interface ReleaseSpeed extends Pick<ReleaseBenchOptions, 'against' | 'row
   readonly figures: Summary
   /** Of the present source to the former, by the title of the contest. */
   readonly ratios: Readonly<Record<string, Readonly<Record<Figure, Spread>>>>
-  readonly large: Readonly<Record<'former' | 'present', Figures>> | null
+  readonly large: Costs | null
 }
+
+/** The figures of each round, by the name of the service. */
+type Costs = Readonly<Record<string, ReadonlyArray<Figures>>>
 
 export const releaseSpeed = (options: ReleaseBenchOptions): Promise<ReleaseSpeed> =>
   inDirectory(async (folder) => {
@@ -45,13 +50,22 @@ export const releaseSpeed = (options: ReleaseBenchOptions): Promise<ReleaseSpeed
     const starts = { former: startReplicas(await replicaAt(against, folder)), present: startReplicas() }
     const { contests, large } = await withServices(starts, rows, async (both) => ({
       contests: await contestsOf(both, workloads, options),
-      large: options.large ? { former: await costsOf(both[0]!, options), present: await costsOf(both[1]!, options) } : null,
+      large: options.large ? await costsInRounds(both, options) : null,
     }))
     const ratios = Object.fromEntries(contests.map((contest) => [titleOf(contest), ratiosIn(contest)]))
     const speed = { against, rows, rounds, seconds, minutes, figures: summaryOf(contests), ratios, large }
     report(speed)
     return speed
   }, scratch())
+
+/** A restart replays the log since the last snapshot, which may be short or long. So one round says little. */
+const costsInRounds = async (services: ReadonlyArray<Service<Replicas>>, options: ReleaseBenchOptions): Promise<Costs> => {
+  const costs: Record<string, Figures[]> = {}
+  const ofRound = { ...options, minutes: options.minutes / options.rounds }
+  for (let round = 0; round < options.rounds; round++)
+    for (const service of orderIn(round, services)) (costs[service.name] ??= []).push(await costsOf(service, ofRound))
+  return costs
+}
 
 const ratiosIn = ({ turns: { former = [], present = [] } }: Contest): Record<Figure, Spread> => ({
   perSecond: ratiosOf('perSecond', present, former),
@@ -66,11 +80,13 @@ const report = ({ against, rows, rounds, seconds, minutes, figures, ratios, larg
   sayColumns('', 'requests a second', 'p99', 'CPU of a request')
   for (const [title, all] of Object.entries(ratios)) sayColumns(`  ${title}`, ...Object.values(all).map(printSpread))
   if (large === null) return
-  say(`\nrelease: 64 clients change an index for ${minutes} minutes`)
+  say(`\nrelease: 64 clients change an index for ${minutes} minutes, in ${rounds} rounds that each end with a restart`)
   sayColumns('', 'former', 'present', 'ratio')
-  for (const [name, former] of Object.entries(large.former)) {
-    const present = large.present[name]!
-    sayColumns(`  ${name}`, ...[former, present, ...(former > 0 ? [ratio(present, former)] : [])].map((n) => n.toLocaleString('en')))
+  for (const name of Object.keys(large.former![0]!)) {
+    const valuesOf = (service: string): ReadonlyArray<number> => large[service]!.map((figures) => figures[name]!)
+    const [former, present] = [valuesOf('former'), valuesOf('present')]
+    const ratios = former.includes(0) ? [] : [present.map((value, round) => ratio(value, former[round]!))]
+    sayColumns(`  ${name}`, ...[former, present, ...ratios].map(spreadOf).map(printSpread))
   }
 }
 

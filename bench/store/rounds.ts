@@ -24,6 +24,10 @@ export interface Contest {
 /** Node compiles what runs often. So each service first runs its workloads for at least so many turns in all. */
 const warmUpTurns = 3
 
+/** No service is always the first. */
+export const orderIn = <S>(round: number, services: ReadonlyArray<S>): ReadonlyArray<S> =>
+  round % 2 === 0 ? services : services.toReversed()
+
 /** `chosen` are the workloads, and `takes` says which of them a service runs. */
 export const contestsOf = async (
   services: ReadonlyArray<Service>,
@@ -43,7 +47,7 @@ export const contestsOf = async (
   for (let round = 0; round < rounds; round++) {
     tell(`round ${round + 1} of ${rounds}`)
     for (const { workload, clients, turns } of contests)
-      for (const { name, turn } of round % 2 === 0 ? services : services.toReversed())
+      for (const { name, turn } of orderIn(round, services))
         if (takes(name, workload)) (turns[name] ??= []).push(await turn(requests.get(workload)!, clients, seconds))
   }
   return contests
@@ -56,7 +60,7 @@ export interface Spread {
   readonly most: number
 }
 
-const spreadOf = (values: ReadonlyArray<number>): Spread => ({
+export const spreadOf = (values: ReadonlyArray<number>): Spread => ({
   median: median(values),
   least: Math.min(...values),
   most: Math.max(...values),
