@@ -82,7 +82,7 @@ const report = ({ against, rows, rounds, seconds, minutes, figures, ratios, larg
   if (large === null) return
   say(`\nrelease: 64 clients change an index for ${minutes} minutes, in ${rounds} rounds that each end with a restart`)
   sayColumns('', 'former', 'present', 'ratio')
-  for (const name of Object.keys(large.former![0]!)) {
+  for (const name of Object.keys(large['former']![0]!)) {
     const valuesOf = (service: string): ReadonlyArray<number> => large[service]!.map((figures) => figures[name]!)
     const [former, present] = [valuesOf('former'), valuesOf('present')]
     const ratios = former.includes(0) ? [] : [present.map((value, round) => ratio(value, former[round]!))]
