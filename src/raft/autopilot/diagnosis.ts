@@ -67,8 +67,12 @@ const prospectIn =
     const own = statusOf(state)
     const isSilent = (learner: Member): boolean =>
       failureText(state, learner.id, addressOf(state, learner)) !== '' && !isHeard(state, learner, keptMs)
-    const silent = configuration.learners.filter(isSilent).map(({ id }) => id)
-    const known = { self: statusOfLeader(state) ?? own, configuration, heard: [own, ...heardInCluster(state, keptMs)] }
+    // The leader may hear a learner that this one does not. If both were ready, the only voter might be replaced.
+    const hasOneVoter = configuration.voters.length === 1
+    const silent = hasOneVoter ? [] : configuration.learners.filter(isSilent).map(({ id }) => id)
+    const unheard = hasOneVoter ? configuration.learners.filter((learner) => !isHeard(state, learner, keptMs)) : []
+    const assumed = unheard.flatMap(({ id, incarnation }) => (incarnation === null ? [] : { ...own, id, incarnation }))
+    const known = { self: statusOfLeader(state) ?? own, configuration, heard: [own, ...heardInCluster(state, keptMs), ...assumed] }
     return prospectOf(own.id, known, silent, state.settings.healing)
   }
 

@@ -509,4 +509,15 @@ export const rules: Readonly<Record<string, (cluster: ClusterByHand) => Promise<
     }
     ok(await cluster.until(() => isReady(n4)))
   },
+
+  'two learners that do not hear each other are not both ready beside the only voter': async (cluster) => {
+    const [n1] = await running(cluster, ['n1'], { peers: ['n1'] })
+    kill(n1)
+    configure(n1, { peers: founders })
+    start(n1)
+    cluster.passes = (from, to) => from === n1 || to === n1
+    const learners = startAll(cluster, ['n2', 'n3'])
+    await expectAlways(cluster, 10_000, () => !learners.every((one) => isReady(one)) || cluster.voters().length === 3)
+    await expectVoters(cluster, founders)
+  },
 }
