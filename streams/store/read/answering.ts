@@ -23,14 +23,19 @@ export const answering = ({ store$, stopped$, getState, read }: QueriedStore): S
   const numberOf = (one: object): number => numbers.get(one) ?? numbers.set(one, ++count).get(one)!
 
   /** Throws `InvalidOption`. */
-  const asking = (query: AnyQuery, args: unknown, { user }: QueryAs<unknown>) => {
+  const asking = (query: AnyQuery, args: unknown, options: QueryAs<unknown>) => {
     const question = questionOf(checkedKey(String(numberOf(query)), args), 'query', query, args)
-    const asker = { key: String(++count), user: user ?? null, revision: 0 }
+    const asker = { key: String(++count), user: options.user ?? null, revision: 0 }
+    // `{ user: request.user }` must not give a visitor more than a user. Only the server's own calls skip `allow`.
+    const needsAllow = 'user' in options
     return (compute: Answering['compute']): QueryResult<unknown> => {
       // As a computation, it wakes a query that has run no other one yet.
       const version = compute('version', () => store$.value.version)
       if (either.isLeft(question)) return question.left
-      return version === 0 ? loadingResult : resultOf(question.right, { compute, asker, version, onError })
+      if (version === 0) return loadingResult
+      const answering = { compute, asker, version, onError }
+      const refusal = needsAllow ? refusalOf(question.right, answering) : null
+      return refusal ?? resultOf(question.right, answering)
     }
   }
 
@@ -71,8 +76,6 @@ export const answering = ({ store$, stopped$, getState, read }: QueriedStore): S
 const onError: Answering['onError'] = (name, error) => `${name}: ${error instanceof Error ? error.message : String(error)}`
 
 const resultOf = (question: Question, answering: Answering): QueryResult<unknown> => {
-  const refusal = answering.asker.user === null ? null : refusalOf(question, answering)
-  if (refusal !== null) return refusal
   const { query, args } = question
   const value = sharedRun('select', question, answering, (run, context) => valueIn(run, query.select(run.tracked(), args, context)))
   return either.isLeft(value) ? value.left : { _tag: 'Live', value: value.right }

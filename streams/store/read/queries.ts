@@ -9,7 +9,10 @@ import type { LinearizableReads } from './linearizableReads.js'
 
 /** For whom a server asks. */
 export interface QueryAs<User> {
-  /** The user that the functions of the query get. Default: `allow` is not asked, and the user is null. */
+  /**
+   * The user that the functions of the query get. Null and undefined stand for a visitor, for whom `allow` gets null.
+   * Only a call without this key skips `allow`.
+   */
   readonly user?: User | undefined
 }
 

@@ -385,6 +385,17 @@ describe('a server', () => {
     ])
   })
 
+  it.each([null, undefined])('asks `allow` for a visitor, whose user is %s', async (user) => {
+    const { cluster, run } = await site()
+    const store = cluster.store('n1')
+    const secret = query({ allow: (_state, _args, context) => Boolean(context.user), select: () => 42 })
+    const visitor = { user: user as never }
+    const answers = Promise.allSettled([store.query(secret, undefined, visitor), store.query(secret, undefined, {})])
+    await run(500)
+    expect(recorded(store.query$(secret, undefined, visitor)).now()).toMatchObject({ reason: 'Denied' })
+    expect(await answers).toMatchObject([{ reason: { reason: { reason: 'Denied' } } }, { value: 42 }])
+  })
+
   it('is loading until it has a state, and answers a promise with every acknowledged command', async () => {
     const { cluster, run } = await site()
     cluster.store('n3').kill()
