@@ -8,15 +8,20 @@ import { Reducing } from '../../src/store/reduce/reducing.js'
 import { emptyReplica, type Rules } from '../../src/store/log/replica.js'
 import { restoring } from '../store/log/snapshots.js'
 import { mapStore } from './mapSlice.js'
+import type { LogEnd } from '../../src/store/lead/offline.js'
 import { applyEntries } from '../../src/store/log/apply.js'
 
 /* The map in the storage of a machine that does not run. It says which of the replicas beside it count. */
+
+export interface StoredMap extends LogEnd {
+  readonly shards: ShardMap
+}
 
 /** Emits the map at the end of a log. Null: the group has no map, or one that has not begun. */
 export const storedMap = ({
   recovered: { log, snapshot },
   snapshots,
-}: Required<Pick<OpenStorage, 'recovered' | 'snapshots'>>): Observable<ShardMap | null> => {
+}: Required<Pick<OpenStorage, 'recovered' | 'snapshots'>>): Observable<StoredMap | null> => {
   const rules: Rules = { ...mapStore, reducing: new Reducing(mapStore.slices) }
   const data$: Observable<Uint8Array | null> = snapshot === null ? of(null) : from(snapshots.read(snapshot.ref, 0, snapshot.size))
   const commands = Array.from(log).flatMap((entry, i): ReadonlyArray<ApplyMsg> =>
@@ -26,8 +31,12 @@ export const storedMap = ({
     mergeMap((data) =>
       of(data).pipe(
         map((data) => (data === null ? emptyReplica(rules.reducing) : atOnce(restoring({ index: log.base.index, data }, rules)))),
-        map((replica) => applyEntries(rules, replica, commands).store.state['shards'] as Partial<ShardMap> | undefined),
-        map((shards) => ((shards?.epoch ?? 0) > 0 && Array.isArray(shards?.groups) ? (shards as ShardMap) : null)),
+        map((replica) => applyEntries(rules, replica, commands).store),
+        map((replica) => {
+          const shards = replica.state['shards'] as Partial<ShardMap> | undefined
+          const hasBegun = (shards?.epoch ?? 0) > 0 && Array.isArray(shards?.groups)
+          return hasBegun ? { shards: shards as ShardMap, replica, lastIndex: log.lastIndex } : null
+        }),
         // A program may keep anything in group 1 of its host.
         catchError(() => of(null)),
       ),

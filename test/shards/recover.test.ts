@@ -22,6 +22,11 @@ import { bootstrapWith } from '../../streams/raft/storage/disk/bootstrapWith.js'
 import { diskStorage } from '../../streams/raft/storage/disk/diskStorage.js'
 import { readOtherGroups } from '../../streams/raft/storage/disk/holdings.js'
 import { recoverCluster } from '../../streams/shards/recovery/recoverCluster.js'
+import { usableGroups } from '../../streams/shards/recovery/usableGroups.js'
+import { newestLogFormat } from '../../src/store/log/formats.js'
+import { emptyReplica } from '../../src/store/log/replica.js'
+import { realClock } from '../../streams/base/time/clock.js'
+import { snapshotOf } from '../../streams/store/log/snapshots.js'
 import { right } from '../kv/right.js'
 
 let cwd: string
@@ -39,14 +44,14 @@ const elsewhere = {
 } as const
 
 /** The directory of n1 has the groups 0, 1 and 2, and its map says this about one of them. */
-const directoryWith = async (number: number, changes: Partial<ShardGroup>) => {
+const directoryWith = async (number: number, changes: Partial<ShardGroup>, snapshotOfMap = firstMap) => {
   const whole = right(mapWith(machines, [{ prefix: key('/a/'), group: 2 }]))
   const withUsers = reported(whole, newerUsers(whole, 0, { ...noAuth, isEnabled: true, revision: 5 }, Infinity)!)
   const map = withGroup(withUsers, { ...whole.groups.find(({ group }) => group === number)!, ...changes })
   const configuration = votersOnly(machines.map(nodeId))
   const snapshot = { index: logIndex(1), data: encodeSnapshot(emptyStore()) }
   const groups = [
-    { group: 1, configuration, snapshot: () => firstMap(map) },
+    { group: 1, configuration, snapshot: () => snapshotOfMap(map) },
     { group: 2, configuration, snapshot: () => Promise.resolve(snapshot) },
   ]
   await lastValueFrom(bootstrapWith(join(cwd, 'old'), { id: 'n1', clusterId: 'shop', configuration, snapshot, groups }))
@@ -75,6 +80,14 @@ describe('a recovery from a machine of a sharded store', () => {
     expect(store).toMatchObject({ auth: { isEnabled: true, revision: 5 }, shard: { given: [{ prefix: '/a/', group: 2 }] } })
     expect(groups[0]).toMatchObject({ leader: 'n1', replicas: { n1: 'Member' } })
   }, 30_000)
+
+  it.each(Array.from({ length: newestLogFormat }, (_, i) => i + 1))('puts the new group 0 into a map of format %d', async (logFormat) => {
+    const from = await directoryWith(0, elsewhere, (shards) =>
+      snapshotOf({ ...emptyReplica({ initial: { shards } }), appliedIndex: 1, version: 1, logFormat, stateId: '3.7' }, realClock),
+    )
+    await lastValueFrom(recoverCluster(join(cwd, 'new'), { from, withoutRoot: true }))
+    expect(await lastValueFrom(usableGroups(diskStorage(join(cwd, 'new'))))).toMatchObject({ groups: [0, 1, 2] })
+  })
 
   it('leaves out a replica that has moved away and was not deleted yet', async () => {
     const from = await directoryWith(2, elsewhere)

@@ -5,10 +5,10 @@ import { logFrom } from '../../../src/raft/state/chunkedLog.js'
 import type { Configuration } from '../../../src/raft/state/configuration.js'
 import { noopEntry } from '../../../src/raft/state/entry.js'
 import { groupIn, type ShardMap } from '../../../src/shards/map.js'
-import type { StoreEntry } from '../../../src/store/log/entry.js'
-import { mapSlice } from '../mapSlice.js'
-import { textOf } from '../../../src/store/values/text.js'
-import { utf8 } from '../../raft/wire/codec.js'
+import { reduceOffline } from '../../../src/store/lead/offline.js'
+import { Reducing } from '../../../src/store/reduce/reducing.js'
+import { mapSlice, mapStore } from '../mapSlice.js'
+import type { StoredMap } from '../storedMap.js'
 import { refuse } from '../../raft/storage/refuse.js'
 import type { CopySource } from '../../raft/storage/copyInto.js'
 import { storageError } from '../../raft/storage/disk/errors.js'
@@ -35,13 +35,9 @@ export const noRoot = ({ id }: Holdings, shards: ShardMap): Observable<never> =>
   )
 }
 
-/** The entries after the log of the map that put group 0 on this machine. A session has the index of its entry. */
-export const mapCommands = ({ id, lastIndex }: Holdings, shards: ShardMap): ReadonlyArray<Uint8Array> => {
+/** The entries after the log of the map that put group 0 on this machine. */
+export const mapCommands = (id: string, { shards, ...logEnd }: StoredMap): ReadonlyArray<Uint8Array> => {
   const { toldAt } = groupIn(shards, rootGroup)!
   const settled = mapSlice.reported({ _tag: 'Settled', group: rootGroup, leader: id, ...toldAt, members: [id], epoch: shards.epoch })
-  const entries: ReadonlyArray<StoreEntry> = [
-    { _tag: 'Register' },
-    { _tag: 'Reduce', session: lastIndex + 1, serial: 0, commands: [settled] },
-  ]
-  return entries.map((entry) => utf8.encode(textOf(entry)))
+  return reduceOffline(new Reducing(mapStore.slices), logEnd, [settled])
 }

@@ -96,7 +96,7 @@ export const recoverCluster = (
     const { group = rootGroup } = identity
     const anew = (): ReadonlyArray<Uint8Array> => [...newHistory(kind, historyName(identity)), ...given(group)]
     if (sharded === null) return anew()
-    if (group === mapGroup) return [...(groups.includes(rootGroup) ? [] : mapCommands(holdingsOf(old), sharded.shards)), ...given(group)]
+    if (group === mapGroup) return [...(groups.includes(rootGroup) ? [] : mapCommands(identity.id, sharded)), ...given(group)]
     // A group without keys has no history yet. Its first leader begins one, with its prefix.
     return groupIn(sharded.shards, group)?.keys === 'Held' ? anew() : []
   }

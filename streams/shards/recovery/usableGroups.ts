@@ -1,8 +1,8 @@
 import { concatMap, defer, filter, from, last, map, mergeMap, type Observable, of, toArray } from 'rxjs'
 import { rootGroup } from '../../../src/kv/part.js'
 import { type Configuration, isVoter } from '../../../src/raft/state/configuration.js'
-import { groupIn, mapGroup, type ShardMap } from '../../../src/shards/map.js'
-import { storedMap } from '../storedMap.js'
+import { groupIn, mapGroup } from '../../../src/shards/map.js'
+import { type StoredMap, storedMap } from '../storedMap.js'
 import type { HostStorage } from '../../raft/storage/hostStorage.js'
 import type { DiskStorage } from '../../raft/storage/disk/diskStorage.js'
 import { groupOnDisk, type Holdings, holdingsOf, readHoldings } from '../../raft/storage/disk/holdings.js'
@@ -12,7 +12,7 @@ import { lastly } from '../../raft/storage/disk/lastly.js'
 export interface Usable {
   readonly groups: ReadonlyArray<number>
   /** Null if the store has no shards. All machines are in `members`, that of the map's group. */
-  readonly sharded: { readonly shards: ShardMap; readonly members: Configuration } | null
+  readonly sharded: (StoredMap & { readonly members: Configuration }) | null
 }
 
 /**
@@ -29,17 +29,17 @@ export const usableGroups = (storage: DiskStorage & Partial<HostStorage>): Obser
         .pipe(
           mergeMap((disk) =>
             storedMap(disk).pipe(
-              map((shards) => ({ shards, ...holdingsOf(disk) })),
+              map((stored) => ({ stored, ...holdingsOf(disk) })),
               lastly(() => disk.close()),
             ),
           ),
           last(),
         )
       return read$.pipe(
-        mergeMap(({ shards, id, configuration: members }): Observable<Usable> => {
-          if (shards === null) return of({ groups, sharded: null })
+        mergeMap(({ stored, id, configuration: members }): Observable<Usable> => {
+          if (stored === null) return of({ groups, sharded: null })
           const counts = (group: number): Observable<boolean> => {
-            const stage = group === mapGroup ? 'Member' : groupIn(shards, group)?.replicas[id]
+            const stage = group === mapGroup ? 'Member' : groupIn(stored.shards, group)?.replicas[id]
             // The map learns a moment later than the log that a new replica votes.
             if (stage !== undefined && stage !== 'Member' && group !== rootGroup) return readHoldings(storageOf(group)).pipe(map(votes))
             return of(stage === 'Member')
@@ -52,7 +52,7 @@ export const usableGroups = (storage: DiskStorage & Partial<HostStorage>): Obser
               ),
             ),
             toArray(),
-            map((usable) => ({ groups: usable, sharded: { shards, members } })),
+            map((usable) => ({ groups: usable, sharded: { ...stored, members } })),
           )
         }),
       )

@@ -1,0 +1,44 @@
+import { atOnce } from '../../service/timeSlices.js'
+import { bytesOfEntry, hashOfBatch, reduceEntry, type StoreCommand, textOfRequest } from '../log/entry.js'
+import { supports } from '../log/formats.js'
+import type { ReplicaState } from '../log/replica.js'
+import type { Reducing } from '../reduce/reducing.js'
+import { type Leader, reducingRun } from './reduce.js'
+
+/** The end of a log that no server has open. */
+export interface LogEnd {
+  /** The replica after all entries. */
+  readonly replica: ReplicaState
+  readonly lastIndex: number
+}
+
+/**
+ * The entries that execute commands at the end of such a log, in the format that is in force there. A recovery appends
+ * them in place of a leader. It has no clock, so the reducers must not read `now`.
+ */
+export const reduceOffline = (
+  reducing: Reducing,
+  { replica, lastIndex }: LogEnd,
+  commands: ReadonlyArray<StoreCommand>,
+): ReadonlyArray<Uint8Array> => {
+  const register = bytesOfEntry({ _tag: 'Register' })
+  const session = lastIndex + 1 // The id of a session is the index of its `Register`.
+  const entry = reduceEntry({ session, serial: 0, commands })
+  if (!supports(replica, 'changes')) return [register, bytesOfEntry(entry)]
+  const leader: Leader = {
+    id: 'the recovery',
+    // No real leader has term 0, so the id of the entry is unique.
+    term: 0,
+    nextNumber: () => session,
+    reducing,
+    reduce: reducing.reduce,
+    replica: () => replica,
+    isSlow: () => false,
+    now: () => 0,
+    maxCommandBytes: Infinity,
+    windowBytes: Infinity,
+  }
+  const batch = { ...entry, hash: hashOfBatch(entry) }
+  const reduced = atOnce(reducingRun(leader, [{ from: leader.id, batch, text: textOfRequest(batch) }], replica))
+  return [register, ...reduced.flatMap(({ entries }) => entries)]
+}
