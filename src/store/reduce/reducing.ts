@@ -19,7 +19,7 @@ import {
   type UsedRows,
   withPartAt,
 } from '../table/inside.js'
-import { piecesOf, stateTextOf, textOf, valueOf } from '../values/text.js'
+import { clonePlain, piecesOf, stateTextOf, textOf, valueOf } from '../values/text.js'
 import { unawaited } from './unawaited.js'
 import { InvalidOption } from '../../options/invalidOption.js'
 import { explain } from '../../options/explain.js'
@@ -305,7 +305,7 @@ const flawIn = (value: unknown, path: string, asJson = true): string | null => {
 const checkedCopy = (type: string, payload: unknown, maxBytes: number): StoreCommand | null => {
   const flaw = flawIn(payload, 'payload')
   if (flaw !== null) throw new InvalidCommand(type, flaw)
-  return leastLengthOf(payload, maxBytes) > maxBytes ? null : (valueOf(textOf(commandOf(type, payload))) as StoreCommand)
+  return leastLengthOf(payload, maxBytes) > maxBytes ? null : clonePlain(commandOf(type, payload))
 }
 
 /** A copy, because the value may have parts of the draft, which end with the recipe. Throws if it cannot be kept. */

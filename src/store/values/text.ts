@@ -37,6 +37,9 @@ export const valueOf = (text: string): unknown => {
   return json.includes('$') && json.includes('"$') ? revived(JSON.parse(json)) : JSON.parse(json)
 }
 
+/** A deep copy of a plain value, as it would come out of the log. */
+export const clonePlain = <T extends object>(value: T): T => valueOf(textOf(value)) as T
+
 /** A value that is written in pieces, down to `depth` levels below it. */
 interface Part {
   readonly value: unknown

@@ -1,5 +1,6 @@
 import type { Pending } from './outbox.js'
 import { newestTerms, type Reducing, type State } from '../../../src/store/reduce/reducing.js'
+import { clonePlain } from '../../../src/store/values/text.js'
 
 /** The committed state, and the context in which commands are reduced on it. */
 interface Base {
@@ -27,13 +28,13 @@ export const optimisticOf = (
     const isValid = isSameBase && (known!.count === 0 || pending(known!.count - 1)[0] === known!.last)
     const from = isValid ? known! : { state: base.state, count: 0, last: undefined }
     const added = pending(from.count)
-    const state = added.reduce(
-      (on, { command, version: madeFor = version }) =>
-        command === null || madeFor !== version
-          ? on
-          : reducing.reduce(on, user === null ? command : { ...command, user }, Math.max(1, version), terms, wallNow()).state,
-      from.state,
-    )
+    let { state } = from
+    for (const { command, version: madeFor = version } of added) {
+      if (command === null || madeFor !== version) continue
+      // A reducer may change its payload. That must reach neither the command that is sent, nor the next prediction.
+      const copy = clonePlain(user === null ? command : { ...command, user })
+      state = reducing.reduce(state, copy, Math.max(1, version), terms, wallNow()).state
+    }
     known = { base, state, count: from.count + added.length, last: added.at(-1) ?? from.last }
     return state
   }

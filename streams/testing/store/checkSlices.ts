@@ -2,7 +2,7 @@ import { freeze } from 'immer'
 import type { LoggedCommand, StoreCommand } from '../../../src/store/log/entry.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { optional, whole } from '../../../src/options/checks.js'
-import { stateTextOf, valueOf } from '../../../src/store/values/text.js'
+import { clonePlain, stateTextOf, valueOf } from '../../../src/store/values/text.js'
 import { newestTerms, type Reduced, Reducing, type State } from '../../../src/store/reduce/reducing.js'
 import { withTables } from '../../../src/store/table/inside.js'
 import { realClock } from '../../base/time/clock.js'
@@ -43,7 +43,8 @@ export const checkSlices = (
   const reducing = new Reducing(slices)
   const checked = commands.map((given) => ({ ...reducing.checked(given).command, ...(given.user !== undefined && { user: given.user }) }))
   for (const { now } of commands) optional(whole(0))('now', now)
-  const reduce = (before: State, at: number): Reduced => reducing.reduce(before, checked[at]!, version, newestTerms, commands[at]!.now ?? 0)
+  const reduce = (before: State, at: number): Reduced =>
+    reducing.reduce(before, clonePlain(checked[at]!), version, newestTerms, commands[at]!.now ?? 0)
   const found: SliceFlaw[] = []
   const steps: { readonly before: State; readonly after: string; readonly idle: string | null }[] = []
   let state = reducing.initial
