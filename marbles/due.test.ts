@@ -5,7 +5,7 @@ import type { Command, DispatchEvent, DueRun } from '../streams/store.js'
 import { dueRuns } from '../streams/store/jobs/due/due.js'
 import { tunedDue } from '../streams/store/jobs/due/options.js'
 import { Runs } from '../streams/store/jobs/runs.js'
-import { Reducing } from '../src/store/reduce/reducing.js'
+import { Reducing } from '../src/store/reduce/rootReducer.js'
 import { alarms, ofAlarms } from '../test/store/jobs/alarms.js'
 
 const reducing = new Reducing({ alarms })

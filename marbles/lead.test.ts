@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import { map, of, Subject, timer } from 'rxjs'
 import { TestScheduler } from 'rxjs/testing'
-import type { Link, Request, Tip } from '../src/store/lead/chain.js'
+import type { Link, Request, Tip } from '../src/store/lead/inflight.js'
 import { maxWeight } from '../src/store/lead/step.js'
 import { lead } from '../streams/store/lead/lead.js'
 

@@ -9,7 +9,7 @@ import { PageConnection } from '../streams/store/page/connection.js'
 import { StorageTasks } from '../streams/store/page/offline/storageTasks.js'
 import type { PageSocket } from '../streams/store/page/options.js'
 import { loading } from '../streams/store/page/pageState.js'
-import { Reducing } from '../src/store/reduce/reducing.js'
+import { Reducing } from '../src/store/reduce/rootReducer.js'
 import { counter } from '../test/store/cluster.js'
 
 const reducing = new Reducing({ counter })

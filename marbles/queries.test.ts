@@ -3,7 +3,7 @@ import { map, type Observable, Subject, switchMap, timer } from 'rxjs'
 import { type RunHelpers, TestScheduler } from 'rxjs/testing'
 import { z } from 'zod'
 import type { Ask } from '../src/store/page/messages.js'
-import { askedIn, queryKey, refused } from '../src/store/page/results.js'
+import { askedIn, queryKey, refused } from '../src/store/query/results.js'
 import { connectStore, type PageSocket, query, type QueryResult, remoteQueries, slice, type StateOf, table } from '../streams/store.js'
 
 /*

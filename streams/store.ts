@@ -9,7 +9,7 @@ import { warn } from './base/warn.js'
 
 onTableWarning(warn)
 
-export type { LoggedCommand, StoreCommand } from '../src/store/log/entry.js'
+export type { LoggedCommand, StoreCommand } from '../src/store/format/command.js'
 export type { Signal, WaitOptions } from './base/abort.js'
 export type { StandardSchema } from '../src/options/standardSchema.js'
 export type { HashAlarm } from './service/hashCheck/alarm.js'
@@ -45,17 +45,17 @@ export type { OfflineStorage, RestoredCommand } from './store/page/offline/types
 export type { ConnectOptions, ConnectTuning, PageSocket } from './store/page/options.js'
 export { remoteQueries } from './store/page/queries/remoteQueries.js'
 export type { Querying, RemoteQueries } from './store/page/queries/types.js'
-export type { QueryRefused, QueryResult } from '../src/store/page/results.js'
+export type { QueryRefused, QueryResult } from '../src/store/query/results.js'
 export { query, type QueryFor, queryFor } from './store/define/query.js'
 export type { Queries, Query, QueryArgs, QueryContext, QueryOptions, QueryValue } from '../src/store/query/query.js'
 export type { QueryAs } from './store/read/queries.js'
 export { QueryError } from './store/read/queryError.js'
 export type { PageStatus } from './store/page/status.js'
-export type { ExternalStore } from './store/read/reading.js'
-export { InvalidCommand } from '../src/store/reduce/reducing.js'
-export type { Migration } from '../src/store/log/migration.js'
-export { applyPatches } from '../src/store/values/patched.js'
-export type { StoreChange } from './store/read/views.js'
+export type { ExternalStore } from './store/read/stateReader.js'
+export { InvalidCommand } from '../src/store/reduce/rootReducer.js'
+export type { Migration } from '../src/store/versions/migration.js'
+export { applyPatches } from '../src/store/values/applyPatches.js'
+export type { StoreChange } from './store/read/storeReader.js'
 export { type Answer, answer, type Decline, decline } from '../src/store/reduce/reply.js'
 export { shallow } from './store/read/shallow.js'
 export {
@@ -79,7 +79,7 @@ export type {
   Table,
   TableDraft,
   TableReads,
-} from '../src/store/table/types.js'
+} from '../src/store/values/tableTypes.js'
 export type { FormerCode } from './store/versions/formerCode.js'
 export { type Activation, ActivationError } from './store/versions/activation.js'
 export type { CommandMigration } from '../src/store/reduce/conversions.js'

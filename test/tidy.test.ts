@@ -4,6 +4,7 @@ import { circlesAmong } from './tidy/circles.js'
 import { commentLinesLongerThan } from './tidy/comments.js'
 import { longProse, pages } from './tidy/prose.js'
 import { forgetSources, type Import, importsOf, isNamed, offences, parse, reachedFrom, type Source, sourcesIn } from './tidy/source.js'
+import { strayEntryWrites } from './tidy/storeEntries.js'
 import { hardWordsOf, hardWordsOfPage } from './tidy/wording.js'
 
 afterAll(forgetSources)
@@ -87,6 +88,41 @@ describe('imports go one way', () => {
 
   it('a folder that does not exist is an error', () => {
     expect(() => sourcesIn('streams/moved')).toThrow('ENOENT')
+  })
+})
+
+describe('the rooms of src/store', () => {
+  /** Each may import those before it. */
+  const order = ['format', 'rows', 'values', 'table', 'reduce', 'changes', 'versions', 'log', 'dispatch', 'lead', 'query', 'page']
+  const floorOf = (path: string): number => order.findIndex((name) => isIn(path, `src/store/${name}`))
+  const leadsUp = imports(({ target }, path) => floorOf(target) > floorOf(path))
+
+  it('hold all its files', () => {
+    expect(new Set(sourcesIn('src/store').map(({ path }) => path.split('/')[2]))).toEqual(new Set(order))
+  })
+
+  it('import one way', () => {
+    expect(sourcesIn('src/store').flatMap(leadsUp)).toEqual([])
+  })
+
+  it('a violation is detected', () => {
+    const text = "import type { A } from '../log/entry.js'\nimport { b } from '../rows/lines.js'"
+    expect(leadsUp(parse('src/store/table/a.ts', text))).toEqual(['src/store/table/a.ts → src/store/log/entry.ts'])
+  })
+})
+
+describe('only one module writes the entries of a store', () => {
+  it('in src, streams and cli', () => {
+    expect(sourcesIn('src', 'streams', 'cli').flatMap(strayEntryWrites)).toEqual([])
+  })
+
+  it.each([
+    ['streams/shards/a.ts', "const entries = [{ _tag: 'Reduce', session, serial: 0, commands }]"],
+    ['streams/shards/a.ts', "import { reduceEntry } from '../../src/store/log/entry.js'"],
+    ['streams/store/a.ts', "propose(encodeUtf8(textOf({ _tag: 'Register' })))"],
+    ['streams/store/a.ts', 'propose(encodeUtf8(JSON.stringify(rolloutEntry(move))))'],
+  ])('a violation is detected: %s has %s', (path, text) => {
+    expect(strayEntryWrites(parse(path, text))).toHaveLength(1)
   })
 })
 

@@ -48,7 +48,7 @@ const imports = (folders, ...patterns) => ({
 const importRules = [
   imports(['test', 'marbles', 'bench', 'examples']),
   imports(['src'], onlyPackages(...pure), noDrafts),
-  imports(['src/raft/immerStep.ts', 'src/store/reduce/reducing.ts'], onlyPackages(...pure)),
+  imports(['src/raft/immerStep.ts', 'src/store/reduce/rootReducer.ts'], onlyPackages(...pure)),
   imports(['streams'], onlyPackages(...reactive), noSchedulers),
   // Node's modules are used only where bytes leave the process.
   imports(

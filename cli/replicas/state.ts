@@ -4,7 +4,7 @@ import { type Range, type RequestOf, Shown } from '../../streams/open/admin/prot
 import { showState, type StateAt } from '../../streams/open/admin/showState.js'
 import { BackupError, contentsIn } from '../../streams/open/backup/format.js'
 import type { LargeBytes } from '../../streams/raft/storage/disk/largeBytes.js'
-import { CannotApply } from '../../src/store/log/cannotApply.js'
+import { CannotApply } from '../../src/store/format/cannotApply.js'
 import { readingSnapshot } from '../../streams/store/log/snapshots.js'
 import { openBackup } from '../client/backupFile.js'
 import { withScratch } from '../client/scratch.js'

@@ -1,9 +1,9 @@
 import { useMemo, useRef, useSyncExternalStore } from 'react'
-import type { QueryResult } from '../../src/store/page/results.js'
+import type { QueryResult } from '../../src/store/query/results.js'
 import type { Asked, Queries, QueryValue } from '../../src/store/query/query.js'
 import type { Querying } from '../store/page/queries/types.js'
 import { checkedKey } from '../store/read/queryError.js'
-import type { ExternalStore } from '../store/read/reading.js'
+import type { ExternalStore } from '../store/read/stateReader.js'
 import { shallow } from '../store/read/shallow.js'
 
 /**

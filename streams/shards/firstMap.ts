@@ -1,7 +1,7 @@
 import type { Observable } from 'rxjs'
 import type { ShardMap } from '../../src/shards/map.js'
 import type { Snapshot } from '../raft/stateMachine/stateMachine.js'
-import { Reducing } from '../../src/store/reduce/reducing.js'
+import { Reducing } from '../../src/store/reduce/rootReducer.js'
 import { emptyReplica } from '../../src/store/log/replica.js'
 import { snapshotOf } from '../store/log/snapshots.js'
 import { realClock } from '../base/time/clock.js'

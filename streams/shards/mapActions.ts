@@ -14,7 +14,7 @@ import {
 } from '../../src/shards/checks.js'
 import { addressesIn, type NewMachine, type ShardMap } from '../../src/shards/map.js'
 import { calledOff, divided, emptied, type Goal, joined, moved, recovered } from '../../src/shards/waits.js'
-import type { StoreCommand } from '../../src/store/log/entry.js'
+import type { StoreCommand } from '../../src/store/format/command.js'
 import { mapSlice } from './mapSlice.js'
 import { prefixOf } from '../kv/prefix.js'
 

@@ -3,15 +3,15 @@ import type { createRaft } from '../raft/server/createRaft.js'
 import type { Raft } from '../raft/server/createRaft.js'
 import { machineOf, type StoreMachine } from './log/machine.js'
 import type { tunedStore } from './options.js'
-import { Reducing } from '../../src/store/reduce/reducing.js'
+import { Reducing } from '../../src/store/reduce/rootReducer.js'
 import type { Made, StoreResult } from '../../src/store/log/replica.js'
 import { streamedSnapshotOf } from './log/snapshots.js'
 import { type StateChecks, stateChecks } from './log/stateChecks.js'
 import { watchingBranches } from './versions/branches.js'
-import { type HeadStart, newHeadStart } from './versions/headStart.js'
+import { type HeadStart, newHeadStart } from './versions/trialCache.js'
 import { firstLimitOf, timed } from './log/warnings.js'
 import { type Writes, writesOf } from './writes.js'
-import type { Code } from '../../src/store/log/migration.js'
+import type { Code } from '../../src/store/versions/migration.js'
 
 /** A Raft server with the state machine of a store, the way of its writes, and its hash checks. */
 export interface Replicated {

@@ -28,7 +28,7 @@ import { keepAlive, writtenIn } from '../../streams/raft/network/tcp/keepAlive.j
 import { admit } from '../../streams/raft/network/inbound.js'
 import { PageMessage, ServerMessage } from '../../src/store/page/messages.js'
 import { messageIn as pageMessageIn } from '../../streams/store/page/framing.js'
-import { textOf } from '../../src/store/values/text.js'
+import { textOf } from '../../src/store/values/json.js'
 import {
   encodeSegmentHeader,
   decodeSegmentHeader,

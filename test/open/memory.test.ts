@@ -7,7 +7,7 @@ import { runInNewContext } from 'node:vm'
 import { expect, it } from '@jest/globals'
 import { filter, firstValueFrom, interval } from 'rxjs'
 import { openStore } from '../../streams/node.js'
-import { partsOfStore } from '../../streams/store/parts.js'
+import { partsOfStore } from '../../streams/store/internals.js'
 import { counter, ids } from '../store/cluster.js'
 import { running } from '../store/table/cluster.js'
 

@@ -12,7 +12,7 @@ import { openRaft, openStore, restoreReplica } from '../../streams/node.js'
 import { openStoreOn } from '../../streams/open/open.js'
 import { type FileSystem, nodeFileSystem } from '../../streams/raft/storage/disk/fileSystem.js'
 import { createStore } from '../../streams/store/createStore.js'
-import { partsOfStore } from '../../streams/store/parts.js'
+import { partsOfStore } from '../../streams/store/internals.js'
 import { freePorts } from '../e2e/processes.js'
 import { counter, ids } from '../store/cluster.js'
 

@@ -20,7 +20,7 @@ import {
   tableFrom,
 } from '../../streams/store.js'
 import { database, write } from '../../streams/store/page/offline/database.js'
-import { isTable } from '../../src/store/table/inside.js'
+import { isTable } from '../../src/store/values/tableInternals.js'
 import { serveStore, type StoreListening } from '../../streams/ws.js'
 import { lockAsBrowsersDo } from '../browser/locks.js'
 import { writeFiles } from '../raft/storage/directoryText.js'

@@ -1,7 +1,7 @@
 import { type Configuration, votersOnly } from '../../src/raft/state/configuration.js'
 import { nodeId } from '../../src/raft/ids.js'
 import { anonymous } from '../../src/kv/command.js'
-import type { StoreCommand } from '../../src/store/log/entry.js'
+import type { StoreCommand } from '../../src/store/format/command.js'
 import { createHost } from '../../streams/raft/host/host.js'
 import { createKvServer } from '../../streams/kv/server/kvServer.js'
 import { mapSlice } from '../../streams/shards/mapSlice.js'

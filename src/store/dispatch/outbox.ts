@@ -1,11 +1,11 @@
 import { defaultMaxUnanswered } from '../../service/limits.js'
 import type { ClientRefusal } from '../../service/sessions.js'
 import type { Transition } from '../../transition.js'
-import type { LoggedCommand, Reply } from '../log/entry.js'
+import type { LoggedCommand, Reply } from '../format/command.js'
 import type { JobResult } from '../log/jobs.js'
 import { enqueue, itemsOf, type Queue, queueOf } from './queue.js'
-import { stateIsFull } from '../values/size.js'
-import { changesTooLarge, isNotInForce, outdated } from './problems.js'
+import { stateIsFull } from '../format/size.js'
+import { changesTooLarge, isNotInForce, outdated } from '../format/problems.js'
 
 /*
  * The commands that were dispatched here and have not ended. They are sent in order, one batch at a time, under a

@@ -1,13 +1,13 @@
 import { type CheckHashes, isAlarmed } from '../../service/hashCheck/hashCheck.js'
 import { bytesOfEntry, hashEntry, type StoreEntry } from '../log/entry.js'
-import { formatOf, supports } from '../log/formats.js'
-import { versionedOf } from '../log/migration.js'
-import { newPathsOf, partsAt, pathsThatBegan } from '../log/paths.js'
+import { formatOf, supports } from '../format/formats.js'
+import { versionedOf } from '../versions/migration.js'
+import { newPathsOf, partsAt, pathsThatBegan } from '../values/initialPaths.js'
 import type { ReplicaState } from '../log/replica.js'
-import { isPaused } from '../log/rollout.js'
+import { isPaused } from '../versions/rollout.js'
 import { conversionsOf, type Converting } from '../reduce/conversions.js'
 import { areCounted, indexesOf } from '../table/counted.js'
-import { tablesIn } from '../table/inside.js'
+import { tablesIn } from '../values/state.js'
 
 /*
  * Beside the batches, a leader proposes the state's beginning, its format, its limit, and what is new in the code.

@@ -1,8 +1,9 @@
 import { atOnce } from '../../service/timeSlices.js'
-import { bytesOfEntry, hashOfBatch, reduceEntry, type StoreCommand, textOfRequest } from '../log/entry.js'
-import { supports } from '../log/formats.js'
+import { bytesOfEntry, hashOfBatch, reduceEntry, textOfRequest } from '../log/entry.js'
+import type { StoreCommand } from '../format/command.js'
+import { supports } from '../format/formats.js'
 import type { ReplicaState } from '../log/replica.js'
-import type { Reducing } from '../reduce/reducing.js'
+import type { Reducing } from '../reduce/rootReducer.js'
 import { type Leader, reducingRun } from './reduce.js'
 
 /** The end of a log that no server has open. */

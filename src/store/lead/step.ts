@@ -1,7 +1,7 @@
 import type { Transition } from '../../transition.js'
 import { enqueue, itemsOf, type Queue, queueOf } from '../dispatch/queue.js'
 import { isSameBatch } from '../log/entry.js'
-import type { Link, Request, Tip } from './chain.js'
+import type { Link, Request, Tip } from './inflight.js'
 
 /*
  * The leader of a store, for one term. It reduces each batch before it proposes it, and the log holds the changes:

@@ -1,9 +1,9 @@
 import { serial, sessionId } from '../../service/ids.js'
 import { defaultClientLimits } from '../../service/limits.js'
 import { admit, remember } from '../../service/sessions.js'
-import { textOf } from '../values/text.js'
+import { textOf } from '../values/json.js'
 import type { BatchKey, LoggedReduce } from './entry.js'
-import { supports } from './formats.js'
+import { supports } from '../format/formats.js'
 import type { BatchAnswer, BatchResult, Ending, ReplicaChange, ReplicaDraft, ReplicaState, Rules } from './replica.js'
 
 /* A batch and its session (§8). Sessions decide when an entry is applied, in every format. */

@@ -1,39 +1,22 @@
 import * as t from 'io-ts'
 import type { HashCommand } from '../../service/hashCheck/hashCheck.js'
-import { Saved } from './formerCode.js'
+import { Saved } from '../versions/formerCode.js'
 import { JobEntry } from './jobs.js'
-import { RolloutCommand } from './rollout.js'
+import { RolloutCommand } from '../versions/rollout.js'
 import { crc32 } from '../../crc32.js'
 import { decodeUtf8, encodeUtf8 } from '../../platform.js'
-import { stateTextOf, textOf, valueOf } from '../values/text.js'
-import { NoteEntry } from './notes.js'
-import { joinedBytes, lineFeed } from './byteLines.js'
+import { stateTextOf, textOf, valueOf } from '../values/json.js'
+import { NoteEntry } from './attempts.js'
+import { joinedBytes, lineFeed } from '../rows/byteLines.js'
+import { LoggedCommand, loggedCommand } from '../format/command.js'
+import { Conversions, LoggedIndexes, Versioned } from '../format/versioned.js'
 
-/** A command of a store, as a value: `slice` makes functions that make them. */
-export interface StoreCommand<P = unknown> {
-  /** The name of the slice, a slash, and the name of the reducer. */
-  readonly type: string
-  readonly payload?: P
-}
-
-/** A command as the log holds it. */
-export interface LoggedCommand extends StoreCommand {
-  /** The id of the user who dispatched it. Only a server writes this. */
-  readonly user?: string | undefined
-  /** The version of the store that it was made for, if its dispatcher names one. */
-  readonly version?: number | undefined
-}
-
-/** A reducer's answer, or the reason for which it declined. */
-export const Reply = t.intersection([t.type({ isDeclined: t.boolean }), t.partial({ value: t.unknown })])
-export type Reply = t.TypeOf<typeof Reply>
+/*
+ * The entries of a store's log, and their encoding (docs/inside/formats.md). No other module turns an entry into bytes.
+ * Tags and field names are stored, so they never change.
+ */
 
 const Command = t.intersection([t.type({ type: t.string }), t.partial({ payload: t.unknown, version: t.number })])
-
-const LoggedCommand: t.Type<LoggedCommand> = t.intersection([
-  t.type({ type: t.string }),
-  t.partial({ payload: t.unknown, user: t.union([t.string, t.undefined]), version: t.union([t.number, t.undefined]) }),
-])
 
 /** Opens a session. Its name is the index of this entry. */
 export const Register = t.type({ _tag: t.literal('Register') })
@@ -55,25 +38,6 @@ const LoggedReduce = t.intersection([
   t.partial({ hash: t.number, now: t.number }),
 ])
 export type LoggedReduce = t.TypeOf<typeof LoggedReduce>
-
-/** The indexes that count for the limit of size, each with the path of its table. */
-const LoggedIndexes = t.readonlyArray(t.type({ path: t.readonlyArray(t.string), fields: t.readonlyArray(t.string) }))
-export type LoggedIndexes = t.TypeOf<typeof LoggedIndexes>
-
-/** The versions to which commands are converted. The log names them, because the code of its servers may differ. */
-const Conversions = t.partial({ conversions: t.readonlyArray(t.number) })
-export type Conversions = t.TypeOf<typeof Conversions>
-
-/**
- * Older releases write no `logFormat`, and ignore it. `tables` are the paths of the records in `initial` that are
- * tables.
- */
-const Versioned = t.intersection([
-  t.type({ version: t.number, initial: t.UnknownRecord }),
-  t.partial({ logFormat: t.number, tables: t.readonlyArray(t.readonlyArray(t.string)), indexes: LoggedIndexes, maxStateBytes: t.number }),
-  Conversions,
-])
-export type Versioned = t.TypeOf<typeof Versioned>
 
 export const Voters = t.readonlyArray(t.readonlyArray(t.string))
 export const replicaName = { id: t.string, incarnation: t.union([t.string, t.null]) }
@@ -99,12 +63,13 @@ export const rolloutEntry = (rollout: RolloutCommand): StoreEntry => ({ _tag: 'E
  * all sessions end, and those of pages get another key. It cannot wait for a format, because it is written into the log
  * of any release. Older releases end the sessions, and keep the key.
  */
-export const recoveryEntry = (pagesKey: string): StoreEntry => ({
-  _tag: 'Expire',
-  unusedSince: Number.MAX_SAFE_INTEGER,
-  limit: Number.MAX_SAFE_INTEGER,
-  pagesKey,
-})
+export const encodeRecoveryEntry = (pagesKey: string): Uint8Array =>
+  bytesOfEntry({
+    _tag: 'Expire',
+    unusedSince: Number.MAX_SAFE_INTEGER,
+    limit: Number.MAX_SAFE_INTEGER,
+    pagesKey,
+  })
 
 /** Names a batch: a retry has the same hash, and another batch under the same serial has another. */
 export const BatchKey = t.type({ session: t.number, serial: t.number, hash: t.number })
@@ -130,7 +95,7 @@ const Paths = t.readonlyArray(t.string)
 export const StoreEntry = t.union([
   Register,
   LoggedReduce,
-  /** Ends sessions that were not used since an index, or is a `hashEntry`, a `rolloutEntry` or a `recoveryEntry`. */
+  /** Ends sessions that were not used since an index, or is a `hashEntry`, a `rolloutEntry` or that of a recovery. */
   t.intersection([
     t.type({ _tag: t.literal('Expire'), unusedSince: t.number, limit: t.number }),
     t.partial({ hashCheck: Hashing, rollout: RolloutCommand, pagesKey: t.string }),
@@ -174,14 +139,6 @@ export const reduceEntry = ({ session, serial, commands, hash }: Omit<LoggedRedu
   serial,
   commands: commands.map(loggedCommand),
   ...(hash !== undefined && { hash }),
-})
-
-/** The command with its fields in the order of the log, and without those that are undefined. */
-export const loggedCommand = ({ type, payload, user, version }: LoggedCommand): LoggedCommand => ({
-  type,
-  ...(payload !== undefined && { payload }),
-  ...(user !== undefined && { user }),
-  ...(version !== undefined && { version }),
 })
 
 /** Tells a retry from another batch under the same serial. Each try has its own `now`, so that is left out. */

@@ -1,14 +1,13 @@
 import type { TimeSliced } from '../../service/timeSlices.js'
-import type { LoggedIndexes } from './entry.js'
-import { inMiB } from '../values/size.js'
-import { CannotApply } from './cannotApply.js'
+import type { LoggedIndexes } from '../format/versioned.js'
+import { inMiB } from '../format/size.js'
+import { CannotApply } from '../format/cannotApply.js'
 import { measuring } from '../values/measure.js'
 import type { Contents } from '../rows/contents.js'
 import type { Lines } from '../rows/lines.js'
 import { areCounted, withCounted } from '../table/counted.js'
-import { inside, isTable, partAt, type PlacedTable } from '../table/inside.js'
-
-type State = Readonly<Record<string, unknown>>
+import { inside, isTable } from '../values/tableInternals.js'
+import { partAt, type PlacedTable, type State } from '../values/state.js'
 
 /** The memory that the engine gives to objects. Only `openStore` knows it, so no web page loads this file. */
 export interface Heap {

@@ -5,11 +5,11 @@ import { filling, jsonOfLine } from '../rows/contents.js'
 import { pacer, textsIn } from '../rows/lines.js'
 import { headOfKey, headOfLine, keyOfHead } from '../rows/order.js'
 import { measureOf, measuring } from '../values/measure.js'
-import type { State } from '../reduce/reducing.js'
-import { type AnyTable, inside, isTable } from '../table/inside.js'
+import type { State } from '../values/state.js'
+import { type AnyTable, inside, isTable } from '../values/tableInternals.js'
 import { tableOf } from '../table/table.js'
-import { stateTextOf, valueOf } from '../values/text.js'
-import { lineFeed, linesOfBytes } from './byteLines.js'
+import { stateTextOf, valueOf } from '../values/json.js'
+import { lineFeed, linesOfBytes } from '../rows/byteLines.js'
 
 /*
  * A state as short lines, so that a snapshot is written and read in pieces. A line has a key, a tab, and the JSON of

@@ -1,5 +1,5 @@
 import { shared, type TimeSliced } from '../../service/timeSlices.js'
-import { joined, piecesOf } from '../values/text.js'
+import { joined, piecesOf } from '../values/json.js'
 
 const hashes = new WeakMap<object, () => TimeSliced<string>>()
 

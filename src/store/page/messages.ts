@@ -1,5 +1,6 @@
 import * as t from './shape.js'
-import { Reduce, Register, type Reply } from '../log/entry.js'
+import { Reduce, Register } from '../log/entry.js'
+import type { Reply } from '../format/command.js'
 
 /*
  * The messages between a page and its server, as JSON with the bytes of `textOf`:

@@ -1,7 +1,7 @@
-import type { State } from '../reduce/reducing.js'
-import { unawaited } from '../reduce/unawaited.js'
+import type { State } from '../values/state.js'
+import { unawaited } from '../values/ignoreRejection.js'
 import { shapeOf } from '../values/diff.js'
-import type { Run } from './reads.js'
+import type { Run } from './tracking.js'
 
 /** Runs a view: the query without arguments that each page follows. Throws if its result is no state. */
 export const runView = (run: Run, view: (state: State) => unknown): State => {

@@ -1,8 +1,8 @@
 import { type Parts, shapeOf } from '../values/diff.js'
-import { isTable } from '../table/inside.js'
-import { picked, valuesAt } from '../table/picked.js'
-import type { Table } from '../table/types.js'
-import { marks, trackedBy } from './reads.js'
+import { isTable } from '../values/tableInternals.js'
+import { picked, valuesAt } from '../table/lookup.js'
+import type { Table } from '../values/tableTypes.js'
+import { marks, trackedBy } from './tracking.js'
 
 /** A value by which items are found, such as the id of a user or of a team. */
 export type LookupValue = string | number | boolean | null

@@ -1,4 +1,4 @@
-import { supports } from '../log/formats.js'
+import { supports } from '../format/formats.js'
 import type { ReducerContext } from './reducer.js'
 
 /** The problem of a command without a time, whose reducer reads `now`. */

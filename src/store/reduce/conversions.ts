@@ -1,9 +1,10 @@
-import type { Conversions, LoggedCommand, StoreCommand } from '../log/entry.js'
+import type { Conversions } from '../format/versioned.js'
+import type { LoggedCommand, StoreCommand } from '../format/command.js'
 import { flawOf } from '../values/plain.js'
-import { CannotApply } from '../log/cannotApply.js'
-import { frozen, type Reducing } from './reducing.js'
-import { unawaited } from './unawaited.js'
-import { supports } from '../log/formats.js'
+import { CannotApply } from '../format/cannotApply.js'
+import { frozen, type Reducing } from './rootReducer.js'
+import { unawaited } from '../values/ignoreRejection.js'
+import { supports } from '../format/formats.js'
 
 /**
  * Makes a command of a version from one of the version before, or returns null to refuse it. Both are as the log holds

@@ -1,8 +1,8 @@
 import { isDraft, original } from 'immer'
 import { isKnown } from '../values/measure.js'
 import { isBytes } from '../values/plain.js'
-import { copyOfBytes } from '../values/text.js'
-import { isRecord } from '../table/inside.js'
+import { copyOfBytes } from '../values/json.js'
+import { isRecord } from '../values/state.js'
 
 /*
  * Immer makes no draft of bytes, and they cannot be frozen. A reducer that wrote to those of a state would change it

@@ -1,5 +1,5 @@
 import type { TimeSliced } from '../../service/timeSlices.js'
-import { bytesOfText } from '../values/size.js'
+import { bytesOfText } from '../format/size.js'
 import { bytesOfEntries, entriesOf, type Fields, type Indexed, isDotted, isLeftOut, valueAt } from './entries.js'
 import { building, type Lines, linesIn, noLines, pacer } from './lines.js'
 import { headOfLine } from './order.js'

@@ -1,16 +1,15 @@
 import type { TimeSliced } from '../../service/timeSlices.js'
-import type { LoggedIndexes } from '../log/entry.js'
+import type { LoggedIndexes } from '../format/versioned.js'
 import { counting, counts } from '../rows/contents.js'
 import type { Fields } from '../rows/entries.js'
-import { inside, type PlacedTable, tablesIn, withPartAt } from './inside.js'
+import { inside } from '../values/tableInternals.js'
+import { type PlacedTable, type State, tablesIn, withPartAt } from '../values/state.js'
 import { tableOf } from './table.js'
 
 /*
  * Each server builds the indexes of its own code, and all must refuse the same commands. So the leader names its
  * indexes in the log, and those count for the limit of size at every server.
  */
-
-type State = Readonly<Record<string, unknown>>
 
 export const indexesOf = (tables: ReadonlyArray<PlacedTable>): LoggedIndexes =>
   tables.flatMap(({ path, table }) => table[inside].contents.indexes.map(({ fields }) => ({ path: path as ReadonlyArray<string>, fields })))

@@ -1,18 +1,19 @@
 import type { TimeSliced } from '../../service/timeSlices.js'
-import { bytesOfText, resultIsTooLarge } from '../values/size.js'
+import { bytesOfText, resultIsTooLarge } from '../format/size.js'
 import { type Contents, filling } from '../rows/contents.js'
 import { linesIn } from '../rows/lines.js'
 import { headOfLine, keyOfHead } from '../rows/order.js'
 import { sorting } from '../rows/sorting.js'
 import { fn } from '../../options/checks.js'
 import { InvalidOption } from '../../options/invalidOption.js'
-import { unawaited } from '../reduce/unawaited.js'
+import { unawaited } from '../values/ignoreRejection.js'
 import { hasFormerReads } from './formerReads.js'
-import { inside, isRecord, isTable } from './inside.js'
+import { inside, isTable } from '../values/tableInternals.js'
+import { isRecord } from '../values/state.js'
 import { copyMark } from './reads.js'
 import { frozenRowOfLine, headOf, jsonOfRow } from './rowText.js'
 import { tableOf } from './table.js'
-import type { Table } from './types.js'
+import type { Table } from '../values/tableTypes.js'
 
 /*
  * Tables that are made from other values. Each function only describes its result. A store makes the tables that a

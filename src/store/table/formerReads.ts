@@ -1,5 +1,5 @@
 import type { TimeSliced } from '../../service/timeSlices.js'
-import { supports } from '../log/formats.js'
+import { supports } from '../format/formats.js'
 
 /*
  * Before format 4 a table refused fewer searches, had other cursors, and showed no key. The entries of that time must

@@ -1,6 +1,6 @@
 import { type Immer, isDraft } from 'immer'
 import { isBytes } from '../values/plain.js'
-import { stateTextOf, valueOf } from '../values/text.js'
+import { stateTextOf, valueOf } from '../values/json.js'
 import { draftWithBytes, type RowDraft } from './rowDraft.js'
 
 /* The objects that a reducer gives to a table. They stay the reducer's own: each may be a constant of its module. */

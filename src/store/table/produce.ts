@@ -1,14 +1,13 @@
 import { atOnce } from '../../service/timeSlices.js'
-import { stateIsFull } from '../values/size.js'
+import { stateIsFull } from '../format/size.js'
 import { bytesOfContents, type Contents, counting, indexing, withIndexes } from '../rows/contents.js'
-import { supports } from '../log/formats.js'
+import { supports } from '../format/formats.js'
 import { measureOf } from '../values/measure.js'
 import { DraftedTable } from './draft.js'
-import { type AnyTable, inside, isTable, partAt, type TableRun, tablesOfSlice, withPartAt } from './inside.js'
-import { asNoRecord } from './noRecord.js'
+import { type AnyTable, inside, isTable, type TableRun } from '../values/tableInternals.js'
+import { partAt, type State, tablesOfSlice, withPartAt } from '../values/state.js'
+import { asNoRecord } from './recordGuard.js'
 import { checkingRows } from './oversized.js'
-
-type State = Readonly<Record<string, unknown>>
 
 /**
  * A slice with tables after a reducer, as immer's `produce` makes any other. Immer drafts no instance of a class, so it

@@ -3,7 +3,7 @@ import { flawOf, sentenceOf } from '../values/plain.js'
 import { jsonOfLine } from '../rows/contents.js'
 import { headOfKey } from '../rows/order.js'
 import { kindOf } from '../../options/kind.js'
-import { stateTextOf, valueOf } from '../values/text.js'
+import { stateTextOf, valueOf } from '../values/json.js'
 import { hasFormerReads } from './formerReads.js'
 
 /** Throws unless a program's key is a text. */

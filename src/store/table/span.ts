@@ -2,7 +2,7 @@ import { type Contents, headOfEntry, type Index, isSameIndex } from '../rows/con
 import { above, type Lines, linesIn, rankOf } from '../rows/lines.js'
 import { headOfKey, headOfLine, keyOfHead } from '../rows/order.js'
 import { sharedChangesBetween } from './changes.js'
-import type { Reach } from './inside.js'
+import type { Reach } from '../values/tableInternals.js'
 import { checkIndex } from './oversized.js'
 import { lineAt } from '../rows/deferred.js'
 

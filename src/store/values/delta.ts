@@ -1,8 +1,8 @@
 import type { Patch } from 'immer'
 import { diff } from './diff.js'
-import { applyPatches } from './patched.js'
+import { applyPatches } from './applyPatches.js'
 import { isBytes } from './plain.js'
-import { copyOfBytes } from './text.js'
+import { copyOfBytes } from './json.js'
 import { isBuffer } from '../../platform.js'
 
 /** The way from one value to another, as the log holds it. It grows with the change, and not with the values. */

@@ -1,8 +1,8 @@
 import type { Patch } from 'immer'
 import { isBytes } from './plain.js'
 import { gapsBetween } from './gaps.js'
-import { type AnyTable, inside, isTable } from '../table/inside.js'
-import { stateTextOf } from './text.js'
+import { type AnyTable, inside, isTable } from './tableInternals.js'
+import { stateTextOf } from './json.js'
 
 export type Parts = Readonly<Record<string, unknown>>
 

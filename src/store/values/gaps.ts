@@ -1,4 +1,4 @@
-import { stateTextOf } from './text.js'
+import { stateTextOf } from './json.js'
 
 /**
  * A stretch in which two lists differ: `removed` stood in the first list, where `added` stands in the second, from `at`

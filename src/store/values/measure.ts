@@ -1,8 +1,8 @@
 import { atOnce, type TimeSliced } from '../../service/timeSlices.js'
 import { LargeWeakMap } from './largeWeakMap.js'
 import { isBytes } from './plain.js'
-import { bytesOfBytes, bytesOfText, containerBytes, scalarBytes } from './size.js'
-import { inside, isTable } from '../table/inside.js'
+import { bytesOfBytes, bytesOfText, containerBytes, scalarBytes } from '../format/size.js'
+import { inside, isTable } from './tableInternals.js'
 
 /*
  * The objects that states hold, and their sizes. They are frozen and have no flaw. So the checks after a reducer pass

@@ -12,11 +12,12 @@ import {
   whatIsUnfitKey,
 } from './plain.js'
 import { currentOf } from './current.js'
-import { containerBytes } from './size.js'
+import { containerBytes } from '../format/size.js'
 import { addKnown, bytesOfKey, isKnown, measureOf, trust } from './measure.js'
-import { isRecord, isTable } from '../table/inside.js'
-import { copyOfBytes } from './text.js'
-import { supports } from '../log/formats.js'
+import { isTable } from './tableInternals.js'
+import { isRecord } from './state.js'
+import { copyOfBytes } from './json.js'
+import { supports } from '../format/formats.js'
 
 /*
  * The result of a reducer must be the same everywhere: on a server that has reduced it, on one that was restored from a

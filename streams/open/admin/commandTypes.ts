@@ -1,4 +1,4 @@
-import type { Reducing } from '../../../src/store/reduce/reducing.js'
+import type { Reducing } from '../../../src/store/reduce/rootReducer.js'
 import { type Ending, refused } from './protocol.js'
 
 /** A refusal names so many types. */

@@ -14,9 +14,9 @@ import {
   skip,
 } from 'rxjs'
 import { whenAborted } from '../../base/abort.js'
-import { declined } from '../../../src/store/reduce/reducing.js'
+import { declined } from '../../../src/store/reduce/rootReducer.js'
 import type { ReplicaChange, ReplicaState } from '../../../src/store/log/replica.js'
-import { textOf } from '../../../src/store/values/text.js'
+import { textOf } from '../../../src/store/values/json.js'
 import type { Caller } from './answers.js'
 import { done, type Ending, refused, type RequestOf } from './protocol.js'
 import { positionText } from '../../raft/server/position.js'

@@ -3,7 +3,7 @@ import { above } from '../../../src/store/rows/lines.js'
 import { headOfKey, headOfLine, headOfValue, keyOfHead } from '../../../src/store/rows/order.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { nextOf, type Query, rowLinesIn, type Span, spanOf } from '../../../src/store/table/span.js'
-import { joined, withoutBareMarks } from '../../../src/store/values/text.js'
+import { joined, withoutBareMarks } from '../../../src/store/values/json.js'
 import type { Caller } from './answers.js'
 import type { Range, Shown } from './protocol.js'
 

@@ -2,7 +2,7 @@ import { createHash, randomBytes } from 'node:crypto'
 import { anonymous } from '../../../src/kv/command.js'
 import { historyId } from '../../../src/kv/ids.js'
 import { encodeRequest } from '../../../src/kv/requestCodec.js'
-import { bytesOfEntry, recoveryEntry } from '../../../src/store/log/entry.js'
+import { encodeRecoveryEntry } from '../../../src/store/log/entry.js'
 import type { Identity } from '../../raft/storage/disk/identity.js'
 import type { LogKind } from './logKind.js'
 
@@ -14,7 +14,7 @@ export const historyName = ({ clusterId, incarnation, group }: Identity): string
  * get no second meaning. Any other state machine would fail at such a command. `name` is that of `historyName`.
  */
 export const newHistory = (kind: LogKind, name: string): ReadonlyArray<Uint8Array> => {
-  if (kind === 'Store') return [bytesOfEntry(recoveryEntry(randomBytes(32).toString('base64url')))]
+  if (kind === 'Store') return [encodeRecoveryEntry(randomBytes(32).toString('base64url'))]
   if (kind !== 'KeyValue') return []
   const id = historyId(createHash('sha256').update(name).digest('hex').slice(0, 16))
   return [encodeRequest({ caller: anonymous, command: { _tag: 'BeginHistory', id, anew: true } })]

@@ -4,7 +4,7 @@ import { fn, record } from '../../../src/options/checks.js'
 import { withDefaults } from '../../../src/options/given.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import type { StandardSchema } from '../../../src/options/standardSchema.js'
-import { InvalidCommand } from '../../../src/store/reduce/reducing.js'
+import { InvalidCommand } from '../../../src/store/reduce/rootReducer.js'
 import { type AnyReducer, reducer, type Reducer } from '../../../src/store/reduce/reducer.js'
 import { type Slice, slice } from './slice.js'
 

@@ -7,7 +7,7 @@ import { checkSpelling } from '../../../src/options/misspelt.js'
 import { isStandardSchema, type StandardSchema, validated } from '../../../src/options/standardSchema.js'
 import type { AnyQuery, Query, QueryOptions } from '../../../src/store/query/query.js'
 import { isCodec } from '../../../src/store/reduce/reducer.js'
-import { answering } from '../read/answering.js'
+import { answering } from '../read/localQueries.js'
 import { answeredBy } from '../read/queries.js'
 
 /** `query` for the state `S` and the users of an application. */

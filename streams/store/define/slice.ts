@@ -1,14 +1,14 @@
 import type { Draft } from 'immer'
 import type * as t from 'io-ts'
-import type { StoreCommand } from '../../../src/store/log/entry.js'
+import type { StoreCommand } from '../../../src/store/format/command.js'
 import { flawOf } from '../../../src/store/values/plain.js'
 import { record, text } from '../../../src/options/checks.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { warn } from '../../base/warn.js'
 import { type AnyReducer, checkedReducer, reducer, type ReducerFor } from '../../../src/store/reduce/reducer.js'
 import type { AnswerOf, ReasonOf } from '../../../src/store/reduce/reply.js'
-import { tablesOfSlice, withPartAt } from '../../../src/store/table/inside.js'
-import type { HasTable, SliceDraft } from '../../../src/store/table/types.js'
+import { tablesOfSlice, withPartAt } from '../../../src/store/values/state.js'
+import type { HasTable, SliceDraft } from '../../../src/store/values/tableTypes.js'
 import { type AnySlice, definition, type SliceDefinition } from '../../../src/store/reduce/definition.js'
 
 /**

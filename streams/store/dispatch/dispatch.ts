@@ -1,6 +1,6 @@
 import { AsyncSubject, type Observable, takeUntil } from 'rxjs'
 import { type Either, left, right } from '../../../src/either.js'
-import { stateIsFull } from '../../../src/store/values/size.js'
+import { stateIsFull } from '../../../src/store/format/size.js'
 import { type Aborted, type WaitOptions, whenAborted } from '../../base/abort.js'
 import { CallHandle, type CallKind } from '../../base/callHandle.js'
 import { type Stopped, stoppedSentence } from '../../raft/sinks/stopped.js'

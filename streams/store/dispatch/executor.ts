@@ -13,9 +13,9 @@ import {
   tap,
 } from 'rxjs'
 import { bytesOfEntry, isReduce, type LoggedReduce, reduceEntry, type StoreEntry } from '../../../src/store/log/entry.js'
-import { supports } from '../../../src/store/log/formats.js'
+import { supports } from '../../../src/store/format/formats.js'
 import type { ReplicaState, StoreResult } from '../../../src/store/log/replica.js'
-import { isPaused } from '../../../src/store/log/rollout.js'
+import { isPaused } from '../../../src/store/versions/rollout.js'
 import { repeatAfter } from '../../base/rx/repeating.js'
 import { wallNowOf } from '../../base/time/clock.js'
 import type { Proposal } from '../../raft/sinks/proposal.js'

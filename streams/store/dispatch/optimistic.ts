@@ -1,6 +1,7 @@
 import type { Pending } from './outbox.js'
-import { newestTerms, type Reducing, type State } from '../../../src/store/reduce/reducing.js'
-import { clonePlain } from '../../../src/store/values/text.js'
+import { newestTerms, type Reducing } from '../../../src/store/reduce/rootReducer.js'
+import type { State } from '../../../src/store/values/state.js'
+import { clonePlain } from '../../../src/store/values/json.js'
 
 /** The committed state, and the context in which commands are reduced on it. */
 interface Base {

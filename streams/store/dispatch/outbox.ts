@@ -34,11 +34,12 @@ import { aborted, type Signal } from '../../base/abort.js'
 import { transitions } from '../../base/rx/transitions.js'
 import { stopped } from '../../raft/sinks/stopped.js'
 import { encodeUtf8 } from '../../../src/platform.js'
-import { whyNoUsers } from '../../../src/store/log/users.js'
+import { whyNoUsers } from '../../../src/store/format/users.js'
 import { Dispatched } from './dispatch.js'
-import type { Checked, Reducing } from '../../../src/store/reduce/reducing.js'
-import { loggedCommand, type LoggedCommand, reduceEntry, type StoreEntry } from '../../../src/store/log/entry.js'
-import { textOf } from '../../../src/store/values/text.js'
+import type { Checked, Reducing } from '../../../src/store/reduce/rootReducer.js'
+import { reduceEntry, type StoreEntry } from '../../../src/store/log/entry.js'
+import { loggedCommand, type LoggedCommand } from '../../../src/store/format/command.js'
+import { textOf } from '../../../src/store/values/json.js'
 
 export interface OutboxOptions<R> {
   readonly execute: Send

@@ -4,7 +4,7 @@ import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { warn } from '../../base/warn.js'
 import type { Execute } from '../dispatch/executor.js'
 import type { ReplicaState } from '../../../src/store/log/replica.js'
-import { supports } from '../../../src/store/log/formats.js'
+import { supports } from '../../../src/store/format/formats.js'
 
 /** Proposes an entry of a job until the log has answered. */
 export type ProposeJob = (entry: JobEntry) => Observable<JobResult>

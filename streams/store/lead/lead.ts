@@ -24,11 +24,11 @@ import {
   tap,
 } from 'rxjs'
 import { leads } from '../../../src/raft/state/server.js'
-import type { Link, Request, Tip } from '../../../src/store/lead/chain.js'
+import type { Link, Request, Tip } from '../../../src/store/lead/inflight.js'
 import { type Leader, type Noting, reducingRun } from '../../../src/store/lead/reduce.js'
 import { type LeadEffect, type LeadEvent, leading, stepLead } from '../../../src/store/lead/step.js'
 import { bytesOfEntry } from '../../../src/store/log/entry.js'
-import type { NoteEntry } from '../../../src/store/log/notes.js'
+import type { NoteEntry } from '../../../src/store/log/attempts.js'
 import type { Made, ReplicaState, StoreResult } from '../../../src/store/log/replica.js'
 import { transitions } from '../../base/rx/transitions.js'
 import { wallNowOf } from '../../base/time/clock.js'

@@ -2,7 +2,7 @@ import { concatMap, exhaustMap, filter, from, ignoreElements, type Observable, t
 import type { LogIndex } from '../../../src/raft/ids.js'
 import { isSilent } from '../../../src/raft/rules/checkQuorum.js'
 import type { Server } from '../../../src/raft/state/server.js'
-import type { Reducing } from '../../../src/store/reduce/reducing.js'
+import type { Reducing } from '../../../src/store/reduce/rootReducer.js'
 import { members } from '../../../src/raft/state/configuration.js'
 import { present } from '../../base/rx/present.js'
 import { wallNowOf } from '../../base/time/clock.js'
@@ -14,7 +14,7 @@ import { byTime } from '../../raft/stateMachine/timeSlices.js'
 import { emptyReplica, type ReplicaState, type Rules, type StoreResult } from '../../../src/store/log/replica.js'
 import { checkSnapshot, replicaOf, streamedSnapshotOf } from './snapshots.js'
 import { applyingEntries } from '../../../src/store/log/apply.js'
-import { supports } from '../../../src/store/log/formats.js'
+import { supports } from '../../../src/store/format/formats.js'
 import { repeatWhile } from '../../base/rx/repeating.js'
 
 export type ReadIndex = () => Observable<ReadEvent<LogIndex>>

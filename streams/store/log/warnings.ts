@@ -12,13 +12,13 @@ import {
   throttleTime,
   timer,
 } from 'rxjs'
-import { inMiB, stateIsFull } from '../../../src/store/values/size.js'
+import { inMiB, stateIsFull } from '../../../src/store/format/size.js'
 import { wallNowOf } from '../../base/time/clock.js'
 import type { Raft } from '../../raft/server/raftServer.js'
-import type { Reducing } from '../../../src/store/reduce/reducing.js'
+import type { Reducing } from '../../../src/store/reduce/rootReducer.js'
 import type { ReplicaState } from '../../../src/store/log/replica.js'
-import { anachronismWarning } from '../../../src/store/log/former/anachronism.js'
-import { supports } from '../../../src/store/log/formats.js'
+import { anachronismWarning } from '../../../src/store/log/former/codeSkew.js'
+import { supports } from '../../../src/store/format/formats.js'
 import type { Heap } from '../../../src/store/log/heap.js'
 
 /* The warnings of a store about its own state, size and speed. */

@@ -28,14 +28,14 @@ import type { Answer, Hello, Welcome } from '../../../src/store/page/messages.js
 import { repeatAfter } from '../../base/rx/repeating.js'
 import { Backoff } from '../../raft/network/tcp/backoff.js'
 import type { Pending, Send } from '../dispatch/outbox.js'
-import type { Reducing } from '../../../src/store/reduce/reducing.js'
-import { textOf } from '../../../src/store/values/text.js'
+import type { Reducing } from '../../../src/store/reduce/rootReducer.js'
+import { textOf } from '../../../src/store/values/json.js'
 import { reader } from './framing.js'
 import type { ConnectTuning } from './options.js'
 import { changed, fits, holdsOf, loading, type PageState, received } from './pageState.js'
 import type { AskingConnection } from './queries/types.js'
 import { Cut, textsFrom, WrongState } from './socket.js'
-import { newestLogFormat } from '../../../src/store/log/formats.js'
+import { newestLogFormat } from '../../../src/store/format/formats.js'
 
 /**
  * The state of a page's connection to the servers.

@@ -1,7 +1,7 @@
 import type { ServerSaid } from '../../../src/store/page/client.js'
 import { outvoted, outvotedText, ServerMessage } from '../../../src/store/page/messages.js'
 import type { Shape } from '../../../src/store/page/shape.js'
-import { valueOf } from '../../../src/store/values/text.js'
+import { valueOf } from '../../../src/store/values/json.js'
 import { WrongState } from './socket.js'
 
 /** The message in a text; null if it is none. */

@@ -1,6 +1,6 @@
 import { type BehaviorSubject, distinctUntilChanged, EMPTY, map, merge, type Observable } from 'rxjs'
 import type { Outbox } from '../dispatch/outbox.js'
-import { type ExternalStore, externalStore } from '../read/reading.js'
+import { type ExternalStore, externalStore } from '../read/stateReader.js'
 import { shallow } from '../read/shallow.js'
 import { fits, type PageState } from './pageState.js'
 

@@ -1,18 +1,19 @@
 import type { Patch } from 'immer'
 import { type BehaviorSubject, pairwise, type SchedulerLike } from 'rxjs'
-import type { StoreCommand } from '../../../src/store/log/entry.js'
+import type { StoreCommand } from '../../../src/store/format/command.js'
 import { aborted, type Signal } from '../../base/abort.js'
 import { type Cursor, CursorObservable, type Step } from '../../base/rx/cursor.js'
 import { present } from '../../base/rx/present.js'
 import { type Change, ChangesError, type ChangesOptions, changesOptions, type ReplayOptions } from '../../raft/server/changes.js'
 import { isAfter, type Position, positionIn, positionText } from '../../raft/server/position.js'
 import type { Raft } from '../../raft/server/raftServer.js'
-import { applyPatches } from '../../../src/store/values/patched.js'
-import { declined, type State } from '../../../src/store/reduce/reducing.js'
+import { applyPatches } from '../../../src/store/values/applyPatches.js'
+import { declined } from '../../../src/store/reduce/rootReducer.js'
+import type { State } from '../../../src/store/values/state.js'
 import { emptyReplica, type ReplicaState, type Rules } from '../../../src/store/log/replica.js'
 import { restoring } from '../log/snapshots.js'
 import { type AppliedEntries, applyingEntries } from '../../../src/store/log/apply.js'
-import { completed } from '../../../src/store/log/paths.js'
+import { completed } from '../../../src/store/values/initialPaths.js'
 
 /**
  * A value of `changes`: a command, or a whole state that replaces all that came before. `state` is the state after it.

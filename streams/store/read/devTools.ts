@@ -17,11 +17,10 @@ import { withDefaults } from '../../../src/options/given.js'
 import type { IterableObservable } from '../../base/rx/iterable.js'
 import type { Store } from '../createStore.js'
 import type { ConnectedStore } from '../page/connectStore.js'
-import { applyPatches } from '../../../src/store/values/patched.js'
-import { untilStopped } from './reading.js'
-import type { State } from '../../../src/store/reduce/reducing.js'
-import { tablesIn, withTables } from '../../../src/store/table/inside.js'
-import { textOf, valueOf } from '../../../src/store/values/text.js'
+import { applyPatches } from '../../../src/store/values/applyPatches.js'
+import { untilStopped } from './stateReader.js'
+import { type State, tablesIn, withTables } from '../../../src/store/values/state.js'
+import { textOf, valueOf } from '../../../src/store/values/json.js'
 
 /**
  * A message from the Redux DevTools extension: a button was pressed. `state` is a state that it was sent, as

@@ -1,7 +1,7 @@
 import { defaultIfEmpty, filter, firstValueFrom, map, merge, type Observable } from 'rxjs'
 import { text } from '../../../src/options/checks.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
-import { inOrder, queryKey, type QueryRefused, type QueryResult } from '../../../src/store/page/results.js'
+import { inOrder, queryKey, type QueryRefused, type QueryResult } from '../../../src/store/query/results.js'
 import { flawOf } from '../../../src/store/values/plain.js'
 import { type Aborted, aborted, signalIn, type WaitOptions, whenAborted } from '../../base/abort.js'
 import { stopped, type Stopped } from '../../raft/sinks/stopped.js'

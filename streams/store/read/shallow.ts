@@ -1,5 +1,5 @@
 import { classOf } from '../../../src/options/kind.js'
-import { hasSameRows } from '../../../src/store/table/inside.js'
+import { hasSameRows } from '../../../src/store/values/tableInternals.js'
 
 /**
  * True for two values that are the same, and for two objects, arrays, sets or maps whose parts are the same. Dates are

@@ -14,11 +14,11 @@ import {
   timeout,
   timer,
 } from 'rxjs'
-import type { StoreCommand } from '../../../src/store/log/entry.js'
+import type { StoreCommand } from '../../../src/store/format/command.js'
 import { repeatAfter } from '../../base/rx/repeating.js'
 import { wallNowOf } from '../../base/time/clock.js'
-import { checkUser } from '../../../src/store/log/users.js'
-import { unawaited } from '../../../src/store/reduce/unawaited.js'
+import { checkUser } from '../../../src/store/format/users.js'
+import { unawaited } from '../../../src/store/values/ignoreRejection.js'
 import type { TunedServeStore, User } from './options.js'
 
 /** Reports that a function of the program has failed. */

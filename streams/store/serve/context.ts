@@ -1,7 +1,7 @@
 import type { Observable } from 'rxjs'
 import type { Failed } from '../../../src/store/page/server.js'
 import type { ReportBug } from '../../base/http/bugs.js'
-import type { StoreParts } from '../parts.js'
+import type { StoreParts } from '../internals.js'
 import type { Access, ReportError } from './access.js'
 import type { Feeds } from './feed.js'
 import type { TunedServeStore } from './options.js'

@@ -3,7 +3,7 @@ import type { Observable } from 'rxjs'
 import type { Ask, BatchName, Hello, LogPosition, QueryLimits, Ready } from '../../../src/store/page/messages.js'
 import type { CaughtUp, Closing } from '../../../src/store/page/server.js'
 import type { ReplicaState } from '../../../src/store/log/replica.js'
-import { supports } from '../../../src/store/log/formats.js'
+import { supports } from '../../../src/store/format/formats.js'
 import type { User } from './user.js'
 
 /** The feeds of a server: those of the whole state, or those of views and queries. */

@@ -16,7 +16,7 @@ import {
 import type { Hello } from '../../../src/store/page/messages.js'
 import { type CaughtUp, failed, type Failed } from '../../../src/store/page/server.js'
 import { fresh } from '../read/linearizableReads.js'
-import type { StoreParts } from '../parts.js'
+import type { StoreParts } from '../internals.js'
 
 /** How long a majority may take to answer. Then the page is sent to another server, which may reach one. */
 export const majorityMs = 10_000

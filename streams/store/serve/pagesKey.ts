@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { concatMap, filter, map, type Observable, take } from 'rxjs'
 import type { Server } from '../../../src/raft/state/server.js'
 import { isInFormerHistory } from '../../raft/storage/recoveredTerm.js'
-import type { StoreParts } from '../parts.js'
+import type { StoreParts } from '../internals.js'
 
 /** The key that signs the sessions of pages. The log has it, so it is the same on all servers. */
 export interface PagesKey {

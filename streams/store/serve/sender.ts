@@ -5,14 +5,14 @@ import type { BatchName, Hello, ServerMessage, Snapshot } from '../../../src/sto
 import type { CaughtUp, Closing } from '../../../src/store/page/server.js'
 import { fits } from '../page/pageState.js'
 import type { ReplicaState } from '../../../src/store/log/replica.js'
-import { textOf, withoutBareMarks } from '../../../src/store/values/text.js'
+import { textOf, withoutBareMarks } from '../../../src/store/values/json.js'
 import { isFence, rememberedAnswer } from './answers.js'
 import type { PagesContext } from './context.js'
 import type { Feed, FeedText, Follower, SnapshotText } from './feed.js'
 import { inParts, partLength } from './framing.js'
 import type { User } from './options.js'
 import { historyOf, isProof } from './signing.js'
-import { supports } from '../../../src/store/log/formats.js'
+import { supports } from '../../../src/store/format/formats.js'
 
 /** The bytes that a message needs in addition to its entry. */
 const envelopeBytes = 256

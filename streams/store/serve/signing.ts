@@ -1,5 +1,5 @@
 import { createCipheriv, createHmac, timingSafeEqual } from 'node:crypto'
-import type { Cursors } from '../../../src/store/query/sources.js'
+import type { Cursors } from '../../../src/store/query/pageResult.js'
 
 const sign = (key: string, text: string): string => createHmac('sha256', key).update(text).digest('base64url')
 

@@ -1,4 +1,4 @@
-import type { TableOf } from '../../../src/store/table/types.js'
+import type { TableOf } from '../../../src/store/values/tableTypes.js'
 
 /** A user, as `authenticate` names one. Add what your `view` and `mayDispatch` need, such as roles. */
 export interface User {

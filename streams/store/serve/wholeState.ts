@@ -1,14 +1,14 @@
 import { map, type Observable } from 'rxjs'
 import { isAlarmed } from '../../../src/service/hashCheck/hashCheck.js'
-import { completed } from '../../../src/store/log/paths.js'
+import { completed } from '../../../src/store/values/initialPaths.js'
 import type { ReplicaState } from '../../../src/store/log/replica.js'
 import type { BatchName, LogPosition } from '../../../src/store/page/messages.js'
 import type { CaughtUp } from '../../../src/store/page/server.js'
-import type { State } from '../../../src/store/reduce/reducing.js'
+import type { State } from '../../../src/store/values/state.js'
 import { diff } from '../../../src/store/values/diff.js'
-import { applyPatches } from '../../../src/store/values/patched.js'
-import { stateTextOf } from '../../../src/store/values/text.js'
-import type { StoreParts } from '../parts.js'
+import { applyPatches } from '../../../src/store/values/applyPatches.js'
+import { stateTextOf } from '../../../src/store/values/json.js'
+import type { StoreParts } from '../internals.js'
 import {
   type ChangeText,
   changeText,
@@ -22,7 +22,7 @@ import {
 } from './feed.js'
 import type { TunedServeStore } from './options.js'
 import { Ring } from './ring.js'
-import { StateTexts } from './stateTexts.js'
+import { StateTexts } from './snapshotCache.js'
 
 /** A message holds more than one change, up to this size. */
 const messageBytes = 1 << 16

@@ -14,16 +14,16 @@ import {
 import { members } from '../../../src/raft/state/configuration.js'
 import { leaderOf } from '../../../src/raft/state/server.js'
 import { rolloutEntry } from '../../../src/store/log/entry.js'
-import { isInProgress, leaderLast, sentenceOf, type Stage } from '../../../src/store/log/rollout.js'
+import { isInProgress, leaderLast, sentenceOf, type Stage } from '../../../src/store/versions/rollout.js'
 import { type Aborted, aborted, signalIn, type WaitOptions, whenAborted } from '../../base/abort.js'
 import { optional, whole } from '../../../src/options/checks.js'
 import { present } from '../../base/rx/present.js'
 import { type Stopped, stopped } from '../../raft/sinks/stopped.js'
 import type { ReplicaState } from '../../../src/store/log/replica.js'
 import { type FormerCode, formerCodeOf } from './formerCode.js'
-import { noticedWithinMs } from './leading.js'
-import type { VersionParts } from './parts.js'
-import { supports } from '../../../src/store/log/formats.js'
+import { noticedWithinMs } from './coordinator.js'
+import type { VersionParts } from './context.js'
+import { supports } from '../../../src/store/format/formats.js'
 
 /** How far the activation of the next version is, or what holds it up. `message` says the same for people. */
 export type Activation = Stage & { readonly message: string }

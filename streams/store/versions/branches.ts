@@ -1,7 +1,8 @@
-import { supports } from '../../../src/store/log/formats.js'
-import { isMigrated, partsBetween } from '../../../src/store/log/migratedParts.js'
-import type { Code } from '../../../src/store/log/migration.js'
-import type { Reducing, State } from '../../../src/store/reduce/reducing.js'
+import { supports } from '../../../src/store/format/formats.js'
+import { isMigrated, partsBetween } from '../../../src/store/versions/migratedFields.js'
+import type { Code } from '../../../src/store/versions/migration.js'
+import type { Reducing } from '../../../src/store/reduce/rootReducer.js'
+import type { State } from '../../../src/store/values/state.js'
 
 /**
  * `reducing.reduce`, with one warning for each reducer that may have forgotten the former version. Until the

@@ -11,11 +11,11 @@ import {
   switchMap,
 } from 'rxjs'
 import { type Member, membersOf } from '../../../src/raft/state/configuration.js'
-import { supports } from '../../../src/store/log/formats.js'
-import { ofFormerFormat, reportOf } from '../../../src/store/log/formerCode.js'
+import { supports } from '../../../src/store/format/formats.js'
+import { ofFormerFormat, reportOf } from '../../../src/store/versions/formerCode.js'
 import { present } from '../../base/rx/present.js'
 import { afterReplay } from '../log/warnings.js'
-import type { VersionParts } from './parts.js'
+import type { VersionParts } from './context.js'
 
 /** Code of the application that has written entries of the log, and who still needs it to start. */
 export interface FormerCode {

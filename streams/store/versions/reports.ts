@@ -14,13 +14,13 @@ import {
   timer,
 } from 'rxjs'
 import type { ReplicaEvent } from '../../../src/raft/autopilot/events.js'
-import { sentenceOf, type Stage } from '../../../src/store/log/rollout.js'
+import { sentenceOf, type Stage } from '../../../src/store/versions/rollout.js'
 import { afterReplay } from '../log/warnings.js'
 import { conversionsOf } from '../../../src/store/reduce/conversions.js'
 import { noLongerNeeded } from './formerCode.js'
-import type { VersionParts } from './parts.js'
-import { supports } from '../../../src/store/log/formats.js'
-import { isIn, newPathsOf, placeOf } from '../../../src/store/log/paths.js'
+import type { VersionParts } from './context.js'
+import { supports } from '../../../src/store/format/formats.js'
+import { isIn, newPathsOf, placeOf } from '../../../src/store/values/initialPaths.js'
 
 /** A deployment takes a while. Only a longer wait is reported. */
 const patienceMs = 5_000

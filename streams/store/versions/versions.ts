@@ -14,17 +14,17 @@ import {
   timer,
 } from 'rxjs'
 import type { ReplicaEvent } from '../../../src/raft/autopilot/events.js'
-import { isInProgress } from '../../../src/store/log/rollout.js'
+import { isInProgress } from '../../../src/store/versions/rollout.js'
 import { defaultTuning } from '../../raft/server/options.js'
 import { fresh } from '../read/linearizableReads.js'
 import type { ReadIndex } from '../log/machine.js'
 import { type Activating, activatingOf } from './activation.js'
 import { tellingSaved } from './formerCode.js'
-import type { HeadStart } from './headStart.js'
-import { leading, noticedWithinMs } from './leading.js'
-import type { VersionParts } from './parts.js'
+import type { HeadStart } from './trialCache.js'
+import { leading, noticedWithinMs } from './coordinator.js'
+import type { VersionParts } from './context.js'
 import { reports } from './reports.js'
-import { trying } from './trying.js'
+import { trying } from './trials.js'
 
 interface Options extends Omit<VersionParts, 'caughtUp$' | 'heartbeatMs'> {
   readonly readIndex: ReadIndex

@@ -2,7 +2,7 @@ import { check, type Check, flag, fn, list, oneOf, optional, record, whole } fro
 import { withDefaults } from '../../../src/options/given.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { checkSpelling } from '../../../src/options/misspelt.js'
-import { Reducing } from '../../../src/store/reduce/reducing.js'
+import { Reducing } from '../../../src/store/reduce/rootReducer.js'
 import type { AnyApp } from './application.js'
 import { faultNames, lackOf } from './faults/plan.js'
 import { defaults, type SimulateStoreOptions, type TunedOptions } from './options.js'

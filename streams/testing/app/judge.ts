@@ -1,6 +1,6 @@
 import { fn, whole } from '../../../src/options/checks.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
-import type { State } from '../../../src/store/reduce/reducing.js'
+import type { State } from '../../../src/store/values/state.js'
 import { warn } from '../../base/warn.js'
 import type { AnyApp } from './application.js'
 import { differenceText } from './checks/difference.js'

@@ -1,5 +1,5 @@
 import { InvalidOption } from '../../../src/options/invalidOption.js'
-import type { State } from '../../../src/store/reduce/reducing.js'
+import type { State } from '../../../src/store/values/state.js'
 import type { AnyApp } from './application.js'
 import { checkApp } from './checkOptions.js'
 import { culpritText } from './checks/difference.js'

@@ -1,5 +1,5 @@
-import type { StoreCommand } from '../../../src/store/log/entry.js'
-import { stateTextOf } from '../../../src/store/values/text.js'
+import type { StoreCommand } from '../../../src/store/format/command.js'
+import { stateTextOf } from '../../../src/store/values/json.js'
 import type { DispatchEvent } from '../../store/dispatch/dispatch.js'
 import { TraceHash } from '../simulate/traceHash.js'
 import type { StoreRule } from './result.js'

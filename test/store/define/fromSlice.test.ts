@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import * as t from 'io-ts'
 import { fromSlice } from '../../../streams/store/define/fromSlice.js'
-import { Reducing } from '../../../src/store/reduce/reducing.js'
+import { Reducing } from '../../../src/store/reduce/rootReducer.js'
 
 interface Action<P> {
   readonly type: string

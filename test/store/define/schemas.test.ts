@@ -5,7 +5,7 @@ import * as v from 'valibot'
 import { z } from 'zod'
 import { memoryNetwork, memoryStorage } from '../../../streams/index.js'
 import { answer, createStore, decline, reducer, slice, type Store } from '../../../streams/store.js'
-import { admitted, Reducing } from '../../../src/store/reduce/reducing.js'
+import { admitted, Reducing } from '../../../src/store/reduce/rootReducer.js'
 import { record } from '../../kvService/cluster.js'
 import { counter, storeCluster } from '../cluster.js'
 

@@ -1,9 +1,9 @@
 import { expect, it } from '@jest/globals'
 import { type Leader, reducingRun } from '../../../src/store/lead/reduce.js'
 import { type BatchRequest, textOfRequest } from '../../../src/store/log/entry.js'
-import { newestLogFormat } from '../../../src/store/log/formats.js'
+import { newestLogFormat } from '../../../src/store/format/formats.js'
 import { emptyReplica } from '../../../src/store/log/replica.js'
-import { Reducing } from '../../../src/store/reduce/reducing.js'
+import { Reducing } from '../../../src/store/reduce/rootReducer.js'
 import { isKnown } from '../../../src/store/values/measure.js'
 import { todos, storeCluster } from '../cluster.js'
 

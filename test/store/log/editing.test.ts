@@ -1,7 +1,7 @@
 import { expect, it } from '@jest/globals'
 import { atOnce } from '../../../src/service/timeSlices.js'
-import { Editing } from '../../../src/store/log/editing.js'
-import type { Edit, RowEdit } from '../../../src/store/log/edits.js'
+import { Editing } from '../../../src/store/changes/editBuffer.js'
+import type { Edit, RowEdit } from '../../../src/store/changes/edits.js'
 import { tableFrom } from '../../../streams/store.js'
 
 const state = { box: { count: 0, rows: tableFrom({ a: { n: 0 } }).index('n') } }

@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, it, jest } from '@jest/globals'
 import { firstValueFrom, take, toArray } from 'rxjs'
-import { partsOfStore } from '../../../streams/store/parts.js'
+import { partsOfStore } from '../../../streams/store/internals.js'
 import { offlineStorage, slice } from '../../../streams/store.js'
 import { lockAsBrowsersDo } from '../../browser/locks.js'
 import { record } from '../../kvService/cluster.js'

@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import { sessionId } from '../../../src/service/ids.js'
 import { changed, hasBatch, loading } from '../../../streams/store/page/pageState.js'
-import { Reducing } from '../../../src/store/reduce/reducing.js'
+import { Reducing } from '../../../src/store/reduce/rootReducer.js'
 import { counter } from '../cluster.js'
 
 const reducing = new Reducing({ counter })

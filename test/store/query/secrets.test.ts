@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import { atOnce } from '../../../src/service/timeSlices.js'
-import { Run } from '../../../src/store/query/reads.js'
-import { selectForPage } from '../../../src/store/query/sources.js'
+import { Run } from '../../../src/store/query/tracking.js'
+import { selectForPage } from '../../../src/store/query/pageResult.js'
 import { query, type Selection, tableFrom } from '../../../streams/store.js'
 
 const rows = tableFrom({ a: { room: 'x', at: 10 }, b: { room: 'x', at: 20 } })

@@ -1,6 +1,7 @@
-import { editOf } from '../../../src/store/log/edits.js'
-import { type Reducing, sliceOf, type State } from '../../../src/store/reduce/reducing.js'
-import type { StoreCommand } from '../../../src/store/log/entry.js'
+import { editOf } from '../../../src/store/changes/edits.js'
+import { type Reducing, sliceOf } from '../../../src/store/reduce/rootReducer.js'
+import type { State } from '../../../src/store/values/state.js'
+import type { StoreCommand } from '../../../src/store/format/command.js'
 
 /** One run of a reducer, with the patches that readers get for it. */
 export const withPatches = (reducing: Reducing, before: State, command: StoreCommand) => {

@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import * as t from 'io-ts'
 import { slice } from '../../../streams/store.js'
-import { newestTerms, Reducing } from '../../../src/store/reduce/reducing.js'
+import { newestTerms, Reducing } from '../../../src/store/reduce/rootReducer.js'
 import { emptyReplica } from '../../../src/store/log/replica.js'
 import { record } from '../../kvService/cluster.js'
 import { restored } from '../table/box.js'

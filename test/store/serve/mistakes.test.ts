@@ -3,7 +3,7 @@ import { map } from 'rxjs'
 import { TestScheduler } from 'rxjs/testing'
 import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
 import { connectStore, decline, offlineStorage, type PageSocket, slice } from '../../../streams/store.js'
-import { Reducing } from '../../../src/store/reduce/reducing.js'
+import { Reducing } from '../../../src/store/reduce/rootReducer.js'
 import { app, notes } from './app.js'
 
 afterEach(() => void jest.restoreAllMocks())

@@ -4,7 +4,7 @@ import { term } from '../../../src/raft/ids.js'
 import type { Server } from '../../../src/raft/state/server.js'
 import { pagesKey } from '../../../streams/store/serve/pagesKey.js'
 import { termOfNewHistory } from '../../../streams/raft/storage/recoveredTerm.js'
-import type { StoreParts } from '../../../streams/store/parts.js'
+import type { StoreParts } from '../../../streams/store/internals.js'
 
 it('a server that replays the log from before a recovery gives pages only the key after it', () => {
   const currentTerm = termOfNewHistory(term(3), 'shop')

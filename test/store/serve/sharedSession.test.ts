@@ -1,6 +1,6 @@
 import { expect, it } from '@jest/globals'
-import { formatOf } from '../../../src/store/log/formats.js'
-import { partsOfStore } from '../../../streams/store/parts.js'
+import { formatOf } from '../../../src/store/format/formats.js'
+import { partsOfStore } from '../../../streams/store/internals.js'
 import { answerTo } from '../../../streams/store/serve/answers.js'
 import type { PagesContext } from '../../../streams/store/serve/context.js'
 import { proofOf } from '../../../streams/store/serve/signing.js'

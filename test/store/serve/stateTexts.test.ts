@@ -2,7 +2,7 @@ import { expect, it } from '@jest/globals'
 import type { ReplicaState } from '../../../src/store/log/replica.js'
 import { VirtualScheduler } from '../../../streams/base/time/heapScheduler.js'
 import { Ring } from '../../../streams/store/serve/ring.js'
-import { type StateText, StateTexts } from '../../../streams/store/serve/stateTexts.js'
+import { type StateText, StateTexts } from '../../../streams/store/serve/snapshotCache.js'
 
 const texts = () => {
   const scheduler = new VirtualScheduler()

@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, describe, expect, it, jest } from '@jest/globals'
 import { config } from 'rxjs'
 import { Ring } from '../../../streams/store/serve/ring.js'
-import { Texts } from '../../../streams/store/serve/views/texts.js'
-import { Readers } from '../../../src/store/query/readers.js'
+import { Texts } from '../../../streams/store/serve/views/serializer.js'
+import { Readers } from '../../../src/store/query/dependencyIndex.js'
 import { app, notes } from './app.js'
 
 /** Each of these would end a process. */

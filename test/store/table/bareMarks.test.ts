@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals'
-import { piecesOf, textOf, withoutBareMarks } from '../../../src/store/values/text.js'
+import { piecesOf, textOf, withoutBareMarks } from '../../../src/store/values/json.js'
 
 const bare = (parts: object): object => Object.assign(Object.create(null) as object, parts)
 

@@ -6,7 +6,7 @@ import { utf8 } from '../../../streams/raft/wire/codec.js'
 import { answer, decline, slice, table } from '../../../streams/store.js'
 import type { ReplicaState, Rules } from '../../../src/store/log/replica.js'
 import { restoring, snapshotOf } from '../../../streams/store/log/snapshots.js'
-import { stateTextOf } from '../../../src/store/values/text.js'
+import { stateTextOf } from '../../../src/store/values/json.js'
 import { record } from '../../kvService/cluster.js'
 import { applyEntries } from '../../../src/store/log/apply.js'
 

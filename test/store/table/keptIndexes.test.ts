@@ -3,7 +3,7 @@ import { atOnce } from '../../../src/service/timeSlices.js'
 import { type Contents, indexing, withIndexes } from '../../../src/store/rows/contents.js'
 import { linesIn } from '../../../src/store/rows/lines.js'
 import { filterRows, mapRows, slice, type Table, tableFrom } from '../../../streams/store.js'
-import { type AnyTable, inside } from '../../../src/store/table/inside.js'
+import { type AnyTable, inside } from '../../../src/store/values/tableInternals.js'
 import { pureStore } from '../../../streams/testing.js'
 
 interface Row {

@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals'
 import * as t from 'io-ts'
 import { slice, type Table, table, tableFrom } from '../../../streams/store.js'
-import { Reducing } from '../../../src/store/reduce/reducing.js'
+import { Reducing } from '../../../src/store/reduce/rootReducer.js'
 import { last } from '../../kvService/cluster.js'
 import { ids, todos } from '../cluster.js'
 import { Booking, booking, box } from './box.js'

@@ -1,9 +1,9 @@
 import { afterEach, describe, expect, it, jest } from '@jest/globals'
 import assert from 'node:assert'
 import { atOnce } from '../../../src/service/timeSlices.js'
-import { migratingRows } from '../../../src/store/log/migration.js'
-import { newestTerms, Reducing } from '../../../src/store/reduce/reducing.js'
-import { inside } from '../../../src/store/table/inside.js'
+import { migratingRows } from '../../../src/store/versions/migration.js'
+import { newestTerms, Reducing } from '../../../src/store/reduce/rootReducer.js'
+import { inside } from '../../../src/store/values/tableInternals.js'
 import { answer, slice, type Table, tableFrom } from '../../../streams/store.js'
 
 afterEach(() => void jest.restoreAllMocks())

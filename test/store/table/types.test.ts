@@ -1,7 +1,7 @@
 import { expect, it } from '@jest/globals'
 import * as t from 'io-ts'
 import { answer, slice, type StateOf, table } from '../../../streams/store.js'
-import { Reducing } from '../../../src/store/reduce/reducing.js'
+import { Reducing } from '../../../src/store/reduce/rootReducer.js'
 import { where } from '../../../streams/ws.js'
 import { type Booking, booking, box } from './box.js'
 

@@ -2,8 +2,8 @@ import { expect, it } from '@jest/globals'
 import * as fc from 'fast-check'
 import { applyPatches as applyWithImmer, enablePatches, freeze, type Patch } from 'immer'
 import { diff } from '../../../src/store/values/diff.js'
-import { applyPatches } from '../../../src/store/values/patched.js'
-import { stateTextOf, valueOf } from '../../../src/store/values/text.js'
+import { applyPatches } from '../../../src/store/values/applyPatches.js'
+import { stateTextOf, valueOf } from '../../../src/store/values/json.js'
 
 enablePatches()
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import { type Deployment, nextMove, type Stage } from '../../../src/store/log/rollout.js'
+import { type Deployment, nextMove, type Stage } from '../../../src/store/versions/rollout.js'
 import { inCents } from '../../app/till.js'
 import { record, seededRandom } from '../../kvService/cluster.js'
 import { counter, ids } from '../cluster.js'

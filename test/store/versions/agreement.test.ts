@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import type { Migration } from '../../../src/store/log/migration.js'
+import type { Migration } from '../../../src/store/versions/migration.js'
 import { slice } from '../../../streams/store.js'
 import { ids } from '../cluster.js'
 import { mended, running, slices, withMigration } from './deployment.js'

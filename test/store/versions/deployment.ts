@@ -1,5 +1,5 @@
 import { memoryStorage } from '../../../streams/raft/storage/memory/memoryStorage.js'
-import type { Migration } from '../../../src/store/log/migration.js'
+import type { Migration } from '../../../src/store/versions/migration.js'
 import type { StoreOptions } from '../../../streams/store/options.js'
 import { counter, ids, storeCluster } from '../cluster.js'
 

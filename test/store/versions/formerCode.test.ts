@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals'
-import { applySaved, ofFormerFormat, withMigrations } from '../../../src/store/log/formerCode.js'
+import { applySaved, ofFormerFormat, withMigrations } from '../../../src/store/versions/formerCode.js'
 import { memoryStorage } from '../../../streams/raft/storage/memory/memoryStorage.js'
 import { last } from '../../kvService/cluster.js'
 import { ids } from '../cluster.js'

@@ -2,7 +2,7 @@ import { above, rankOf } from '../../../../src/store/rows/lines.js'
 import { headOfValue } from '../../../../src/store/rows/order.js'
 import { wallNowOf } from '../../../base/time/clock.js'
 import { counter, gauge, type MetricFamily } from '../../../raft/server/metricFamilies.js'
-import type { StoreParts } from '../../parts.js'
+import type { StoreParts } from '../../internals.js'
 import { firstOf, timeOf } from './queue.js'
 
 /** The metrics of `due`. The gauges come from the index, so they also show a job that no replica holds. */

@@ -2,7 +2,7 @@ import { headOfEntry } from '../../../../src/store/rows/contents.js'
 import { above, type Lines, linesIn, rankOf } from '../../../../src/store/rows/lines.js'
 import { headOfValue, keyOfHead } from '../../../../src/store/rows/order.js'
 import type { TableChanges } from '../../../../src/store/table/changes.js'
-import { isRecord, partAt } from '../../../../src/store/table/inside.js'
+import { isRecord, partAt } from '../../../../src/store/values/state.js'
 import { timeOf } from './queue.js'
 
 /* Times that cannot be meant as milliseconds since 1970. Each function describes one such row, or gives null. */

@@ -1,10 +1,11 @@
 import { check, fn, span, text, whole } from '../../../../src/options/checks.js'
 import { withDefaults } from '../../../../src/options/given.js'
 import { InvalidOption } from '../../../../src/options/invalidOption.js'
-import type { Reducing, State } from '../../../../src/store/reduce/reducing.js'
+import type { Reducing } from '../../../../src/store/reduce/rootReducer.js'
+import type { State } from '../../../../src/store/values/state.js'
 import type { Command } from '../../define/slice.js'
-import { inside } from '../../../../src/store/table/inside.js'
-import type { TableOf } from '../../../../src/store/table/types.js'
+import { inside } from '../../../../src/store/values/tableInternals.js'
+import type { TableOf } from '../../../../src/store/values/tableTypes.js'
 import type { Holder, JobOptions, Work } from '../singleton.js'
 
 /** Which rows have a time, and what happens then. */

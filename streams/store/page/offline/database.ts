@@ -13,7 +13,7 @@ import { connected, Unanswered } from '../../../raft/storage/indexedDb/browser.j
 import { type RecordWrite, type Range, type Records, remove } from '../../../raft/storage/records/records.js'
 import { decodeUtf8, encodeUtf8 } from '../../../../src/platform.js'
 import { isBytes } from '../../../../src/store/values/plain.js'
-import { stateTextOf } from '../../../../src/store/values/text.js'
+import { stateTextOf } from '../../../../src/store/values/json.js'
 import { messageIn } from '../framing.js'
 import type { PageState } from '../pageState.js'
 

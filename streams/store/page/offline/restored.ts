@@ -1,14 +1,14 @@
 import * as t from '../../../../src/store/page/shape.js'
-import { loggedCommand, type StoreCommand } from '../../../../src/store/log/entry.js'
+import { loggedCommand, type StoreCommand } from '../../../../src/store/format/command.js'
 import type { Batch, BatchId, Restored } from '../../../../src/store/dispatch/outbox.js'
 import { encodeUtf8 } from '../../../../src/platform.js'
 import { Dispatched } from '../../dispatch/dispatch.js'
 import type { Pending } from '../../dispatch/outbox.js'
-import { admitted, type Reducing } from '../../../../src/store/reduce/reducing.js'
+import { admitted, type Reducing } from '../../../../src/store/reduce/rootReducer.js'
 import { messageIn } from '../framing.js'
 import type { PageState } from '../pageState.js'
 import { StoredCommand, valueIn } from './database.js'
-import { textOf } from '../../../../src/store/values/text.js'
+import { textOf } from '../../../../src/store/values/json.js'
 
 const Command = t.intersection([t.type({ type: t.string }), t.partial({ payload: t.unknown, version: t.number })])
 

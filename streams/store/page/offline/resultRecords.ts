@@ -1,6 +1,6 @@
 import { freeze } from 'immer'
 import { firstValueFrom } from 'rxjs'
-import type { Selected } from '../../../../src/store/page/results.js'
+import type { Selected } from '../../../../src/store/query/results.js'
 import * as t from '../../../../src/store/page/shape.js'
 import type { Records } from '../../../raft/storage/records/records.js'
 import type { PageState } from '../pageState.js'

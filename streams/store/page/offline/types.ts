@@ -1,9 +1,9 @@
 import type { BehaviorSubject, Observable, SchedulerLike } from 'rxjs'
-import type { StoreCommand } from '../../../../src/store/log/entry.js'
+import type { StoreCommand } from '../../../../src/store/format/command.js'
 import type { Batch } from '../../../../src/store/dispatch/outbox.js'
 import type { DispatchEvent } from '../../dispatch/dispatch.js'
 import type { Journal, Outbox, Pending } from '../../dispatch/outbox.js'
-import type { Reducing } from '../../../../src/store/reduce/reducing.js'
+import type { Reducing } from '../../../../src/store/reduce/rootReducer.js'
 import type { PageState } from '../pageState.js'
 import type { KeptResults } from '../queries/types.js'
 

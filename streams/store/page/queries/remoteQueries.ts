@@ -23,18 +23,18 @@ import {
   presentResult,
   shownResults,
   stepAsking,
-} from '../../../../src/store/page/asking.js'
-import { isSameList, joined, type Joined, type Stages, unjoined } from '../../../../src/store/page/joined.js'
+} from '../../../../src/store/page/subscriptions.js'
+import { isSameList, joined, type Joined, type Stages, unjoined } from '../../../../src/store/page/optimisticRows.js'
 import { maxStoredResults, type PageMessage, type QueryLimits } from '../../../../src/store/page/messages.js'
-import { isSelected, loadingResult, type QueryResult, type Result, type Selected } from '../../../../src/store/page/results.js'
+import { isSelected, loadingResult, type QueryResult, type Result, type Selected } from '../../../../src/store/query/results.js'
 import type { Queries } from '../../../../src/store/query/query.js'
-import type { State } from '../../../../src/store/reduce/reducing.js'
+import type { State } from '../../../../src/store/values/state.js'
 import type { WaitOptions } from '../../../base/abort.js'
 import { transitions } from '../../../base/rx/transitions.js'
 import { checkedKey, liveValue } from '../../read/queryError.js'
-import { externalStore, type Reading, untilStopped } from '../../read/reading.js'
+import { externalStore, type Reading, untilStopped } from '../../read/stateReader.js'
 import type { PageState } from '../pageState.js'
-import { showing } from './showing.js'
+import { showing } from './resultSelector.js'
 import type { PageQueries, Querying, QueryingPage, RemoteQueries } from './types.js'
 
 /**

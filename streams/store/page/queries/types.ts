@@ -1,11 +1,12 @@
 import type { BehaviorSubject, Observable, SchedulerLike } from 'rxjs'
 import type { PageMessage, QueryLimits } from '../../../../src/store/page/messages.js'
-import type { QueryResult, Selected } from '../../../../src/store/page/results.js'
+import type { QueryResult, Selected } from '../../../../src/store/query/results.js'
 import type { Asked, Queries, QueryValue } from '../../../../src/store/query/query.js'
-import type { Reducing, State } from '../../../../src/store/reduce/reducing.js'
+import type { Reducing } from '../../../../src/store/reduce/rootReducer.js'
+import type { State } from '../../../../src/store/values/state.js'
 import type { WaitOptions } from '../../../base/abort.js'
 import type { IterableObservable } from '../../../base/rx/iterable.js'
-import type { ExternalStore, Reading } from '../../read/reading.js'
+import type { ExternalStore, Reading } from '../../read/stateReader.js'
 import type { PageState } from '../pageState.js'
 
 /*

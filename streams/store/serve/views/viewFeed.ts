@@ -10,15 +10,15 @@ import {
   type QueryLimits,
   type Ready,
 } from '../../../../src/store/page/messages.js'
-import type { Computations } from '../../../../src/store/query/computations.js'
-import type { State } from '../../../../src/store/reduce/reducing.js'
+import type { Computations } from '../../../../src/store/query/computationCache.js'
+import type { State } from '../../../../src/store/values/state.js'
 import type { Turns } from '../../../base/rx/inTurn.js'
 import { inTimeSlices } from '../../../raft/stateMachine/inTimeSlices.js'
 import type { ReportError } from '../access.js'
 import { changeText, type Feed, type FeedText, type Follower, messageOf, needsSnapshot } from '../feed.js'
 import type { User } from '../options.js'
-import type { Parts, Viewer, Want } from './parts.js'
-import type { Texts } from './texts.js'
+import type { Parts, Viewer, Want } from './evaluator.js'
+import type { Texts } from './serializer.js'
 
 /** What the feeds of one server share. */
 export interface FeedSource {

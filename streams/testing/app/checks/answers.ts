@@ -1,12 +1,12 @@
 import * as either from '../../../../src/either.js'
 import { atOnce } from '../../../../src/service/timeSlices.js'
-import { drawn, SelectedRows } from '../../../../src/store/page/joined.js'
+import { drawn, SelectedRows } from '../../../../src/store/page/optimisticRows.js'
 import type { AnyQuery, QueryContext } from '../../../../src/store/query/query.js'
-import { Run } from '../../../../src/store/query/reads.js'
-import { type Cursors, selectForPage } from '../../../../src/store/query/sources.js'
-import type { State } from '../../../../src/store/reduce/reducing.js'
-import { isRecord, isSelection } from '../../../../src/store/table/inside.js'
-import { applyPatches } from '../../../../src/store/values/patched.js'
+import { Run } from '../../../../src/store/query/tracking.js'
+import { type Cursors, selectForPage } from '../../../../src/store/query/pageResult.js'
+import { isRecord, type State } from '../../../../src/store/values/state.js'
+import { isSelection } from '../../../../src/store/values/tableInternals.js'
+import { applyPatches } from '../../../../src/store/values/applyPatches.js'
 import { canonical, type Change } from './history.js'
 
 /** The right answer to a query in one state of the log. `text` is that of `comparable`. */

@@ -1,4 +1,4 @@
-import type { StoreCommand } from '../../../../src/store/log/entry.js'
+import type { StoreCommand } from '../../../../src/store/format/command.js'
 import type { Converting } from '../../../../src/store/reduce/conversions.js'
 import { canonical, type Change } from './history.js'
 

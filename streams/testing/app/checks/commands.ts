@@ -1,5 +1,5 @@
-import { isOfStore } from '../../../../src/store/dispatch/problems.js'
-import type { StoreCommand } from '../../../../src/store/log/entry.js'
+import { isOfStore } from '../../../../src/store/format/problems.js'
+import type { StoreCommand } from '../../../../src/store/format/command.js'
 import type { DispatchEvent } from '../../../store/dispatch/dispatch.js'
 import { commandText, type Story } from '../story.js'
 import { type Code, type CommandKeys, keyOfDispatch, keysOfChange, keysOfDispatch } from './commandKeys.js'

@@ -1,8 +1,8 @@
 import type { Patch } from 'immer'
-import type { State } from '../../../../src/store/reduce/reducing.js'
-import { isRecord, isTable, partAt, tablesIn } from '../../../../src/store/table/inside.js'
-import { applyPatches } from '../../../../src/store/values/patched.js'
-import { stateTextOf } from '../../../../src/store/values/text.js'
+import { isRecord, partAt, type State, tablesIn } from '../../../../src/store/values/state.js'
+import { isTable } from '../../../../src/store/values/tableInternals.js'
+import { applyPatches } from '../../../../src/store/values/applyPatches.js'
+import { stateTextOf } from '../../../../src/store/values/json.js'
 import { cut, stateText } from '../story.js'
 
 /* The parts of a state that a failure shows. */

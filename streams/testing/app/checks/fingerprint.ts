@@ -1,7 +1,6 @@
-import { digestOf } from '../../../../src/store/log/digest.js'
-import type { State } from '../../../../src/store/reduce/reducing.js'
-import { isRecord } from '../../../../src/store/table/inside.js'
-import { stateTextOf } from '../../../../src/store/values/text.js'
+import { digestOf } from '../../../../src/store/values/digest.js'
+import { isRecord, type State } from '../../../../src/store/values/state.js'
+import { stateTextOf } from '../../../../src/store/values/json.js'
 
 const fingerprints = new WeakMap<State, string>()
 

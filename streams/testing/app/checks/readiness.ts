@@ -1,5 +1,5 @@
 import { filter, interval, map, type Observable, scan, type SchedulerLike } from 'rxjs'
-import { partsOfStore } from '../../../store/parts.js'
+import { partsOfStore } from '../../../store/internals.js'
 import type { SimulatedReplica } from '../cluster/replica.js'
 import type { History } from './history.js'
 

@@ -1,6 +1,6 @@
-import type { State } from '../../../../src/store/reduce/reducing.js'
+import type { State } from '../../../../src/store/values/state.js'
 import type { Store } from '../../../store/createStore.js'
-import { partsOfStore } from '../../../store/parts.js'
+import { partsOfStore } from '../../../store/internals.js'
 import type { Process } from '../runtime/process.js'
 import { differenceText } from './difference.js'
 import { isEqual, loggedPartOf } from './fingerprint.js'

@@ -1,4 +1,4 @@
-import { Reducing } from '../../../../src/store/reduce/reducing.js'
+import { Reducing } from '../../../../src/store/reduce/rootReducer.js'
 import type { AnyApp } from '../application.js'
 
 /** The code that runs at a user: that of the page and of the visits. */

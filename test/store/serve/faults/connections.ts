@@ -1,5 +1,5 @@
 import { Socket } from 'node:net'
-import { partsOfStore } from '../../../../streams/store/parts.js'
+import { partsOfStore } from '../../../../streams/store/internals.js'
 import { equal } from './equal.js'
 import { list, type Site, type Story } from './site.js'
 import type { StoreEntry } from '../../../../src/store/log/entry.js'

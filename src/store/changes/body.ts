@@ -1,0 +1,80 @@
+import { freeze } from 'immer'
+import type { TimeSliced } from '../../service/timeSlices.js'
+import { jsonOfLine } from '../rows/contents.js'
+import { pacer } from '../rows/lines.js'
+import { headOfLine } from '../rows/order.js'
+import type { Delta } from '../values/delta.js'
+import { stateTextOf, valueOf } from '../values/json.js'
+import type { Edit, RowEdit, TableEdit } from './edits.js'
+import type { LoggedCommand, Reply } from '../format/command.js'
+
+/*
+ * The body of a `Changes` entry, as lines. The first is the batch as its dispatcher sent it. Then each command has a
+ * line for its end, and one for each row that it has changed. With `→` for a tab:
+ *
+ *   {"_tag":"Reduce","session":4,"serial":7,"commands":[{"type":"box/moved","payload":"b17"}],"hash":3054}
+ *   {"growth":-52,"tables":[{"field":"bookings","rows":3}]}
+ *   b17→                                                      a row is deleted
+ *   b18→{"owner":"ann","seat":4}                              a small row is set
+ *   b19→~{"patches":[{"op":"remove","path":["guests",0]}]}    a large row changes
+ */
+
+/** How a command ended at the leader, and what it changed. */
+export interface End {
+  /** The command for the active version, if it was made for another one. */
+  readonly converted?: LoggedCommand | undefined
+  readonly problem: string | null
+  readonly reply?: Reply | undefined
+  /** By how many bytes the state is larger than before. */
+  readonly growth: number
+  readonly edit: Edit | null
+}
+
+/** The first line of an end. It leaves out what is null, false or 0. */
+interface EndLine extends Partial<Omit<End, 'edit'>> {
+  readonly delta?: Delta
+  readonly tables?: ReadonlyArray<{ readonly field?: string; readonly isCleared?: true; readonly rows: number }>
+}
+
+const deltaMark = '~'
+
+export function* linesOfEnd({ converted, problem, reply, growth, edit }: End): Generator<string, void> {
+  const tables = edit?.tables ?? []
+  const line: EndLine = {
+    ...(converted && { converted }),
+    ...(problem !== null && { problem }),
+    ...(reply && { reply }),
+    ...(growth !== 0 && { growth }),
+    ...(edit?.delta && { delta: edit.delta }),
+    ...(tables.length > 0 && { tables: tables.map(summaryOf) }),
+  }
+  yield `${stateTextOf(line)}\n`
+  for (const { rows } of tables)
+    for (const [head, next] of rows)
+      yield `${head}${next === null ? '' : typeof next === 'string' ? next : deltaMark + stateTextOf(next)}\n`
+}
+
+const summaryOf = ({ field, isCleared, rows }: TableEdit): NonNullable<EndLine['tables']>[number] => ({
+  ...(field !== null && { field }),
+  ...(isCleared && { isCleared }),
+  rows: rows.length,
+})
+
+/** Takes the next end from the lines. Throws if they end too early. */
+export function* readingEnd(nextLine: () => string): TimeSliced<End> {
+  const { converted, problem = null, reply, growth = 0, delta = null, tables: summaries = [] } = valueOf(nextLine()) as EndLine
+  const tables: TableEdit[] = []
+  const isPauseDue = pacer()
+  for (const { field = null, isCleared = false, rows: count } of summaries) {
+    const rows: RowEdit[] = []
+    while (rows.length < count) {
+      const line = nextLine()
+      rows.push([headOfLine(line), nextRowIn(jsonOfLine(line))])
+      if (isPauseDue(line.length)) yield
+    }
+    tables.push({ field, isCleared, rows })
+  }
+  return { converted, problem, reply: freeze(reply, true), growth, edit: delta === null && tables.length === 0 ? null : { delta, tables } }
+}
+
+const nextRowIn = (json: string): RowEdit[1] => (json.startsWith(deltaMark) ? (valueOf(json.slice(1)) as Delta) : json || null)

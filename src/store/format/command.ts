@@ -1,0 +1,33 @@
+import * as t from 'io-ts'
+
+/** A command of a store, as a value: `slice` makes functions that make them. */
+export interface StoreCommand<P = unknown> {
+  /** The name of the slice, a slash, and the name of the reducer. */
+  readonly type: string
+  readonly payload?: P
+}
+
+/** A command as the log holds it. */
+export interface LoggedCommand extends StoreCommand {
+  /** The id of the user who dispatched it. Only a server writes this. */
+  readonly user?: string | undefined
+  /** The version of the store that it was made for, if its dispatcher names one. */
+  readonly version?: number | undefined
+}
+
+/** A reducer's answer, or the reason for which it declined. */
+export const Reply = t.intersection([t.type({ isDeclined: t.boolean }), t.partial({ value: t.unknown })])
+export type Reply = t.TypeOf<typeof Reply>
+
+export const LoggedCommand: t.Type<LoggedCommand> = t.intersection([
+  t.type({ type: t.string }),
+  t.partial({ payload: t.unknown, user: t.union([t.string, t.undefined]), version: t.union([t.number, t.undefined]) }),
+])
+
+/** The command with its fields in the order of the log, and without those that are undefined. */
+export const loggedCommand = ({ type, payload, user, version }: LoggedCommand): LoggedCommand => ({
+  type,
+  ...(payload !== undefined && { payload }),
+  ...(user !== undefined && { user }),
+  ...(version !== undefined && { version }),
+})

@@ -1,0 +1,148 @@
+import type { Search } from '../query/tracking.js'
+import type { Reducing } from '../reduce/rootReducer.js'
+import { isRecord, partAt, type PlacedTable, type State, withField, withPartAt } from '../values/state.js'
+import { type AnyTable, inside, isTable } from '../values/tableInternals.js'
+import type { PageOptions, Selection } from '../values/tableTypes.js'
+import { type PackedRows, type Selected, slicesIn, type Source } from '../query/results.js'
+
+/*
+ * Optimistic edits of a query's result. The rows of all results join the page's tables, where its reducers run. Each
+ * selection then takes the rows that they have changed, and is drawn anew from its search:
+ *
+ *   results ──join──▶ state ──reducers──▶ optimistic state ──draw──▶ values
+ *
+ * A table that the view supplies takes no rows of queries, because the view may show them in another form.
+ */
+
+type RowMap = ReadonlyMap<string, unknown>
+
+/** The slices of a page's state, with the rows of some results in their tables. */
+export interface Joined {
+  readonly state: State
+  /** The slices as the server has sent them. Null at first. */
+  readonly slices: State | null
+  readonly results: ReadonlyArray<Selected>
+  readonly tables: ReadonlyArray<JoinedTable>
+}
+
+/** A table of the page's slices, with only the rows of the results. */
+interface JoinedTable extends PlacedTable {
+  readonly rows: RowMap
+}
+
+export const unjoined = ({ tables, initial }: Pick<Reducing, 'tables' | 'initial'>): Joined => ({
+  state: initial,
+  slices: null,
+  results: [],
+  tables: tables.map(({ path, table }) => ({ path, table: table[inside].withRows([]), rows: new Map() })),
+})
+
+/** The state stays the same object unless a slice or a row has changed. */
+export const joined = (before: Joined, parts: State, results: ReadonlyArray<Selected>, initial: State): Joined => {
+  const slices = Object.freeze(slicesIn(parts))
+  const tables = isSameList(results, before.results) ? before.tables : before.tables.map((table) => withRowsOf(results, table))
+  const hasSameSlices = before.slices !== null && isSameList(Object.entries(slices).flat(), Object.entries(before.slices).flat())
+  const hasSameTables = tables.every(({ table }, i) => table === before.tables[i]!.table)
+  const join = (state: State, { path, table }: PlacedTable): State => {
+    const [name] = path
+    if (partAt(slices, path) !== undefined) return state
+    const whole = Object.hasOwn(state, name) ? state : withField(state, name, initial[name])
+    return path.length === 1 || isRecord(whole[name]) ? withPartAt(whole, path, table) : state
+  }
+  return { state: hasSameSlices && hasSameTables ? before.state : tables.reduce(join, slices), slices, results, tables }
+}
+
+export const isSameList = (a: ReadonlyArray<unknown>, b: ReadonlyArray<unknown>): boolean =>
+  a.length === b.length && a.every((item, i) => item === b[i])
+
+const withRowsOf = (results: ReadonlyArray<Selected>, { path, table, rows: before }: JoinedTable): JoinedTable => {
+  const rows = new Map(results.flatMap((result) => rowsOf(result, path)))
+  const changed = [...new Set([...before.keys(), ...rows.keys()])].filter((key) => before.get(key) !== rows.get(key))
+  return { path, rows, table: changed.reduce((next, key) => next[inside].withRow(key, rows.get(key)), table) }
+}
+
+const rowsOf = (result: Selected, path: PlacedTable['path']): ReadonlyArray<readonly [string, unknown]> =>
+  result.sources.flatMap((source) => {
+    const { search } = source
+    if (search === null || !isSameList(search.table, path)) return []
+    return search.method === 'get'
+      ? [[search.args[0] as string, partOf(result, source)] as const]
+      : pairsOf(partOf(result, source) as PackedRows)
+  })
+
+const partOf = ({ value }: Selected, { at }: Source): unknown =>
+  at.reduce((parent, key) => Reflect.get(parent as object, key) as unknown, value)
+
+const pairsOf = ({ keys, rows }: PackedRows): ReadonlyArray<readonly [string, unknown]> => keys.map((key, i) => [key, rows[i]])
+
+/** A selection in a result. It needs none of the code of tables. */
+export class SelectedRows extends Map<string, unknown> implements Selection<unknown> {
+  constructor(
+    rows: Iterable<readonly [string, unknown]>,
+    readonly next: string | null,
+  ) {
+    super(rows)
+  }
+
+  toJSON(): Record<string, unknown> {
+    return Object.fromEntries(this)
+  }
+}
+
+/** The states of a page: as its server has sent it, with the rows of its results, and with its pending commands. */
+export interface Stages {
+  readonly parts: State
+  readonly committed: State
+  readonly optimistic: State
+}
+
+/**
+ * The table of a source after the pending commands, and the rows that they have changed. A deleted one is undefined.
+ */
+export interface Edits {
+  readonly table: AnyTable
+  readonly rows: RowMap
+}
+
+/** Null if no pending command has changed a row that could be one of this source. */
+export const editsOf = ({ search }: Source, { parts, committed, optimistic }: Stages): Edits | null => {
+  if (search === null || partAt(parts, search.table) !== undefined) return null
+  const [before, table] = [partAt(committed, search.table), partAt(optimistic, search.table)]
+  if (before === table || !isTable(before) || !isTable(table)) return null
+  const changes = table[inside].changesSince(before, Infinity)!
+  return { table, rows: new Map(changes.map(({ key }) => [key, call(table, 'get', [key])])) }
+}
+
+/** The row or the selection of a source. A row that a pending command deletes stays: its place may need one. */
+export const drawn = (result: Selected, source: Source, edits: Edits | null): unknown => {
+  const { search } = source
+  const part = partOf(result, source)
+  if (search?.method === 'get') return edits?.rows.get(search.args[0] as string) ?? part
+  const packed = part as PackedRows
+  const asSent = (): SelectedRows => new SelectedRows(pairsOf(packed), packed.next)
+  try {
+    return search === null || edits === null ? asSent() : redrawn(packed, search, edits)
+  } catch {
+    return asSent() // The table of this page lacks the index.
+  }
+}
+
+const redrawn = (packed: PackedRows, { method, args }: Search, edits: Edits): SelectedRows => {
+  const rows = new Map([...pairsOf(packed), ...edits.rows])
+  const table = edits.table[inside].withRows([...rows].filter(([, row]) => row !== undefined))
+  const given = args.at(-1)
+  const [bounds, options]: readonly [Search['args'], PageOptions] = isRecord(given) ? [args.slice(0, -1), given] : [args, {}]
+  const select = (more: PageOptions): Selection<unknown> => call(table, method, [...bounds, { ...options, ...more }]) as Selection<unknown>
+  // The page lacks the rows after the last one of the server, so no row may be shown beyond that.
+  const beyond = packed.next === null ? 0 : select({ limit: undefined, after: packed.next }).size
+  const size = select({ limit: undefined }).size - beyond
+  const selection = select({})
+  const keys = [...selection.keys()].slice(0, size)
+  return new SelectedRows(
+    keys.map((key) => [key, rows.get(key)]),
+    size > selection.size ? selection.next : packed.next,
+  )
+}
+
+const call = (table: AnyTable, method: Search['method'], args: Search['args']): unknown =>
+  Reflect.apply(Reflect.get(table, method) as () => unknown, table, args)

@@ -1,0 +1,236 @@
+import { InvalidOption } from '../../options/invalidOption.js'
+import { encodeUtf8 } from '../../platform.js'
+import type { TimeSliced } from '../../service/timeSlices.js'
+import type { PackedRows, Selected, Source } from './results.js'
+import { pacer } from '../rows/lines.js'
+import { type AnySelection, isSelection, isTable } from '../values/tableInternals.js'
+import { isRecord, partAt, tablesOfSlice } from '../values/state.js'
+import { type SearchWatcher, watchingSearches } from '../table/watchedSearches.js'
+import { flawOf } from '../values/plain.js'
+import { textOf, valueOf } from '../values/json.js'
+import { valueIn } from './evaluate.js'
+import type { AnyQuery, QueryContext } from './query.js'
+import { commonLength, marks, type Read, type Run, type Search, type Searching } from './tracking.js'
+
+/*
+ * A query's result for a page. It says which searches have found its selections and rows, so that the page can repeat
+ * them on its optimistic state. Guarantees:
+ *
+ *  1. once the query has read the state or the user, a search is named only if the page knows its bounds: from its
+ *     arguments, the id of its user, or the rows that were found. Its `limit` is named only if it has cut the rows;
+ *  2. a cursor that the query reads itself is sealed, because it shows values of a row whose fields the query may hide.
+ */
+
+export interface Cursors {
+  readonly seal: (scope: string, cursor: string) => string
+  /** Null if it was not sealed in this scope. */
+  readonly open: (scope: string, sealed: string) => string | null
+}
+
+export interface Size {
+  readonly rows: number
+  readonly bytes: number
+}
+
+export interface Selecting {
+  readonly name: string
+  readonly query: AnyQuery
+  readonly args: unknown
+  readonly cursors: Cursors
+  readonly maxSize: Size
+}
+
+/** Runs `select`, and returns the work that packs its result. That gives null as soon as the result is too large. */
+export const selectForPage = (
+  run: Run,
+  context: QueryContext<unknown>,
+  selecting: Selecting,
+): TimeSliced<{ readonly result: Selected; readonly size: Size } | null> => {
+  const { query, args, maxSize } = selecting
+  const searches = new Searches(run, selecting)
+  const select = (): unknown => query.select(run.tracked(searches.searching), args, searches.watched(context))
+  const value = valueIn(run, watchingSearches(searches.watcher, select))
+  return packing(value, searches, maxSize)
+}
+
+interface Sealed {
+  readonly found: unknown
+  readonly given: unknown
+  /** True if the search came after a sealed cursor. */
+  readonly isOpened: boolean
+}
+
+/** The searches of one run. */
+class Searches {
+  /** By what they have found. */
+  readonly named = new Map<unknown, Search>()
+  /** Selections that came after a cursor without a seal, and whose own cursor the query has read. */
+  readonly probed = new Set<unknown>()
+  /** The values that the page knows. */
+  private readonly known: Set<unknown>
+  /** True once the query has read a value that the page may not know. */
+  private hasRead = false
+  /** The number of the run's reads that `hasRead` covers. */
+  private checked = 0
+
+  constructor(
+    private readonly run: Run,
+    private readonly options: Selecting,
+  ) {
+    this.known = new Set(leavesOf(options.args))
+  }
+
+  /** For the tables of the state. */
+  readonly searching: Searching = ({ table, method, args }, perform) => {
+    const mayBeSecret = this.hasReadState()
+    const { found, given, isOpened } = this.withSeals(table, args, perform)
+    if (typeof given !== 'object' || given === null || isOpened) return given
+    const bounds = method === 'get' ? { fixed: args, others: [] } : boundsOf(args)
+    if (flawOf(leavesOf(bounds), '') !== null || (mayBeSecret && !this.areKnown(bounds, found))) return given
+    const shown = mayBeSecret && isSelection(found) && found.next === null ? args.map(withoutLimit) : args
+    this.named.set(given, { table, method, args: (valueOf(textOf(shown)) as Search['args']).filter((arg) => arg !== null) })
+    return given
+  }
+
+  /** For the tables that the query has made. The page lacks them, so it cannot repeat such a search. */
+  readonly watcher: SearchWatcher = (args, perform) => this.withSeals(null, args, perform).given
+
+  watched(context: QueryContext<unknown>): QueryContext<unknown> {
+    const readUser = (): unknown => {
+      const { user } = context
+      this.hasRead = true
+      if (isRecord(user)) this.known.add(user['id'])
+      return user
+    }
+    return Object.defineProperty({ version: context.version }, 'user', { get: readUser, enumerable: true }) as QueryContext<unknown>
+  }
+
+  /** Does a search with its `after` opened. The query is `given` a selection that seals its `next`. */
+  private withSeals(table: Search['table'] | null, args: Search['args'], perform: (args: Search['args']) => unknown): Sealed {
+    const scope = JSON.stringify([this.options.name, table, typeof args[0] === 'string' ? args[0] : null])
+    const options = args.at(-1)
+    const after = isRecord(options) && typeof options['after'] === 'string' ? options['after'] : null
+    const opened = after === null ? null : this.options.cursors.open(scope, after)
+    const found = watchingSearches(null, () =>
+      perform(opened === null ? args : [...args.slice(0, -1), { ...(options as object), after: opened }]),
+    )
+    const given = isSelection(found) ? this.sealing(found, scope, opened === null && this.known.has(after)) : found
+    return { found, given, isOpened: opened !== null }
+  }
+
+  /** The way to a table shows the query nothing, and neither does a selection that it has not opened. */
+  private hasReadState(): boolean {
+    const reads = this.run.reads.slice(this.checked)
+    this.checked += reads.length
+    return (this.hasRead ||= reads.some((read) => !isOnTheWay(read, this.run) && !read.includes(marks.range)))
+  }
+
+  private areKnown({ fixed, others }: Bounds, found: unknown): boolean {
+    const isKnown = (value: unknown): boolean => this.known.has(value)
+    const unknown = leavesOf(fixed).filter((value) => !isKnown(value))
+    const shown = unknown.length === 0 ? [] : leavesOf(isSelection(found) ? found.values().next().value : found)
+    return leavesOf(others).every(isKnown) && unknown.every((value) => shown.includes(value))
+  }
+
+  private sealing(selection: AnySelection, scope: string, isAfterPlainCursor: boolean): AnySelection {
+    const proxy = new Proxy(selection, {
+      get: (_, key) => {
+        if (key === unsealed) return selection
+        const part: unknown = Reflect.get(selection, key)
+        this.hasRead = true
+        if (key === 'next' && isAfterPlainCursor) this.probed.add(proxy)
+        if (key === 'next' && typeof part === 'string') return this.options.cursors.seal(scope, part)
+        return typeof part === 'function' && key !== 'constructor' ? (part.bind(selection) as unknown) : part
+      },
+    })
+    return proxy
+  }
+}
+
+/** The key of the selection behind one that seals its cursor. */
+const unsealed = Symbol('unsealed')
+
+/** True if a read only passes a table or its slice. Whether any other part is an object may be a secret. */
+const isOnTheWay = (read: Read, { state }: Run): boolean => {
+  if (read.at(-1) !== marks.kind || read.length > 3) return false
+  const part = read.slice(0, -1).reduce<unknown>((parent, key) => partAt(parent, [String(key)]), state)
+  return part === state || tablesOfSlice('', part).length > 0
+}
+
+/** The arguments of a search that say where its rows are. */
+interface Bounds {
+  /** The values that each of its rows must have. */
+  readonly fixed: ReadonlyArray<unknown>
+  /** A row that has one of these by chance does not show that it is a bound. */
+  readonly others: ReadonlyArray<unknown>
+}
+
+const boundsOf = (args: Search['args']): Bounds => {
+  const options = args.findLast(isRecord) ?? {}
+  const [from, to] = [[options['from']].flat(), [options['to']].flat()]
+  const common = commonLength(from, to)
+  return {
+    fixed: [args.slice(1).filter((arg) => arg !== options), from.slice(0, common)],
+    others: [from.slice(common), to.slice(common), options['after']],
+  }
+}
+
+const withoutLimit = (arg: unknown): unknown => (isRecord(arg) ? { ...arg, limit: undefined } : arg)
+
+const leavesOf = (value: unknown): ReadonlyArray<unknown> => {
+  if (value === undefined || value === null) return []
+  return Array.isArray(value) || isRecord(value) ? Object.values(value).flatMap(leavesOf) : [value]
+}
+
+function* packing(value: unknown, { named, probed }: Searches, max: Size): ReturnType<typeof selectForPage> {
+  const sources: Source[] = []
+  const size = { rows: 0, bytes: 0 }
+  const isPauseDue = pacer()
+  const isTooLarge = (): boolean => size.rows > max.rows || size.bytes > max.bytes
+
+  function* count(part: unknown): TimeSliced<void> {
+    const { length } = encodeUtf8(textOf(part))
+    size.bytes += length
+    if (isPauseDue(length)) yield
+  }
+
+  function* packRows(selection: AnySelection): TimeSliced<PackedRows> {
+    const packed = { keys: [] as string[], rows: [] as unknown[], next: selection.next }
+    size.rows += selection.size
+    for (const [key, row] of selection) {
+      if (isTooLarge()) break
+      packed.keys.push(key)
+      packed.rows.push(row)
+      yield* count([key, row])
+    }
+    return packed
+  }
+
+  /** A part without selections stays the same object, so that it is quickly compared. */
+  function* pack(part: unknown, at: Source['at']): TimeSliced<unknown> {
+    if (isTable(part)) throw new TypeError('A query returns no table: return a selection of it, such as `table.range({ limit: 50 })`.')
+    const search = named.get(part) ?? null
+    probed.delete(part)
+    if (search !== null || isSelection(part)) sources.push({ at, search })
+    if (isSelection(part)) return yield* packRows((Reflect.get(part, unsealed) as AnySelection | undefined) ?? part)
+    if (search !== null || (!Array.isArray(part) && !isRecord(part))) {
+      yield* count(part)
+      return part
+    }
+    const entries: Array<readonly [string, unknown]> = []
+    for (const [key, inner] of Object.entries(part)) {
+      if (isTooLarge()) break
+      const packed = yield* pack(inner, [...at, Array.isArray(part) ? Number(key) : key])
+      size.bytes += Array.isArray(part) ? 1 : encodeUtf8(key).length + 4
+      entries.push([key, packed])
+    }
+    if (entries.every(([key, packed]) => packed === Reflect.get(part, key))) return part
+    return Array.isArray(part) ? entries.map(([, packed]) => packed) : Object.fromEntries(entries)
+  }
+
+  const result = value === undefined ? { sources } : { value: yield* pack(value, []), sources }
+  if (isTooLarge()) return null
+  // With cursors of its own making, a page could search for the values that the query hides.
+  if (probed.size > 0) throw new InvalidOption('after', 'must be the `next` of the page before')
+  return { result, size }
+}

@@ -1,0 +1,97 @@
+import type { Search } from './tracking.js'
+import { isRecord, type State } from '../values/state.js'
+import { textOf, valueOf } from '../values/json.js'
+
+/*
+ * The results of queries, as parts of a page's state. The name of such a part is the key of its query:
+ *
+ *   /["board",{"status":"open","team":"acme"}]
+ */
+
+/**
+ * `query$` emits these. Only `Live` and `Stored` have a `value`, so "not loaded" is never "empty".
+ *
+ * @example
+ * const textOf = (count: QueryResult<number>) => (count._tag === 'Refused' ? count.message : (count.value ?? 'Loading…'))
+ */
+export type QueryResult<Value> =
+  | { readonly _tag: 'Loading'; readonly value?: undefined }
+  /** It follows the store, and is of the same place in the log as all else that is shown here. */
+  | { readonly _tag: 'Live'; readonly value: Value }
+  /** The last value that a server has sent. It may be old: the page is offline, or still waits for the present one. */
+  | { readonly _tag: 'Stored'; readonly value: Value }
+  | QueryRefused
+
+/** A query that has no value. It is still followed, and becomes `Live` when the reason ends. */
+export interface QueryRefused {
+  readonly _tag: 'Refused'
+  /**
+   * `Denied`: by `allow`. `Invalid`: the arguments do not fit. `Unknown`: the server has no such query. `OtherVersion`:
+   * the page was built for another version of the store. `TooMany` and `TooLarge`: a limit of the page. `Failed`: a
+   * function of the query has thrown.
+   */
+  readonly reason: 'Denied' | 'Invalid' | 'Unknown' | 'OtherVersion' | 'TooMany' | 'TooLarge' | 'Failed'
+  readonly message: string
+  readonly value?: undefined
+}
+
+export const loadingResult: QueryResult<never> = Object.freeze({ _tag: 'Loading' })
+
+const maxMessageLength = 1_000
+
+export const refused = (reason: QueryRefused['reason'], message: string): QueryRefused => ({
+  _tag: 'Refused',
+  reason,
+  message: message.slice(0, maxMessageLength),
+})
+
+/** A result as a server sends it. */
+export type Result = Selected | QueryRefused
+
+export interface Selected {
+  /** It has `PackedRows` in the place of each selection. */
+  readonly value?: unknown
+  readonly sources: ReadonlyArray<Source>
+}
+
+export const isSelected = (result: Result): result is Selected => 'sources' in result
+
+/** A place in a value that has a selection, or a row that `get` has found. */
+export interface Source {
+  readonly at: ReadonlyArray<string | number>
+  /** Null: a selection that the page cannot repeat. */
+  readonly search: Search | null
+}
+
+export interface PackedRows {
+  readonly keys: ReadonlyArray<string>
+  readonly rows: ReadonlyArray<unknown>
+  readonly next: string | null
+}
+
+/** The same for equal arguments, whatever the order of their fields. */
+export const queryKey = (name: string, args: unknown): string => `/${textOf(args === undefined ? [name] : [name, inOrder(args)])}`
+
+/** No slice has a slash in its name. */
+export const isQueryKey = (name: string): boolean => name.startsWith('/')
+
+/** A page's state without the results. */
+export const slicesIn = (parts: State): State => Object.fromEntries(Object.entries(parts).filter(([name]) => !isQueryKey(name)))
+
+/** Null if the text is no key. */
+export const askedIn = (key: string): { readonly name: string; readonly args: unknown } | null => {
+  try {
+    const [name, args] = valueOf(key.slice(1)) as ReadonlyArray<unknown>
+    return isQueryKey(key) && typeof name === 'string' ? { name, args } : null
+  } catch {
+    return null // Not JSON, or no list.
+  }
+}
+
+/** The value with the fields of its objects sorted, and without those that are undefined. */
+export const inOrder = (value: unknown): unknown => {
+  if (Array.isArray(value)) return value.map(inOrder)
+  if (!isRecord(value) || Object.getPrototypeOf(Object.getPrototypeOf(value) ?? Object.prototype) !== null) return value
+  const names = Object.keys(value).filter((name) => value[name] !== undefined)
+  return Object.fromEntries(names.sort().map((name) => [name, inOrder(value[name])]))
+}

@@ -1,0 +1,223 @@
+import { flawOf } from '../values/plain.js'
+import { type Parts, shapeOf } from '../values/diff.js'
+import { partAt, type PlacedTable, type State } from '../values/state.js'
+import { type AnySelection, type AnyTable, isSelection, isTable, reach } from '../values/tableInternals.js'
+import { type Lookup, picked } from '../table/lookup.js'
+
+/**
+ * A thing that a view or a query has read: the keys that lead to a value, which it depends on as a whole. A mark
+ * behind the keys narrows that:
+ *
+ *  - `kind`: only whether the value is an object or an array;
+ *  - `keys`: only the keys of the object;
+ *  - `lookup`, a field and a value: only the items of the collection that have this value in this field;
+ *  - `range`, an index as JSON, the length of a prefix, that prefix and two bounds that begin with it: only the rows
+ *    that have a line between them.
+ *
+ * Behind a table, a key is that of a row.
+ */
+export type Read = ReadonlyArray<unknown>
+
+export const marks = { kind: Symbol('kind'), keys: Symbol('keys'), lookup: Symbol('lookup'), range: Symbol('range') } as const
+
+/** A view that lists a larger object depends on all of it. So the reads of a view stay few. */
+const maxKeys = 64
+
+/** A part of the state, behind the proxy that a view gets in its place. */
+export interface Tracked {
+  readonly value: Parts
+  /** Records a read of this part. */
+  readonly record: (...marked: Read) => void
+  /** For a table: its rows that a lookup finds. */
+  readonly pick?: (lookup: Lookup) => AnyTable
+}
+
+/** The tables that `where` has made in a run, by the place of their source and by their lookup. */
+export type Picks = ReadonlyMap<string, AnyTable>
+
+/** The last run of a view, and a state for which it is still right. */
+export interface EarlierRun {
+  readonly state: State
+  readonly picks: Picks
+}
+
+/** A call of a table's method that finds rows by a key or in an order. */
+export interface Search {
+  readonly table: PlacedTable['path']
+  readonly method: 'get' | 'by' | 'range'
+  readonly args: ReadonlyArray<unknown>
+}
+
+/** Stands between a function and its searches. `perform` does one, with these arguments. */
+export type Searching = (search: Search, perform: (args: Search['args']) => unknown) => unknown
+
+/** One run of a function on a state. Its result stays the same until one of `reads` changes. */
+export class Run {
+  readonly reads: Read[] = []
+  readonly picks = new Map<string, AnyTable>()
+
+  constructor(
+    readonly state: State,
+    readonly earlier: EarlierRun | null = null,
+  ) {}
+
+  /** The state, behind proxies that record what is read. */
+  tracked(searching: Searching = ({ args }, perform) => perform(args)): State {
+    return proxyOf(this.state, [], { run: this, searching })
+  }
+
+  /**
+   * A result without proxies, and without keys whose value is undefined. Throws if it cannot be sent to a page. Only a
+   * query may have selections.
+   */
+  plain(result: unknown, of: 'view' | 'query'): unknown {
+    return plain(result, of, new Set(this.picks.values()))
+  }
+}
+
+interface Tracking {
+  readonly run: Run
+  readonly searching: Searching
+}
+
+const proxies = new WeakMap<object, Tracked>()
+
+/** Undefined for a value that is no proxy. */
+export const trackedBy = (value: unknown): Tracked | undefined => proxies.get(value as object)
+
+/**
+ * The items of an array are not tracked: a view that touches the array depends on all of it, and runs at full speed.
+ */
+const proxyOf = (value: Parts, path: Read, tracking: Tracking): Parts => {
+  if (isTable(value)) return proxyOfTable(value, path as PlacedTable['path'], tracking)
+  const record = (...marked: Read): void => void tracking.run.reads.push([...path, ...marked])
+  const isArray = Array.isArray(value)
+  const parts = new Map<string, unknown>()
+  let isWhole = false
+  const readWhole = (): void => {
+    if (!isWhole) record()
+    isWhole = true
+  }
+  const get = (key: string | symbol): unknown => {
+    const part: unknown = Reflect.get(value, key)
+    if (isArray) readWhole()
+    if (isArray && typeof part === 'function' && key !== 'constructor') return part.bind(value)
+    if (typeof key === 'symbol') return part
+    if (parts.has(key) || isWhole) return parts.get(key) ?? part
+    const isLeaf = shapeOf(part) === 'leaf' || !Object.hasOwn(value, key)
+    if (isLeaf) record(key)
+    parts.set(key, isLeaf ? part : proxyOf(part as Parts, [...path, key], tracking))
+    return parts.get(key)
+  }
+  // The state is frozen, and a proxy of a frozen object may not return other parts. So the target is an empty one.
+  const proxy = new Proxy((isArray ? [] : {}) as Parts, {
+    get: (_, key) => get(key),
+    has: (_, key) => get(key) !== undefined,
+    getOwnPropertyDescriptor: (_, key) => {
+      const [part, isLength] = [get(key), isArray && key === 'length']
+      return Object.hasOwn(value, key) ? { value: part, writable: true, enumerable: !isLength, configurable: !isLength } : undefined
+    },
+    ownKeys: () => {
+      const keys = Reflect.ownKeys(value)
+      if (isArray || keys.length > maxKeys) readWhole()
+      else record(marks.keys)
+      return keys
+    },
+    defineProperty: isFrozen,
+    deleteProperty: isFrozen,
+    preventExtensions: isFrozen,
+  })
+  record(marks.kind)
+  proxies.set(proxy, { value, record })
+  return proxy
+}
+
+/**
+ * `get`, `has`, `by` and `range` depend on the rows that they could find. Any other read depends on all of the table.
+ */
+const proxyOfTable = (table: AnyTable & Parts, path: PlacedTable['path'], { run, searching }: Tracking): Parts => {
+  const { reads, picks, earlier } = run
+  const record = (...marked: Read): void => void reads.push([...path, ...marked])
+  const perform = (method: string | symbol, args: Search['args']): unknown => {
+    // A call that throws depends on all of the table.
+    const at = reads.push(path) - 1
+    const found: unknown = Reflect.apply(Reflect.get(table, method) as () => unknown, table, args)
+    if (method === 'get' || method === 'has') reads[at] = [...path, args[0]]
+    else if (isSelection(found)) reads[at] = [...path, ...rangeOf(found)]
+    return found
+  }
+  const proxy = new Proxy(table, {
+    get: (_, key) => {
+      const part: unknown = Reflect.get(table, key)
+      if (key === 'get' || key === 'by' || key === 'range')
+        return (...args: Search['args']) => searching({ table: path, method: key, args }, (given) => perform(key, given))
+      if (typeof part === 'function' && key !== 'constructor') return (...args: Search['args']) => perform(key, args)
+      if (part !== undefined) record()
+      return part
+    },
+  })
+  const pick = (lookup: Lookup): AnyTable => {
+    const name = JSON.stringify([path, lookup])
+    const [from, rows] = [partAt(earlier?.state, path), earlier?.picks.get(name)]
+    picks.set(name, picked(table, lookup, isTable(from) && rows !== undefined ? { from, rows } : undefined))
+    return picks.get(name)!
+  }
+  record(marks.kind)
+  proxies.set(proxy, { value: table, record, pick })
+  return proxy
+}
+
+/** Each line of a range begins as both of its bounds do. So a changed line is compared with few ranges. */
+const rangeOf = ({ [reach]: { index, low, high } }: AnySelection): Read => {
+  const prefix = (low ?? '').slice(0, commonLength(low ?? '', high ?? ''))
+  const definition = index && { name: index.name, fields: index.fields, withNull: index.withNull }
+  return [marks.range, JSON.stringify(definition), prefix.length, prefix, low, high]
+}
+
+/** The length of the beginning that two strings or lists share. */
+export const commonLength = (a: ArrayLike<unknown>, b: ArrayLike<unknown>): number => {
+  let length = 0
+  while (length < a.length && length < b.length && a[length] === b[length]) length++
+  return length
+}
+
+const isFrozen = (): never => {
+  throw new TypeError('A view or a query cannot change the state: return a new object.')
+}
+
+/** Frozen parts that have no proxy and no flaw in them. */
+const sound = new WeakSet<object>()
+
+/** What a record gives for the id of a user such as `constructor`, if it has no such key. It counts as undefined. */
+const inherited = new Set(Object.getOwnPropertyNames(Object.prototype).map((key): unknown => Reflect.get({}, key)))
+
+const plain = (value: unknown, of: 'view' | 'query', picks: ReadonlySet<unknown>): unknown => {
+  const tracked = trackedBy(value)
+  tracked?.record()
+  if (tracked !== undefined) return tracked.value
+  if (value === 0) return 0 // Arithmetic gives -0, which JSON lacks.
+  if (picks.has(value) || (of === 'query' && isSelection(value))) return value
+  // A table of `mapRows` is made now, because its function may read the state.
+  if (sound.has(value as object) || (isTable(value) && value.size >= 0)) return value
+  const kind = shapeOf(value)
+  if (kind === 'leaf' || (kind === 'object' && !isOrdinary(value as Parts))) {
+    const flaw = flawOf(value, '')
+    if (flaw !== null) throw new TypeError(`The ${of} has ${flaw.what}: a page gets only JSON values and Uint8Arrays.`)
+    return value
+  }
+  const inner = (part: unknown): unknown => plain(part, of, picks)
+  const given = Object.entries(value as Parts)
+  const copy =
+    kind === 'array'
+      ? Array.from(value as unknown[], inner)
+      : Object.fromEntries(given.flatMap(([key, part]) => (part === undefined || inherited.has(part) ? [] : [[key, inner(part)]])))
+  if (!Object.isFrozen(value) || !given.every(([key, part]) => isSound(part) && (copy as Parts)[key] === part)) return copy
+  sound.add(value as object)
+  return value
+}
+
+const isSound = (part: unknown): boolean => shapeOf(part) === 'leaf' || sound.has(part as object)
+
+/** False for an instance of a class. */
+export const isOrdinary = (value: object): boolean =>
+  Object.getPrototypeOf(Object.getPrototypeOf(value) ?? Object.prototype) === null && !Object.hasOwn(value, '__proto__')

@@ -1,0 +1,24 @@
+import { crc32 } from '../../crc32.js'
+import { encodeUtf8 } from '../../platform.js'
+import type { TimeSliced } from '../../service/timeSlices.js'
+import { type State, tablesIn, withPartAt } from './state.js'
+import { inside } from './tableInternals.js'
+import { piecesOf, textOf } from './json.js'
+
+/** The state with the hash of each table in its place. A whole table would stay in the memory until the next check. */
+export const digestOf = (state: State): State =>
+  tablesIn(state).reduce((digest, { path, table }) => withPartAt(digest, path, [table.size, table[inside].contents.hash]), state)
+
+const charactersPerSlice = 1 << 14
+
+/** A `Buffer` counts as its bytes: the snapshot of an older release does not say that it was one. */
+export function* hashOfDigest(digest: State): TimeSliced<number> {
+  let [sum, text] = [0, '']
+  for (const piece of piecesOf(digest, 4, textOf)) {
+    if ((text += piece).length < charactersPerSlice) continue
+    sum = crc32(encodeUtf8(text), sum)
+    text = ''
+    yield
+  }
+  return crc32(encodeUtf8(text), sum)
+}

@@ -1,0 +1,164 @@
+import { isBytes } from './plain.js'
+import { base64Of, bytesOfBase64 } from '../../base64.js'
+import { formerKey, withPlainKeys } from './escapedKeys.js'
+import { inside, isTable } from './tableInternals.js'
+import { isBuffer, newBuffer } from '../../platform.js'
+
+/*
+ * Values as JSON. A `Uint8Array` is `{ "$bytes": "AQI=" }`, in base64, and a table is the record of its rows. A key of
+ * a user that begins with `$` gets one more `$`, so that it cannot be mixed up with these marks.
+ *
+ * The JSON of a state has two more marks. A `Buffer` has `"$buffer": true`, which older releases ignore. An object
+ * without a prototype has `"$bare": true`, which they must not get.
+ */
+
+const [bytesKey, bufferKey, bareKey] = ['$bytes', '$buffer', '$bare']
+
+/** The same bytes in memory of their own. A `Buffer` stays one, and any other kind becomes a `Uint8Array`. */
+export const copyOfBytes = (bytes: Uint8Array, asBuffer = isBuffer(bytes)): Uint8Array => {
+  const copy = asBuffer ? newBuffer(bytes.length) : new Uint8Array(bytes.length)
+  copy.set(bytes)
+  return copy
+}
+
+/** The JSON of a plain value. All bytes in it come back as a `Uint8Array`, and all objects with a prototype. */
+export const textOf = (value: unknown): string => JSON.stringify(value, needsNoMark(value) ? undefined : replaceAll)
+
+/** The JSON of a state, or of a part of it. It comes back as it is, but for its tables. */
+export const stateTextOf = (value: unknown): string => JSON.stringify(value, needsNoMark(value) ? undefined : replaceInState)
+
+/** That JSON as an older release reads it. Inside of a JSON string each quote has a backslash, so no string matches. */
+export const withoutBareMarks = (json: string): string => json.replace(/,"\$bare":true|(?<=\{)"\$bare":true,?/g, '')
+
+/** The value in the JSON of `textOf` or `stateTextOf`. */
+export const valueOf = (text: string): unknown => {
+  const json = withPlainKeys(text)
+  // JSON is full of quotes, so the search for the rare character comes first.
+  return json.includes('$') && json.includes('"$') ? revived(JSON.parse(json)) : JSON.parse(json)
+}
+
+/** A deep copy of a plain value, as it would come out of the log. */
+export const clonePlain = <T extends object>(value: T): T => valueOf(textOf(value)) as T
+
+/** A value that is written in pieces, down to `depth` levels below it. */
+interface Part {
+  readonly value: unknown
+  readonly depth: number
+}
+
+/**
+ * The same JSON as that of `write`, in short pieces: one for each row of a table, and for each part at most `depth`
+ * levels below. So a large value can be written slowly, and one of any depth at all.
+ */
+export function* piecesOf(value: unknown, depth = 3, write = stateTextOf): Generator<string, void> {
+  const open: Iterator<Part | string, void>[] = [[{ value, depth }].values()]
+  while (open.length > 0) {
+    const { done, value: next } = open.at(-1)!.next()
+    if (done === true) open.pop()
+    else if (typeof next === 'string') yield next
+    else if (typeof next.value !== 'object' || next.value === null || isBytes(next.value)) yield write(next.value)
+    else if (next.depth > 0 || isTable(next.value)) open.push(insideOf(next.value, next.depth - 1, write))
+    else {
+      const text = unlessTooLarge(next.value, write)
+      if (text === null) open.push(insideOf(next.value, Infinity, write))
+      else yield text
+    }
+  }
+}
+
+const unlessTooLarge = (value: unknown, write: typeof stateTextOf): string | null => {
+  try {
+    return write(value)
+  } catch {
+    return null // It is too deep for the stack, or too long for a string.
+  }
+}
+
+function* insideOf(value: object, depth: number, write: typeof stateTextOf): Generator<Part | string, void> {
+  const isArray = Array.isArray(value)
+  const empty = write(isArray ? [] : Object.getPrototypeOf(value) === null ? Object.create(null) : {})
+  // No piece ends between a mark and its comma, so `withoutBareMarks` can take each piece by itself.
+  let opening = empty.slice(0, -1)
+  const before = (key?: string): string => {
+    const start = opening.length === 1 ? opening : `${opening},`
+    opening = ''
+    return key === undefined ? start : `${start}${JSON.stringify(escaped(key))}:`
+  }
+  if (isTable(value)) for (const [key, json] of value[inside].texts()) yield before(key) + json
+  else if (isArray) for (const item of value as ReadonlyArray<unknown>) yield* [before(), { value: item, depth }]
+  else for (const key of Object.keys(value)) yield* [before(key), { value: Reflect.get(value, key) as unknown, depth }]
+  yield opening + empty.slice(-1)
+}
+
+/** The characters that are written before other work gets a turn. */
+const charactersPerPart = 1 << 16
+
+/** The text of `stateTextOf` in parts. It yields after each part; so `inTimeSlices` can write a large value slowly. */
+export function* partsOf(value: unknown, depth: number): Generator<void, ReadonlyArray<string>> {
+  const parts: string[] = []
+  for (const part of joined(piecesOf(value, depth))) if (parts.push(part) > 1) yield
+  return parts
+}
+
+/** Short texts as fewer and longer ones. */
+export function* joined(pieces: Iterable<string>): Generator<string, void> {
+  let part = ''
+  for (const piece of pieces) {
+    if ((part += piece).length < charactersPerPart) continue
+    yield part
+    part = ''
+  }
+  yield part
+}
+
+/** A key of a user, as it stands in the JSON. */
+export const escaped = (key: string): string => (key.startsWith('$') ? `$${key}` : key)
+
+/** True if a value surely has nothing that a replacer would change. Without one, JSON is several times as fast. */
+const needsNoMark = (value: unknown, levels = 8): boolean => {
+  if (typeof value !== 'object' || value === null) return typeof value !== 'function'
+  if (levels === 0 || 'toJSON' in value) return false
+  if (Array.isArray(value)) return value.every((item) => needsNoMark(item, levels - 1))
+  if (Object.getPrototypeOf(value) !== Object.prototype) return false
+  return Object.keys(value).every((key) => !key.startsWith('$') && needsNoMark(Reflect.get(value, key), levels - 1))
+}
+
+/** JSON has asked the `toJSON` of a value already, which a `Buffer` has. So look at the value itself. */
+const replacer = (isState: boolean) =>
+  function (this: Readonly<Record<string, unknown>>, key: string, given: unknown): unknown {
+    const own = this[key]
+    if (typeof own !== 'object' || own === null || Array.isArray(own)) return given
+    if (isBytes(own)) return { [bytesKey]: base64Of(own), ...(isState && isBuffer(own) && { [bufferKey]: true }) }
+    const value = isTable(own) ? (given as object) : own
+    const record = Object.keys(value).some((name) => name.startsWith('$')) ? renamed(value, escaped) : value
+    return isState && Object.getPrototypeOf(value) === null ? { [bareKey]: true, ...record } : record
+  }
+const replaceAll = replacer(false)
+const replaceInState = replacer(true)
+
+/** It changes what was parsed in place, and does not recurse. */
+const revived = (parsed: unknown): unknown => {
+  const root = { parsed }
+  const open: Record<string, unknown>[] = [root]
+  for (let parent = open.pop(); parent !== undefined; parent = open.pop())
+    for (const [key, part] of Object.entries(parent)) {
+      if (typeof part !== 'object' || part === null) continue
+      const value = (parent[key] = Array.isArray(part) ? part : unmarked(part))
+      if (!isBytes(value)) open.push(value as Record<string, unknown>)
+    }
+  return root.parsed
+}
+
+const unmarked = (value: object): object => {
+  if (bytesKey in value) {
+    const bytes = bytesOfBase64(String(Reflect.get(value, bytesKey)))
+    return bufferKey in value ? copyOfBytes(bytes, true) : bytes
+  }
+  if (!Object.keys(value).some((name) => name.startsWith('$'))) return value
+  const isBare = bareKey in value && Reflect.deleteProperty(value, bareKey)
+  const record = renamed(value, (key) => formerKey(key).replace(/^\$/, ''))
+  return isBare ? (Object.setPrototypeOf(record, null) as object) : record
+}
+
+const renamed = (value: object, rename: (key: string) => string): object =>
+  Object.fromEntries(Object.entries(value).map(([key, item]) => [rename(key), item as unknown]))

@@ -1,0 +1,154 @@
+import {
+  type BehaviorSubject,
+  distinctUntilChanged,
+  filter,
+  map,
+  merge,
+  mergeMap,
+  type MonoTypeOperatorFunction,
+  type Observable,
+  scan,
+  type SchedulerLike,
+  skip,
+  takeUntil,
+} from 'rxjs'
+import { fn } from '../../../src/options/checks.js'
+import { inOrder } from '../../base/rx/inOrder.js'
+import { IterableObservable } from '../../base/rx/iterable.js'
+import { wallNowOf } from '../../base/time/clock.js'
+import { optimisticOf } from '../dispatch/optimistic.js'
+import type { Outbox } from '../dispatch/outbox.js'
+import type { Reducing } from '../../../src/store/reduce/rootReducer.js'
+import type { State } from '../../../src/store/values/state.js'
+import { shallow } from './shallow.js'
+import { completed } from '../../../src/store/values/initialPaths.js'
+
+/**
+ * A value that changes, in the form that React takes. `getState` returns the same object until the value changes.
+ *
+ * @example
+ * const { subscribe, getState } = store.optimistic
+ * const unsubscribe = subscribe(() => console.log(getState().counter))
+ */
+export interface ExternalStore<T> {
+  /** Calls `listener` after each change. Returns a function that ends this. */
+  readonly subscribe: (listener: () => void) => () => void
+  /** The present value. For React: `useSyncExternalStore(subscribe, getState, getInitialState)`. */
+  readonly getState: () => T
+  /** The value at the beginning, for rendering at a server. */
+  readonly getInitialState: () => T
+}
+
+/** `value$` emits the present value at once, and then each other one. */
+export const externalStore = <T>(value$: Observable<T>, getState: () => T, initial: T): ExternalStore<T> => ({
+  subscribe: (listener) => {
+    const watching = value$.pipe(skip(1)).subscribe(() => listener())
+    return () => watching.unsubscribe()
+  },
+  getState,
+  getInitialState: () => initial,
+})
+
+/** The state as a server or a page has it. Subscribing only watches. */
+export interface Reading<S> extends ExternalStore<S> {
+  /** The state that is committed and reduced here; replays the last. Emits the initial one at first. */
+  readonly state$: IterableObservable<S>
+  /**
+   * The version that is active in the cluster, as far as it is known here. Null at first, while the state is the
+   * initial one. At a server the state has the shape of this version, which may be older than the code
+   * (docs/versions.md).
+   */
+  readonly getVersion: () => number | null
+  /** The same, from the first that is known; replays the last. */
+  readonly version$: IterableObservable<number>
+  /** A part of the state; replays the last. Emits when `isEqual` says that it differs. Default: `shallow`. */
+  select<T>(part: (state: S) => T, isEqual?: (a: T, b: T) => boolean): IterableObservable<T>
+  /**
+   * The committed state, with this replica's uncommitted commands applied on top; replays the last. When a command is
+   * committed, one emission replaces its predicted effect by the real one. A command whose reducer throws is left out.
+   */
+  readonly optimistic$: IterableObservable<S>
+  /** The same for React. */
+  readonly optimistic: ExternalStore<S>
+}
+
+export interface ReadingOptions<R> {
+  readonly store$: BehaviorSubject<R>
+  readonly stopped$: Observable<unknown>
+  readonly outbox: Pick<Outbox<R & VersionedState>, 'changed$' | 'unsettled'>
+  readonly reducing: Reducing
+  /** At a page that names its version. Its state never has another one. */
+  readonly builtFor?: number | undefined
+  /** At a server: the version of its code. */
+  readonly version?: number | undefined
+  readonly scheduler: SchedulerLike
+}
+
+/** The part of a replica that servers and pages have in common. */
+interface VersionedState {
+  readonly version: number
+  readonly state: State
+  readonly logFormat?: number
+  /** At a page: the user of all its commands. */
+  readonly user?: string | null | undefined
+}
+
+export const readingOf = <R extends VersionedState>({
+  store$,
+  stopped$,
+  outbox,
+  reducing,
+  scheduler,
+  builtFor,
+  version: ownVersion,
+}: ReadingOptions<R>): Reading<State> => {
+  const { initial } = reducing
+  const complete = completed(initial, ownVersion)
+  const state$ = store$.pipe(
+    map((replica) => complete(replica)),
+    distinctUntilChanged(),
+  )
+  const predict = optimisticOf(reducing, wallNowOf(scheduler))
+  const getOptimistic = (): State => {
+    const replica = store$.value
+    const { user = null } = replica
+    const version = builtFor ?? replica.version
+    const logFormat = version > 0 ? replica.logFormat : undefined
+    return predict({ state: complete(replica), version, user, logFormat }, (skipped) => outbox.unsettled(replica, skipped))
+  }
+  // `store$` comes last, because it emits at once, and its subscriber may dispatch.
+  const optimistic$ = merge(outbox.changed$, store$).pipe(map(getOptimistic), distinctUntilChanged())
+  const version$ = store$.pipe(
+    map(({ version }) => version),
+    filter((version) => version > 0),
+    distinctUntilChanged(),
+  )
+  return {
+    getVersion: () => store$.value.version || null,
+    version$: untilStopped(version$, stopped$),
+    state$: untilStopped(state$, stopped$),
+    select: (part, isEqual = shallow) => {
+      fn('select', part)
+      return untilStopped(state$.pipe(map(part), isEqual === shallow ? withoutRepeats(isEqual) : distinctUntilChanged(isEqual)), stopped$)
+    },
+    ...externalStore(state$, () => complete(store$.value), initial),
+    optimistic: externalStore(optimistic$, getOptimistic, initial),
+    optimistic$: untilStopped(optimistic$, stopped$),
+  }
+}
+
+/**
+ * `distinctUntilChanged`, but it compares each value with the one before, and not with the last that it has
+ * emitted. An old selection would keep all of its table in the memory, and would share less and less with the new one.
+ */
+export const withoutRepeats =
+  <T>(isEqual: (a: T, b: T) => boolean): MonoTypeOperatorFunction<T> =>
+  (value$) =>
+    value$.pipe(
+      scan((last: { value: T; isNew: boolean } | null, value) => ({ value, isNew: last === null || !isEqual(last.value, value) }), null),
+      mergeMap((last) => (last!.isNew ? [last!.value] : [])),
+    )
+
+/** The stream, until the server or the page has stopped. */
+export const untilStopped = <T>(stream$: Observable<T>, stopped$: Observable<unknown>): IterableObservable<T> =>
+  new IterableObservable(stream$.pipe(takeUntil(stopped$)).pipe(inOrder()))

@@ -1,0 +1,73 @@
+import { BehaviorSubject, filter, map, mergeMap, type Observable, scan, skip } from 'rxjs'
+import type { IterableObservable } from '../../base/rx/iterable.js'
+import { type Reading, readingOf, type ReadingOptions, untilStopped } from './stateReader.js'
+import type { State } from '../../../src/store/values/state.js'
+import type { ReplicaChange, ReplicaState } from '../../../src/store/log/replica.js'
+import type { Patch } from 'immer'
+import { positionText } from '../../raft/server/position.js'
+import type { LoggedCommand } from '../../../src/store/format/command.js'
+
+/**
+ * The change that a command made to the state.
+ *
+ * @example
+ * store.patches$.subscribe(({ command, patches }: StoreChange) => console.log(command?.type, patches))
+ */
+export interface StoreChange {
+  /** The index in the log. The commands of one batch share it. */
+  readonly index: number
+  /**
+   * Each change has its own, the same on every server. Positions are texts that rise. `changes` can go on after one.
+   */
+  readonly position: string
+  /** The term of its entry in the log; null where the state comes from a snapshot. */
+  readonly term: number | null
+  /** Null where the whole state was replaced: at its beginning, by a migration or by a snapshot from the leader. */
+  readonly command: LoggedCommand | null
+  /** The session of the server that dispatched the command, and the number of the command in it. */
+  readonly session: number | null
+  readonly serial: number | null
+  /** Immer's patches: applied to the state before, they give the state after. */
+  readonly patches: ReadonlyArray<Patch>
+  /** Why the reducer changed nothing; null if it neither threw nor declined. */
+  readonly problem: string | null
+}
+
+/** The views of a store. Subscribing only watches. */
+export interface Views<S> extends Reading<S> {
+  /** The change that each command made, with immer's patches (hot). Applied in order they give each next state. */
+  readonly patches$: IterableObservable<StoreChange>
+  /** The last changes, at most `maxHistory`; replays the last list. */
+  readonly history$: IterableObservable<ReadonlyArray<StoreChange>>
+}
+
+export interface ViewsOptions extends ReadingOptions<ReplicaState> {
+  readonly maxHistory: number
+}
+
+/** Each reader gets the same object for a change. */
+const shown = new WeakMap<ReplicaChange, StoreChange>()
+
+const withPatches = (change: ReplicaChange): StoreChange => {
+  const { index, term, command, session, serial, problem } = change
+  if (!shown.has(change))
+    shown.set(change, { index, position: positionText(change), term, command, session, serial, patches: change.patches(), problem })
+  return shown.get(change)!
+}
+
+export const viewsOf = (options: ViewsOptions): Views<State> => {
+  const { store$, stopped$, maxHistory } = options
+  const kept$ = new BehaviorSubject<ReadonlyArray<ReplicaChange>>([])
+  store$
+    .pipe(
+      filter(({ changes }) => changes.length > 0 && maxHistory > 0),
+      scan((kept: ReadonlyArray<ReplicaChange>, { changes }) => [...kept, ...changes].slice(-maxHistory), []),
+    )
+    .subscribe(kept$)
+  const history$ = kept$.pipe(map((kept) => kept.map(withPatches)))
+  const change$: Observable<StoreChange> = store$.pipe(
+    skip(1),
+    mergeMap(({ changes }) => changes.map(withPatches)),
+  )
+  return { ...readingOf(options), patches$: untilStopped(change$, stopped$), history$: untilStopped(history$, stopped$) }
+}

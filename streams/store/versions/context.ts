@@ -1,0 +1,20 @@
+import type { BehaviorSubject, Observable, SchedulerLike } from 'rxjs'
+import type { Raft } from '../../raft/server/raftServer.js'
+import type { Execute } from '../dispatch/executor.js'
+import type { Code } from '../../../src/store/versions/migration.js'
+import type { ReplicaState, StoreResult } from '../../../src/store/log/replica.js'
+
+/** The parts of a store with which it changes its version. */
+export interface VersionParts extends Code {
+  readonly raft: Pick<Raft<Uint8Array, StoreResult>, 'id' | 'role$' | 'state$' | 'stopped$' | 'propose' | 'changeMembership'>
+  readonly store$: BehaviorSubject<ReplicaState>
+  /**
+   * Emits once, when the replica has all that was committed before. So the stages that a restart replays cause nothing.
+   */
+  readonly caughtUp$: Observable<unknown>
+  readonly execute: Execute
+  readonly activation: 'automatic' | 'manual'
+  readonly heartbeatMs: number
+  readonly maxCommandBytes: number
+  readonly scheduler: SchedulerLike
+}

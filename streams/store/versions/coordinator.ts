@@ -1,0 +1,91 @@
+import { defer, distinctUntilChanged, EMPTY, exhaustMap, ignoreElements, type Observable, subscribeOn } from 'rxjs'
+import { isVoter, membersOf, stateMachineVersionOf, versionOf } from '../../../src/raft/state/configuration.js'
+import { lastRunOf } from '../../../src/raft/state/runs.js'
+import type { Server } from '../../../src/raft/state/server.js'
+import { allows, commonVersions, newestVersion, type Versions } from '../../../src/raft/state/version.js'
+import { bytesOfEntry, rolloutEntry } from '../../../src/store/log/entry.js'
+import { nextMove } from '../../../src/store/versions/rollout.js'
+import { whileLeading } from '../../raft/server/whileLeading.js'
+import { versionedOf } from '../../../src/store/versions/migration.js'
+import { conversionsOf } from '../../../src/store/reduce/conversions.js'
+import type { VersionParts } from './context.js'
+import { supports } from '../../../src/store/format/formats.js'
+
+/** A member is absent after so long without an answer. A restart takes less. */
+const absentAfterMs = 10_000
+
+/** The time in which the leader sees that a member has come with other code, and writes that into the log. */
+export const noticedWithinMs = 1_000
+
+/** The leader's part in an activation. It looks for work with each heartbeat, which also repeats what was lost. */
+export const leading = (parts: VersionParts): Observable<never> => {
+  const { raft, scheduler } = parts
+  const work$ = raft.state$.pipe(
+    distinctUntilChanged((a, b) => a.counters.heartbeat === b.counters.heartbeat),
+    exhaustMap((server) => {
+      const members = countedMembers(server, parts)
+      return (raising(parts, server, members) ?? moving(parts, members))?.pipe(subscribeOn(scheduler)) ?? EMPTY
+    }),
+  )
+  return whileLeading(raft.role$, work$).pipe(ignoreElements())
+}
+
+interface Counted extends Required<Versions> {
+  readonly id: string
+  readonly isAbsent: boolean
+}
+
+/**
+ * All members but absent learners, such as replicas that were scaled away. Storages without incarnations have no runs
+ * to report: then all count as the leader's code, and an older one says so when it should try the migration.
+ */
+const countedMembers = (server: Server, { version: own, heartbeatMs }: VersionParts): ReadonlyArray<Counted> => {
+  const { role, log, lastRuns } = server
+  return membersOf(log.configuration).flatMap((member) => {
+    const { id, incarnation } = member
+    const isAbsent = role._tag === 'Leader' && (role.follower(id)?.silentHeartbeats ?? 0) * heartbeatMs >= absentAfterMs
+    if (isAbsent && !isVoter(log.configuration, member)) return []
+    if (id === server.id || server.incarnation === null) return { id, isAbsent, version: newestVersion, stateMachineVersion: own }
+    const run = lastRunOf(lastRuns, id, incarnation)
+    return { id, isAbsent, version: run?.version ?? 1, stateMachineVersion: run?.stateMachineVersion ?? 1 }
+  })
+}
+
+/**
+ * The configuration follows the active version, so that older code stops at once. The core raises the cluster's version
+ * by itself, unless an absent learner holds it up.
+ */
+const raising = ({ raft, store$ }: VersionParts, { log }: Server, members: ReadonlyArray<Counted>): Observable<unknown> | null => {
+  const { configuration } = log
+  const version = members.length < membersOf(configuration).length ? commonVersions(members).version : versionOf(configuration)
+  const stateMachineVersion = allows(version, 'stateMachineVersion') ? Math.max(1, store$.value.version) : 1
+  const isHigher = version > versionOf(configuration) || stateMachineVersion > stateMachineVersionOf(configuration)
+  return isHigher ? defer(() => raft.changeMembership({ versions: { version, stateMachineVersion } })) : null
+}
+
+const moving = (parts: VersionParts, members: ReadonlyArray<Counted>): Observable<unknown> | null => {
+  const { raft, store$, reducing, activation } = parts
+  const { rollout, version: active } = store$.value
+  const hasTrials = supports(store$.value, 'trials')
+  const knowsFormat3 = ({ version }: Counted): boolean => allows(version, 'storeFormat3')
+  // `Begin` and `Format` go first.
+  if (active === 0 || (!hasTrials && members.every(knowsFormat3))) return null
+  const move = nextMove(rollout, {
+    leader: raft.id,
+    active,
+    isManual: activation === 'manual',
+    members: members.map((member) => ({
+      id: member.id,
+      version: member.stateMachineVersion,
+      isAble: !member.isAbsent && (knowsFormat3(member) || reducing.tables.length === 0),
+      canTry: hasTrials || knowsFormat3(member),
+    })),
+    triers: hasTrials ? members.map(({ id }) => id) : [raft.id],
+  })
+  if (move === null) return null
+  const entry =
+    move._tag === 'Raise'
+      ? { ...move, ...versionedOf(reducing, move.version, supports(store$.value, 'tables')), ...conversionsOf(parts) }
+      : rolloutEntry(move)
+  return defer(() => raft.propose(bytesOfEntry(entry)))
+}

@@ -1,0 +1,22 @@
+import ts from 'typescript'
+import { importsOf, offences, type Source } from './source.js'
+
+const writer = 'src/store/log/entry.ts'
+
+/** Code outside the store does not know which format is in force. It may read entries, and write one that fits all. */
+const forOutsiders = ['StoreEntry', 'entryIn', 'encodeRecoveryEntry']
+
+const isBatchLiteral = (node: ts.Node): boolean =>
+  ts.isObjectLiteralExpression(node) && /^\{\s*_tag: 'Reduce(WithUsers)?',\s*session\b/.test(node.getText())
+
+const serializesEntry = (node: ts.Node): boolean =>
+  ts.isCallExpression(node) && /^(textOf|stateTextOf|JSON\.stringify)\((\{\s*_tag:|entry\)|\w+Entry\b)/.test(node.getText())
+
+/** The places at which a source builds or serializes an entry of a store, and must leave that to `writer`. */
+export const strayEntryWrites = (source: Source): ReadonlyArray<string> => {
+  if (source.path === writer) return []
+  if (source.path.split('/')[1] === 'store') return offences(source, (node) => isBatchLiteral(node) || serializesEntry(node))
+  const imported = importsOf(source).flatMap(({ target, values }) => (target === writer ? values : []))
+  const forbidden = imported.filter((name) => !forOutsiders.includes(name))
+  return [...forbidden.map((name) => `${source.path} → ${name}`), ...offences(source, isBatchLiteral)]
+}
