@@ -8,6 +8,7 @@
 export { createRaft, type Raft } from './raft/server/createRaft.js'
 export { LogCompacted } from './raft/server/applyFrom.js'
 export type { Answering } from './raft/server/asks.js'
+export { type Change, ChangesError } from './raft/server/changes.js'
 export { leaderAmong } from './raft/server/leaderAmong.js'
 export type { Durations } from './raft/server/durations.js'
 export type { Counts, FollowerMetrics, Metrics } from './raft/server/metrics.js'
@@ -16,6 +17,13 @@ export { InvalidOption } from '../src/options/invalidOption.js'
 export { defaultClock, defaultTuning, type RaftOptions, tuned, type Tuning } from './raft/server/options.js'
 export type { Membership, MovedServer, ServerToAdd } from './raft/server/membershipRequest.js'
 export type { StopReason } from './raft/server/stopReason.js'
+
+// A replicated scan, and operators.
+export { type ScanMachine, scanMachine } from './raft/scan/scanMachine.js'
+export { ReducerError } from './raft/scan/scanProposal.js'
+export type { ScanRaft } from './raft/scan/scanServer.js'
+export { concatMapWithBackpressure } from './base/rx/concatMapWithBackpressure.js'
+export { whileLeading } from './raft/server/whileLeading.js'
 
 // Several groups on one machine.
 export { createHost, type Group, type Host, type HostOptions } from './raft/host/host.js'

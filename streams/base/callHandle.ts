@@ -12,16 +12,35 @@ export interface CallKind<Failure> {
 
 const warned = new Set<string>()
 
+/** An Observable that looks as if one could await it, and warns if a program does. */
+export abstract class NotAPromise<Event> extends Observable<Event> {
+  /** @internal */
+  protected abstract get kind(): Pick<CallKind<never>, 'name'>
+
+  /**
+   * `await` looks for this method, finds none, and goes on at once. So the getter warns, once for each kind of call.
+   * A handle cannot become a promise: programs return it from async functions, and would get its result in its place.
+   */
+  private get then(): undefined {
+    const { name } = this.kind
+    if (!warned.has(name)) warn(`\`await ${name}\` does not wait, and neither does an async function that returns it: add \`.result()\`.`)
+    warned.add(name)
+    return undefined
+  }
+}
+
 /**
  * A call that has begun: a proposal, a read, a change of members, a transfer or a dispatch. It is an Observable of its
- * progress, which replays. Subscribing and unsubscribing only watch it. It is no promise: await its `result()`.
+ * progress, which replays. Subscribing and unsubscribing only watch it. It is not a promise: await its `result()`.
  */
-export abstract class CallHandle<Event, Result, Failure> extends Observable<Event> implements Call<Event, Result> {
+export abstract class CallHandle<Event, Result, Failure> extends NotAPromise<Event> implements Call<Event, Result> {
   /** @internal Set once a signal has ended the call itself, and not only a wait for it. */
   protected abortion: { readonly cause: unknown } | undefined
+  /** @internal The server of this call. If it has failed, that is the cause of the call's error. */
+  server: { readonly failure: { readonly cause: unknown } | undefined } | undefined
 
   /** @internal */
-  protected abstract get kind(): CallKind<Failure>
+  protected abstract override get kind(): CallKind<Failure>
 
   /** @internal The result or the failure, if this event is the last one. */
   abstract endOf(event: Event): Either<Failure, Result> | null
@@ -43,7 +62,7 @@ export abstract class CallHandle<Event, Result, Failure> extends Observable<Even
         const end = endOf(event)
         if (end === null) return
         if (isRight(end)) resolve(end.right)
-        else reject(new this.kind.Error(end.left, this.abortion))
+        else reject(new this.kind.Error(end.left, this.abortion ?? this.server?.failure))
       }
       // eslint-disable-next-line @typescript-eslint/no-deprecated -- a proposal takes a function without a Subscriber
       this.subscribe(settle, reject)
@@ -53,16 +72,5 @@ export abstract class CallHandle<Event, Result, Failure> extends Observable<Even
   /** @internal A signal ends only the wait, and the call goes on. */
   protected abortWith(signal: Signal, reject: (error: Error) => void): void {
     abortedBefore(this, signal).subscribe((cause) => reject(new this.kind.Error(this.indeterminate(), { cause })))
-  }
-
-  /**
-   * `await` looks for this method, finds none, and goes on at once. So the getter warns, once for each kind of call.
-   * A handle cannot become a promise: programs return it from async functions, and would get its result in its place.
-   */
-  private get then(): undefined {
-    const { name } = this.kind
-    if (!warned.has(name)) warn(`\`await ${name}\` does not wait, and neither does an async function that returns it: add \`.result()\`.`)
-    warned.add(name)
-    return undefined
   }
 }

@@ -1,8 +1,12 @@
 import { withDefaults } from '../../src/options/given.js'
+import { whole } from '../../src/options/checks.js'
+import { checkSpelling } from '../../src/options/misspelt.js'
 import { present } from '../base/rx/present.js'
 import { createRaft, type Raft } from '../raft/server/createRaft.js'
+import type { InputOf, ScanRaft, ScanRaftOptions } from '../raft/scan/scanServer.js'
+import type { ServerHooks } from '../raft/server/hooks.js'
 import { hashAlarmFamily } from '../raft/server/metricFamilies.js'
-import type { RaftOptions } from '../raft/server/options.js'
+import { type RaftOptions, tuned, type Tuning } from '../raft/server/options.js'
 import { createStore, type Store } from '../store/createStore.js'
 import { dueFamilies } from '../store/jobs/due/metrics.js'
 import type { StoreOptions } from '../store/options.js'
@@ -61,9 +65,31 @@ export const openStoreOn = <Slices extends Readonly<Record<string, AnySlice>>>(
     }
   })
 
+/** The options that `openRaft` has beside those of its server. */
+interface OpenRaftOptions extends ReplicaOptions {
+  /**
+   * The longest time that a proposal or `readValue` waits while no leader is known. Then it is `NotLeader`. Default:
+   * ten seconds, or four times `electionTimeoutMs.max` if that is longer.
+   */
+  readonly leaderWaitMs?: number | undefined
+}
+
 /**
- * The same for a Raft server with a state machine of your own. Followers forward proposals, unless `forwardProposals`
- * is false.
+ * Opens a replica of a `scanMachine` on this machine, as `openStore` does. Followers forward proposals.
+ *
+ * @example
+ * import { scanMachine } from 'rxraft'
+ *
+ * const sum = scanMachine((total: number, n: number) => total + n, 0)
+ * const server = await openRaft({ id: 'n1', peers: 'local', data: './data', stateMachine: sum })
+ * console.log(await server.propose(1).result())
+ */
+export function openRaft<C, S, R, Input>(
+  options: OpenRaftOptions & Omit<ScanRaftOptions<C, S, R, Input>, Own>,
+): Promise<ScanRaft<C, S, R, InputOf<C, Input>> & Replica>
+/**
+ * The same for a Raft server with a state machine of your own. It resolves without waiting for a leader, and proposals
+ * wait for one. Followers forward them, unless `forwardProposals` is false.
  *
  * @example
  * import { utf8 } from 'rxraft'
@@ -71,10 +97,20 @@ export const openStoreOn = <Slices extends Readonly<Record<string, AnySlice>>>(
  * const server = await openRaft({ id: 'n1', peers: 'local', data: './data', codec: utf8 })
  * server.changes().subscribe((change) => console.log(change))
  */
-export const openRaft = <C = Uint8Array, R = undefined>(
-  options: ReplicaOptions & Omit<RaftOptions<C, R>, Own>,
-): Promise<Raft<C, R> & Replica> =>
-  openReplica({}, options, (parts) => {
-    const server = createRaft<C, R>({ ...withDefaults({ forwardProposals: true }, othersIn(options)), ...parts })
+export function openRaft<C = Uint8Array, R = undefined, Input = C>(
+  options: OpenRaftOptions & Omit<RaftOptions<C, R, Input>, Own>,
+): Promise<Raft<C, R, Input> & Replica>
+export function openRaft(options: OpenRaftOptions & Partial<Tuning>): Promise<unknown> {
+  return openReplica({}, options, (parts, events) => {
+    const hooks: ServerHooks = { leaderWaitMs: leaderWaitIn(options), logWarning: events.notice }
+    const server = createRaft({ ...withDefaults({ forwardProposals: true }, othersIn(options)), ...hooks, ...parts })
     return { server, raft: server, contents: raftContents(server, options.scheduler), answers: raftAnswers }
   })
+}
+
+const leaderWaitIn = (options: OpenRaftOptions & Partial<Tuning>): number => {
+  checkSpelling(options, ['leaderWaitMs'])
+  const { leaderWaitMs = Math.max(10_000, 4 * tuned(options).electionTimeoutMs.max) } = options
+  whole(0)('leaderWaitMs', leaderWaitMs)
+  return leaderWaitMs
+}

@@ -12,6 +12,7 @@ import type { Network } from '../raft/network/network.js'
 import type { Raft, StopReason } from '../raft/server/createRaft.js'
 import type { MetricFamily } from '../raft/server/metricFamilies.js'
 import { defaultClock } from '../raft/server/options.js'
+import { describeFailure } from '../raft/server/stopReason.js'
 import { isWaiting, type Notify } from '../raft/storage/disk/notice.js'
 import type { Storage } from '../raft/storage/storage.js'
 import { stall$ as realStall$ } from '../recorder/eventLoop.js'
@@ -57,7 +58,7 @@ export class OpenError extends Error {
     readonly reason: StopReason,
     options?: { readonly cause?: unknown },
   ) {
-    super('message' in reason ? reason.message : 'Aborted: the replica was not opened.', options)
+    super('message' in reason ? describeFailure(reason) : 'Aborted: the replica was not opened.', options)
   }
 }
 
@@ -137,7 +138,7 @@ export const openReplica = async <S extends { start(): void }>(
   const error = await firstValueFrom(
     merge(
       whenAborted(signal).pipe(map((cause) => new OpenError({ _tag: 'Killed' }, { cause }))),
-      raft.stopped$.pipe(map((reason) => new OpenError(reason))),
+      raft.stopped$.pipe(map((reason) => new OpenError(reason, 'cause' in reason ? { cause: reason.cause } : undefined))),
       starting(runtime, server, raft).pipe(map(() => null)),
     ),
   )
@@ -146,7 +147,7 @@ export const openReplica = async <S extends { start(): void }>(
     throw error
   }
   raft.stopped$.subscribe((reason) => {
-    if ('message' in reason) events.report({ _tag: 'Stopped', level: 'error', message: `${id} has stopped. ${reason.message}` })
+    if ('message' in reason) events.report({ _tag: 'Stopped', level: 'error', message: `${id} has stopped. ${describeFailure(reason)}` })
     events.event$.complete()
   })
   stall$.pipe(takeUntil(raft.stopped$)).subscribe()

@@ -1,5 +1,6 @@
-import { Observable, type Observer, type SchedulerLike, Subscription } from 'rxjs'
+import { Observable, type Observer, type SchedulerLike, type Subscriber, Subscription } from 'rxjs'
 import { wallNowOf } from '../time/clock.js'
+import { emitWithValve, type Valve } from './backpressure.js'
 import { IterableObservable } from './iterable.js'
 
 /**
@@ -27,14 +28,14 @@ const maxStepsPerSlice = 4_096
 
 /**
  * A stream whose values are made when the reader asks for them, so it has no buffer. `for await` asks for one at a
- * time. A subscription asks for all, and gets them in time slices.
+ * time. A subscription asks for all, and gets them in time slices, unless a consumer closes its valve.
  */
 export class CursorObservable<T> extends IterableObservable<T> {
   constructor(
     readonly cursor: Cursor<T>,
     private readonly scheduler: SchedulerLike,
   ) {
-    super(new Observable((subscriber) => read(cursor, subscriber, { lifetime: subscriber, isWaiting: () => true, scheduler }).wake()))
+    super(new Observable((subscriber) => readWithValve(cursor, subscriber, scheduler)))
   }
 
   override [Symbol.asyncIterator](): AsyncIterableIterator<T> {
@@ -64,6 +65,25 @@ export class CursorObservable<T> extends IterableObservable<T> {
   }
 }
 
+const readWithValve = <T>(cursor: Cursor<T>, subscriber: Subscriber<T>, scheduler: SchedulerLike): void => {
+  let pauses = 0
+  const valve: Valve = {
+    pause: () => {
+      pauses++
+      return () => {
+        if (--pauses === 0) run()
+      }
+    },
+  }
+  const observer: Observer<T> = {
+    next: (value) => emitWithValve(valve, subscriber, value),
+    error: (error: unknown) => subscriber.error(error),
+    complete: () => subscriber.complete(),
+  }
+  const { run, wake } = read(cursor, observer, { lifetime: subscriber, isWaiting: () => pauses === 0, scheduler })
+  wake()
+}
+
 /** Gives values to the observer while it waits. `run` does that now, and `wake` in the next turn. */
 const read = <T>(
   cursor: Cursor<T>,
@@ -74,6 +94,7 @@ const read = <T>(
   let turn: Subscription | undefined
   let steps = 0
   let begunAt = 0
+  let isRunning = false
 
   const wake = (): void => {
     if (lifetime.closed) return
@@ -85,6 +106,8 @@ const read = <T>(
   }
   const isSpent = (): boolean => steps >= maxStepsPerSlice || (steps > 0 && now() - begunAt >= maxTimeSliceMs)
   const run = (): void => {
+    if (isRunning) return
+    isRunning = true
     if (steps === 0) begunAt = now()
     try {
       while (!lifetime.closed && isWaiting() && !isSpent()) {
@@ -101,6 +124,8 @@ const read = <T>(
     } catch (error) {
       observer.error(error)
       lifetime.unsubscribe()
+    } finally {
+      isRunning = false
     }
   }
   lifetime.add(() => turn?.unsubscribe())

@@ -7,7 +7,7 @@ import {
   type Subscription,
   type TeardownLogic,
 } from 'rxjs'
-import { type Listener, Watcher } from './watcher.js'
+import { completeSafely, type Listener, Watcher } from './watcher.js'
 
 /**
  * A hot stream for the hot path. It is like a `Subject`, but does less for subscribers that come and go during an
@@ -46,7 +46,7 @@ export class Hot<T> extends Observable<T> {
 
   complete(): void {
     this.ended = true
-    for (const subscriber of this.subscribers) subscriber.complete()
+    for (const subscriber of this.subscribers) completeSafely(subscriber)
   }
 
   protected enter(subscriber: Listener<T>): () => void {

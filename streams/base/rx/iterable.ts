@@ -1,4 +1,5 @@
 import { from, Observable, type ObservableInput, Subject, takeUntil } from 'rxjs'
+import { currentValve } from './backpressure.js'
 
 /**
  * More values came than the reader of an async iterator took. The iteration ended so that the values could not fill the
@@ -20,13 +21,13 @@ export class IteratorOverrun extends Error {
 
 /**
  * A stream as an `AsyncIterable`: it buffers up to `maxBuffered` values between two reads. The next value ends the
- * iteration with an `IteratorOverrun`. Leaving the loop unsubscribes.
+ * iteration with an `IteratorOverrun`. `changes()` pauses instead, also within a pipe. Leaving the loop unsubscribes.
  *
  * @example
  * for await (const leader of iterate(server.leader$)) console.log(leader)
  */
 export const iterate = <T>(stream$: ObservableInput<T>, { maxBuffered = 65_536 } = {}): AsyncIterableIterator<T> => {
-  const buffer: T[] = []
+  const buffer: { readonly value: T; readonly resume: (() => void) | undefined }[] = []
   const readers: { readonly resolve: (r: IteratorResult<T>) => void; readonly reject: (e: unknown) => void }[] = []
   let ending: { readonly error: unknown } | 'complete' | null = null
 
@@ -47,7 +48,7 @@ export const iterate = <T>(stream$: ObservableInput<T>, { maxBuffered = 65_536 }
       next: (value) => {
         const reader = readers.shift()
         if (reader !== undefined) reader.resolve({ done: false, value })
-        else if (buffer.length < maxBuffered) buffer.push(value)
+        else if (buffer.length < maxBuffered) buffer.push({ value, resume: currentValve()?.pause() })
         else finish({ error: new IteratorOverrun(maxBuffered) })
       },
       error: (error: unknown) => finish({ error }),
@@ -57,7 +58,9 @@ export const iterate = <T>(stream$: ObservableInput<T>, { maxBuffered = 65_536 }
   const iterator: AsyncIterableIterator<T> = {
     [Symbol.asyncIterator]: () => iterator,
     next: () => {
-      if (buffer.length > 0) return Promise.resolve({ done: false, value: buffer.shift()! })
+      const buffered = buffer.shift()
+      buffered?.resume?.()
+      if (buffered !== undefined) return Promise.resolve({ done: false, value: buffered.value })
       if (ending === 'complete') return Promise.resolve({ done: true, value: undefined })
       // eslint-disable-next-line @typescript-eslint/prefer-promise-reject-errors -- a stream's error is passed on as it is
       if (ending !== null) return Promise.reject(ending.error)
@@ -67,7 +70,7 @@ export const iterate = <T>(stream$: ObservableInput<T>, { maxBuffered = 65_536 }
     },
     return: () => {
       finish('complete')
-      buffer.length = 0
+      for (const { resume } of buffer.splice(0)) resume?.()
       return Promise.resolve({ done: true, value: undefined })
     },
   }

@@ -6,6 +6,20 @@ export interface Listener<T> {
   complete(): void
 }
 
+/** The error has no handler, so RxJS reports it later, outside of this call. */
+const reportUnhandled = (error: unknown): void => void throwError((): unknown => error).subscribe()
+
+/** Ends subscriptions. A `finalize` of a user may throw, which must not keep the caller from ending the others. */
+export const tearDownSafely = (tearDown: () => void): void => {
+  try {
+    tearDown()
+  } catch (error) {
+    reportUnhandled(error)
+  }
+}
+
+export const completeSafely = (listener: Pick<Listener<never>, 'complete'>): void => tearDownSafely(() => listener.complete())
+
 /**
  * The subscription of one function. It costs one object, and one call per value; RxJS makes four of each. Use it for
  * values that come many thousand times a second.
@@ -20,8 +34,7 @@ export class Watcher<T> extends Subscription implements Listener<T> {
     try {
       this.onValue(value)
     } catch (error) {
-      // The error has no handler, so RxJS reports it later, outside of this call.
-      throwError((): unknown => error).subscribe()
+      reportUnhandled(error)
     }
   }
 

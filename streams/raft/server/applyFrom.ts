@@ -5,7 +5,6 @@ import { whole } from '../../../src/options/checks.js'
 import type { Latest } from '../../base/rx/hotInternals.js'
 import type { AppliedSink } from '../sinks/applied.js'
 import type { ApplyMsg } from '../stateMachine/stateMachine.js'
-import type { Codec } from '../wire/codec.js'
 
 /**
  * The error of `applyFrom`: a snapshot has replaced the entries from `index` to `snapshotIndex`, so this server cannot
@@ -33,11 +32,11 @@ export class LogCompacted extends Error {
 interface Sources<C> {
   readonly state$: Latest<Server>
   readonly machine: Pick<AppliedSink<C, never>, 'apply$' | 'restore$' | 'givenIndex'>
-  readonly codec: Codec<C>
+  readonly decode: (command: Uint8Array) => C
 }
 
 /** The commands from `index` on: those in the log, then the next ones. It fails rather than skip one. */
-export const applyFrom = <C>(index: number, { state$, machine, codec }: Sources<C>): Observable<ApplyMsg<C>> => {
+export const applyFrom = <C>(index: number, { state$, machine, decode }: Sources<C>): Observable<ApplyMsg<C>> => {
   whole(0)('index', index)
   return new Observable((subscriber) => {
     let next = logIndex(Math.max(index, 1))
@@ -50,7 +49,7 @@ export const applyFrom = <C>(index: number, { state$, machine, codec }: Sources<
       checkSnapshot(log.base.index)
       if (subscriber.closed || next > machine.givenIndex()) break
       const entry = log.at(next)
-      if (entry?.kind === 'command') subscriber.next({ index: next, term: entry.term, command: codec.decode(entry.command) })
+      if (entry?.kind === 'command') subscriber.next({ index: next, term: entry.term, command: decode(entry.command) })
       next = after(next)
     }
     subscriber.add(machine.restore$.subscribe((snapshot) => checkSnapshot(snapshot.index)))

@@ -1,5 +1,6 @@
 import type { LogIndex } from '../../../src/raft/ids.js'
-import { signalIn, type WaitOptions } from '../../base/abort.js'
+import { type Aborted, type Signal, signalIn, type WaitOptions } from '../../base/abort.js'
+import type { CallHandle, CallKind } from '../../base/callHandle.js'
 import { fn, oneOf, optional } from '../../../src/options/checks.js'
 import type { MembershipSink } from '../sinks/membership.js'
 import { membershipKind, MembershipStory } from '../sinks/membershipProgress.js'
@@ -11,13 +12,14 @@ import type { ReadOptions, ReadsSink } from '../sinks/reads.js'
 import { stopped } from '../sinks/stopped.js'
 import type { TransfersSink } from '../sinks/transfer.js'
 import { Abortable } from './abortable.js'
+import type { Lifecycle } from './lifecycle.js'
 import { type Membership, membershipRequest } from './membershipRequest.js'
 import { checkedId } from './options.js'
 import type { Raft } from './raftServer.js'
 
 export interface AskingOptions<R, Input> {
   readonly encode: (command: Input) => Uint8Array
-  readonly hasStopped: () => boolean
+  readonly lifecycle: Pick<Lifecycle, 'isEnding' | 'failure'>
   readonly clients: Pick<ProposalsSink<R>, 'propose'>
   readonly readers: Pick<ReadsSink, 'read'>
   readonly members: Pick<MembershipSink, 'changeMembership'>
@@ -29,7 +31,17 @@ export interface AskingOptions<R, Input> {
  * soon. A server that has stopped says so.
  */
 export const asking = <R, Input>(options: AskingOptions<R, Input>): Calls<R, Input> => {
-  const { hasStopped, encode, clients, readers, members, operators } = options
+  const { lifecycle, encode, clients, readers, members, operators } = options
+  const hasStopped = (): boolean => lifecycle.isEnding
+  const call = <Failure>(
+    signal: Signal | undefined,
+    kind: CallKind<Failure | Aborted>,
+    begin: () => CallHandle<unknown, unknown, Failure>,
+  ): unknown => {
+    const handle = signal === undefined ? begin() : new Abortable(signal, kind, begin)
+    handle.server = lifecycle
+    return handle
+  }
   const propose = (command: Uint8Array): Proposal<R> => (hasStopped() ? ended(new Proposal<R>(command)) : clients.propose(command))
   const beginRead = <A>(read: (index: LogIndex) => A, how?: ReadOptions): Reading<A> => {
     if (!hasStopped()) return readers.read(read, how)
@@ -41,16 +53,14 @@ export const asking = <R, Input>(options: AskingOptions<R, Input>): Calls<R, Inp
     const signal = signalIn(how, 'consistency')
     fn('read', read)
     aConsistency('consistency', how?.consistency)
-    if (signal === undefined) return beginRead(read, how)
-    return new Abortable(signal, readKind, () => beginRead((index) => (signal.aborted ? undefined : read(index)), how))
+    return call(signal, readKind, () => beginRead((index) => (signal?.aborted === true ? undefined : read(index)), how))
   }
   // Only a call with a signal can end as `Aborted`. The overloads of `Raft` say so.
-  /* eslint-disable @typescript-eslint/no-unsafe-class-instance-assignment -- the overloads give another type */
   return {
     propose: (command: Input, how?: WaitOptions) => {
       const signal = signalIn(how)
       const bytes = encode(command)
-      return signal === undefined ? propose(bytes) : new Abortable(signal, proposalKind, propose.bind(null, bytes))
+      return call(signal, proposalKind, propose.bind(null, bytes))
     },
     read$,
     readIndex: (how?: ReadOptions & WaitOptions) => read$((index) => index, how),
@@ -58,13 +68,13 @@ export const asking = <R, Input>(options: AskingOptions<R, Input>): Calls<R, Inp
       const signal = signalIn(how)
       const request = membershipRequest(change)
       const begin = (): MembershipStory => (hasStopped() ? asStopped(new MembershipStory()) : members.changeMembership(request))
-      return signal === undefined ? begin() : new Abortable(signal, membershipKind, begin)
+      return call(signal, membershipKind, begin)
     },
     transferLeadership: (to?: string, how?: WaitOptions) => {
       const signal = signalIn(how)
       const id = to === undefined ? null : checkedId(to, 'to')
       const begin = (): LeadershipTransfer => (hasStopped() ? asStopped(new LeadershipTransfer()) : operators.transfer(id))
-      return signal === undefined ? begin() : new Abortable(signal, transferKind, begin)
+      return call(signal, transferKind, begin)
     },
   } as Calls<R, Input>
 }

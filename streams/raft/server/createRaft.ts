@@ -8,6 +8,8 @@ import { raft } from '../loop/raft.js'
 import type { Inspection } from '../loop/run.js'
 import { type Beside, bothBeside } from '../loop/sources.js'
 import { type States, throughImmer } from '../loop/throughImmer.js'
+import { isScanMachine } from '../scan/scanMachine.js'
+import { createScanServer, type InputOf, type ScanRaft, type ScanRaftOptions } from '../scan/scanServer.js'
 import { applied, type AppliedSink } from '../sinks/applied.js'
 import { electionTimer } from '../sinks/electionTimer.js'
 import { flush } from '../sinks/flush.js'
@@ -22,9 +24,10 @@ import { bytes, type Codec, commandBytes } from '../wire/codec.js'
 import { asking } from './asking.js'
 import { Asks, type AsksOptions } from './asks.js'
 import { closing } from './closing.js'
+import { type ServerHooks, warnOf } from './hooks.js'
 import { Lifecycle, type LoopStorage } from './lifecycle.js'
 import { Observed } from './observed.js'
-import { byteArray } from '../../../src/options/checks.js'
+import { byteArray, record } from '../../../src/options/checks.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { givenAway } from '../../base/givenAway.js'
 import { clockOf, defaultClock } from '../../base/time/defaultClock.js'
@@ -70,11 +73,26 @@ export function createRaft<C = Uint8Array, R = undefined, Input = C>(
 export function createRaft<C = Uint8Array, R = undefined>(
   options: RaftOptions<C, R> & { readonly codec?: undefined },
 ): [C] extends [Uint8Array] ? Raft<C, R> : Uint8Array extends C ? Raft<C, R> : NeedsCodec
+/**
+ * Makes a Raft server (§5) that replicates a `scanMachine`.
+ *
+ * @example
+ * const sum = scanMachine((total: number, n: number) => total + n, 0)
+ * createRaft({ id: 'n1', network, storage, stateMachine: sum }).value$.subscribe(console.log)
+ */
+export function createRaft<C, S, R, Input>(options: ScanRaftOptions<C, S, R, Input>): ScanRaft<C, S, R, InputOf<C, Input>>
 /** Makes a Raft server (§5) of options whose type does not say if they have a codec. `propose` checks each command. */
 export function createRaft<C = Uint8Array, R = undefined>(options: RaftOptions<C, R>): Raft<C, R>
-export function createRaft<C, R>(options: RaftOptions<C, R> & StoreHooks): Raft<C, R> | NeedsCodec {
-  return serverOf(options, inMemoryOrOnDisk, (states) => (options.step === undefined ? throughImmer(states) : states))
+export function createRaft<C, R>(options: RaftOptions<C, R> | ScanRaftOptions<C, unknown, R>): Raft<C, R> | NeedsCodec {
+  record('options', options)
+  return hasScanMachine(options) ? createScanServer<C, unknown, R>(options, createPlainServer) : createPlainServer(options)
 }
+
+const hasScanMachine = <C, R>(options: RaftOptions<C, R> | ScanRaftOptions<C, unknown, R>): options is ScanRaftOptions<C, unknown, R> =>
+  isScanMachine(options.stateMachine)
+
+const createPlainServer = <C, R>(options: RaftOptions<C, R>): Raft<C, R> =>
+  serverOf(options, inMemoryOrOnDisk, (states) => (options.step === undefined ? throughImmer(states) : states))
 
 /**
  * @internal `createRaft` for a store, which has its state in memory and gives a `step`. So the bundle of a page with a
@@ -83,9 +101,13 @@ export function createRaft<C, R>(options: RaftOptions<C, R> & StoreHooks): Raft<
 export const createStoreRaft = <R>(options: RaftOptions<Uint8Array, R>): Raft<Uint8Array, R> => serverOf(options, inMemory, identity)
 
 /** `shown` makes the states that users get. */
-const serverOf = <C, R>(options: RaftOptions<C, R> & StoreHooks, locate: Locate, shown: (states: States) => States): Raft<C, R> => {
+const serverOf = <C, R>(
+  options: RaftOptions<C, R> & StoreHooks & ServerHooks,
+  locate: Locate,
+  shown: (states: States) => States,
+): Raft<C, R> => {
   checkNames(options)
-  const { network, snapshots, step = checkedStep, random = Math.random, isPatient } = options
+  const { network, snapshots, step = checkedStep, random = Math.random, isPatient, leaderWaitMs, maxApplyMsPerTurn } = options
   const scheduler = clockOf(options.scheduler ?? defaultClock)
   const codec = options.codec ?? (bytes as unknown as Codec<C>) // `commandBytes` checks each command.
   const tuning = tuned(options)
@@ -93,12 +115,15 @@ const serverOf = <C, R>(options: RaftOptions<C, R> & StoreHooks, locate: Locate,
   const id = checkedId(options.id)
   const { maxProposals, maxReads, maxCommandBytes, maxAppliesPerTurn, maxWaitingSends, maxEffectsPerTurn } = tuning
 
+  const warn = warnOf(options)
   const observed = new Observed(scheduler, options.group)
-  const location = locate(options, { state$: observed.state$, scheduler, opened: () => lifecycle.storage!.snapshots })
-  const machine: AppliedSink<C, R> = applied({ ...location, decode: (command) => codec.decode(command), scheduler, maxAppliesPerTurn })
-  const clients = proposals<R>({ scheduler, maxProposals, maxCommandBytes, result$: machine.result$, forwards: forwardsOf(tuning) })
+  const location = locate(options, { state$: observed.state$, scheduler, warn, opened: () => lifecycle.storage!.snapshots })
+  const decode = (command: Uint8Array): C => codec.decode(command)
+  const machine: AppliedSink<C, R> = applied({ ...location, decode, scheduler, maxAppliesPerTurn, maxApplyMsPerTurn })
+  const forwards = forwardsOf(tuning)
+  const clients = proposals<R>({ scheduler, maxProposals, maxCommandBytes, result$: machine.result$, forwards, leaderWaitMs })
   const leases = leasing(tuning, scheduler)
-  const readers = reads({ scheduler, maxReads, ...leases.readers })
+  const readers = reads({ scheduler, maxReads, leaderWaitMs, ...leases.readers })
   const members = membership({ scheduler, catchUpTimeoutMs: tuning.catchUpTimeoutMs })
   const operators = transfers({ scheduler, newLeaderWithinMs: tuning.electionTimeoutMs.max })
   const policy = snapshotPolicy({ ...location.policy, scheduler, maxEveryBytes: Math.max(1, tuning.maxLogBytes - maxCommandBytes) })
@@ -132,7 +157,7 @@ const serverOf = <C, R>(options: RaftOptions<C, R> & StoreHooks, locate: Locate,
   const completes = [observed.state$, machine.apply$, machine.restore$, observed.rejected$, observed.inspect$]
   const lifecycle: Lifecycle = new Lifecycle({ storage: location.storage, loop, onStep: observed.onStep, completes })
   const encode = (command: C): Uint8Array => commandBytes(codec, command)
-  const calls = asking({ encode, hasStopped: () => lifecycle.isEnding, clients, readers, members, operators })
+  const calls = asking({ encode, lifecycle, clients, readers, members, operators })
   const close = closing({ lifecycle, operators, state$: observed.state$, scheduler, handOverWithinMs: tuning.electionTimeoutMs.max })
   const states = shown(observed)
   const sources = { observed, states, machine, clients, readers, lifecycle, readState: location.readState, readIndex: calls.readIndex }
@@ -147,7 +172,7 @@ const serverOf = <C, R>(options: RaftOptions<C, R> & StoreHooks, locate: Locate,
     },
     ...calls,
     snapshot: snapshots === undefined ? takesNone : (index, data) => policy.offer(index, data),
-    ...views<C>({ ...sources, codec, scheduler, metricsMs: tuning.metricsMs, close }),
+    ...views<C>({ ...sources, codec, scheduler, metricsMs: tuning.metricsMs, close, warn }),
   }
 }
 

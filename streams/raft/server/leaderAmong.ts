@@ -8,7 +8,9 @@ import type { Raft } from './createRaft.js'
  * @example
  * const leader = await firstValueFrom(leaderAmong(servers))
  */
-export const leaderAmong = <C, R, Input = C>(servers: ReadonlyArray<Raft<C, R, Input>>): Observable<Raft<C, R, Input>> =>
+export const leaderAmong = <C, R, Input = C, Server extends Pick<Raft, 'role$'> = Raft<C, R, Input>>(
+  servers: ReadonlyArray<Server>,
+): Observable<Server> =>
   merge(
     ...servers.map((server) =>
       server.role$.pipe(

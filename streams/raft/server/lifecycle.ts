@@ -2,6 +2,7 @@ import { concat, defer, EMPTY, from, type Observable, ReplaySubject, Subject, Su
 import type { Recovered } from '../../../src/raft/state/server.js'
 import type { Inspection } from '../loop/run.js'
 import { endedBy, SharedEnd } from '../../base/rx/hotInternals.js'
+import { completeSafely, tearDownSafely } from '../../base/rx/watcher.js'
 import { type RunningStorage, withoutRecovered } from '../storage/runningStorage.js'
 import type { OpenStorage, Storage } from '../storage/storage.js'
 import { reasonOf, type StopReason } from './stopReason.js'
@@ -24,6 +25,8 @@ export class Lifecycle {
   readonly stopped$ = new ReplaySubject<StopReason>(1)
   /** The open storage while the server runs; null before it is open. */
   storage: RunningStorage | null = null
+  /** What has made the server fail, for the errors of its callers. */
+  failure: { readonly cause: unknown } | undefined
   private phase: 'built' | 'running' | 'closing' | 'stopped' = 'built'
   // Subjects, not subscriptions: a listener of the first state may stop the server before there is a subscription.
   /** Emits when the server begins to stop. Its storage is still open then. */
@@ -102,11 +105,12 @@ export class Lifecycle {
   private stop(reason: StopReason): void {
     if (this.isOver) return
     this.phase = 'stopped'
+    if ('message' in reason) this.failure = { cause: ('cause' in reason ? reason.cause : undefined) ?? reason }
     this.haltLoop$.next()
-    this.finishing.unsubscribe()
-    this.releaseStorage$.next()
+    tearDownSafely(() => this.finishing.unsubscribe())
+    tearDownSafely(() => this.releaseStorage$.next())
     for (const stream$ of this.options.completes) stream$.complete()
     this.stopped$.next(reason)
-    this.stopped$.complete()
+    completeSafely(this.stopped$)
   }
 }

@@ -112,12 +112,15 @@ export interface Raft<C = Uint8Array, R = unknown, Input = C> extends Disposing 
    * came with a version only from then on. It rises by itself when the last server was replaced. Replays the last.
    */
   readonly stateMachineVersion$: IterableObservable<number>
-  /** Every command as the state machine gets it, from now on (hot). Use `changes` for earlier ones. */
+  /**
+   * A copy of each command that the state machine gets, from now on (hot). It lacks those that a snapshot replaces, so
+   * compute a state with `scanMachine` or from `changes`.
+   */
   readonly apply$: IterableObservable<ApplyMsg<C>>
   /**
    * Every command after a position, once and in order, when it is applied here. Where the log no longer has the next
-   * one, the state comes in its place. `for await` reads at its own pace, without a buffer. It completes only when the
-   * server is closed or killed, and fails with a `ChangesError`. Throws `InvalidOption` if `after` is no position.
+   * one, the state comes in its place. It pauses for `concatMapWithBackpressure` and `for await`. It completes only when
+   * the server is closed or killed, and fails with a `ChangesError`. Throws `InvalidOption` if `after` is invalid.
    */
   changes(options?: ChangesOptions): IterableObservable<Change<C>>
   /**

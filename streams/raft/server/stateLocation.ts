@@ -4,8 +4,10 @@ import type { Server } from '../../../src/raft/state/server.js'
 import type { SnapshotPolicyOptions } from '../sinks/snapshotPolicy.js'
 import { durableParts } from '../stateMachine/durableParts.js'
 import type { Snapshot, StateMachine } from '../stateMachine/stateMachine.js'
+import { warnOfUnreadSnapshot } from '../stateMachine/unreadSnapshot.js'
 import type { SnapshotStorage, Storage } from '../storage/storage.js'
 import { isDurable, type RaftOptions } from './options.js'
+import type { Warn } from './warnings.js'
 
 /** The parts of a server that depend on where its state machine keeps the state. */
 export interface StateLocation<C, R> {
@@ -21,7 +23,12 @@ export interface StateLocation<C, R> {
 /** Makes those parts. `opened` gives the snapshots of the storage, once that is open. */
 export type Locate = <C, R>(
   options: Pick<RaftOptions<C, R>, 'storage' | 'stateMachine' | 'snapshots'>,
-  server: { readonly state$: Observable<Server>; readonly scheduler: SchedulerLike; readonly opened: () => SnapshotStorage },
+  server: {
+    readonly state$: Observable<Server>
+    readonly scheduler: SchedulerLike
+    readonly opened: () => SnapshotStorage
+    readonly warn: Warn
+  },
 ) => StateLocation<C, R>
 
 /** For a state machine that is a function, or for none. The snapshots in the storage hold the state. */
@@ -41,7 +48,9 @@ export const inMemory: Locate = ({ storage, stateMachine, snapshots }, { opened 
 /** For any state machine. A durable one keeps the state on its own disk. */
 export const inMemoryOrOnDisk: Locate = (options, server) => {
   const { storage, stateMachine, snapshots } = options
-  if (!isDurable(stateMachine)) return inMemory(options, server)
+  if (stateMachine === undefined) return inMemory(options, server)
+  if (!isDurable(stateMachine))
+    return inMemory({ ...options, stateMachine: warnOfUnreadSnapshot(stateMachine, server.scheduler, server.warn) }, server)
   const { take, readState, ...parts } = durableParts(storage, stateMachine, server.state$, server.scheduler)
   return { ...parts, readState: ({ log }) => readState(log.base.index), policy: { ...snapshots, take, isTrailing: true } }
 }

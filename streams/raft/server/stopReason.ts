@@ -1,4 +1,5 @@
 import { InvariantViolation } from '../../../src/raft/error.js'
+import { describeThrownAndPlace } from '../../base/text/thrown.js'
 import type { StateMachineError } from '../stateMachine/stateMachine.js'
 import type { NetworkError } from '../network/network.js'
 import type { StorageError } from '../storage/storage.js'
@@ -12,6 +13,12 @@ export type StopReason =
   | NetworkError
   | StateMachineError
   | { readonly _tag: 'Failed'; readonly message: string; readonly cause: unknown }
+
+/** Describes a failure for a log. It includes what a state machine threw. */
+export const describeFailure = (reason: Extract<StopReason, { readonly message: string }>): string =>
+  reason._tag === 'StateMachineFailed' && reason.cause !== undefined
+    ? `${reason.message} ${describeThrownAndPlace(reason.cause)}`
+    : reason.message
 
 /** Turns the error that ended the loop into a value. */
 export const reasonOf = (error: unknown): StopReason => {

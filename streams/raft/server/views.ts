@@ -17,6 +17,7 @@ import { metricsOf } from './metrics.js'
 import type { Observed } from './observed.js'
 import type { Raft } from './raftServer.js'
 import type { StopReason } from './stopReason.js'
+import { type Warn, warnOfSkippedCommands, warnOfUnseenFailure } from './warnings.js'
 
 export interface ViewsOptions<C> extends Pick<ChangesSources<C>, 'readState' | 'readIndex'> {
   readonly observed: Observed
@@ -30,6 +31,7 @@ export interface ViewsOptions<C> extends Pick<ChangesSources<C>, 'readState' | '
   readonly readers: Pick<ReadsSink, 'counts'>
   readonly lifecycle: Pick<Lifecycle, 'stopped$' | 'storage' | 'haltLoop$' | 'isEnding'>
   readonly close: () => void
+  readonly warn: Warn
 }
 
 type Views<C> = Omit<
@@ -41,8 +43,10 @@ type Views<C> = Omit<
 export const views = <C>(options: ViewsOptions<C>): Views<C> => {
   const { observed, machine, lifecycle } = options
   const { state$, rejected$ } = observed
-  const { stopped$ } = lifecycle
-  const decode = (command: Uint8Array): C => options.codec.decode(command)
+  const stopped$ = warnOfUnseenFailure(lifecycle.stopped$, options.warn)
+  const { apply$, restore$ } = warnOfSkippedCommands(machine, options.warn)
+  // A codec may return the bytes that it gets, and a subscriber must not reach those of the log.
+  const decode = (command: Uint8Array): C => options.codec.decode(new Uint8Array(command))
   const close = (): Observable<StopReason> => {
     options.close()
     return iterable(stopped$)
@@ -57,10 +61,10 @@ export const views = <C>(options: ViewsOptions<C>): Views<C> => {
     stateMachineVersion$: replaying(
       state$.pipe(changesOf(({ log, commitIndex }) => stateMachineVersionOf(log.configurationAt(commitIndex)))),
     ),
-    apply$: iterable(machine.apply$),
+    apply$: iterable(apply$),
     changes: (how) => changes({ ...options, state$, givenIndex: machine.givenIndex, decode }, how),
-    applyFrom: (index) => iterable(applyFrom(index, { state$, machine, codec: options.codec })),
-    restore$: iterable(machine.restore$),
+    applyFrom: (index) => iterable(applyFrom(index, { state$, machine, decode })),
+    restore$: iterable(restore$),
     rejected$: iterable(rejected$),
     metrics$: iterable(metrics(options)),
     inspect$: withPlainSteps(iterable(options.states.inspect$), observed.inspect$),

@@ -14,8 +14,10 @@ import { type LogIndex, logIndex, type SnapshotRef, type Term } from '../../../s
 import { type Sink, sinkOf } from '../loop/sink.js'
 import { kindOf } from '../../../src/options/kind.js'
 import { Hot } from '../../base/rx/hotInternals.js'
+import { wallNowOf } from '../../base/time/clock.js'
 import type { StorageError } from '../storage/storage.js'
 import { ApplyQueue } from './applyQueue.js'
+import { MachineInput } from './machineInput.js'
 import {
   type Applied,
   type ApplyMsg,
@@ -46,6 +48,8 @@ export interface AppliedOptions<C, R> {
    * long.
    */
   readonly maxAppliesPerTurn: number
+  /** The same limit as a time. Default: none. */
+  readonly maxApplyMsPerTurn?: number | undefined
   /**
    * Reads the first `size` bytes of a snapshot, as one value. You may leave it out if the server never has snapshots; a
    * snapshot from a leader then stops the server.
@@ -64,7 +68,7 @@ export type Result<R> =
 /** The state machine as a sink, and its streams for users. All streams are hot. */
 export interface AppliedSink<C, R> {
   readonly sink: Sink
-  /** Each command, just before the state machine gets it. */
+  /** Each command, just before the state machine gets it. It is a copy, so a subscriber may change it. */
   readonly apply$: Hot<ApplyMsg<C>>
   /** Each snapshot that the state machine begins with. */
   readonly restore$: Hot<Snapshot>
@@ -118,7 +122,7 @@ interface Seen<C, R> extends Pick<AppliedSink<C, R>, 'apply$' | 'restore$' | 're
 /** One run of the state machine's sink. */
 class Applying<C, R> {
   private readonly queue = new ApplyQueue()
-  private apply$ = new Hot<ApplyMsg<C>>()
+  private apply$ = new MachineInput<C>(() => this.schedule())
   private machine: Subscription | undefined
   private turn: Subscription | undefined
   private inTurn = false
@@ -154,20 +158,33 @@ class Applying<C, R> {
   private readonly takeTurn = (): void => {
     this.turn = undefined
     this.inTurn = true
-    const left = this.queue.giveTo(this.give, this.options.maxAppliesPerTurn, this.goesOn)
+    const goesOn = this.limitTurn()
+    const left = this.queue.giveTo(this.give, this.apply$.flush(this.options.maxAppliesPerTurn), goesOn)
     this.inTurn = false
     this.reportReached()
-    if (left === 0) this.schedule()
+    if (left === 0 || (this.queue.hasUngiven && !this.subscriber.closed)) this.schedule()
     else this.restoreNext()
   }
 
-  private readonly goesOn = (): boolean => !this.subscriber.closed
+  private readonly isOpen = (): boolean => !this.subscriber.closed
+
+  /** Returns a function that says whether the turn that begins now may go on. */
+  private limitTurn(): () => boolean {
+    const { maxApplyMsPerTurn, scheduler } = this.options
+    if (maxApplyMsPerTurn === undefined) return this.isOpen
+    const now = wallNowOf(scheduler)
+    const deadline = now() + maxApplyMsPerTurn
+    return () => this.isOpen() && now() < deadline
+  }
 
   private readonly give = (index: LogIndex, term: Term, bytes: Uint8Array): void => {
     const { stateMachine, decode } = this.options
     let command: C
+    let copy: ApplyMsg<C> | undefined
     try {
       command = decode(bytes)
+      // Without a listener, make no message: these messages were a third of the allocations of a commit.
+      if (this.seen.apply$.observed) copy = { index, term, command: decode(new Uint8Array(bytes)) }
     } catch (cause) {
       return this.fail(
         `The command at index ${index} cannot be decoded: every server of a cluster must use the same codec. What \`decode\` threw is the cause.`,
@@ -175,8 +192,7 @@ class Applying<C, R> {
       )
     }
     this.seen.given(index)
-    // Without a listener, make no message: these messages were a third of the allocations of a commit.
-    if (this.seen.apply$.observed) this.seen.apply$.next({ index, term, command })
+    if (copy !== undefined) this.seen.apply$.next(copy)
     if (stateMachine === null) this.answer(index, undefined as R)
     else this.apply$.next({ index, term, command })
   }
@@ -189,6 +205,7 @@ class Applying<C, R> {
       )
     }
     const term = this.queue.answered()
+    this.apply$.dropUpTo(index)
     this.reached = index
     this.seen.result$.next(result === hadBefore ? { _tag: 'Restored', index } : { _tag: 'Applied', index, term, result })
     // A state machine may answer hundreds of commands in a row: the core is notified once, in the next turn.
@@ -231,7 +248,7 @@ class Applying<C, R> {
   private begin(snapshot: Snapshot | null): void {
     this.machine?.unsubscribe()
     if (snapshot !== null) this.reportRestored(snapshot)
-    this.apply$ = new Hot<ApplyMsg<C>>()
+    this.apply$ = new MachineInput<C>(() => this.schedule())
     this.machine = this.answersAfter(snapshot).subscribe({
       next: (answer: Applied<R> | undefined) => {
         if (typeof answer?.index === 'number') this.answer(answer.index, answer.result)

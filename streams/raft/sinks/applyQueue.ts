@@ -39,6 +39,11 @@ export class ApplyQueue {
     return left
   }
 
+  /** True if `giveTo` has more commands. */
+  get hasUngiven(): boolean {
+    return this.giving < this.runs.length
+  }
+
   /** The index that must be answered next; null if the state machine owes no answer. */
   get expected(): LogIndex | null {
     const run = this.runs[0]

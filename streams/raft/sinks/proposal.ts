@@ -4,7 +4,7 @@ import type { Refusal } from '../../../src/raft/error.js'
 import { type LogIndex, logIndex, term, type Term } from '../../../src/raft/ids.js'
 import type { Aborted } from '../../base/abort.js'
 import { CallHandle, type CallKind } from '../../base/callHandle.js'
-import { type Listener, Watcher } from '../../base/rx/watcher.js'
+import { completeSafely, type Listener, Watcher } from '../../base/rx/watcher.js'
 import { type Stopped, stoppedSentence } from './stopped.js'
 
 /**
@@ -168,16 +168,18 @@ export class Proposal<R = unknown> extends CallHandle<ProposalEvent<R>, R, Propo
     this.watcher = null
     this.others = nobody
     watcher?.next(event)
-    watcher?.complete()
+    if (watcher !== null) completeSafely(watcher)
     for (const other of others) {
       other.next(event)
-      other.complete()
+      completeSafely(other)
     }
   }
 
   private emit(event: ProposalEvent<R>): void {
-    this.watcher?.next(event)
-    for (const other of this.others) other.next(event)
+    // A listener that joins during this event gets it by replay.
+    const { watcher, others } = this
+    watcher?.next(event)
+    for (const other of others) other.next(event)
   }
 
   private appendedEvent(): ProposalEvent<R> {

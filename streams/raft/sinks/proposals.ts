@@ -8,6 +8,7 @@ import { byteArray } from '../../../src/options/checks.js'
 import { endTimeSlice } from '../../base/time/clock.js'
 import type { Result } from './applied.js'
 import { EarlyResults } from './earlyResults.js'
+import { LeaderWait } from './leaderWait.js'
 import { Proposal, type ProposalEvent, type ProposalFailure } from './proposal.js'
 import { ProposalQueue } from './proposalQueue.js'
 import { stopped } from './stopped.js'
@@ -34,6 +35,8 @@ export interface ProposalsOptions<R = unknown> {
    * refuses proposals.
    */
   readonly forwards?: { readonly maxCommands: number; readonly maxBytes: number } | undefined
+  /** The longest time that a proposal waits while no leader is known. Then it is `NotLeader`. Default 0. */
+  readonly leaderWaitMs?: number | undefined
 }
 
 /**
@@ -85,6 +88,7 @@ class Clients<R> {
   /** The batches that the core has received. It answers within the turn, or when the leader has answered a follower. */
   private readonly asked = new Map<RequestId, ReadonlyArray<Proposal<R>>>()
   private readonly appended: ProposalQueue<R>
+  private readonly leaderless: LeaderWait<Proposal<R>>
   private readonly early: EarlyResults<R>
   /** The last index that this server's state machine has applied, or has from a snapshot. */
   private reached = logIndex(0)
@@ -97,6 +101,7 @@ class Clients<R> {
 
   constructor(private readonly options: ProposalsOptions<R>) {
     this.appended = new ProposalQueue(this.end)
+    this.leaderless = new LeaderWait(options, (proposal) => this.end(proposal, { _tag: 'NotLeader', leader: null }))
     this.early = new EarlyResults(options.maxProposals)
   }
 
@@ -144,6 +149,10 @@ class Clients<R> {
 
   private readonly offerGathered = (): void => {
     this.turn = undefined
+    if (this.leaderless.isEnabled && this.server !== null && leaderOf(this.server) === null) {
+      for (const proposal of this.gathered.splice(0)) this.leaderless.add(proposal)
+      return
+    }
     const batch = this.gathered.splice(0, this.batchLength())
     this.asked.set(++this.requests, batch)
     this.out?.next({ _tag: 'Proposed', request: this.requests, commands: batch.map(({ command }) => command) })
@@ -165,6 +174,9 @@ class Clients<R> {
     if (now.commitIndex !== before.commitIndex) this.appended.notifyCommitted(now)
     if (hasLostLeader(before, now)) this.appended.abandonUncommitted()
     if (before.role._tag === 'Leader' && now.role._tag !== 'Leader' && this.options.forwards !== undefined) this.refuseGathered(now)
+    if (this.leaderless.isEmpty || leaderOf(now) === null) return
+    this.gathered = [...this.leaderless.release(), ...this.gathered]
+    this.offerInTurn()
   }
 
   /** A leader's own decisions, such as the end of a lease, must not reach the next leader. So none is forwarded. */
@@ -244,7 +256,7 @@ class Clients<R> {
     this.asked.clear()
     this.early.clear()
     this.reached = logIndex(0)
-    const neverOffered = this.gathered
+    const neverOffered = [...this.leaderless.release(), ...this.gathered]
     this.gathered = []
     for (const proposal of neverOffered) this.end(proposal, stopped)
   }

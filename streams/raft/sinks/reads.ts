@@ -4,8 +4,9 @@ import type { ReadRefusal } from '../../../src/raft/error.js'
 import type { RaftEvent, RequestId } from '../../../src/raft/event.js'
 import type { LogIndex, Term } from '../../../src/raft/ids.js'
 import { leaseIndex } from '../../../src/raft/rules/leases.js'
-import type { Server } from '../../../src/raft/state/server.js'
+import { leaderOf, type Server } from '../../../src/raft/state/server.js'
 import { type Sink, sinkOf } from '../loop/sink.js'
+import { LeaderWait } from './leaderWait.js'
 import { Reading } from './reading.js'
 import { type Stopped, stopped } from './stopped.js'
 
@@ -19,6 +20,8 @@ export interface ReadsOptions {
    * paused.
    */
   readonly checkPause?: () => boolean
+  /** @internal The time limit of `waitsForLeader`. Default 0. */
+  readonly leaderWaitMs?: number | undefined
 }
 
 /**
@@ -33,6 +36,8 @@ export interface ReadsOptions {
 export interface ReadOptions {
   /** Default `linearizable`. */
   readonly consistency?: 'linearizable' | 'lease' | 'stale'
+  /** @internal True: the read waits while no leader is known. */
+  readonly waitsForLeader?: boolean
 }
 
 /**
@@ -101,8 +106,11 @@ class Readers {
   private server: Server | null = null
   private out: Subscriber<RaftEvent> | null = null
   private turn: Subscription | undefined
+  private readonly leaderless: LeaderWait<Waiting>
 
-  constructor(private readonly options: ReadsOptions) {}
+  constructor(private readonly options: ReadsOptions) {
+    this.leaderless = new LeaderWait(options, (reading) => this.refuse([reading], noServer))
+  }
 
   readonly sink: Sink = sinkOf(
     ['ReadConfirmed', 'ReadRefused'],
@@ -120,12 +128,13 @@ class Readers {
       }),
   )
 
-  read<A>(read: (index: LogIndex) => A, { consistency = 'linearizable' }: ReadOptions = {}): Reading<A> {
+  read<A>(read: (index: LogIndex) => A, { consistency = 'linearizable', waitsForLeader = false }: ReadOptions = {}): Reading<A> {
     const reading = new Reading(read)
     this.pending++
     if (this.server === null) this.refuse([reading], noServer)
     else if (this.pending > this.options.maxReads) this.refuse([reading], { _tag: 'Overloaded', limit: 'maxReads' })
     else if (consistency === 'stale') this.answer([reading], this.server.lastApplied)
+    else if (waitsForLeader && this.leaderless.isEnabled && leaderOf(this.server) === null) this.leaderless.add(reading)
     else {
       const leased = consistency === 'lease' ? this.leaseIndex() : null
       if (leased === null) this.gather(reading)
@@ -176,6 +185,7 @@ class Readers {
     // The entry at a confirmed index may be lost with its term. The log may then need a long time to reach that index
     // again.
     if (now.currentTerm !== before.currentTerm) this.refuseConfirmed()
+    if (!this.leaderless.isEmpty && leaderOf(now) !== null) for (const reading of this.leaderless.release()) this.gather(reading)
   }
 
   private onConfirmed({ request, index }: EffectOf<'ReadConfirmed'>): void {
@@ -235,6 +245,6 @@ class Readers {
     this.gathered = []
     this.refuseConfirmed(stopped)
     if (asked !== null) this.refuse(asked.batch, stopped)
-    this.refuse(gathered, stopped)
+    this.refuse([...this.leaderless.release(), ...gathered], stopped)
   }
 }

@@ -57,6 +57,8 @@ export interface SnapshotOptions {
    * @internal
    */
   readonly sink?: typeof snapshotStore
+  /** @internal True if a restart would take long to apply the log. By default a snapshot is due then. */
+  readonly isReplayLong?: () => boolean
 }
 
 /** The answer to an offered snapshot. Only `Taking` stores it. */
@@ -233,6 +235,7 @@ class Policy {
   /** By default the log must have grown in proportion to the last snapshot (thesis §5.1.2). */
   private isWorthIt({ id, log, lastApplied, snapshots }: Server): boolean {
     if (this.isSet) return this.isLong(log, lastApplied)
+    if (this.options.isReplayLong?.() === true) return true
     if (!this.isLong(log, lastApplied, earliestPart)) return false
     const part = partOf(id, log.configuration)
     return (

@@ -1,0 +1,26 @@
+import { kindOf } from '../../../src/options/kind.js'
+import { printable } from './printable.js'
+
+const maxLength = 1_000
+
+/** Describes a thrown value in one line, such as `RangeError: overdrawn`. It never throws itself. */
+export const describeThrown = (thrown: unknown): string => {
+  try {
+    const text = String(thrown)
+    return printable((text === '[object Object]' ? JSON.stringify(thrown) : text).slice(0, maxLength))
+  } catch {
+    return kindOf(thrown)
+  }
+}
+
+/** The first frame of an error's stack, such as `at withdraw (ledger.js:7:11)`. */
+export const placeOf = (thrown: unknown): string | undefined => {
+  const stack = typeof thrown === 'object' && thrown !== null && 'stack' in thrown ? thrown.stack : undefined
+  return typeof stack === 'string' ? /^ +(at .*)/m.exec(stack)?.[1] : undefined
+}
+
+/** Describes a thrown value for a log, with the place that threw it. */
+export const describeThrownAndPlace = (thrown: unknown): string => {
+  const place = placeOf(thrown)
+  return place === undefined ? describeThrown(thrown) : `${describeThrown(thrown)}, ${describeThrown(place)}`
+}

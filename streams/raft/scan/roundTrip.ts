@@ -1,0 +1,104 @@
+import { classOf, kindOf } from '../../../src/options/kind.js'
+import { describeThrown } from '../../base/text/thrown.js'
+import type { Codec } from '../wire/codec.js'
+
+/*
+ * One server reduces a state, and another reads it from a snapshot. They stay equal only if the codec gives that state
+ * back. So each new state is checked, and made what a snapshot would give.
+ */
+
+/** Returns a state as its codec gives it back. `previous` has passed this before. Throws if a part would be lost. */
+export type RoundTrip = <S>(state: S, previous?: S) => S
+
+class InvalidState extends TypeError {
+  override readonly name = 'InvalidState'
+}
+
+type Path = Array<string | number>
+type Fields = Readonly<Record<string | number, unknown>>
+
+/** The depth at which the stack overflows differs between machines. This limit is the same on all. */
+const maxDepth = 256
+
+const isObject = (value: unknown): value is Fields => typeof value === 'object' && value !== null
+
+/** By name, since a value may come from another realm. */
+const constructorOf = (value: object): string | undefined => (Object.getPrototypeOf(value) as object | null)?.constructor?.name
+
+const describe = (value: unknown): string => {
+  if (typeof value === 'number') return String(value)
+  return isObject(value) ? `an instance of ${constructorOf(value) ?? 'Object'}` : kindOf(value)
+}
+
+const printPath = (path: Path): string => `state${path.map((key) => (typeof key === 'number' ? `[${key}]` : `.${key}`)).join('')}`
+
+const checkDepth = (path: Path): void => {
+  if (path.length > maxDepth) throw new InvalidState(`The state has a cycle, or more than ${maxDepth} levels: refer to objects by an id.`)
+}
+
+/** For JSON. It visits only what has changed, and leaves out the fields that are `undefined`. */
+export const throughJson: RoundTrip = (state, previous) => toJsonValue(state, previous, []) as typeof state
+
+const toJsonValue = (value: unknown, previous: unknown, path: Path): unknown => {
+  if (value === null || typeof value === 'string' || typeof value === 'boolean' || Number.isFinite(value)) return value
+  if (!isObject(value) || !['Object', 'Array'].includes(constructorOf(value) ?? 'Object'))
+    throw new InvalidState(
+      `${printPath(path)} is ${describe(value)}, which JSON does not give back: convert it, or give scanMachine a codec.`,
+    )
+  checkDepth(path)
+  const isArray = Array.isArray(value)
+  const before = isObject(previous) ? previous : {}
+  const replaced = new Map<string | number, unknown>()
+  for (const key of isArray ? value.keys() : Object.keys(value)) {
+    const part = value[key]
+    if (part === undefined && !isArray) replaced.set(key, undefined)
+    else if (part !== before[key] || !Object.hasOwn(before, key)) {
+      const restored = toJsonValue(part, before[key], [...path, key])
+      if (restored !== part) replaced.set(key, restored)
+    }
+  }
+  if (replaced.size === 0 && constructorOf(value) !== undefined) return value
+  if (isArray) return value.map((part: unknown, i) => replaced.get(i) ?? part)
+  return Object.fromEntries(definedFields(value).map(([key, part]) => [key, replaced.get(key) ?? part]))
+}
+
+const definedFields = (value: Fields): Array<[string, unknown]> => Object.entries(value).filter(([, part]) => part !== undefined)
+
+/** For any codec. It encodes and decodes the whole state. */
+export const throughCodec =
+  (codec: Codec<unknown, never>): RoundTrip =>
+  (state) => {
+    let restored: unknown
+    try {
+      restored = codec.decode(codec.encode(state as never))
+    } catch (cause) {
+      throw new InvalidState(`The codec of scanMachine refuses the state: ${describeThrown(cause)}`, { cause })
+    }
+    // Where it can, the state itself stays, so that its unchanged parts keep their identity.
+    return compare(state, restored, []) === 'identical' ? state : (restored as typeof state)
+  }
+
+/** Equivalent values differ in the order of their fields, or in fields that are `undefined`. Throws if more differs. */
+const compare = (value: unknown, restored: unknown, path: Path): 'identical' | 'equivalent' => {
+  if (Object.is(value, restored)) return 'identical'
+  if (value === restored) return 'equivalent'
+  if (!isObject(value) || !isObject(restored) || describe(value) !== describe(restored))
+    throw new InvalidState(
+      `${printPath(path)} is ${describe(value)}, but the codec gives back another value (${describe(restored)}): change the reducer or the codec.`,
+    )
+  checkDepth(path)
+  const ours = contentsOf(value)
+  const theirs = contentsOf(restored)
+  const ourKeys = Object.keys(ours)
+  const theirKeys = Object.keys(theirs)
+  const hasSameKeys = ourKeys.length === theirKeys.length && ourKeys.every((key, i) => key === theirKeys[i])
+  const keys = hasSameKeys ? ourKeys : [...new Set([...ourKeys, ...theirKeys])]
+  const parts = keys.map((key) => compare(ours[key], theirs[key], [...path, key]))
+  return hasSameKeys && constructorOf(value) === constructorOf(restored) && !parts.includes('equivalent') ? 'identical' : 'equivalent'
+}
+
+/** The contents of an object as fields, also if its class hides them. */
+const contentsOf = (value: Fields): Fields => {
+  if (['Map', 'Set'].includes(classOf(value))) return { entries: [...(value as Fields & Iterable<unknown>)] }
+  return typeof value['toJSON'] === 'function' ? { json: JSON.stringify(value) } : value
+}

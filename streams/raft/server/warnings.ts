@@ -1,0 +1,67 @@
+import { defer, finalize, type Observable } from 'rxjs'
+import type { LogIndex } from '../../../src/raft/ids.js'
+import type { AppliedSink } from '../sinks/applied.js'
+import type { ApplyMsg, Snapshot } from '../stateMachine/stateMachine.js'
+import { describeFailure, type StopReason } from './stopReason.js'
+
+/*
+ * Warnings about events that a program would miss, because it has not subscribed to the stream that reports them.
+ */
+
+/** Writes a line to the log of a server. */
+export type Warn = (message: string) => void
+
+interface Counted<T> {
+  readonly stream$: Observable<T>
+  readonly isObserved: () => boolean
+}
+
+const countSubscribers = <T>(source$: Observable<T>): Counted<T> => {
+  let subscribers = 0
+  const stream$ = defer(() => {
+    subscribers++
+    return source$.pipe(finalize(() => subscribers--))
+  })
+  return { stream$, isObserved: () => subscribers > 0 }
+}
+
+/** `stopped$` for users. A failure is logged if it has no subscriber. */
+export const warnOfUnseenFailure = (stopped$: Observable<StopReason>, warn: Warn): Observable<StopReason> => {
+  const { stream$, isObserved } = countSubscribers(stopped$)
+  stopped$.subscribe((reason) => {
+    if ('message' in reason && !isObserved()) warn(`The server has stopped. ${describeFailure(reason)}`)
+  })
+  return stream$
+}
+
+/**
+ * `apply$` and `restore$` for users. Warns once if a snapshot replaces commands while only `apply$` has a subscriber.
+ * That is not an error, since a program may only log or count the commands.
+ */
+export const warnOfSkippedCommands = <C>(
+  machine: Pick<AppliedSink<C, never>, 'apply$' | 'restore$'>,
+  warn: Warn,
+): { readonly apply$: Observable<ApplyMsg<C>>; readonly restore$: Observable<Snapshot> } => {
+  const commands = countSubscribers(machine.apply$)
+  const snapshots = countSubscribers(machine.restore$)
+  let unseenIndex: LogIndex | null = null
+  let hasWarned = false
+
+  const check = (): void => {
+    if (hasWarned || unseenIndex === null) return
+    hasWarned = true
+    warn(
+      `apply$ skips the commands up to index ${unseenIndex}, which a snapshot has replaced. A state that you compute from apply$ lacks them: use scanMachine or changes(), or subscribe to restore$ too.`,
+    )
+  }
+  machine.restore$.subscribe(({ index }) => {
+    unseenIndex = snapshots.isObserved() ? null : index
+    if (commands.isObserved()) check()
+  })
+  // `openRaft` may have read its snapshot before the program can subscribe.
+  const apply$ = defer(() => {
+    if (!snapshots.isObserved()) check()
+    return commands.stream$
+  })
+  return { apply$, restore$: snapshots.stream$ }
+}
