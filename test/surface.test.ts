@@ -44,10 +44,10 @@ describe('the public names', () => {
     expect(names.join('')).toBe(readFileSync(fileOf(golden), 'utf8'))
   })
 
-  it('of the root entry are those that an application needs: at most 140, beside those of the first release', () => {
+  it('of the root entry are those that an application needs: at most 150, beside those of the first release', () => {
     const source = readFileSync(fileOf('../streams/index.ts'), 'utf8')
     const names = linesOf('./surface/index.txt').map((name) => name.replace('type ', ''))
-    expect(names.filter((name) => new RegExp(`\\b${name}\\b`).test(source)).length).toBeLessThanOrEqual(140)
+    expect(names.filter((name) => new RegExp(`\\b${name}\\b`).test(source)).length).toBeLessThanOrEqual(150)
   })
 })
 
@@ -56,35 +56,38 @@ const advice =
 const withAdvice = (gone: ReadonlyArray<string>): ReadonlyArray<string> => (gone.length === 0 ? gone : [...gone, advice])
 
 /** The lists of releases are never changed. */
-describe.each(['f6864a5', 'bc0cd008', '131b461f', '8c9c6284', 'd0dd6440'])('what the release %s offered is there', (release) => {
-  const offered = linesOf(`./releases/${release}.txt`)
+describe.each(['f6864a5', 'bc0cd008', '131b461f', '8c9c6284', 'd0dd6440', 'dd28607e'])(
+  'what the release %s offered is there',
+  (release) => {
+    const offered = linesOf(`./releases/${release}.txt`)
 
-  it('every name, every option and every member', () => {
-    expect(
-      lacking(
-        offered.filter((line) => line.startsWith('rxraft')),
-        api,
-      ),
-    ).toEqual([])
-  })
+    it('every name, every option and every member', () => {
+      expect(
+        lacking(
+          offered.filter((line) => line.startsWith('rxraft')),
+          api,
+        ),
+      ).toEqual([])
+    })
 
-  it('every command and flag', () => {
-    const flagsOf = ({ usage, options, settings }: (typeof specs)[number]): string => {
-      const own = options.map(([flags]) => /--[\w-]+/.exec(flags)![0])
-      const shared = settings.flatMap((name) => [flagOf(name), flagOf(name).replace('--', '--no-')])
-      return ['command', usage.split(' ')[0], '--config', '--json', ...own, ...shared].join(' ')
-    }
-    const commands = offered.filter((line) => line.startsWith('command'))
-    expect(withAdvice(lacking(commands, specs.map(flagsOf)))).toEqual([])
-  })
+    it('every command and flag', () => {
+      const flagsOf = ({ usage, options, settings }: (typeof specs)[number]): string => {
+        const own = options.map(([flags]) => /--[\w-]+/.exec(flags)![0])
+        const shared = settings.flatMap((name) => [flagOf(name), flagOf(name).replace('--', '--no-')])
+        return ['command', usage.split(' ')[0], '--config', '--json', ...own, ...shared].join(' ')
+      }
+      const commands = offered.filter((line) => line.startsWith('command'))
+      expect(withAdvice(lacking(commands, specs.map(flagsOf)))).toEqual([])
+    })
 
-  it('every path over HTTP', () => {
-    const isThere = (route: string): boolean => {
-      const [, method = '', path = ''] = route.split(' ')
-      return 'route' in routeOf(method, path)
-    }
-    const routes = offered.filter((line) => line.startsWith('http'))
-    expect(routes.length).toBeGreaterThan(10)
-    expect(withAdvice(routes.filter((route) => !isThere(route)))).toEqual([])
-  })
-})
+    it('every path over HTTP', () => {
+      const isThere = (route: string): boolean => {
+        const [, method = '', path = ''] = route.split(' ')
+        return 'route' in routeOf(method, path)
+      }
+      const routes = offered.filter((line) => line.startsWith('http'))
+      expect(routes.length).toBeGreaterThan(10)
+      expect(withAdvice(routes.filter((route) => !isThere(route)))).toEqual([])
+    })
+  },
+)

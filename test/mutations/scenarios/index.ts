@@ -24,6 +24,7 @@ import { marbles } from './marbles.js'
 import { olderCopy } from './olderCopy.js'
 import { realDisk } from './realDisk.js'
 import { removals } from './removals.js'
+import { replicatedScan } from './replicatedScan.js'
 import type { Scenario } from './scenario.js'
 import { formerLeaders, service } from './service.js'
 import { shardMoves } from './shardMoves.js'
@@ -80,6 +81,7 @@ export const scenarios: ReadonlyArray<Scenario> = [
   twoHistories,
   stranger,
   streams,
+  replicatedScan,
   differingReplica,
   killedLeaders,
   pageSteps,

@@ -21,6 +21,7 @@ it('commands that the log has dropped are freed', async () => {
   const scheduler = new VirtualScheduler()
   const everyEntries = 3_000 // This is not a multiple of the log's chunk length.
   let last = logIndex(0)
+  const commands: WeakRef<Uint8Array>[] = []
   const server = createRaft({
     id: 'n1',
     network: memoryNetwork({ scheduler }).join('n1'),
@@ -28,13 +29,12 @@ it('commands that the log has dropped are freed', async () => {
     scheduler,
     random: () => 0,
     codec: bytes,
-    stateMachine: (msg$) => msg$.pipe(map(({ index }) => ({ index: (last = index), result: undefined }))),
+    // The log has a copy of each command, and applies that one.
+    stateMachine: (msg$) =>
+      msg$.pipe(map(({ index, command }) => ({ index: (last = index), result: commands.push(new WeakRef(command)) }))),
     snapshots: { everyEntries, take: () => of({ index: last, data: new Uint8Array(1) }) },
   })
   const run = (): void => scheduler.runUntil(scheduler.now() + 1_000)
-  const commands: WeakRef<Uint8Array>[] = []
-  // The log has a copy of each command, and applies that one.
-  server.apply$.subscribe(({ command }) => commands.push(new WeakRef(command)))
   const propose = (count: number): void => {
     for (let i = 0; i < count; i++) server.propose(new Uint8Array(100))
     run()
