@@ -43,7 +43,9 @@ from_conda() {
 # Installs the package of Debian that has a program, if the program is missing.
 from_debian() {
   command -v "$1" > /dev/null && return
-  { apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "$2"; } > "$scratch/apt" 2>&1 || { cat "$scratch/apt" && exit 1; }
+  local apt=(env DEBIAN_FRONTEND=noninteractive apt-get -qq)
+  [ "$EUID" = 0 ] || apt=(sudo "${apt[@]}")
+  { "${apt[@]}" update && "${apt[@]}" install -y --no-install-recommends "$2"; } > "$scratch/apt" 2>&1 || { cat "$scratch/apt" && exit 1; }
 }
 
 # The Node that users have.

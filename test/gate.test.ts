@@ -1,6 +1,6 @@
-import { afterAll, expect, it } from '@jest/globals'
+import { afterAll, describe, expect, it } from '@jest/globals'
 import { execFileSync, spawnSync } from 'node:child_process'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 
@@ -28,6 +28,44 @@ it('the gate ends with the times of all files of all runs, and their sums', () =
 it('a step that fails, or a run that leaves no result, counts as one failure', () => {
   expect(summary('0', run('a', 0, [1])).at(-1)).toBe('5 passed, 0 failed')
   expect(summary('124', run('a', 0, [1]), join(folder, 'missing')).at(-1)).toBe('5 passed, 1 failed')
+})
+
+describe('.ci/run', () => {
+  /** Runs the gate with stand-ins that print their calls. Those that contain `failing` fail. */
+  const gate = (failing: string, ...phases: ReadonlyArray<string>) => {
+    const bin = mkdtempSync(join(folder, 'bin-'))
+    const standIn = `#!/bin/sh
+      case "$1" in -p) echo 24; exit ;; tools/testSummary.js) exec "${process.execPath}" "$@" ;; esac
+      echo "called $*"
+      case "$*" in *"${failing}"*) exit 1 ;; esac`
+    for (const name of ['node', 'npm', 'chromium', 'curl', 'promtool']) writeFileSync(join(bin, name), standIn, { mode: 0o755 })
+    const env = { PATH: `${bin}:${process.env['PATH']}` }
+    const { status, stdout, stderr } = spawnSync('bash', ['.ci/run', ...phases], { encoding: 'utf8', env })
+    const results = [...stdout.matchAll(/^Phase (\w+) +(\w+) in +\d+ s$/gm)].map(([, phase, result]) => [phase!, result] as const)
+    return { status, stdout, stderr, results: Object.fromEntries(results) }
+  }
+
+  it('runs the same phases as the workflow, and the commands of the README', () => {
+    const workflow = readFileSync('.github/workflows/gate.yml', 'utf8')
+    const phases = [...workflow.matchAll(/(?:- |\.ci\/run )([a-z ]+)$/gm)].flatMap(([, names]) => names!.split(' '))
+    const { status, stdout, results } = gate('nothing')
+    expect(Object.keys(results).sort()).toEqual(phases.sort())
+    expect(stdout).toMatch(/called ci\n.*called run test /s)
+    expect(status).toBe(0)
+  })
+
+  it.each(['run lint', 'typecheck', 'slow-real', '-- web'])('fails if `%s` does', (failing) => {
+    expect(gate(failing)).toMatchObject({ status: 1, stdout: expect.stringMatching(/ 1 failed\n$/) })
+  })
+
+  it('runs only the given phases, and fails one whose first step fails', () => {
+    const { status, results } = gate('--seeds 12', 'simulation', 'types')
+    expect([status, results]).toEqual([1, { simulation: 'FAILED', types: 'passed' }])
+  })
+
+  it('names the phases after a typo', () => {
+    expect(gate('nothing', 'lnit')).toMatchObject({ status: 2, stderr: expect.stringContaining('install lint types') })
+  })
 })
 
 it('a file among the computing ones fails if it uses a socket or the real clock', () => {

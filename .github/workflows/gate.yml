@@ -1,0 +1,32 @@
+name: gate
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+
+permissions:
+  contents: read
+
+jobs:
+  gate:
+    runs-on: ubuntu-latest
+    # The gate takes Chromium and promtool from Debian. `--init` reaps the processes that tests kill.
+    container:
+      image: node:24-bookworm
+      options: --init
+    timeout-minutes: 60
+    strategy:
+      fail-fast: false
+      matrix:
+        phases:
+          - lint types site simulation alerts
+          - quick computing
+          - waiting
+          - processes
+          - package pages
+    steps:
+      - uses: actions/checkout@v5
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: .ci/run install
+      - run: .ci/run ${{ matrix.phases }}
