@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
+import { bundledLibraries } from './tools/jestLibraries.js'
 
 const shared = {
   testEnvironment: '<rootDir>/tools/jestEnvironment.js',
@@ -10,13 +11,14 @@ const shared = {
     '^rxraft$': '<rootDir>/streams/index.ts',
     '^rxraft/(core|kv|node|testing|lab|sinks|etcd|store|ws|react|level)$': '<rootDir>/streams/$1.ts',
     '^(\\.{1,2}/.*)\\.js$': '$1',
+    ...bundledLibraries,
   },
   transform: {
     '^.+\\.ts$': [
       '@swc/jest',
       {
         swcrc: false,
-        sourceMaps: 'inline',
+        sourceMaps: true,
         module: { type: 'es6' },
         jsc: { target: 'es2022', parser: { syntax: 'typescript' }, transform: { useDefineForClassFields: false } },
       },
@@ -31,14 +33,13 @@ export const unit = {
   testPathIgnorePatterns: ['/node_modules/', '<rootDir>/test/e2e/'],
 }
 
-/** `npm run harness -- test-lists` writes these lists. */
 const listed = (name) =>
   readFileSync(new URL(`test/${name}.txt`, import.meta.url), 'utf8')
     .split(/\s+/)
     .filter((path) => path !== '')
     .map((path) => `<rootDir>/${path}`)
 
-/** The files of `npm test`. */
+/** The files of `npm test`. They have a fixed budget (CONTRIBUTING.md). */
 const quick = listed('quick')
 /** The files that use no socket and no real clock. Their environment sees to that. */
 const computing = listed('computing')

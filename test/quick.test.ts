@@ -6,9 +6,18 @@ it.each(['test/quick.txt', 'test/computing.txt'])('every file of %s exists, sinc
   expect(listed.filter((path) => !existsSync(path))).toEqual([])
 })
 
-it.each(['test/store/dispatch/dispatch.test.ts', 'test/store/serve/pages.test.ts', 'test/raft/autopilot/autopilot.test.ts'])(
-  'npm test runs %s',
-  (path) => {
-    expect(readFileSync('test/quick.txt', 'utf8').split(/\s+/)).toContain(path)
-  },
-)
+const quick = readFileSync('test/quick.txt', 'utf8').trim().split(/\s+/)
+
+it.each([
+  'test/raft/section-5.3.test.ts',
+  'marbles/scenarios.test.ts',
+  'test/lab/lab.test.ts',
+  'test/store/dispatch/dispatch.test.ts',
+  'test/store/serve/pages.test.ts',
+])('npm test runs %s', (path) => {
+  expect(quick).toContain(path)
+})
+
+it('npm test has at most 80 files, because each loads its modules anew', () => {
+  expect(quick.length).toBeLessThanOrEqual(80)
+})

@@ -32,7 +32,7 @@ const harnesses = {
   'shards-compare': { file: 'test/shards/compare/main.ts', does: 'compares a store with shards and one without' },
   site: { file: 'tools/site.js', does: 'builds the manual, the API reference and the playground into site/html' },
   soak: { file: 'test/soak/main.ts', needsBuild, does: 'checks that the memory and disks of real processes stop growing' },
-  'test-lists': { file: 'tools/measureTests.js', does: 'measures all tests, and writes test/quick.txt and test/computing.txt anew' },
+  'test-lists': { file: 'tools/measureTests.js', does: 'writes test/computing.txt anew, and checks the budget of `npm test`' },
   upgrade: { file: 'test/upgrade/main.ts', needsBuild, does: 'upgrades real processes one by one' },
   web: { file: 'test/web/main.ts', does: 'tests the web pages in Chromium' },
 }

@@ -1,18 +1,13 @@
 /**
- * `npm run harness -- test-lists`: runs all tests that need no build, and writes two lists. The computing files use no
- * real clock and no socket. The quick files are those that `npm test` must cover, and the cheapest other computing
- * ones. Their time is a fixed share of that of all files, so the list hardly depends on the machine.
+ * `npm run harness -- test-lists`: runs all tests that need no build, and lists those that use no real clock and no
+ * socket in test/computing.txt. It also prints the processor time of the quick files, and fails beyond their budget.
  */
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
-const share = 0.1
-
-/** The marbles, the store, autopilot and pages. Pages have real sockets in most tests, so four of those count too. */
-const isCovered = ({ path, isReal }) =>
-  (isReal ? /^test\/store\/(serve\/(pages|serveStore|sessions)|page\/offline)\./ : /^(marbles|test\/(store|raft\/autopilot))\//).test(path)
+const budgetSeconds = 100
 
 const folder = mkdtempSync(join(tmpdir(), 'rxraft-measure-'))
 const MEASURED = join(folder, 'files.jsonl')
@@ -23,22 +18,16 @@ try {
     .trim()
     .split('\n')
     .map((line) => JSON.parse(line))
-  let leftMs = share * files.reduce((sum, { ms }) => sum + ms, 0)
-  const cheapest = files
-    .filter((file) => !file.isReal && !isCovered(file))
-    .sort((a, b) => a.ms - b.ms)
-    .filter(({ ms }) => (leftMs -= ms) >= 0)
-  const quick = [...files.filter(isCovered), ...cheapest]
-  const computing = files.filter(({ isReal }) => !isReal)
-  for (const [name, chosen] of Object.entries({ quick, computing }))
-    writeFileSync(
-      `test/${name}.txt`,
-      chosen
-        .map(({ path }) => `${path}\n`)
-        .sort()
-        .join(''),
-    )
-  console.log(`Of ${files.length} files, ${quick.length} are quick, and ${computing.length} only compute.`)
+  const computing = files.filter(({ isReal }) => !isReal).map(({ path }) => `${path}\n`)
+  writeFileSync('test/computing.txt', computing.sort().join(''))
+  console.log(`Of ${files.length} files, ${computing.length} only compute.`)
+
+  const listed = readFileSync('test/quick.txt', 'utf8').split(/\s+/)
+  const quick = files.filter(({ path }) => listed.includes(path)).sort((a, b) => a.seconds - b.seconds)
+  for (const { path, seconds } of quick) console.log(`${seconds.toFixed(1).padStart(6)} s  ${path}`)
+  const total = quick.reduce((sum, { seconds }) => sum + seconds, 0)
+  console.log(`The quick files take ${Math.ceil(total)} of ${budgetSeconds} processor seconds.`)
+  if (total > budgetSeconds) throw new Error('`npm test` is over its budget: take files out of test/quick.txt. The gate still runs them.')
 } finally {
   rmSync(folder, { recursive: true })
 }

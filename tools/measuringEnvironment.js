@@ -1,11 +1,10 @@
 import { appendFileSync } from 'node:fs'
 import { relative } from 'node:path'
-import { performance } from 'node:perf_hooks'
 import Environment from './watchingEnvironment.js'
 
 /** The environment of `npm run harness -- test-lists`. It adds a line for each test file to the file that `MEASURED` names. */
 export default class extends Environment {
-  #begunMs = performance.now()
+  #usageBefore = process.cpuUsage()
   #path
 
   constructor(config, context) {
@@ -15,7 +14,8 @@ export default class extends Environment {
 
   async teardown() {
     await super.teardown()
-    const measured = { path: this.#path, ms: Math.round(performance.now() - this.#begunMs), isReal: this.realUse !== null }
+    const { user, system } = process.cpuUsage(this.#usageBefore)
+    const measured = { path: this.#path, seconds: (user + system) / 1e6, isReal: this.realUse !== null }
     appendFileSync(process.env.MEASURED, `${JSON.stringify(measured)}\n`)
   }
 }

@@ -1,8 +1,7 @@
 import { afterEach, beforeEach, expect, it } from '@jest/globals'
-import { cp, mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { cp, mkdtemp, readdir, rm, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { setTimeout } from 'node:timers/promises'
 import { Etcd3 } from 'etcd3'
 import { freePortBase, killAll, run, start } from './processes.js'
 
@@ -62,11 +61,13 @@ it('the least quota has room for a small store', async () => {
   expect(await run(['init', '--id', 'n1', '--peers', peers(), '--data', 'n1'], { cwd })).toMatchObject({ code: 0 })
   const server = start(serve('--etcd-port', String(base + 201), '--quota-bytes', '1000000'), { cwd })
   await server.says(/ won term /)
-  // An alarm would stand by then.
-  await setTimeout(1_500)
   const client = new Etcd3({ hosts: `127.0.0.1:${base + 201}` })
   expect(await client.put('greeting').value('hello')).toMatchObject({ header: {} })
   client.close()
+  // An alarm counts no file more than twice, so none can follow.
+  const files = await readdir(join(cwd, 'n1'), { recursive: true })
+  const stats = await Promise.all(files.map((file) => stat(join(cwd, 'n1', file)).catch(() => ({ size: 0 }))))
+  expect(stats.reduce((sum, { size }) => sum + size, 0)).toBeLessThan(500_000)
 })
 
 it('`serve --etcd-port` says what to install if a package is missing; `start` does so too, and serves', async () => {
