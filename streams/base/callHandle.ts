@@ -64,7 +64,7 @@ export abstract class CallHandle<Event, Result, Failure> extends NotAPromise<Eve
         if (isRight(end)) resolve(end.right)
         else reject(new this.kind.Error(end.left, this.abortion ?? this.server?.failure))
       }
-      // eslint-disable-next-line @typescript-eslint/no-deprecated -- a proposal takes a function without a Subscriber
+      // oxlint-disable-next-line typescript/no-deprecated -- a proposal takes a function without a Subscriber
       this.subscribe(settle, reject)
     })
   }

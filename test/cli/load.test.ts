@@ -6,7 +6,7 @@ import { inLine } from '../../cli/client/values.js'
 
 const encode = (text: string): Uint8Array => Buffer.from(text)
 
-/* eslint-disable-next-line @typescript-eslint/require-await */
+/* oxlint-disable-next-line typescript/require-await */
 async function* chunked(bytes: Uint8Array, sizes: ReadonlyArray<number>): AsyncGenerator<Uint8Array> {
   let from = 0
   for (let i = 0; from < bytes.length; i++) {

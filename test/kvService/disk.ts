@@ -71,7 +71,7 @@ export class Disk {
 
 export const limits = { maxHistoryRevisions: 20 }
 
-// eslint-disable-next-line @typescript-eslint/require-await
+// oxlint-disable-next-line typescript/require-await
 async function* inPieces(bytes: Uint8Array): AsyncGenerator<Uint8Array, void> {
   const each = Math.max(1_000, bytes.length >> 4)
   for (let at = 0; at < bytes.length; at += each) yield bytes.subarray(at, at + each)

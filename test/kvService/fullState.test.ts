@@ -110,7 +110,7 @@ it('a snapshot of the leader waits for space too', async () => {
   await put(1)
   const { state, abandon, notices } = await start('follower')
   lacking = 'room'
-  // eslint-disable-next-line @typescript-eslint/require-await
+  // oxlint-disable-next-line typescript/require-await
   const pieces = async function* (): AsyncGenerator<Uint8Array, void> {
     yield encodeSnapshot(store())
   }

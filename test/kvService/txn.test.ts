@@ -169,7 +169,7 @@ describe('a transaction of a client', () => {
     const { client } = ready()
     const txn = client.txn().then(op.put('a', ''))
     // @ts-expect-error: it is no promise
-    const forgotten = async (): Promise<unknown> => void (await txn) // eslint-disable-line @typescript-eslint/await-thenable
+    const forgotten = async (): Promise<unknown> => void (await txn) // oxlint-disable-line typescript/await-thenable
     await expect(forgotten()).rejects.toMatchObject({ name: 'InvalidOption', option: 'then', message: expect.stringContaining('commit()') })
   })
 

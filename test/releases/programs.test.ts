@@ -181,7 +181,7 @@ describe('programs for 131b461f', () => {
   const counter = slice({ name: 'counter', initial: 0, reducers: { added: reducer(t.number, add) } })
   const commands = [counter.added(1), counter.added(2)]
 
-  /* eslint-disable @typescript-eslint/unbound-method -- these methods use no `this` */
+  /* oxlint-disable typescript/unbound-method -- these methods use no `this` */
   it('methods as callbacks, which get an index too', async () => {
     const store = createStore({ id: 'n1', network: memoryNetwork().join('n1'), storage: memoryStorage(['n1']), slices: { counter } })
     store.start()
@@ -197,7 +197,7 @@ describe('programs for 131b461f', () => {
     ]
     expect(compiles).toBeDefined()
   })
-  /* eslint-enable @typescript-eslint/unbound-method */
+  /* oxlint-enable typescript/unbound-method */
 
   it('a test that calls its own recipe', () => {
     expect(add(1, 2, { version: 1 })).toBe(3)

@@ -38,7 +38,8 @@ export const commentLinesLongerThan =
     return [...new Set(commented)]
       .filter(
         (line) =>
-          lines[line]!.length > (examples.has(line) ? widestCode : most) && !/\/\/ (eslint-disable|prettier-ignore)/.test(lines[line]!),
+          lines[line]!.length > (examples.has(line) ? widestCode : most) &&
+          !/\/\/ ((es|ox)lint-disable|prettier-ignore)/.test(lines[line]!),
       )
       .map((line) => `${path}:${line + 1}`)
   }

@@ -62,7 +62,7 @@ export const iterate = <T>(stream$: ObservableInput<T>, { maxBuffered = 65_536 }
       buffered?.resume?.()
       if (buffered !== undefined) return Promise.resolve({ done: false, value: buffered.value })
       if (ending === 'complete') return Promise.resolve({ done: true, value: undefined })
-      // eslint-disable-next-line @typescript-eslint/prefer-promise-reject-errors -- a stream's error is passed on as it is
+      // oxlint-disable-next-line typescript/prefer-promise-reject-errors -- a stream's error is passed on as it is
       if (ending !== null) return Promise.reject(ending.error)
       return new Promise((resolve, reject) => {
         readers.push({ resolve, reject })

@@ -31,7 +31,7 @@ export class Holding<T extends object> extends IterableObservable<T & Disposing>
           lost$.next(error)
         }
         lost$.complete()
-        // eslint-disable-next-line @typescript-eslint/prefer-promise-reject-errors -- a stream's error is passed on as it is
+        // oxlint-disable-next-line typescript/prefer-promise-reject-errors -- a stream's error is passed on as it is
         reject(error)
       }
       const acquired = (held: T & Disposing): Acquired<T> => ({

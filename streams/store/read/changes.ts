@@ -53,7 +53,7 @@ interface Parts {
 export const stateChanges = (parts: Parts, options?: ChangesOptions): CursorObservable<StateChange<State>> => {
   const { after, signal } = changesOptions(options)
   const replay: ReplayOptions = { after: options?.after, signal, isReplay: true }
-  // eslint-disable-next-line @typescript-eslint/no-unsafe-class-instance-assignment -- `createRaft` makes one
+  // oxlint-disable-next-line typescript/no-unsafe-class-instance-assignment -- `createRaft` makes one
   const { cursor } = parts.raft.changes(replay) as CursorObservable<Change>
   return new CursorObservable(whileServed(replaying(cursor, parts, after), parts, signal), parts.scheduler)
 }

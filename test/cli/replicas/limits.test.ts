@@ -45,7 +45,7 @@ const portOf = (answers: Answers, secret?: string) => {
       taken()
     }
     const socket = Object.assign(new Duplex({ read: () => undefined, write }), { remoteAddress })
-    // eslint-disable-next-line @typescript-eslint/no-unsafe-class-instance-assignment -- it stands for a socket
+    // oxlint-disable-next-line typescript/no-unsafe-class-instance-assignment -- it stands for a socket
     return { socket, rejection: admit(socket as Socket, () => true), text: () => Buffer.concat(got).toString() }
   }
   return { time, call }

@@ -128,7 +128,7 @@ describe('a signal', () => {
 
   it('leaves `propose` fit for `map`', () => {
     const { leader, run, applied } = cluster()
-    // eslint-disable-next-line @typescript-eslint/unbound-method -- as programs write it
+    // oxlint-disable-next-line typescript/unbound-method -- as programs write it
     ;[1, 2].map(leader.propose)
     run()
     expect(applied).toEqual([1, 2])

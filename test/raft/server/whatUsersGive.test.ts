@@ -51,7 +51,7 @@ describe('a command', () => {
     const parts = () => ({ id: 'n1', network: memoryNetwork().join('n1'), storage: memoryStorage(['n1']) })
     const stateMachine: StateMachine<string, number> = () => NEVER
     // @ts-expect-error: text needs a codec
-    expect(() => void createRaft<string>(parts()).propose('x')).toThrow(TypeError) // eslint-disable-line @typescript-eslint/no-unsafe-call
+    expect(() => void createRaft<string>(parts()).propose('x')).toThrow(TypeError) // oxlint-disable-line typescript/no-unsafe-call
     // @ts-expect-error: so does a state machine of text
     const inferred: Raft<string, number> = createRaft({ ...parts(), stateMachine })
     const wrapped = <C, R>(options: RaftOptions<C, R>): Raft<C, R> => createRaft(options)

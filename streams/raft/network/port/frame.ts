@@ -8,7 +8,7 @@ import { Run } from '../../../../src/raft/state/runs.js'
  */
 
 const Count = t.refinement(t.number, (n) => Number.isSafeInteger(n) && n >= 0, 'Count')
-const Bytes = new t.Type<Uint8Array, Uint8Array, unknown>(
+const Bytes = new t.Type<Uint8Array, Uint8Array>(
   'Bytes',
   (u): u is Uint8Array => u instanceof Uint8Array,
   (u, context) => (u instanceof Uint8Array ? t.success(u) : t.failure(u, context)),

@@ -41,7 +41,7 @@ export class Web {
       const there = this.servers.get(link.nextHost ?? new URL(url).hostname)
       const [near, far] = link.connect(page, there?.process)
       if (far !== null) there!.process.after(0, () => there!.server.emit('connection', far))
-      // eslint-disable-next-line @typescript-eslint/no-unsafe-class-instance-assignment -- HTTP takes any Duplex
+      // oxlint-disable-next-line typescript/no-unsafe-class-instance-assignment -- HTTP takes any Duplex
       return near as Socket
     }
     return class extends WebSocket {
