@@ -53,7 +53,7 @@ describe('a run of the playground, saved as a scenario', () => {
      The playground played this with the seed 1.
 
          cluster       3 electionTimeoutMs=150…300 heartbeatMs=50 preVote=true checkQuorum=true
-         disks         named
+         disks         known
          messages      10ms
          n1 fsync      2ms
          n2 fsync      2ms

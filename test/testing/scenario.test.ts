@@ -70,7 +70,7 @@ describe('a scenario in marbles', () => {
   })
 
   it.each([
-    ['disks        new', 'disks new: write named, or leave the row out'],
+    ['disks        new', 'disks new: write named or known, or leave the row out'],
     ['n1 times out  -----t', 'n1 timeout, n1 times out: both say when it stands, so leave one out'],
     ['n2 times out  --t', 'n2 times out: its timer cannot run out at 2 ms'],
     ['n1 rule', 'there is no row n1 rule: a server has role, term'],

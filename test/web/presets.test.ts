@@ -14,6 +14,9 @@ const seenIn = (title: string) => {
   return {
     session,
     state,
+    /** When the server sent messages of that kind, and their contents. */
+    sent: (ordinal: number, tag: string) =>
+      session.run.happenings.flatMap((h) => (h._tag === 'Sent' && h.id === n(ordinal) && h.message._tag === tag ? [{ ...h.message, at: h.at }] : [])),
     leader: (timeMs: number) => {
       session.goTo(timeMs)
       const { leader } = session.run
@@ -31,8 +34,17 @@ it('the leader crashes', () => {
 })
 
 it('the votes are split', () => {
-  const { leader } = seenIn('The votes are split')
-  expect([leader(520), leader(600)]).toEqual([null, 'n4 in term 3'])
+  const { leader, state, sent } = seenIn('The votes are split')
+  expect(leader(310)).toBeNull()
+  expect([1, 2, 3, 4, 5].map((ordinal) => state(ordinal).votedFor)).toEqual(['n1', 'n2', 'n3', 'n1', 'n5'])
+  expect(leader(440)).toBe('n2 in term 2')
+  const standsAt = (ordinal: number) => sent(ordinal, 'RequestVote').find(({ term }) => term === 2)?.at ?? Infinity
+  expect(standsAt(2)).toBeLessThan(Math.min(...[1, 3, 4, 5].map(standsAt)))
+})
+
+it.each(['paper', 'library'])('a majority elects the first leader, by the rules of the %s', (rules) => {
+  const session = new Session(scriptFor({ ...presets[0]!, run: `rules=${rules}&until=1000&1.crash.n4&1.crash.n5` }))
+  expect(session.run.leader).not.toBeNull()
 })
 
 it('the network splits', () => {
@@ -46,12 +58,14 @@ it('one link is cut: with Figure 2 alone the lead changes hands, and with pre-vo
   const [paper, library] = [seenIn('One link is cut, and the lead changes hands'), seenIn('One link is cut, and the leader stays')]
   expect([paper.leader(390), paper.leader(700)]).toEqual(['n1 in term 1', 'n3 in term 2'])
   expect(library.leader(3_000)).toBe('n1 in term 1')
+  expect(library.sent(3, 'RequestVote')).toEqual([])
+  for (const other of [2, 4, 5]) expect(library.sent(other, 'PreVoteReply').at(-1)).toMatchObject({ to: 'n3', voteGranted: false })
 })
 
 it('the disk of the leader is slow', () => {
   const { leader, state } = seenIn('The disk of the leader is slow')
   expect(leader(505)).toBe('n1 in term 1')
-  expect(state(1).commitIndex).toBeGreaterThanOrEqual(2)
+  expect(state(1).commitIndex).toBe(3)
   expect(state(1).writeProgress.index).toBeLessThan(2)
 })
 
@@ -71,6 +85,7 @@ it('three groups on five machines', () => {
     return session.runs.map(({ leader }) => leader?.id)
   }
   expect(leaders(390)).toEqual(['n1', 'n3', 'n5'])
+  expect(session.runs.map((run) => run.stateOf(n(3))?.id)).toEqual(['n3', 'n3', 'n3'])
   expect(leaders(950)).toEqual(['n1', 'n2', 'n5'])
 })
 

@@ -23,9 +23,9 @@ export const presets: ReadonlyArray<Preset> = [
   },
   {
     title: 'The votes are split',
-    says: 'Several servers stand at the same time, and none gets three votes. Random timeouts end that in term 3.',
+    says: 'Four servers stand in term 1, and none gets three votes. Random timeouts end that: n2 stands first in term 2, and leads.',
     page: 'raft-in-marbles',
-    run: 'seed=17&until=150&rules=paper',
+    run: 'seed=855&until=150&rules=paper',
   },
   {
     title: 'The network splits',

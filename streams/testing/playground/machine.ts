@@ -4,7 +4,7 @@ import { memoryStorage } from '../../raft/storage/memory/memoryStorage.js'
 import type { Storage } from '../../raft/storage/storage.js'
 import { seeded } from '../random.js'
 import type { Seen } from '../scenario/happening.js'
-import { seenDisk } from '../scenario/parts.js'
+import { seenDisk, withKnownDisks } from '../scenario/parts.js'
 import type { Player } from '../scenario/player.js'
 import { Register } from '../scenario/register.js'
 import { incarnationOf, ordinalOf } from '../simulate/names.js'
@@ -67,6 +67,6 @@ export class PlaygroundMachine implements Player {
 
   private newDisk(members: ReadonlyArray<NodeId>): Storage {
     const incarnation = incarnationOf(ordinalOf(this.id), this.disks++)
-    return seenDisk(memoryStorage(members, { incarnation }), { writeMs: () => this.fsyncMs, scheduler: this.scheduler, emit: this.emit })
+    return seenDisk(memoryStorage(withKnownDisks(members), { incarnation }), { writeMs: () => this.fsyncMs, scheduler: this.scheduler, emit: this.emit })
   }
 }

@@ -54,7 +54,7 @@ const settings = ({ servers, electionTimeoutMs, heartbeatMs, delayMs, fsyncMs, r
     `${servers} electionTimeoutMs=${electionTimeoutMs.min}…${electionTimeoutMs.max} heartbeatMs=${heartbeatMs}` +
       (rules === 'library' ? ' preVote=true checkQuorum=true' : ''),
   ),
-  line('disks', 'named'),
+  line('disks', 'known'),
   line('messages', `${delayMs}ms`),
   ...ids.map((id) => line(`${id} fsync`, `${fsyncMs}ms`)),
 ]

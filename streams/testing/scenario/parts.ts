@@ -1,10 +1,12 @@
 import { concat, defer, from, ignoreElements, map, mergeMap, type SchedulerLike, take, tap, timer } from 'rxjs'
-import { type Incarnation, logIndex, term, writeSeq } from '../../../src/raft/ids.js'
+import { type Incarnation, logIndex, type NodeId, term, writeSeq } from '../../../src/raft/ids.js'
+import { type Configuration, votersOnly, withIncarnations } from '../../../src/raft/state/configuration.js'
 import { commandEntry } from '../../../src/raft/state/entry.js'
 import type { Network } from '../../raft/network/network.js'
 import { memoryStorage } from '../../raft/storage/memory/memoryStorage.js'
 import type { Storage } from '../../raft/storage/storage.js'
 import { utf8 } from '../../raft/wire/codec.js'
+import { incarnationOf, ordinalOf } from '../simulate/names.js'
 import type { Seen } from './happening.js'
 import type { FirstLog } from './setup.js'
 
@@ -46,8 +48,12 @@ export const seenDisk = (
     ),
 })
 
+/** Voters that know each other's first disks. A majority elects their first leader, as in the paper. */
+export const withKnownDisks = (members: ReadonlyArray<NodeId>): Configuration =>
+  withIncarnations(votersOnly(members), members.map((id) => ({ id, incarnation: incarnationOf(ordinalOf(id), 0) })))
+
 /** A disk of a new server, or one that holds this log. Without a name, others cannot distinguish it from a new one. */
-export const diskOf = (members: ReadonlyArray<string>, log: FirstLog | null, name: Incarnation | null): Storage => {
+export const diskOf = (members: ReadonlyArray<string> | Configuration, log: FirstLog | null, name: Incarnation | null): Storage => {
   const storage = memoryStorage(members, name === null ? {} : { incarnation: name })
   if (log === null) return storage
   const { terms, currentTerm } = log

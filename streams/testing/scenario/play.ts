@@ -7,7 +7,7 @@ import { Checks } from '../checkers/checker.js'
 import { incarnationOf, ordinalOf } from '../simulate/names.js'
 import type { Happening, Seen } from './happening.js'
 import { ask } from './asking.js'
-import { diskOf, seenDisk } from './parts.js'
+import { diskOf, seenDisk, withKnownDisks } from './parts.js'
 import { crash, type Player, start } from './player.js'
 import { Register } from './register.js'
 import type { FirstLog, ServerSetup, Setup } from './setup.js'
@@ -28,8 +28,8 @@ export const play = (setup: Setup): ReadonlyArray<Happening> => {
       const emit = (seen: Seen): void => void happenings.push({ ...seen, at: scheduler.now(), id: server.id })
       let disks = 0
       const newDisk = (members: ReadonlyArray<NodeId>, log: FirstLog | null): Storage => {
-        const name = setup.hasNamedDisks ? incarnationOf(ordinalOf(server.id), disks++) : null
-        return seenDisk(diskOf(members, log, name), { writeMs: () => writeMs(server, scheduler.now()), scheduler, emit })
+        const name = setup.disks !== undefined ? incarnationOf(ordinalOf(server.id), disks++) : null
+        return seenDisk(diskOf(setup.disks === 'known' ? withKnownDisks(members) : members, log, name), { writeMs: () => writeMs(server, scheduler.now()), scheduler, emit })
       }
       const storage = newDisk(server.isMember ? members : [], server.log)
       return [server.id, { ...server, storage, newDisk: () => newDisk([], null), emit, register: new Register(emit), running: null }]

@@ -48,8 +48,8 @@ export interface Request {
 export interface Setup {
   readonly tuning: Partial<Tuning>
   readonly servers: ReadonlyArray<ServerSetup>
-  /** True: the disks have names, as data directories have. */
-  readonly hasNamedDisks: boolean
+  /** `named`: the disks have names, as data directories have. `known`: the first members also know these names. */
+  readonly disks: 'named' | 'known' | undefined
   readonly delayMs: number
   readonly cuts: ReadonlyArray<Cut>
   readonly requests: ReadonlyArray<Request>
@@ -89,7 +89,7 @@ export const setupOf = ({ rows }: Scenario, lengthMs: number): Setup => {
   for (const row of rows) checkRow(row, rows, ids)
   const every = textOf('snapshot every')
   const disks = textOf('disks')
-  if (disks !== undefined && disks !== 'named') throw new Error(`disks ${disks}: write named, or leave the row out`)
+  if (disks !== undefined && disks !== 'named' && disks !== 'known') throw new Error(`disks ${disks}: write named or known, or leave the row out`)
   return {
     tuning: { ...tuning, ...settingsIn(settings, defaultTuning) },
     servers: ids.map((id) => {
@@ -110,7 +110,7 @@ export const setupOf = ({ rows }: Scenario, lengthMs: number): Setup => {
         wipedAtMs: [...momentsOf(textOf(`${id} wiped`) ?? '').keys()],
       }
     }),
-    hasNamedDisks: disks === 'named',
+    disks,
     delayMs: milliseconds(textOf('messages') ?? '1ms'),
     cuts: rows.flatMap(cutIn),
     requests: rows.flatMap(requestsIn),
