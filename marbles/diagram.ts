@@ -34,11 +34,11 @@ const laneAt = (y: number, { name, text: signs }: Row, xOf: (ms: number) => numb
   text(margin, y + 4, 'start', name, 'name'),
   `<path class="axis" d="M${left} ${y}H${right}m-7 -4l7 4l-7 4"/>`,
   ...(name.endsWith(' subscribed')
-    ? spansOf(signs).map(
+    ? spansOf(signs, 1).map(
         ({ fromMs, untilMs }) =>
           `<rect class="Leader" x="${xOf(fromMs)}" y="${y - 4}" width="${rounded(xOf(untilMs) - xOf(fromMs))}" height="8" rx="4"/>`,
       )
-    : [...momentsOf(signs)].map(([ms, sign]) => signAt(xOf(ms), y, sign, name))),
+    : [...momentsOf(signs, 1)].map(([ms, sign]) => signAt(xOf(ms), y, sign, name))),
 ]
 
 /** The diagram has the rows in their order, and the description as its key. */

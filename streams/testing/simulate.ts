@@ -1,11 +1,12 @@
 import type { Simulated, SimulateOptions } from './simulate/options.js'
 import { overRaft } from './simulate/overRaft.js'
 import { registers } from './simulate/registers.js'
+import { type AnySimulateOptions, plainWorkload } from './simulate/scanWorkload.js'
 import type { Shrunk } from './simulate/shrink.js'
 import { simulating } from './simulate/simulating.js'
 import type { Workload } from './simulate/workload.js'
 
-const simulator = simulating(({ workload }) => overRaft((workload?.() ?? registers()) as Workload<unknown, unknown>))
+const simulator = simulating(({ workload }) => overRaft(plainWorkload((workload?.() ?? registers()) as Workload<unknown, unknown>)))
 
 /**
  * Runs a whole cluster in one virtual time: the real core and the real streams, with a network, disks, clients and
@@ -16,7 +17,7 @@ const simulator = simulating(({ workload }) => overRaft((workload?.() ?? registe
  * @example
  * const { violation, hash } = simulate(7, { servers: 5, forMs: 60_000 })
  */
-export const simulate = <C, R>(seed: number, options: SimulateOptions<C, R> = {}): Simulated =>
+export const simulate = <C, R, S = unknown>(seed: number, options: AnySimulateOptions<C, R, S> = {}): Simulated =>
   simulator.simulate(seed, options as SimulateOptions)
 
 /**
@@ -27,7 +28,7 @@ export const simulate = <C, R>(seed: number, options: SimulateOptions<C, R> = {}
  * const shrunk = shrink(29, { servers: 3 })
  * if (shrunk !== null) simulate(29, shrunk.options) // fails in the same way, sooner
  */
-export const shrink = <C, R>(seed: number, options: SimulateOptions<C, R> = {}, maxRuns?: number): Shrunk | null =>
+export const shrink = <C, R, S = unknown>(seed: number, options: AnySimulateOptions<C, R, S> = {}, maxRuns?: number): Shrunk | null =>
   simulator.shrink(seed, options as SimulateOptions, maxRuns)
 
 /**
@@ -36,5 +37,5 @@ export const shrink = <C, R>(seed: number, options: SimulateOptions<C, R> = {}, 
  * @example
  * explain(7, { servers: 3, forMs: 10_000 }).split('\n').at(-1) // 'nothing is wrong'
  */
-export const explain = <C, R>(seed: number, options: SimulateOptions<C, R> = {}): string =>
+export const explain = <C, R, S = unknown>(seed: number, options: AnySimulateOptions<C, R, S> = {}): string =>
   simulator.explain(seed, options as SimulateOptions)

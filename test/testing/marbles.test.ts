@@ -3,6 +3,7 @@ import { delay, map } from 'rxjs'
 import { type GivenRows, marbles } from 'rxraft/testing'
 
 const later = { run: ({ hot, scheduler }: GivenRows) => ({ later: hot('given').pipe(delay(2, scheduler)) }) }
+const mapped = (project: () => unknown) => ({ run: ({ hot }: GivenRows) => ({ mine: hot('given').pipe(map(project)) }) })
 
 describe('marbles of rxraft/testing', () => {
   it('passes if the rows are what happened: in a cluster, and in streams of your own', () => {
@@ -19,6 +20,49 @@ describe('marbles of rxraft/testing', () => {
   it('refuses a row that is no stream, and a stream without a row', () => {
     expect(() => marbles('given  -a-\nlatter  ---', later)).toThrow('there is no stream latter: there are given subscribed, later')
     expect(() => marbles('gift  -a-\nlater  ---', later)).toThrow('The marbles cannot be run:\n  there is no row given: write one')
+  })
+
+  it('takes each of several letters for one value, and ? for a value without one', () => {
+    const values = { a: 1, x: 1, y: 2 }
+    marbles('given  a---\nlater  --x-', { ...later, values })
+    expect(() => marbles('given  a---\nlater  --y-', { ...later, values })).toThrow('value y   2\n    value a   1')
+    marbles(
+      'given  a-\nmine  ?-',
+      mapped(() => 7),
+    )
+  })
+
+  it('shows a wrong value, and an exception', () => {
+    expect(() =>
+      marbles(
+        'given  a-\nmine  b-',
+        mapped(() => ({ cents: 4711 })),
+      ),
+    ).toThrow('value A   {"cents":4711}')
+    expect(() =>
+      marbles(
+        'given  a-\nmine  b-',
+        mapped(() => BigInt('x')),
+      ),
+    ).toThrow('error #   SyntaxError')
+  })
+
+  it('keeps real periods with wider columns', () => {
+    expect(() => marbles('column  2ms\ngiven  a- 4ms b-\nlater  -a---b', later)).not.toThrow()
+  })
+
+  it.each(['', '      '])('plays each scenario of a file that is indented by %j', (indent) => {
+    const scenario = (title: string, role: string) =>
+      `# ${title}\n\nn1 leads.  Soon.\n\n    cluster  3\n    # first\n    n1 timeout  5ms\n    n1 role  ${role}\n`.replace(
+        /^(?=.)/gm,
+        indent,
+      )
+    marbles(scenario('Right', 'f----c-L'))
+    expect(() => marbles(scenario('Right', 'f----c-L') + scenario('Wrong', 'f----cL-'))).toThrow('The marbles of "Wrong" differ')
+  })
+
+  it('says how an empty diagram begins', () => {
+    expect(() => marbles('')).toThrow('begin with a row such as `cluster  3`')
   })
 
   it('starts a cold row at each subscription', () => {

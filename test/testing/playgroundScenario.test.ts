@@ -8,6 +8,7 @@ import { type Action, type Deed, deeds, defaultScript, type Script } from '../..
 import { scriptOf } from '../../streams/testing/playground/text.js'
 import { playFile } from '../../streams/testing/scenario/check.js'
 import type { Happening } from '../../streams/testing/scenario/happening.js'
+import { marbles } from '../../streams/testing/scenario/marbles.js'
 
 const rightOf = <A>(read: either.Either<Error, A>): A => {
   if (either.isLeft(read)) throw read.left
@@ -28,6 +29,7 @@ const expectTheSame = (script: Script, text: string): void => {
   const { played, text: written } = playFile(text)
   expect(played.map(({ difference }) => difference)).toEqual([null])
   expect(written).toBe(text)
+  marbles(text)
   const playing = new Playing(script)
   playing.runUntil(script.untilMs)
   expect(leadersAndCommands(played[0]!.happenings)).toEqual(leadersAndCommands(playing.happenings))

@@ -59,6 +59,18 @@ describe('a scenario in marbles', () => {
     expect(differenceOf('n1 runs  -', 'n2 times out  -', 'time  22ms')).toContain('n2 times out: it also does at 20 ms')
   })
 
+  it('keeps its comments when it is written', () => {
+    expect(writtenOf('# elected', 'time  9ms', 'n2 leader  // late')).toEqual([
+      '# elected',
+      'time        0....5...',
+      'n2 leader   0-------1  // late',
+    ])
+  })
+
+  it('keeps a link cut until the last of its cuts ends', () => {
+    expect(differenceOf('n1 | n3  ^-!', 'n1 n2 | n3  ^', 'n3 leader  0-------------')).toBeNull()
+  })
+
   it('has disks that are slow for a time', () => {
     const rows = ['n2 slow 3ms  ^-------!', 'n2 fsync  1ms', 'time  14ms', 'n2 disk']
     expect(writtenOf(...rows).slice(-2)).toEqual(['n2 disk      ------w--αd---', 'where        α = dw'])

@@ -22,6 +22,7 @@ describe('marbles', () => {
     ['time  10ms\nn1 transfer n2 --------o', 'write two spaces'],
     ['time  10ms\nn1 timeout  9ms', 'is there twice'],
     ['n1 log after', 'no time passes'],
+    ['time  10ms', 'no row is checked'],
     ['', 'no time passes'],
   ])('of a cluster fail: %j', (rows, why) => {
     expect(cluster(rows)).toThrow(why)

@@ -16,7 +16,9 @@ const seenIn = (title: string) => {
     state,
     /** When the server sent messages of that kind, and their contents. */
     sent: (ordinal: number, tag: string) =>
-      session.run.happenings.flatMap((h) => (h._tag === 'Sent' && h.id === n(ordinal) && h.message._tag === tag ? [{ ...h.message, at: h.at }] : [])),
+      session.run.happenings.flatMap((h) =>
+        h._tag === 'Sent' && h.id === n(ordinal) && h.message._tag === tag ? [{ ...h.message, at: h.at }] : [],
+      ),
     leader: (timeMs: number) => {
       session.goTo(timeMs)
       const { leader } = session.run

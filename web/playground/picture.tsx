@@ -47,7 +47,7 @@ const pictureOf = ({ run }: Session, untilMs: number, frame: Frame): string => {
     description: 'What each server was, its timers and writes, and the messages between the servers.',
     ids: run.machines.map(({ id }) => id),
     happenings,
-    ruler: { parts: [{ fromMs: 0, ms: shownMs, isWord: false }], lengthMs: untilMs - fromMs },
+    ruler: { parts: [{ fromMs: 0, ms: shownMs, isWord: false }], lengthMs: untilMs - fromMs, columnMs: 1 },
     beginsAtMs: fromMs,
     cuts: [],
     frame,

@@ -4,7 +4,7 @@ import { pictureOf } from '../../streams/testing/picture/played.js'
 import { maxRunMs } from '../../streams/testing/playground/script.js'
 import { type Played, playFile } from '../../streams/testing/scenario/check.js'
 import { type Scenario, scenariosIn } from '../../streams/testing/scenario/file.js'
-import { rulerIn } from '../../streams/testing/scenario/row.js'
+import { type Ruler, rulerIn } from '../../streams/testing/scenario/row.js'
 import { Lamp } from '../look/lamp.js'
 import { Panel } from '../look/panel.js'
 import { Drawn } from './drawn.js'
@@ -12,7 +12,10 @@ import { Drawn } from './drawn.js'
 /** The scenarios of a text; none if it is a script. Left with a sentence if one is too long for a page. */
 export const scenariosOf = (text: string): either.Either<string, ReadonlyArray<Scenario>> => {
   const scenarios = scenariosIn(text)
-  const long = scenarios.find(({ rows }) => rulerIn(rows).lengthMs > maxRunMs)
+  // A ruler that cannot be read is reported when its scenario is played.
+  const long = scenarios.find(({ rows }) =>
+    either.exists(({ lengthMs }: Ruler) => lengthMs > maxRunMs)(either.tryCatch(() => rulerIn(rows), String)),
+  )
   return long === undefined
     ? either.right(scenarios)
     : either.left(`${long.title}: in this page a scenario has at most ${maxRunMs} ms, so run it with npm run harness -- marbles`)

@@ -5,6 +5,7 @@ import { drawArrows } from './arrows.js'
 import { drawLogs, logMargins, type Logs } from './logs.js'
 import { footer, type Frame, type Layout, layoutFor, width as usualWidth } from './layout.js'
 import { type Band, type Mark, type Scene, sceneOf, type Shown, type Wait } from './scene.js'
+import { drawStreams, lineHeight, nameMargin, pill, type StreamLine } from './streams.js'
 import { kinds, style } from './style.js'
 import { escaped, rounded, text } from './svg.js'
 
@@ -21,18 +22,25 @@ export interface Drawing {
   readonly cuts: ReadonlyArray<Cut>
   /** Logs to draw beside the lanes; left out: none. */
   readonly logs?: ReadonlyArray<Logs>
+  readonly streams?: ReadonlyArray<StreamLine>
+  /** Lines of text at the bottom, such as the values of letters. */
+  readonly notes?: ReadonlyArray<string>
   /** The picture fills it, and leaves its title to the page. Left out: it has its own size. */
   readonly frame?: Frame
 }
 
 /** Half the height of a band. */
 const half = 10
+const noteHeight = 16
 
 /** Draws a run as SVG: a lane for each server, with its roles, terms, timers, writes and commands, and the messages. */
-export const draw = ({ title, description, ids, happenings, ruler, beginsAtMs = 0, cuts, logs = [], frame }: Drawing): string => {
-  const layout = layoutFor(ids, ruler, logMargins(logs), frame)
+export const draw = (drawing: Drawing): string => {
+  const { title, description, ids, happenings, ruler, beginsAtMs = 0, cuts, logs = [], streams = [], notes = [], frame } = drawing
+  const margins = logMargins(logs)
+  const lanes = layoutFor(ids, ruler, { ...margins, left: Math.max(margins.left, nameMargin(streams)) }, frame)
+  const layout = { ...lanes, bottom: lanes.bottom + streams.length * lineHeight }
   const scene = sceneOf(ids, happenings, ruler.lengthMs)
-  const { width, height } = frame ?? { width: usualWidth, height: layout.bottom + footer }
+  const { width, height } = frame ?? { width: usualWidth, height: layout.bottom + footer + notes.length * noteHeight }
   return [
     `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width} ${height}" width="${width}" height="${height}" role="img" aria-labelledby="title description">`,
     `<title id="title">${escaped(title)}</title>`,
@@ -56,7 +64,9 @@ export const draw = ({ title, description, ids, happenings, ruler, beginsAtMs = 
     ...layout.gaps.map(
       ({ x }) => `<rect class="paper" x="${x - 7}" y="${layout.top - 8}" width="14" height="${layout.bottom - layout.top + 8}"/>`,
     ),
-    ...scene.applied.flatMap((mark) => pill(mark, layout.lane(mark.id), layout)),
+    ...scene.applied.flatMap(({ id, at, signs }) => pill(layout.x(at), layout.lane(id), signs)),
+    ...drawStreams(streams, layout),
+    ...notes.map((note, i) => text(52, layout.bottom + 40 + i * noteHeight, 'start', note, 'small')),
     ...scene.asked.flatMap((mark) => call(mark, scene.answered, layout, true)),
     ...scene.answered.flatMap((mark) => call(mark, scene.asked, layout, false)),
     ...key(scene, cuts.length > 0, height - 16),
@@ -144,16 +154,6 @@ const drawTimers = (timers: ReadonlyArray<Wait>, { x, lane, isHidden }: Layout):
 const drawWrite = ({ id, fromMs, untilMs, isOver }: Wait, { x, lane }: Layout): ReadonlyArray<string> => [
   `<rect class="disk${isOver ? '' : ' broken'}" x="${x(fromMs)}" y="${lane(id) + half + 2}" width="${rounded(x(untilMs) - x(fromMs) - 1)}" height="4" rx="2"/>`,
 ]
-
-/** Signs in a round frame. */
-const pill = ({ at, signs: all }: Mark, y: number, { x }: Layout): ReadonlyArray<string> => {
-  const signs = all.length > 5 ? `×${all.length}` : all
-  const wide = 8 * signs.length + 8
-  return [
-    `<rect class="pill" x="${rounded(x(at) - wide / 2)}" y="${y - 8}" width="${wide}" height="16" rx="8"/>`,
-    text(x(at), y + 4, 'middle', signs, 'sign'),
-  ]
-}
 
 /** A client's request comes from above, and the answer goes back there. */
 const call = ({ id, at, signs }: Mark, others: ReadonlyArray<Mark>, { x, lane }: Layout, comes: boolean): ReadonlyArray<string> => {

@@ -14,8 +14,8 @@ export interface Frame {
   readonly height: number
 }
 
-/** A longer time takes as much space as so many milliseconds. */
-const wordMs = 3
+/** A longer time takes as much space as so many columns. */
+const wordColumns = 3
 
 /** Where each time and each server stands. */
 export interface Layout {
@@ -35,10 +35,11 @@ export interface Layout {
 
 export const layoutFor = (
   ids: ReadonlyArray<NodeId>,
-  { parts }: Ruler,
+  { parts, columnMs }: Ruler,
   margins: { readonly left: number; readonly right: number },
   frame?: Frame,
 ): Layout => {
+  const wordMs = wordColumns * columnMs
   const top = frame === undefined ? 58 : 24
   const usual = ids.length <= 3 ? 84 : ids.length <= 5 ? 70 : 52
   const laneHeight = frame === undefined ? usual : Math.floor((frame.height - top - footer) / ids.length)

@@ -194,7 +194,7 @@ export class RecordedRun {
       description: [`What ${ids.join(', ')} did from ${fromMs} to ${untilMs} ms.`, ...leaders].join(' '),
       ids,
       happenings,
-      ruler: { parts: [{ fromMs: 0, ms: lengthMs, isWord: false }], lengthMs },
+      ruler: { parts: [{ fromMs: 0, ms: lengthMs, isWord: false }], lengthMs, columnMs: 1 },
       beginsAtMs: fromMs,
       cuts: [],
     })

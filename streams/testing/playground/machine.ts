@@ -19,7 +19,7 @@ export interface Timer {
 /** A machine of the playground: its server, its disk, and what was done to them. */
 export class PlaygroundMachine implements Player {
   running: Player['running'] = null
-  readonly register: Register
+  readonly program: Register
   storage: Storage
   fsyncMs: number
   /** Those that are cut off still hear each other. */
@@ -40,7 +40,7 @@ export class PlaygroundMachine implements Player {
   ) {
     this.fsyncMs = script.fsyncMs
     this.random = seeded(script.seed * (maxServers + 1) + ordinalOf(id))
-    this.register = new Register(emit)
+    this.program = new Register(emit)
     this.storage = this.newDisk(members)
   }
 
@@ -67,6 +67,10 @@ export class PlaygroundMachine implements Player {
 
   private newDisk(members: ReadonlyArray<NodeId>): Storage {
     const incarnation = incarnationOf(ordinalOf(this.id), this.disks++)
-    return seenDisk(memoryStorage(withKnownDisks(members), { incarnation }), { writeMs: () => this.fsyncMs, scheduler: this.scheduler, emit: this.emit })
+    return seenDisk(memoryStorage(withKnownDisks(members), { incarnation }), {
+      writeMs: () => this.fsyncMs,
+      scheduler: this.scheduler,
+      emit: this.emit,
+    })
   }
 }

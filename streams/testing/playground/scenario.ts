@@ -3,6 +3,7 @@ import type { NodeId } from '../../../src/raft/ids.js'
 import { InvalidOption } from '../../../src/options/invalidOption.js'
 import { playFile } from '../scenario/check.js'
 import type { Happening } from '../scenario/happening.js'
+import { Legend, type Marbles } from '../scenario/legend.js'
 import { Lists } from '../scenario/lists.js'
 import { resultOf } from '../scenario/results.js'
 import { type Moments, rowText, type Ruler, rulerOf, rulerText } from '../scenario/row.js'
@@ -97,7 +98,7 @@ const requests = (happenings: ReadonlyArray<Happening>): ReadonlyArray<Row> => {
 const resultRows = (happenings: ReadonlyArray<Happening>, ids: ReadonlyArray<NodeId>): ReadonlyArray<Row> =>
   ['role', 'apply', 'answer'].flatMap((what) =>
     ids.flatMap((id) => {
-      const moments = resultOf(`${id} ${what}`, happenings) as Moments
+      const moments = new Legend().signsOf(resultOf(`${id} ${what}`, happenings) as Marbles)
       return moments.size === 0 ? [] : [[`${id} ${what}`, moments] as const]
     }),
   )

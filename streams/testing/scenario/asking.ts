@@ -1,3 +1,5 @@
+import type { Threw } from '../../raft/scan/runningScan.js'
+import type { ProposalEvent } from '../../raft/sinks/proposal.js'
 import { changeIn } from '../words.js'
 import type { Player } from './player.js'
 import type { Request } from './setup.js'
@@ -10,23 +12,24 @@ const refusals: Readonly<Record<string, string>> = { Indeterminate: 'U' }
 
 /** Asks a server for something, and emits the answer when it comes. */
 export const ask = (player: Player, { what, sign }: Pick<Request, 'what' | 'sign'>): void => {
-  const { running, register, emit } = player
+  const { running, program, emit } = player
   emit({ _tag: 'Asked', what, sign })
   const answer = (text: string): void => emit({ _tag: 'Answered', sign: text })
   const refused = (tag: string): void => answer(refusals[tag] ?? 'N')
   if (running === null) return refused('Stopped')
   switch (what.split(' ')[0]) {
     case 'propose':
-      running.propose(sign).subscribe((event) => {
-        if (event._tag === 'Applied') answer(event.result)
+      running.propose(program.commandOf(sign)).subscribe((event: ProposalEvent<unknown> | Threw) => {
+        if (event._tag === 'Applied') program.answered(event.result)
+        else if (event._tag === 'Threw') emit({ _tag: 'Emitted', row: 'answer', marble: { error: event.error } })
         else if (!inFlight.includes(event._tag)) refused(event._tag)
       })
       return
     case 'read':
     case 'lease':
       running
-        .read$(() => register.value, { consistency: what === 'read' ? 'linearizable' : 'lease' })
-        .subscribe((event) => (event._tag === 'Read' ? answer(event.value) : refused(event._tag)))
+        .read$(program.reader(), { consistency: what === 'read' ? 'linearizable' : 'lease' })
+        .subscribe((event) => (event._tag === 'Read' ? program.answered(event.value) : refused(event._tag)))
       return
     case 'transfer':
       running.transferLeadership(what.split(' ')[1]).subscribe((event) => {

@@ -1,12 +1,16 @@
 import { plainText } from '../../base/text/plain.js'
+import { Comparison } from './comparison.js'
 import { type Row, type Scenario, scenariosIn, withRows } from './file.js'
 import type { Happening } from './happening.js'
-import { Lists } from './lists.js'
+import type { Lists } from './lists.js'
+import type { MarbleCluster } from './options.js'
 import { play } from './play.js'
 import { type Result, resultOf as clusterResult } from './results.js'
-import { extended, lengthOf, mislabelledAt, momentsOf, type Moments, type Ruler, rulerIn, rulerText, rowText } from './row.js'
-import { isGiven, mustHaveGap, setupOf } from './setup.js'
+import { lengthOf, type Ruler, rulerIn, valueRow } from './row.js'
+import { isGiven, setupOf } from './setup.js'
 import { type MarbleStreams, runStreams } from './streams.js'
+import type { Failure } from './userProgram.js'
+import { playWith, printFailure } from './userRun.js'
 
 /** A scenario that was played. */
 export interface Played {
@@ -16,6 +20,8 @@ export interface Played {
   readonly difference: string | null
   /** True if the scenario could not be played, or broke a property of Raft: `difference` says why. */
   readonly isBroken: boolean
+  /** The exception behind the difference, if there is one. */
+  readonly cause: unknown
   /** The same scenario with the rows that happened. */
   readonly written: Scenario
 }
@@ -23,7 +29,7 @@ export interface Played {
 /** Plays all scenarios of a file. `text` is the file with the rows that happened. */
 export const playFile = (read: string, operators: Operators = {}): { readonly played: ReadonlyArray<Played>; readonly text: string } => {
   const text = plainText(read)
-  const played = scenariosIn(text).map((scenario) => playScenario(scenario, operators))
+  const played = scenariosIn(text).map((scenario) => playScenario(scenario, () => operatorOf(scenario, operators)))
   return {
     played,
     text: withRows(
@@ -36,98 +42,92 @@ export const playFile = (read: string, operators: Operators = {}): { readonly pl
 /** The streams of scenarios with the row `operator`, by its first word. */
 export type Operators = Readonly<Record<string, MarbleStreams>>
 
-/** What a scenario was about, and its results. */
+const operatorOf = ({ rows }: Scenario, operators: Operators): MarbleStreams | undefined => {
+  const name = rows.find(({ name }) => name === 'operator')?.text.split(' ')[0]
+  if (name === undefined) return undefined
+  if (!Object.hasOwn(operators, name)) throw new Error(`there is no operator ${name}: there are ${Object.keys(operators).join(', ')}`)
+  return operators[name]
+}
+
+/** What a scenario is about: streams, a cluster with the code of a test, or a plain cluster. */
+export type Tested = MarbleStreams | MarbleCluster | undefined
+
+export const isStreams = (tested: Tested): tested is MarbleStreams => 'run' in Object(tested)
+
+/** The results of a scenario. */
 interface ScenarioOutcome {
   readonly happenings: ReadonlyArray<Happening>
+  /** What is wrong, though no row shows it. */
+  readonly problem?: { readonly message: string; readonly cause?: unknown }
   /** The result for a row; null if the row is given. */
   readonly resultOf: (row: Row) => Result | null
 }
 
 /** A run lasts as long as the ruler, or the longest of these rows. */
-const runMs = (ruler: Ruler, rows: ReadonlyArray<Row>): number => Math.max(ruler.lengthMs, ...rows.map(({ text }) => lengthOf(text)))
+const runMs = (ruler: Ruler, rows: ReadonlyArray<Row>): number =>
+  Math.max(ruler.lengthMs, ...rows.map(({ text }) => lengthOf(text, ruler.columnMs)))
 
-const clusterOutcome = (scenario: Scenario, ruler: Ruler): ScenarioOutcome => {
-  scenario.rows.forEach(mustHaveGap)
-  const timed = scenario.rows.filter((row) => !isGiven(row) && !row.name.endsWith(' log after'))
-  const lengthMs = runMs(ruler, timed)
-  const happenings = play(setupOf(scenario, lengthMs))
-  if (lengthMs === 0) throw new Error(noTime)
-  return { happenings, resultOf: (row) => (isGiven(row) ? null : clusterResult(row.name, happenings)) }
-}
-
+const noResult = 'no row is checked: write one such as `n1 role`, and the failure shows what happened'
 const noTime = 'no time passes, so nothing is checked: write a row such as `time  40ms`'
 
-const streamsNamed = (text: string, operators: Operators): MarbleStreams => {
-  const [name = ''] = text.split(' ')
-  if (!Object.hasOwn(operators, name)) throw new Error(`there is no operator ${name}: there are ${Object.keys(operators).join(', ')}`)
-  return operators[name]!
+const clusterOutcome = ({ rows }: Scenario, cluster: MarbleCluster | undefined, ruler: Ruler): ScenarioOutcome => {
+  const timed = rows.filter((row) => !isGiven(row) && !row.name.endsWith(' log after'))
+  const setup = setupOf({ rows }, runMs(ruler, timed))
+  if (setup.lengthMs === 0) throw new Error(noTime)
+  const { happenings, failures } = cluster === undefined ? { happenings: play(setup), failures: [] } : playWith(setup, cluster)
+  const checksNothing = rows.every(isGiven) && cluster?.never === undefined
+  const isShown = ({ subject, at }: Failure): boolean => timed.some((row) => row.name === subject && at < runMs(ruler, [row]))
+  const failure = failures.find((failure) => !isShown(failure))
+  return {
+    happenings,
+    ...(checksNothing && { problem: { message: noResult } }),
+    ...(failure && { problem: { message: printFailure(failure), cause: failure.cause } }),
+    resultOf: (row) => (isGiven(row) ? null : clusterResult(row.name, happenings, Object.keys(cluster?.rows ?? {}))),
+  }
 }
 
 const streamOutcome = ({ rows }: Scenario, streams: MarbleStreams, ruler: Ruler, lists: Lists): ScenarioOutcome => {
-  const timed = rows.filter(({ name }) => !['operator', 'time', 'where'].includes(name))
+  const timed = rows.filter(({ name }) => !['operator', 'column', 'time', 'where'].includes(name) && !valueRow.test(name))
   const results = runStreams(rows, streams, { lengthMs: runMs(ruler, timed), signs: lists.given })
   if (!rows.some(({ name }) => results.has(name))) throw new Error(`no row is checked: write one of ${[...results.keys()].join(', ')}`)
   if (runMs(ruler, timed) === 0) throw new Error(noTime)
   return { happenings: [], resultOf: ({ name }) => results.get(name) ?? null }
 }
 
-const playScenario = (scenario: Scenario, operators: Operators): Played => {
+/** Plays a scenario, and compares its rows. What throws makes it broken. */
+export const playScenario = (scenario: Scenario, testedOf: () => Tested): Played => {
   const { title, line, rows } = scenario
+  const head = `${title} (line ${line})`
   try {
+    const tested = testedOf()
     const ruler = rulerIn(rows)
-    const where = rows.find(({ name }) => name === 'where') ?? { name: 'where', text: '', line: 0 }
-    const lists = new Lists(where.text)
-    const operator = rows.find(({ name }) => name === 'operator')
-    const { happenings, resultOf } =
-      operator === undefined
-        ? clusterOutcome(scenario, ruler)
-        : streamOutcome(scenario, streamsNamed(operator.text, operators), ruler, lists)
-    const differences: string[] = []
-    const others = rows
-      .filter((row) => row !== where)
-      .map((row): Row => {
-        if (row.name === 'time') {
-          const at = mislabelledAt(row.text)
-          if (at !== null) differences.push(mismatch('time', row.text, rulerText(ruler), ` ${at} ms`))
-          return { ...row, text: rulerText(ruler) }
-        }
-        const result = resultOf(row)
-        if (result === null) return row
-        // A row speaks of the time of the ruler, and of its own if that is longer.
-        const own = extended(ruler, lengthOf(row.text))
-        const actual = typeof result === 'string' ? result : new Map([...result].filter(([at]) => at < own.lengthMs))
-        const difference = differenceOf(row, actual, own, lists)
-        if (difference !== null) differences.push(difference)
-        return { ...row, text: typeof actual === 'string' ? actual : rowText(own, actual, lists.letter) }
-      })
-    const head = `${title} (line ${line})`
+    const comparison = new Comparison(rows, ruler, isStreams(tested) ? tested.values : { ...tested?.values, ...tested?.commands })
+    const { lists, legend, differences, errors } = comparison
+    const { happenings, problem, resultOf } = isStreams(tested)
+      ? streamOutcome(scenario, tested, ruler, lists)
+      : clusterOutcome(scenario, tested, ruler)
+    const compared = rows.filter(({ name }) => name !== 'where').map((row) => ({ ...row, text: comparison.compare(row, resultOf(row)) }))
+    const lines = [
+      ...(problem === undefined ? [] : [problem.message.replace(/^/gm, '  ')]),
+      ...differences,
+      ...(differences.length === 0 || lists.text === '' ? [] : [`  where ${lists.text}`]),
+    ]
     return {
       scenario,
       happenings,
       isBroken: false,
-      difference:
-        differences.length === 0 ? null : [head, ...differences, ...(lists.text === '' ? [] : [`  where ${lists.text}`])].join('\n'),
-      written: { ...scenario, rows: where.line === 0 && lists.text === '' ? others : [...others, { ...where, text: lists.text }] },
+      difference: lines.length === 0 ? null : [head, ...lines].join('\n'),
+      cause: problem?.cause ?? errors[0],
+      written: { ...scenario, rows: [...compared, ...whereRows(rows, lists), ...legend.rows] },
     }
-  } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error)
-    return { scenario, happenings: [], isBroken: true, difference: `${title} (line ${line})\n  ${reason}`, written: scenario }
+  } catch (cause) {
+    const reason = cause instanceof Error ? cause.message : String(cause)
+    return { scenario, happenings: [], isBroken: true, difference: `${head}\n  ${reason}`, cause, written: scenario }
   }
 }
 
-/** Both rows one below the other, with a mark below the first difference. */
-const mismatch = (name: string, expected: string, happened: string, at: string): string => {
-  const column = Array.from(happened).findIndex((sign, i) => sign !== Array.from(expected)[i])
-  const mark = ' '.repeat(column < 0 ? happened.length : column)
-  return `  ${name}\n    expected  ${expected}\n    actual    ${happened}\n              ${mark}▲${at}`
-}
-
-const differenceOf = ({ name, text }: Row, actual: Result, ruler: Ruler, lists: Lists): string | null => {
-  if (typeof actual === 'string') return text === actual ? null : mismatch(name, text, actual, '')
-  const expected: Moments = new Map([...momentsOf(text)].map(([at, sign]) => [at, lists.signs(sign)]))
-  const times = [...new Set([...expected.keys(), ...actual.keys()])].sort((a, b) => a - b)
-  const first = times.find((at) => expected.get(at) !== actual.get(at))
-  return first === undefined
-    ? null
-    : mismatch(name, rowText(ruler, expected, lists.letter), rowText(ruler, actual, lists.letter), ` ${first} ms`)
+/** The first row `where` gets all lists, and further ones become empty. */
+const whereRows = (rows: ReadonlyArray<Row>, { text }: Lists): ReadonlyArray<Row> => {
+  const written = rows.filter(({ name }) => name === 'where').map((row, i) => ({ ...row, text: i === 0 ? text : '' }))
+  return written.length === 0 && text !== '' ? [{ name: 'where', text, line: 0 }] : written
 }

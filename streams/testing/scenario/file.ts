@@ -1,3 +1,5 @@
+import { plainText } from '../../base/text/plain.js'
+
 /*
  * A file of scenarios is a page of Markdown. Each scenario has a heading, a description, and its rows as a block of
  * code:
@@ -17,7 +19,7 @@
 export interface Row {
   readonly name: string
   readonly text: string
-  /** Its line in the file, counted from 1. */
+  /** Its line in the file, counted from 1; 0 for a new row. */
   readonly line: number
 }
 
@@ -36,6 +38,10 @@ const heading = /^ {0,3}#\s+(.+?)(?: \(([^()]*(?:§|[Ss]ection \d|Figure)[^()]*)
 /** Every indented line with text is a row, and so is a line with a gap before marbles. So none is passed over. */
 const rowForm = /^(?:\s+|(?=.*\S {2,}\S*---))(\S+(?: \S+)*)(?:\s+(.*))?$/
 
+/** A comment begins with `//`, or with `#` in place of a row. The text of a value may contain both. */
+const comment = /^\s+#.*|(?:^|\s+)\/\/.*/
+const commentIn = (line: string): string => (/^\s*value \S\s/.test(line) ? '' : (comment.exec(line)?.[0] ?? ''))
+
 /** Text that is copied from a page may have spaces that only look like the usual one, or that have no width. */
 const withPlainSpaces = (text: string): string => text.replace(/\p{Zs}/gu, ' ').replace(/[\u200B\uFEFF]/g, '')
 
@@ -43,7 +49,7 @@ const withPlainSpaces = (text: string): string => text.replace(/\p{Zs}/gu, ' ').
 export const scenariosIn = (text: string): ReadonlyArray<Scenario> => {
   const lines = withPlainSpaces(text).split('\n')
   const between = (from: number, to: number | undefined): Pick<Scenario, 'description' | 'rows'> => {
-    const own = lines.slice(from, to)
+    const own = lines.slice(from, to).map((line) => line.slice(0, line.length - commentIn(line).length))
     const description = own.filter((line) => !rowForm.test(line)).join('\n')
     const rows = own.flatMap((line, i): ReadonlyArray<Row> => {
       const [, name, value = ''] = rowForm.exec(line) ?? []
@@ -60,18 +66,40 @@ export const scenariosIn = (text: string): ReadonlyArray<Scenario> => {
   return untitled.rows.length === 0 ? titled : [untitled, ...titled]
 }
 
-/** The same file with other rows. Their names stay; a row `where` may come after the last row, or go. */
+/**
+ * Reads the text that a test gives: only rows, or a file whose headings stand to the left of its rows. All of it may be
+ * indented.
+ */
+export const scenariosInTest = (text: string): ReadonlyArray<Scenario> => {
+  const lines = withPlainSpaces(plainText(text)).split('\n')
+  const depthOf = (line = ''): number => line.search(/\S/)
+  const first = lines.find((line) => line.trim() !== '') ?? ''
+  const rowDepth = depthOf(lines.find((line) => /^\s*cluster\s+\d|\S {2,}\S*--/.test(line)))
+  const isFile = heading.test(first.trim()) && depthOf(first) < rowDepth
+  const isRow = (line: string): boolean => !isFile || depthOf(line) >= rowDepth || /^\s*[^#\s][^.]*?[^.\s] {2,}\S/.test(line)
+  const file = lines.map((line) => (isRow(line) ? indent : '') + line.trim()).join('\n')
+  return isFile ? scenariosIn(file) : scenariosIn(`# Rows\n${file}`).map((scenario) => ({ ...scenario, title: '' }))
+}
+
+/** The rows as lines whose texts begin in the same column. */
+export const aligned = (rows: ReadonlyArray<Pick<Row, 'name' | 'text'>>): ReadonlyArray<string> => {
+  const width = Math.max(...rows.map(({ name }) => name.length)) + 2
+  return rows.map(({ name, text }) => `${name.padEnd(width)}${text}`.trimEnd())
+}
+
+/** The same file with other rows. Comments stay. New rows come after the last one, and an empty `where` goes. */
 export const withRows = (text: string, scenarios: ReadonlyArray<Scenario>): string => {
   const lines: (string | null)[] = text.split('\n')
   for (const { rows } of scenarios) {
-    const width = Math.max(...rows.map(({ name }) => name.length)) + 2
-    const write = ({ name, text }: Row): string => `${indent}${name.padEnd(width)}${text}`.trimEnd()
+    const written = aligned(rows).map((line) => indent + line)
     let last = 0
-    for (const row of rows) {
-      if (row.line > 0) {
-        last = row.line
-        lines[row.line - 1] = row.text === '' && row.name === 'where' ? null : write(row)
-      } else lines[last - 1] = `${lines[last - 1]!}\n${write(row)}`
+    for (const [i, { name, text, line }] of rows.entries()) {
+      if (line === 0) lines[last] = `${lines[last]!}\n${written[i]!}`
+      else if (name === 'where' && text === '') lines[line - 1] = null
+      else {
+        last = line - 1
+        lines[last] = written[i]! + commentIn(lines[last]!)
+      }
     }
   }
   return lines.filter((line) => line !== null).join('\n')

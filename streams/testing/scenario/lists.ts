@@ -1,5 +1,5 @@
 /** Letters for several signs at one instant, in the order in which a scenario needs them. */
-const greek = Array.from('αβγδεζηθκλμνξπρστφχψω')
+const spare = [...Array.from('αβγδεζηθκλμνξπρστφχψω'), ...Array.from({ length: 240 }, (_, i) => String.fromCharCode(0x100 + i))]
 
 /** The row `where`: the meaning of its letters, such as `α = ta`. */
 export class Lists {
@@ -26,7 +26,7 @@ export class Lists {
   readonly letter = (signs: string): string => {
     if (Array.from(signs).length === 1) return signs
     const taken = [...this.letters.values()]
-    const letter = this.letters.get(signs) ?? greek.find((free) => !taken.includes(free)) ?? '*'
+    const letter = this.letters.get(signs) ?? spare.find((free) => !taken.includes(free)) ?? '*'
     this.letters.set(signs, letter)
     this.used.add(signs)
     return letter

@@ -1,11 +1,15 @@
-import { playFile } from './check.js'
+import { InvalidOption } from '../../../src/options/invalidOption.js'
+import { text as isText } from '../../../src/options/checks.js'
+import { isStreams, type Played, playScenario, type Tested } from './check.js'
+import { type Scenario, scenariosInTest } from './file.js'
+import { checkCluster, type MarbleCluster } from './options.js'
 import type { MarbleStreams } from './streams.js'
-import { plainText } from '../../base/text/plain.js'
 
 /**
  * Plays rows of marbles in a test, at once and in virtual time. If a row differs from what happened, it throws an
- * `Error` that shows both, with a mark at the first difference. Without `streams`, the rows describe a cluster of real
- * servers; marbles/vocabulary.md has their names. With `streams`, they are the rows of your own streams.
+ * `Error` that shows both, with a mark at the first difference. The rows describe a cluster of real servers, and
+ * marbles/vocabulary.md has their names. The option `rows` adds your own streams to each server. With the option `run`,
+ * there is no cluster, but only your streams.
  *
  * @example
  * marbles(`
@@ -15,18 +19,39 @@ import { plainText } from '../../base/text/plain.js'
  *   time        0....5....10..
  *   n1 role     f----c-L------
  *   n1 answer   -----------x--
- * `)
+ *   n2 loud     ------------X-
+ * `, { rows: { loud: ({ apply$ }) => apply$.pipe(map(({ command }) => String(command).toUpperCase())) } })
  * marbles(`
  *   numbers     --a--b--|
  *   doubled     --b--c--|
  * `, { values: { a: 1, b: 2, c: 4 }, run: ({ hot }) => ({ doubled: hot<number>('numbers').pipe(map((n) => n * 2)) }) })
  */
-export const marbles = (text: string, streams?: MarbleStreams): void => {
-  const rows = plainText(text)
-    .split('\n')
-    .map((row) => `    ${row.trim()}`.trimEnd())
-  const scenario = ['# These rows', ...(streams === undefined ? [] : ['    operator  yours']), ...rows].join('\n')
-  const [played] = playFile(scenario, streams === undefined ? {} : { yours: streams }).played
-  const { difference, isBroken } = played!
-  if (difference !== null) throw new Error(difference.replace(/^.*\n/, isBroken ? 'The marbles cannot be run:\n' : 'The marbles differ:\n'))
+export const marbles = <Rows, C = unknown, R = unknown, S = unknown>(
+  text: string,
+  options?: MarbleCluster<Rows, C, R, S> | MarbleStreams,
+): void => {
+  const tested = options as Tested
+  isText('text', text)
+  if (tested !== undefined && !isStreams(tested)) checkCluster(tested)
+  const ofCluster = ['rows', 'never', 'stateMachine'].find((name) => isStreams(tested) && name in tested)
+  if (ofCluster !== undefined) throw new InvalidOption(ofCluster, 'needs a cluster, and with run there is none: leave one out')
+  for (const scenario of scenariosInTest(text)) {
+    const played = playScenario(scenario, () => tested)
+    if (played.difference !== null) throw errorOf(played)
+  }
+}
+
+/** The error for a scenario with a difference. */
+export const errorOf = ({ scenario: { title }, difference, isBroken, cause }: Played): Error => {
+  const subject = title === '' ? 'The marbles' : `The marbles of "${title}"`
+  const message = difference!.replace(/^.*/, () => `${subject} ${isBroken ? 'cannot be run' : 'differ'}:`)
+  return new Error(message, cause === undefined ? {} : { cause })
+}
+
+/** The scenario of a text that must have exactly one. */
+export const onlyScenarioIn = (text: string): Scenario => {
+  isText('text', text)
+  const scenarios = scenariosInTest(text)
+  if (scenarios.length > 1) throw new InvalidOption('text', `must have one scenario, not ${scenarios.length}`)
+  return scenarios[0]!
 }

@@ -50,7 +50,10 @@ export const seenDisk = (
 
 /** Voters that know each other's first disks. A majority elects their first leader, as in the paper. */
 export const withKnownDisks = (members: ReadonlyArray<NodeId>): Configuration =>
-  withIncarnations(votersOnly(members), members.map((id) => ({ id, incarnation: incarnationOf(ordinalOf(id), 0) })))
+  withIncarnations(
+    votersOnly(members),
+    members.map((id) => ({ id, incarnation: incarnationOf(ordinalOf(id), 0) })),
+  )
 
 /** A disk of a new server, or one that holds this log. Without a name, others cannot distinguish it from a new one. */
 export const diskOf = (members: ReadonlyArray<string> | Configuration, log: FirstLog | null, name: Incarnation | null): Storage => {

@@ -8,17 +8,24 @@ import { incarnationOf, ordinalOf } from '../simulate/names.js'
 import type { Happening, Seen } from './happening.js'
 import { ask } from './asking.js'
 import { diskOf, seenDisk, withKnownDisks } from './parts.js'
-import { crash, type Player, start } from './player.js'
+import { crash, type Player, type Program, start } from './player.js'
 import { Register } from './register.js'
 import type { FirstLog, ServerSetup, Setup } from './setup.js'
 import { checkTimeouts, scriptedRandom } from './timeouts.js'
+
+/** The time of a run, and what its servers run. */
+export interface PlayOptions {
+  readonly scheduler: VirtualScheduler
+  readonly programOf: (emit: (seen: Seen) => void) => Program
+}
+
+const registers = (): PlayOptions => ({ scheduler: new VirtualScheduler(), programOf: (emit) => new Register(emit) })
 
 /**
  * Plays a scenario: real servers (`createRaft`) in virtual time. Returns all that happened. Throws if a property of
  * Raft does not hold.
  */
-export const play = (setup: Setup): ReadonlyArray<Happening> => {
-  const scheduler = new VirtualScheduler()
+export const play = (setup: Setup, { scheduler, programOf }: PlayOptions = registers()): ReadonlyArray<Happening> => {
   const happenings: Happening[] = []
   const { delayMs, servers, lengthMs } = setup
   const network = memoryNetwork({ scheduler, delayMs: { min: delayMs, max: delayMs } })
@@ -29,15 +36,19 @@ export const play = (setup: Setup): ReadonlyArray<Happening> => {
       let disks = 0
       const newDisk = (members: ReadonlyArray<NodeId>, log: FirstLog | null): Storage => {
         const name = setup.disks !== undefined ? incarnationOf(ordinalOf(server.id), disks++) : null
-        return seenDisk(diskOf(setup.disks === 'known' ? withKnownDisks(members) : members, log, name), { writeMs: () => writeMs(server, scheduler.now()), scheduler, emit })
+        return seenDisk(diskOf(setup.disks === 'known' ? withKnownDisks(members) : members, log, name), {
+          writeMs: () => writeMs(server, scheduler.now()),
+          scheduler,
+          emit,
+        })
       }
       const storage = newDisk(server.isMember ? members : [], server.log)
-      return [server.id, { ...server, storage, newDisk: () => newDisk([], null), emit, register: new Register(emit), running: null }]
+      return [server.id, { ...server, storage, newDisk: () => newDisk([], null), emit, program: programOf(emit), running: null }]
     }),
   )
 
   const stage = { ...setup, network, scheduler }
-  const begin = (player: Actor): void => void start(player, stage, scriptedRandom(player, setup.tuning.electionTimeoutMs!, scheduler))
+  const begin = (player: Actor): void => void start(player, stage, scriptedRandom(player, setup.tuning.electionTimeoutMs, scheduler))
   // What is given comes first in its millisecond.
   cutAndHeal(setup, network, scheduler)
   for (const player of players.values()) {
@@ -48,10 +59,22 @@ export const play = (setup: Setup): ReadonlyArray<Happening> => {
     }
   }
   for (const request of setup.requests) scheduler.schedule(() => ask(players.get(request.id)!, request), request.at)
-  scheduler.runUntil(lengthMs - 1)
+  runUntil(scheduler, lengthMs - 1)
   check(happenings)
   for (const server of servers) checkTimeouts(server, happenings)
   return happenings
+}
+
+const maxActionsPerMs = 100_000
+
+const runUntil = (scheduler: VirtualScheduler, untilMs: number): void => {
+  let actions = 0
+  for (let before = 0; scheduler.step(untilMs); before = scheduler.now()) {
+    actions = scheduler.now() === before ? actions + 1 : 0
+    if (actions > maxActionsPerMs)
+      throw new Error(`the time stands still at ${before} ms: a stream repeats without a delay, as interval(0) does`)
+  }
+  scheduler.moveTo(untilMs)
 }
 
 /** A server of the scenario while it plays. */
@@ -70,11 +93,19 @@ const wipe = (player: Actor, begin: (player: Actor) => void): void => {
 }
 
 const cutAndHeal = ({ cuts, lengthMs }: Setup, network: MemoryNetwork, scheduler: VirtualScheduler): void => {
+  // Two cuts may share a link, which is whole only after both.
+  const isCut = (a: NodeId, b: NodeId): boolean =>
+    cuts.some(
+      ({ sides: [left, right], spans }) =>
+        ((left.includes(a) && right.includes(b)) || (left.includes(b) && right.includes(a))) &&
+        spans.some(({ fromMs, untilMs }) => fromMs <= scheduler.now() && scheduler.now() < untilMs),
+    )
   for (const { sides, spans } of cuts) {
     const links = sides[0].flatMap((a) => sides[1].flatMap((b) => [[a, b] as const, [b, a] as const]))
+    const wire = (): void => links.forEach(([a, b]) => (isCut(a, b) ? network.cutOneWay(a, b) : network.mend(a, b)))
     for (const { fromMs, untilMs } of spans) {
-      scheduler.schedule(() => links.forEach(([a, b]) => network.cutOneWay(a, b)), fromMs)
-      if (untilMs < lengthMs) scheduler.schedule(() => links.forEach(([a, b]) => network.mend(a, b)), untilMs)
+      scheduler.schedule(wire, fromMs)
+      if (untilMs < lengthMs) scheduler.schedule(wire, untilMs)
     }
   }
 }

@@ -1,22 +1,36 @@
 import type { SchedulerLike } from 'rxjs'
 import type { NodeId } from '../../../src/raft/ids.js'
 import type { MemoryNetwork } from '../../raft/network/memory/memoryNetwork.js'
-import { createRaft, type Raft } from '../../raft/server/createRaft.js'
-import type { Tuning } from '../../raft/server/options.js'
+import type { Raft } from '../../raft/server/createRaft.js'
+import type { RaftOptions, Tuning } from '../../raft/server/options.js'
 import type { Storage } from '../../raft/storage/storage.js'
-import { utf8 } from '../../raft/wire/codec.js'
 import type { Seen } from './happening.js'
 import { seenNetwork } from './parts.js'
-import type { Register } from './register.js'
+
+/** The options of a server that do not depend on its program. */
+export type ServerParts = Pick<RaftOptions, keyof Tuning | 'id' | 'scheduler' | 'storage' | 'network' | 'random'>
+
+/** What runs on a server: its state machine, and what the letters of its clients mean. */
+export interface Program {
+  /** Makes the server for one run, up to a crash. */
+  createServer(parts: ServerParts, snapshotEvery: number | null): Raft<unknown>
+  commandOf(sign: string): unknown
+  /** A function that reads the present state. Throws if there is none. */
+  reader(): () => unknown
+  /** A client got this result. */
+  answered(result: unknown): void
+  /** The server is about to crash. */
+  crash?(): void
+}
 
 /** A server while it plays, with what stays when it crashes. */
 export interface Player {
   readonly id: NodeId
   readonly storage: Storage
   readonly emit: (seen: Seen) => void
-  readonly register: Register
+  readonly program: Program
   /** Null while it is down. */
-  running: Raft<string, string> | null
+  running: Raft<unknown> | null
 }
 
 /** What the servers of a run have in common. */
@@ -28,19 +42,12 @@ export interface Stage {
 }
 
 /** Starts the server. `random` draws its election timeouts, after the number of its first message. */
-export const start = (player: Player, { tuning, snapshotEvery, network, scheduler }: Stage, random: () => number): Raft<string, string> => {
-  const { id, storage, emit, register } = player
-  const raft = createRaft<string, string>({
-    ...tuning,
-    id,
-    scheduler,
-    storage,
-    network: seenNetwork(network.join(id), emit),
-    codec: utf8,
-    stateMachine: register.stateMachine,
-    random,
-    ...(snapshotEvery !== null && { snapshots: { everyEntries: snapshotEvery, take: register.take } }),
-  })
+export const start = (player: Player, { tuning, snapshotEvery, network, scheduler }: Stage, random: () => number): Raft<unknown> => {
+  const { id, storage, emit, program } = player
+  const raft = program.createServer(
+    { ...tuning, id, scheduler, storage, network: seenNetwork(network.join(id), emit), random },
+    snapshotEvery,
+  )
   player.running = raft
   raft.inspect$.subscribe((step) => emit({ _tag: 'Stepped', step }))
   raft.start()
@@ -48,6 +55,7 @@ export const start = (player: Player, { tuning, snapshotEvery, network, schedule
 }
 
 export const crash = (player: Player): void => {
+  player.program.crash?.()
   player.running?.kill()
   player.running = null
   player.emit({ _tag: 'Stopped' })

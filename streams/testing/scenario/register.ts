@@ -1,17 +1,36 @@
 import { map, type ObservableInput, of } from 'rxjs'
 import { logIndex } from '../../../src/raft/ids.js'
+import { createRaft, type Raft } from '../../raft/server/createRaft.js'
 import type { Snapshot, StateMachine } from '../../raft/stateMachine/stateMachine.js'
 import { utf8 } from '../../raft/wire/codec.js'
 import type { Seen } from './happening.js'
+import type { Program, ServerParts } from './player.js'
 
 /** The state machine of a scenario: it keeps the last command, one letter. `0` stands for none. */
-export class Register {
-  value = '0'
+export class Register implements Program {
+  private value = '0'
   private index = logIndex(0)
 
   constructor(private readonly emit: (seen: Seen) => void) {}
 
-  readonly stateMachine: StateMachine<string, string> = (apply$, snapshot) => {
+  createServer(parts: ServerParts, everyEntries: number | null): Raft<string> {
+    const { stateMachine, take } = this
+    return createRaft({ ...parts, codec: utf8, stateMachine, ...(everyEntries !== null && { snapshots: { everyEntries, take } }) })
+  }
+
+  commandOf(sign: string): string {
+    return sign
+  }
+
+  reader(): () => string {
+    return () => this.value
+  }
+
+  answered(sign: string): void {
+    this.emit({ _tag: 'Answered', sign })
+  }
+
+  private readonly stateMachine: StateMachine<string, string> = (apply$, snapshot) => {
     this.value = snapshot === null ? '0' : utf8.decode(snapshot.data)
     this.index = snapshot?.index ?? logIndex(0)
     if (snapshot !== null) this.emit({ _tag: 'Restored', command: this.value })
@@ -25,5 +44,5 @@ export class Register {
     )
   }
 
-  readonly take = (): ObservableInput<Snapshot> => of({ index: this.index, data: utf8.encode(this.value) })
+  private readonly take = (): ObservableInput<Snapshot> => of({ index: this.index, data: utf8.encode(this.value) })
 }

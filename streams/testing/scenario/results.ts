@@ -2,14 +2,14 @@ import { logIndex } from '../../../src/raft/ids.js'
 import type { Message } from '../../../src/raft/messages.js'
 import { voterSets } from '../../../src/raft/state/configuration.js'
 import { commonPrefix } from '../../../src/raft/state/log.js'
-import type { Server } from '../../../src/raft/state/server.js'
+import { leaderOf, type Server } from '../../../src/raft/state/server.js'
 import { linkIn } from '../words.js'
 import type { Inspection } from '../../raft/loop/run.js'
 import type { Happening } from './happening.js'
-import type { Moments } from './row.js'
+import type { Marble, Marbles } from './legend.js'
 
 /** The signs of one happening in a row; '' for none. */
-type Signs = (happening: Happening) => string
+type Signs = (happening: Happening) => Marble
 
 const roles = { Follower: 'f', PreCandidate: 'p', Candidate: 'c', Leader: 'L' } as const
 
@@ -23,6 +23,7 @@ const rows: Readonly<Record<string, Signs>> = {
     return event._tag === 'Started' || stands || after.role._tag !== before.role._tag ? roles[after.role._tag] : ''
   },
   term: changes(({ currentTerm }) => String(currentTerm)),
+  leader: changes((server) => leaderOf(server)?.slice(1) ?? '0'),
   timer: (h) => {
     if (h._tag !== 'Stepped') return ''
     // The timer of a leader runs on, and means nothing.
@@ -40,6 +41,9 @@ const rows: Readonly<Record<string, Signs>> = {
   apply: (h) => (h._tag === 'Applied' ? h.command : h._tag === 'Restored' ? 'S' : ''),
   answer: (h) => (h._tag === 'Answered' ? h.sign : ''),
 }
+
+/** The rows of results that every server has. */
+export const rowNames: ReadonlyArray<string> = [...Object.keys(rows), 'log after']
 
 /** A value of a server, at its start and whenever it changes. */
 function changes(of: (server: Server) => string): Signs {
@@ -100,31 +104,25 @@ export const signOf = (message: Message): string => {
 }
 
 /** What a row of a scenario should show: signs over time, or a word such as the log at the end. */
-export type Result = Moments | string
+export type Result = Marbles | string
 
-/** The row of that name. Throws if there is none. */
-export const resultOf = (name: string, happenings: ReadonlyArray<Happening>): Result => {
+/** The row of that name. Throws if there is none. `added` are the rows that a test adds to each server. */
+export const resultOf = (name: string, happenings: ReadonlyArray<Happening>, added: ReadonlyArray<string> = []): Result => {
   const link = linkIn(name)
   if (link !== null)
     return over(happenings, (h) => (h._tag === 'Sent' && h.id === link.from && h.message.to === link.to ? signOf(h.message) : ''))
   const [, id, what = ''] = /^(n\d+) (.+)$/.exec(name) ?? []
   const own = happenings.filter((h) => h.id === id)
   if (what === 'log after') return lastLog(own)
-  if (!Object.hasOwn(rows, what))
-    throw new Error(
-      `there is no row ${name}: a server has ${Object.keys(rows).join(', ')} and log after, and is given timeout, times out, fsync, client and others`,
-    )
-  return over(own, rows[what]!)
+  const names = [...rowNames, ...added]
+  if (!names.includes(what))
+    throw new Error(`there is no row ${name}: a server has ${names.join(', ')}, and is given timeout, times out, fsync, client and others`)
+  const signs = added.includes(what) ? undefined : rows[what]
+  return over(own, (h) => (h._tag === 'Emitted' && h.row === what ? h.marble : (signs?.(h) ?? '')))
 }
 
-const over = (happenings: ReadonlyArray<Happening>, signs: Signs): Moments => {
-  const moments = new Map<number, string>()
-  for (const happening of happenings) {
-    const seen = signs(happening)
-    if (seen !== '') moments.set(happening.at, (moments.get(happening.at) ?? '') + seen)
-  }
-  return moments
-}
+const over = (happenings: ReadonlyArray<Happening>, signs: Signs): Marbles =>
+  happenings.map((h) => ({ at: h.at, marble: signs(h) })).filter(({ marble }) => marble !== '')
 
 const lastLog = (happenings: ReadonlyArray<Happening>): string => {
   const last = happenings.findLast((h) => h._tag === 'Stepped')

@@ -1,9 +1,9 @@
 import { byCodeUnit, type NodeId, nodeId } from '../../../src/raft/ids.js'
 import { figure2Settings } from '../../../src/raft/settings.js'
-import { defaultTuning, type Tuning } from '../../raft/server/options.js'
+import { defaultTuning, tuned, type Tuning } from '../../raft/server/options.js'
 import { count, linkIn, settingsIn } from '../words.js'
 import type { Row, Scenario } from './file.js'
-import { momentsOf, type Span, spansOf } from './row.js'
+import { columnIn, momentsOf, type Span, spansOf, valueRow } from './row.js'
 
 /** A log as a disk holds it at the start: the term of each entry, and the server's term. */
 export interface FirstLog {
@@ -46,7 +46,7 @@ export interface Request {
 
 /** Everything that is given in a scenario of a cluster. */
 export interface Setup {
-  readonly tuning: Partial<Tuning>
+  readonly tuning: Tuning
   readonly servers: ReadonlyArray<ServerSetup>
   /** `named`: the disks have names, as data directories have. `known`: the first members also know these names. */
   readonly disks: 'named' | 'known' | undefined
@@ -57,8 +57,19 @@ export interface Setup {
   readonly lengthMs: number
 }
 
-/** Figure 2 in milliseconds that fit in a row. */
-const tuning: Partial<Tuning> = { ...figure2Settings, electionTimeoutMs: { min: 4, max: 20 }, heartbeatMs: 3 }
+/** The longest election timeout of a diagram, in columns. A server draws it unless a row says otherwise. */
+const timeoutColumns = 20
+
+/** Figure 2 with times that fit in a row, or with the word `defaults` the options of `createRaft`. */
+const tuningOf = (words: ReadonlyArray<string>, columnMs: number): Tuning => {
+  const figure2 = {
+    ...figure2Settings,
+    electionTimeoutMs: { min: 4 * columnMs, max: timeoutColumns * columnMs },
+    heartbeatMs: 3 * columnMs,
+  }
+  const settings = words.filter((word) => word !== 'defaults')
+  return tuned({ ...(words.includes('defaults') ? {} : figure2), ...settingsIn(settings, defaultTuning) })
+}
 
 /** The forms of the names of given rows. All others are results. */
 const forms = {
@@ -66,32 +77,41 @@ const forms = {
   cut: /^(n\d+(?: n\d+)*) \| (n\d+(?: n\d+)*)$/,
   server: /^(n\d+) (timeout|times out|fsync|log before|runs|wiped)$/,
   slow: /^(n\d+) slow (\d+ms)$/,
-  cluster: /^(cluster|disks|messages|snapshot every|time|where)$/,
+  cluster: /^(cluster|column|disks|messages|snapshot every|time)$/,
+  list: /^where$/,
+  value: valueRow,
 }
 
 /** True if a row gives something. Otherwise it shows a result. */
-export const isGiven = ({ name }: Row): boolean => Object.values(forms).some((form) => form.test(name))
+export const isGiven = ({ name }: Pick<Row, 'name'>): boolean => Object.values(forms).some((form) => form.test(name))
 
 /** With one space after its name, a given row would count as a result with a long name. */
-export const mustHaveGap = (row: Row): void => {
+const mustHaveGap = (row: Row): void => {
   const words = row.name.split(' ')
-  const name = words.map((_, i) => words.slice(0, i).join(' ')).findLast((start) => isGiven({ ...row, name: start }))
+  const name = words.map((_, i) => words.slice(0, i).join(' ')).findLast((start) => isGiven({ name: start }))
   if (name !== undefined && !isGiven(row)) throw new Error(`put two spaces after ${name} in the row ${row.name}`)
 }
 
 /** Reads the rows that are given. */
-export const setupOf = ({ rows }: Scenario, lengthMs: number): Setup => {
+export const setupOf = ({ rows }: Pick<Scenario, 'rows'>, lengthMs: number): Setup => {
   const textOf = (name: string): string | undefined => rows.find((row) => row.name === name)?.text
-  const [size, ...settings] = (textOf('cluster') ?? '').split(' ')
+  rows.forEach(mustHaveGap)
+  const [size = '', ...settings] = (textOf('cluster') ?? '').split(' ')
+  if (size === '') throw new Error('there are no servers: begin with a row such as `cluster  3`')
+  const columnMs = columnIn(rows)
+  const tuning = tuningOf(settings, columnMs)
+  const { min, max } = tuning.electionTimeoutMs
+  const timeoutMs = timeoutColumns * columnMs < min ? max : Math.min(timeoutColumns * columnMs, max)
   const members = Array.from({ length: count(size) }, (_, i) => nodeId(`n${i + 1}`))
   const others = rows.filter(({ name }) => / (add|runs|log before)\b/.test(name)).flatMap(serversIn)
   const ids = [...new Set([...members, ...others])].sort(byCodeUnit)
   for (const row of rows) checkRow(row, rows, ids)
   const every = textOf('snapshot every')
   const disks = textOf('disks')
-  if (disks !== undefined && disks !== 'named' && disks !== 'known') throw new Error(`disks ${disks}: write named or known, or leave the row out`)
+  if (disks !== undefined && disks !== 'named' && disks !== 'known')
+    throw new Error(`disks ${disks}: write named or known, or leave the row out`)
   return {
-    tuning: { ...tuning, ...settingsIn(settings, defaultTuning) },
+    tuning,
     servers: ids.map((id) => {
       const log = textOf(`${id} log before`)
       const timesOut = textOf(`${id} times out`)
@@ -101,19 +121,19 @@ export const setupOf = ({ rows }: Scenario, lengthMs: number): Setup => {
       return {
         id,
         isMember: members.includes(id),
-        timeoutsMs: (timeouts ?? '20ms').split(' ').map(milliseconds),
-        timesOutAtMs: timesOut === undefined ? null : [...momentsOf(timesOut).keys()],
+        timeoutsMs: timeouts?.split(' ').map(milliseconds) ?? [timeoutMs],
+        timesOutAtMs: timesOut === undefined ? null : [...momentsOf(timesOut, columnMs).keys()],
         fsyncMs: milliseconds(textOf(`${id} fsync`) ?? '0ms'),
-        slow: rows.flatMap(slowIn).filter((slow) => slow.id === id),
+        slow: rows.flatMap((row) => slowIn(row, columnMs)).filter((slow) => slow.id === id),
         log: log === undefined ? null : firstLog(log),
-        runs: spansOf(textOf(`${id} runs`) ?? '^'),
-        wipedAtMs: [...momentsOf(textOf(`${id} wiped`) ?? '').keys()],
+        runs: spansOf(textOf(`${id} runs`) ?? '^', columnMs),
+        wipedAtMs: [...momentsOf(textOf(`${id} wiped`) ?? '', columnMs).keys()],
       }
     }),
     disks,
-    delayMs: milliseconds(textOf('messages') ?? '1ms'),
-    cuts: rows.flatMap(cutIn),
-    requests: rows.flatMap(requestsIn),
+    delayMs: milliseconds(textOf('messages') ?? `${columnMs}ms`),
+    cuts: rows.flatMap((row) => cutIn(row, columnMs)),
+    requests: rows.flatMap((row) => requestsIn(row, columnMs)),
     snapshotEvery: every === undefined ? null : count(every),
     lengthMs,
   }
@@ -146,22 +166,22 @@ const firstLog = (text: string): FirstLog => {
   return { terms, currentTerm: currentTerm === undefined ? (terms.at(-1) ?? 0) : count(currentTerm) }
 }
 
-const slowIn = ({ name, text }: Row): ReadonlyArray<ServerSetup['slow'][number] & { readonly id: NodeId }> => {
+const slowIn = ({ name, text }: Row, columnMs: number): ReadonlyArray<ServerSetup['slow'][number] & { readonly id: NodeId }> => {
   const [, id, fsync] = forms.slow.exec(name) ?? []
   if (id === undefined || fsync === undefined) return []
-  return spansOf(text).map((span) => ({ ...span, id: nodeId(id), fsyncMs: milliseconds(fsync) }))
+  return spansOf(text, columnMs).map((span) => ({ ...span, id: nodeId(id), fsyncMs: milliseconds(fsync) }))
 }
 
-const cutIn = ({ name, text }: Row): ReadonlyArray<Cut> => {
+const cutIn = ({ name, text }: Row, columnMs: number): ReadonlyArray<Cut> => {
   const [, a, b] = forms.cut.exec(name) ?? []
   if (a === undefined || b === undefined) return []
-  return [{ sides: [a.split(' ').map(nodeId), b.split(' ').map(nodeId)], spans: spansOf(text) }]
+  return [{ sides: [a.split(' ').map(nodeId), b.split(' ').map(nodeId)], spans: spansOf(text, columnMs) }]
 }
 
-const requestsIn = ({ name, text }: Row): ReadonlyArray<Request> => {
+const requestsIn = ({ name, text }: Row, columnMs: number): ReadonlyArray<Request> => {
   const [, id, what] = forms.request.exec(name) ?? []
   if (id === undefined || what === undefined) return []
-  return [...momentsOf(text)].map(([at, sign]) => ({
+  return [...momentsOf(text, columnMs)].map(([at, sign]) => ({
     at,
     id: nodeId(id),
     what: what !== 'client' ? what : sign === '?' ? 'read' : 'propose',

@@ -1,8 +1,8 @@
 import { defer, Observable, type Observer, type SchedulerLike, Subject, Subscription } from 'rxjs'
 import { TestScheduler } from 'rxjs/testing'
-import { print } from '../marbleText.js'
 import type { Row } from './file.js'
-import { type Moments, momentsOf, type Span, spansOf } from './row.js'
+import { type Marble, marbleOf, type Marbles } from './legend.js'
+import { columnIn, momentsOf, type Span, spansOf, valueRow } from './row.js'
 
 /**
  * The given rows of a scenario as streams, and the virtual time in which they run.
@@ -38,7 +38,7 @@ export interface MarbleStreams {
 }
 
 /** What each stream did, and `NAME subscribed`: when the given row of that name was subscribed to. */
-export type StreamResults = ReadonlyMap<string, Moments>
+export type StreamResults = ReadonlyMap<string, Marbles>
 
 interface Time {
   readonly lengthMs: number
@@ -50,16 +50,17 @@ interface Time {
 export const runStreams = (rows: ReadonlyArray<Row>, streams: MarbleStreams, { lengthMs, signs }: Time): StreamResults => {
   const { values = {}, run } = streams
   const scheduler = new TestScheduler(() => undefined)
-  const results = new Map<string, Map<number, string>>()
-  const watch = (name: string): ((sign: string) => void) => {
-    const row = new Map<number, string>()
+  const columnMs = columnIn(rows)
+  const results = new Map<string, Marbles>()
+  const watch = (name: string): ((marble: Marble) => void) => {
+    const row: Marbles[number][] = []
     results.set(name, row)
-    return (sign) => {
+    return (marble) => {
       const at = scheduler.now()
-      if (at < lengthMs) row.set(at, (row.get(at) ?? '') + sign)
+      if (at < lengthMs) row.push({ at, marble })
     }
   }
-  const read = new Set(['operator', 'lives', 'time', 'where'])
+  const read = new Set(['operator', 'lives', 'column', 'time', 'where'])
   const text = (name: string): string | undefined => {
     read.add(name)
     const [row, second] = rows.filter((row) => row.name === name)
@@ -67,7 +68,7 @@ export const runStreams = (rows: ReadonlyArray<Row>, streams: MarbleStreams, { l
     return row?.text
   }
   const play = (name: string, to: Subject<unknown>): void => {
-    for (const [at, letter] of momentsOf(text(name)!))
+    for (const [at, letter] of momentsOf(text(name)!, columnMs))
       scheduler.schedule(() => Array.from(signs(letter), (sign) => emit(to, sign, values)), at)
   }
   const given = <T>(name: string, source: () => Observable<unknown>): Observable<T> => {
@@ -94,13 +95,13 @@ export const runStreams = (rows: ReadonlyArray<Row>, streams: MarbleStreams, { l
           }),
         ),
     })
-    const [{ fromMs, untilMs } = { fromMs: 0, untilMs: lengthMs }, again] = spansOf(text('lives') ?? '^')
+    const [{ fromMs, untilMs } = { fromMs: 0, untilMs: lengthMs }, again] = spansOf(text('lives') ?? '^', columnMs)
     if (again !== undefined) throw new Error('lives: the streams are subscribed to once, so write one ^')
     for (const [name, result$] of Object.entries(results$))
-      subscribeFor(result$, { fromMs, untilMs: Math.min(untilMs, lengthMs) }, scheduler, observerOf(watch(name), values))
+      subscribeFor(result$, { fromMs, untilMs: Math.min(untilMs, lengthMs) }, scheduler, observerOf(watch(name)))
     for (const begin of hots) begin() // After the subscriptions, as in RxJS.
   })
-  const unknown = rows.find(({ name }) => !read.has(name) && !results.has(name))
+  const unknown = rows.find(({ name }) => !read.has(name) && !results.has(name) && !valueRow.test(name))
   if (unknown !== undefined) throw new Error(`there is no stream ${unknown.name}: there are ${[...results.keys()].join(', ')}`)
   return results
 }
@@ -119,15 +120,11 @@ const subscriptionsOf = (source: () => Observable<unknown>, record: (sign: strin
     return source().subscribe(subscriber)
   })
 
-/** Writes what a stream does as signs. `?` is a value without a letter. */
-const observerOf = (record: (sign: string) => void, values: Readonly<Record<string, unknown>>): Observer<unknown> => {
-  const letters = new Map(Object.entries(values).map(([letter, value]) => [print(value), letter]))
-  return {
-    next: (value) => record(letters.get(print(value)) ?? (typeof value === 'string' && value.length === 1 ? value : '?')),
-    error: () => record('#'),
-    complete: () => record('|'),
-  }
-}
+const observerOf = (record: (marble: Marble) => void): Observer<unknown> => ({
+  next: (value) => record(marbleOf(value)),
+  error: (error: unknown) => record({ error }),
+  complete: () => record('|'),
+})
 
 const subscribeFor = (
   result$: Observable<unknown>,

@@ -1,6 +1,7 @@
 import { from, Observable, tap } from 'rxjs'
-import type { NodeId } from '../../../src/raft/ids.js'
+import { logIndex, type NodeId } from '../../../src/raft/ids.js'
 import { checkedStep } from '../../../src/raft/invariants.js'
+import type { Server } from '../../../src/raft/state/server.js'
 import { createRaft, type Raft } from '../../raft/server/createRaft.js'
 import type { RaftOptions } from '../../raft/server/options.js'
 import { type Applied, hadBefore, type StateMachine } from '../../raft/stateMachine/stateMachine.js'
@@ -16,6 +17,8 @@ export class Applier {
   /** The time that it takes to answer; null: it answers at once. */
   answerMs: Range | null = null
   slowAnswers = 0
+  /** The index of its last answer, or of the snapshot that it began with. */
+  private answeredIndex = 0
 
   constructor(
     private readonly id: NodeId,
@@ -32,6 +35,13 @@ export class Applier {
     return createRaft<C, R>({ step: checkedStep, ...options, ...answering, ...take })
   }
 
+  /** The index of the first command that the server has given to it, and that it has not answered; null if none. */
+  unansweredIndex({ log, lastApplied, applyingIndex }: Server): number | null {
+    for (let index = Math.max(lastApplied, this.answeredIndex) + 1; index <= applyingIndex; index++)
+      if (log.at(logIndex(index))?.kind === 'command') return index
+    return null
+  }
+
   /** Compare every snapshot: all snapshots of the same index must be equal. */
   private taking(take: SnapshotMachine<unknown, unknown>['take'], comparable: Comparable): SnapshotMachine<unknown, unknown>['take'] {
     return (lastApplied) =>
@@ -41,6 +51,7 @@ export class Applier {
   private answering(machine: StateMachine<unknown>): StateMachine<unknown> {
     return (apply$, snapshot) =>
       new Observable<Applied>((subscriber) => {
+        this.answeredIndex = snapshot?.index ?? 0
         const waiting: Applied[] = []
         const emit = (answer: Applied): void => {
           if (answer.result !== hadBefore) this.observer.answered(this.id, answer)
@@ -57,6 +68,7 @@ export class Applier {
         }
         return from(machine(apply$, snapshot)).subscribe({
           next: (answer) => {
+            this.answeredIndex = answer.index
             if (this.answerMs === null && waiting.length === 0) return emit(answer)
             this.slowAnswers++
             waiting.push(answer)

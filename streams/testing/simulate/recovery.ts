@@ -5,6 +5,7 @@ import { isFollowed } from '../checkers/recovers.js'
 import { bringingBack } from './operator.js'
 import { hasRisen } from './releases.js'
 import type { SimulatedCluster } from './simulatedCluster.js'
+import type { BrokenProperty } from './violation.js'
 
 /**
  * The time limits for a leader, for the members, for equal states and for an answer, in multiples of the longest
@@ -59,9 +60,22 @@ export const within = (
   const { observer } = cluster
   const until = cluster.now + forMs
   while (observer.violation === null && !holds(cluster)) {
-    if (cluster.now >= until) return observer.fail(name, `${otherwise} within ${forMs} ms`)
+    if (cluster.now >= until) return failAtDeadline(cluster, { name, message: `${otherwise} within ${forMs} ms` })
     cluster.runUntil(cluster.now + lookEveryMs)
   }
+}
+
+/** A state machine that does not answer stalls the cluster. That must not look like a mistake of Raft. */
+const failAtDeadline = (cluster: SimulatedCluster, missed: BrokenProperty): void => {
+  const unanswered = cluster.running().flatMap((server) => {
+    const index = cluster.servers.find(({ id }) => id === server.id)?.applier.unansweredIndex(server) ?? null
+    return index === null ? [] : [`${server.id} has no answer for the command at index ${index}`]
+  })
+  if (unanswered[0] === undefined) return cluster.observer.fail(missed.name, missed.message)
+  cluster.observer.fail(
+    'the state machine answers each command',
+    `${unanswered[0]}. It must not be async here: promises and real timers do not run in virtual time`,
+  )
 }
 
 const haveOthersRecovered = ({ otherGroups }: SimulatedCluster): boolean => otherGroups.every(({ hasRecovered }) => hasRecovered)

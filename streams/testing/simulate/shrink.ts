@@ -125,7 +125,8 @@ export function* smallerLists<T>(all: ReadonlyArray<T>): Generator<ReadonlyArray
   }
 }
 
-const minimal = <T>(all: ReadonlyArray<T>, holds: (rest: ReadonlyArray<T>) => boolean): void => {
+/** Offers `holds` smaller and smaller parts of `all`. The caller remembers the best one. */
+export const minimal = <T>(all: ReadonlyArray<T>, holds: (rest: ReadonlyArray<T>) => boolean): void => {
   const lists = smallerLists(all)
   for (let rest = lists.next(); rest.done !== true;) rest = lists.next(holds(rest.value))
 }

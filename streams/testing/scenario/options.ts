@@ -1,0 +1,88 @@
+import type { Observable } from 'rxjs'
+import { check, fn, having, optional, record } from '../../../src/options/checks.js'
+import { InvalidOption } from '../../../src/options/invalidOption.js'
+import { checkSpelling } from '../../../src/options/misspelt.js'
+import type { NodeId } from '../../../src/raft/ids.js'
+import type { Role } from '../../../src/raft/state/role.js'
+import type { ScanMachine } from '../../raft/scan/scanMachine.js'
+import type { ScanRaft } from '../../raft/scan/scanServer.js'
+import type { StateMachine } from '../../raft/stateMachine/stateMachine.js'
+import type { Codec } from '../../raft/wire/codec.js'
+import type { SnapshotMachine } from '../simulate/workload.js'
+import { rowNames } from './results.js'
+import { isGiven } from './setup.js'
+
+/** A value of a row, with its server and its millisecond. */
+export interface RowValue<T = unknown> {
+  readonly id: NodeId
+  readonly at: number
+  readonly value: T
+}
+
+/** What a rule gets: each of your rows and the row `role`, merged over all servers. They complete with the diagram. */
+export type MergedRows<Rows> = { readonly [Name in keyof Rows]: Observable<RowValue<Rows[Name]>> } & {
+  readonly role: Observable<RowValue<Role['_tag'] | 'Crashed'>>
+}
+
+/** Your code on the servers of a diagram. `Rows` has the type of the values of each row. */
+export interface MarbleCluster<Rows = Record<string, unknown>, C = unknown, R = unknown, S = unknown> {
+  /**
+   * A stream for each server: `job` gives the rows `n1 job`, `n2 job` and so on. A crash unsubscribes from it, and a
+   * restart calls the function again. The timers of RxJS use the time of the diagram. `value$` and `readValue` need a
+   * `scanMachine`.
+   */
+  readonly rows?: { readonly [Name in keyof Rows]: (server: ScanRaft<C, S, R>) => Observable<Rows[Name]> }
+  /** A rule, as a stream of its violations: the test fails at its first value or error. */
+  readonly never?: (rows: MergedRows<Rows>) => Observable<unknown>
+  /** As for `createRaft`. Default, unless there is a `codec`: a `scanMachine` that keeps the last command. */
+  readonly stateMachine?: ScanMachine<C, S, R> | StateMachine<C, R>
+  /** In place of `stateMachine`: makes one with its own snapshots, for each start of each server. */
+  readonly snapshotMachine?: () => SnapshotMachine<C, R>
+  /** Default: `json()`. */
+  readonly codec?: Codec<C>
+  /** The commands that the letters of `n1 client` stand for. A search proposes them at random times. */
+  readonly commands?: Readonly<Record<string, NoInfer<C>>>
+  /** The values that other letters stand for. A string of one character and a digit stand for themselves. */
+  readonly values?: Readonly<Record<string, unknown>>
+}
+
+const letters = (name: string, value: unknown): void => {
+  record(name, value)
+  const wrong = Object.keys(value as object).find((key) => !/^[^-\s|#?,]$/.test(key))
+  if (wrong !== undefined) throw new InvalidOption(name, `must have single letters as keys, not ${JSON.stringify(wrong)}`)
+}
+
+const rows = (name: string, value: unknown): void => {
+  record(name, value)
+  for (const [row, streamOf] of Object.entries(value as object)) {
+    fn(`${name}.${row}`, streamOf)
+    if (!/^[\p{L}\d_$-]+$/u.test(row)) throw new InvalidOption(name, `must have single words as keys, not ${JSON.stringify(row)}`)
+    if (rowNames.includes(row) || isGiven({ name: `n1 ${row}` }))
+      throw new InvalidOption(`${name}.${row}`, 'is a row that every server has: choose another name')
+  }
+}
+
+const checks = {
+  rows: optional(rows),
+  never: optional(fn),
+  stateMachine: (): void => undefined, // `createRaft` checks it.
+  snapshotMachine: optional(fn),
+  codec: optional(having('encode', 'decode')),
+  commands: optional(letters),
+  values: optional(letters),
+}
+
+/** Throws `InvalidOption` if the options cannot work. An unknown one could be a rule that is never checked. */
+export const checkCluster = (options: MarbleCluster): void => {
+  record('options', options)
+  const known = [...Object.keys(checks), 'seed', 'runs', 'faults']
+  checkSpelling(options, known)
+  const unknown = Object.keys(options).find((name) => !known.includes(name))
+  if (unknown !== undefined) throw new InvalidOption(unknown, `is not an option: there are ${known.join(', ')}`)
+  check(options, checks)
+  const { stateMachine, snapshotMachine, commands = {}, values = {} } = options
+  if (stateMachine !== undefined && snapshotMachine !== undefined)
+    throw new InvalidOption('snapshotMachine', 'takes the place of stateMachine: leave one out')
+  const twice = Object.keys(commands).find((letter) => Object.hasOwn(values, letter))
+  if (twice !== undefined) throw new InvalidOption(`values.${twice}`, 'is a command too: choose another letter')
+}

@@ -1,0 +1,103 @@
+import { fn, list, oneOf, whole } from '../../../../src/options/checks.js'
+import { InvalidOption } from '../../../../src/options/invalidOption.js'
+import { seeded } from '../../random.js'
+import type { Row } from '../file.js'
+import { onlyScenarioIn } from '../marbles.js'
+import { checkCluster, type MarbleCluster } from '../options.js'
+import { resultOf } from '../results.js'
+import { rulerIn } from '../row.js'
+import { isGiven, setupOf } from '../setup.js'
+import { playWith, printFailure, type UserRun } from '../userRun.js'
+import { printCounterexample } from './counterexample.js'
+import { drawPlan, type MarbleFault, marbleFaults, type Plan, rowsOfPlan, type Space } from './plan.js'
+import { shrinkPlan } from './shrink.js'
+
+/** The options of `searchMarbles`. `marbles` takes the same object. */
+export interface MarbleSearch<Rows = Record<string, unknown>, C = unknown, R = unknown, S = unknown> extends MarbleCluster<Rows, C, R, S> {
+  /** The rule, as a stream of its violations. */
+  readonly never: NonNullable<MarbleCluster<Rows>['never']>
+  /** The same seed gives the same runs. Default 1. */
+  readonly seed?: number
+  /** Default 200. */
+  readonly runs?: number
+  /** Default: partitions and crashes. */
+  readonly faults?: ReadonlyArray<MarbleFault>
+}
+
+/** The length of a run without the row `time`. With the names of five servers, that makes 80 characters. */
+const defaultColumns = 60
+const maxColumns = 2_000
+
+/**
+ * Tries to break the rule `never` with seeded election timeouts, partitions, crashes and commands. If a run breaks it,
+ * or a row or a state machine fails, it shrinks that run and throws it as a diagram for `marbles`. Otherwise it returns
+ * the number of runs. It also throws if a row had no value in any run. `text` has the rows that all runs share.
+ *
+ * @example
+ * // No server votes in term 0.
+ * searchMarbles('cluster  3', {
+ *   rows: { votedIn: ({ state$ }) => state$.pipe(filter(({ votedFor }) => votedFor !== null), map(({ currentTerm }) => currentTerm)) },
+ *   never: ({ votedIn }) => votedIn.pipe(filter(({ value }) => value === 0)),
+ *   runs: 10,
+ * })
+ */
+export const searchMarbles = <Rows, C = unknown, R = unknown, S = unknown>(
+  text: string,
+  options: MarbleSearch<Rows, C, R, S>,
+): { readonly runs: number } => search(onlyScenarioIn(text).rows, options as unknown as MarbleSearch)
+
+const search = (rows: ReadonlyArray<Row>, options: MarbleSearch): { readonly runs: number } => {
+  checkCluster(options)
+  const { never, seed = 1, runs = 200 } = options
+  fn('never', never)
+  whole(0)('seed', seed)
+  whole()('runs', runs)
+  const space = spaceOf(rows, options)
+  const { lengthMs } = space.setup
+  const run = (plan: Plan, untilMs = lengthMs): UserRun =>
+    playWith(setupOf({ rows: [...rows, ...rowsOfPlan(plan, lengthMs / space.columnMs)] }, untilMs), options)
+  const random = seeded(seed)
+  const silent = new Set(Object.keys(options.rows ?? {}))
+  let hadLeader = false
+
+  for (let count = 1; count <= runs; count++) {
+    const plan = drawPlan(random, space).filter(({ row }) => !rows.some(({ name }) => name === row))
+    const { failures, emitted, happenings } = run(plan)
+    for (const row of emitted) silent.delete(row)
+    hadLeader ||= happenings.some((h) => h._tag === 'Stepped' && h.step.after.role._tag === 'Leader')
+    if (failures[0] === undefined) continue
+    const shrunk = shrinkPlan({ plan, failure: failures[0] }, space, (smaller, untilMs) => run(smaller, untilMs).failures[0])
+    const { cause, at } = shrunk.failure
+    const advice = run(shrunk.plan).failures[0]?.at === at ? 'This test repeats it:' : notRepeatable
+    const message = `${printFailure(shrunk.failure)}\nFound in run ${count} of seed ${seed}, and shrunk. ${advice}`
+    throw new Error(`${message}\n\n${printCounterexample(rows, shrunk, space, options)}`, cause === undefined ? {} : { cause })
+  }
+  const unchecked = `in ${runs} runs of ${lengthMs} ms, so the rule was not checked. Give the runs more time, with a row such as \`column  50ms\`.`
+  if (!hadLeader) throw new Error(`No server led ${unchecked}`)
+  if (silent.size > 0) throw new Error(`The row ${[...silent][0]!} never emitted ${unchecked} A promise does not resolve in virtual time.`)
+  return { runs }
+}
+
+const notRepeatable = 'It does not repeat:\nyour code keeps state between runs, or uses the real clock or Math.random.'
+
+const spaceOf = (rows: ReadonlyArray<Row>, { faults = marbleFaults, commands = {}, rows: added = {} }: MarbleSearch): Space => {
+  list(oneOf(...marbleFaults))('faults', faults)
+  const { columnMs, lengthMs } = rulerIn(rows)
+  if (lengthMs > maxColumns * columnMs)
+    throw new InvalidOption('time', `must have at most ${maxColumns} columns in a search: make them wider, as with \`column  50ms\``)
+  const hasTime = rows.some(({ name }) => name === 'time')
+  const setup = setupOf({ rows }, hasTime ? lengthMs : Math.max(lengthMs, defaultColumns * columnMs))
+  const fixed = setup.servers.find(({ timesOutAtMs }) => timesOutAtMs !== null)
+  if (fixed !== undefined)
+    throw new InvalidOption(`${fixed.id} times out`, `depends on the faults: write ${fixed.id} timeout, or leave it out`)
+  for (const { name, text } of rows.filter((row) => !isGiven(row))) {
+    resultOf(name, [], Object.keys(added)) // Throws for an unknown name.
+    if (text !== '') throw new InvalidOption(name, 'differs from run to run: write only its name, to see it in a counterexample')
+  }
+  return {
+    setup,
+    columnMs,
+    faults: faults.filter((fault) => fault !== 'partition' || setup.servers.length > 1),
+    letters: Object.keys(commands),
+  }
+}

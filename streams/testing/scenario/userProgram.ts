@@ -1,0 +1,115 @@
+import { isObservable, map, type Observable, Subscription } from 'rxjs'
+import { InvalidOption } from '../../../src/options/invalidOption.js'
+import type { NodeId } from '../../../src/raft/ids.js'
+import { describeThrown } from '../../base/text/thrown.js'
+import type { Raft } from '../../raft/server/createRaft.js'
+import type { Seen } from './happening.js'
+import { type Marble, marbleOf } from './legend.js'
+import type { MarbleCluster } from './options.js'
+import type { Program, ServerParts } from './player.js'
+import { createUserServer, type UserServer } from './userServer.js'
+
+/** What went wrong in the code of a test. */
+export interface Failure {
+  readonly _tag: 'RuleBroken' | 'RowFailed' | 'ServerStopped'
+  readonly at: number
+  /** The rule, the row or the server. */
+  readonly subject: string
+  readonly message: string
+  readonly cause?: unknown
+}
+
+/** Where the programs of a run report. */
+export interface Reports {
+  readonly next: (row: string, id: NodeId, value: unknown) => void
+  readonly fail: (failure: Omit<Failure, 'at'>) => void
+}
+
+/** The state machine and the streams of a test, on one server. */
+export class UserProgram implements Program {
+  private server: UserServer | null = null
+  private run = new Subscription()
+
+  constructor(
+    private readonly options: MarbleCluster,
+    private readonly emit: (seen: Seen) => void,
+    private readonly reports: Reports,
+  ) {}
+
+  createServer(parts: ServerParts, everyEntries: number | null): Raft<unknown> {
+    const { rows = {} } = this.options
+    const server = createUserServer(this.options, parts, everyEntries)
+    this.server = server
+    this.run = new Subscription()
+    this.watch(server)
+    for (const [row, streamOf] of Object.entries(rows)) this.subscribe(row, server.id, streamOf(server))
+    return server
+  }
+
+  commandOf(sign: string): unknown {
+    const { commands, values } = this.options
+    const letters = { ...values, ...commands }
+    if (Object.hasOwn(letters, sign)) return letters[sign]
+    if (commands !== undefined) throw new Error(`there is no command ${sign}: there are ${Object.keys(commands).join(', ')}`)
+    return /\d/.test(sign) ? Number(sign) : sign
+  }
+
+  reader(): () => unknown {
+    const { value$ } = this.server!
+    return () => {
+      let state: unknown
+      value$.subscribe((value) => (state = value)).unsubscribe()
+      return state
+    }
+  }
+
+  answered(result: unknown): void {
+    this.draw('answer', marbleOf(result))
+  }
+
+  /** A process that crashes emits nothing more, not even the end of its streams. */
+  crash(): void {
+    this.unsubscribe()
+    this.reports.next('role', this.server!.id, 'Crashed')
+  }
+
+  unsubscribe(): void {
+    this.run.unsubscribe()
+  }
+
+  private draw(row: string, marble: Marble): void {
+    this.emit({ _tag: 'Emitted', row, marble })
+  }
+
+  private watch({ id, role$, apply$, restore$, stopped$ }: UserServer): void {
+    const { run, reports } = this
+    run.add(role$.subscribe((role) => reports.next('role', id, role)))
+    run.add(apply$.subscribe(({ command }) => this.draw('apply', marbleOf(command))))
+    run.add(restore$.subscribe(() => this.draw('apply', 'S')))
+    run.add(
+      stopped$.subscribe((reason) => {
+        this.emit({ _tag: 'Stopped' })
+        if (!('message' in reason)) return
+        const cause = 'cause' in reason ? reason.cause : undefined
+        const message = cause === undefined ? reason.message : describeThrown(cause)
+        reports.fail({ _tag: 'ServerStopped', subject: id, message: `${reason._tag}: ${message}`, cause })
+      }),
+    )
+  }
+
+  private subscribe(row: string, id: NodeId, row$: Observable<unknown>): void {
+    if (!isObservable(row$)) throw new InvalidOption(`rows.${row}`, 'must return an Observable. A promise does not resolve in virtual time')
+    const subscription = row$.pipe(map((value) => ({ value, marble: marbleOf(value) }))).subscribe({
+      next: ({ value, marble }) => {
+        this.draw(row, marble)
+        this.reports.next(row, id, value)
+      },
+      error: (error: unknown) => {
+        this.draw(row, { error })
+        this.reports.fail({ _tag: 'RowFailed', subject: `${id} ${row}`, message: describeThrown(error), cause: error })
+      },
+      complete: () => this.draw(row, '|'),
+    })
+    this.run.add(subscription)
+  }
+}

@@ -1,0 +1,42 @@
+import { InvalidOption } from '../../../src/options/invalidOption.js'
+import { warn } from '../../base/warn.js'
+import { isScanMachine, scanMachine } from '../../raft/scan/scanMachine.js'
+import type { ScanRaft } from '../../raft/scan/scanServer.js'
+import { json } from '../../raft/wire/codec.js'
+import { createRaft } from '../../raft/server/createRaft.js'
+import type { MarbleCluster } from './options.js'
+import type { ServerParts } from './player.js'
+
+/** Without a `scanMachine`, its `value$` and `readValue` throw. */
+export type UserServer = ScanRaft<unknown, unknown, unknown>
+
+const maxWarnings = 16
+const warnings = new WeakMap<MarbleCluster, Set<string>>()
+
+/** A search starts a thousand servers, so warnings that differ only in their numbers are logged once for a test. */
+const warnOnce = (options: MarbleCluster, message: string): void => {
+  const logged = warnings.get(options) ?? new Set()
+  const kind = message.replace(/\d+/g, '')
+  if (logged.has(kind) || logged.size >= maxWarnings) return
+  warnings.set(options, logged.add(kind))
+  warn(message)
+}
+
+const needsScan = (): never => {
+  throw new InvalidOption('stateMachine', 'must be a scanMachine for value$, readValue and the read `?`')
+}
+
+/** A server with the state machine and the codec of a test. */
+export const createUserServer = (options: MarbleCluster, parts: ServerParts, everyEntries: number | null): UserServer => {
+  const made = options.snapshotMachine?.()
+  const lastCommand = options.codec === undefined ? scanMachine<unknown, unknown>((_, command) => command, 0) : undefined
+  const stateMachine = made?.stateMachine ?? options.stateMachine ?? lastCommand
+  const common = { ...parts, codec: options.codec ?? json(), logWarning: (message: string) => warnOnce(options, message) }
+  if (isScanMachine(stateMachine))
+    return createRaft({ ...common, stateMachine, ...(everyEntries !== null && { snapshots: { everyEntries } }) })
+  if (everyEntries !== null && made === undefined)
+    throw new Error('snapshot every: this row needs a scanMachine, or the option snapshotMachine')
+  const snapshots = everyEntries !== null && made && { snapshots: { everyEntries, take: made.take } }
+  const server = createRaft({ ...common, ...(stateMachine && { stateMachine }), ...snapshots })
+  return Object.defineProperties(server, { value$: { get: needsScan }, readValue: { value: needsScan } }) as UserServer
+}

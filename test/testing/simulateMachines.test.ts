@@ -1,0 +1,31 @@
+import { expect, it } from '@jest/globals'
+import { concatMap, from, switchMap } from 'rxjs'
+import { json, scanMachine, type StateMachine } from 'rxraft'
+import { simulate } from 'rxraft/testing'
+
+it('simulates a scanMachine with its snapshots, also if its reducer throws', () => {
+  const stateMachine = scanMachine((sum: number, n: number) => {
+    if (sum + n < 0) throw new RangeError('overdrawn')
+    return sum + n
+  }, 0)
+  const run = simulate(7, { servers: 3, forMs: 20_000, workload: () => ({ stateMachine, command: (random) => (random() < 0.5 ? 1 : -2) }) })
+  expect(run.violation).toBeNull()
+  expect(run.snapshots.taken).toBeGreaterThan(0)
+})
+
+it('finds a scanMachine that is not deterministic', () => {
+  let calls = 0
+  const stateMachine = scanMachine((sum: number, n: number) => sum + n + calls++, 0)
+  expect(simulate(7, { servers: 3, workload: () => ({ stateMachine, command: () => 1 }) }).violation?.name).toMatch(/same/)
+})
+
+const answersLater: StateMachine<number> = (apply$) => apply$.pipe(concatMap(({ index }) => Promise.resolve({ index, result: 1 })))
+const opensFirst: StateMachine<number> = (apply$) => from(Promise.resolve()).pipe(switchMap(() => answersLater(apply$, null)))
+
+it.each([answersLater, opensFirst])('blames an async machine, and not Raft: %p', (machine) => {
+  const workload = () => ({ codec: json<number>(), stateMachine: () => machine, command: () => 1, retries: false })
+  expect(simulate(7, { servers: 3, forMs: 2_000, workload }).violation).toMatchObject({
+    name: 'the state machine answers each command',
+    message: expect.stringContaining('must not be async'),
+  })
+})
