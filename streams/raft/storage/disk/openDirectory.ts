@@ -6,16 +6,19 @@ import {
   EMPTY,
   forkJoin,
   map,
+  merge,
   mergeMap,
   Observable,
   of,
   ReplaySubject,
   type SchedulerLike,
+  takeUntil,
   timer,
 } from 'rxjs'
 import type { Recovered } from '../../../../src/raft/state/server.js'
 import { refuse } from '../refuse.js'
 import type { OpenStorage } from '../storage.js'
+import { deletionCheckMs, failWhenDeleted } from './deletion.js'
 import { storageError } from './errors.js'
 import { type FileSystem, nodeFileSystem } from './fileSystem.js'
 import { presentFormat } from './formats.js'
@@ -211,7 +214,9 @@ const run = (
       return closed$
     },
   }
-  return concat(slotIsCurrent ? EMPTY : writer.updateCopies({ currentTerm, votedFor }), writer.begin(), writer.forget(), of(disk), closed$)
+  const deleted$ = handles.fileSystem === nodeFileSystem ? failWhenDeleted(() => writer.openFiles, quietTimer(deletionCheckMs)) : EMPTY
+  const ended$ = merge(closed$, deleted$.pipe(takeUntil(closing$)))
+  return concat(slotIsCurrent ? EMPTY : writer.updateCopies({ currentTerm, votedFor }), writer.begin(), writer.forget(), of(disk), ended$)
 }
 
 const checkOwner = (

@@ -3,6 +3,7 @@ import { concat, concatMap, defer, EMPTY, from, merge, mergeMap, type Observable
 import type { HardState, Persist } from '../../../../src/raft/effect.js'
 import { type LogIndex, logIndex, maxIndex, writeSeq } from '../../../../src/raft/ids.js'
 import { type BatchSize, encodeBatch, sizeOfBatch } from './batch.js'
+import type { OpenFile } from './deletion.js'
 import { whileWriting } from './errors.js'
 import type { Handles } from './handles.js'
 import type { Identity } from './identity.js'
@@ -85,6 +86,13 @@ export class Writer {
 
   get bytes(): number {
     return this.former.reduce((sum, { bytes }) => sum + bytes, this.size) + voteFileBytes
+  }
+
+  get openFiles(): ReadonlyArray<OpenFile> {
+    return [
+      { path: this.path, fd: this.fd },
+      { path: voteFile(this.options.directory), fd: this.voteFd },
+    ]
   }
 
   /** Makes `batch` durable as one write. Then removes the segments that it makes superfluous. */

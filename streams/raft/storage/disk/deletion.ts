@@ -1,0 +1,42 @@
+import { fstat } from 'node:fs'
+import { stat } from 'node:fs/promises'
+import { promisify } from 'node:util'
+import { concatMap, filter, type Observable, repeat } from 'rxjs'
+import { refuse } from '../refuse.js'
+import { hasCode, storageError } from './errors.js'
+
+/** The time between two looks at the files. */
+export const deletionCheckMs = 1_000
+
+/** A file that is being written. */
+export interface OpenFile {
+  readonly path: string
+  readonly fd: number
+}
+
+/**
+ * Fails when one of the open files has lost its name. Writes to such a file still succeed, so the server would go on
+ * acknowledging commands that the next start cannot find. `pause$` emits once, after the time between two looks.
+ */
+export const failWhenDeleted = (openFiles: () => ReadonlyArray<OpenFile>, pause$: Observable<unknown>): Observable<never> =>
+  pause$.pipe(
+    concatMap(openFiles),
+    concatMap(async (file) => ((await isDeleted(file)) ? file.path : null)),
+    // The writer may have finished a segment meanwhile, and removed it itself.
+    filter((deleted) => openFiles().some(({ path }) => path === deleted)),
+    concatMap((path) => refuse(storageError('StorageFailed', `${String(path)} ${advice}`))),
+    repeat(),
+  )
+
+const advice =
+  'was deleted or moved while the server ran, so nothing more is written. If it was moved, move it back and start again. Otherwise this server has lost its disk: see docs/membership.md, "Replace a disk".'
+
+/** Another file may have the name by now. Some file systems count no links at all, so both counts are compared. */
+const isDeleted = async ({ path, fd }: OpenFile): Promise<boolean> => {
+  try {
+    const [named, open] = await Promise.all([stat(path), promisify(fstat)(fd)])
+    return open.nlink === 0 && named.nlink > 0
+  } catch (error) {
+    return hasCode(error, 'ENOENT', 'ENOTDIR')
+  }
+}
