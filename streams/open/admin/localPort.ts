@@ -17,7 +17,11 @@ import { tcpNetworkOf } from '../../raft/network/tcp/tcpNetwork.js'
 export const LocalPort = t.type({ address: Address, secret: t.string })
 export type LocalPort = t.TypeOf<typeof LocalPort>
 
-export const localPortFile = (data: string): string => join(data, 'command-line.json')
+/** The dot hides it from watchers such as nodemon, which would restart the program each time that it is written. */
+export const localPortFile = (data: string): string => join(data, '.command-line.json')
+
+/** Where a replica of 0.4.0 writes it. */
+export const formerLocalPortFile = (data: string): string => join(data, 'command-line.json')
 
 export interface LocalPortOptions {
   readonly id: NodeId
