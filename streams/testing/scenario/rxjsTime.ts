@@ -1,7 +1,7 @@
 import { asapScheduler, asyncScheduler, ReplaySubject, type SchedulerLike } from 'rxjs'
 
 /** The clock of RxJS, which has no export. */
-const clockOfRxjs = (): { delegate: unknown } => Reflect.get(new ReplaySubject(), '_timestampProvider') as { delegate: unknown }
+const clockOfRxjs = (): { delegate: unknown } => Reflect.get(new ReplaySubject(1), '_timestampProvider') as { delegate: unknown }
 
 /**
  * Runs `work` while the timers and the clock of RxJS are those of `scheduler`. `TestScheduler.run` does the same, but
